@@ -25,8 +25,8 @@ const LOOK_MS = 100
 /** The time for which a copy that was cut off may show an earlier state, once it is used. */
 const STALE_MS = 60_000
 /**
- * The extra time for sends to an account in quarantine. The bank kills nodes at random, and repeated kills during one turn
- * can't be told from a handler that kills. The load simulation has no such kills, so there it is a violation.
+ * The extra time for the timers of an account in quarantine, and for sends to it. Repeated kills or splits during one turn
+ * can't be told from a handler that kills. The load simulation has no such faults, so there it is a violation.
  */
 const QUARANTINE_MS = 300_000
 /** The time that a new cluster gets before it is audited. */
@@ -124,9 +124,13 @@ class History {
     for (;;) {
       const stored = new Set([...this.ledger.storedMs.keys()].map(subjectOf))
       const waitsMs = [...this.ledger.accounts.values()]
-        .flatMap(({ closedMs, timers }) => closedMs === undefined ? [...timers.values()] : [])
-        .filter(({ id, turns }) => stored.has(subjects.armed(id)) && !stored.has(subjects.fired(id, turns)))
-        .map((timer) => timer.afterMs * timer.turns + LATE_MS + (isStubborn(timer) ? RETRIES_MS : 0))
+        .filter(({ closedMs }) => closedMs === undefined)
+        .flatMap(({ name, timers }) => {
+          const lateMs = LATE_MS + (this.#hasWarned(`"${name}" of "Bank" is in quarantine`) ? QUARANTINE_MS : 0)
+          return [...timers.values()]
+            .filter(({ id, turns }) => stored.has(subjects.armed(id)) && !stored.has(subjects.fired(id, turns)))
+            .map((timer) => timer.afterMs * timer.turns + lateMs + (isStubborn(timer) ? RETRIES_MS : 0))
+        })
       if (this.#nowMs >= calmMs + Math.max(0, ...waitsMs)) break
       await this.#pass(1000)
     }
@@ -139,13 +143,14 @@ class History {
   async #settleSends(untilMs: number): Promise<void> {
     for (;;) {
       this.ledger.remains = await this.#sends.remains(this.world, this.#backend)
-      if (this.ledger.remains.length === 0 || this.#nowMs >= untilMs + (this.#hasQuarantine ? QUARANTINE_MS : 0)) return
+      const extraMs = this.#hasWarned("is in quarantine") ? QUARANTINE_MS : 0
+      if (this.ledger.remains.length === 0 || this.#nowMs >= untilMs + extraMs) return
       await this.#pass(2000)
     }
   }
 
-  get #hasQuarantine(): boolean {
-    return this.world.running.some(({ machine }) => machine.warnings.some((text) => text.includes("is in quarantine")))
+  #hasWarned(phrase: string): boolean {
+    return this.world.running.some(({ machine }) => machine.warnings.some((text) => text.includes(phrase)))
   }
 
   async audits(): Promise<void> {
