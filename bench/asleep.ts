@@ -3,23 +3,21 @@
  * first one; `call PLACE NAMES` starts the program, calls some that it finds there, and prints the times as JSON.
  * `bench/cluster/sleeping.ts` runs both.
  */
-import { PgClient } from "@effect/sql-pg"
-import { Effect, Layer, Redacted, Ref, Schema } from "effect"
+import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import process from "node:process"
-import * as Postgres from "../adapters/postgres/mod.ts"
-import * as Sql from "../adapters/sql/mod.ts"
-import * as WebSocketTransport from "../adapters/websocket/mod.ts"
-import { Memory, Process, Sworm } from "../mod.ts"
+import * as Setup from "../adapters/setup/mod.ts"
+import { Process, Sworm } from "../mod.ts"
 import { nameOf, type SleepingCalls } from "./cluster/sleeping.ts"
+
+const [task, place = "", names = "0"] = process.argv.slice(2)
 
 const Device = Process.make("Device", {
   state: Schema.Int,
   protocol: [Rpc.make("Add", { success: Schema.Int })],
-  snapshot: "eachCall",
-  idleTimeout: "1 second"
+  idleTimeout: task === "make" ? "1 second" : "1 hour"
 })
-class Devices extends Sworm.Service<Devices>()("Devices", { processes: [Device], names: "durable" }) {}
+class Devices extends Sworm.Service<Devices>()("Devices", { processes: [Device], durable: true }) {}
 const DeviceLayer = Devices.toLayer(Device, {
   init: () => Effect.succeed(0),
   handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
@@ -63,14 +61,6 @@ const callSome = Effect.fn(function* (names: number) {
   process.stdout.write(`${JSON.stringify(calls)}\n`)
 })
 
-const [task, place = "", names = "0"] = process.argv.slice(2)
-const Backend = place.startsWith("postgres://")
-  ? Postgres.layerClient({ sleepingNames: true }).pipe(
-    Layer.provide([WebSocketTransport.layer({ listen: "127.0.0.1:0" }), Sql.layer()]),
-    Layer.provide(PgClient.layer({ url: Redacted.make(place) })),
-    Layer.orDie
-  )
-  : Layer.orDie(Layer.provide(Memory.layer, Sql.layerSqlite({ file: place })))
-const App = Devices.layer.pipe(Layer.provide(DeviceLayer), Layer.provide(Backend))
+const App = Devices.layer.pipe(Layer.provide(DeviceLayer), Layer.provide(Setup.layer({ database: place })))
 await Effect.runPromise(Effect.provide(task === "make" ? storeFirst : callSome(Number(names)), App))
 process.exit(0)

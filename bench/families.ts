@@ -155,6 +155,11 @@ export const families: ReadonlyArray<Family> = [
   ...cluster("rest", "restFigures", ["rest", "rest.50"], 1200)
 ]
 
+/** The figure that a line belongs to: the one with the longest id that begins the line's. */
+export const figureOf = (id: string): string =>
+  families.flatMap(({ ids }) => ids).filter((one) => `${id}.`.startsWith(`${one}.`))
+    .sort((one, other) => other.length - one.length)[0] ?? id
+
 /** The figures of a run without `--all`, which has to end within five minutes on two cores, for each runtime. */
 export const headlines: ReadonlyArray<string> = [
   "deployed",

@@ -59,7 +59,8 @@ const deployed: Workloads = {
   "deployed": rate("3 OS nodes, PostgreSQL 2 ms away: 100 callers of one name with `groupCommit`", UNSHARED),
   "deployed.p99": { what: "the p99 of these calls", unit: "ms", yardstick: UNSHARED },
   "deployed.many": { what: "100 more callers of 1,000 names, at the same time", unit: "ops/s" },
-  "deployed.many.p99": { what: "the p99 of these calls", unit: "ms" }
+  "deployed.many.p99": { what: "the p99 of these calls", unit: "ms" },
+  "deployed.failover": { what: "one of these nodes is killed: until the others have called all names", unit: "s" }
 }
 
 const onEachDatabase: Workloads = {

@@ -6,23 +6,13 @@ import { readFileSync, writeFileSync } from "node:fs"
 import process from "node:process"
 import { fileURLToPath } from "node:url"
 import { type RuntimeName, runtimeNames } from "../scripts/runtimes.ts"
-import { families, headlines } from "./families.ts"
-import { goalOf, goalText, verdictOf, workloads } from "./goals.ts"
+import { figureOf, headlines } from "./families.ts"
+import { workloads } from "./goals.ts"
 import type { Line } from "./measure.ts"
-import { crowdRows, otherRows, readmeRows, referenceRows, type Row, workflowRows } from "./quoted.ts"
-import { hasRun, loadRun, type Run, type RunName } from "./results.ts"
-import { bestOf } from "./table.ts"
+import { quotedRuns, readmeRows, type Row } from "./quoted.ts"
+import { loadRun, type Run, RUN_NAMES, type RunName } from "./results.ts"
 
 const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
-
-/** The run from which a line is quoted: that of the figure with the longest id that begins the line's. */
-export const runOf = (id: string): RunName => {
-  const [figure = id] = families.flatMap(({ ids }) => ids).filter((one) => `${id}.`.startsWith(`${one}.`))
-    .sort((one, other) => other.length - one.length)
-  if (headlines.includes(figure)) return "reference"
-  const isIn = (rows: ReadonlyArray<Row>): boolean => rows.some((row) => row.id === figure)
-  return isIn(workflowRows) ? "workflows" : isIn(crowdRows) ? "crowds" : "all"
-}
 
 /** How many times as fast as its yardstick: of rates the ratio, of times its reciprocal. */
 const speedOf = ({ ratio, unit }: Line): number | undefined =>
@@ -52,20 +42,6 @@ const rounded = (value: number): string => value.toLocaleString("en", { maximumS
 const amount = (value: number, unit: Line["unit"]): string =>
   unit === "ops/s" ? `${rounded(value)}/s` : `${rounded(value)} ${unit === "us" ? "µs" : unit}`
 
-/** A value, with its ratio if the goal is one. */
-export const valueText = (line: Line): string => {
-  const text = amount(line.value, line.unit)
-  return goalOf(line)?.of === "ratio" && line.ratio !== undefined ? `${text} (${rounded(line.ratio)} ×)` : text
-}
-
-/** All yardsticks that were measured in the rounds of a line. */
-export const besideText = (lines: ReadonlyArray<Line>, { id, runtime, unit }: Line): string =>
-  lines.flatMap((line) => {
-    const { yardstick, yardstickValue } = line
-    const isBeside = line.runtime === runtime && (line.id === id || line.id === `${id}.${yardstick}`)
-    return isBeside && yardstickValue !== undefined ? [`${yardstick}: ${amount(yardstickValue, unit)}`] : []
-  }).join("; ")
-
 type Cells = ReadonlyArray<string>
 
 /** A table whose columns of runtimes are aligned to the right. */
@@ -88,31 +64,33 @@ export const figureTable = (run: Run, rows: ReadonlyArray<Row>): string =>
     })
   )
 
-const goalTable = (run: Run, name: RunName): string =>
-  table(
-    ["figure", "goal", "verdict", ...runtimesOf(run).map(titleOf), "beside the best of these"],
-    Object.keys(workloads).filter((id) => runOf(id) === name).map((id) => {
-      const cells = cellsOf(run, id, valueText)
-      const best = bestOf(run.lines.filter((line) => line.id === id))
-      return [`\`${id}\``, goalText(best), verdictOf(best) ?? "", ...cells, besideText(run.lines, best)]
-    })
+/** The README has one runtime, and the factor in a column of its own. */
+const readmeTable = (run: Run): string => {
+  const onNode = { ...run, versions: { node: run.versions.node! } }
+  return table(
+    ["", "Node", "compared with", "ratio"],
+    readmeRows.map(({ beside, id, what }) => [
+      what,
+      ...cellsOf(onNode, id, ({ unit, value }) => amount(value, unit)),
+      ...beside === undefined ? ["", ""] : [beside, `${cellsOf(onNode, id, timesAsFast)} ×`]
+    ])
   )
+}
 
 /** Figures of PostgreSQL have no rows of their own, since they are those of SQLite. */
 const workloadTable = (): string =>
   table(
-    ["id", "what is measured", "unit", "yardstick", "goal", "needs `--all`"],
+    ["id", "what is measured", "unit", "yardstick", "needs `--all`"],
     Object.entries(workloads).filter(([id]) => !id.startsWith("stored.postgres.")).map(([id, workload]) => [
       `\`${id.replace("sqlite", "DB")}\``,
       workload.what,
       workload.unit,
       workload.yardstick ?? "",
-      goalText({ id, unit: workload.unit }),
-      runOf(id) === "reference" ? "" : "yes"
+      headlines.includes(figureOf(id)) ? "" : "yes"
     ])
   )
 
-const runText = ({ command, machine }: Run): string => `One run of \`${command}\`, on ${machine}`
+const runText = ({ command, machine }: Run): string => `Measured by \`${command}\`, on ${machine}`
 
 const runDetails = (run: Run): string => {
   const runtimes = runtimesOf(run).map((name) => `${titleOf(name)} ${run.versions[name]}`)
@@ -120,27 +98,18 @@ const runDetails = (run: Run): string => {
   return `${runText(run)}; ${[...runtimes, ...server === undefined ? [] : [server]].join(", ")}:`
 }
 
-const RUNS: ReadonlyArray<readonly [name: RunName, heading: string, rows: ReadonlyArray<Row>]> = [
-  ["reference", "Headline figures", referenceRows],
-  ["workflows", "Workflows", workflowRows],
-  ["crowds", "Many names that wake at once", crowdRows],
-  ["all", "Other figures", otherRows]
-]
-
-/** A section for each run that is stored. */
-const sections = (tableOf: (run: Run, name: RunName, rows: ReadonlyArray<Row>) => string): string =>
-  RUNS.filter(([name]) => hasRun(name)).flatMap(([name, heading, rows]) => {
-    const run = loadRun(name)
-    return [`### ${heading}`, runDetails(run), tableOf(run, name, rows)]
-  }).join("\n\n")
+const section = (name: RunName): string => {
+  const [run, { heading, rows }] = [loadRun(name), quotedRuns[name]]
+  return [`### ${heading}`, runDetails(run), figureTable(run, rows)].join("\n\n")
+}
 
 /** The pages that quote figures, and the text between their marks. */
 export const readQuotes = (): Readonly<Record<string, string>> => {
   const reference = loadRun("reference")
   return {
-    "README.md": `${figureTable(reference, readmeRows)}\n\n${runText(reference)}.`,
-    "docs/performance.md": sections((run, _, rows) => figureTable(run, rows)),
-    "bench/README.md": `${sections(goalTable)}\n\n## What is measured\n\n${workloadTable()}`
+    "README.md": `${readmeTable(reference)}\n\n${runText(reference)}.`,
+    "docs/performance.md": RUN_NAMES.map(section).join("\n\n"),
+    "bench/README.md": workloadTable()
   }
 }
 

@@ -1,4 +1,6 @@
 /** The rows that the README and `docs/performance.md` quote, by the stored run that they come from. */
+import { figureOf } from "./families.ts"
+import type { RunName } from "./results.ts"
 import type { Kind } from "./stored/databases.ts"
 
 export interface Row {
@@ -19,7 +21,7 @@ const rows = (id: string, what: string, ...besides: ReadonlyArray<Beside>): Arra
     beside
   }))
 
-const TITLES: Readonly<Record<Kind, string>> = { sqlite: "SQLite", postgres: "PostgreSQL" }
+const TITLES: Readonly<Record<Kind, string>> = { postgres: "PostgreSQL", sqlite: "SQLite" }
 const KINDS = Object.keys(TITLES) as ReadonlyArray<Kind>
 
 const ENTITY = "effect/cluster with an upsert"
@@ -47,11 +49,12 @@ const storedOn = (kind: Kind): Array<Row> => {
   ]
 }
 
-export const referenceRows: ReadonlyArray<Row> = [
+const referenceRows: ReadonlyArray<Row> = [
   ...rows("deployed", "three nodes, PostgreSQL 2 ms away: a hot name, 100 callers", ["", UNSHARED]),
   ...rows("deployed.p99", "… p99 of its calls", ["", UNSHARED]),
   ...rows("deployed.many", "… 1,000 other names meanwhile, 100 callers"),
   ...rows("deployed.many.p99", "… p99 of their calls"),
+  ...rows("deployed.failover", "… one node is killed: until all names answer"),
   ...KINDS.flatMap(storedOn),
   ...rows("stored.http", "SQLite behind HTTP, one caller", ["", OBJECTS]),
   ...rows("stored.http.100", "SQLite behind HTTP, 100 callers", ["", OBJECTS]),
@@ -81,35 +84,29 @@ export const referenceRows: ReadonlyArray<Row> = [
 
 /** The README has at most six rows, and a peer is ahead in one of them. */
 export const readmeRows: ReadonlyArray<Row> = [
-  "deployed",
-  "deployed.p99",
-  "deployed.many",
-  "stored.postgres.call.entity",
-  "stored.http.100",
-  "failover.1k"
-].map((id) => referenceRows.find((row) => row.id === id)!)
+  { id: "stored.postgres.call.100.entity", what: "one node on PostgreSQL: stored calls, 100 callers", beside: ENTITY },
+  { id: "stored.postgres.call.entity", what: "… one caller", beside: ENTITY },
+  { id: "stored.http.100", what: "one node on SQLite behind HTTP: stored calls, 100 callers", beside: OBJECTS },
+  { id: "deployed.failover", what: "three nodes on PostgreSQL, one is killed: until 1,000 names answer" },
+  { id: "failover.1k", what: "… on gossip, without a database" }
+]
 
-export const workflowRows: ReadonlyArray<Row> = KINDS.flatMap((kind) => [
-  ...rows(`stored.${kind}.workflow`, `${TITLES[kind]}: steps, one caller`, ["", ENGINE]),
-  ...rows(`stored.${kind}.workflow.100`, `${TITLES[kind]}: steps, 100 callers`, ["", ENGINE]),
+/** Temporal's development server stores in SQLite only. */
+const enginesOn = (kind: Kind): Array<Beside> =>
+  kind === "sqlite"
+    ? [["", ENGINE], ["temporal", "Temporal's development server"], ["temporal-local", "… with local activities"]]
+    : [["", ENGINE]]
+
+const workflowRows: ReadonlyArray<Row> = KINDS.flatMap((kind) => [
+  ...rows(`stored.${kind}.workflow`, `${TITLES[kind]}: steps, one caller`, ...enginesOn(kind)),
+  ...rows(`stored.${kind}.workflow.100`, `${TITLES[kind]}: steps, 100 callers`, ...enginesOn(kind)),
   ...rows(`stored.${kind}.workflow.long`, `${TITLES[kind]}: steps of an execution that has 1,000 steps of 1 KB`, [
     "",
     ENGINE
   ])
 ])
 
-export const crowdRows: ReadonlyArray<Row> = KINDS.flatMap((kind) => [
-  ...rows(`stored.${kind}.timers`, `${TITLES[kind]}: 100,000 due timers of sleeping names`, [
-    "",
-    "the same with 10,000"
-  ]),
-  ...rows(`stored.${kind}.group`, `${TITLES[kind]}: a message to 100,000 sleeping members`, [
-    "",
-    "the same with 10,000"
-  ])
-])
-
-export const otherRows: ReadonlyArray<Row> = [
+const otherRows: ReadonlyArray<Row> = [
   ...rows("lookup.10k", "look-ups among 10,000 names"),
   ...rows("call.local.100", "calls in memory, 100 callers of 10,000 names", ["", "effect/cluster"], [
     "moleculer",
@@ -122,7 +119,6 @@ export const otherRows: ReadonlyArray<Row> = [
   ...rows("call.remote.100.tls", "calls to another node over TLS, 100 callers", ["", "Sworm without TLS"]),
   ...rows("start.local", "starts on one node", ["effect-cluster", "effect/cluster"], ["nact", "nact"]),
   ...rows("start.cluster", "starts on three nodes, 100 callers", ["", "round trips over raw `ws`"]),
-  ...rows("start.cluster.cold", "the same, on nodes that have just started"),
   ...rows("etcd.register", "starts through etcd, 64 callers", ["", "transactions of etcd alone"]),
   ...rows("postgres.register", "starts through PostgreSQL, 100 callers", ["", "ordered transactions of one name each"]),
   ...rows("failover.10k", "10,000 names on three nodes, one is killed: until all answer"),
@@ -132,3 +128,14 @@ export const otherRows: ReadonlyArray<Row> = [
   ...rows("heal", "a split heals: until 1,000 names have one copy each"),
   ...rows("follow.1000", "1,000 followers on another node, 10 changes a second: share of a core")
 ]
+
+export const quotedRuns: Readonly<Record<RunName, { readonly heading: string; readonly rows: ReadonlyArray<Row> }>> = {
+  reference: { heading: "Headline figures", rows: referenceRows },
+  workflows: { heading: "Workflows", rows: workflowRows },
+  others: { heading: "Other figures", rows: otherRows }
+}
+
+/** The figures that a stored run has to measure. */
+export const figuresOf = (
+  name: RunName
+): Array<string> => [...new Set(quotedRuns[name].rows.map(({ id }) => figureOf(id)))]

@@ -5,8 +5,8 @@ import type { Runtime, RuntimeName } from "../scripts/runtimes.ts"
 import { readRun } from "./compare.ts"
 import type { Line } from "./measure.ts"
 
-/** `reference` has the headline figures, `crowds` those of many names that wake at once, and `all` those of no other run. */
-export const RUN_NAMES = ["reference", "workflows", "crowds", "all"] as const
+/** `quoted.ts` has the figures of each. */
+export const RUN_NAMES = ["reference", "workflows", "others"] as const
 
 export type RunName = typeof RUN_NAMES[number]
 
@@ -46,8 +46,6 @@ export const saveRun = (name: RunName, { lines, ...about }: Run): void => {
   writeFileSync(fileOf(name, "jsonl"), lines.map((line) => `${JSON.stringify(line)}\n`).join(""))
   writeFileSync(fileOf(name, "json"), `${JSON.stringify(about, null, 2)}\n`)
 }
-
-export const hasRun = (name: RunName): boolean => existsSync(fileOf(name, "json"))
 
 export const loadRun = (name: RunName): Run => ({
   ...JSON.parse(readFileSync(fileOf(name, "json"), "utf8")) as About,

@@ -13,6 +13,7 @@ import { compare, readRun, worseText } from "./compare.ts"
 import { families, type Family, headlines } from "./families.ts"
 import { type Line, readLine } from "./measure.ts"
 import { writeQuotes } from "./quote.ts"
+import { figuresOf } from "./quoted.ts"
 import { aboutRun, isRunName, RUN_NAMES, type RunName, saveRun } from "./results.ts"
 import { header, row, summaries, summaryText } from "./table.ts"
 import { HOW_TO_INSTALL, isInstalled, peers } from "./yardsticks/packages.ts"
@@ -39,7 +40,8 @@ const refuse = (text: string): never => {
   process.exit(2)
 }
 
-const only = flags.only?.split(",") ?? (flags.all ? undefined : headlines)
+const only = flags.only?.split(",") ??
+  (flags.all ? undefined : isRunName(flags.save) ? figuresOf(flags.save) : headlines)
 const ids = families.flatMap((family) => family.ids)
 for (const id of only ?? []) if (!ids.includes(id)) refuse(`There is no figure "${id}": ${ids.join(", ")}`)
 if (flags.runtime !== undefined && !runtimeNames.some((name) => name === flags.runtime)) {
@@ -174,7 +176,7 @@ const planOf = (runtimes: ReadonlyArray<Runtime>, isQuick: boolean): Array<reado
 const save = (name: RunName, runtimes: ReadonlyArray<Runtime>, minutes: number): void => {
   const given = [
     ...flags.all ? ["--all"] : [],
-    ...(["only", "runtime", "round-ms", "rounds"] as const).flatMap((flag) =>
+    ...(["save", "only", "runtime", "round-ms", "rounds"] as const).flatMap((flag) =>
       flags[flag] ? [`--${flag}`, flags[flag]] : []
     )
   ]

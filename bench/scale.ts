@@ -144,7 +144,7 @@ const curves: Readonly<Record<string, readonly [(value: number) => Promise<Point
   rest: [restWith, [100, 1000, 10_000, 100_000, 300_000]],
   moves: [movesOf, [300, 1000, 3000, 10_000, 30_000, 100_000]],
   calls: [callsOf, [100_000, 1_000_000]],
-  asleep: [sleepingOf, [1_000_000, 10_000_000]],
+  asleep: [sleepingOf, [10_000, 1_000_000]],
   asleepOnPostgres: [sleepingOnPostgres, [10_000, 1_000_000]],
   spread: [spreadOf, [1_000_000, 3_000_000, 10_000_000]]
 }

@@ -19,18 +19,9 @@ import {
   spreadOf
 } from "../../bench/measure.ts"
 import { drawPictures } from "../../bench/plot.ts"
-import {
-  besideText,
-  cellsOf,
-  figureTable,
-  quotedIn,
-  readQuotes,
-  runOf,
-  timesAsFast,
-  valueText
-} from "../../bench/quote.ts"
-import { crowdRows, otherRows, readmeRows, referenceRows, workflowRows } from "../../bench/quoted.ts"
-import type { Run } from "../../bench/results.ts"
+import { cellsOf, figureTable, quotedIn, readQuotes, timesAsFast } from "../../bench/quote.ts"
+import { figuresOf, readmeRows } from "../../bench/quoted.ts"
+import { type Run, RUN_NAMES } from "../../bench/results.ts"
 import { openDatabases } from "../../bench/stored/databases.ts"
 import { CALLERS, Load, NAMES, timedRound } from "../../bench/stored/load.ts"
 import { row, summaries, summaryText } from "../../bench/table.ts"
@@ -288,16 +279,14 @@ describe("the docs", () => {
   })
 
   it("quote each figure from one run only", () => {
-    const runsOf = (rows: typeof referenceRows) => [...new Set(rows.map(({ id }) => runOf(id)))]
-    expect([referenceRows, workflowRows, crowdRows, otherRows].map(runsOf)).toEqual([["reference"], ["workflows"], [
-      "crowds"
-    ], ["all"]])
-    expect(headlines.filter((id) => !referenceRows.some((row) => row.id === id))).toEqual([])
+    const figures = RUN_NAMES.flatMap(figuresOf)
+    expect(figures).toEqual([...new Set(figures)])
+    expect(figuresOf("reference").sort()).toEqual([...headlines].sort())
   })
 
   it("have at most six rows in the README, and one in which a peer is ahead", () => {
     expect(readmeRows.length).toBeLessThanOrEqual(6)
-    expect(readQuotes()["README.md"]).toMatch(/effect\/cluster.*\(0\.\d+ ×\)/)
+    expect(readQuotes()["README.md"]).toMatch(/effect\/cluster.*\| 0\.\d+ × \|/)
   })
 
   it("give a figure's value once, and a factor for each of its yardsticks", () => {
@@ -318,9 +307,8 @@ describe("the docs", () => {
     const files = readdirSync(folder)
     const stored = Object.fromEntries(files.map((file) => [file, readFileSync(new URL(file, folder), "utf8")]))
     expect(stored).toEqual(drawPictures())
-    const pages = ["performance", "load"].map((name) => readFileSync(new URL(`../${name}.md`, folder), "utf8"))
-      .join()
-    expect(files.filter((file) => !pages.includes(`](./scale/${file})`))).toEqual([])
+    const page = readFileSync(new URL("../performance.md", folder), "utf8")
+    expect(files.filter((file) => !page.includes(`](./scale/${file})`))).toEqual([])
   })
 
   it("say by which factor a rate is higher, or a time shorter", () => {
@@ -328,21 +316,6 @@ describe("the docs", () => {
     expect(timesAsFast(line({ unit: "us", ratio: 0.333 }))).toBe("3.0")
     expect(timesAsFast(line({ ratio: 0.214 }))).toBe("0.21")
     expect(timesAsFast(line({ ratio: 0 }))).toBeUndefined()
-  })
-
-  it("round a value, and add the ratio if the goal is one", () => {
-    expect(valueText(line({ id: "start.local.many", value: 1_066_966 }))).toBe("1,100,000/s")
-    expect(valueText(line({ id: "call.remote", unit: "us", value: 153, ratio: 1.68 }))).toBe("150 µs (1.7 ×)")
-  })
-
-  it("name the yardsticks of the same figure and runtime only", () => {
-    const lines = [
-      line(),
-      line({ id: "call.local.nact", yardstick: "nact", yardstickValue: 216 }),
-      line({ id: "call.local.100", yardstickValue: 7 }),
-      line({ runtime: "node", yardstickValue: 8 })
-    ]
-    expect(besideText(lines, line())).toBe("effect-cluster: 100/s; nact: 220/s")
   })
 })
 
