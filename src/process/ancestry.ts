@@ -8,7 +8,7 @@ import { afterAll, afterCopy, type CopyHistory, type HolderState, isIn } from ".
 export class Ancestry {
   #after: ReadonlyArray<ClaimId> = []
   /** The claims in `#after` from whose states this one descends. The states of the others have lost a conflict. */
-  #origin: ReadonlyArray<ClaimId> = []
+  #origin: ReadonlyArray<ClaimId> = this.#after
 
   /** Claims whose states have been merged into this one. */
   get after(): ReadonlyArray<ClaimId> {
@@ -22,8 +22,9 @@ export class Ancestry {
 
   /** Records that the states of these claims were merged into this one. `isTaken`: this one descends from them. */
   comesAfter(claims: ReadonlyArray<ClaimId>, isTaken: boolean): void {
+    const areSame = this.#origin === this.#after
     this.#after = afterAll([...this.#after, ...claims], [])
-    if (isTaken) this.#origin = afterAll([...this.#origin, ...claims], [])
+    if (isTaken) this.#origin = areSame ? this.#after : afterAll([...this.#origin, ...claims], [])
   }
 
   /**

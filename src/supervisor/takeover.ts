@@ -118,7 +118,7 @@ export class Takeovers {
   }
 
   isDue({ name, sworm }: Slot, { from }: TakeOver): boolean {
-    const delay = this.#delays.get(keyOf(sworm, name))
+    const delay = this.#delays.size === 0 ? undefined : this.#delays.get(keyOf(sworm, name))
     if (delay === undefined || delay.untilMs <= this.#core.parts.nowMs()) return true
     return delay.hosts !== undefined && delay.hosts !== this.#core.hosts.of(sworm, from.spec?.type)
   }

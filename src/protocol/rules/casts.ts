@@ -288,9 +288,9 @@ export class CastLog<A> {
 
   /** The progress of each sender; `waiting` are casts that were delivered to the mailbox, but not handled yet. */
   progress(waiting: Iterable<readonly [SectionId, CastNumber]>): Array<CastProgress> {
-    const known = new Map(
-      Array.from(this.#senders, ([sender, { last, series }]) => [sender, { sender, series, last }] as const)
-    )
+    if (this.#senders.size === 0) return []
+    const known = new Map<SectionId, CastProgress>()
+    for (const [sender, { last, series }] of this.#senders) known.set(sender, { sender, series, last })
     for (const [sender, { number, series }] of waiting) {
       const at = known.get(sender)
       // if a cast of an earlier series waits, none of this series was handled

@@ -55,18 +55,19 @@ const writeGone = ({ epoch, holder, seq }: HolderState): ClaimId =>
 
 const readGone = (id: ClaimId): HolderState => {
   const cut = id.indexOf("/")
-  const [epoch, seq = Infinity] = id.slice(0, cut).split(":").map(Number)
-  return { holder: id.slice(cut + 1), epoch: epoch ?? NaN, seq }
+  const colon = id.lastIndexOf(":", cut)
+  const seq = colon < 0 ? Infinity : Number(id.slice(colon + 1, cut))
+  return { holder: id.slice(cut + 1), epoch: Number(id.slice(0, colon < 0 ? cut : colon)), seq }
 }
 
+/** Whether one state includes another. A search without a result at one epoch says nothing about snapshots of another. */
+const includes = (gone: HolderState, { epoch, holder, seq }: HolderState): boolean =>
+  gone.holder === holder &&
+  (gone.epoch === epoch ? gone.seq >= seq : gone.epoch > epoch && (gone.seq > 0 || seq === 0))
+
 /** Whether a state with this list `after` includes that of a holder. */
-export const isIn = (after: ReadonlyArray<ClaimId>, { epoch, holder, seq }: HolderState): boolean =>
-  after.some((id) => {
-    const gone = readGone(id)
-    // a search without a result at one epoch says nothing about snapshots of another
-    if (gone.holder !== holder) return false
-    return gone.epoch === epoch ? gone.seq >= seq : gone.epoch > epoch && (gone.seq > 0 || seq === 0)
-  })
+export const isIn = (after: ReadonlyArray<ClaimId>, state: HolderState): boolean =>
+  after.some((id) => includes(readGone(id), state))
 
 /** Whether a state with the list `after` includes all states of another such list. */
 export const areAllIn = (after: ReadonlyArray<ClaimId>, other: ReadonlyArray<ClaimId>): boolean =>
@@ -79,18 +80,18 @@ const MAX_AFTER = 16
  * Adds to a list `after`. It keeps the latest state of each holder, and beside it the latest search without a result.
  */
 export const afterAll = (after: ReadonlyArray<ClaimId>, more: Iterable<HolderState>): ReadonlyArray<ClaimId> => {
-  const latest = new Map<string, ClaimId>()
+  const latest: Array<{ readonly id: ClaimId; readonly state: HolderState }> = []
   const note = (id: ClaimId, gone: HolderState): void => {
-    const of = gone.seq === 0 ? `nothing of ${gone.holder}` : gone.holder
-    for (const before of [latest.get(gone.holder), latest.get(of)]) {
-      if (before !== undefined && (isIn([before], gone) || readGone(before).epoch > gone.epoch)) return
-    }
-    latest.delete(of)
-    latest.set(of, id)
+    if (latest.some(({ state }) => includes(state, gone))) return
+    const at = latest.findIndex(({ state }) =>
+      state.holder === gone.holder && Math.sign(state.seq) === Math.sign(gone.seq)
+    )
+    if (at >= 0) latest.splice(at, 1)
+    latest.push({ id, state: gone })
   }
   for (const id of after) note(id, readGone(id))
   for (const gone of more) note(writeGone(gone), gone)
-  return [...latest.values()].slice(-MAX_AFTER)
+  return latest.slice(-MAX_AFTER).map(({ id }) => id)
 }
 
 /** The parts of a claim that say which states its copy includes. */
@@ -119,6 +120,7 @@ export const afterReplacing = ({ after, epoch, holder }: Snapshot, row?: HolderS
 
 /** Returns the newest snapshot of each holder, without those whose state another one includes. */
 export const lineages = (found: ReadonlyArray<Snapshot>): ReadonlyArray<Snapshot> => {
+  if (found.length < 2) return found
   const newest = new Map<SectionId, Snapshot>()
   for (const one of found) {
     const before = newest.get(one.holder)

@@ -115,11 +115,11 @@ const decodeExtras = (u: unknown): Extras => {
   const [aliases, timers, leaseMs, link, isDown, replicas] = asArray(u, 6)
   return {
     aliases: asTexts(aliases),
-    ...splitSuspicion(asArray(timers).map(decodeTimer)),
     leaseMs: optional(leaseMs, asMillis),
     link: maybeLink.decode(link),
     isDown: asFlag(isDown),
-    replicas: optional(replicas, decodeReplicas)
+    replicas: optional(replicas, decodeReplicas),
+    ...splitSuspicion(asArray(timers).map(decodeTimer))
   }
 }
 

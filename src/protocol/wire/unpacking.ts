@@ -14,6 +14,9 @@ const MIDDLE = 64
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
 
+/** Wide numbers are copied here, which costs less than a view of each message. */
+const scratch = new DataView(new ArrayBuffer(8))
+
 const fail = (what: string): never => {
   throw new RangeError(`Not MessagePack of a node: ${what}`)
 }
@@ -22,8 +25,6 @@ export class MessageUnpacker {
   #bytes = new Uint8Array(0)
   #at = 0
   #end = 0
-  /** Created for the first number that needs it. */
-  #view: DataView | undefined
   readonly #known: Array<string> = Array.from({ length: KNOWN }, () => "")
 
   /** Throws on anything that is not exactly one value. */
@@ -31,7 +32,6 @@ export class MessageUnpacker {
     this.#bytes = bytes as Uint8Array<ArrayBuffer>
     this.#at = 0
     this.#end = bytes.length
-    this.#view = undefined
     const value = this.#read()
     if (this.#at !== this.#end) fail("it goes on after its end")
     return value
@@ -39,10 +39,7 @@ export class MessageUnpacker {
 
   /** Decodes the value that begins at `from`. More may follow: `end` is where this one ends. */
   unpackPart(bytes: Uint8Array, from: number): unknown {
-    if (this.#bytes !== bytes) {
-      this.#bytes = bytes as Uint8Array<ArrayBuffer>
-      this.#view = undefined
-    }
+    this.#bytes = bytes as Uint8Array<ArrayBuffer>
     this.#at = from
     this.#end = bytes.length
     const value = this.#read()
@@ -83,9 +80,9 @@ export class MessageUnpacker {
       case 0xc7:
         return this.#extension(2, this.#uint8())
       case 0xca:
-        return this.#numbers.getFloat32(this.#skip(4))
+        return this.#number(4).getFloat32(0)
       case 0xcb:
-        return this.#numbers.getFloat64(this.#skip(8))
+        return this.#number(8).getFloat64(0)
       case 0xcc:
         return this.#uint8()
       case 0xcd:
@@ -93,7 +90,7 @@ export class MessageUnpacker {
       case 0xce:
         return this.#uint32()
       case 0xcf:
-        return this.#numbers.getBigUint64(this.#skip(8))
+        return this.#number(8).getBigUint64(0)
       case 0xd0:
         return this.#uint8() << 24 >> 24
       case 0xd1:
@@ -101,7 +98,7 @@ export class MessageUnpacker {
       case 0xd2:
         return this.#uint32() | 0
       case 0xd3:
-        return this.#numbers.getBigInt64(this.#skip(8))
+        return this.#number(8).getBigInt64(0)
       case 0xd4:
       case 0xd6:
       case 0xd7:
@@ -125,9 +122,10 @@ export class MessageUnpacker {
     }
   }
 
-  get #numbers(): DataView {
-    const { buffer, byteLength, byteOffset } = this.#bytes
-    return this.#view ??= new DataView(buffer, byteOffset, byteLength)
+  #number(length: 4 | 8): DataView {
+    const at = this.#skip(length)
+    for (let i = 0; i < length; i++) scratch.setUint8(i, this.#bytes[at + i]!)
+    return scratch
   }
 
   /** Skips `length` bytes, and returns where they begin. */
