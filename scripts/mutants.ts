@@ -61,7 +61,7 @@ const caughtBy = (verdict: Verdict): string => {
 }
 
 const judgeAll = async (mutants: ReadonlyArray<Mutant>): Promise<ReadonlyArray<Judged>> => {
-  const judge = new Judge({ search: count(values.search, "search") })
+  const judge = new Judge({ search: count(values.search, "search"), mutants })
   const judged = new Map<string, Judged>()
   const waiting = [...mutants]
   const work = async (): Promise<void> => {

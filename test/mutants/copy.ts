@@ -69,3 +69,8 @@ export const apply = (folder: string, edits: ReadonlyArray<Edit>): void => {
     writeFileSync(path, readFileSync(path, "utf8").replace(find, () => replace))
   }
 }
+
+/** Undoes edits, with the files of the folder `from`. */
+export const restore = (folder: string, from: string, edits: ReadonlyArray<Edit>): void => {
+  for (const { file } of edits) cpSync(join(from, file), join(folder, file))
+}

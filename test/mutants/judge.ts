@@ -1,9 +1,9 @@
 /** Decides whether a mutant is caught, and by what: simulations first, then tests. */
 import { type ChildProcess, spawn } from "node:child_process"
-import { readFileSync } from "node:fs"
+import { readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { toolRuntime } from "../../scripts/run.ts"
-import { apply, type Copy, copyOf, whyNot } from "./copy.ts"
+import { apply, type Copy, copyOf, restore, whyNot } from "./copy.ts"
 import { type Mutant, shapeOf } from "./mutant.ts"
 import type { Probed } from "./probe.ts"
 
@@ -63,15 +63,19 @@ interface Tested {
   readonly failed: string | undefined
 }
 
+const VITEST = "node_modules/vitest/vitest.mjs"
 const REPORT = ".mutant-report.json"
 
 /**
- * Runs the tests of a file with this text in their titles. A file that can't be loaded has no tests, and catches nothing.
+ * Runs the tests of a file with one of these texts in their titles, up to the first failure.
+ * A file that can't be loaded has no tests, and catches nothing.
  */
-const testIn = async (folder: string, file: string, title: string): Promise<Tested | undefined> => {
-  const pattern = title.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")
+const testIn = async (folder: string, file: string, titles: ReadonlyArray<string>): Promise<Tested | undefined> => {
+  const pattern = titles.map((title) => title.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")).join("|")
   const reporters = ["--reporter=json", `--outputFile=${REPORT}`]
-  await runIn(folder, "node_modules/vitest/vitest.mjs", ["run", file, "-t", pattern, ...reporters])
+  const cache = ["--fsModuleCache", `--fsModuleCachePath=${join(folder, ".compiled")}`]
+  rmSync(join(folder, REPORT), { force: true })
+  await runIn(folder, VITEST, ["run", file, "-t", pattern, "--bail=1", ...reporters, ...cache])
   let report: Report | undefined
   try {
     report = parsed<Report>(readFileSync(join(folder, REPORT), "utf8"))
@@ -88,11 +92,15 @@ const testIn = async (folder: string, file: string, title: string): Promise<Test
 export interface JudgeOptions {
   /** Number of other seeds to try for a mutant that neither its seeds nor its test show. */
   readonly search: number
+  /** All mutants that will be judged. The tests that they name in one file run together on the unchanged project. */
+  readonly mutants: ReadonlyArray<Mutant>
 }
 
 export class Judge {
   /** A copy of the unchanged project, made once, since the checkout may change during the run. */
   readonly #pristine: Copy = copyOf()
+  /** Idle copies. They are reused, since compiled code is cached by path, and compiling takes longer than most tests. */
+  readonly #idle: Array<Copy> = []
   readonly #options: JudgeOptions
   readonly #sound = new Map<string, Promise<boolean>>()
 
@@ -101,16 +109,14 @@ export class Judge {
   }
 
   close(): void {
-    this.#pristine.remove()
+    for (const copy of [this.#pristine, ...this.#idle]) copy.remove()
   }
 
   async judge(mutant: Mutant): Promise<Verdict> {
     const { edits, seeds = [], test } = mutant
     const obstacle = whyNot(this.#pristine.folder, edits)
     if (obstacle !== undefined) return { _tag: "Missed", detail: `does not apply: ${obstacle}` }
-    const copy = copyOf(this.#pristine.folder)
-    try {
-      apply(copy.folder, edits)
+    return await this.#inCopy(edits, async (copy) => {
       const simulated = await this.#simulate(copy.folder, mutant, seeds)
       if (simulated !== undefined) return simulated
       const tested: Verdict = test === undefined
@@ -122,8 +128,17 @@ export class Judge {
       return found?._tag === "Simulation"
         ? { _tag: "Missed", detail: `${tested.detail}; add seed ${found.seed} to the mutant, which shows it` }
         : tested
+    })
+  }
+
+  async #inCopy<A>(edits: Mutant["edits"], use: (copy: Copy) => Promise<A>): Promise<A> {
+    const copy = this.#idle.pop() ?? copyOf(this.#pristine.folder)
+    try {
+      apply(copy.folder, edits)
+      return await use(copy)
     } finally {
-      copy.remove()
+      restore(copy.folder, this.#pristine.folder, edits)
+      this.#idle.push(copy)
     }
   }
 
@@ -161,13 +176,15 @@ export class Judge {
   }
 
   async #test(folder: string, [file, title]: NonNullable<Mutant["test"]>): Promise<Verdict> {
-    const tested = await testIn(folder, file, title)
+    const tested = await testIn(folder, file, [title])
     if (tested === undefined) return { _tag: "Missed", detail: `${file} does not end` }
     if (tested.failed === undefined) {
       return { _tag: "Missed", detail: `${tested.passed} tests of ${file} with "${title}" pass in spite of it` }
     }
-    const isSound = await this.#once(`${file} ${title}`, async () => {
-      const same = await testIn(this.#pristine.folder, file, title)
+    const isSound = await this.#once(file, async () => {
+      const titles = this.#options.mutants.flatMap(({ test }) => test?.[0] === file ? [test[1]] : [])
+      // a copy of its own keeps two jobs from writing one report
+      const same = await this.#inCopy([], (copy) => testIn(copy.folder, file, titles))
       return same !== undefined && same.failed === undefined && same.passed > 0
     })
     return isSound
