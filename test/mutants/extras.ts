@@ -66,8 +66,8 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     rule: "leases",
     edits: edit(
       leases,
-      "    if (lease === undefined) return",
-      "    if (lease === undefined || lease.leaseMs > 0) return"
+      "lease.endsAtMs = this.#nowMs() + lease.leaseMs",
+      ""
     ),
     seeds: [2],
     test: [
