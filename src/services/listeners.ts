@@ -70,7 +70,7 @@ export const onClusterChange = (rooms: RoomParts): void => {
 }
 
 const backendListener = (
-  { core, garbageCollector, keeper, names, recall, reconciler, replication }: RoomParts
+  { core, garbageCollector, keeper, names, recall, reconciler, replication, sharing }: RoomParts
 ): BackendListener => {
   const { launcher, operations, quorum, reports } = core
   const { changed, convergence, directory, fork, members, node, options, sections } = core.parts
@@ -105,6 +105,8 @@ const backendListener = (
       reports.emit({ _tag: isHeld ? "LeaseRegained" : "LeaseLost", node: node.id })
       launcher.leaseChanged(isHeld)
       if (isHeld) recall.parked.leaseRegained()
+      // the outage may have been a failover that has lost this node's ticket
+      if (isHeld) sharing.readLog()
     },
     isBusy: (sworm, name) => operations.isUnderWay(sworm, name),
     isNeeded: () => quorum.isNeeded,

@@ -48,6 +48,13 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     test: [rules, "A cached copy takes the row"]
   },
   {
+    id: "lost-ticket-stays",
+    what: "a node goes on announcing a ticket that its store has lost",
+    rule: "commits: 3",
+    edits: edit("src/storage/snapshots/storeSharing.ts", "return this.#draw()", "return Effect.void"),
+    test: ["test/engine/storage/snapshots/lostTickets.test.ts", "A node replaces its lost ticket"]
+  },
+  {
     id: "missing-row-ends",
     what: "a missing row counts as the end of its name",
     rule: "commits: 6",
