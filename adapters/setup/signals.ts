@@ -1,23 +1,27 @@
-/** Closes nodes on SIGTERM and SIGINT. All nodes of a program share one listener, so that it ends only after the last of them. */
+/** Closes nodes on SIGTERM and SIGINT. They share one listener, so that the program exits only when all have closed. */
 import process from "node:process"
 
 const SIGNALS = ["SIGTERM", "SIGINT"] as const
 type EndSignal = typeof SIGNALS[number]
 
-/** One request to stop can arrive twice: Ctrl-C and systemd also signal the parent, and `sworm run` and npm forward that. */
+/**
+ * Signals within this time count as one. Ctrl-C and systemd signal both this program and its parent. If the parent is
+ * `sworm run` or npm, it forwards its signal, so this program gets two.
+ */
 const DUPLICATE_MS = 1000
 
 const closers = new Set<() => Promise<void>>()
 let signalledMs: number | undefined
 
 /**
- * Counts the listeners of the package signal-exit, versions 3 and 4, which many dependencies load. They leave the end of the
- * program to any other listener, and clean up when it exits.
+ * Counts the listeners of the package signal-exit (versions 3 and 4), which many dependencies load. They don't end the program
+ * while another listener exists, so Sworm must not mistake them for the application's own.
  */
 const passiveListeners = (): number =>
   (Reflect.get(process, "__signal_exit_emitter__")?.count ?? 0) +
   (Reflect.get(globalThis, Symbol.for("signal-exit emitter"))?.count ?? 0)
 
+/** Closes all nodes, and then exits. An application that listens for the signal has to exit by itself. */
 const closeAll = async (signal: EndSignal): Promise<void> => {
   signalledMs = performance.now()
   const hasOwnListener = process.listenerCount(signal) > 1 + passiveListeners()
@@ -26,7 +30,7 @@ const closeAll = async (signal: EndSignal): Promise<void> => {
   if (!hasOwnListener) process.exit()
 }
 
-/** Gives a signal the effect that it would have without Sworm. */
+/** Removes Sworm's listeners. If no others remain, raises the signal again, which kills the program. */
 const passOn = (signal: EndSignal): void => {
   stopListening()
   if (process.listenerCount(signal) === 0) process.kill(process.pid, signal)
@@ -41,7 +45,7 @@ const listeners = SIGNALS.map((signal) => [signal, () => onSignal(signal)] as co
 
 const startListening = (): void => {
   signalledMs = undefined
-  // Sworm's listener comes first, so that it still counts those that remove themselves
+  // Sworm's listener runs first, so that it can count `once` listeners before they are removed
   for (const [signal, listener] of listeners) process.prependListener(signal, listener)
 }
 
@@ -50,8 +54,8 @@ const stopListening = (): void => {
 }
 
 /**
- * Calls `close` on a signal. Call the returned function only once the node has closed: another listener may end the program as
- * soon as it is the only one.
+ * Calls `close` on a signal. The returned function unregisters it. Call that only after the node has closed: signal-exit ends
+ * the program if it finds no other listener.
  */
 export const closeOnSignals = (close: () => Promise<void>): () => void => {
   if (closers.size === 0) startListening()

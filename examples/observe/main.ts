@@ -36,6 +36,9 @@ const App = Counters.layer.pipe(
 
 if (process.argv[1]?.endsWith("observe/main.ts") === true) {
   const runtime = ManagedRuntime.make(App)
-  for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => runtime.dispose().then(() => process.exit()))
+  // A signal can arrive twice, since npm and `sworm run` forward theirs.
+  let closing: Promise<void> | undefined
+  const close = () => closing ??= runtime.dispose().then(() => process.exit())
+  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, close)
   await runtime.context()
 }

@@ -43,4 +43,5 @@ const main = Effect.gen(function* () {
 
 const fiber = Effect.runFork(Effect.scoped(main))
 fiber.addObserver(() => process.exit())
-for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => fiber.interruptUnsafe())
+// A signal can arrive twice, since npm and `sworm run` forward theirs.
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => fiber.interruptUnsafe())

@@ -46,7 +46,7 @@ describe(`examples/web, on ${currentRuntimeName}`, () => {
     }
   }, 120_000)
 
-  it("answers open requests before it stops", async () => {
+  it("answers open requests before it stops, also if the signal comes twice", async () => {
     const port = await freePort(1000)
     const server = new Server("web/main.ts", String(port))
     const agent = new Agent({ keepAlive: true })
@@ -70,9 +70,10 @@ describe(`examples/web, on ${currentRuntimeName}`, () => {
 
       const ended = server.stop()
       while (!(await refuses())) await new Promise((resolve) => setTimeout(resolve, 10))
+      const endedAgain = server.stop()
       for (const { sent } of begun) sent.end("1}")
       assert.deepStrictEqual(await Promise.all(begun.map(({ answered }) => answered)), begun.map(() => 200))
-      assert.strictEqual(await ended, 0, server.output)
+      assert.deepStrictEqual(await Promise.all([ended, endedAgain]), [0, 0], server.output)
     } finally {
       agent.destroy()
       await server.stop()
