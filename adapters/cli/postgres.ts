@@ -51,8 +51,8 @@ export const databaseAt = (address: string): Effect.Effect<Database, SnapshotSto
 
 export const isAddress = (text: string | undefined): text is string => /^postgres(ql)?:\/\//i.test(text ?? "")
 
-/** The part of an address between its scheme and its last `@`. */
-const userOf = (address: string): string => /^[^:]*:\/\/(.*)@/s.exec(address)?.[1] ?? ""
+/** The part of an address between its scheme and its last `@` before the query. */
+const userOf = (address: string): string => /^[^:]*:\/\/(.*)@/s.exec(address.replace(/\?\w+=.*/s, ""))?.[1] ?? ""
 
 /** Whether parts of the password would be read as the host or the database, which errors name. */
 export const isAmbiguous = (address: string): boolean => /[/?#]/.test(userOf(address))

@@ -13,6 +13,8 @@ import { openSqlite } from "../../adapters/sql/sqlite.ts"
 import { needing } from "../support/needs.ts"
 import { sworm } from "../observe/command.ts"
 import { type Server, startServer, withPostgres } from "../postgres/servers.ts"
+import { depositWith, startWith } from "../setup/nodes.ts"
+import { newFile } from "../setup/support.ts"
 
 const TIMEOUT_MS = 180_000
 /** More than a batch. */
@@ -220,12 +222,24 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
       assert.deepStrictEqual(yield* inPostgres(url, "SELECT 1 FROM pg_tables WHERE tablename LIKE 'sworm%'"), [])
     }), TIMEOUT_MS)
 
+  tests.live("takes tables on which a node has run without data, once it has stopped", () =>
+    Effect.gen(function* () {
+      const [{ url }, file] = [yield* makeBoth(), yield* newFile]
+      yield* depositWith({ database: file }, 5)
+      const refusal = yield* Effect.scoped(Effect.andThen(startWith({ database: url }), refusalOf(copy(file, url))))
+      assert.include(refusal, "nodes use the database")
+      yield* copy(file, url)
+      assert.strictEqual(yield* depositWith({ database: url }, 1), 6)
+    }), TIMEOUT_MS)
+
   tests.live("never prints a password", () =>
     Effect.gen(function* () {
       const { file } = yield* makeBoth()
       const at = (password: string) => `postgres://nobody:${password}@127.0.0.1:${server.port}/postgres`
       const cases = [
         [[file, at("hunter2")], 1, /nobody/],
+        [[file, `${at("hunter2")}?application_name=me@host`], 1, /nobody/],
+        [[file, at("12?hunter2=hunter2")], 1, /%3F/],
         [[at("hunter2"), file], 2, /Give the file/],
         [[file, file, at("hunter2")], 2, /Give the file/],
         [[file, at("12/hunter2")], 2, /%2F/],
@@ -237,6 +251,6 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
         assert.match(out + err, text)
         assert.strictEqual(code, expected)
       }
-      assert.strictEqual(withoutPassword("a%40b a@b c", `${at("a%40b")}?password=c`), "… … …")
+      assert.strictEqual(withoutPassword("a%40b a@b c", `${at("a%40b")}?password=c&user=me@host`), "… … …")
     }), TIMEOUT_MS)
 })

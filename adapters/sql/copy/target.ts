@@ -18,6 +18,9 @@ const DELETED_AT_ONCE = 5000
 /** Rows of `about` that describe the tables of one database, and are not copied. */
 const OWN_ROWS: ReadonlyArray<string> = ["version", "neededVersion", "copy"]
 
+/** Selects the mark of the cluster that uses the store. The last node to shut down removes it. */
+const IS_MARK = "sworm = '' AND name = 'used by cluster'"
+
 export const OTHER_DATA = "copy into another database, or give the tables another prefix"
 
 type AboutRow = readonly [key: string, value: string]
@@ -45,7 +48,7 @@ export class CopyTarget {
     this.isComplete = run === COMPLETE && about.get("id") === id
   }
 
-  /** Creates the tables if they are missing. Fails unless they are empty, or have the store with this `about`. */
+  /** Creates the tables if they are missing. Fails if they have names, states or nodes of another store than that of this `about`. */
   static open(
     database: Database,
     tables: Tables,
@@ -64,9 +67,20 @@ export class CopyTarget {
       }
       const target = new CopyTarget(database, tables, about, source.get("id")!)
       if (about.get("id") === source.get("id")) return target
+      const has = (table: string, condition: string) =>
+        Effect.map(
+          database.read({ sql: `SELECT 1 AS one FROM ${table} WHERE ${condition} LIMIT 1`, params: [] }),
+          (rows) => rows.length > 0
+        )
       for (const { name } of target.tables) {
-        if ((yield* database.read({ sql: `SELECT 1 AS one FROM ${name} LIMIT 1`, params: [] })).length === 0) continue
+        // rows without a sworm belong to a state, or are bookkeeping that every start of a node writes
+        if (!(yield* has(name, "length(sworm) > 0"))) continue
         const detail = `the database has the data of another store in ${name}, and nothing was changed: ${OTHER_DATA}`
+        return yield* new SnapshotStoreError({ detail })
+      }
+      if (yield* has(tables.snapshots, IS_MARK)) {
+        const detail = "nodes use the database, or have not shut down cleanly, and nothing was changed: " +
+          `stop them, or ${OTHER_DATA}`
         return yield* new SnapshotStoreError({ detail })
       }
       return target
