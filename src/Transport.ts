@@ -72,7 +72,7 @@ export interface Transport {
   readonly present?: ((run: Run) => void) | undefined
   /**
    * Returns the version of the protocol on the direct connection to a node. Without this function, nodes of older releases are
-   * not refused.
+   * not refused, and a node doesn't notice that its strict store is a copy.
    */
   readonly versionWith?: ((node: string) => number | undefined) | undefined
 }

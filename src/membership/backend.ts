@@ -49,7 +49,7 @@ export interface Members {
   readonly everyone: () => ReadonlyArray<MemberRecord>
   readonly isGone: (section: SectionId) => boolean
   readonly self: () => MemberRecord
-  /** Why this node stays outside its cluster, if it does: another run has its id, or the cluster has an older release. */
+  /** Why this node stays outside its cluster, if it does: another run has its id, for example. */
   readonly outside?: (() => string | undefined) | undefined
   /** Publishes a change of this node's own member entry. */
   readonly announce: (change: Announcement) => void
@@ -255,6 +255,8 @@ export interface EngineEvents {
   readonly fork: (effect: Effect.Effect<unknown>) => void
   /** Absent if the transport doesn't tell versions. */
   readonly releases?: ReleaseChecks | undefined
+  /** Asks a node of a strict backend whether it lists this one as a member, as of a revision. `false` if it doesn't answer. */
+  readonly isListedBy?: ((node: string, revision: number) => Effect.Effect<boolean>) | undefined
 }
 
 /** Whether a node's release mixes with this one; `"silent"` if the node has not answered. */

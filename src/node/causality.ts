@@ -6,6 +6,10 @@ import { Effect } from "effect"
 import { asArray, asCount } from "../protocol/wire/reading.ts"
 import type { Causality } from "../membership/backend.ts"
 import type { Exchange } from "../messaging/requests/exchange.ts"
+import { Method } from "../messaging/requests/table.ts"
+
+/** Longer than the receiver waits for a revision. */
+const ASK_MS = 3000
 
 export const causal = (exchange: Exchange, causality: Causality): Exchange => ({
   ...exchange,
@@ -23,3 +27,10 @@ export const causal = (exchange: Exchange, causality: Causality): Exchange => ({
       )
     })
 })
+
+/** Asks whether `node` lists `self` as a member. It doesn't wait for the response's revision: a joining node has no watch yet. */
+export const askIfListed = (exchange: Exchange, self: string, node: string, revision: number): Effect.Effect<boolean> =>
+  exchange.ask(node, Method.condition.number, [revision, Method.condition.body.encode(false)], ASK_MS).pipe(
+    Effect.map((reply) => Method.condition.reply.decode(asArray(reply, 2)[1]).condition.sees[self] === "alive"),
+    Effect.orElseSucceed(() => false)
+  )

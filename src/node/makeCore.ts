@@ -31,7 +31,7 @@ import { Port } from "../util/port.ts"
 import { isInRealTime } from "../util/scheduler.ts"
 import { Signal } from "../util/signal.ts"
 import { Topic } from "../util/topic.ts"
-import { causal } from "./causality.ts"
+import { askIfListed, causal } from "./causality.ts"
 import { Core } from "./core.ts"
 import { Memory } from "./memory.ts"
 import { OlderNodes } from "./olderNodes.ts"
@@ -44,7 +44,7 @@ import { forkInScope } from "../util/forkInScope.ts"
 export type MakeBackend<E, R> = (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>
 
 /** The events of a backend that concern other rooms than the directory. */
-export type BackendListener = Omit<EngineEvents, "fork" | "lookAgain" | "arrivals" | "releases">
+export type BackendListener = Omit<EngineEvents, "fork" | "lookAgain" | "arrivals" | "releases" | "isListedBy">
 
 /** Callbacks of calls: questions about a name that the directory doesn't find, and reports. */
 export interface CallsListener extends Required<Pick<Locator, "locate" | "whyNot" | "trouble">> {
@@ -99,7 +99,8 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
     fork
   })
   const events = { ...eventsFor(directory, ports.backend, releases), fork, lookAgain: changed.emit, releases }
-  const backend = yield* Effect.provideService(makeBackend(events, options), Node, node)
+  const isListedBy: EngineEvents["isListedBy"] = (peer, revision) => askIfListed(exchange, node.id, peer, revision)
+  const backend = yield* Effect.provideService(makeBackend({ ...events, isListedBy }, options), Node, node)
   backendPort.connect(backend)
 
   const { authority, causality, convergence, members, sections } = backend

@@ -1,11 +1,33 @@
-/** Mutants of durable names beside a strict backend. */
+/** Mutants of a strict backend: of joining it, and of durable names beside it. */
 import { edit, type Mutant } from "./mutant.ts"
 
 const tests = "test/engine/storage/names/onStrictBackend.test.ts"
 const wakes = "test/engine/storage/names/strictWakes.test.ts"
+const copied = "test/etcd/copiedStore.test.ts"
 const beside = "src/storage/names/besideAuthority.ts"
 
 export const strictNameMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "copy-joins-original",
+    what: "a node on a copy of the store calls the original's nodes",
+    rule: "R13",
+    edits: edit("src/membership/strict/session.ts", "if (!members.self().synced) yield*", "if (false) yield*"),
+    test: [copied, "processes alone"]
+  },
+  {
+    id: "returning-nodes-wait",
+    what: "a node that has lost its lease waits until a member sees it",
+    rule: "R13",
+    edits: edit("src/membership/strict/session.ts", "if (!members.self().synced) yield*", "yield*"),
+    test: [copied, "after a lost lease"]
+  },
+  {
+    id: "joining-nodes-wait",
+    what: "nodes that restart together wait until another sees them",
+    rule: "R13",
+    edits: edit("src/membership/strict/admission.ts", "!synced && id === peer.id", "false && id === peer.id"),
+    test: [copied, "all restart"]
+  },
   {
     id: "read-before-owning",
     what: "a registration reads the stored state before its node owns the name",

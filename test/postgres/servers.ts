@@ -1,7 +1,7 @@
 /** Real PostgreSQL servers for tests, each with its own folder, on 127.0.0.1. */
 import { Effect, type Scope } from "effect"
 import { Buffer } from "node:buffer"
-import { type ChildProcess, spawn, spawnSync } from "node:child_process"
+import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process"
 import { chmodSync, chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs"
 import { connect } from "node:net"
 import { tmpdir } from "node:os"
@@ -177,3 +177,11 @@ export const startServer = (options: ServerOptions = {}): Effect.Effect<Server, 
 
 export const withSearchPath = (url: string, path: string): string =>
   `${url}?options=${encodeURIComponent(`-c search_path=${path}`)}`
+
+/** Restores a dump of a database into a new one on its server, and returns that one's address. */
+export const restoredDump = (url: string): string => {
+  const copy = Object.assign(new URL(url), { pathname: "/restored" }).href
+  psql(url, "CREATE DATABASE restored")
+  execFileSync(join(programs()!, "psql"), ["-Xq", copy], { input: execFileSync(join(programs()!, "pg_dump"), [url]) })
+  return copy
+}

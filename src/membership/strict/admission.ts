@@ -1,14 +1,15 @@
 /**
  * Keeps a node out of the cluster while another run with its id is alive (PROTOCOL R15), since names are assigned to ids.
- * Also keeps it out of a cluster that has a node of an older release, unless this release runs there already.
+ * Also keeps it out of a cluster that has a node of an older release, unless this release runs there already, and away
+ * from the nodes of another store, which a copy of that store lists as members.
  */
 import { Effect } from "effect"
-import type { ReleaseChecks } from "../backend.ts"
+import type { EngineEvents } from "../backend.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 import { ALIVE_MS, isSameId } from "../../protocol/rules/runs.ts"
 import { olderRelease } from "../../protocol/rules/versions.ts"
-import type { Transport } from "../../Transport.ts"
+import type { Peer, Transport } from "../../Transport.ts"
 import { warn } from "../../util/log.ts"
 import { decodeMember, type Layout } from "./layout.ts"
 import { listAll } from "./listing.ts"
@@ -16,13 +17,24 @@ import type { SharedStore, StoreError } from "./sharedStore.ts"
 
 const LOOK_AGAIN_MS = 1000
 
+const UNCONFIRMED = "No member sees this node: its store may be a copy of theirs, or they can't reach it. " +
+  "This node joins once a member sees it, or their leases have ended in its store"
+
 export interface AdmissionParts {
   readonly store: SharedStore
   readonly layout: Layout
   readonly transport: Transport
-  readonly releases: ReleaseChecks | undefined
+  readonly events: Pick<EngineEvents, "releases" | "isListedBy">
   readonly self: SectionId
 }
+
+/**
+ * Whether a dial to a member leads to this peer, which may have got the member's id or address after a copy was made. A peer
+ * that is joining this store doesn't count, since it sees no members yet.
+ */
+const answersForMember = (peer: Peer, members: ReadonlyArray<MemberRecord>): boolean =>
+  members.some(({ address, id, synced }) => synced && (id === peer.id || address === peer.address)) &&
+  !members.some(({ boot, id, synced }) => !synced && id === peer.id && boot === peer.boot)
 
 export class Admission {
   readonly #parts: AdmissionParts
@@ -67,6 +79,27 @@ export class Admission {
     this.#wasAdmitted = true
   })
 
+  /**
+   * Completes when a peer has seen this node's member key, written at `revision`, which proves that both use one store. In a
+   * copy of a store nobody renews the original's leases, so this also completes when the keys of the reached members are gone.
+   */
+  readonly confirmStore = Effect.fnUntraced({ self: this }, function* (this: Admission, revision: number) {
+    const { events: { isListedBy, releases }, transport } = this.#parts
+    // the probes for older releases have connected this node to the members
+    if (releases === undefined || isListedBy === undefined || transport.peers().length === 0) return
+    const ask = ({ id }: Peer) => Effect.filterOrFail(isListedBy(id, revision), (isListed) => isListed)
+    let members = yield* this.#members
+    const reached = transport.peers().filter((peer) => answersForMember(peer, members))
+    for (let round = 0; reached.some((peer) => answersForMember(peer, members)); round++) {
+      if (round === 1) yield* warn(UNCONFIRMED)
+      const peers = transport.peers()
+      if (peers.length > 0 && (yield* Effect.isSuccess(Effect.raceAll(peers.map(ask))))) return
+      members = yield* Effect.delay(this.#members, LOOK_AGAIN_MS)
+    }
+    // while this node is connected to them, they refuse a node of their own that has its id
+    for (const { id } of reached) transport.disconnect(id, "it is no member in this node's store")
+  })
+
   /** The other members that listen on an address. */
   readonly #members: Effect.Effect<ReadonlyArray<MemberRecord>, StoreError> = Effect.gen({ self: this }, function* () {
     const { layout, self, store } = this.#parts
@@ -84,7 +117,7 @@ export class Admission {
 
   /** Returns the id of an older member. One that doesn't answer now is drained when it does. */
   #findOlder(members: ReadonlyArray<MemberRecord>): Effect.Effect<string | undefined> {
-    const { releases, self, transport } = this.#parts
+    const { events: { releases }, self, transport } = this.#parts
     if (releases === undefined) return Effect.undefined
     const others = members.filter(({ id }) => id !== nodeOf(self))
     for (const { address, id } of others) transport.learn(id, address)

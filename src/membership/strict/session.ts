@@ -14,6 +14,7 @@ import { Cause, Deferred, Effect, Latch, Stream } from "effect"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { warn } from "../../util/log.ts"
 import { backOff } from "../../util/backOff.ts"
+import type { Admission } from "./admission.ts"
 import type { Commits, MemberKey } from "./commits.ts"
 import { encodeMember, type Layout } from "./layout.ts"
 import { listAll } from "./listing.ts"
@@ -33,8 +34,7 @@ export interface SessionParts {
   readonly authority: StoreAuthority
   readonly members: StoreMembers
   readonly leaseClock: LeaseClock
-  /** Completes when this node may join. */
-  readonly admitted: Effect.Effect<void, StoreError>
+  readonly admission: Admission
   readonly self: SectionId
   readonly ttlSeconds: number
   readonly onTrouble: (error: StoreError) => void
@@ -105,9 +105,9 @@ export class StoreSession {
    * lasts.
    */
   readonly #runOne: Effect.Effect<void, StoreError> = Effect.suspend(() => {
-    const { store, members, admitted, authority, onChange, sections, leaseClock, ttlSeconds } = this.#parts
+    const { store, members, admission, authority, onChange, sections, leaseClock, ttlSeconds } = this.#parts
     return Effect.gen({ self: this }, function* () {
-      yield* admitted
+      yield* admission.awaited
       this.#lost = Deferred.makeUnsafe<void>()
       // the earlier lease may still exist, and the keys bound to it would end with it
       if (this.#lease !== undefined) yield* Effect.ignore(store.revoke(this.#lease))
@@ -144,6 +144,8 @@ export class StoreSession {
         then: [{ put: member, value: encodeMember(members.self()), options: { lease } }]
       })
       if (!put.succeeded) return
+      // a node that returns after an outage of the store must not wait for members that are still cut off
+      if (!members.self().synced) yield* this.#parts.admission.confirmStore(put.revision)
       this.#memberKey = { revision: put.revision }
       commits.clear()
       authority.forgetAll()

@@ -76,7 +76,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
     const { address } = transport
     const warnRarely = rareWarnings(nowMs, events.fork)
     const trouble = (error: StoreError): void => warnRarely("trouble", error.message)
-    const admission = new Admission({ store, layout, transport, releases: events.releases, self: section })
+    const admission = new Admission({ store, layout, transport, events, self: section })
     const members = new StoreMembers({
       outside: () => admission.outside,
       self: { id, boot, incarnation: 0, status: "alive", address, synced: false, labels, cordoned: options.cordoned },
@@ -141,7 +141,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       sections,
       authority,
       members,
-      admitted: admission.awaited,
+      admission,
       self: section,
       onTrouble: trouble,
       onChange: events.lookAgain,
