@@ -7,9 +7,10 @@
  * - A branch that is cut off still gets the results that it is owed (`owedResults.ts`). All others wait meanwhile.
  * - When no step is under way, the pass is at rest, and its owner decides what becomes of the waiting branches.
  */
-import { Clock, Context, type Duration, Effect, Fiber, Scheduler } from "effect"
+import { Clock, Context, Duration, Effect, Fiber, Scheduler } from "effect"
 import { WebCrypto } from "effect/crypto"
-import { type BranchFiber, OwedResults } from "./owedResults.ts"
+import { type BranchFiber, FiberTree } from "./fibers.ts"
+import { OwedResults } from "./owedResults.ts"
 
 /** Results that are handed out before other work gets a turn. */
 const SLICE = 200
@@ -39,16 +40,19 @@ const CurrentStep = Context.Reference<RunningStep | undefined>("sworm/workflow/C
   defaultValue: () => undefined
 })
 
+export const isInStep = (fiber: BranchFiber): boolean => fiber.getRef(CurrentStep) !== undefined
+
 export interface BranchesParts {
   /** The position of a result in the journal. */
   readonly indexOf: (key: string) => number | undefined
   readonly onRest: (trouble: string | undefined) => void
+  /** Runs a sleep outside steps, which may be a timeout. */
+  readonly sleep: (fiber: BranchFiber, ms: number, timer: Effect.Effect<void>) => Effect.Effect<void>
 }
 
 export class Branches {
-  readonly owed: OwedResults = new OwedResults(() => this.#advanceSoon())
-  /** Number of sleeps outside steps that have ended. Each may be a timeout. */
-  endedSleeps = 0
+  readonly fibers: FiberTree = new FiberTree()
+  readonly owed: OwedResults = new OwedResults(this.fibers, () => this.#advanceSoon())
   readonly #parts: BranchesParts
   readonly #waiting = new Map<string, Set<WaitingBranch>>()
   /** Branches whose results are stored; the earliest is the last, once it is sorted. */
@@ -89,10 +93,15 @@ export class Branches {
           return hashed
         }
         const clock = Context.get(context, Clock.Clock)
-        const sleep = (duration: Duration.Duration) => Effect.andThen(clock.sleep(duration), this.#behindOwed)
+        const sleep = (duration: Duration.Duration) =>
+          Effect.withFiber((fiber) =>
+            isInStep(fiber) || !Duration.isFinite(duration)
+              ? clock.sleep(duration)
+              : this.#parts.sleep(fiber, Duration.toMillis(duration), clock.sleep(duration))
+          )
         return body.pipe(
           // Effect has supervisors since 4.1.2. Without one, no interruption is postponed
-          "withSupervisor" in Effect ? Effect.withSupervisor(this.owed.supervisor) : (same) => same,
+          "withSupervisor" in Effect ? Effect.withSupervisor(this.fibers.supervisor) : (same) => same,
           Effect.provideService(Clock.Clock, replacing(clock, "sleep", sleep)),
           Effect.provideService(
             WebCrypto.WebCrypto,
@@ -114,9 +123,7 @@ export class Branches {
   }
 
   /** Ends a sleep of the body after the results that are owed, so that a timeout loses against an activity that has ended. */
-  readonly #behindOwed: Effect.Effect<void> = Effect.withFiber((fiber) => {
-    if (fiber.getRef(CurrentStep) !== undefined) return Effect.void
-    this.endedSleeps++
+  readonly behindOwed: Effect.Effect<void> = Effect.withFiber((fiber) => {
     const waits = this.owed.waitsOf(fiber)
     if (waits.length === 0) return Effect.void
     return Effect.acquireUseRelease(

@@ -4,7 +4,7 @@ import { type Workflow, WorkflowEngine } from "effect/workflow"
 import { Log, type Placement, Process, type Sworm, SwormError } from "../../mod.ts"
 import { ActivityConcurrency } from "./annotations.ts"
 import { executeChild, interruptChildren } from "./children.ts"
-import { deferredKey, JOURNAL_FULL, signalledKey, wordsFor } from "./entries.ts"
+import { childKey, deferredKey, discardedKey, JOURNAL_FULL, signalledKey, wordsFor } from "./entries.ts"
 import { Execution, type Interrupt, NOT_STARTED } from "./execution.ts"
 import { handlers } from "./handlers.ts"
 import { Insisting, refuse } from "./retry.ts"
@@ -39,7 +39,10 @@ const makeExecute = (messenger: Messenger) =>
   Effect.fnUntraced(
     function* (workflow: Workflow.Any, options: ExecuteOptions): Effect.fn.Return<AnyResult | undefined> {
       const pass = yield* currentPass
-      if (pass !== undefined) return yield* executeChild(messenger, pass, workflow, options)
+      if (pass !== undefined) {
+        const key = (options.discard ? discardedKey : childKey)(workflow._tag, options.executionId)
+        return yield* pass.timeouts.step(key, executeChild(messenger, pass, workflow, options))
+      }
       while (true) {
         const started = yield* messenger.start(workflow, options, null)
         if (options.discard) return undefined
@@ -62,11 +65,11 @@ const slotsOf = ({ _tag, annotations }: Workflow.Any): Effect.Effect<Semaphore.S
 
 /** Sends a signal to another execution, unless an earlier pass has. */
 const once = (pass: Pass, target: string, signal: Effect.Effect<boolean>): Effect.Effect<boolean> => {
-  const { branches, journal } = pass
-  const marked = Effect.tap(signal, (isStored) => isStored ? journal.record(signalledKey(target), "null") : Effect.void)
-  return journal.get(signalledKey(target)) !== undefined
-    ? Effect.succeed(true)
-    : branches.step(Effect.andThen(beforeNewStep(pass), marked))
+  const { branches, journal, timeouts } = pass
+  const key = signalledKey(target)
+  const marked = Effect.tap(signal, (isStored) => isStored ? journal.record(key, "null") : Effect.void)
+  const send = branches.step(Effect.andThen(beforeNewStep(pass), marked))
+  return timeouts.step(key, journal.get(key) === undefined ? send : Effect.succeed(true))
 }
 
 /** The secrets of the deferred that is being completed: effect passes its exit on without the schema. */

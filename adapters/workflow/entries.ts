@@ -50,8 +50,14 @@ export const markedChildren = (
 /** The mark of a signal to another execution. */
 export const signalledKey = (target: string): string => `m/${target}`
 
-/** The mark of an activity that a timeout has cut off (`timeouts.ts`). */
-export const cutOffKey = (key: string, count: number): string => `m//${count}/${key}`
+/** The mark of a call of a step that a timeout has cut off (`timeouts.ts`). */
+export const cutOffKey = (call: string): string => `m//${call}`
+
+/** The mark that revokes that of `cutOffKey`. */
+export const retriedKey = (call: string): string => `m//r/${call}`
+
+/** The name of a sleep that follows a step. */
+export const pauseKey = (key: string): string => `z/${key}`
 
 /** Whether an entry is no step. */
 export const isMark = (key: string): boolean => key.startsWith("b/") || key.startsWith("m/")
@@ -93,6 +99,9 @@ export const RETRY = "Activity.retry/"
 
 /** The beginning of the names of effect's durable clocks, both as deferreds and as activities. */
 export const CLOCK = "DurableClock/"
+
+/** The beginning of the names of the durable clocks that replace timeouts. */
+export const TIMEOUT = "Effect.timeout/"
 
 export interface StepName {
   readonly kind: "activity" | "clock" | "deferred" | "child"

@@ -5,13 +5,12 @@
  * interruption at the end of that region, before the result. So this wraps `interruptUnsafe` of the branch's fiber. It wraps that of
  * its ancestors, too: the compensation may enclose a timeout, a race or `Effect.all`, which fork.
  */
-import { Effect, Fiber, Latch, type Supervisor } from "effect"
-
-export type BranchFiber = Fiber.Fiber<unknown, unknown>
+import { Effect, Fiber, Latch } from "effect"
+import type { BranchFiber, FiberTree } from "./fibers.ts"
 
 export class OwedResults {
   readonly #onChange: () => void
-  readonly #parents = new WeakMap<BranchFiber, BranchFiber | undefined>()
+  readonly #fibers: FiberTree
   readonly #guarded = new WeakSet<BranchFiber>()
   /** The fibers that are owed a result. Each latch opens when its fiber has got it. */
   readonly #owed = new Map<BranchFiber, Latch.Latch>()
@@ -21,39 +20,19 @@ export class OwedResults {
   #waiting: ReadonlySet<BranchFiber> | undefined
   #isClosed = false
 
-  constructor(onChange: () => void) {
+  constructor(fibers: FiberTree, onChange: () => void) {
+    this.#fibers = fibers
     this.#onChange = onChange
-  }
-
-  readonly supervisor: Supervisor.Supervisor = {
-    // a race names no parent
-    onStart: (fiber, parent) => this.#parents.set(fiber, parent ?? Fiber.getCurrent()),
-    onEnd: (fiber) => this.#parents.delete(fiber),
-    onBlock: () => {},
-    onUnblock: () => {}
   }
 
   get isPostponing(): boolean {
     return this.#postponed.size > 0
   }
 
-  /** Returns a fiber and its ancestors within the workflow. */
-  #lineOf(fiber: BranchFiber): ReadonlyArray<BranchFiber> {
-    const line: Array<BranchFiber> = []
-    for (
-      let at: BranchFiber | undefined = fiber;
-      at !== undefined && this.#parents.has(at);
-      at = this.#parents.get(at)
-    ) {
-      line.push(at)
-    }
-    return line
-  }
-
   /** Notes that a fiber is owed a result, until the end of the `settling` effect that it runs. */
   owe(fiber: BranchFiber): void {
     this.#owed.set(fiber, Latch.makeUnsafe(false))
-    for (const one of this.#lineOf(fiber)) if (!this.#guarded.has(one)) this.#guard(one)
+    for (const one of this.#fibers.lineOf(fiber)) if (!this.#guarded.has(one)) this.#guard(one)
   }
 
   settling<A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
@@ -86,12 +65,13 @@ export class OwedResults {
 
   /** Whether an interruption waits for the result that this fiber is owed. */
   isUrgent(fiber: BranchFiber | undefined): boolean {
-    return fiber !== undefined && this.#owed.has(fiber) && this.#lineOf(fiber).some((one) => this.#postponed.has(one))
+    return fiber !== undefined && this.#owed.has(fiber) &&
+      this.#fibers.lineOf(fiber).some((one) => this.#postponed.has(one))
   }
 
   /** Returns a wait for each result that is owed now; none within a step that is owed one, which would wait for itself. */
   waitsOf(fiber: BranchFiber): ReadonlyArray<Effect.Effect<void>> {
-    if (this.#isClosed || this.#lineOf(fiber).some((one) => this.#owed.has(one))) return []
+    if (this.#isClosed || this.#fibers.lineOf(fiber).some((one) => this.#owed.has(one))) return []
     return Array.from(this.#owed.values(), (latch) => latch.await)
   }
 
@@ -104,7 +84,7 @@ export class OwedResults {
 
   /** Delivers the interruptions that wait for no result. Returns whether there were any. */
   deliver(): boolean {
-    const waiting = new Set(this.#isClosed ? [] : [...this.#owed.keys()].flatMap((fiber) => this.#lineOf(fiber)))
+    const waiting = new Set(this.#isClosed ? [] : [...this.#owed.keys()].flatMap((fiber) => this.#fibers.lineOf(fiber)))
     const due = [...this.#postponed].filter(([fiber]) => !waiting.has(fiber))
     this.#waiting = waiting
     for (const [fiber, interrupt] of due) {

@@ -16,6 +16,7 @@ import type { RunningActivities } from "./leaving.ts"
 import { change, type ExecutionSelf } from "./turns.ts"
 import { type AnyExit, type AnyResult, codecsOf, stuckResult } from "./values.ts"
 import { Branches } from "./branches.ts"
+import { Timeouts } from "./timeouts.ts"
 
 export type Instance = WorkflowEngine.WorkflowInstance["Service"]
 
@@ -88,8 +89,9 @@ export class Pass implements CallingPass {
   readonly sources: Map<string, ResultSource> = new Map()
   /** The children that it has asked for and that an interrupt reaches, by the keys of their results. */
   readonly children: Map<string, Parent> = new Map()
-  /** How often a timeout has cut off each activity. */
-  readonly cutOffs: Map<string, number> = new Map()
+  readonly timeouts: Timeouts
+  /** How often it has suspended its waiting branches. */
+  suspensions = 0
   startMs = 0
   readonly #interrupted = Latch.makeUnsafe(false)
   /** The instance of a suspended branch whose result has come, while others go on. */
@@ -128,11 +130,14 @@ export class Pass implements CallingPass {
     this.branches = new Branches({
       indexOf: (key) => journal.known.indexes.get(key),
       onRest: (trouble) => {
-        if (trouble !== undefined && !this.isStopping) this.#getStuck(trouble)
+        if (trouble !== undefined && !this.isStopping) return this.#getStuck(trouble)
+        if (this.timeouts.makeDurable()) return
         // effect can't suspend a finalizer
-        else if (!this.isCompensating) this.#suspendBranches()
-      }
+        if (!this.isCompensating) this.#suspendBranches()
+      },
+      sleep: (fiber, ms, timer) => this.timeouts.sleep(fiber, ms, timer)
     })
+    this.timeouts = new Timeouts(this)
     self.held.awaited = () => this.branches.awaitedKeys
   }
 
@@ -219,14 +224,22 @@ export class Pass implements CallingPass {
    */
   #suspendBranches(): void {
     const body = this.#body
-    if (!this.#hasFailedBranch || body === undefined) return this.branches.resume("missed")
+    if (!this.#hasFailedBranch || body === undefined) {
+      this.suspensions++
+      return this.branches.resume("missed")
+    }
     if (!this.isStopping) return
     this.#body = undefined
     this.instance.suspended = true
     body.interruptUnsafe()
   }
 
-  #observe(fiber: Fiber.Fiber<unknown, unknown>): void {
+  isBody(fiber: Fiber.Fiber<unknown, unknown>): boolean {
+    return fiber === this.#body
+  }
+
+  /** Watches a branch for its failure. */
+  observe(fiber: Fiber.Fiber<unknown, unknown>): void {
     if (fiber === this.#body) this.#hasFailedBranch = false
     else if (!this.#observed.has(fiber)) {
       this.#observed.add(fiber)
@@ -250,7 +263,7 @@ export class Pass implements CallingPass {
   awaitResult(key: string): Effect.Effect<boolean> {
     return Effect.withFiber((fiber) => {
       if (this.#isAbandoned) return Effect.interrupt
-      this.#observe(fiber)
+      this.observe(fiber)
       // the fiber of the body is in no race
       if (fiber === this.#body && this.journal.get(key) !== undefined) return Effect.succeed(true)
       const wait = (why: string | undefined) => this.#isAbandoned ? Effect.interrupt : this.branches.wait(key, why)
@@ -342,8 +355,10 @@ export class Pass implements CallingPass {
     this.#fiber = yield* Effect.forkDetach(traced)
     this.#fiber.addObserver((exit) => exit._tag === "Failure" && this.#getStuck("a finalizer has interrupted itself"))
     const outcome = yield* Deferred.await(this.#outcome)
-    const { stuckAt } = this.failures
-    return outcome.status === "Stuck" ? { ...outcome, stuckAt: stuckAt ? encodeEntry(stuckAt.entry) : "" } : outcome
+    if (outcome.status !== "Stuck") return outcome
+    const { body, stuckAt } = this.failures
+    if (body._tag === "Failure" && !this.#isAbandoned) yield* this.timeouts.revokeUnhandled
+    return { ...outcome, stuckAt: stuckAt ? encodeEntry(stuckAt.entry) : "" }
   })
 
   #outcomeOfBody(): Effect.Effect<PassOutcome, never, WorkflowEngine.WorkflowEngine | WorkflowEngine.WorkflowInstance> {

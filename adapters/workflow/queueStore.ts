@@ -131,11 +131,13 @@ const whyLost = (queues: QueuesClient, name: string): Effect.Effect<string | und
     return `its job ${name} was ${status === "Failed" ? "given up" : "removed"}. A resume offers it again`
   })
 
+const jobKey = (queue: string, id: string): string => deferredKey(`${queue}/${id}`)
+
 const makeOffer = (queues: QueuesClient, insisting: Insisting): QueueStoreService["offer"] =>
   Effect.fnUntraced(function* ({ deduplicate, delay, element: value, id, name }) {
     const pass = yield* currentPass
     const isJob = pass !== undefined && name.startsWith(DURABLE_QUEUE)
-    const key = deferredKey(`${name}/${id}`)
+    const key = jobKey(name, id)
     // after an interrupt, a worker would begin it after the compensations. The workflow waits for it next, and ends there
     if (isJob && (pass.isStopping || pass.journal.get(key) !== undefined)) return
     const element = yield* Effect.catch(stringify(value), (why) => {
@@ -185,8 +187,16 @@ export const makeQueueStore = Effect.fnUntraced(function* (
   insisting: Insisting
 ): Effect.fn.Return<QueueStoreService, never, QueueSworm | Scope.Scope> {
   const queues = yield* Queues
+  const offer = makeOffer(queues, insisting)
   return {
-    offer: makeOffer(queues, insisting),
+    offer: (item) =>
+      Effect.flatMap(
+        currentPass,
+        (pass) =>
+          pass !== undefined && item.name.startsWith(DURABLE_QUEUE)
+            ? pass.timeouts.step(begunKey(jobKey(item.name, item.id)), offer(item))
+            : offer(item)
+      ),
     take: makeTake(queues, insisting, yield* Effect.scope),
     cleanup: makeCleanup(queues)
   }

@@ -5,11 +5,10 @@ import { markOf, NEXT_CLOCKS } from "./clocks.ts"
 import { activityKey, begunKey, CLOCK, deferredKey, type EntryNotes, JOURNAL_FULL, RETRY, wordsFor } from "./entries.ts"
 import { defectsOf, nameError, placeOf } from "./failures.ts"
 import { holdingSuspension } from "./holding.ts"
-import type { BranchFiber } from "./owedResults.ts"
+import type { BranchFiber } from "./fibers.ts"
 import { CurrentPass } from "./retry.ts"
 import { type Instance, Pass, whySuspended } from "./pass.ts"
 import { secretsOfResult, withoutSecrets } from "./secrets.ts"
-import { repeatingTimeouts } from "./timeouts.ts"
 import { append, hasRoom } from "./turns.ts"
 import { beforeNewStep } from "./undoing.ts"
 import {
@@ -33,10 +32,13 @@ export const currentPass: Effect.Effect<Pass | undefined> = Effect.map(
   (pass) => pass instanceof Pass ? pass : undefined
 )
 
-const inPass = <A, R>(step: (pass: Pass) => Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
+const inPass = <A, R>(
+  key: string,
+  step: (pass: Pass, key: string) => Effect.Effect<A, never, R>
+): Effect.Effect<A, never, R> =>
   Effect.flatMap(currentPass, (pass) => {
     if (pass === undefined) return Effect.die(new Error("A step of a workflow has run outside its execution"))
-    return pass.isAbandoned ? Effect.interrupt : step(pass)
+    return pass.isAbandoned ? Effect.interrupt : pass.timeouts.step(key, step(pass, key))
   })
 
 /** Runs a step whose branch may be owed its result, up to the end of effect's own decoding. */
@@ -165,58 +167,68 @@ const inSlot = <R>(pass: Pass, slots: Semaphore.Semaphore, begin: Effect.Effect<
 }
 
 export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activity, attempt) =>
-  inPass(Effect.fnUntraced(function* (pass) {
-    const { branches, journal, registered: { slots } } = pass
-    const key = activityKey(activity.name, attempt)
-    const caller = yield* Effect.fiber
-    const isCompensation = pass.isCompensating && !(yield* IsInActivity)
-    if (journal.get(key) !== undefined) {
-      if (isSuccess(journal.get(key))) branches.owed.owe(caller)
-      const { exitSchemaPartial } = activity as unknown as Activity.Activity
-      yield* pass.awaitResult(key)
-      const exit = yield* readChecked(pass, key, activityExits, exitSchemaPartial)
-      pass.failures.seeStep(key, exit, isCompensation)
-      return new Workflow.Complete({ exit })
-    }
-    const isAlone = pass.isOnBody
-    const begin = beginActivity(pass, { key, activity, caller }, pass.isPastReplay)
-    if (!isAlone) yield* pass.untilReplayed
-    if (pass.isAbandoned) return yield* Effect.interrupt
-    const isFree = slots === undefined || (yield* IsInActivity) ||
-      [CLOCK, RETRY].some((own) => activity.name.startsWith(own))
-    const work = Effect.andThen(beforeNewStep(pass), isFree ? begin : inSlot(pass, slots, begin))
-    const result = yield* branches.step(isAlone ? work : repeatingTimeouts(pass, key, work), key)
-    if (result._tag === "Complete" ? !isAlone || pass.isAbandoned : pass.isStopping) yield* pass.awaitResult(key)
-    if (result._tag === "Complete") pass.failures.seeStep(key, result.exit, isCompensation)
-    return result
-  }))
+  inPass(
+    activityKey(activity.name, attempt),
+    Effect.fnUntraced(function* (pass, key) {
+      const { branches, journal, registered: { slots } } = pass
+      const caller = yield* Effect.fiber
+      const isCompensation = pass.isCompensating && !(yield* IsInActivity)
+      if (journal.get(key) !== undefined) {
+        if (isSuccess(journal.get(key))) branches.owed.owe(caller)
+        const { exitSchemaPartial } = activity as unknown as Activity.Activity
+        yield* pass.awaitResult(key)
+        const exit = yield* readChecked(pass, key, activityExits, exitSchemaPartial)
+        pass.failures.seeStep(key, exit, isCompensation)
+        return new Workflow.Complete({ exit })
+      }
+      const isAlone = pass.isOnBody
+      const begin = beginActivity(pass, { key, activity, caller }, pass.isPastReplay)
+      if (!isAlone) yield* pass.untilReplayed
+      if (pass.isAbandoned) return yield* Effect.interrupt
+      const isFree = slots === undefined || (yield* IsInActivity) ||
+        [CLOCK, RETRY].some((own) => activity.name.startsWith(own))
+      const work = Effect.andThen(beforeNewStep(pass), isFree ? begin : inSlot(pass, slots, begin))
+      const result = yield* branches.step(work, key)
+      if (result._tag === "Complete" ? !isAlone || pass.isAbandoned : pass.isStopping) yield* pass.awaitResult(key)
+      if (result._tag === "Complete") pass.failures.seeStep(key, result.exit, isCompensation)
+      return result
+    })
+  )
 
 export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferred) =>
-  inPass(Effect.fnUntraced(function* (pass) {
-    const key = deferredKey(deferred.name)
-    const { awaitedDeferreds } = yield* WorkflowEngine.WorkflowInstance
-    // a race only looks whether it is decided
-    const isAwaited = pass.journal.get(key) !== undefined || awaitedDeferreds.has(deferred.name)
-    // a replay gets the result of the winning activity from its race
-    if (deferred.name.startsWith(RACE) && isSuccess(pass.journal.get(key))) pass.branches.owed.owe(yield* Effect.fiber)
-    if (!isAwaited || !(yield* pass.awaitResult(key))) return Option.none()
-    const exit = yield* readChecked(pass, key, deferredExits, (deferred as DurableDeferred.AnyWithProps).exitSchema)
-    pass.failures.seeStep(key, exit, pass.isCompensating)
-    return Option.some(exit)
-  }))
+  inPass(
+    deferredKey(deferred.name),
+    Effect.fnUntraced(function* (pass, key) {
+      const { awaitedDeferreds } = yield* WorkflowEngine.WorkflowInstance
+      // a race only looks whether it is decided
+      const isAwaited = pass.journal.get(key) !== undefined || awaitedDeferreds.has(deferred.name)
+      if (deferred.name.startsWith(RACE)) pass.timeouts.beginRace(yield* Effect.fiber, key)
+      // a replay gets the result of the winning activity from its race
+      if (deferred.name.startsWith(RACE) && isSuccess(pass.journal.get(key))) {
+        pass.branches.owed.owe(yield* Effect.fiber)
+      }
+      if (!isAwaited || !(yield* pass.awaitResult(key))) return Option.none()
+      const exit = yield* readChecked(pass, key, deferredExits, (deferred as DurableDeferred.AnyWithProps).exitSchema)
+      pass.failures.seeStep(key, exit, pass.isCompensating)
+      return Option.some(exit)
+    })
+  )
 
 export const scheduleClock = ({ deferred, duration }: DurableClock.DurableClock): Effect.Effect<void> =>
-  inPass(Effect.fnUntraced(function* ({ branches, journal, self }) {
-    const key = deferredKey(deferred.name)
-    const { clocks } = journal.state
-    if (journal.get(key) !== undefined || clocks.some((clock) => clock.key === key) || !Duration.isFinite(duration)) {
-      return
-    }
-    if (journal.get(begunKey(key)) === undefined) {
-      const atMs = Math.ceil((yield* Clock.currentTimeMillis) + Duration.toMillis(duration))
-      yield* holdingSuspension(branches.step(journal.record(...markOf({ key, atMs }))))
-    } else if (clocks.length < NEXT_CLOCKS) {
-      // an earlier release has rung a clock, and has not taken the next one from the journal
-      yield* holdingSuspension(branches.step(journal.commit(append(self, []))))
-    }
-  }))
+  inPass(
+    begunKey(deferredKey(deferred.name)),
+    Effect.fnUntraced(function* ({ branches, journal, self }) {
+      const key = deferredKey(deferred.name)
+      const { clocks } = journal.state
+      if (journal.get(key) !== undefined || clocks.some((clock) => clock.key === key) || !Duration.isFinite(duration)) {
+        return
+      }
+      if (journal.get(begunKey(key)) === undefined) {
+        const atMs = Math.ceil((yield* Clock.currentTimeMillis) + Duration.toMillis(duration))
+        yield* holdingSuspension(branches.step(journal.record(...markOf({ key, atMs }))))
+      } else if (clocks.length < NEXT_CLOCKS) {
+        // an earlier release has rung a clock, and has not taken the next one from the journal
+        yield* holdingSuspension(branches.step(journal.commit(append(self, []))))
+      }
+    })
+  )

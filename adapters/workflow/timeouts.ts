@@ -1,38 +1,190 @@
 /**
- * Lets a replay repeat the timeout of an activity. One that is cut off has no result, so each replay would run it again, and might
- * then skip the fallback that has run in its place.
+ * Gives a timeout the same outcome in every replay.
+ *
+ * - A step that is cut off after a sleep beside it has ended gets a mark, before the fallback begins. A replay holds that step back,
+ *   even if its result has come since, and ends the sleep at the mark's place in the journal.
+ * - A timeout becomes a durable clock when the pass comes to rest, since a suspension would cancel it. The clock is named after a
+ *   step that waits, and rings even if all was in time. So a replay heeds it only at a step whose result is later or missing.
  */
-import { Clock, Effect } from "effect"
-import { cutOffKey } from "./entries.ts"
-import type { Pass } from "./pass.ts"
-import { REPLAY_MS } from "./undoing.ts"
+import { Effect } from "effect"
+import { type Branches, isInStep } from "./branches.ts"
+import { begunKey, CLOCK, cutOffKey, deferredKey, isReceived, pauseKey, retriedKey, TIMEOUT } from "./entries.ts"
+import type { BranchFiber } from "./fibers.ts"
+import type { Journal } from "./journal.ts"
+import { type EndedSleeps, type SiblingSleeps, type Sleep, Sleeps } from "./sleeps.ts"
 
-/** Limit of the marks of one activity, since `Effect.retry` repeats its key, and a replay waits for each timeout again. */
-const MAX_MARKS = 10
+/** A pass, as far as its timeouts depend on it. */
+export interface TimedPass {
+  readonly branches: Branches
+  readonly journal: Journal
+  readonly awaitsReplay: boolean
+  readonly isAbandoned: boolean
+  readonly isOver: boolean
+  readonly suspensions: number
+  isBody(fiber: BranchFiber): boolean
+  observe(fiber: BranchFiber): void
+}
 
-/**
- * Marks an activity that is cut off after a sleep of the body has ended. A replay holds it back for as long as that pass had run,
- * and begins it only if nothing has cut it off by then.
- */
-export const repeatingTimeouts = <A, R>(
-  pass: Pass,
-  key: string,
-  begin: Effect.Effect<A, never, R>
-): Effect.Effect<A, never, R> =>
-  Effect.suspend(() => {
-    const { branches, cutOffs, journal } = pass
-    const { endedSleeps } = branches
-    const count = cutOffs.get(key) ?? 0
-    const markKey = cutOffKey(key, count)
-    // a resume tries again, since the timeout may be why the execution was stuck
-    const mark = journal.state.review === "retry" ? undefined : journal.get(markKey)
-    return Effect.onInterrupt(mark === undefined ? begin : Effect.delay(begin, Number(mark) + REPLAY_MS), () => {
-      const isTimeout = branches.endedSleeps > endedSleeps && !pass.isAbandoned && !pass.awaitsReplay
-      if (!isTimeout || count === MAX_MARKS) return Effect.void
-      cutOffs.set(key, count + 1)
-      return Effect.flatMap(
-        Clock.currentTimeMillis,
-        (nowMs) => Effect.asVoid(journal.record(markKey, String(Math.max(0, nowMs - pass.startMs))))
+/** One call of a step. `Effect.retry` and loops call the same key many times. */
+interface StepCall {
+  readonly id: string
+  readonly key: string
+  readonly isRetried: boolean
+  readonly line: ReadonlyArray<BranchFiber>
+  readonly levels: ReadonlyArray<SiblingSleeps>
+}
+
+const clockKey = (name: string): string => deferredKey(CLOCK + name)
+const OWN_CLOCKS = clockKey(TIMEOUT)
+
+/** The timeouts around a call, each with the name that its clock gets from this call. */
+const timeoutsOf = ({ id, levels }: StepCall): ReadonlyArray<readonly [name: string, sleep: Sleep]> =>
+  levels.flatMap(({ timeouts }, level) =>
+    Array.from(timeouts, ([lane, sleep]) => [`${TIMEOUT}${level}.${lane}/${id}`, sleep] as const)
+  )
+
+export class Timeouts {
+  readonly #pass: TimedPass
+  readonly #sleeps: Sleeps
+  readonly #hasClocks: boolean
+  readonly #counts = new Map<string, number>()
+  readonly #pending = new Set<StepCall>()
+  /** The key of the latest stored race that each fiber has begun. */
+  readonly #races = new WeakMap<BranchFiber, string>()
+  /** The step that has ended last in each fiber or below it. */
+  readonly #latest = new WeakMap<BranchFiber, string>()
+  /** The calls that have timed out, and that no step has followed. */
+  #unhandled: Array<string> = []
+
+  constructor(pass: TimedPass) {
+    this.#pass = pass
+    this.#sleeps = new Sleeps(pass.branches)
+    this.#hasClocks = [...pass.journal.known.texts.keys()].some((key) => key.startsWith(begunKey(OWN_CLOCKS)))
+  }
+
+  /** Runs a step that a timeout may cut off. Within another step, only that one counts. */
+  step<A, E, R>(key: string, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+    return Effect.withFiber((fiber) => {
+      if (isInStep(fiber) || key.includes(OWN_CLOCKS)) return work
+      this.#unhandled = []
+      if (this.#pass.isBody(fiber)) return work
+      const call = this.#callOf(fiber, key)
+      const limited = this.#hasClocks ? Effect.andThen(this.#restoreClocks(call), work) : work
+      return Effect.acquireUseRelease(
+        Effect.sync(() => this.#pending.add(call)),
+        () => this.#marking(call, limited),
+        () => Effect.sync(() => this.#end(call))
       )
     })
+  }
+
+  #end(call: StepCall): void {
+    this.#pending.delete(call)
+    for (const fiber of call.line) this.#latest.set(fiber, call.key)
+  }
+
+  /** Runs a sleep. One that follows a step is marked like a step: a replay gets to it sooner, and would beat the timeout. */
+  sleep(fiber: BranchFiber, ms: number, timer: Effect.Effect<void>): Effect.Effect<void> {
+    const [sleep, latest] = [this.#sleeps.run(fiber, ms, timer), this.#latest.get(fiber)]
+    if (latest === undefined || this.#pass.isBody(fiber)) return sleep
+    return this.#marking(this.#callOf(fiber, pauseKey(latest)), sleep)
+  }
+
+  /** Counts the calls within a stored race apart, since a replay skips them once it is decided. */
+  beginRace(fiber: BranchFiber, key: string): void {
+    this.#races.set(fiber, key)
+  }
+
+  /** Turns the timeouts around waiting steps into durable clocks. Returns whether there were any. */
+  makeDurable(): boolean {
+    return [...this.#pending].flatMap(timeoutsOf).filter(([name, sleep]) => sleep.replaceBy(sleep.clock ?? name))
+      .length > 0
+  }
+
+  /** Revokes the marks of the timeouts that have failed the body, so that a resume tries their steps again. */
+  readonly revokeUnhandled: Effect.Effect<void> = Effect.suspend(() =>
+    Effect.forEach(this.#unhandled, (id) => this.#pass.journal.record(retriedKey(id), "null"), {
+      concurrency: "unbounded",
+      discard: true
+    })
+  )
+
+  #callOf(fiber: BranchFiber, key: string): StepCall {
+    const { branches: { fibers }, journal } = this.#pass
+    const line = fibers.lineOf(fiber)
+    const race = line.map((one) => this.#races.get(fibers.parentOf(one)!))
+      .find((race) => race !== undefined && journal.get(race) === undefined)
+    const name = race === undefined ? key : `${race}/${key}`
+    const count = this.#counts.get(name) ?? 0
+    this.#counts.set(name, count + 1)
+    let retries = 0
+    const id = (): string => `${count}.${retries}/${name}`
+    while (journal.get(retriedKey(id())) !== undefined) retries++
+    return { id: id(), key, isRetried: retries > 0, line, levels: line.map((one) => this.#sleeps.beside(one)) }
+  }
+
+  #marking<A, E, R>(call: StepCall, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+    const pass = this.#pass
+    const { branches, journal, suspensions } = pass
+    const key = cutOffKey(call.id)
+    const isMarked = journal.get(key) !== undefined
+    const before = call.levels.map(({ ended }) => ended)
+    return Effect.onInterrupt(isMarked ? Effect.andThen(this.#repeatTimeout(call), work) : work, () => {
+      const ended = call.levels.map(({ ended, lastMs }, level): EndedSleeps => [level, ended - before[level]!, lastMs])
+        .filter(([, count]) => count > 0)
+      const endsPass = pass.isAbandoned || pass.awaitsReplay || pass.isOver || pass.suspensions > suspensions
+      if (ended.length === 0 || endsPass) return Effect.void
+      // the timeout may fail a branch of a race that has asked for no result itself
+      for (const fiber of call.line) if (!pass.isBody(fiber)) pass.observe(fiber)
+      const mark = Effect.andThen(branches.step(journal.record(key, JSON.stringify(ended)), key), branches.wait(key))
+      return Effect.map(isMarked ? Effect.void : mark, () => void this.#unhandled.push(call.id))
+    })
+  }
+
+  /** Ends the sleeps that have cut off a call. Returns only if they no longer do, as after a deploy that has removed the timeout. */
+  readonly #repeatTimeout = Effect.fnUntraced({ self: this }, function* (this: Timeouts, call: StepCall) {
+    const key = cutOffKey(call.id)
+    const turn = this.#behind(this.#indexOf(key))
+    yield* turn
+    this.#findClocks(call)
+    for (const [level, count, ms] of JSON.parse(this.#pass.journal.get(key)!) as ReadonlyArray<EndedSleeps>) {
+      for (let left = count; left > 0 && call.levels[level]?.endNearest(ms) === true; left--) yield* turn
+    }
   })
+
+  /** Lets the clocks of earlier passes limit a call, unless its result has come before them. */
+  readonly #restoreClocks = Effect.fnUntraced({ self: this }, function* (this: Timeouts, call: StepCall) {
+    const hasResult = (): boolean => this.#indexOf(call.key) < Infinity
+    // an activity that has ended beats its timeout
+    if (hasResult() && !isReceived(call.key)) return
+    // a timeout begins to sleep after the step has begun
+    yield* this.#behind(0)
+    this.#findClocks(call)
+    const stored = timeoutsOf(call).flatMap(([, sleep]) =>
+      sleep.clock === undefined ? [] : [[sleep.clock, sleep] as const]
+    )
+    if (stored.length === 0) return
+    // an earlier result may cut off this call
+    const keys = [call.key, ...stored.map(([name]) => clockKey(name))]
+    yield* this.#behind(Math.min(this.#pass.journal.known.texts.size, ...keys.map((key) => this.#indexOf(key))))
+    for (const [name, sleep] of stored) {
+      if (!hasResult() || this.#indexOf(clockKey(name)) < this.#indexOf(call.key)) sleep.replaceBy(name)
+    }
+  })
+
+  #findClocks(call: StepCall): void {
+    for (const [name, sleep] of timeoutsOf(call)) {
+      if (this.#pass.journal.get(begunKey(clockKey(name))) !== undefined) sleep.clock = name
+      else if (call.isRetried) sleep.clock = undefined
+    }
+  }
+
+  #indexOf(key: string): number {
+    return this.#pass.journal.known.indexes.get(key) ?? Infinity
+  }
+
+  #behind(count: number): Effect.Effect<void> {
+    const pass = this.#pass
+    return Effect.andThen(pass.branches.behind(count), () => pass.isAbandoned ? Effect.interrupt : Effect.void)
+  }
+}

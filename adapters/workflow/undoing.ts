@@ -1,5 +1,5 @@
 /**
- * Keeps an execution failed once its compensations have begun. The journal has neither timeouts nor defects of the body, so a
+ * Keeps an execution failed once its compensations have begun. The journal lacks the errors and defects of the body, so a
  * replay may get past the failure, and would build on steps that are undone.
  */
 import { Clock, Effect } from "effect"
@@ -8,7 +8,7 @@ import type { Pass } from "./pass.ts"
 import { change } from "./turns.ts"
 
 /** Time for the other branches to replay, and so to register their compensations. */
-export const REPLAY_MS = 1000
+const REPLAY_MS = 1000
 
 /**
  * Runs before each step that the journal lacks. The first step of a compensation stores that the body has failed. A replay of that

@@ -6,6 +6,7 @@ const cluster = "test/workflow/cluster.test.ts"
 const compensations = "test/workflow/compensations.test.ts"
 const innocents = "test/workflow/innocents.test.ts"
 const reasons = "test/workflow/reasons.test.ts"
+const timeouts = "test/workflow/timeouts.test.ts"
 const engine = "test/workflow/engine.test.ts"
 
 export const workflowMutants: ReadonlyArray<Mutant> = [
@@ -115,8 +116,29 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "timeout-forgotten",
     what: "a replay runs an activity that a timeout has cut off",
     rule: "workflows",
-    edits: edit("adapters/workflow/timeouts.ts", "!isTimeout ||", "true ||"),
+    edits: edit("adapters/workflow/timeouts.ts", "ended.length === 0 ||", "true ||"),
     test: ["test/workflow/undoing.test.ts", "has timed out"]
+  },
+  {
+    id: "suspension-cancels-timeout",
+    what: "a timeout around a wait never fires",
+    rule: "workflows",
+    edits: edit("adapters/workflow/pass.ts", "this.timeouts.makeDurable()", "false"),
+    test: [timeouts, "its first deadline"]
+  },
+  {
+    id: "late-signal-beats-timeout",
+    what: "a replay takes a signal that has come after its deadline",
+    rule: "workflows",
+    edits: edit("adapters/workflow/timeouts.ts", "this.#indexOf(clockKey(name)) < this.#indexOf(call.key)", "false"),
+    test: [timeouts, "after an outage"]
+  },
+  {
+    id: "resume-forgets-timeout",
+    what: "a resume runs an activity whose fallback has begun",
+    rule: "workflows",
+    edits: edit("adapters/workflow/timeouts.ts", "this.#unhandled = []", ""),
+    test: [timeouts, "only the fallback"]
   },
   {
     id: "undone-succeeds",
