@@ -1,5 +1,5 @@
 /** Clusters that forget dead nodes early, because many names end meanwhile (PROTOCOL R11). */
-import { Supervisor } from "@sworm/sworm"
+import { Registry, Supervisor } from "@sworm/sworm"
 import { Context, Effect, Stream } from "effect"
 import { type NodeSettings, TestCluster } from "./testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, type ThingsOptions } from "./support.ts"
@@ -40,3 +40,7 @@ export const listen = (cluster: TestCluster<Things>, id: string): ReadonlyArray<
   )
   return told
 }
+
+/** The number of tombstones that a node has. */
+export const tombs = (cluster: TestCluster<Things>, id: string): number =>
+  cluster.look(id, Effect.map(Effect.flatMap(Registry.Registry, ({ tables }) => tables), (all) => all.tombs), NaN)

@@ -58,6 +58,24 @@ const failingTogether = (atMs: number): Array<Step> => [
   ask(atMs, "n4", { _tag: "Crash", sworm: "Cells", name: "kite" })
 ]
 
+/** The regressions that catch a mutant, which `npm test` runs. */
+export const quickRegressions: typeof regressions = [
+  {
+    what: "with a quorum, a name waited for ever for a dead member to stop, which then turned out to have left",
+    ...plan(6_001_635, 5, [
+      ...start(0, "n1", "n2", "n3", "n4", "n5"),
+      register(1260, "n3", "Guarded", "ant"),
+      on(1837, "Hold", "n2"),
+      on(3598, "Leave", "n4"),
+      on(5391, "Leave", "n1"),
+      on(6725, "Leave", "n2"),
+      on(8603, "Hold", "n4"),
+      on(10_501, "Start", "n4"),
+      ask(10_561, "n1", { _tag: "Crash", sworm: "Cells", name: "ibis" })
+    ])
+  }
+]
+
 export const regressions: ReadonlyArray<Plan & { readonly what: string }> = [
   {
     what: "a stream that waited for its slow reader was never closed when its node left",
@@ -445,20 +463,6 @@ export const regressions: ReadonlyArray<Plan & { readonly what: string }> = [
       cut(11_029, "n1", "n3"),
       on(13_216, "Crash", "n5"),
       on(22_131, "Start", "n5")
-    ])
-  },
-  {
-    what: "with a quorum, a name waited for ever for a dead member to stop, which then turned out to have left",
-    ...plan(6_001_635, 5, [
-      ...start(0, "n1", "n2", "n3", "n4", "n5"),
-      register(1260, "n3", "Guarded", "ant"),
-      on(1837, "Hold", "n2"),
-      on(3598, "Leave", "n4"),
-      on(5391, "Leave", "n1"),
-      on(6725, "Leave", "n2"),
-      on(8603, "Hold", "n4"),
-      on(10_501, "Start", "n4"),
-      ask(10_561, "n1", { _tag: "Crash", sworm: "Cells", name: "ibis" })
     ])
   },
   {

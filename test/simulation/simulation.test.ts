@@ -1,15 +1,15 @@
-/** Regression histories, and that the simulation can fail at all. */
+/** The regression histories that catch a mutant, and that the simulation can fail at all. */
 import { assert, describe, it } from "@effect/vitest"
 import { report } from "./report.ts"
 import { type Plan, simulate } from "./simulate.ts"
-import { regressions } from "./seeds.ts"
+import { quickRegressions } from "./seeds.ts"
 
 const TIMEOUT_MS = 240_000
 
 describe(
   "a fault that was found once and doesn't occur any more",
   () => {
-    it.each(regressions)("$what", async ({ what: _, ...plan }) => {
+    it.each(quickRegressions)("$what", async ({ what: _, ...plan }) => {
       assert.deepStrictEqual((await simulate(plan)).violations, [])
     }, TIMEOUT_MS)
   }

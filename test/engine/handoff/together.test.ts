@@ -1,9 +1,7 @@
-// A leaving node hands its processes over in groups. Whichever node is lost at whatever step, each process runs once,
-// with everything acknowledged if its type asks for that, and each call is executed at most once and in order.
+// Processes move in groups, with their answers. One that is refused, slow or busy doesn't delay the others.
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
-import { Rpc } from "effect/rpc"
-import { Handoff, Node, Process, Sworm } from "@sworm/sworm"
+import { Context, Effect, Layer, Ref, Stream } from "effect"
+import { Handoff, Node } from "@sworm/sworm"
 import type { LocalDispatch } from "../../../src/messaging/calls/dispatch.ts"
 import { Dispatch } from "../../../src/Dispatch.ts"
 import { Method } from "../../../src/messaging/requests/table.ts"
@@ -11,27 +9,8 @@ import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { numbersFrom } from "../../../src/protocol/rules/numbering.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { TestCluster } from "../testCluster.ts"
-import { steer, TIMEOUT_MS } from "../support.ts"
-
-const List = Process.make("List", {
-  state: Schema.Array(Schema.String),
-  snapshot: { every: "call", replicas: 2 },
-  protocol: [
-    Rpc.make("Add", { payload: { op: Schema.String }, success: Schema.Int }),
-    Rpc.make("Get", { success: Schema.Array(Schema.String) })
-  ]
-})
-class Lists extends Sworm.Service<Lists>()("Lists", { processes: [List], placement: steer }) {}
-type Client = Sworm.SwormClient<typeof List>
-
-const implementation = Lists.toLayer(List, {
-  init: () => Effect.succeed<ReadonlyArray<string>>([]),
-  handlers: {
-    Add: ({ op }, { state }) => Ref.modify(state, (ops) => [ops.length + 1, [...ops, op]]),
-    Get: (_, { state }) => Ref.get(state)
-  }
-})
-const layer = Lists.layer.pipe(Layer.provide(implementation))
+import { TIMEOUT_MS } from "../support.ts"
+import { type Client, layer, List, Lists, NAMES } from "./lists.ts"
 
 /** Makes the start of one list fail at the target of a move, so many times. */
 const refusing = (refused: string, times: number) => {
@@ -44,70 +23,6 @@ const refusing = (refused: string, times: number) => {
   return Layer.provide(Lists.layer, picky)
 }
 
-/** Names of lists that move to b, then to c. */
-const NAMES = Array.from({ length: 40 }, (_, i) => `list-${i}@${i % 2 === 0 ? "a" : "d"}`)
-
-/** Adds to the lists in turn, and records acknowledged operations. */
-const keepAdding = (cluster: TestCluster<Lists, Client>, id: string, acknowledged: Map<string, Array<string>>) => {
-  let isOver = false
-  const adding = cluster.begin(id, (lists) =>
-    Effect.gen(function* () {
-      for (let n = 0; !isOver; n++) {
-        const name = NAMES[n % NAMES.length]!
-        const op = `${id}${String(n).padStart(5, "0")}`
-        const exit = yield* Effect.exit(lists.client(List, name).Add({ op }))
-        if (Exit.isSuccess(exit)) acknowledged.get(name)!.push(op)
-      }
-    }))
-  return () => {
-    isOver = true
-    return cluster.ended(adding)
-  }
-}
-
-/** Lets a leave under load, and kills `lost` this long after that began. */
-const leaving = async (lost: string | undefined, afterMs: number) => {
-  const cluster = new TestCluster<Lists, Client>({ service: Lists, layer }, {
-    seed: 1 + afterMs,
-    weather: { delay: { minMs: 1, maxMs: 3 } }
-  })
-  await cluster.form("a", "b", "c", "e")
-  const offered: Array<number> = []
-  cluster.world.network.trace(({ body, channel, from }) => {
-    if (channel !== Channel.request || from !== "a") return
-    for (const message of (msgpack.decode(body) as ReadonlyArray<unknown>).slice(1)) {
-      const [, , method, all] = message as ReadonlyArray<unknown>
-      if (method === Method.offerAll.number) offered.push((all as ReadonlyArray<unknown>).length)
-    }
-  })
-  await cluster.get("a", (lists) => lists.registerAll(List, NAMES.map((name) => ({ name, args: {} }))))
-  await cluster.until("all run on a", () => cluster.running("a").length === NAMES.length)
-  const acknowledged = new Map(NAMES.map((name) => [name, new Array<string>()]))
-  const adding = ["c", "e"].map((id) => keepAdding(cluster, id, acknowledged))
-  await cluster.pass(20)
-  const left = cluster.world.leave("a")!
-  await cluster.pass(afterMs)
-  if (lost !== undefined) cluster.world.crash(lost)
-  if (lost !== "a") await cluster.until("it has left", () => left.exit !== undefined)
-  await cluster.untilLasting(
-    "each runs once",
-    () => cluster.running().length === NAMES.length && cluster.isAgreed(),
-    500
-  )
-  for (const stop of adding) await stop()
-  assert.strictEqual(new Set(cluster.running().map((one) => one.split(" on ")[0])).size, NAMES.length)
-  for (const name of NAMES) {
-    const ops = await cluster.get("e", (lists) => lists.client(List, name).Get())
-    assert.strictEqual(new Set(ops).size, ops.length, "each call was done at most once")
-    assert.deepStrictEqual(acknowledged.get(name)!.filter((op) => !ops.includes(op)), [], "all that was acknowledged")
-    for (const caller of ["c", "e"]) {
-      const own = ops.filter((op) => op.startsWith(caller))
-      assert.deepStrictEqual(own, [...own].sort(), `in the order in which "${caller}" called`)
-    }
-  }
-  return offered
-}
-
 /** Returns how the present holder treats a late copy of the nth call from "c". */
 const lateCopy = (cluster: TestCluster<Lists, Client>, name: string, nth: number) => {
   const { boot } = Context.get(cluster.world.nodes.get("c")!.services!, Node.Node)
@@ -117,16 +32,6 @@ const lateCopy = (cluster: TestCluster<Lists, Client>, name: string, nth: number
 }
 
 describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
-  it("offers many processes in one request", async () => {
-    const offered = await leaving(undefined, 0)
-    assert.isAbove(offered.reduce((sum, count) => sum + count, 0), NAMES.length / 2)
-    assert.isBelow(offered.length, 8)
-  })
-
-  it.each(["b", "a"])("runs each process once if %s is lost, at each step", async (lost) => {
-    for (let afterMs = 0; afterMs <= 24; afterMs += 2) await leaving(lost, afterMs)
-  })
-
   it("[H21] moves the answers of its processes along, so that late copies of calls aren't executed", async () => {
     const cluster = new TestCluster<Lists, Client>({ service: Lists, layer })
     await cluster.form("a", "b", "c")

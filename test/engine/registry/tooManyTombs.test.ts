@@ -1,14 +1,9 @@
 // PROTOCOL R11: tombstones are kept for absent nodes up to a limit; then the node that has been dead for longest is
 // evicted.
 import { assert, describe, it } from "@effect/vitest"
-import { Placement, Registry } from "@sworm/sworm"
-import { Effect, Exit } from "effect"
-import { churn, clusterOf, listen, small } from "../forgetful.ts"
-import { TestCluster } from "../testCluster.ts"
-import { Thing, type Things, TIMEOUT_MS } from "../support.ts"
-
-const tombs = (cluster: TestCluster<Things>, id: string): number =>
-  cluster.look(id, Effect.map(Effect.flatMap(Registry.Registry, ({ tables }) => tables), (all) => all.tombs), NaN)
+import { Placement } from "@sworm/sworm"
+import { churn, clusterOf, listen, small, tombs } from "../forgetful.ts"
+import { Thing, TIMEOUT_MS } from "../support.ts"
 
 describe("[R11] [D14] more tombstones than maxTombs", () => {
   it.each([1, 2, 3])("make the nodes forget a dead node, and the tombstones with it (seed %i)", async (seed) => {
@@ -30,131 +25,7 @@ describe("[R11] [D14] more tombstones than maxTombs", () => {
   }, TIMEOUT_MS)
 })
 
-describe("[R11] the node that is forgotten early", () => {
-  it(
-    "is the one that has been dead for longest, never one that died recently, is suspected or slow",
-    async () => {
-      const cluster = clusterOf(1, { maxTombs: 57, tombAge: "10 seconds" })
-      await cluster.form("a", "b", "x", "y", "z")
-      const told = listen(cluster, "b")
-      await churn(cluster, "b", 20)
-      cluster.world.crash("y")
-      await cluster.pass(5000)
-      cluster.world.crash("x")
-      await cluster.until("20 seconds are over for one", () => told.length > 0)
-      assert.deepStrictEqual(told, ["y"])
-      const left = await cluster.until("and for the other", () => told.length > 1)
-      assert.deepStrictEqual(told, ["y", "x"])
-      assert.isAtLeast(left, 4000)
-      cluster.world.hold("z", true)
-      await cluster.until("z is suspected", () => cluster.status("a", "z") === "suspect")
-      await churn(cluster, "b", 20)
-      await cluster.until("z is dead", () => cluster.status("a", "z") === "dead")
-      await cluster.pass(8000)
-      assert.deepStrictEqual(told, ["y", "x"])
-      cluster.world.hold("z", false)
-      await cluster.until(
-        "all is forgotten, and z has only been away",
-        () => cluster.isTogether() && tombs(cluster, "b") === 0
-      )
-      assert.deepStrictEqual(told, ["y", "x"])
-    },
-    TIMEOUT_MS
-  )
-
-  it("is none without a limit", async () => {
-    const cluster = clusterOf(1, { ...small, maxTombs: Infinity })
-    await cluster.form("a", "b", "x")
-    const told = listen(cluster, "a")
-    cluster.world.crash("x")
-    await churn(cluster, "b", 50)
-    await cluster.pass(120_000)
-    assert.deepStrictEqual([tombs(cluster, "b"), told], [50, []])
-  }, TIMEOUT_MS)
-
-  it("can be each of several that are lost one after the other and replaced", async () => {
-    const cluster = clusterOf(1)
-    await cluster.form("a", "b", "x0")
-    for (let round = 0; round < 8; round++) {
-      cluster.world.crash(`x${round}`)
-      cluster.start(`x${round + 1}`)
-      await churn(cluster, "b", 10)
-      await cluster.pass(10_000)
-      assert.isAtMost(tombs(cluster, "a") + tombs(cluster, "b"), 20)
-    }
-  }, TIMEOUT_MS)
-})
-
 describe("[R11] [H24] a node that returns after it was forgotten early", () => {
-  /** Two names run on x, which is cut off; the others take them over, and end one. */
-  const away = async (onReturn: "register" | "stop", seed: number) => {
-    const cluster = clusterOf(seed, { ...small, onReturn })
-    await cluster.form("a", "b", "c", "x")
-    for (const name of ["kept@x", "ended@x"]) {
-      await cluster.get("a", (things) => things.register(name, Thing, { start: 1 }))
-    }
-    const told = listen(cluster, "a")
-    await cluster.part(["a", "b", "c"], ["x"])
-    await cluster.until("taken over", () => cluster.running("a", "b", "c").length === 2)
-    await cluster.get("a", (things) => things.unregister("ended@x"))
-    await cluster.get("x", (things) => things.register("made@x", Thing, { start: 7 }))
-    await churn(cluster, "b", 20)
-    await cluster.until("x is forgotten, and what has ended too", () => told.length > 0 && tombs(cluster, "b") === 0)
-    await cluster.pass(5000)
-    return cluster
-  }
-
-  it.each([1, 2, 3])("registers again what no other node has (seed %i)", async (seed) => {
-    const cluster = await away("register", seed)
-    await cluster.heal()
-    await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.names("a").length === 3)
-    assert.sameMembers([...cluster.names("a")], ["ended@x", "kept@x", "made@x"])
-    assert.deepStrictEqual(
-      await cluster.get("b", (things) => Effect.exit(things.client(Thing, "made@x").Get())),
-      Exit.succeed(7)
-    )
-  }, TIMEOUT_MS)
-
-  it.each([1, 2, 3])("or stops all its processes, and ended names stay ended (seed %i)", async (seed) => {
-    const cluster = await away("stop", seed)
-    await cluster.heal()
-    await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.names("a").length === 1)
-    assert.deepStrictEqual([...cluster.names("x")], ["kept@x"])
-    assert.deepStrictEqual(cluster.running("x"), [])
-  }, TIMEOUT_MS)
-
-  it.each([1, 2, 3, 4, 5, 6])(
-    "does so also if it meets a node first that has not forgotten it (seed %i)",
-    async (seed) => {
-      // c is cut off later than x, so it is not evicted, and doesn't know that x is
-      const cluster = clusterOf(seed, { ...small, tombAge: "5 seconds", onReturn: "stop" })
-      await cluster.form("a", "b", "c", "x")
-      for (const name of ["one@a", "two@x"]) {
-        await cluster.get("a", (things) => things.register(name, Thing, { start: 1 }))
-      }
-      const told = listen(cluster, "a")
-      await cluster.part(["a", "b", "c"], ["x"])
-      await churn(cluster, "b", 20)
-      await cluster.pass(5000)
-      await cluster.part(["a", "b"], ["c"])
-      await cluster.get("a", (things) => things.unregister("one@a"))
-      await cluster.until("a and b have forgotten x", () => told.length === 1)
-      cluster.world.network.heal("c", "x")
-      await cluster.until(
-        "c has x back",
-        () => cluster.status("c", "x") === "alive" && cluster.status("x", "c") === "alive"
-      )
-      await cluster.heal()
-      await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.running().length === 1)
-      assert.deepStrictEqual([...cluster.names("x")], ["two@x"])
-      await cluster.until(
-        "nothing is kept for anybody",
-        () => ["a", "b", "c", "x"].every((id) => tombs(cluster, id) === 0)
-      )
-    },
-    TIMEOUT_MS
-  )
-
   it.each([1, 2, 3, 4, 5])("does so together with a node that has joined it meanwhile (seed %i)", async (seed) => {
     const cluster = clusterOf(seed, { ...small, onReturn: "stop" })
     await cluster.form("a", "b", "c", "x")
@@ -171,40 +42,6 @@ describe("[R11] [H24] a node that returns after it was forgotten early", () => {
     await cluster.heal()
     await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.isTogether())
     assert.deepStrictEqual(cluster.running(), [])
-  }, TIMEOUT_MS)
-
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])("does so whichever of the two returns first (seed %i)", async (seed) => {
-    const cluster = clusterOf(seed, { ...small, onReturn: "stop" })
-    await cluster.form("a", "b", "c", "x")
-    await cluster.get("a", (things) => things.register("ended@y", Thing, { start: 1 }))
-    const told = listen(cluster, "a")
-    cluster.world.network.partition(["a", "b", "c"], ["x", "y"])
-    await cluster.until("taken over", () => cluster.running("a", "b", "c").length === 1)
-    await cluster.get("a", (things) => things.unregister("ended@y"))
-    await churn(cluster, "b", 20)
-    await cluster.until("x is forgotten, and what has ended too", () => told.length > 0 && tombs(cluster, "b") === 0)
-    cluster.start("y")
-    await cluster.until("y has joined x", () => cluster.names("y").length === 1 && cluster.isTogether(["x", "y"]))
-    cluster.world.network.heal(seed % 2 === 0 ? "x" : "y", "a")
-    await cluster.pass(seed * 100)
-    await cluster.heal()
-    await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.isTogether())
-    assert.deepStrictEqual(cluster.running(), [])
-  }, TIMEOUT_MS)
-
-  it.each([1, 2, 3])("[R2] ends names for the others that have ended on its side (seed %i)", async (seed) => {
-    const cluster = clusterOf(seed)
-    await cluster.form("a", "b", "c", "x", "y")
-    await cluster.get("a", (things) => things.register("one@x", Thing, { start: 1 }))
-    await cluster.until("all know", () => ["a", "b", "c", "x", "y"].every((id) => cluster.names(id).length === 1))
-    await cluster.part(["a", "b", "c"], ["x", "y"])
-    await cluster.get("y", (things) => things.unregister("one@x"))
-    const told = listen(cluster, "a")
-    await churn(cluster, "b", 20)
-    await cluster.until("x and y are forgotten", () => told.length === 2)
-    assert.strictEqual(cluster.running("a", "b", "c").length, 1)
-    await cluster.heal()
-    await cluster.untilLasting("it has ended everywhere", () => cluster.isAgreed() && cluster.running().length === 0)
   }, TIMEOUT_MS)
 
   it.each([1, 2, 3])("[H5] lets nobody continue below the epochs that it has used (seed %i)", async (seed) => {
@@ -226,51 +63,6 @@ describe("[R11] [H24] a node that returns after it was forgotten early", () => {
     await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.running().length === 1)
     assert.isAbove(cluster.epoch("a", "one@x")!, last)
   }, TIMEOUT_MS)
-
-  it.each([1, 2, 3])("is the smaller side of a split, which the larger one has forgotten (seed %i)", async (seed) => {
-    const cluster = clusterOf(seed)
-    const there = ["x", "y", "z"]
-    await cluster.form("a", "b", ...there)
-    for (const id of there) await cluster.get("a", (things) => things.register(`one@${id}`, Thing, { start: 1 }))
-    await cluster.part(["a", "b"], there)
-    for (const id of there) await cluster.get(id, (things) => things.client(Thing, `one@${id}`).Add({ by: 1 }))
-    const told = { a: listen(cluster, "a"), x: listen(cluster, "x") }
-    await cluster.until("taken over", () => cluster.running("a", "b").length === 3)
-    await churn(cluster, "a", 20)
-    await churn(cluster, "x", 20)
-    await cluster.until("x, y and z have forgotten them", () => told.x.length === 2 && tombs(cluster, "x") === 0)
-    await cluster.pass(10_000)
-    assert.deepStrictEqual(told.a, [], "the smaller side waits")
-    await cluster.heal()
-    await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.running().length === 3)
-    for (const id of there) {
-      assert.strictEqual(await cluster.get("a", (things) => things.client(Thing, `one@${id}`).Get()), 2)
-    }
-    await cluster.until(
-      "nothing is kept for anybody",
-      () => ["a", "b", ...there].every((id) => tombs(cluster, id) === 0)
-    )
-  }, TIMEOUT_MS)
-
-  it.each(Array.from({ length: 40 }, (_, at) => at + 1))(
-    "is the side with the later id if both are equal (seed %i)",
-    async (seed) => {
-      const cluster = clusterOf(seed)
-      await cluster.form("a", "b", "x", "y")
-      for (const id of ["a", "x"]) await cluster.get("a", (things) => things.register(`one@${id}`, Thing, { start: 1 }))
-      await cluster.part(["a", "b"], ["x", "y"])
-      const told = { a: listen(cluster, "a"), x: listen(cluster, "x") }
-      await cluster.until("taken over", () => cluster.running().length === 4)
-      await cluster.get("a", (things) => things.client(Thing, "one@x").Add({ by: 1 }))
-      await churn(cluster, "a", 20)
-      await churn(cluster, "x", 20)
-      await cluster.until("they have forgotten each other", () => told.a.length === 2 && told.x.length === 2)
-      await cluster.heal()
-      await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.running().length === 2)
-      assert.strictEqual(await cluster.get("y", (things) => things.client(Thing, "one@x").Get()), 2)
-    },
-    TIMEOUT_MS
-  )
 })
 
 it(

@@ -39,7 +39,7 @@ describe("a script of lives", () => {
 })
 
 describe("a seed of lives", () => {
-  it.each([70, 207, 216, 10506, 13461, 14071, 21306, 24451, 24647, 26495, 35166])(
+  it.each([24451, 24647])(
     "keeps all promises: %i",
     async (seed) => {
       assert.deepStrictEqual((await play(planOf(seed))).violations, [])

@@ -54,3 +54,17 @@ export const openDesks = async (options: TestClusterOptions = {}, stores = new S
     cluster.untilLasting("no name is in memory", () => ids.every((id) => cluster.names(id).length === 0), 300)
   return { cluster, asleep }
 }
+
+/** Opens the desks on "gossip" or "strict". */
+export const openDesksOn = (backend: string) =>
+  openDesks({ strict: () => backend === "strict" ? { sleepingNames: true } : undefined })
+
+/** Registers `key@a`, with the alias `key`, and a second desk. */
+export const prepare = (key: string) => (desks: Desks["Service"]) =>
+  Effect.all([
+    desks.register(`other ${key}@a`, Desk, {}),
+    desks.register(`${key}@a`, Desk, {}, { metadata: 1 }),
+    desks.alias(key, `${key}@a`),
+    desks.join("all", key),
+    desks.client(Desk, key).Add()
+  ])

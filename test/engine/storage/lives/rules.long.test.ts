@@ -1,0 +1,120 @@
+// Further cases of the rules of lives (docs/internals/storage.md): outages of the store, kills and splits.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Option } from "effect"
+import { backends, type Carts, NAME, openCarts } from "./carts.ts"
+import { withEndedCopy } from "./endedCopy.ts"
+
+/** Loses the answer to the next transaction of a row and a record. */
+const loseAnswer = ({ stores }: Carts): void => {
+  stores.change({ lostAnswers: 1 }, { store: "snapshots" })
+  const unobserve = stores.observe(({ method }) => {
+    if (method !== "commit") return
+    unobserve()
+    stores.heal()
+  })
+}
+
+describe.each(backends)("on the %s backend", (backend) => {
+  it("unregister succeeds although the store's answer is lost", async () => {
+    const carts = await openCarts({ backend })
+    await carts.register("a", "first")
+    loseAnswer(carts)
+    assert.strictEqual(await carts.unregister("b"), "ok")
+    assert.strictEqual(await carts.register("c", "second"), "ok")
+  })
+
+  it("A name goes on after an unregister that has not reached the store", async () => {
+    const carts = await openCarts({ backend })
+    await carts.register("a", "first")
+    await carts.add("a", 1)
+    carts.stores.change({ away: "refusing" }, { store: "snapshots" })
+    assert.strictEqual(await carts.unregister("b"), "Unavailable")
+    await carts.cluster.pass(1000)
+    await carts.heal()
+    assert.strictEqual(await carts.add("b", 2), "first [1,2]")
+  })
+
+  it("Nothing of an ended life reaches the next, although its node was killed before the tombstone", async () => {
+    const carts = await openCarts({ backend })
+    const { Cart, cluster, on } = carts
+    await carts.register("a", "first", 40_000)
+    await carts.add("a", 1)
+    const equipped = await on(
+      "a",
+      (all) =>
+        Effect.all([
+          all.alias("old", NAME),
+          all.join("olds", NAME),
+          all.client(Cart, NAME).Remind({ item: 9, inMs: 40_000 })
+        ])
+    )
+    assert.strictEqual(equipped, "ok")
+    const [holder, other] = carts.sides()
+    cluster.begin(holder, (all) => all.unregister(NAME))
+    await carts.arrival(({ method }) => method === "commit")
+    cluster.world.crash(holder)
+    assert.strictEqual(await on(other, (all) => all.whereisOrRegister(NAME, Cart, { owner: "second" })), "ok")
+    await cluster.pass(150_000)
+    assert.strictEqual(await carts.call(other, "Show"), "second []")
+    const { groups, names } = Option.getOrThrow(await cluster.get(other, (all) => all.entry(NAME)))
+    assert.deepStrictEqual([groups, names], [[], [NAME]])
+    assert.strictEqual(await on(other, (all) => all.client(Cart, "old").Show()), "NotRegistered")
+  })
+
+  it.each([true, false])("A handler can unregister its own name (durable: %s)", async (isDurable) => {
+    const carts = await openCarts({ backend, isDurable: () => isDurable })
+    await carts.register("a", "first")
+    await carts.call("a", "Unregister")
+    await carts.cluster.until("it has ended", () => !carts.cluster.isRegistered("a", NAME))
+    assert.strictEqual(await carts.register("a", "second"), "ok")
+  })
+
+  it("A refused adopt doesn't keep a sleeping process from starting", async () => {
+    const carts = await openCarts({ backend, ids: ["a"], options: { idleTimeout: "1 second" } })
+    await carts.register("a", "first")
+    await carts.cluster.until("it sleeps", () => carts.cluster.running().length === 0)
+    assert.strictEqual(await carts.on("a", (all) => Effect.scoped(all.adopt(NAME))), "NameTaken")
+    assert.strictEqual(await carts.add("a", 1), "first [1]")
+  })
+
+  it("A host that keeps no lives can end one", async () => {
+    let keepsLives = true
+    const carts = await openCarts({ backend, isOneStore: () => keepsLives })
+    await carts.register("a", "first")
+    await carts.add("a", 1)
+    keepsLives = false
+    await carts.restart()
+    assert.strictEqual(await carts.add("a", 2), "first [1,2]")
+    assert.deepStrictEqual([await carts.unregister("a"), await carts.register("a", "second")], ["ok", "ok"])
+    await carts.add("a", 3)
+    keepsLives = true
+    await carts.restart()
+    assert.strictEqual(await carts.add("a", 4), "second [3,4]")
+  })
+})
+
+describe("in a split", () => {
+  it("Of two sides that register a name at once, one begins a life", async () => {
+    const carts = await openCarts({ backend: "gossip", ids: ["a", "b"] })
+    await carts.cluster.part(["a"], ["b"])
+    carts.stores.change({ delay: { minMs: 20, maxMs: 20 } })
+    const first = carts.cluster.begin("a", (all) => all.register(NAME, carts.Cart, { owner: "first" }))
+    await carts.cluster.pass(10)
+    assert.strictEqual(await carts.register("b", "second"), "NameTaken")
+    assert.strictEqual(first.exit?._tag, "Success")
+    await carts.heal()
+    assert.strictEqual(await carts.add("b", 1), "first [1]")
+  })
+
+  it("An ended life stays ended after more ends than any list holds", async () => {
+    const { carts, holder, other } = await withEndedCopy()
+    for (let count = 0; count < 120; count++) {
+      await carts.register(other, "later")
+      await carts.unregister(other)
+    }
+    carts.stores.heal()
+    assert.notInclude(await carts.add(holder, 3), "first")
+    await carts.restart()
+    assert.strictEqual(await carts.call("a", "Show"), "NotRegistered")
+  })
+})
