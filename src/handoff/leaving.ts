@@ -9,13 +9,14 @@ import type { Mover } from "./source.ts"
 import { closeInOrder, SETTLE_MS } from "./stopping.ts"
 import type { Moving } from "./pacing.ts"
 import { passOn } from "../storage/snapshots/passOn.ts"
-import type { SnapshotKeeper } from "../storage/snapshots/keptForOthers.ts"
+import type { SnapshotTable } from "../protocol/rules/snapshots.ts"
+import { type InTime, MIN_STEP_MS } from "./leaveBudget.ts"
 
 /** Concurrent moves. More would freeze each process for longer, and hardly finish sooner. */
 const LEAVING_MOVES = 64
 
 /**
- * After this share of `standstillMs` the concurrency rises to `LATE_MOVES`: on an overloaded machine each round trip
+ * After this share of its time the concurrency rises to `LATE_MOVES`: on an overloaded machine each round trip
  * takes long, and a node with ten thousand processes would not finish in time.
  */
 const LATE_SHARE = 0.25
@@ -25,6 +26,9 @@ const TOO_FULL = 0.7
 
 /** Time limit of the wait for a joining member, where no other can take the processes. */
 const TARGET_MS = 5000
+
+/** How far moves may exceed `shutdownTimeout`: less than other steps, so that time is left for closing. */
+const MOVES_OVERTIME_MS = 3000
 
 /** The other members that are not leaving. */
 export const stayingMembers = ({ parts: { members, node } }: Core): ReadonlyArray<MemberRecord> =>
@@ -43,8 +47,8 @@ const isSomebodyNew = (core: Core): boolean => {
 const worth = ({ snapshots, type }: LocalProcess): number =>
   !type.hasState || snapshots?.isEachCall === true ? 0 : snapshots === undefined ? 2 : 1
 
-/** Hands off all processes of one sworm, or of all. Returns how many were moved. Limited by `shutdownTimeout`. */
-export type GiveAway = (sworm?: string) => Effect.Effect<number>
+/** Hands off all processes of one sworm, or of all. Limited by `shutdownTimeout`. */
+export type GiveAway = (sworm?: string) => Effect.Effect<void>
 
 interface Ways {
   /** Sworms that are being handed off. */
@@ -61,10 +65,9 @@ const evict = ({ evicted, refusedWithRun, staying }: Core, process: LocalProcess
   if (refusedWithRun.delete(process)) staying.delete(process)
 }
 
-export const givingAway = (core: Core, mover: Mover, { givenAway, moveAll, next }: Ways): GiveAway => {
+export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway, moveAll, next }: Ways): GiveAway => {
   const { memory, nowMs, options, processes } = core.parts
-  return (sworm) => {
-    let total = 0
+  return Effect.fnUntraced(function* (sworm?: string) {
     const hopeless = new Map<LocalProcess, string>()
     /** A paused process that starts nowhere fails over from its snapshot. */
     const triedInPause = new Set<LocalProcess>()
@@ -77,8 +80,10 @@ export const givingAway = (core: Core, mover: Mover, { givenAway, moveAll, next 
     const awaitsTarget = (): boolean =>
       isSomebodyNew(core) &&
       rest().some((process) => !core.staying.has(process) && !hopeless.has(process) && endsHere(core, process))
-    const rounds = Effect.gen(function* () {
-      const lateAtMs = nowMs() + LATE_SHARE * options.standstillMs
+    const rounds = Effect.fnUntraced(function* (limitMs: number) {
+      // a move that has begun waits for the `stop` hook, so none begins when the overtime is used up
+      if (limitMs === MIN_STEP_MS && limitMs < options.shutdownTimeoutMs) return
+      const lateAtMs = nowMs() + LATE_SHARE * Math.min(limitMs, options.standstillMs)
       const targetUntilMs = nowMs() + TARGET_MS
       while (true) {
         for (const process of rest()) evict(core, process)
@@ -92,9 +97,7 @@ export const givingAway = (core: Core, mover: Mover, { givenAway, moveAll, next 
         const concurrency = Math.max(LEAVING_MOVES, options.concurrentMoves)
         const late = { afterMs: Math.max(0, lateAtMs - nowMs()), concurrency: LATE_MOVES }
         const pace = memory.fullness() < TOO_FULL ? { concurrency, late } : { concurrency }
-        const moved = yield* moveAll(moving, { pace, hopeless })
-        total += moved
-        if (moved === 0) yield* Effect.sleep(SETTLE_MS)
+        if ((yield* moveAll(moving, { pace, hopeless })) === 0) yield* Effect.sleep(SETTLE_MS)
       }
     })
     /** Ends when nothing has been moved for `standstillMs`. */
@@ -105,50 +108,31 @@ export const givingAway = (core: Core, mover: Mover, { givenAway, moveAll, next 
         yield* Effect.sleep(options.standstillMs)
       }
     })
-    return Effect.suspend(() => {
-      if (sworm !== undefined) givenAway.add(sworm)
-      return Effect.raceFirst(rounds, standstill)
-    }).pipe(
-      Effect.ensuring(Effect.sync(() => sworm !== undefined && givenAway.delete(sworm))),
-      Effect.timeoutOrElse({ duration: options.shutdownTimeoutMs, orElse: () => Effect.void }),
-      Effect.andThen(Effect.suspend((): Effect.Effect<unknown> => {
-        const left = rest()
-        // processes without a time limit for closing are not waited for beyond the time that the node has
-        const closed = Effect.andThen(closeInOrder(core, left), core.closings.over(sworm))
-        const close = Effect.timeoutOption(closed, options.standstillMs)
-        const lost = left.filter((process) => !core.staying.has(process))
-        if (stayingMembers(core).length > 0) reportStaying(core, left)
-        if (lost.length === 0) return close
-        const parting: Effect.Effect<unknown> = stayingMembers(core).length > 0
-          ? partWith(core, mover.refusals, lost, hopeless)
-          : Effect.andThen(warnOfUnfit(lost), countEnded(core, lost))
-        return Effect.andThen(parting, close)
-      })),
-      Effect.map(() => total)
-    )
-  }
+    if (sworm !== undefined) givenAway.add(sworm)
+    const moves = inTime((limitMs) => Effect.raceFirst(rounds(limitMs), standstill), MOVES_OVERTIME_MS)
+    yield* Effect.ensuring(moves, Effect.sync(() => sworm !== undefined && givenAway.delete(sworm)))
+    const left = rest()
+    const lost = left.filter((process) => !core.staying.has(process))
+    if (stayingMembers(core).length > 0) {
+      reportStaying(core, left)
+      yield* partWith(core, mover.refusals, lost, hopeless, inTime)
+    } else if (lost.length > 0) yield* Effect.andThen(warnOfUnfit(lost), countEnded(core, lost))
+    // processes without a time limit for closing are not waited for beyond the time that the node has
+    const closed = Effect.andThen(closeInOrder(core, left), core.closings.over(sworm))
+    yield* inTime(() => Effect.timeoutOption(closed, options.standstillMs))
+  })
 }
 
 /** Leaves the cluster, once: hands off the processes, waits until another node has this one's last writes, and announces it. */
-export const makeLeave = (
-  core: Core,
-  giveAway: GiveAway,
-  keeper: SnapshotKeeper
-): Effect.Effect<void> => {
-  const { members, options, sections } = core.parts
+export const makeLeave = (core: Core, giveAway: GiveAway, inTime: InTime, kept: SnapshotTable): Effect.Effect<void> => {
+  const { members, sections } = core.parts
+  const stored = () => Effect.ignore(sections.stored(sections.replica.version(sections.replica.own), "leave"))
   let leaving = false
-  return Effect.suspend(() => {
-    if (leaving) return Effect.void
+  return Effect.gen(function* () {
+    if (leaving) return
     leaving = true
     members.announce({ status: "leaving" })
-    return giveAway().pipe(
-      Effect.andThen(passOn(core, keeper.table)),
-      Effect.andThen(Effect.suspend(() => {
-        const version = sections.replica.version(sections.replica.own)
-        return Effect.ignore(sections.stored(version, "leave"))
-      })),
-      Effect.timeoutOrElse({ duration: options.shutdownTimeoutMs, orElse: () => Effect.void }),
-      Effect.andThen(Effect.sync(() => members.announce({ status: "left" })))
-    )
+    yield* inTime(() => giveAway().pipe(Effect.andThen(passOn(core, kept)), Effect.andThen(stored)))
+    members.announce({ status: "left" })
   })
 }

@@ -31,13 +31,12 @@ export const isLost = (core: Core, process: LocalProcess): boolean =>
   endsHere(core, process) && !replicasOf(core, process).some((section) => mayReturn(core.parts.members, section))
 
 /** Counts processes that end with this node, which logs the number when it has left. Returns those whose state is lost. */
-export const countEnded = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<Array<LocalProcess>> =>
-  Effect.suspend(() => {
-    const stateful = processes.filter((process) => isLost(core, process))
-    core.ended.processes += processes.length
-    core.ended.states += stateful.length
-    return Effect.as(Metric.update(statesLost, stateful.length), stateful)
-  })
+export const countEnded = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<Array<LocalProcess>> => {
+  const stateful = processes.filter((process) => isLost(core, process))
+  core.ended.processes += processes.length
+  core.ended.states += stateful.length
+  return Effect.as(Metric.update(statesLost, stateful.length), stateful)
+}
 
 /** Reports the states that are lost although other nodes start these processes again. */
 export const reportLosses = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>

@@ -4,6 +4,7 @@ import type { Core } from "../node/core.ts"
 import type { SnapshotParts } from "../storage/snapshots/parts.ts"
 import { Budget } from "./budget.ts"
 import { Draining } from "./drain.ts"
+import { makeLeaveBudget } from "./leaveBudget.ts"
 import { makeLeave } from "./leaving.ts"
 import { makeRedistribution, type Redistribution } from "./redistribution.ts"
 import { Mover } from "./source.ts"
@@ -22,12 +23,13 @@ export const makeHandoff = (core: Core, { keeper }: Pick<SnapshotParts, "keeper"
   // only answers requests
   new MoveTarget(core, mover.refusals)
   const budget = new Budget(core)
-  const redistribution = makeRedistribution(core, mover, budget)
+  const inTime = makeLeaveBudget(core)
+  const redistribution = makeRedistribution(core, mover, budget, inTime)
   return {
     mover,
     budget,
     redistribution,
     draining: new Draining(core, mover),
-    leave: makeLeave(core, redistribution.giveAway, keeper)
+    leave: makeLeave(core, redistribution.giveAway, inTime, keeper.table)
   }
 }

@@ -17,6 +17,7 @@ import { minorityOf, SETTLE_MS } from "./stopping.ts"
 import type { Moving } from "./pacing.ts"
 import { inGroups, inSlices } from "../util/slices.ts"
 import { type GiveAway, givingAway } from "./leaving.ts"
+import type { InTime } from "./leaveBudget.ts"
 
 /** Delay before a process with a second copy is looked at again. */
 const CONTESTED_MS = 100
@@ -42,7 +43,7 @@ export interface Redistribution {
   readonly target: (process: LocalProcess) => string | undefined
 }
 
-export const makeRedistribution = (core: Core, mover: Mover, budget: Budget): Redistribution => {
+export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inTime: InTime): Redistribution => {
   const { members, node, options, processes } = core.parts
   const wanted = Latch.makeUnsafe(false)
   const changed = Latch.makeUnsafe(false)
@@ -275,6 +276,6 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget): Re
     ))
 
   const drive = Effect.forEach([round, minority], keepRunning, { discard: true })
-  const giveAway = givingAway(core, mover, { givenAway, moveAll, next })
+  const giveAway = givingAway(core, mover, inTime, { givenAway, moveAll, next })
   return { drive, clusterChanged, look, arrived, giveAway, target }
 }

@@ -14,6 +14,7 @@ import { warn } from "../util/log.ts"
 import { bytesOf } from "../process/image/packedState.ts"
 import type { Core } from "../node/core.ts"
 import { encodeHandled } from "../process/image/handled.ts"
+import type { InTime } from "./leaveBudget.ts"
 import { isLost, reportLosses } from "./losses.ts"
 import type { Refusals } from "./refusals.ts"
 import { SnapshotSender } from "../storage/snapshots/sending.ts"
@@ -78,40 +79,39 @@ export const partWith = (
   core: Core,
   refusals: Refusals,
   processes: ReadonlyArray<LocalProcess>,
-  failures: ReadonlyMap<LocalProcess, string>
-): Effect.Effect<void> =>
-  Effect.suspend(() => {
-    const undecodable = processes.filter((process) => refusals.whyNot(process) !== undefined)
-    for (const [process, failure] of failures) {
-      if (!processes.includes(process)) continue
-      const { ref } = process
-      core.reports.emit(
-        isLost(core, process)
-          ? { _tag: "StateLost", ref, detail: `${failure}. Elsewhere it starts from its args` }
-          : { _tag: "StateDropped", ref, detail: `${failure}. Elsewhere it continues from its last snapshot` }
-      )
-    }
-    const rest = new Set(processes.filter((process) => !failures.has(process)))
-    const sender = new SnapshotSender(core.parts.requests)
-    const entrusted = Effect.forEach(
-      undecodable,
-      (process) => Effect.map(entrust(core, sender, process), (isKept) => void (isKept && rest.delete(process))),
-      { concurrency: CONCURRENCY, discard: true }
+  failures: ReadonlyMap<LocalProcess, string>,
+  inTime: InTime
+): Effect.Effect<void> => {
+  const undecodable = processes.filter((process) => refusals.whyNot(process) !== undefined)
+  for (const [process, failure] of failures) {
+    if (!processes.includes(process)) continue
+    const { ref } = process
+    core.reports.emit(
+      isLost(core, process)
+        ? { _tag: "StateLost", ref, detail: `${failure}. Elsewhere it starts from its args` }
+        : { _tag: "StateDropped", ref, detail: `${failure}. Elsewhere it continues from its last snapshot` }
     )
-    const inTime = Effect.timeoutOption(entrusted, core.parts.options.handoffTimeoutMs)
-    return Effect.flatMap(inTime, () => reportLosses(core, [...rest]))
-  })
+  }
+  const rest = new Set(processes.filter((process) => !failures.has(process)))
+  const sender = new SnapshotSender(core.parts.requests)
+  const entrusted = Effect.forEach(
+    undecodable,
+    (process) => Effect.map(entrust(core, sender, process), (isKept) => void (isKept && rest.delete(process))),
+    { concurrency: CONCURRENCY, discard: true }
+  )
+  const limited = inTime(() => Effect.timeoutOption(entrusted, core.parts.options.handoffTimeoutMs))
+  return Effect.flatMap(limited, () => reportLosses(core, [...rest]))
+}
 
 /** Maximum number of states that are checked when the last node ends. */
 const MAX_LOOKED_AT = 100
 
 /** Warns of a state that does not fit its schema. On the last node of a cluster no failed move would show that. */
-export const warnOfUnfit = (processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
-  Effect.suspend(() => {
-    for (const { name, state, sworm, type } of processes.filter(({ type }) => type.hasState).slice(0, MAX_LOOKED_AT)) {
-      const encoded = type.state.encode(Ref.getUnsafe(state))
-      if (encoded._tag === "Success") continue
-      return warn(`The state of "${name}" of "${sworm}" could not move to another node: ${describe(encoded)}`)
-    }
-    return Effect.void
-  })
+export const warnOfUnfit = (processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
+  for (const { name, state, sworm, type } of processes.filter(({ type }) => type.hasState).slice(0, MAX_LOOKED_AT)) {
+    const encoded = type.state.encode(Ref.getUnsafe(state))
+    if (encoded._tag === "Success") continue
+    return warn(`The state of "${name}" of "${sworm}" could not move to another node: ${describe(encoded)}`)
+  }
+  return Effect.void
+}

@@ -335,5 +335,12 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R7, H28",
     edits: edit(merging, "groups: union(claim.groups, theirs.claim.groups)", "groups: claim.groups"),
     test: ["test/engine/supervisor/merging.test.ts", "[H28]"]
+  },
+  {
+    id: "timeout-for-each-sworm",
+    what: "each sworm has the whole `shutdownTimeout`",
+    rule: "R6",
+    edits: edit("src/handoff/leaveBudget.ts", "steps > 0 ? -1 : 1", "1"),
+    test: ["test/engine/handoff/severalSworms.test.ts", "busy handlers"]
   }
 ]

@@ -33,7 +33,7 @@ export const durableWorld = <A>(app: Layer.Layer<A, unknown, unknown>, backend: 
   }
   const leave = (id: string): Promise<void> => {
     const leaving = world.leave(id)!
-    return until(`${id} has left`, () => leaving.exit !== undefined)
+    return until(`${id} has left`, () => leaving.exit?._tag === "Success")
   }
   return { ...made, until, start, leave, warnings: () => machines.flatMap(({ warnings }) => warnings) }
 }
