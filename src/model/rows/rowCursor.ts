@@ -7,7 +7,6 @@ import {
   isAmong,
   type Order,
   type Precondition,
-  type ProcessRow,
   type RowHead,
   withOrder
 } from "../../protocol/rules/rows.ts"
@@ -106,7 +105,7 @@ export class RowCursor {
     return head.id === this.#lastId || isAmong(this.included, head)
   }
 
-  isWriterOf({ head }: ProcessRow): boolean {
+  isWriterOf({ head }: { readonly head: RowHead }): boolean {
     return commitOf(head)[0] === this.#writer
   }
 

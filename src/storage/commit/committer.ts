@@ -42,7 +42,7 @@ type CommitStep = Effect.Effect<CommitOutcome>
 const stored: CommitStep = Effect.succeed(STORED)
 const failed: CommitStep = Effect.succeed(FAILED)
 
-const onceStored = (step: CommitStep, next: () => CommitStep): CommitStep =>
+const onceStored = <A>(step: Effect.Effect<A>, next: () => Effect.Effect<A>): Effect.Effect<A> =>
   Plain.flatMap(step, (outcome) => outcome === STORED ? next() : Effect.succeed(outcome))
 
 export class Committer implements StorageOwner<LocalProcess> {
@@ -74,17 +74,23 @@ export class Committer implements StorageOwner<LocalProcess> {
   }
 
   #store(process: LocalProcess, taken: Taken, withRecord: boolean): CommitStep {
-    const { core, lives, replication, sharing } = this.#parts
+    const { core, lives, replication, rows, sharing } = this.#parts
     // step 3: the replicas, if it has any. A partition side without quorum acknowledges nothing
     const claim = core.names.claimOf(process)
     if (claim === undefined || taken.isVoid() || !core.quorum.isBigEnough(process.hosted)) return failed
     const snapshot = this.#snapshotOf(process, claim, taken)
     const replicas = replication.replicasOf(process)
-    return onceStored(replication.replicate(process, replicas, snapshot, taken), () => {
+    const replicate = (): CommitStep => replication.replicate(process, replicas, snapshot, taken)
+    // `afterReplacing` keeps unacknowledged turns out of merges only for the row's holder, so other copies write the row first
+    const { isEachCall, row } = process.snapshots!
+    const isMerged = isEachCall && rows?.isFenced === true && process.type.implementation?.resolveConflict !== undefined
+    const isRowFirst = isMerged && (row.base === undefined || !row.isWriterOf(row.base))
+    return onceStored(isRowFirst ? stored : replicate(), () => {
       // step 4: the row and its items, over the row that this copy has read
       const record = withRecord ? this.#records.lend(process, claim, taken) : undefined
       if (withRecord && record === undefined) return this.commit(process, taken)
-      return Plain.flatMap(this.#row?.write(process, snapshot, taken, record) ?? stored, (written) => {
+      const write = this.#row?.write(process, snapshot, taken, record) ?? stored
+      return Plain.flatMap(isRowFirst ? onceStored(write, replicate) : write, (written) => {
         if (written === "without the record") return this.commit(process, taken)
         if (written !== STORED) return Effect.succeed(written)
 

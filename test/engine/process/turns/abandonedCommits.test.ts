@@ -17,12 +17,20 @@ it.each([true, false])(
   }
 )
 
-describe("a turn that only a replica has got, and that its caller has repeated,", () => {
+const holders = ["has written the row", "has registered the name", "has got the name by a move"]
+
+describe.each(holders)("a repeated turn that only a replica has got, from a holder that %s,", (holder) => {
   it.each(["runs", "is lost"])("is not merged when the next copy %s", async (fate) => {
-    const books = await new AccountCluster({ merges: true }).open(Account, ["a", "b"])
+    const isMoved = holder.endsWith("move")
+    const books = await new AccountCluster({ merges: true }).open(Account, isMoved ? ["b"] : ["a", "b"])
     const { cluster, stores } = books
     const steps = ["after 1000 +rang"]
-    await books.done("a", "+before")
+    const before = holder.includes("registered") ? [] : ["before"]
+    if (before.length > 0) await books.done("b", "+before")
+    if (isMoved) {
+      cluster.start("a")
+      await cluster.world.timeline.pass(cluster.nowMs + 10_000, () => cluster.running("a").length > 0)
+    }
     stores.cut.add("all")
     cluster.begin("a", (bank) => books.client(bank).Pay({ steps }))
     await cluster.pass(100)
@@ -36,6 +44,6 @@ describe("a turn that only a replica has got, and that its caller has repeated,"
     if (fate === "is lost") cluster.world.crash("c")
     cluster.world.hold("b", false)
     await cluster.pass(20_000)
-    assert.deepStrictEqual(await books.lines("b"), ["before", "rang"])
+    assert.deepStrictEqual(await books.lines("b"), [...before, "rang"])
   })
 })
