@@ -21,8 +21,8 @@ export const skipFirstWrites = (processes: ReadonlyArray<LocalProcess>): Readonl
 }
 
 /**
- * Ends the handlers and `run`, as a move does, and stores what has changed outside turns. The caller then closes the process, which
- * logs later changes. Those of `stop` and the finalizers must not be stored: their cleanup may empty the state, or cancel timers.
+ * Ends the handlers, streams and `run`, as a move does, and stores what has changed outside turns. The caller then closes the process,
+ * which logs later changes. Those of `stop` and the finalizers must not be stored: their cleanup may empty the state or the timers.
  */
 export const commitLast: (process: LocalProcess) => Effect.Effect<void> = Effect.fnUntraced(function* (process) {
   const { atHand, code, ending, options, snapshots } = process
@@ -41,6 +41,7 @@ export const commitLast: (process: LocalProcess) => Effect.Effect<void> = Effect
   // only a `stop` from before the finalizers of `run` counts: a shutdown must not delete a name
   if (process.isStopDue) process.timetable.noteStop()
   ending.setDue(false)
+  yield* code.finishStreams("Shutdown")
   if (code.hasRun) yield* Effect.timeoutOption(code.stopRun(), options.shutdownTimeoutMs)
   // the hook of a process that has just become passive may still change it
   yield* code.awaitClosed() ?? Effect.void

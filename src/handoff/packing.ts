@@ -47,20 +47,23 @@ export const pack = (core: Core, process: LocalProcess, target: string): Effect.
   )
 }
 
-/** Returns the answer of a process whose `run` is active, if that is worth asking for and may be final. */
+/** Freezes the process, but lets `run` and the streams go on. */
+const idle = (process: LocalProcess): Effect.Effect<void> =>
+  Effect.andThen(Effect.sync(() => process.freezeNow()), process.handlers.idle())
+
+/**
+ * Whether the streams end before the state is taken, so that their finalizers count. Those that have changed nothing outlast
+ * a move that fails, unless the node gives up the sworm.
+ */
+const endsStreams = ({ hosts }: Core, { code, sworm }: LocalProcess): boolean =>
+  code.readStreams.some((turn) => turn !== undefined && (turn.hasEffect || hosts.own(sworm) === undefined))
+
+/** Returns the answer of a process whose `run` or streams a move would end, if that is worth asking for and may be final. */
 const askBesideRun = (core: Core, process: LocalProcess): Effect.Effect<HandoffAnswer<unknown> | undefined> => {
-  const { evicted, parts: { options } } = core
-  const ask = asked(process)
-  if (ask === undefined || !process.hasRun || evicted.has(process)) return Effect.undefined
-  // unlike `freeze`, this lets `run` go on
-  const idle = Effect.suspend(() => {
-    process.freezeNow()
-    return process.handlers.idle()
-  })
-  return Effect.flatMap(
-    idle,
-    () => process.isFrozen && !process.isEnding ? askFirst(process, ask, options.handoffTimeoutMs) : Effect.undefined
-  )
+  const ask = process.hasRun || endsStreams(core, process) ? asked(process) : undefined
+  if (ask === undefined || core.evicted.has(process)) return Effect.undefined
+  const answer = () => askFirst(process, ask, core.parts.options.handoffTimeoutMs)
+  return Effect.flatMap(idle(process), () => process.isFrozen && !process.isEnding ? answer() : Effect.undefined)
 }
 
 const packWithoutRun = (
@@ -83,8 +86,10 @@ const packWithoutRun = (
 const freeze = (core: Core, process: LocalProcess): Effect.Effect<unknown> => {
   if (!storesBeforeMove(core, process)) return process.freeze()
   // a handler that has crashed meanwhile may have left the state half changed
-  const keep = Effect.suspend(() => process.isFrozen ? process.snapshots!.commit : Effect.void)
-  return Effect.andThen(process.freeze(), keep)
+  const ifFrozen = (step: () => Effect.Effect<unknown>) => Effect.andThen(() => process.isFrozen ? step() : Effect.void)
+  const stored = process.freeze().pipe(ifFrozen(() => process.snapshots!.commit))
+  if (!endsStreams(core, process)) return stored
+  return idle(process).pipe(ifFrozen(() => Effect.andThen(process.code.finishStreams("Moved"), stored)))
 }
 
 const packAtOnce = (core: Core, process: LocalProcess, target: string): Exit.Exit<Packed, HandoffError> => {
@@ -141,9 +146,9 @@ const isStoreUnread = ({ snapshots }: LocalProcess): boolean =>
  * Whether the process has to commit before it moves on. Until then its claim doesn't list its predecessors, and a target of an
  * earlier release would take their row for that of another copy.
  */
-const storesBeforeMove = ({ parts }: Core, process: LocalProcess): boolean =>
-  isStoreUnread(process) || hasStreamedWrites(process) ||
-  (parts.hasSnapshotStore && process.snapshots?.isEachCall === true && process.snapshots.isFirstDue)
+const storesBeforeMove = (core: Core, process: LocalProcess): boolean =>
+  isStoreUnread(process) || hasStreamedWrites(process) || endsStreams(core, process) ||
+  (core.parts.hasSnapshotStore && process.snapshots?.isEachCall === true && process.snapshots.isFirstDue)
 
 /** Whether the process can move in a batch: a message being handled, or a slow `init`, would delay the others. */
 export const goesAtOnce = (core: Core, process: LocalProcess): boolean => {

@@ -11,8 +11,8 @@ import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
 import { CurrentTurn, type Turn } from "./turn.ts"
 import type { ProcessBasics } from "./basics.ts"
 
-/** How often a commit looks whether its process serves again. */
-const LOOK_MS = 10
+/** How often a commit looks whether it can begin. */
+export const LOOK_MS = 10
 
 const NOT_ENCODED: PlainCodec = { encode: Exit.fail, decode: Exit.fail, schema: Schema.Never.ast }
 

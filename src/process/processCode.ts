@@ -30,7 +30,7 @@ type Started = ReturnType<Init>
 /** The end of a start that has waited for the pacer while its process was closed. */
 const STOPPED = Exit.fail("it was stopped while it started")
 
-/** Time limit for interrupted handlers to end. */
+/** Time limit for interrupted handlers and streams to end. */
 const HANDLER_END_MS = 1000
 
 interface StartingProcess extends CallingProcess, Carrier, RunningProcess {
@@ -236,9 +236,18 @@ export class ProcessCode {
     return this.#opened!.open(this.#process, stream, turn)
   }
 
-  /** Number of the process's reply streams that are being read. */
-  get readStreams(): number {
-    return this.#resources?.readStreams ?? 0
+  /** For each reply stream that is being read, its turn if it has one. */
+  get readStreams(): ReadonlyArray<StreamTurn | undefined> {
+    return this.#resources?.readStreams ?? []
+  }
+
+  /** Ends the streams of a frozen process, and lets their finalizers change it. The caller must commit. */
+  finishStreams(reason: StopReason): Effect.Effect<unknown> {
+    const ends = this.readStreams.flatMap((turn) => turn?.awaitEnd() ?? [])
+    if (ends.length === 0) return Effect.void
+    this.#resources!.endStreams(this.#process.name, reason)
+    const waitMs = Math.min(HANDLER_END_MS, this.#process.options.shutdownTimeoutMs)
+    return Effect.timeoutOption(Effect.all(ends, { concurrency: "unbounded" }), waitMs)
   }
 
   /** Whether `run`, a stream or a fiber in the process's scope may still change the state. */

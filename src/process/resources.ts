@@ -26,7 +26,8 @@ export class Resources {
   /** Fiber of `run`. */
   #run: Fiber.Fiber<unknown, unknown> | undefined
   #streamsEnded: Deferred.Deferred<never, CallError> | undefined
-  #readStreams = 0
+  /** For each reply stream that is being read, its turn if it has one. */
+  readonly readStreams: Array<StreamTurn | undefined> = []
 
   constructor({ context: services, inLayer }: HostedType, process: CallingProcess) {
     this.inLayer = inLayer
@@ -40,11 +41,6 @@ export class Resources {
   /** Whether there is nothing to interrupt or finalize. */
   get isEmpty(): boolean {
     return this.#run === undefined && this.scope.state._tag === "Empty"
-  }
-
-  /** Number of reply streams that are being read. */
-  get readStreams(): number {
-    return this.#readStreams
   }
 
   /** Whether it has ever answered with a stream, which may begin later. */
@@ -77,9 +73,9 @@ export class Resources {
     const closed = this.#streamsEnded ??= Deferred.makeUnsafe()
     return openStream((onEnd) => {
       const reader: EntryReader | undefined = hasCollections(type) ? Deferred.makeUnsafe() : undefined
-      this.#readStreams++
+      this.readStreams.push(turn)
       onEnd(() => {
-        this.#readStreams--
+        this.readStreams.splice(this.readStreams.indexOf(turn), 1)
         if (reader !== undefined) Deferred.doneUnsafe(reader, Exit.void)
         turn?.end()
       })
@@ -110,6 +106,8 @@ export class Resources {
     if (this.#streamsEnded === undefined) return
     const detail = `the stream's process was closed (${reason}): call again`
     Deferred.doneUnsafe(this.#streamsEnded, Exit.fail(new CallError({ name, reason: "Stopped", detail })))
+    // the process serves again if its move fails
+    this.#streamsEnded = Deferred.makeUnsafe()
   }
 }
 
@@ -132,6 +130,4 @@ export const closeInTime = (
 export const closedInTime = (closed: Deferred.Deferred<void>, timeoutMs: number): Effect.Effect<void> =>
   Deferred.isDoneUnsafe(closed)
     ? Effect.void
-    : timeoutMs === Infinity
-    ? Deferred.await(closed)
     : Effect.timeoutOrElse(Deferred.await(closed), { duration: timeoutMs, orElse: () => Effect.void })

@@ -1,7 +1,7 @@
 /** Decides when a process takes the snapshots for which no reply waits: periodic ones, those of loose changes, and retries. */
 import { Effect, Ref } from "effect"
 import type { SnapshotPlan } from "../model/hosted/hosted.ts"
-import { agendaOf, type Image } from "./image/image.ts"
+import { agendaOf, type Image, streamedOf } from "./image/image.ts"
 import type { PackedState } from "./image/packedState.ts"
 import type { RowCursor } from "../model/rows/rowCursor.ts"
 import { warn } from "../util/log.ts"
@@ -73,7 +73,8 @@ export class SnapshotCadence {
   get hasLooseChange(): boolean {
     const [process, last] = [this.#process, this.#snapshots.lastImage]
     return this.#isChanged &&= process.isEnding || last?.agenda !== agendaOf(process) ||
-      !Object.is(last?.state, Ref.getUnsafe(process.state))
+      !Object.is(last?.state, Ref.getUnsafe(process.state)) ||
+      last?.streamed?.get(process) !== streamedOf(process)?.get(process)
   }
 
   /** Called after each message of a process with periodic snapshots. */

@@ -8,10 +8,11 @@
 import { Effect, Exit, Fiber, type Ref } from "effect"
 import { CallError } from "../SwormError.ts"
 import { isUninterruptible } from "../util/effectInternals.ts"
+import { repeatWhile } from "../util/loops.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import { capture, type Image, setStreamed, streamedOf } from "./image/image.ts"
 import type { OwnerOf } from "./owner.ts"
-import { commitOwnTurn, type TurnTaker } from "./ownTurns.ts"
+import { commitOwnTurn, LOOK_MS, type TurnTaker } from "./ownTurns.ts"
 import { Turn, type TurnOwner } from "./turn.ts"
 import { refuseIfUnindexable } from "./indexedTurn.ts"
 
@@ -44,6 +45,7 @@ export class StreamTurn extends Turn {
   #hasCommitted = false
   #hasStopped = false
   #isOver = false
+  #isAwaited = false
 
   constructor(process: StreamingProcess, envelope: Envelope) {
     super(process)
@@ -73,13 +75,13 @@ export class StreamTurn extends Turn {
   }
 
   /** Whether any of its changes is stored, or is still in the image. */
-  get #hasEffect(): boolean {
+  get hasEffect(): boolean {
     return this.#hasCommitted || streamedOf(this.#process)?.has(this) === true
   }
 
   /** Whether it has failed, and its running code is ignored. Finalizers count if there is a change for them to clean up. */
   get #isCutOff(): boolean {
-    return this.isOverloaded && !(this.#hasEffect && isUninterruptible())
+    return this.isOverloaded && !(this.hasEffect && isUninterruptible())
   }
 
   get #isDiscarded(): boolean {
@@ -93,7 +95,7 @@ export class StreamTurn extends Turn {
     if (this.#isCutOff) return undefined
     const process = this.#process
     // a move may have taken a part of the image
-    const isTooLate = process.status === "frozen" && process.isFree
+    const isTooLate = process.status === "frozen" && process.isFree && !this.#isAwaited
     if (isTooLate || this.#isDiscarded) return void (this.#pending = ++lastChange)
     const before = capture(process)
     const isAlone = isSame(before, this.#pending === undefined ? process.snapshots!.lastImage : this.#ownImage)
@@ -130,7 +132,7 @@ export class StreamTurn extends Turn {
     const [process, isStop] = [this.#process, stop !== undefined]
     const turn = Effect.suspend(() => {
       const isDiscarded = this.#isDiscarded
-      this.#hasCommitted = this.#hasEffect || isStop
+      this.#hasCommitted = this.hasEffect || isStop
       this.#clearPending()
       return isDiscarded ? callError(process, "OutcomeUnknown", "its last changes were discarded") : stop ?? Effect.void
     })
@@ -157,11 +159,24 @@ export class StreamTurn extends Turn {
     return this.#pending === undefined ? outcome : Effect.andThen(this.#commit(), outcome)
   }
 
+  /** Waits for its end. From this call until the wait is over, it may change its frozen process. */
+  awaitEnd(): Effect.Effect<void> {
+    this.#isAwaited = true
+    const ended = repeatWhile(() => this.isOpen, () => Effect.sleep(LOOK_MS))
+    return Effect.ensuring(ended, Effect.sync(() => this.#isAwaited = false))
+  }
+
   /** Commits what a stream has changed whose reader has left, without holding that up. */
   end(): void {
     const process = this.#process
     this.#isOver = true
     if (this.#pending === undefined) return this.#clearPending()
+    if (this.#isAwaited && !this.#isDiscarded) {
+      // a frozen process takes no turn, so the changes become loose ones, listed under the process itself
+      setStreamed(process, process, this.#pending)
+      process.snapshots!.cadence.changed()
+      return this.#clearPending()
+    }
     const warn = ({ detail }: CallError): void =>
       process.warn(`The last changes of a stream of "${process.name}" may be lost: ${detail}`, "stream")
     Effect.runForkWith(process.type.context)(Effect.mapError(this.#commit(), warn))

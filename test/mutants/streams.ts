@@ -44,7 +44,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "failed-stream-skips-cleanup",
     what: "the finalizers of a stream that has failed are ignored",
     rule: "changes of a stream",
-    edits: edit(streamTurn, "this.#hasEffect && isUninterruptible()", "false"),
+    edits: edit(streamTurn, "this.hasEffect && isUninterruptible()", "false"),
     test: [streams, "its finalizer cleans up"]
   },
   {

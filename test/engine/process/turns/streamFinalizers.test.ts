@@ -1,0 +1,71 @@
+// A move or a clean stop ends the streams of a process first, and keeps what their finalizers change.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Stream } from "effect"
+import { add, NAME, openLists, OTHER, sleep, type Step } from "./lists.ts"
+
+const same = assert.deepStrictEqual
+const atEnd = (...steps: ReadonlyArray<Step>): Step => (self, sworm) =>
+  Effect.addFinalizer(() => Effect.ignore(Effect.forEach(steps, (step) => step(self, sworm)))) as Effect.Effect<void>
+
+const open = async (isStrict = true) => {
+  const lists = await openLists({ snapshot: "eachCall", hasNotes: true, isStrict })
+  const { cluster, jobOf, List } = lists
+  const { machine } = cluster.world.nodes.get("a")!
+  const follow = async (id: string, ...steps: ReadonlyArray<Step>) => {
+    const job = jobOf(...steps, () => Effect.never)
+    const reading = cluster.begin(id, (sworm) => Stream.runDrain(sworm.client(List, NAME).Flow(job)))
+    await cluster.pass(500)
+    return reading
+  }
+  const move = async () => (await cluster.ended(cluster.moving(NAME, "b", "a")))._tag
+  return { ...lists, follow, move, losses: () => machine.warnings.filter((text) => /be lost|not stored/.test(text)) }
+}
+
+describe.each([true, false])("the changes of a stream's finalizer, strict %s,", (isStrict) => {
+  it.each(["a leave", "the last node's stop", "a move", "a failed move"])("are stored at %s", async (event) => {
+    const { burst, cluster, follow, jobOf, losses, move, notes, send, to, turn } = await open(isStrict)
+    const note: Step = (self) => notes!.set(self, "n", 1)
+    const timer: Step = (self) => self.timers.after("Do", 3000, jobOf(add("fired")))
+    if (event === "the last node's stop") await cluster.leave("b")
+    const finalizer = atEnd(sleep(300), add("left"), note, timer, send(OTHER, add("sent")))
+    await follow(event === "a leave" ? "b" : "a", add("joined"), finalizer)
+    if (event === "a failed move") cluster.world.hold("b", true)
+    if (event.endsWith("move")) same(await move(), event === "a move" ? "Success" : "Failure")
+    else await cluster.leave("a")
+    for (const { id } of cluster.world.running) cluster.world.crash(id)
+    await cluster.form("c")
+    await cluster.pass(30_000)
+    const hasNote: Step = (self) => Effect.flatMap(notes!.get(self, "n"), ({ _tag }) => Effect.fail(_tag))
+    same(await burst("c", turn(), turn(hasNote), to(OTHER)), ["joined left fired", "Some", "sent"])
+    same(losses(), [])
+  })
+})
+
+describe("a stream", () => {
+  it("that has changed nothing outlasts a failed move, and its finalizer counts at a leave", async () => {
+    const { cluster, follow, move, stored } = await open()
+    const reading = await follow("a", atEnd(add("left")))
+    cluster.world.network.partition(["a"], ["b"])
+    same([await move(), reading.exit], ["Failure", undefined])
+    await cluster.heal()
+    await cluster.leave("a")
+    same(stored(), "left")
+  })
+
+  it("with a slow finalizer doesn't hold up a move, and the loss is logged", async () => {
+    const { burst, cluster, follow, losses, move, turn } = await open()
+    await follow("b", add("joined"), atEnd(sleep(3000), add("left")))
+    same(await move(), "Success")
+    await cluster.pass(3000)
+    same([await burst("b", turn()), losses().length], [["joined"], 1])
+  })
+
+  it("whose last changes can't be stored at a stop logs that", async () => {
+    const { cluster, follow, losses, notes } = await open()
+    await cluster.leave("b")
+    await follow("a", atEnd((self) => notes!.set(self, "n", 1)))
+    cluster.world.stores.change({ away: "refusing" }, { store: "snapshots" })
+    await cluster.leave("a")
+    assert.isNotEmpty(losses())
+  })
+})
