@@ -369,5 +369,26 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "H23",
     edits: edit("src/protocol/rules/snapshots.ts", " || !isIn(after, row)", ""),
     test: ["test/protocol/snapshots.test.ts", "replaces a row"]
+  },
+  {
+    id: "replica-before-first-row",
+    what: "a turn of a holder that never wrote the row is merged with its repetition",
+    rule: "timers",
+    edits: edit("src/storage/commit/committer.ts", "isRowFirst = isMerged", "isRowFirst = false"),
+    test: ["test/engine/process/turns/abandonedCommits.test.ts", "has registered the name"]
+  },
+  {
+    id: "run-postpones-timer",
+    what: "`run` replaces the timer that has woken its process",
+    rule: "timers",
+    edits: edit("src/process/timers/timetable.ts", "this.#present.some(isAboutToFire)", "false"),
+    test: ["test/engine/process/turns/replacedTimers.test.ts", "whenever it wakes"]
+  },
+  {
+    id: "finalizer-too-late",
+    what: "a clean stop drops the changes of a stream's finalizer",
+    rule: "rule 2",
+    edits: edit("src/process/streamTurn.ts", " && !this.#isAwaited", ""),
+    test: ["test/engine/process/turns/streamFinalizers.test.ts", "its finalizer counts at a leave"]
   }
 ]

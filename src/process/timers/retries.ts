@@ -91,11 +91,12 @@ export const countFailure = (
   return one
 }
 
-/** Forgets the attempts of a timer; returns whether there were any. */
-export const forget = (process: object, timer: Timer): boolean => {
+/** Forgets the attempts of a timer, unless an overdue message in `listed` shares them; returns whether it did. */
+export const forget = (process: object, timer: Timer, listed: ReadonlyArray<Timer> = []): boolean => {
   const known = find(process, timer)
-  if (known !== undefined) attempts.set(process, attempts.get(process)!.filter((one) => one !== known))
-  return known !== undefined
+  if (known === undefined || listed.some((other) => other.id !== ownId(other) && areOf(known, other))) return false
+  attempts.set(process, attempts.get(process)!.filter((one) => one !== known))
+  return true
 }
 
 export const forgetAll = (process: object): boolean => attempts.delete(process)

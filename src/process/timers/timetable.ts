@@ -135,9 +135,8 @@ export class Timetable<P extends TimedProcess<P>> {
   /** When the timer with this id is due next, after the message that is being handled; `Infinity` if there is none. */
   dueMs(id: string): number {
     const [{ atHand, isAtomic }, wallMs] = [this.#process, this.#process.wallMs()]
-    const timers = (this.listedTimers === undefined ? this.#starting : this.#present).filter((timer) =>
-      List.ownId(timer) === id
-    )
+    const all = this.listedTimers === undefined ? this.#starting : this.#present
+    const timers = all.filter((timer) => List.ownId(timer) === id)
     if (isAtomic) return List.earliestMs(timers)
     const left = atHand?.firing && List.consumed(timers, atHand.firing, wallMs, nextRunMs)
     return List.earliestMs(List.madeExact(left ?? timers, wallMs))
@@ -158,6 +157,11 @@ export class Timetable<P extends TimedProcess<P>> {
     if (this.listedTimers === undefined) return process.changeEarly({ _tag: "SetTimer", timer })
     // an unchanged cron timer stays, since its replacement would skip a run that is due
     if (timer.cron !== undefined && this.#present.some((other) => List.isSameSetting(other, timer))) return
+    // `run` starts before the timer that has woken its process, and would postpone it each time. It can still replace a message
+    // that waits behind a handler
+    const isAboutToFire = (other: Timer): boolean =>
+      other.id === timer.id && this.#isExact(other) && other.atMs <= process.wallMs() &&
+      (process.isFree || (process.isAtomic && !this.#hasMessageOf(other)))
     const isOwed = (replaced: Timer): boolean => !process.isAtomic && this.#hasMessageOf(replaced)
     const isOfInit = process.status === "restarting" || process.status === "waking"
     // a timer keeps its pauses if its own handler sets it, which may yet die, or if it is set again, as by `run` after each crash
@@ -166,7 +170,7 @@ export class Timetable<P extends TimedProcess<P>> {
       Retries.forget(process, timer)
     }
     this.#change(
-      isOfInit
+      isOfInit || (!isOfTurn && this.#present.some(isAboutToFire))
         ? List.withTimerOfInit(this.#present, timer, process.wallMs(), process.isAtomic)
         : List.withTimer(this.#present, timer, isOwed)
     )
@@ -319,7 +323,7 @@ export class Timetable<P extends TimedProcess<P>> {
   /** Arms a timer again whose message was refused, interrupted or not stored. */
   #answered(firing: Timer): void {
     if (this.#isListed(firing)) Retries.pause(this.#process, firing, this.#process.wallMs())
-    else if (!Retries.forget(this.#process, firing)) return
+    else if (!Retries.forget(this.#process, firing, this.listedTimers)) return
     this.#arm()
   }
 

@@ -8,13 +8,14 @@ import { TestCluster } from "../../testCluster.ts"
 const Ring = Rpc.make("Ring", { payload: { text: Schema.String } })
 type SetTimer = (timers: Process.Timers<typeof Ring>, text: string) => Effect.Effect<void>
 
-const open = async ({ init, run }: { readonly init?: SetTimer; readonly run?: SetTimer }) => {
+const open = async ({ init, run }: { readonly init?: SetTimer; readonly run?: SetTimer }, idleTimeout?: number) => {
   /** The text that timers are set with, the one that doesn't decode, and the one whose handler dies. */
   const program = { text: "old", unreadable: "", fatal: "" }
   const rings: Array<string> = []
   const text = Schema.String.check(Schema.makeFilter((text) => text !== program.unreadable))
   const Bell = Process.make("Bell", {
     state: Schema.Int,
+    idleTimeout,
     protocol: [
       Rpc.make("Ring", { payload: { text } }),
       Rpc.make("Set", { payload: { text, atMs: Schema.Number, takesMs: Schema.Int } })
@@ -61,6 +62,12 @@ describe("a timer", () => {
     program.fatal = "old"
     await cluster.pass(10_000)
     assert.lengthOf(rings, 4)
+  })
+
+  it("fires although run sets it again whenever it wakes its process", async () => {
+    const { cluster, rings } = await open({ run: repeated["every"]! }, 1000)
+    await cluster.pass(12_000)
+    assert.lengthOf(rings, 2)
   })
 
   it("of init tries again after its period if its first tick keeps failing", async () => {
