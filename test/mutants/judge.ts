@@ -13,7 +13,7 @@ export type Verdict =
   | { readonly _tag: "Missed"; readonly detail: string }
 
 /** Timeout, for a busy machine. */
-const LIMIT_MS = 120_000
+const LIMIT_MS = 300_000
 
 /** Child processes, which end with this program. */
 const children = new Set<ChildProcess>()
