@@ -23,13 +23,15 @@ tests.live(
       const { place, schemaOfBackend } = yield* newSchema
       const onGossip = depotsOn({ setup: "gossip", place })
       const [a, b] = [yield* onGossip(RELEASE, "a"), yield* onGossip(RELEASE, "b")]
-      for (const [value, node] of [a, b].entries()) {
-        for (const name of [node.id, "both"]) yield* node.ask("ensure", { name, value })
-      }
+      for (const name of ["a", "both"]) yield* a.ask("ensure", { name, value: 0 })
+      yield* b.ask("ensure", { name: "b", value: 1 })
       const error = yield* Effect.flip(Effect.scoped(startWith({ database: place })))
       expect(error.message).toContain("it runs on gossip")
 
-      yield* Effect.all([a.kill, b.kill])
+      // two running clusters would take a shared name from each other, and fail its calls
+      yield* a.kill
+      yield* b.ask("ensure", { name: "both", value: 1 })
+      yield* b.kill
       const today = yield* depotsOn({ setup: "postgres", place })("today", "today")
       const boxes = yield* Effect.forEach(["a", "b", "both"], (name) => today.ask("read", name))
       expect(boxes).toEqual([boxOf(0, 0), boxOf(1, 1), boxOf(0, 0, 1)])
