@@ -103,6 +103,9 @@ export const CLOCK = "DurableClock/"
 /** The beginning of the names of the durable clocks that replace timeouts. */
 export const TIMEOUT = "Effect.timeout/"
 
+/** The beginning of the names of the deferreds in which races store their winners. */
+export const RACE = "raceAll/"
+
 export interface StepName {
   readonly kind: "activity" | "clock" | "deferred" | "child"
   readonly name: string

@@ -132,6 +132,8 @@ export class Pass implements CallingPass {
       onRest: (trouble) => {
         if (trouble !== undefined && !this.isStopping) return this.#getStuck(trouble)
         if (this.timeouts.makeDurable()) return
+        const isHalting = this.isStopping || this.failures.stuckAt !== undefined
+        if (!isHalting && this.timeouts.awaitPlainCode()) return
         // effect can't suspend a finalizer
         if (!this.isCompensating) this.#suspendBranches()
       },

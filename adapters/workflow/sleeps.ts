@@ -32,6 +32,8 @@ export class SiblingSleeps {
   readonly running: Set<Sleep> = new Set()
   /** The first sleep of each branch of a race, by its lane. Later ones may be a heartbeat, which would wake the execution for ever. */
   readonly timeouts: Map<number, Sleep> = new Map()
+  /** The number of races that have had such a sleep. */
+  races = 0
   ended = 0
   lastMs = 0
 
@@ -66,7 +68,9 @@ export class Sleeps {
       const begin = Effect.sync(() => {
         this.#haveSlept.add(fiber)
         siblings.running.add(sleep)
-        if (lane !== undefined) siblings.timeouts.set(lane, sleep)
+        if (lane === undefined) return
+        if (siblings.timeouts.size === 0) siblings.races++
+        siblings.timeouts.set(lane, sleep)
       })
       const end = Effect.sync(() => {
         siblings.running.delete(sleep)

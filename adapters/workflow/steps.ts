@@ -2,7 +2,17 @@
 import { Cause, Clock, Context, Duration, Effect, Exit, Option, Schema, type Semaphore } from "effect"
 import { type Activity, type DurableClock, type DurableDeferred, Workflow, WorkflowEngine } from "effect/workflow"
 import { markOf, NEXT_CLOCKS } from "./clocks.ts"
-import { activityKey, begunKey, CLOCK, deferredKey, type EntryNotes, JOURNAL_FULL, RETRY, wordsFor } from "./entries.ts"
+import {
+  activityKey,
+  begunKey,
+  CLOCK,
+  deferredKey,
+  type EntryNotes,
+  JOURNAL_FULL,
+  RACE,
+  RETRY,
+  wordsFor
+} from "./entries.ts"
 import { defectsOf, nameError, placeOf } from "./failures.ts"
 import { holdingSuspension } from "./holding.ts"
 import type { BranchFiber } from "./fibers.ts"
@@ -21,9 +31,6 @@ import {
   type JsonCodec
 } from "./values.ts"
 import { warn } from "./warn.ts"
-
-/** The beginning of the names of the deferreds in which races store their winners. */
-const RACE = "raceAll/"
 
 const IsInActivity = Context.Reference<boolean>("sworm/workflow/IsInActivity", { defaultValue: () => false })
 
@@ -202,7 +209,6 @@ export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferre
       const { awaitedDeferreds } = yield* WorkflowEngine.WorkflowInstance
       // a race only looks whether it is decided
       const isAwaited = pass.journal.get(key) !== undefined || awaitedDeferreds.has(deferred.name)
-      if (deferred.name.startsWith(RACE)) pass.timeouts.beginRace(yield* Effect.fiber, key)
       // a replay gets the result of the winning activity from its race
       if (deferred.name.startsWith(RACE) && isSuccess(pass.journal.get(key))) {
         pass.branches.owed.owe(yield* Effect.fiber)

@@ -134,6 +134,20 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     test: [timeouts, "after an outage"]
   },
   {
+    id: "timeout-suspends-sleep",
+    what: "a sleep under a timeout lasts until that fires",
+    rule: "workflows",
+    edits: edit("adapters/workflow/pass.ts", "this.timeouts.awaitPlainCode()", "false"),
+    test: [timeouts, "a short sleep"]
+  },
+  {
+    id: "replay-restarts-timeout",
+    what: "a timeout starts over after an activity that has waited",
+    rule: "workflows",
+    edits: edit("adapters/workflow/timeouts.ts", "if (this.#hasClocks) this.#findClocks(call)", ""),
+    test: [timeouts, "an activity that has waited"]
+  },
+  {
     id: "resume-forgets-timeout",
     what: "a resume runs an activity whose fallback has begun",
     rule: "workflows",

@@ -54,6 +54,14 @@ describe("a timeout around a wait", () => {
     assert.deepStrictEqual(await end(5000), Exit.succeed("approved"))
   })
 
+  it("lets a short sleep end, and keeps its deadline after an activity that has waited", async () => {
+    const notes = new Notes()
+    const steps = Effect.all([notes.step("a", Effect.as(clock(2000), "")), Effect.sleep(100), notes.step("b")])
+    const wake = DurableClock.sleep({ name: "wake", duration: 100, inMemoryThreshold: 0 })
+    const { end } = await start(limit(steps.pipe(Effect.andThen(wake), Effect.andThen(approval))))
+    assert.deepStrictEqual([await end(3500), notes.count("b")], [Exit.succeed("late"), 1])
+  })
+
   it("doesn't delay an interrupt", async () => {
     const { cluster, end, id } = await start(limit(approval))
     await cluster.get("a", Order.interrupt(id))
