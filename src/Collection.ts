@@ -200,6 +200,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     return { entries, next }
   })
   const removeRange = Effect.fnUntraced(function* (access: EntryAccess, given: ListOptions) {
+    if (Object(given) !== given) return yield* access.refuse("removeRange takes options, such as { before: key }")
     // a misspelt bound would remove entries outside the range
     const mistake = refusalOf(mistakesIn("removeRange", Known.list, given))
     if (mistake !== undefined) return yield* access.refuse(mistake.message)

@@ -229,6 +229,7 @@ describe("a range of keys", () => {
       String(await depot.run(Effect.flip(call(tag, (self) => numbers.removeRange(self, options)))))
     assert.include(await refusal("Look", {}), "only a handler that may change the state")
     assert.include(await refusal("Run", { befor: 1 }), "befor")
+    assert.include(await refusal("Run", 1 as never), "takes options")
     same(await depot.run(call("Run", count)), 3)
   })
 })
