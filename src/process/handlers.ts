@@ -115,6 +115,11 @@ export class ProcessHandlers {
     })
   }
 
+  /** Whether an operation, such as a move, waits in `idle`. */
+  get isAwaited(): boolean {
+    return this.#whenIdle !== undefined
+  }
+
   // ---- turns
 
   get turns(): ReadonlyArray<Turn> {

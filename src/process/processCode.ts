@@ -227,6 +227,10 @@ export class ProcessCode {
     return this.#resources?.hasRun === true
   }
 
+  get isRunAwaited(): boolean {
+    return this.#resources?.isRunAwaited === true
+  }
+
   stopRun(): Effect.Effect<void> {
     return Effect.suspend(() => this.#resources?.stopRun() ?? Effect.void)
   }

@@ -25,6 +25,7 @@ export class Resources {
   readonly inLayer: HostedType["inLayer"]
   /** Fiber of `run`. */
   #run: Fiber.Fiber<unknown, unknown> | undefined
+  #isRunAwaited = false
   #streamsEnded: Deferred.Deferred<never, CallError> | undefined
   /** For each reply stream that is being read, its turn if it has one. */
   readonly readStreams: Array<StreamTurn | undefined> = []
@@ -59,11 +60,21 @@ export class Resources {
     })
   }
 
+  /** Whether `stopRun` waits for the finalizers of `run`. */
+  get isRunAwaited(): boolean {
+    return this.#isRunAwaited
+  }
+
   stopRun(): Effect.Effect<void> {
     return Effect.suspend(() => {
       const fiber = this.#run
       this.#run = undefined
-      return fiber === undefined ? Effect.void : Fiber.interrupt(fiber)
+      if (fiber === undefined) return Effect.void
+      return Effect.acquireUseRelease(
+        Effect.sync(() => this.#isRunAwaited = true),
+        () => Fiber.interrupt(fiber),
+        () => Effect.sync(() => this.#isRunAwaited = false)
+      )
     })
   }
 

@@ -149,7 +149,10 @@ export class Changes {
 
   /** Whether the name is locked, or arriving by a move. A move may still be undone, and a change made here would be lost with it. */
   #isBusy(sworm: string, name: string): boolean {
-    const { names, operations } = this.#core
+    const { names, operations, parts: { processes } } = this.#core
+    const process = processes.get(sworm, name)
+    // an operation that waits for a handler or `run` reads the claim afterwards, and that code may be waiting for this change
+    if (process?.isFrozen === true && (process.handlers.isAwaited || process.code.isRunAwaited)) return false
     return operations.isUnderWay(sworm, name) || names.entry(sworm, name)?.claim?.mode === "prepared"
   }
 

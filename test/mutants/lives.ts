@@ -14,6 +14,20 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/lives/unfinishedStarts.test.ts", "acknowledges no change"]
   },
   {
+    id: "own-change-waits-for-move",
+    what: "a handler's change of its name waits for the move that waits for the handler",
+    rule: "H28",
+    edits: edit("src/registry/changes.ts", "process.handlers.isAwaited", "false"),
+    test: ["test/engine/handoff/ownChanges.test.ts", "while a move waits for it"]
+  },
+  {
+    id: "finalizer-waits-for-move",
+    what: "a change by a finalizer of run waits for the move that waits for the finalizer",
+    rule: "H28",
+    edits: edit("src/registry/changes.ts", "process.code.isRunAwaited", "false"),
+    test: ["test/engine/handoff/ownChanges.test.ts", "while a move waits for it"]
+  },
+  {
     id: "waiting-renewal-is-late",
     what: "a renewal that waits for a move doesn't count",
     rule: "H28",
