@@ -15,6 +15,7 @@ import { ITEMS } from "../../model/rows/transactions.ts"
 import { entryMaskOf, mask, type MaskedValue } from "../../model/schemas/masking.ts"
 import { collectionsIn, findRow, scanEntries, type ScannedRow, scanRows } from "../../storage/snapshots/storeScan.ts"
 import type { InspectedParts } from "./parts.ts"
+import { findAsleep } from "./sleepingNames.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 
 export interface ShownState {
@@ -118,7 +119,8 @@ const linesOf = (
     }
   }))
 
-export const makeStateReading = ({ core: { parts }, rows }: InspectedParts): StateReading => {
+export const makeStateReading = (engine: InspectedParts): StateReading => {
+  const { core: { parts }, rows } = engine
   const sourceOf = (sworm: string) =>
     Effect.suspend(() => {
       const hosted = parts.processes.hosted(sworm)
@@ -129,7 +131,7 @@ export const makeStateReading = ({ core: { parts }, rows }: InspectedParts): Sta
     })
   const open: StateReading["open"] = Effect.fnUntraced(function* (sworm, asked) {
     const { hosted, store } = yield* sourceOf(sworm)
-    const name = parts.directory.resolve(sworm, asked)?.name ?? asked
+    const name = (parts.directory.resolve(sworm, asked) ?? (yield* findAsleep(engine, sworm, asked)))?.name ?? asked
     const found = yield* Effect.mapError(findRow(store, sworm, name), ({ message }) => message)
     if (found === undefined) return yield* Effect.fail(NO_STATE)
     const { data, row, type } = yield* plainStateOf(hosted, found.row)

@@ -68,6 +68,14 @@ describe("a correction", () => {
     same(await depot.run(Effect.all([next.get(), next.turn(next.page)])), ["", {}])
   })
 
+  it("can begin with the alias of a sleeping name", async () => {
+    const { depot, Shelves } = await open()
+    await depot.run(Shelves.use((shelves) => shelves.alias("code", ONE)))
+    await depot.asleep()
+    same(await depot.run(Effect.flatMap(inside, ({ states }) => states.get("Shelves", "code"))), await depot.run(shown))
+    same(depot.running(), [])
+  })
+
   it("keeps timers", async () => {
     const { depot, turn } = await open()
     await depot.run(Effect.andThen(turn((self) => self.timers.after("Count", 2000, { key: "timer" })), replace(50)))
