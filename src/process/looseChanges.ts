@@ -17,7 +17,8 @@ const closedFor = new WeakMap<ChangedProcess, StopReason>()
 
 const warnOfLoss = (process: ChangedProcess, why: string): void => {
   const what = `A change that "${process.name}" of "${process.sworm}" has made outside a turn is not stored`
-  process.warn(`${what}: ${why}. Make it in a handler, or by Process.commit in run`, `loose change ${process.sworm}`)
+  const advice = "Unless the next start repeats it, like a timer in init, make it in a handler or by Process.commit"
+  process.warn(`${what}: ${why}. ${advice}`, `loose change ${process.sworm}`)
 }
 
 /** Called for a loose change of the state or a timer, or a loose `stop`. */
