@@ -34,7 +34,11 @@ export const pack = (core: Core, process: LocalProcess, target: string): Effect.
     core.refusedWithRun.add(process)
     return encode(core, process, target, first)
   })
-  return inContext(process.type.inLayer, packing).pipe(
+  const aborted = Effect.callback<never, HandoffError>((resume) => {
+    core.abortMove.set(process, () => resume(Exit.fail(failed(process, target, "NotRunning", "it ends"))))
+    return Effect.sync(() => core.abortMove.delete(process))
+  })
+  return Effect.raceFirst(aborted, inContext(process.type.inLayer, packing)).pipe(
     Effect.timeoutOrElse({
       duration: handoffTimeoutMs,
       orElse: () => Effect.fail(failed(process, target, "Busy", "its current message took too long"))

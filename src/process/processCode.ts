@@ -169,7 +169,8 @@ export class ProcessCode {
 
   #initInTime(started: Started): Effect.Effect<Exit.Exit<unknown, unknown>> {
     const process = this.#process
-    const inTime = Effect.provideContext(inContext(process.type.inLayer, started), this.context!).pipe(
+    const init = Effect.withFiber((fiber) => this.#resources?.awaiting(fiber, started) ?? started)
+    const inTime = Effect.provideContext(inContext(process.type.inLayer, init), this.context!).pipe(
       Effect.timeoutOrElse({
         duration: process.options.startTimeoutMs,
         orElse: () => Effect.fail(`init took longer than ${process.options.startTimeoutMs} ms`)
@@ -227,8 +228,8 @@ export class ProcessCode {
     return this.#resources?.hasRun === true
   }
 
-  get isRunAwaited(): boolean {
-    return this.#resources?.isRunAwaited === true
+  get awaited(): Fiber.Fiber<unknown, unknown> | undefined {
+    return this.#resources?.awaited
   }
 
   stopRun(): Effect.Effect<void> {

@@ -7,6 +7,7 @@ import { textOf } from "../protocol/wire/failures.ts"
 import { CallError } from "../SwormError.ts"
 import { openStream } from "../util/openStream.ts"
 import { afterSteps } from "../util/afterSteps.ts"
+import { onExitOfBegun } from "../util/effectInternals.ts"
 import { type CallingProcess, CurrentProcess } from "./currentProcess.ts"
 import { CurrentReader, type EntryReader } from "./readers.ts"
 import type { StreamTurn } from "./streamTurn.ts"
@@ -25,7 +26,7 @@ export class Resources {
   readonly inLayer: HostedType["inLayer"]
   /** Fiber of `run`. */
   #run: Fiber.Fiber<unknown, unknown> | undefined
-  #isRunAwaited = false
+  #awaited: Fiber.Fiber<unknown, unknown> | undefined
   #streamsEnded: Deferred.Deferred<never, CallError> | undefined
   /** For each reply stream that is being read, its turn if it has one. */
   readonly readStreams: Array<StreamTurn | undefined> = []
@@ -60,21 +61,22 @@ export class Resources {
     })
   }
 
-  /** Whether `stopRun` waits for the finalizers of `run`. */
-  get isRunAwaited(): boolean {
-    return this.#isRunAwaited
+  /** The fiber that the node waits for: that of `init`, or of an interrupted `run`. */
+  get awaited(): Fiber.Fiber<unknown, unknown> | undefined {
+    return this.#awaited
+  }
+
+  /** Sets `awaited` until the returned effect ends. The caller must run it. */
+  awaiting<A, E>(fiber: Fiber.Fiber<unknown, unknown>, wait: Effect.Effect<A, E>): Effect.Effect<A, E> {
+    this.#awaited = fiber
+    return onExitOfBegun(wait, () => this.#awaited = undefined)
   }
 
   stopRun(): Effect.Effect<void> {
     return Effect.suspend(() => {
       const fiber = this.#run
       this.#run = undefined
-      if (fiber === undefined) return Effect.void
-      return Effect.acquireUseRelease(
-        Effect.sync(() => this.#isRunAwaited = true),
-        () => Fiber.interrupt(fiber),
-        () => Effect.sync(() => this.#isRunAwaited = false)
-      )
+      return fiber === undefined ? Effect.void : this.awaiting(fiber, Fiber.interrupt(fiber))
     })
   }
 

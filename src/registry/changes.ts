@@ -2,7 +2,7 @@
  * Changes of registrations: metadata, groups, aliases, links and leases (PROTOCOL H28). They are sent to the
  * holder of the name, the only node that writes its claim.
  */
-import { Effect, Exit, type Fiber } from "effect"
+import { Effect, Exit, Fiber } from "effect"
 import type { Location } from "../messaging/calls/locator.ts"
 import type { Change } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
@@ -72,6 +72,18 @@ export class Changes {
     })
   }
 
+  /**
+   * Refuses a process's change of its own name if the start, move or end that has locked the name waits for the calling code.
+   * `isEnd`: a finalizer of `run` may change the name, but not end it.
+   */
+  refuseOwn(sworm: string, name: string, operation: string, isEnd = false): Exit.Exit<never, Unavailable> | undefined {
+    const own = this.#core.operations.isUnderWay(sworm, name) ? this.#core.parts.processes.get(sworm, name) : undefined
+    if (own === undefined || Fiber.getCurrent()?.getRef(CurrentProcess) !== own) return undefined
+    const isAwaited = own.code.awaited === Fiber.getCurrent() && (own.status === "starting" || isEnd)
+    const detail = "a process can't do that to its own name in init, stop or a finalizer. Do it in a handler or in run"
+    return isAwaited || own.status === "closed" ? Exit.fail(new Unavailable({ operation, detail })) : undefined
+  }
+
   /** Like `change`, and returns the position of the changed claim. A life above `limit` counts as not registered. */
   changed(
     sworm: string,
@@ -95,10 +107,8 @@ export class Changes {
       const version = yield* tryAsk(this.#core, nodeOf(at.section), Method.change, body)
       return version === undefined ? AGAIN : { section: at.section, version }
     })
-    return Effect.andThen(
-      gated(operation),
-      () => retryingUntilKept(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt)
-    )
+    const kept = () => retryingUntilKept(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt)
+    return Effect.andThen(this.#admitted(sworm, name, operation), kept)
   }
 
   /** Computes new metadata from the current one. Only the holder can do so atomically: others fail with `NotOwner`. */
@@ -128,10 +138,12 @@ export class Changes {
       yield* this.#commit(sworm, at.name, change)
       return { section: node.section, version, metadata }
     })
-    return Effect.map(
-      Effect.andThen(gated(operation), () => retryingUntilKept(core, operation, CHANGE_TIMEOUT_MS, () => attempt)),
-      ({ metadata }) => metadata
-    )
+    const kept = () => retryingUntilKept(core, operation, CHANGE_TIMEOUT_MS, () => attempt)
+    return Effect.map(Effect.andThen(this.#admitted(sworm, name, operation), kept), ({ metadata }) => metadata)
+  }
+
+  #admitted(sworm: string, name: string, operation: string): Effect.Effect<void, Unavailable> {
+    return Effect.withFiber((fiber) => this.refuseOwn(sworm, name, operation) ?? gateOf(fiber, operation) ?? Exit.void)
   }
 
   #commit(sworm: string, name: string, order: Order): Effect.Effect<void> {
@@ -152,7 +164,7 @@ export class Changes {
     const { names, operations, parts: { processes } } = this.#core
     const process = processes.get(sworm, name)
     // an operation that waits for a handler or `run` reads the claim afterwards, and that code may be waiting for this change
-    if (process?.isFrozen === true && (process.handlers.isAwaited || process.code.isRunAwaited)) return false
+    if (process?.isFrozen === true && (process.handlers.isAwaited || process.code.awaited !== undefined)) return false
     return operations.isUnderWay(sworm, name) || names.entry(sworm, name)?.claim?.mode === "prepared"
   }
 

@@ -137,7 +137,10 @@ export class Ends {
   // ---- requests of `unregister`
 
   endIfHeld({ name, registrations, sworm }: ToEnd): Effect.Effect<HolderAnswer> {
-    const { operations, parts: { authority, directory, processes } } = this.#core
+    const { abortMove, operations, parts: { authority, directory, processes } } = this.#core
+    const process = processes.get(sworm, name)
+    // the handler that a move waits for may be waiting for this end
+    if (process?.isFrozen === true && process.handlers.isAwaited) abortMove.get(process)?.()
     if (operations.isUnderWay(sworm, name) || this.lacksHost(sworm)) return Exit.succeed(null)
     // without its lease this node may not know of a later copy, whose sends the end would drop
     if (authority?.holds() === false && processes.hosted(sworm)?.names === "durable") return Exit.succeed(null)
@@ -147,7 +150,7 @@ export class Ends {
     if (settled !== undefined) {
       return Effect.flatMap(settled, (is) => is ? this.endIfHeld({ sworm, name, registrations }) : Exit.succeed(null))
     }
-    if (authority !== undefined && directory.isStored(sworm) && processes.get(sworm, name) === undefined) {
+    if (authority !== undefined && directory.isStored(sworm) && process === undefined) {
       return this.#endOwned(authority, { sworm, name, registrations })
     }
     const life = this.#lifeOf(sworm, name)

@@ -131,10 +131,12 @@ export class Unregistering {
       const { name, sworm } = ending
       if (this.#parts.ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is there to store the end`
       const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
-      return claim?.extras?.hasSends === true ? HAS_SENDS : hasLife(claim) ? NOT_CONFIRMED : undefined
+      const needsStore = hasLife(claim) || this.#core.parts.authority !== undefined
+      return claim?.extras?.hasSends === true ? HAS_SENDS : needsStore ? NOT_CONFIRMED : undefined
     }
     // each request has a timeout of its own
-    return retryingUntilKept(this.#core, operationOf(ending), CHANGE_TIMEOUT_MS, attempt, () => true, why)
+    return this.#parts.changes.refuseOwn(ending.sworm, ending.name, operationOf(ending), true) ??
+      retryingUntilKept(this.#core, operationOf(ending), CHANGE_TIMEOUT_MS, attempt, () => true, why)
   }
 
   #attempt(ending: Ending): Effect.Effect<WritePosition | typeof AGAIN, EndError> {

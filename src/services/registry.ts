@@ -135,7 +135,7 @@ const linearizable = ({ core, lookups }: Engine, sworm: string, name: string): E
 // ---- aliases
 
 const giveAlias = Effect.fnUntraced(
-  function* ({ core, lookups, registering }: Engine, sworm: string, alias: string, name: string) {
+  function* ({ changes, core, lookups, registering }: Engine, sworm: string, alias: string, name: string) {
     // an alias of an alias refers to the process
     const { directory, options } = core.parts
     const primary = yield* lookups.resolve(sworm, name)
@@ -144,6 +144,7 @@ const giveAlias = Effect.fnUntraced(
       ? new InvalidInput({ what: "alias", detail: "it is the name itself" })
       : checkAll("alias", aliases, alias, options.deltaBytes / 2)
     if (invalid !== undefined) return yield* invalid
+    if (!aliases.includes(alias)) yield* changes.refuseOwn(sworm, primary, `alias "${primary}"`) ?? Exit.void
     const unavailable = ({ message }: Error) => Effect.fail(new Unavailable({ operation: "alias", detail: message }))
     return yield* registering.register({ sworm, name: alias, spec: undefined, metadata: undefined, aliasOf: primary })
       .pipe(

@@ -18,14 +18,28 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a handler's change of its name waits for the move that waits for the handler",
     rule: "H28",
     edits: edit("src/registry/changes.ts", "process.handlers.isAwaited", "false"),
-    test: ["test/engine/handoff/ownChanges.test.ts", "while a move waits for it"]
+    test: ["test/engine/handoff/ownChanges.test.ts", "waits for it"]
   },
   {
     id: "finalizer-waits-for-move",
     what: "a change by a finalizer of run waits for the move that waits for the finalizer",
     rule: "H28",
-    edits: edit("src/registry/changes.ts", "process.code.isRunAwaited", "false"),
-    test: ["test/engine/handoff/ownChanges.test.ts", "while a move waits for it"]
+    edits: edit("src/registry/changes.ts", "process.code.awaited !== undefined", "false"),
+    test: ["test/engine/handoff/ownChanges.test.ts", "waits for it"]
+  },
+  {
+    id: "own-end-waits-for-move",
+    what: "a handler's unregister waits for the move that waits for the handler",
+    rule: "H28",
+    edits: edit("src/registry/ends.ts", "abortMove.get(process)?.()", "void 0"),
+    test: ["test/engine/handoff/ownChanges.test.ts", "ends"]
+  },
+  {
+    id: "hook-waits-for-itself",
+    what: "a change by init or stop waits for the operation that waits for that hook",
+    rule: "H28",
+    edits: edit("src/registry/changes.ts", 'isAwaited || own.status === "closed"', "false"),
+    test: ["test/engine/handoff/ownChanges.test.ts", "is refused"]
   },
   {
     id: "waiting-renewal-is-late",

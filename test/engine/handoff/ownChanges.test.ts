@@ -28,15 +28,39 @@ const ParcelLayer = Parcels.toLayer(Parcel, {
     }, Effect.orDie)
   }
 })
-const app = { service: Parcels, layer: Layer.provide(Parcels.layer, ParcelLayer) }
+
+const clusterOf = async (backend: string, layer: typeof ParcelLayer) => {
+  const cluster = new TestCluster(() => ({ service: Parcels, layer: Layer.provide(Parcels.layer, layer) }), {
+    transactions: true,
+    strict: () => backend === "strict" ? { sleepingNames: true } : undefined
+  })
+  await cluster.form("a", "b")
+  return cluster
+}
+
+const operations = {
+  alias: Parcels.use((parcels) => parcels.alias("code", "box")),
+  leave: Parcels.use((parcels) => parcels.leave("waiting", "box")),
+  unregister: Parcels.use((parcels) => parcels.unregister("box")),
+  updateMetadata: Parcels.use((parcels) => parcels.updateMetadata("box", () => 1))
+}
+
+const rows = [
+  ["unregister", "handler", "ends"],
+  ["unregister", "finalizer", "is refused"],
+  ["unregister", "stop", "is refused"],
+  ["unregister", "init", "is refused"],
+  ["leave", "stop", "is refused"],
+  ["alias", "stop", "is refused"],
+  ["alias", "init", "is refused"],
+  ["updateMetadata", "init", "is refused"],
+  ["alias", "a fork of init", "succeeds"],
+  ["updateMetadata", "run", "succeeds"]
+] as const
 
 describe.each(["strict", "gossip"])("on %s, a process changes its own name", (backend) => {
   it.each(["move", "shutdown"])("while a %s waits for it", async (kind) => {
-    const cluster = new TestCluster(() => app, {
-      transactions: true,
-      strict: () => backend === "strict" ? { sleepingNames: true } : undefined
-    })
-    await cluster.form("a", "b")
+    const cluster = await clusterOf(backend, ParcelLayer)
     const { node: holder } = await cluster.get("a", (parcels) => parcels.register("box", Parcel, {}))
     await cluster.get("a", (parcels) => parcels.alias("old code", "box"))
     await cluster.get("a", (parcels) => parcels.join("announced", "box"))
@@ -61,4 +85,46 @@ describe.each(["strict", "gossip"])("on %s, a process changes its own name", (ba
     await cluster.form(other)
     assert.deepStrictEqual(await details(), expected)
   })
+
+  describe.each(["move", "shutdown"])("and delays no %s", (kind) => {
+    it.each(rows)("%s in %s %s", async (operation, place, expected) => {
+      const outcomes = new Set<string>()
+      const change: Effect.Effect<unknown, Error, Parcels> = operations[operation]
+      const at = (here: typeof place): Effect.Effect<void, never, Parcels> =>
+        here !== place ? Effect.void : Effect.match(change, {
+          onSuccess: () => void outcomes.add("succeeds"),
+          onFailure: ({ message }) => void outcomes.add(message.includes("its own name") ? "is refused" : message)
+        })
+      const layer = Parcels.toLayer(Parcel, {
+        init: Effect.fnUntraced(function* ({ handoff }) {
+          if (handoff !== undefined) yield* Effect.forkScoped(at("a fork of init"))
+          yield* Effect.delay(at("init"), 10)
+          return 0
+        }),
+        run: () => Effect.ensuring(Effect.andThen(at("run"), Effect.never), at("finalizer")),
+        // the type of `stop` allows no services, so a program would keep the client from `init`
+        stop: () => at("stop") as Effect.Effect<void>,
+        handlers: { Relabel: () => Effect.delay(at("handler"), 300) }
+      })
+      const cluster = await clusterOf(backend, layer)
+      const { node: holder } = await cluster.get("a", (parcels) => parcels.register("box", Parcel, {}))
+      const other = holder === "a" ? "b" : "a"
+      cluster.begin(other, (parcels) => parcels.client(Parcel, "box").Relabel())
+      await cluster.pass(100)
+      const move = kind === "move" ? cluster.moving("box", other, holder) : cluster.world.leave(holder)!
+      await cluster.pass(1000)
+
+      assert.isDefined(move.exit)
+      if (expected !== "ends") assert.deepStrictEqual([...outcomes], [expected])
+      const found = await cluster.get(other, (parcels) => parcels.whereis("box", "owner"))
+      assert.strictEqual(Option.getOrUndefined(found.ref)?.node, expected === "ends" ? undefined : other)
+    })
+  })
+})
+
+it("unregister names the store when a strict one is away", async () => {
+  const cluster = await clusterOf("strict", ParcelLayer)
+  cluster.world.stores.change({ away: "refusing" })
+  await cluster.pass(20_000)
+  assert.include(String(await cluster.ask("a", (parcels) => parcels.unregister("box"))), "the store has not confirmed")
 })
