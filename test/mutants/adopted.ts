@@ -132,7 +132,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
       "meetsProcess(view, mine))",
       `meetsProcess(view, mine) && self === "")`
     ),
-    test: [scopes, "yields to a durable process"]
+    test: ["test/protocol/claims.test.ts", "my adopted copy yields"]
   },
   {
     id: "adopted-rejoins-closed",

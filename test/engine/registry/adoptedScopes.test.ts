@@ -185,8 +185,8 @@ describe("an adopted name whose node can't reach its strict backend", { timeout:
 })
 
 describe("an adopted name after a split", { timeout: TIMEOUT_MS }, () => {
-  it("yields to a durable process of the other side", async () => {
-    const cluster = await startGateways({ backend: "gossip" })
+  it.each([true, false])("yields to a process of the other side (durable: %s)", async (durable) => {
+    const cluster = await startGateways({ backend: "gossip", durable })
     await cluster.part(["a"], ["b", "c"])
     const socket = await connect(cluster, "a", "ada", "socket")
     await startProcess(cluster, "b", "ada")
