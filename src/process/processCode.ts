@@ -44,6 +44,7 @@ interface StartingProcess extends CallingProcess, Carrier, RunningProcess {
 export class ProcessCode {
   readonly #process: StartingProcess
   #isResident = false
+  #hasEnded = false
   #held: unknown
   /** Whether `acquire` is running or has failed: then `stop` is not called. */
   #isAcquiring = false
@@ -228,6 +229,11 @@ export class ProcessCode {
     return this.#resources?.hasRun === true
   }
 
+  /** Whether it was closed because its registration has ended. */
+  get hasEnded(): boolean {
+    return this.#hasEnded
+  }
+
   get awaited(): Fiber.Fiber<unknown, unknown> | undefined {
     return this.#resources?.awaited
   }
@@ -286,6 +292,7 @@ export class ProcessCode {
 
   /** Like `close`, but begins immediately and returns an exit if there is nothing to wait for. */
   closeNow(reason: StopReason, limitMs: number): Effect.Effect<void> {
+    this.#hasEnded ||= reason === "Ended" || reason === "Unregistered"
     const process = this.#process
     const { shutdownTimeoutMs } = process.options
     const waitMs = Math.min(shutdownTimeoutMs, limitMs)

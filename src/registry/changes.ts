@@ -81,7 +81,9 @@ export class Changes {
     if (own === undefined || Fiber.getCurrent()?.getRef(CurrentProcess) !== own) return undefined
     const isAwaited = own.code.awaited === Fiber.getCurrent() && (own.status === "starting" || isEnd)
     const detail = "a process can't do that to its own name in init, stop or a finalizer. Do it in a handler or in run"
-    return isAwaited || own.status === "closed" ? Exit.fail(new Unavailable({ operation, detail })) : undefined
+    // the `stop` of a process that has ended finds its name free
+    const isStopping = own.status === "closed" && !own.code.hasEnded
+    return isAwaited || isStopping ? Exit.fail(new Unavailable({ operation, detail })) : undefined
   }
 
   /** Like `change`, and returns the position of the changed claim. A life above `limit` counts as not registered. */

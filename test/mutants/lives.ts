@@ -38,7 +38,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "hook-waits-for-itself",
     what: "a change by init or stop waits for the operation that waits for that hook",
     rule: "H28",
-    edits: edit("src/registry/changes.ts", 'isAwaited || own.status === "closed"', "false"),
+    edits: edit("src/registry/changes.ts", "isAwaited || isStopping", "false"),
     test: ["test/engine/handoff/ownChanges.test.ts", "is refused"]
   },
   {

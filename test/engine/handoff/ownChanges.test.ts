@@ -86,6 +86,25 @@ describe.each(["strict", "gossip"])("on %s, a process changes its own name", (ba
     assert.deepStrictEqual(await details(), expected)
   })
 
+  it("and finds it free in the stop that follows its end", async () => {
+    const errors: Array<string> = []
+    const note = ({ _tag }: { readonly _tag: string }) => Effect.sync(() => void errors.push(_tag))
+    const cleanup = Effect.andThen(Effect.catch(operations.leave, note), Effect.catch(operations.unregister, note))
+    const layer = Parcels.toLayer(Parcel, {
+      init: () => Effect.succeed(0),
+      stop: () => cleanup as Effect.Effect<void>,
+      handlers: { Relabel: (_, self) => self.stop }
+    })
+    const cluster = await clusterOf(backend, layer)
+    for (const end of ["unregister", "stop"]) {
+      await cluster.get("a", (parcels) => parcels.register("box", Parcel, {}))
+      if (end === "unregister") await cluster.get("a", (parcels) => parcels.unregister("box"))
+      else await cluster.get("a", (parcels) => parcels.client(Parcel, "box").Relabel())
+      await cluster.pass(1000)
+    }
+    assert.deepStrictEqual(errors, Array(4).fill("NotRegistered"))
+  })
+
   describe.each(["move", "shutdown"])("and delays no %s", (kind) => {
     it.each(rows)("%s in %s %s", async (operation, place, expected) => {
       const outcomes = new Set<string>()
