@@ -2,7 +2,6 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const rules = "test/engine/storage/lives/rules.test.ts"
-const seeds = "test/simulation/lives/play.test.ts"
 const lateEnds = "test/engine/storage/lives/lateEnds.test.ts"
 
 export const lifeMutants: ReadonlyArray<Mutant> = [
@@ -224,14 +223,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "after a failed end, the image is stored again without the reply that waits for that end",
     rule: "lives",
     edits: edit("src/storage/commit/committer.ts", "[...taken.answered, waiting]", "taken.answered"),
-    test: [seeds, "keeps all promises"]
+    test: ["test/engine/storage/lives/waitingAnswers.test.ts", "for a failed end"]
   },
   {
     id: "reset-stores-outdated-end",
     what: "a reset stores the end that an outdated copy has decided",
     rule: "lives",
     edits: edit("src/process/restarts.ts", "process.ending.isUnconfirmed", "process.ending.isCommitting"),
-    test: [seeds, "keeps all promises"]
+    test: [lateEnds, "the stop of an outdated copy"]
   },
   {
     id: "old-look-up-shared",

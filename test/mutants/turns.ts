@@ -149,7 +149,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a superseded copy hands a turn that it could not store to the merge",
     rule: "rule 3",
     edits: withoutUndo,
-    test: ["test/simulation/bank/simulate.test.ts", "merges no timer of a turn"]
+    test: [outdated, "out of the merge"]
   },
   {
     id: "unstored-read",

@@ -27,6 +27,7 @@ describe("a seed of the bank", () => {
   }, TIMEOUT_MS)
 
   it.each([
+    ["merges no timer of a turn that a superseded copy could not store", 3509033, 3],
     ["keeps the state of a name whose end a leaving node could not store", 3680090, 3],
     ["keeps what a copy of a withdrawn move has acknowledged", 3681043, 3],
     ["goes on when a process crashes while a merge waits for its turn", 5681067, 5],

@@ -2,7 +2,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { type Feature, planOf } from "./plan.ts"
 import { simulate } from "./simulate.ts"
-import { earlierPlanOf } from "./earlierPlan.ts"
 
 const TIMEOUT_MS = 240_000
 const faults: ReadonlyArray<Feature> = ["crash", "leave", "roll", "hold", "cut", "part", "weather", "store"]
@@ -28,10 +27,6 @@ describe("a seed of the bank", () => {
     assert.deepStrictEqual(violations, [])
     assert.includeMembers(counts.map(({ checker }) => checker), ["puts", "metadata", "group", "logs", "erased"])
     assert.strictEqual((await simulate(plan, true)).hash, hash)
-  }, TIMEOUT_MS)
-
-  it("merges no timer of a turn that a superseded copy could not store", async () => {
-    assert.deepStrictEqual((await simulate(earlierPlanOf(3509033, 3))).violations, [])
   }, TIMEOUT_MS)
 
   it.each([["reads", "Read"], ["transfers", "Transfer"], ["streams", "Stream"]] as const)(

@@ -1,9 +1,9 @@
-/** Seeds of lives that have shown a fault. Those that catch a mutant are in `play.test.ts`. */
+/** Seeds of lives that have shown a fault. */
 import { assert, it } from "@effect/vitest"
 import { planOf } from "./plan.ts"
 import { play } from "./play.ts"
 
-it.each([70, 207, 216, 10506, 13461, 14071, 21306, 26495, 35166])(
+it.each([70, 207, 216, 10506, 13461, 14071, 21306, 24451, 24647, 26495, 35166])(
   "a seed of lives keeps all promises: %i",
   async (seed) => {
     assert.deepStrictEqual((await play(planOf(seed))).violations, [])

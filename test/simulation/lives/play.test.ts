@@ -1,4 +1,4 @@
-/** Some seeds of lives, and the shortest scripts of those that have shown a fault. */
+/** The shortest scripts of lives that have shown a fault, and a check that histories can be repeated. */
 import { assert, describe, it } from "@effect/vitest"
 import { planOf, type Setup, type Step } from "./plan.ts"
 import { play } from "./play.ts"
@@ -39,13 +39,6 @@ describe("a script of lives", () => {
 })
 
 describe("a seed of lives", () => {
-  it.each([24451, 24647])(
-    "keeps all promises: %i",
-    async (seed) => {
-      assert.deepStrictEqual((await play(planOf(seed))).violations, [])
-    }
-  )
-
   it("has the same history each time", async () => {
     const plan = planOf(3, { steps: 40 })
     assert.deepStrictEqual(await play(plan, true), await play(plan, true))

@@ -1,7 +1,7 @@
 // A copy that lacks an acknowledged change never replaces it in the store, and keeps no timer of a turn that it gives up.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { Account, AccountCluster, NAME, Sleeper } from "./accounts.ts"
+import { Account, AccountCluster, NAME, Sleeper, textOf } from "./accounts.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 
 /** Books whose snapshot store delays the writes of a node, or all fences and writes, as long as `held` says so. */
@@ -179,5 +179,20 @@ it("a copy that crashes before it has stored a merge restarts with it", async ()
   await books.do("a", "die")
   held.writesOf = ""
   await cluster.pass(5000)
+  assert.deepStrictEqual(await books.lines("a"), ["before", "there"])
+})
+
+it("a superseded copy keeps a turn that it could not store out of the merge", async () => {
+  const books = await new AccountCluster({ merges: true }).open()
+  const { cluster } = books
+  await books.done("a", "+before")
+  await cluster.part(["a"], ["b"])
+  await books.done("b", "+there")
+  // the turn ends after the conflict has frozen its copy
+  const steps = ["+unstored", "after 5000 +rang", "sleep 2000"]
+  const call = cluster.begin("a", (bank) => books.client(bank).Do({ steps }))
+  await cluster.heal()
+  assert.include(textOf(await cluster.ended(call)), "ended before its changes were stored")
+  await cluster.pass(10_000)
   assert.deepStrictEqual(await books.lines("a"), ["before", "there"])
 })

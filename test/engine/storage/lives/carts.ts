@@ -3,6 +3,7 @@ import { Cause, Effect, Layer, Queue, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Collection, Process, Sends, Sworm, SwormError } from "@sworm/sworm"
 import type { Simulation } from "@sworm/sworm/testing"
+import { type RowCommit, transactionsOf, withTransactions } from "../../../../src/model/rows/transactions.ts"
 import { decodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
 import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
 import { TestCluster } from "../../testCluster.ts"
@@ -104,11 +105,20 @@ export const openCarts = async (
   const { Cart } = durable
   const callTimeout = "20 seconds"
   const last = new Map<string, Pick<Simulation.NodeStores, "names" | "snapshots">>()
+  const failing = new Map<string, (commit: RowCommit) => boolean>()
   const cluster = new TestCluster(() => isDurable() ? durable : volatile, {
     transactions: true,
     silenceTimeoutMs: 8000,
     stores: ({ names, snapshots }, id) => {
       const isOne = typeof isOneStore === "boolean" ? isOneStore : isOneStore(id)
+      const transactions = transactionsOf(snapshots)!
+      withTransactions(snapshots, {
+        ...transactions,
+        commit: (commit) =>
+          failing.get(id)?.(commit)
+            ? Effect.fail(new SwormError.SnapshotStoreError({ detail: "a failed commit" }))
+            : transactions.commit(commit)
+      })
       last.set(id, { names, snapshots })
       return { snapshots, names: isOne ? names : { ...names } }
     },
@@ -154,6 +164,8 @@ export const openCarts = async (
     /** Cuts a node off from the others. */
     split: (id: string): void => network.partition([id], others(id)),
     loseStore: (node: string): void => stores.change({ away: "refusing" }, { node }),
+    /** Makes some commits of a node fail before they reach the store, also after `heal`. */
+    failCommits: (node: string, fails: (commit: RowCommit) => boolean): void => void failing.set(node, fails),
     /** Waits until a request has reached a store. */
     arrival: async (isWanted: (arrival: Simulation.StoreArrival) => boolean): Promise<void> => {
       let hasArrived = false

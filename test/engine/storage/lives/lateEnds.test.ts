@@ -72,3 +72,22 @@ describe.each([true, false])("names and rows in one store: %s", (isOneStore) => 
     assert.notStrictEqual(await generation(), cleared)
   })
 })
+
+it("A reset doesn't store the stop of an outdated copy", async () => {
+  const carts = await openCarts({ backend: "gossip" })
+  const { Cart, cluster } = carts
+  await carts.register("a", "first")
+  await carts.add("a", 1)
+  const [holder, other] = carts.sides()
+  carts.split(holder)
+  carts.loseStore(holder)
+  assert.strictEqual(await carts.add(other, 2), "first [1,2]")
+  const close = cluster.begin(holder, (all) => all.client(Cart, NAME).Close())
+  await cluster.pass(100)
+  assert.isTrue(close.exit === undefined)
+  const reset = cluster.begin(holder, (all) => all.reset(NAME, { dropState: true }))
+  await cluster.pass(100)
+  await carts.heal()
+  assert.deepStrictEqual([close.exit?._tag, reset.exit?._tag], ["Failure", "Success"])
+  assert.strictEqual(await carts.call(other, "Show"), "first []")
+})
