@@ -100,9 +100,6 @@ export const RETRY = "Activity.retry/"
 /** The beginning of the names of effect's durable clocks, both as deferreds and as activities. */
 export const CLOCK = "DurableClock/"
 
-/** The beginning of the names of the durable clocks that replace timeouts. */
-export const TIMEOUT = "Effect.timeout/"
-
 /** The beginning of the names of the deferreds in which races store their winners. */
 export const RACE = "raceAll/"
 

@@ -130,12 +130,9 @@ export class Pass implements CallingPass {
     this.branches = new Branches({
       indexOf: (key) => journal.known.indexes.get(key),
       onRest: (trouble) => {
-        if (trouble !== undefined && !this.isStopping) return this.#getStuck(trouble)
-        if (this.timeouts.makeDurable()) return
-        const isHalting = this.isStopping || this.failures.stuckAt !== undefined
-        if (!isHalting && this.timeouts.awaitPlainCode()) return
+        if (trouble !== undefined && !this.isStopping) this.#getStuck(trouble)
         // effect can't suspend a finalizer
-        if (!this.isCompensating) this.#suspendBranches()
+        else if (!this.isCompensating) this.#suspendBranches()
       },
       sleep: (fiber, ms, timer) => this.timeouts.sleep(fiber, ms, timer)
     })

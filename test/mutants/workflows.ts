@@ -120,34 +120,6 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     test: ["test/workflow/undoing.test.ts", "has timed out"]
   },
   {
-    id: "suspension-cancels-timeout",
-    what: "a timeout around a wait never fires",
-    rule: "workflows",
-    edits: edit("adapters/workflow/pass.ts", "this.timeouts.makeDurable()", "false"),
-    test: [timeouts, "its first deadline"]
-  },
-  {
-    id: "late-signal-beats-timeout",
-    what: "a replay takes a signal that has come after its deadline",
-    rule: "workflows",
-    edits: edit("adapters/workflow/timeouts.ts", "this.#indexOf(clockKey(name)) < this.#indexOf(call.key)", "false"),
-    test: [timeouts, "after an outage"]
-  },
-  {
-    id: "timeout-suspends-sleep",
-    what: "a sleep under a timeout lasts until that fires",
-    rule: "workflows",
-    edits: edit("adapters/workflow/pass.ts", "this.timeouts.awaitPlainCode()", "false"),
-    test: [timeouts, "a short sleep"]
-  },
-  {
-    id: "replay-restarts-timeout",
-    what: "a timeout starts over after an activity that has waited",
-    rule: "workflows",
-    edits: edit("adapters/workflow/timeouts.ts", "if (this.#hasClocks) this.#findClocks(call)", ""),
-    test: [timeouts, "an activity that has waited"]
-  },
-  {
     id: "resume-forgets-timeout",
     what: "a resume runs an activity whose fallback has begun",
     rule: "workflows",

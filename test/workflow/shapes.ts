@@ -27,6 +27,8 @@ const storedRace = (name: string, one: Body, other: Body): Body =>
     error: Schema.Unknown,
     effects: [Effect.asVoid(one), Effect.asVoid(other)]
   })
+/** Runs a body beside an activity, since a suspension would cancel its timeouts. */
+const awake = (body: Body): Body => together(activity("busy", Effect.sleep(4000)), body)
 const signal = DurableDeferred.await(Late)
 
 export const sendSignal = (key: string, workflow: typeof Shape | typeof Child = Shape) =>
@@ -56,22 +58,18 @@ type Plan = (parts: ReturnType<typeof partsOf>) => Body
 /** Each shape has the steps that it takes. It then sleeps and fails, which undoes them in reverse. */
 export const shapes: Readonly<Record<string, readonly [steps: string, plan: Plan]>> = {
   "an activity": ["fallback", ({ limit, slow }) => limit(slow)],
-  "a signal": ["fallback", ({ limit }) => limit(signal)],
-  "a child": ["fallback", ({ child, limit }) => limit(child)],
-  "a job": ["fallback", ({ job, limit }) => limit(job)],
-  "a clock": ["fallback", ({ limit }) => limit(clock("long", AMPLE_MS))],
-  "a signal in an activity": ["fallback", ({ limit }) => limit(activity("outer", signal))],
-  "a signal beside an activity": [
-    "fallback",
-    ({ limit }) => together(activity("busy", Effect.sleep(4000)), limit(signal))
-  ],
+  "a signal": ["fallback", ({ limit }) => awake(limit(signal))],
+  "a child": ["fallback", ({ child, limit }) => awake(limit(child))],
+  "a job": ["fallback", ({ job, limit }) => awake(limit(job))],
+  "a clock": ["fallback", ({ limit }) => awake(limit(clock("long", AMPLE_MS)))],
+  "a signal in an activity": ["fallback", ({ limit }) => awake(limit(activity("outer", signal)))],
   "several steps": ["fallback", ({ child, limit, slow }) => limit(together(signal, child, slow))],
-  "a stored race": ["fallback", ({ child, limit }) => limit(storedRace("race", signal, child))],
+  "a stored race": ["fallback", ({ child, limit }) => awake(limit(storedRace("race", signal, child)))],
   "a later step": [
     "a b fallback",
     ({ limit, slow, step }) => limit(inTurn(step("a"), Effect.sleep(500), step("b"), slow))
   ],
-  "a second wait": ["fallback", ({ limit }) => limit(inTurn(clock("first", 1000), signal))],
+  "a second wait": ["fallback", ({ limit }) => awake(limit(inTurn(clock("first", 1000), signal)))],
   "a pause": ["fallback", ({ limit, notes }) => {
     const pause = Effect.suspend(() => Effect.sleep(notes.count("fallback") > 0 ? 1 : 3000))
     return limit(inTurn(activity("first", Effect.void), pause))
@@ -87,7 +85,7 @@ export const shapes: Readonly<Record<string, readonly [steps: string, plan: Plan
   "a second try": ["fallback slow!", ({ limit, slow }) => inTurn(limit(slow), limit(slow))],
   "a reminder": [
     "fallback a",
-    ({ limit, step }) => together(limit(inTurn(signal, step("a")), AMPLE_MS), limit(signal))
+    ({ limit, step }) => awake(together(limit(inTurn(signal, step("a")), AMPLE_MS), limit(signal)))
   ],
   "a wait in time": [
     "a",
@@ -96,15 +94,17 @@ export const shapes: Readonly<Record<string, readonly [steps: string, plan: Plan
   "a race with a sleep": [
     "fallback",
     ({ fallback }) =>
-      Effect.flatMap(Effect.race(signal, Effect.as(Effect.sleep(2000), "late")), (is) => is ? fallback : Effect.void)
+      awake(
+        Effect.flatMap(Effect.race(signal, Effect.as(Effect.sleep(2000), "late")), (is) => is ? fallback : Effect.void)
+      )
   ],
   "a timeout in a race": [
     "a",
-    ({ step }) => inTurn(Effect.race(Effect.timeout(signal, 1000), clock("other", 3000)), step("a"))
+    ({ step }) => awake(inTurn(Effect.race(Effect.timeout(signal, 1000), clock("other", 3000)), step("a")))
   ],
   "a wait after a stored race": [
     "fallback",
-    ({ limit }) => inTurn(storedRace("race", signal, Effect.sleep(1000)), limit(signal))
+    ({ limit }) => awake(inTurn(storedRace("race", signal, Effect.sleep(1000)), limit(signal)))
   ],
   "a sibling that fails": [
     "fallback",

@@ -1,7 +1,7 @@
-// A timeout outlasts a suspension, and a resume repeats its step only if nothing has run in its place.
+// A suspension restarts a timeout, and a resume repeats its step only if nothing has run in its place.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, type Scope } from "effect"
-import { DurableClock, DurableDeferred, Workflow, type WorkflowEngine } from "effect/workflow"
+import { Effect, Exit, Schema, type Scope } from "effect"
+import { DurableDeferred, Workflow, type WorkflowEngine } from "effect/workflow"
 import { KEY, Notes, untilResult, workflowOf } from "./support.ts"
 import { Cluster } from "./world.ts"
 
@@ -12,7 +12,6 @@ const approve = Effect.flatMap(
   DurableDeferred.tokenFromPayload(Approval, { workflow: Order, payload: KEY }),
   (token) => DurableDeferred.succeed(Approval, { token, value: undefined })
 )
-const clock = (duration: number) => DurableClock.sleep({ name: "pause", duration, inMemoryThreshold: 0 })
 
 type Body = Effect.Effect<
   string,
@@ -33,47 +32,28 @@ const start = async (body: Body) => {
   return { cluster, id, end }
 }
 
-describe("a timeout around a wait", () => {
-  it("fires at its first deadline, although the execution has woken in between", async () => {
-    const { end } = await start(limit(Effect.andThen(clock(2000), approval)))
-    assert.deepStrictEqual(await end(3500), Exit.succeed("late"))
-  })
+it("a suspension cancels a timeout, and a replay starts it over", async () => {
+  const { cluster, end, id } = await start(limit(Effect.andThen(approval, Effect.never)))
+  await cluster.pass(4000)
+  await cluster.get("a", untilResult(Order, id, "Suspended"), 1000)
+  const approvedMs = cluster.nowMs
+  await cluster.get("a", approve)
+  assert.deepStrictEqual(await end(4000), Exit.succeed("late"))
+  assert.isAtLeast(cluster.nowMs - approvedMs, 3000)
+})
 
-  it("wins against a signal that comes after an outage", async () => {
-    const { cluster, end } = await start(Effect.delay(limit(approval), 500))
-    cluster.world.crash("a")
-    await cluster.pass(4000)
-    await cluster.form("a")
-    await cluster.get("a", approve)
-    assert.deepStrictEqual(await end(), Exit.succeed("late"))
+it("a resume restarts the timeout of a stored race, if it has made the execution stuck", async () => {
+  const notes = new Notes()
+  const card = notes.step("card", Effect.suspend(() => notes.count("card") > 1 ? Effect.succeed("card") : Effect.never))
+  const race = DurableDeferred.raceAll({
+    name: "race",
+    success: Schema.String,
+    error: Schema.String,
+    effects: [approval, card]
   })
-
-  it("loses against a signal in time, also in a replay after its deadline", async () => {
-    const { cluster, end } = await start(Effect.tap(limit(Effect.tap(approval, Effect.sleep(100))), clock(4000)))
-    await cluster.get("a", approve)
-    assert.deepStrictEqual(await end(5000), Exit.succeed("approved"))
-  })
-
-  it("lets a short sleep end, and keeps its deadline after an activity that has waited", async () => {
-    const notes = new Notes()
-    const steps = Effect.all([notes.step("a", Effect.as(clock(2000), "")), Effect.sleep(100), notes.step("b")])
-    const wake = DurableClock.sleep({ name: "wake", duration: 100, inMemoryThreshold: 0 })
-    const { end } = await start(limit(steps.pipe(Effect.andThen(wake), Effect.andThen(approval))))
-    assert.deepStrictEqual([await end(3500), notes.count("b")], [Exit.succeed("late"), 1])
-  })
-
-  it("doesn't delay an interrupt", async () => {
-    const { cluster, end, id } = await start(limit(approval))
-    await cluster.get("a", Order.interrupt(id))
-    assert.isTrue(Exit.hasInterrupts(await end()))
-  })
-
-  it("begins anew after a resume, if it has made the execution stuck", async () => {
-    const { cluster, end, id } = await start(Effect.timeout(Effect.andThen(clock(1000), approval), 3000))
-    await cluster.pass(4000)
-    await cluster.get("a", Effect.andThen(Order.resume(id), Effect.delay(approve, 2000)))
-    assert.deepStrictEqual(await end(), Exit.succeed("approved"))
-  })
+  const { cluster, end, id } = await start(Effect.timeout(race, 3000))
+  await cluster.get("a", Order.resume(id))
+  assert.deepStrictEqual(await end(), Exit.succeed("card"))
 })
 
 describe("a resume after the timeout of an activity", () => {
