@@ -132,7 +132,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n)",
       "clock.currentTimeMillisUnsafe()"
     ),
-    seeds: [13]
+    test: ["test/engine/util/clocks.test.ts", "only the wall clock jumps"]
   },
   {
     id: "stamps-go-back",

@@ -106,6 +106,9 @@ describe.each(["strict", "gossip"])("on %s, no context of another request reache
         yield* Stream.runDrain(page.Watch({ place: "stream", who }))
       })))
     await cluster.until("the sends are handled", () => places.has("send") && places.has("returned"))
+    await cluster.pass(2000)
+    // a receiver that runs already gets the send straight from its sender's commit
+    await cluster.get(id, (pages) => as("ada", pages.client(Page, name).Edit({ place: "call", who: "ada" })))
     await cluster.ask(id, (pages) => as("dan", pages.client(Page, name).Crash()))
     await cluster.pass(2000)
     await cluster.get(id, () => as("eve", Handoff.Handoff.use(({ move }) => move("Pages", name, "b"))))
