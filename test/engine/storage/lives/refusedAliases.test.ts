@@ -9,6 +9,9 @@ const ALIAS = "rex@b"
 const open = async () => {
   const dog = await openWatchdog("strict")
   const { cluster, Dog, program } = dog
+  // the first commit writes its timers into the claim, too
+  await dog.set("watch", 60_000)
+  await cluster.pass(100)
   await dog.set("early", 15_000)
   program.init = Effect.never
   cluster.begin("b", (dogs) => dogs.register(ALIAS, Dog, {}))
@@ -26,11 +29,10 @@ describe("an alias that is refused at first", () => {
 
   it("exists once it is answered, although timers have changed meanwhile", async () => {
     const { aliasing, cluster, set } = await open()
-    cluster.world.stores.change({ delay: { minMs: 30, maxMs: 30 } }, { store: "strict" })
-    while (aliasing.exit === undefined) {
-      await set("watch", 60_000)
-      await cluster.pass(30)
-    }
-    assert.deepStrictEqual([aliasing.exit._tag, cluster.whereis("a", ALIAS)], ["Success", "a"])
+    cluster.world.stores.change({ delay: { minMs: 100, maxMs: 100 } }, { store: "strict" })
+    await cluster.until("the alias is on its way to the backend", () => cluster.whereis("a", ALIAS) === "a")
+    await set("watch", 90_000)
+    const { _tag } = await cluster.ended(aliasing)
+    assert.deepStrictEqual([_tag, cluster.whereis("a", ALIAS)], ["Success", "a"])
   })
 })
