@@ -60,7 +60,7 @@ const idle = (process: LocalProcess): Effect.Effect<void> =>
  * a move that fails, unless the node gives up the sworm.
  */
 const endsStreams = ({ hosts }: Core, { code, sworm }: LocalProcess): boolean =>
-  code.readStreams.some((turn) => turn !== undefined && (turn.hasEffect || hosts.own(sworm) === undefined))
+  code.streamTurns.some((turn) => turn.hasEffect || hosts.own(sworm) === undefined)
 
 /** Returns the answer of a process whose `run` or streams a move would end, if that is worth asking for and may be final. */
 const askBesideRun = (core: Core, process: LocalProcess): Effect.Effect<HandoffAnswer<unknown> | undefined> => {

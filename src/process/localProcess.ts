@@ -440,7 +440,7 @@ export class LocalProcess {
   /** Releases the process's resources and keeps its state; `false` if it is not idle. */
   passivate(): boolean {
     const isIdle = this.status === "running" && this.isFree && this.waiting === 0 && this.handlerFibers.length === 0
-    if (!isIdle || this.code.readStreams.length > 0 || this.timetable.isBusy) return false
+    if (!isIdle || this.code.hasReadStreams || this.timetable.isBusy) return false
     this.become("passive")
     Effect.runForkWith(this.type.context)(this.code.close("Idle"))
     return true

@@ -247,14 +247,17 @@ export class ProcessCode {
     return this.#opened!.open(this.#process, stream, turn)
   }
 
-  /** For each reply stream that is being read, its turn if it has one. */
-  get readStreams(): ReadonlyArray<StreamTurn | undefined> {
-    return this.#resources?.readStreams ?? []
+  get hasReadStreams(): boolean {
+    return (this.#resources?.readStreams ?? 0) > 0
+  }
+
+  get streamTurns(): ReadonlyArray<StreamTurn> {
+    return [...this.#resources?.streamTurns ?? []]
   }
 
   /** Ends the streams of a frozen process, and lets their finalizers change it. The caller must commit. */
   finishStreams(reason: StopReason): Effect.Effect<unknown> {
-    const ends = this.readStreams.flatMap((turn) => turn?.awaitEnd() ?? [])
+    const ends = this.streamTurns.map((turn) => turn.awaitEnd())
     if (ends.length === 0) return Effect.void
     this.#resources!.endStreams(this.#process.name, reason)
     const waitMs = Math.min(HANDLER_END_MS, this.#process.options.shutdownTimeoutMs)

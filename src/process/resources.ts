@@ -28,8 +28,10 @@ export class Resources {
   #run: Fiber.Fiber<unknown, unknown> | undefined
   #awaited: Fiber.Fiber<unknown, unknown> | undefined
   #streamsEnded: Deferred.Deferred<never, CallError> | undefined
-  /** For each reply stream that is being read, its turn if it has one. */
-  readonly readStreams: Array<StreamTurn | undefined> = []
+  /** The number of reply streams that are being read. */
+  readStreams = 0
+  /** The turns of those streams, in an `"eachCall"` process. */
+  streamTurns: Set<StreamTurn> | undefined
 
   constructor({ context: services, inLayer }: HostedType, process: CallingProcess) {
     this.inLayer = inLayer
@@ -86,9 +88,11 @@ export class Resources {
     const closed = this.#streamsEnded ??= Deferred.makeUnsafe()
     return openStream((onEnd) => {
       const reader: EntryReader | undefined = hasCollections(type) ? Deferred.makeUnsafe() : undefined
-      this.readStreams.push(turn)
+      this.readStreams++
+      if (turn !== undefined) (this.streamTurns ??= new Set()).add(turn)
       onEnd(() => {
-        this.readStreams.splice(this.readStreams.indexOf(turn), 1)
+        this.readStreams--
+        if (turn !== undefined) this.streamTurns!.delete(turn)
         if (reader !== undefined) Deferred.doneUnsafe(reader, Exit.void)
         turn?.end()
       })
