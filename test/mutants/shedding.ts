@@ -109,7 +109,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "the watch of a busy store is restarted before each answer",
     rule: "pacing",
     edits: edit("src/membership/strict/session.ts", "watches++ === 0", "true"),
-    test: ["test/engine/load/busySleepers.test.ts", "calls that wake"]
+    test: ["test/engine/load/busySleepers.test.ts", "a slow watch"]
   },
   {
     id: "slow-wake-reads-twice",

@@ -20,7 +20,7 @@ it("a healthy execution goes on 5 seconds after five kills, and a failed one wai
   assert.deepStrictEqual([notes.count("one is done"), notes.count("fails")], [1, 1])
 })
 
-it.each([["refusing", 10_000], ["silent", 3000]] as const)(
+it.each([["refusing", 6000], ["silent", 6000], ["silent", 10_000]] as const)(
   "outages make no suspect: %s for %i ms",
   async (away, ms) => {
     const { cluster, notes, start } = await open("strict", "abc")

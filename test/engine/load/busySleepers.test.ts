@@ -1,6 +1,6 @@
 // Wakes and sleeps don't waste the capacity of an overloaded store.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Option } from "effect"
 import { TIMEOUT_MS } from "../support.ts"
 import { offer } from "./offer.ts"
 import { atOnce, Durables, IDLE_MS, namesOf, Plant, Sleeper } from "./plant.ts"
@@ -31,6 +31,19 @@ describe("an overloaded store with names that sleep", { timeout: TIMEOUT_MS }, (
     assert.isBelow(rows.reads, 1.1 * (answered + failed))
     assert.isBelow(rows.writes, 1.25 * (answered + failed))
     assert.notMatch(plant.log, /fail|lease/)
+  })
+
+  it("lets a slow watch answer, although requests keep finding it behind", async () => {
+    const { names, plant } = await start("ab", 8, 1000)
+    const located = (name: string) => Effect.flatMap(Durables, (all) => all.whereis(name))
+    const places = await plant.get(Effect.forEach(names, located))
+    const onA = names[places.findIndex((at) => Option.getOrThrow(at).node === "a")]!
+    plant.world.stores.change({ capacity: { requests: 0.4 } }, { store: "strict", node: "b" })
+    for (let n = 0; n < 60; n++) {
+      plant.world.run("b", Effect.flatMap(Durables, (all) => all.join(`group-${n}`, onA)))
+      await plant.pass(400)
+    }
+    assert.lengthOf(await plant.get(Effect.flatMap(Durables, (all) => all.members("group-30")), "b"), 1)
   })
 
   it("doesn't repeat the reads of a burst", async () => {
