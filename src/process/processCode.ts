@@ -248,11 +248,11 @@ export class ProcessCode {
   }
 
   get hasReadStreams(): boolean {
-    return (this.#resources?.readStreams ?? 0) > 0
+    return this.#resources?.hasReadStreams === true
   }
 
   get streamTurns(): ReadonlyArray<StreamTurn> {
-    return [...this.#resources?.streamTurns ?? []]
+    return this.#resources?.streamTurns ?? []
   }
 
   /** Ends the streams of a frozen process, and lets their finalizers change it. The caller must commit. */

@@ -29,9 +29,9 @@ export class Resources {
   #awaited: Fiber.Fiber<unknown, unknown> | undefined
   #streamsEnded: Deferred.Deferred<never, CallError> | undefined
   /** The number of reply streams that are being read. */
-  readStreams = 0
+  #readStreams = 0
   /** The turns of those streams, in an `"eachCall"` process. */
-  streamTurns: Set<StreamTurn> | undefined
+  #streamTurns: Set<StreamTurn> | undefined
 
   constructor({ context: services, inLayer }: HostedType, process: CallingProcess) {
     this.inLayer = inLayer
@@ -40,6 +40,14 @@ export class Resources {
 
   get hasRun(): boolean {
     return this.#run !== undefined
+  }
+
+  get hasReadStreams(): boolean {
+    return this.#readStreams > 0
+  }
+
+  get streamTurns(): ReadonlyArray<StreamTurn> {
+    return [...this.#streamTurns ?? []]
   }
 
   /** Whether there is nothing to interrupt or finalize. */
@@ -88,11 +96,11 @@ export class Resources {
     const closed = this.#streamsEnded ??= Deferred.makeUnsafe()
     return openStream((onEnd) => {
       const reader: EntryReader | undefined = hasCollections(type) ? Deferred.makeUnsafe() : undefined
-      this.readStreams++
-      if (turn !== undefined) (this.streamTurns ??= new Set()).add(turn)
+      this.#readStreams++
+      if (turn !== undefined) (this.#streamTurns ??= new Set()).add(turn)
       onEnd(() => {
-        this.readStreams--
-        if (turn !== undefined) this.streamTurns!.delete(turn)
+        this.#readStreams--
+        if (turn !== undefined) this.#streamTurns!.delete(turn)
         if (reader !== undefined) Deferred.doneUnsafe(reader, Exit.void)
         turn?.end()
       })
