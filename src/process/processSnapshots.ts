@@ -19,7 +19,7 @@ import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { areAllIn, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
 import type { SnapshotPlan } from "../model/hosted/hosted.ts"
 import { decodeImage, unpackImage } from "./image/formats.ts"
-import { type Agenda, agendaOf, capture, type Image, install, setAgenda } from "./image/image.ts"
+import { type Agenda, agendaOf, capture, type Image, install, installForm, setAgenda } from "./image/image.ts"
 import { CommitLock } from "./commitLock.ts"
 import { Ancestry } from "./ancestry.ts"
 import { TurnCommits } from "./commits.ts"
@@ -325,12 +325,14 @@ export class ProcessSnapshots {
     return this.#last
   }
 
-  /** Returns the present image, or why it can't be encoded. */
+  /** Returns the present image, or why it can't be encoded. The process keeps only the unknown fields that the image has. */
   save(): Savepoint | string {
     // the agenda of a type that had `"eachCall"` in an earlier deployment is in the claim by now
     const image = this.isEachCall ? capture(this.#process) : { ...capture(this.#process), agenda: undefined }
     const saved = savepointOf(this.#process.type, image, this.#last)
-    if (typeof saved === "object" && this.#seq < CHECKED_SNAPSHOTS) checkFields(this.#process.type, image.state)
+    if (typeof saved === "string") return saved
+    if (saved.image !== image) installForm(this.#process, saved.image)
+    if (this.#seq < CHECKED_SNAPSHOTS) checkFields(this.#process.type, image.state)
     return saved
   }
 

@@ -17,6 +17,13 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/data/deploys.test.ts", "keeps the later version"]
   },
   {
+    id: "removed-fields-return",
+    what: "the undeclared fields of a removed struct pass to the next one in its place",
+    rule: "commits",
+    edits: edit("src/process/processSnapshots.ts", "saved.image !== image", "false"),
+    test: ["test/engine/storage/data/deploys.test.ts", "pass to the next one"]
+  },
+  {
     id: "snapshot-no-promise",
     what: "a replica accepts snapshots of a copy after another has taken over",
     rule: "H23",

@@ -36,6 +36,16 @@ export const encodeState = (type: HostedType, { form, state }: Image): Exit.Exit
   return Exit.succeed(tagVersion(version, withUnknownFields(encodedType(codec), value, form.unknownFields)))
 }
 
+export const formOf = (codec: PlainCodec, data: unknown): Image["form"] => {
+  const [version, value] = untagVersion(data)
+  const writer = codecAfterReading(codec, version)
+  // a step decides all fields of the next version
+  const unknownFields = version === (writer.versions?.written ?? 1)
+    ? collectUnknownFields(encodedType(writer), value)
+    : undefined
+  return writer === codec && unknownFields === undefined ? undefined : { version, unknownFields }
+}
+
 /** Decodes an image from its state, and its attachments if there are any. */
 export const decodeImage = (
   { state: codec }: HostedType,
@@ -44,14 +54,7 @@ export const decodeImage = (
 ): Exit.Exit<Image, unknown> => {
   const decoded = codec.decode(data)
   if (decoded._tag === "Failure") return Exit.failCause(decoded.cause)
-  const [version, value] = untagVersion(data)
-  const writer = codecAfterReading(codec, version)
-  // a step decides all fields of the next version
-  const unknownFields = version === (writer.versions?.written ?? 1)
-    ? collectUnknownFields(encodedType(writer), value)
-    : undefined
-  const form = writer === codec && unknownFields === undefined ? undefined : { version, unknownFields }
-  return Exit.succeed({ ...attachments, state: decoded.value, form })
+  return Exit.succeed({ ...attachments, state: decoded.value, form: formOf(codec, data) })
 }
 
 // ---- the attachments

@@ -137,7 +137,7 @@ export const installAttachments = (process: Carrier, given: Attachments): void =
   if (known !== undefined) process.remembers()
 }
 
-/** Installs the form of a state with which a process starts, or none. */
+/** Installs the form of a state that a process starts with or has saved, or none. */
 export const installForm = (process: object, image: Image | undefined): void => put(forms, process, image?.form)
 
 /** Replaces all that a process carries. */

@@ -6,7 +6,7 @@ import type { HostedType } from "../../model/hosted/hosted.ts"
 import { KeyedAnswers, type Moment } from "../../protocol/rules/keyedAnswers.ts"
 import { textOf } from "../../protocol/wire/failures.ts"
 import { describe } from "../../util/describe.ts"
-import { attachedBytes, encodeState, unpackImage } from "./formats.ts"
+import { attachedBytes, encodeState, formOf, unpackImage } from "./formats.ts"
 import { capture, type Carrier, type Image, install } from "./image.ts"
 import { bytesOf, pack, type PackedState, withAttachments } from "./packedState.ts"
 
@@ -22,6 +22,8 @@ const NO_ANSWERS = new KeyedAnswers().frozen
 export const savepointOf = (type: HostedType, image: Image, like: PackedState | undefined): Savepoint | string => {
   const encoded = encodeState(type, image)
   if (encoded._tag === "Failure") return `its state does not encode: ${describe(encoded)}`
+  // the unknown fields of a removed struct must not pass to the next struct in its place
+  if (image.form?.unknownFields !== undefined) image = { ...image, form: formOf(type.state, encoded.value) }
   try {
     return { image, state: pack(encoded.value, like), answers: image.answers?.frozen ?? NO_ANSWERS }
   } catch (error) {

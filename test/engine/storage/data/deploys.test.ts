@@ -6,7 +6,7 @@ import { unmask } from "../../../../src/model/schemas/masking.ts"
 import { compileType } from "../../../../src/process/compile.ts"
 import { decodeImage, encodeState } from "../../../../src/process/image/formats.ts"
 import { mergeImages, type Side } from "../../../../src/process/image/merge.ts"
-import { GROUPED, itemKeys, openDepot, plainProgram, programOf, upTo } from "./shelves.ts"
+import { GROUPED, itemKeys, ONE, openDepot, plainProgram, programOf, upTo } from "./shelves.ts"
 
 const same = assert.deepStrictEqual
 
@@ -66,6 +66,33 @@ describe("a program with down", () => {
       same(encodeState(type, merged), Exit.succeed(stored(300)))
     }
     same(unmask(type.state, stored(200), yen(300)), Result.succeed(stored(300)))
+  })
+})
+
+describe("the undeclared fields of a removed struct", () => {
+  const withPayer = <Payer>(payer: Schema.Codec<Payer, unknown>) =>
+    programOf({ schema: Schema.Record(Schema.String, Schema.NullOr(payer)) }, {}, { schema: Schema.Int }, GROUPED)
+  const old = withPayer(Schema.Struct({ name: Schema.String }))
+  const next = withPayer(Schema.Struct({ name: Schema.String, iban: Schema.optionalKey(Schema.String) }))
+  const [ada, bo, kept] = [{ name: "ada", iban: "NL01" }, { name: "bo" }, { name: "ada" }]
+  const states: ReadonlyArray<typeof old.Shelf.state.Type> = [{ kept, nulled: null }, { kept, nulled: bo, deleted: bo }]
+  const codes = states.map((state) => old.codeOf((self) => Ref.set(self.state, state)))
+  const removeAndFail = old.turn((self) => Effect.andThen(Ref.set(self.state, {}), Effect.interrupt))
+  const ways = {
+    calls: Effect.forEach(states, (state) => old.set(state)),
+    "calls that overlap": Effect.forEach(states, (state) => old.set(state), { concurrency: 2 }),
+    sends: old.turn((self) => Effect.forEach(codes, (code) => self.sendTo(ONE, code)), "sender")
+  }
+
+  it.each(Object.entries(ways))("don't pass to the next one in its place: %s", async (_, replace) => {
+    const depot = await openDepot(next)
+    await depot.run(next.set({ kept: ada, nulled: ada, deleted: ada }))
+    await depot.restart(old)
+    await depot.failure(removeAndFail)
+    await depot.run(replace)
+    await depot.eventually(old.get(), (state) => state["deleted"]?.name === "bo")
+    await depot.restart(next)
+    same(await depot.run(next.get()), { kept: ada, nulled: bo, deleted: bo })
   })
 })
 
