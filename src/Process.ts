@@ -163,7 +163,7 @@ export interface Timers<Rpcs extends Rpc.Any> {
     schedule: Cron.Cron,
     ...payload: MessageArguments<Tagged<Rpcs, Tag>, TimerOptions>
   ) => Effect.Effect<void>
-  /** When the timer with this id is due next, with the changes of the running handler. */
+  /** When the timer with this id is due next, with the changes of the running handler. With `"eachCall"`, a read sees what is stored. */
   readonly dueAt?: (id: string) => Effect.Effect<Option.Option<DateTime.Utc>>
 }
 

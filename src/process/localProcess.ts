@@ -140,7 +140,7 @@ export class LocalProcess {
   }
 
   readingSelf(state: Ref.Ref<unknown>): ReadingSelf {
-    return new ReadingSelf(this, state)
+    return new ReadingSelf(this, state, new ProcessTimers(this, true))
   }
 
   get timers(): ProcessTimers {

@@ -102,10 +102,16 @@ export class ProcessSelf implements Self<unknown, never> {
 /** The `self` of code that only reads: it has a state of its own, and commits nothing. */
 export class ReadingSelf extends ProcessSelf {
   readonly #state: Ref.Ref<unknown>
+  readonly #timers: Timers<never>
 
-  constructor(process: OwnProcess, state: Ref.Ref<unknown>) {
+  constructor(process: OwnProcess, state: Ref.Ref<unknown>, timers: Timers<never>) {
     super(process)
     this.#state = state
+    this.#timers = timers
+  }
+
+  override get timers(): Timers<never> {
+    return this.#timers
   }
 
   override get state(): Ref.Ref<unknown> {

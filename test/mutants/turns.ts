@@ -46,6 +46,13 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/process/turns/cron.test.ts", "is known to init"]
   },
   {
+    id: "read-shows-unstored-timer",
+    what: "`dueAt` in a read shows the changes of a running turn",
+    rule: "rule 3",
+    edits: edit(timed, "isOfRead && isAtomic", "false"),
+    test: ["test/engine/process/turns/readTimers.test.ts", "sees the stored timers"]
+  },
+  {
     id: "cron-waits-past-run",
     what: "the pause after a refused message delays the next run",
     rule: "rule 4",

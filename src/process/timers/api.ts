@@ -25,7 +25,7 @@ interface TimerOwner {
   wallMs(): number
   readonly timetable: {
     timersBeside(id: string): ReadonlyArray<Timer>
-    dueMs(id: string): number
+    dueMs(id: string, isOfRead: boolean): number
     setTimer(timer: Timer, isOfTurn: boolean): void
     clearTimer(id: string): void
     setBusy(isBusy: boolean): void
@@ -38,9 +38,11 @@ type When = (wallMs: number) => Pick<Timer, "atMs" | "cron" | "everyMs">
 /** Each process gets this object, but few use it: the methods are getters, so that closures are created only on use. */
 export class ProcessTimers implements Timers<never>, BusyTimers {
   readonly #process: TimerOwner
+  readonly #isOfRead: boolean
 
-  constructor(process: TimerOwner) {
+  constructor(process: TimerOwner, isOfRead = false) {
     this.#process = process
+    this.#isOfRead = isOfRead
   }
 
   get after(): Timers<never>["after"] {
@@ -84,7 +86,9 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
   }
 
   get dueAt(): Required<Timers<never>>["dueAt"] {
-    return (id) => Effect.sync(() => DateTime.make(this.#process.timetable.dueMs(id)))
+    // a read has a turn only if a timer has sent it
+    return (id) =>
+      Effect.map(CurrentTurn, (turn) => DateTime.make(this.#process.timetable.dueMs(id, this.#isOfRead && !turn)))
   }
 
   get cancel(): Timers<never>["cancel"] {

@@ -120,6 +120,11 @@ export class Timetable<P extends TimedProcess<P>> {
     return process.isAtomic ? agendaOf(process)?.timers ?? List.madeExact(listed, process.wallMs()) : listed
   }
 
+  /** The timers of an `"eachCall"` process without those changes. */
+  get #stored(): List.TimerList {
+    return this.#process.snapshots!.lastAgenda?.timers ?? List.madeExact(this.listedTimers!, this.#process.wallMs())
+  }
+
   /** The timers with which it would start if `init` ended now. */
   get #starting(): List.TimerList {
     const process = this.#process
@@ -133,9 +138,9 @@ export class Timetable<P extends TimedProcess<P>> {
   }
 
   /** When the timer with this id is due next, after the message that is being handled; `Infinity` if there is none. */
-  dueMs(id: string): number {
+  dueMs(id: string, isOfRead: boolean): number {
     const [{ atHand, isAtomic }, wallMs] = [this.#process, this.#process.wallMs()]
-    const all = this.listedTimers === undefined ? this.#starting : this.#present
+    const all = this.listedTimers === undefined ? this.#starting : isOfRead && isAtomic ? this.#stored : this.#present
     const timers = all.filter((timer) => List.ownId(timer) === id)
     if (isAtomic) return List.earliestMs(timers)
     const left = atHand?.firing && List.consumed(timers, atHand.firing, wallMs, nextRunMs)
