@@ -11,7 +11,7 @@ import { Registry } from "../../src/Registry.ts"
 import type { Message } from "../../src/model/hosted/hosted.ts"
 import { type Inside, lookInside } from "../../src/services/inspection/inside.ts"
 import { SWORM_PREFIX } from "../workflow/sworms.ts"
-import { json, refuse, streamed } from "./routes.ts"
+import { json, refuse, streamed, toJsonText } from "./routes.ts"
 
 const text = Schema.String.check(Schema.isMaxLength(512))
 const named = { sworm: text, name: text }
@@ -31,7 +31,7 @@ export const withBody = <A, I>(schema: Schema.Codec<A, I>, act: (given: A) => Re
   })
 
 const reasonOf = (error: unknown): string =>
-  error instanceof Error ? error.message : typeof error === "string" ? error : JSON.stringify(error)
+  error instanceof Error && error.message !== "" ? error.message : typeof error === "string" ? error : toJsonText(error)
 
 /** Responds with the result of an action, or with the reason of its failure. */
 const done = <A>(action: Effect.Effect<A, unknown>): ResponseEffect =>

@@ -4,6 +4,7 @@ import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { differences, Membership } from "../../src/Membership.ts"
 import type { Entry } from "../../src/Registry.ts"
 import type { NodeTimes } from "../../src/services/inspection/callTimes.ts"
+import { toTaggedJson } from "../../src/model/schemas/taggedJson.ts"
 import { type Inside, lookInside } from "../../src/services/inspection/inside.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
 import { openStream } from "../../src/util/openStream.ts"
@@ -26,8 +27,16 @@ const ALIVE_EVERY = "15 seconds"
 /** How long `/doctor` on a new node waits for the first scan of executions. */
 const FIRST_SCAN_WAIT = "1 second"
 
+/** A program's values may contain bigints, for which `JSON.stringify` throws. */
+export const toJsonText = (value: unknown): string =>
+  JSON.stringify(value ?? null, (_, part) => typeof part === "bigint" ? toTaggedJson(part) : part)
+
 export const json = (body: unknown, status = 200): HttpServerResponse.HttpServerResponse =>
-  HttpServerResponse.jsonUnsafe(body, { status, headers: { "cache-control": "no-store" } })
+  HttpServerResponse.text(toJsonText(body), {
+    status,
+    contentType: "application/json",
+    headers: { "cache-control": "no-store" }
+  })
 
 /** A streamed response. The headers keep proxies from buffering (`X-Accel-Buffering` is nginx's) and caching it. */
 export const streamed = (lines: Stream.Stream<string>, contentType: string): HttpServerResponse.HttpServerResponse =>

@@ -1,10 +1,40 @@
 // Actions by HTTP are executed, and web pages of other origins can't trigger them.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { type Context, Effect, Layer, Redacted, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Process, Sworm } from "@sworm/sworm"
 import { waitUntil } from "../cluster/wait.ts"
 import { Counter, start } from "./support.ts"
 
+class TooLow
+  extends Schema.TaggedError<TooLow>()("TooLow", { cents: Schema.BigInt, pin: Schema.Redacted(Schema.String) }) {}
+const Till = Process.make("Till", {
+  protocol: [Rpc.make("Sum", { success: Schema.Any }), Rpc.make("Take", { error: TooLow })]
+})
+class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till] }) {}
+const TillLayer = Tills.toLayer(Till, {
+  init: () => Effect.void,
+  handlers: {
+    Sum: () => Effect.succeed(2n ** 60n),
+    Take: () => Effect.fail(new TooLow({ cents: 5n, pin: Redacted.make("hunter2") }))
+  }
+})
+
 describe("the HTTP API", () => {
+  it.live("shows a reply with a bigint, and an error without a message", () =>
+    Effect.gen(function* () {
+      const { act, services } = yield* start({ also: Layer.provide(Tills.layer, TillLayer) })
+      const tills = yield* Effect.provideContext(Tills, services as unknown as Context.Context<Tills>)
+      yield* tills.register("till", Till, {})
+      const call = (message: string) => act("/call", { sworm: "Tills", name: "till", message })
+      assert.deepStrictEqual(yield* call("Sum"), [200, `{"answer":{"~bigint":"${2n ** 60n}"}}`])
+      const [status, body] = yield* call("Take")
+      assert.deepStrictEqual(
+        [status, JSON.parse(JSON.parse(body).error)],
+        [409, { _tag: "TooLow", cents: { "~bigint": "5" }, pin: "<redacted>" }]
+      )
+    }))
+
   it.live("calls, moves and ends processes, and drains nodes", () =>
     Effect.gen(function* () {
       const a = yield* start({ id: "a" })
