@@ -40,6 +40,10 @@ export const findOrphans = Effect.fnUntraced(function* (
   const select = (rest: string) =>
     ask(driver, `${ownTag}select ${rest}`, [JSON.stringify([ownTag, ...tags]), String(driver.processId)])
   const found = yield* select(`tag, coalesce(a.wait_event, 'running') as wait, ${WAITS_FOR_CLIENT} as idle ${ORPHANS}`)
+    .pipe(
+      // a role that may not read the view would never connect again
+      Effect.catchIf(({ reason }) => reason === "PermissionDenied", () => Effect.succeed([]))
+    )
   const busy = found.filter(({ idle }) => idle !== true)
   const remaining = busy.length === found.length ? found : yield* Effect.catch(
     Effect.as(select(`pg_terminate_backend(a.pid) ${ORPHANS} and ${WAITS_FOR_CLIENT}`), found),

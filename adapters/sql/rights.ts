@@ -36,6 +36,17 @@ export const lackIn = (missing: SqlRows): string | undefined => {
 
 export const lackWarning = (lack: string): string => `Requests to PostgreSQL will fail, since ${lack}`
 
+/**
+ * Selects a `policy` for each table that looks empty to this role: row-level security without a policy hides all rows, and raises no
+ * error. The parameter is a list of tables in JSON. The role 0 is `PUBLIC`.
+ */
+export const MISSING_POLICIES_SQL =
+  `SELECT format('CREATE POLICY %I ON %s TO %I USING (true);', current_user, name, current_user) AS policy
+    FROM json_array_elements_text(CAST(CAST(? AS TEXT) AS JSON)) name, to_regclass(name) id
+    WHERE row_security_active(id) AND has_table_privilege(id, 'SELECT') AND NOT EXISTS (
+      SELECT FROM pg_policy, unnest(polroles) grantee WHERE polrelid = id AND polpermissive AND polcmd IN ('r', '*')
+        AND (grantee = 0 OR pg_has_role(grantee, 'USAGE')))`
+
 export const NEEDS_USAGE = "the role needs USAGE on the schema"
 export const NEEDS_CREATE =
   "the tables don't exist yet, and creating them needs CREATE on the schema, or on the database " +

@@ -7,7 +7,16 @@ import { SnapshotStoreError } from "../../src/SwormError.ts"
 import { warn } from "../../src/util/log.ts"
 import { BYTES, type Database, type Dialect, type SqlRows, type Statement } from "./database.ts"
 import { isDenied, isTableMissing } from "./errors.ts"
-import { lackIn, lackWarning, missingRightsSql, NEEDS_CREATE, NEEDS_USAGE, READ_WRITE, rightsParam } from "./rights.ts"
+import {
+  lackIn,
+  lackWarning,
+  MISSING_POLICIES_SQL,
+  missingRightsSql,
+  NEEDS_CREATE,
+  NEEDS_USAGE,
+  READ_WRITE,
+  rightsParam
+} from "./rights.ts"
 
 const VERSION = 1
 
@@ -83,6 +92,7 @@ export const prepareTables = (database: Database, tables: Tables): Effect.Effect
     const read = Effect.map(database.read(select), settingsOf)
     // a user without the right to create tables can use those that exist
     const found = yield* Effect.result(read)
+    if (found._tag === "Success" && dialect === "pg") yield* refuseHiddenRows(database, tables)
     if (found._tag === "Success" && found.success.has("id")) {
       const lack = yield* missingRights(database, tables)
       if (lack !== undefined) yield* warn(lackWarning(lack))
@@ -122,20 +132,33 @@ export const MustExist: Context.Reference<boolean> = Context.Reference<boolean>(
 const explained = ({ detail }: SnapshotStoreError, why: string): SnapshotStoreError =>
   new SnapshotStoreError({ detail: `${detail}: ${why}` })
 
-const missingRights = (
+const missingRights = Effect.fnUntraced(function* (
   database: Database,
   { about, keys, names, snapshots }: Tables
-): Effect.Effect<string | undefined> => {
-  if (database.dialect === "sqlite") return Effect.succeed(undefined)
-  const needed = rightsParam({
-    [about]: ["SELECT"],
-    [names]: READ_WRITE,
-    [keys]: ["SELECT", "INSERT", "DELETE"],
-    [snapshots]: READ_WRITE
-  })
+): Effect.fn.Return<string | undefined> {
+  if (database.dialect === "sqlite") return undefined
+  const needed = rightsParam(
+    (yield* MustExist)
+      ? { [about]: ["SELECT"], [names]: ["SELECT"], [snapshots]: ["SELECT"] }
+      : { [about]: ["SELECT"], [names]: READ_WRITE, [keys]: ["SELECT", "INSERT", "DELETE"], [snapshots]: READ_WRITE }
+  )
   const missing = database.read({ sql: missingRightsSql("?"), params: [needed] })
-  return Effect.orElseSucceed(Effect.map(missing, lackIn), () => undefined)
-}
+  return yield* Effect.orElseSucceed(Effect.map(missing, lackIn), () => undefined)
+})
+
+const refuseHiddenRows = Effect.fnUntraced(function* (
+  database: Database,
+  { about, keys, names, snapshots }: Tables
+): Effect.fn.Return<void, SnapshotStoreError> {
+  const read = database.read({ sql: MISSING_POLICIES_SQL, params: [JSON.stringify([about, names, keys, snapshots])] })
+  // the catalog may be closed to this role
+  const missing = yield* Effect.orElseSucceed(read, () => [])
+  if (missing.length === 0) return
+  const policies = missing.map(({ policy }) => policy).join(" ")
+  return yield* new SnapshotStoreError({
+    detail: `row-level security hides stored data from this role. As the tables' owner, run: ${policies}`
+  })
+})
 
 const settingsOf = (rows: SqlRows): ReadonlyMap<unknown, unknown> => new Map(rows.map(({ key, value }) => [key, value]))
 

@@ -1,7 +1,8 @@
 // The rights that docs/postgres.md lists suffice, and each one that is missing is named.
 import { assert } from "@effect/vitest"
-import { Effect, type Scope, Stream } from "effect"
+import { Effect, Layer, type Scope, Stream } from "effect"
 import { readFileSync } from "node:fs"
+import * as Setup from "@sworm/sworm/setup"
 import { needing } from "../support/needs.ts"
 import { nameOf } from "../sql/suite.ts"
 import {
@@ -11,6 +12,7 @@ import {
   fencedOn,
   logging,
   onOneServer,
+  ownClient,
   sharedOn,
   storesOn,
   type TestClient,
@@ -101,6 +103,48 @@ needing(withPostgres).describe("a role in PostgreSQL", () => {
         }
       }
     }))
+
+  logging("connects again although it may not read pg_stat_activity", () =>
+    Effect.gen(function* () {
+      const { administer, grantAll, role, roleUrl, url } = yield* hardened
+      yield* Effect.all([useAll(clientAt(url)), grantAll, administer("revoke select on pg_stat_activity from public")])
+      const client = ownClient({ url: roleUrl })
+      const [{ names }, store] = [yield* storesOn(client), yield* sharedOn(client)]
+      // a slot looks for orphans from its second login on, and the four of the stores take turns
+      for (let round = 0; round < 6; round++) {
+        yield* Effect.all([names.read("S", ["a"]), store.range(ALL, { limit: 1 })])
+        yield* administer(`select pg_terminate_backend(pid, 10000) from pg_stat_activity where usename = '${role}'`)
+      }
+    }))
+
+  logging("needs only SELECT to read a store", (logged) =>
+    Effect.gen(function* () {
+      const { administer, role, roleUrl, url } = yield* hardened
+      yield* Effect.andThen(storesOn(clientAt(url)), administer(`grant pg_read_all_data to ${role}`))
+      yield* Layer.build(Setup.layerStore({ database: roleUrl }))
+      assert.deepStrictEqual(logged, [])
+    }))
+
+  logging(
+    "is refused a store whose rows it can't see, and told the policy that it lacks",
+    () =>
+      Effect.gen(function* () {
+        const { administer, client, grantAll, roleUrl, url } = yield* hardened
+        yield* Effect.andThen(useAll(clientAt(url)), grantAll)
+        for (const table of ["sworm_snapshots", "sworm_names", "sworm_keys", "sworm_about"]) {
+          yield* administer(`alter table ${table} enable row level security`)
+          yield* administer(`create policy others on ${table} to pg_monitor using (true)`)
+          assert.strictEqual(yield* messageOf(storesOn(clientAt(url))), "")
+          const message = yield* messageOf(Layer.build(Setup.layerStore({ database: roleUrl })))
+          assert.include(message, "row-level security")
+          assert.strictEqual(yield* messageOf(storesOn(client)), message)
+          yield* administer(/CREATE POLICY .*;/.exec(message)![0])
+        }
+        yield* useAll(client)
+        yield* administer("revoke select on pg_policy from public")
+        yield* useAll(client)
+      })
+  )
 
   logging("is told which right on the schema it lacks", () =>
     Effect.gen(function* () {
