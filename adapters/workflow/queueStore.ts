@@ -78,6 +78,10 @@ const settlementOf = Effect.fnUntraced(
   }
 )
 
+/** An overload refuses calls, but no casts. Without this, the lease of a living worker would end, and its job would run again. */
+const castIfRefused = <A, E>(call: Effect.Effect<A, E>, cast: Effect.Effect<unknown, unknown>): Effect.Effect<A, E> =>
+  Effect.tapError(call, (error) => error instanceof SwormError.Overloaded ? Effect.ignore(cast) : Effect.void)
+
 const makeTake = (queues: QueuesClient, insisting: Insisting, scope: Scope.Scope): QueueStoreService["take"] => {
   const watched = new Map<string, ReadyItems>()
   const readyOf = (queue: string): Effect.Effect<ReadyItems> =>
@@ -108,15 +112,17 @@ const makeTake = (queues: QueuesClient, insisting: Insisting, scope: Scope.Scope
         const { attempts, element } = taken.value
         yield* Effect.addFinalizer((exit) =>
           Effect.flatMap(settlementOf(name, exit, attempts, options), (settlement) => {
+            const payload = { token, ...settlement }
             const settle = insisting.call(
               () => `item "${name}"`,
-              orAbsent(item.Settle({ token, ...settlement }), undefined)
+              orAbsent(castIfRefused(item.Settle(payload), queues.cast(Item, name, "Settle", payload)), undefined)
             )
             // after that the lease has ended, and the item is ready again
             return Effect.ignoreCause(Effect.timeout(Effect.interruptible(settle), LEASE_MS))
           })
         )
-        const renew = Effect.forever(Effect.delay(Effect.ignore(item.Renew({ token })), LEASE_MS / 3))
+        const renewal = castIfRefused(item.Renew({ token }), queues.cast(Item, name, "Renew", { token }))
+        const renew = Effect.forever(Effect.delay(Effect.ignore(renewal), LEASE_MS / 3))
         yield* Effect.forkScoped(Effect.interruptible(renew))
         return { id: name.slice(prefixOf(options.name).length), attempts, element: JSON.parse(element) as unknown }
       }

@@ -169,6 +169,13 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     test: [innocents, "a healthy execution goes on"]
   },
   {
+    id: "overload-ends-job-lease",
+    what: "a worker whose calls an overload refuses loses its item",
+    rule: "workflows",
+    edits: edit("adapters/workflow/queueStore.ts", "error instanceof SwormError.Overloaded", "false"),
+    test: ["test/workflow/queueOverload.test.ts", "keeps and settles its item"]
+  },
+  {
     id: "child-result-unkept",
     what: "a replay starts a child again that has expired",
     rule: "workflows",
