@@ -72,7 +72,9 @@ const isCycle = ({ existing }: AdmittingProcess, envelope: Envelope): boolean =>
 const reenter = (process: AdmittingProcess, envelope: Envelope): void => {
   // a reentrant call would commit half of a send
   const isReentrant = process.options.reentrant && process.atHand?.message.isOfSends !== true
-  if (isReentrant && process.code.isResident) return process.handlers.beginNested(envelope)
+  if (isReentrant && process.code.isResident) {
+    return process.handlers.beginNested(envelope, process.isAtomic ? process.existing.waits!.allWaiting : undefined)
+  }
   const how = "fork the call, use cast, or declare its type `reentrant`"
   envelope.answer(callError(process, "Reentrant", `it waits for its own caller: ${how}`))
 }

@@ -37,6 +37,7 @@ interface CommittedSnapshots {
   commitSaved(savepoint: Savepoint, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome>
   expire(): void
   rollBack(): boolean
+  restoreState(saved: Savepoint): void
   noteCaller(caller: SectionId): void
 }
 
@@ -197,7 +198,11 @@ export class TurnCommits {
     const first = this.#turns.find(({ envelope }) => envelope.isHeld === true || (atHand ?? envelope) === envelope)
       ?.envelope
     if (first === undefined) return undefined
-    const restore = (): void => void (this.#snapshots.rollBack() || installAttachments(process, {}))
+    const restore = (saved?: Savepoint): void => {
+      if (this.#snapshots.rollBack()) return
+      if (saved !== undefined) this.#snapshots.restoreState(saved)
+      installAttachments(process, {})
+    }
     if (first.turn === undefined) restore()
     else first.turn.undo(restore)
     atHand?.turn?.annul()

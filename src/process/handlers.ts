@@ -256,8 +256,8 @@ export class ProcessHandlers {
 
   // ---- reentrant calls
 
-  /** Handles a reentrant call while the handler that waits for its sender is suspended. */
-  beginNested(envelope: Envelope): void {
+  /** Handles a reentrant call while the handler that waits for its sender is suspended, once `ready` has completed. */
+  beginNested(envelope: Envelope, ready: Effect.Effect<void> = Effect.void): void {
     const process = this.#process
     const nested = (this.#concurrent ??= new Concurrent()).nested ??= new Map()
     if (nested.size >= process.options.mailboxCapacity) {
@@ -269,7 +269,9 @@ export class ProcessHandlers {
     }
     if (isStackDeep()) {
       return queueMicrotask(() =>
-        !process.code.isResident ? envelope.answer(callError(process, "Stopped", "")) : this.beginNested(envelope)
+        !process.code.isResident
+          ? envelope.answer(callError(process, "Stopped", ""))
+          : this.beginNested(envelope, ready)
       )
     }
     callStack.depth++
@@ -278,7 +280,7 @@ export class ProcessHandlers {
       const fiber = process.type.inLayer(() =>
         this.#fork(Effect.withFiber((own) => {
           nested.set(envelope, { envelope, run: ++lastRun, fiber: own })
-          return Effect.suspend(() => invoke(process, envelope))
+          return Effect.flatMap(ready, () => invoke(process, envelope))
         }))
       )
       const exit = fiber.pollUnsafe()

@@ -155,6 +155,7 @@ const handleFirst = (
       if (given === undefined || turn?.isOverloaded === true) return
       const answers = spilled === undefined ? known : new KeyedAnswers()
       remember(process, answers, id, given, origin)
+      envelope.turn?.noteAnswered()
       if (turn?.isVoid !== true) spilled?.add(id, caller, answers)
       if (known.size === 1) process.remembers()
     }))
@@ -217,7 +218,7 @@ const overloaded = (
 
 const TOO_LARGE: PlainAnswer = [CALL_ERROR, "it was executed before, and its answer is too large to be remembered"]
 
-/** The answer to remember; `undefined` if the handler has crashed, was interrupted, or has failed with another error. */
+/** The answer to remember; `undefined` if the handler has crashed, was interrupted, or has passed on an undeclared `CallError`. */
 const plainAnswer = ({ error, success }: Message, exit: Exit.Exit<unknown, unknown>): PlainAnswer | undefined => {
   if (exit._tag === "Success") {
     const encoded = success.encode(exit.value)
@@ -228,7 +229,9 @@ const plainAnswer = ({ error, success }: Message, exit: Exit.Exit<unknown, unkno
   const reason = exit.cause.reasons.find(({ _tag }) => _tag === "Fail")
   if (reason?._tag !== "Fail") return undefined
   const encoded = error.encode(reason.error)
-  return encoded._tag === "Success" ? [FAILURE, encoded.value] : undefined
+  if (encoded._tag === "Success") return [FAILURE, encoded.value]
+  // a declared error may still fail a check of its schema, and its turn commits
+  return reason.error instanceof CallError ? undefined : unsendable(describe(encoded))
 }
 
 const read = (process: Remembering, message: Message, [kind, value]: PlainAnswer): Exit.Exit<unknown, unknown> => {

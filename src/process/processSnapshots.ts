@@ -199,9 +199,9 @@ export class ProcessSnapshots {
     return true
   }
 
-  /** Whether a snapshot that is of no turn has yet to be stored. `restoreState` can't go back to `last` then. */
+  /** Whether there is no `last`, or a snapshot of no turn has yet to be stored. `restoreState` needs a savepoint then. */
   get isAheadOfLast(): boolean {
-    return this.isEachCall && this.#taken !== this.#lastTaken && !this.isCommitting
+    return this.isEachCall && (this.#last === undefined || this.#taken !== this.#lastTaken) && !this.isCommitting
   }
 
   /** Undoes the changes that an interrupted handler has made to the state in place. `latest`: the image before it. */

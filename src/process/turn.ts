@@ -74,7 +74,7 @@ export class Turn {
   readonly #process: TurnOwner
   /** The start of the turn, or the last commit of a reentrant call within it. */
   #before: Checkpoint
-  #handler: "not begun" | "ended" | "interrupted" = "not begun"
+  #handler: "not begun" | "ended" | "answered" | "interrupted" = "not begun"
   #isVoid = false
   #overload: CallError | undefined
 
@@ -89,12 +89,17 @@ export class Turn {
    */
   watch(handler: Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> {
     const note = (exit: Exit.Exit<unknown, unknown>): Effect.Effect<void> => {
-      this.#handler = isInterrupted(exit) ? "interrupted" : "ended"
+      if (this.#handler !== "answered") this.#handler = isInterrupted(exit) ? "interrupted" : "ended"
       return Exit.void
     }
     if (!Exit.isExit(handler)) return Effect.onExit(Effect.provideService(handler, CurrentTurn, this), note)
     note(handler)
     return handler
+  }
+
+  /** Called when its key has got an answer. An interruption can still precede `watch`, and must not undo what that answer reports. */
+  noteAnswered(): void {
+    this.#handler = "answered"
   }
 
   /** Whether the turn is to be undone, given the exit of its fiber. */

@@ -53,7 +53,9 @@ export const endTurn = (process: TurningProcess, envelope: Envelope, exit: Handl
 }
 
 const undo = (process: TurningProcess, envelope: Envelope, turn: Turn): void => {
+  // in an atomic process, a reentrant call without a turn has not begun
   const handled = process.handlers.running.map((handler) => handler.envelope)
+    .filter((other) => !process.isAtomic || other.turn !== undefined)
   const inner = handled[handled.indexOf(envelope) + 1]
   if (inner !== undefined) return inner.turn === undefined ? undefined : turn.leaveTo(inner.turn)
   // `run` may hold the objects of the state, which no longer matters once the process is ending

@@ -4,6 +4,8 @@
  */
 import { Effect, type Fiber } from "effect"
 import type { Envelope, WaitingProcess } from "./envelope.ts"
+import { LOOK_MS } from "./ownTurns.ts"
+import { repeatWhile } from "../util/loops.ts"
 
 const MAX_CHAIN = 32
 
@@ -16,8 +18,14 @@ export interface RunningHandler {
 
 interface ChainedProcess {
   readonly key: string
+  readonly options: { readonly reentrant: boolean }
   readonly handlers: { readonly running: ReadonlyArray<RunningHandler> }
 }
+
+const isInTurn = ({ envelope, fiber }: RunningHandler): boolean =>
+  envelope.turn !== undefined && fiber !== undefined && fiber.pollUnsafe() === undefined
+
+const waitWhile = (holds: () => boolean): Effect.Effect<void> => repeatWhile(holds, () => Effect.sleep(LOOK_MS))
 
 export class WaitGraph {
   readonly #process: ChainedProcess
@@ -50,8 +58,22 @@ export class WaitGraph {
   calling<A, E>(call: Effect.Effect<A, E>): Effect.Effect<A, E> {
     return Effect.suspend(() => {
       this.#outgoing++
-      return Effect.ensuring(call, Effect.sync(() => void this.#outgoing--))
+      const whole = this.#process.options.reentrant ? this.#withNested(call) : call
+      return Effect.ensuring(whole, Effect.sync(() => void this.#outgoing--))
     })
+  }
+
+  /** A reentrant turn can outlast a call that times out. The caller waits for it, since its undoing would erase later changes. */
+  #withNested<A, E>(call: Effect.Effect<A, E>): Effect.Effect<A, E> {
+    const { handlers } = this.#process
+    const outer = handlers.running.filter(isInTurn).map(({ run }) => run)
+    const hasNested = (): boolean => handlers.running.some((one) => isInTurn(one) && !outer.includes(one.run))
+    return Effect.flatMap(Effect.exit(call), (exit) => Effect.andThen(waitWhile(hasNested), exit))
+  }
+
+  /** Completes when each running turn waits for a call. One whose caller has left may still be at work, or in a finalizer. */
+  get allWaiting(): Effect.Effect<void> {
+    return waitWhile(() => this.#process.handlers.running.filter(isInTurn).length > this.#outgoing)
   }
 
   /** Whether this process waits, directly or through others, for the process that calls it. */

@@ -13,6 +13,7 @@ const timed = "src/process/timers/timetable.ts"
 const recall = "src/storage/snapshots/recall.ts"
 const orders = "test/engine/process/turns/orders.test.ts"
 const atomic = "test/engine/process/turns/atomic.test.ts"
+const undone = "test/engine/process/turns/undone.test.ts"
 const outdated = "test/engine/process/turns/outdated.test.ts"
 const failingTimers = "test/engine/process/turns/failingTimers.test.ts"
 const timers = "test/engine/process/turns/timers.test.ts"
@@ -115,6 +116,62 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 2",
     edits: edit("src/process/turnBounds.ts", "  if (isCut) undo(process, envelope, turn)\n", ""),
     test: [atomic, "with a key is undone"]
+  },
+  {
+    id: "caller-overtakes-reentrant",
+    what: "a handler goes on beside the reentrant turn that its call has left",
+    rule: "rule 2",
+    edits: edit("src/process/waitGraph.ts", "waitWhile(hasNested)", "Effect.void"),
+    test: [undone, "takes nothing of the waiting handler"]
+  },
+  {
+    id: "reentrant-beside-finalizer",
+    what: "a reentrant call commits half of an interrupted one",
+    rule: "rule 2",
+    edits: edit("src/process/waitGraph.ts", ".length > this.#outgoing", ".length < 0"),
+    test: [undone, "is not committed by its repetition"]
+  },
+  {
+    id: "undo-detaches-answers",
+    what: "the first answer of a process is lost if a reentrant call is undone",
+    rule: "rule 2",
+    edits: edit("src/process/image/image.ts", " && given.answers.running.size === 0", ""),
+    test: [undone, "leaves the first key"]
+  },
+  {
+    id: "answered-turn-undone",
+    what: "a turn is undone although its key has an answer",
+    rule: "rule 2",
+    edits: edit("src/process/keyedCalls.ts", "envelope.turn?.noteAnswered()", ""),
+    test: [undone, "at whichever step"]
+  },
+  {
+    id: "unfit-error-forgotten",
+    what: "a key runs again after an error that doesn't encode",
+    rule: "rule 2",
+    edits: edit("src/process/keyedCalls.ts", "reason.error instanceof CallError ?", "true ?"),
+    test: [undone, "with an error that doesn't encode"]
+  },
+  {
+    id: "first-turn-stays",
+    what: "a change in place by the first turn is not undone",
+    rule: "rule 2",
+    edits: edit("src/process/processSnapshots.ts", "(this.#last === undefined || this.#taken !==", "(this.#taken !=="),
+    test: [undone, "if it is interrupted"]
+  },
+  {
+    id: "refused-first-turn-stays",
+    what: "a change in place stays if the store refuses the first turn",
+    rule: "rule 2",
+    edits: edit("src/process/commits.ts", "if (saved !== undefined) this.#snapshots.restoreState(saved)", ""),
+    test: [undone, "if the store refuses it"]
+  },
+  {
+    id: "dead-caller-blocks",
+    what: "the handler of a caller that has died is never interrupted",
+    rule: "rule 2",
+    edits: edit("src/messaging/calls/delivery.ts", "cancelAtMs < nowMs", "false"),
+    test: [undone, "whose caller has died"]
   },
   {
     id: "finished-undone",

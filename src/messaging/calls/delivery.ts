@@ -3,8 +3,8 @@
  * response. Callers repeat a call under its number until they have a response, so the outcome is remembered until they
  * have settled it.
  *
- * A call ends in one of three ways: the process answers it, the process moves and takes it along (`forward`), or its
- * caller cancels it. Messages that a move brings are delivered here as well (`adopt`).
+ * A call ends in one of three ways: the process answers it, the process moves and takes it along (`forward`), or it
+ * is cancelled. Messages that a move brings are delivered here as well (`adopt`).
  */
 import { Exit, type Stream, type Tracer } from "effect"
 import type { Headers } from "effect/http"
@@ -45,7 +45,12 @@ interface RunningCall {
   readonly envelope: Envelope
   /** Copies that came meanwhile: the caller counts one "not here" for each copy that it has sent. */
   repeats: number
+  /** When this node cancels it, in case its caller has died or is cut off; `Infinity` once it is cancelled. */
+  cancelAtMs: number
 }
+
+/** How long after its deadline a call waits for its caller's own cancellation. */
+const CANCEL_GRACE_MS = 1000
 
 /** Response to a call that was cancelled before it was executed. */
 const GIVEN_UP = [Frame.CALL_ERROR, ["Timeout", "its caller has given up"]]
@@ -162,7 +167,8 @@ export class CallDelivery {
       timing: undefined
     }
     if (seq !== undefined) {
-      getOrInsert(this.#running, caller, () => new Map()).set(seq, { process, envelope, repeats: 0 })
+      const cancelAtMs = forwarded.deadlineMs + CANCEL_GRACE_MS
+      getOrInsert(this.#running, caller, () => new Map()).set(seq, { process, envelope, repeats: 0, cancelAtMs })
     }
     process.receive(envelope)
   }
@@ -176,15 +182,19 @@ export class CallDelivery {
     return [...this.#running.values()].reduce((sum, calls) => sum + calls.size, 0)
   }
 
-  /** Forgets callers that have nothing under way here; called periodically. */
+  /** Cancels overdue calls, and forgets callers that have nothing under way here; called periodically. */
   expire(nowMs: number): void {
     this.calls.expire(nowMs)
     this.casts.expire(nowMs)
-    for (const [caller, calls] of this.#running) if (calls.size === 0) this.#running.delete(caller)
+    for (const [caller, calls] of this.#running) {
+      for (const [seq, { cancelAtMs }] of calls) if (cancelAtMs < nowMs) this.cancel(caller, seq)
+      if (calls.size === 0) this.#running.delete(caller)
+    }
   }
 
   cancel(caller: SectionId, seq: number): void {
     const running = this.#running.get(caller)?.get(seq)
+    if (running !== undefined) running.cancelAtMs = Infinity
     if (running?.process.cancel(running.envelope) === true) {
       this.#ran(caller, seq)
       // never executed: late copies of it must not be, either

@@ -139,8 +139,8 @@ export const make = Effect.fnUntraced(function* (
       delivery.expire(nowMs())
       caster.numbers.expire(nowMs())
     },
-    // without other nodes nothing can be in flight
-    isIdle: isAlone,
+    // without other nodes nothing can be in flight, except the calls that they have left
+    isIdle: () => isAlone() && delivery.running === 0,
     restMs: tidyMs
   })
 

@@ -128,7 +128,8 @@ export const capture = (process: Carrier): Image => ({
 })
 
 export const installAttachments = (process: Carrier, given: Attachments): void => {
-  const known = given.answers?.size === 0 ? undefined : given.answers
+  // a running handler will add its answer to this very object
+  const known = given.answers?.size === 0 && given.answers.running.size === 0 ? undefined : given.answers
   put(answers, process, known)
   put(agendas, process, given.agenda)
   put(ledgers, process, given.ledger)

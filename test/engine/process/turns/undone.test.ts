@@ -1,0 +1,102 @@
+// Turns that end badly: what their undoing takes back, and what it must leave.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { add, addInPlace, type Call, NAME, openLists, OTHER, sleep, type Step } from "./lists.ts"
+
+const same = assert.deepStrictEqual
+
+const open = async (run?: () => Effect.Effect<void>) => {
+  const lists = await openLists({ snapshot: "eachCall", isStrict: true, reentrant: true }, run)
+  /** Calls a name, and goes on after the timeout at the latest. */
+  const tryFor = (timeout: number, name: string, ...steps: ReadonlyArray<Step>): Step => (_, sworm) =>
+    Effect.ignore(sworm.client(lists.List, name, { timeout }).Do(lists.jobOf(...steps)))
+  /** A call that has the same key each time. */
+  const once = (...steps: ReadonlyArray<Step>): Call => {
+    const job = lists.jobOf(...steps)
+    return (sworm) => sworm.client(lists.List, NAME).Once(job)
+  }
+  return { ...lists, tryFor, once }
+}
+
+const hang: Step = () => Effect.never
+const hangAndCleanUp: Step = () => Effect.ensuring(Effect.never, Effect.sleep(200))
+
+describe("a reentrant call that times out", () => {
+  it.each([[hang, 0], [hangAndCleanUp, 1000]])("takes nothing of the waiting handler along: %#", async (wait, ms) => {
+    const { burst, tryFor, turn, writes } = await open()
+    await burst("a", turn(tryFor(500, OTHER, tryFor(4000, NAME, add("half"), wait)), add("1"), sleep(ms)))
+    same([await burst("a", turn()), writes], [["1"], ["1"]])
+  })
+
+  it("is not committed by its repetition", async () => {
+    const { burst, tryFor, turn } = await open()
+    const twice = [tryFor(500, NAME, add("half"), hangAndCleanUp), tryFor(1000, NAME, add("1"))]
+    same(await burst("a", turn(tryFor(4000, OTHER, ...twice))), ["1"])
+  })
+
+  it("is undone although its repetition times out before it begins", async () => {
+    const { burst, tryFor, turn } = await open()
+    const twice = [tryFor(500, NAME, add("half"), hangAndCleanUp), tryFor(50, NAME, add("late"))]
+    same(await burst("a", turn(tryFor(4000, OTHER, ...twice), add("1"))), ["1"])
+  })
+
+  it("leaves the first key of its process remembered", async () => {
+    const { burst, once, tryFor } = await open()
+    const pay = once(tryFor(500, NAME, hang), add("1"))
+    same(await burst("a", pay, pay), ["1", "1"])
+  })
+})
+
+describe("a key counts once", () => {
+  it("with an error that doesn't encode", async () => {
+    const { burst, once, turn } = await open()
+    const pay = once(add("1"), () => Effect.fail(0.5))
+    same(await burst("a", pay, pay, turn()), ["0.5", "Encoding", "1"])
+  })
+
+  it("at whichever step its handler is interrupted", async () => {
+    const { burst, once, stored } = await open(() => Effect.never)
+    const counts = Array.from({ length: 24 }, (_, at) => 2024 + at)
+    for (const currentOpCount of counts) {
+      let runs = 0
+      // a fiber yields after 2,048 steps, and the interruption arrives then
+      const interruptSoon = Effect.withFiber((fiber) => {
+        Object.assign(fiber, { currentOpCount }).currentDispatcher.scheduleTask(() => fiber.interruptUnsafe(), 0)
+        return Effect.void
+      })
+      const pay = once(add(`${currentOpCount}`), () => runs++ === 0 ? interruptSoon : Effect.void)
+      await burst("a", pay, pay)
+    }
+    same(stored(), counts.join(" "))
+  })
+})
+
+describe("a change in place by the first turn is undone", () => {
+  const NEW = "new@a"
+
+  it("if it is interrupted", async () => {
+    const { List, burst, to } = await open()
+    await burst("a", (sworm) => sworm.register(NEW, List, {}))
+    same(await burst("a", to(NEW, addInPlace("half"), () => Effect.interrupt), to(NEW)), ["Timeout", ""])
+  })
+
+  it("if the store refuses it", async () => {
+    const { List, burst, loseStore, to } = await openLists()
+    await burst("a", (sworm) => sworm.register(NEW, List, {}))
+    const regain = await loseStore()
+    same(await burst("a", to(NEW, addInPlace("half"))), ["OutcomeUnknown"])
+    await regain()
+    same(await burst("a", to(NEW)), [""])
+  })
+})
+
+it("a handler whose caller has died is interrupted after its timeout", async () => {
+  const { List, burst, cluster, jobOf, turn } = await open()
+  cluster.begin("b", (sworm) => sworm.client(List, NAME, { timeout: 60_000 }).Do(jobOf(add("half"), hang)))
+  await cluster.pass(100)
+  cluster.world.crash("b")
+  await cluster.pass(50_000)
+  same(await burst("a", turn()), ["Timeout"])
+  await cluster.pass(10_000)
+  same(await burst("a", turn()), [""])
+})
