@@ -315,7 +315,8 @@ export class ProcessSnapshots {
 
   /** Id of the last snapshot if the state has not changed since; otherwise `undefined`. */
   get current(): SnapshotId | undefined {
-    const saved = this.save()
+    // a running turn may yet put back a struct that it has removed, so no unknown field is forgotten here
+    const saved = savepointOf(this.#process.type, this.#present, this.#last)
     if (this.#last === undefined || typeof saved === "string") return undefined
     return equal(packSavepoint(saved), this.#last) ? this.#lastId : undefined
   }
@@ -325,10 +326,14 @@ export class ProcessSnapshots {
     return this.#last
   }
 
+  get #present(): Image {
+    // the agenda of a type that had `"eachCall"` in an earlier deployment is in the claim by now
+    return this.isEachCall ? capture(this.#process) : { ...capture(this.#process), agenda: undefined }
+  }
+
   /** Returns the present image, or why it can't be encoded. The process keeps only the unknown fields that the image has. */
   save(): Savepoint | string {
-    // the agenda of a type that had `"eachCall"` in an earlier deployment is in the claim by now
-    const image = this.isEachCall ? capture(this.#process) : { ...capture(this.#process), agenda: undefined }
+    const image = this.#present
     const saved = savepointOf(this.#process.type, image, this.#last)
     if (typeof saved === "string") return saved
     if (saved.image !== image) installForm(this.#process, saved.image)
