@@ -202,7 +202,10 @@ export class PostgresStore implements SharedStore {
 
   /**
    * The server has lost changes, since it has become the primary without them, or was restored from a backup. Revisions
-   * must not be used twice, so the next one follows the last that was seen; and this node takes its names anew.
+   * must not be used twice, so the next one follows the last that was seen; and all nodes take their names anew.
+   *
+   * Other nodes can't see the loss once the revision is restored. So their leases get other ids, which fails their renewals, and
+   * their member keys another revision, which fails their writes. Ending the leases would free names whose processes still run.
    */
   #lost(seen: number): Effect.Effect<void, PostgresError> {
     return Effect.suspend(() => {
@@ -210,7 +213,12 @@ export class PostgresStore implements SharedStore {
       for (const id of this.#granted) this.#void.add(id)
       this.#granted.clear()
       this.#pruned = 0
-      const sql = `select ${this.#settings.tables.restore}($1::text::bigint)`
+      const { entries, leases, restore, revision } = this.#settings.tables
+      const sql = `with behind as (select from ${revision} where revision < $1::text::bigint for no key update),
+        leases as (update ${leases} set id = ~id where id >= 0 and exists (table behind)),
+        members as (update ${entries} set lease = ~lease, created = $1::text::bigint + 1
+          where lease >= 0 and exists (table behind))
+        select ${restore}($1::text::bigint) from behind`
       const restored = this.#run(this.#connections.changes, "restore the revision", sql, [String(seen)])
       return Effect.asVoid(isNew ? Effect.andThen(warn(LOST), restored) : restored)
     })

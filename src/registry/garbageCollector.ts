@@ -282,6 +282,8 @@ export class GarbageCollector {
     const tombs: Array<readonly [Slot, number]> = []
     const search = inSlices(this.#writtenUntil(nowMs() - options.tombAgeMs), ({ name, sworm }) => {
       const slot = directory.slot(sworm, name)
+      // a strict backend has undone the tombstone
+      if (names.entry(sworm, name)?.tombstone === undefined) names.tombs.delete(keyOf(sworm, name))
       if (slot !== undefined && this.#isSpent(slot)) tombs.push([slot, slot.changes])
     })
     this.#collectInSlices(Effect.map(search, () => {

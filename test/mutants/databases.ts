@@ -42,6 +42,34 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     test: ["test/postgres/checks.test.ts", "a server is warned about only if"]
   },
   {
+    id: "lost-claim-rewritten",
+    what: "a returning node writes the timers of a lost turn",
+    rule: "stores",
+    edits: edit("src/membership/strict/sections.ts", "hasLife(entry?.claim) ? before : ", ""),
+    test: ["test/engine/storage/lives/lostTurns.test.ts", "A returning node forgets a lost timer"]
+  },
+  {
+    id: "lost-end-rewritten",
+    what: "a returning node writes an end that the database has lost",
+    rule: "stores",
+    edits: edit("src/membership/strict/sections.ts", "?.tombstone) return true", "?.tombstone) return false"),
+    test: ["test/engine/storage/lives/lostTurns.test.ts", "forgets a lost end"]
+  },
+  {
+    id: "lost-section-kept",
+    what: "a node keeps entries of another that the database has lost",
+    rule: "stores",
+    edits: edit("src/membership/strict/mirror.ts", "!this.#matches(section, listed)", "false"),
+    test: ["test/engine/storage/lives/lostTurns.test.ts", "lost writes of a dead one"]
+  },
+  {
+    id: "lost-timer-taken",
+    what: "a process that goes back to its row keeps later timers",
+    rule: "stores",
+    edits: edit("src/storage/snapshots/snapshotMerger.ts", "isTaken: true, claimed", "isTaken: true"),
+    test: ["test/engine/storage/lives/lostTurns.test.ts", "goes back to its row"]
+  },
+  {
     id: "lost-write-refused",
     what: "a fenced write whose answer was lost is reported as refused",
     rule: "stores",

@@ -189,6 +189,23 @@ needing(withPostgres).describe("the store in PostgreSQL", () => {
       assert.match(logged.join(), /has lost changes that it had confirmed/)
     }))
 
+  test("a node that has not seen a loss of changes can neither write nor renew, and its lease runs out", () =>
+    Effect.gen(function* () {
+      const server = yield* startServer()
+      const administer = yield* session(server)
+      const { keys, store: witness } = yield* open([server.url])
+      const { store } = yield* open([server.url])
+      const { id: lease } = yield* store.grant(600)
+      const { revision } = yield* store.txn({ then: [{ put: "member", value: "", options: { lease } }] })
+      witness.heard(revision + 10)
+      assert.deepStrictEqual(yield* patiently("the revision is restored", keys), ["member"])
+      const when = [{ key: "member", createRevision: revision }]
+      assert.isFalse((yield* store.txn({ when, then: [{ put: "name", value: "" }] })).succeeded)
+      assert.strictEqual((yield* Effect.flip(store.keepAlive(lease))).reason, "LeaseNotFound")
+      yield* administer("update public.sworm_leases set seconds = 1")
+      yield* waitUntil("the lease has ended", Effect.map(keys, (all) => all.length === 0))
+    }))
+
   test("a full disk loses nothing, and is said; with room again it goes on", () =>
     Effect.gen(function* () {
       const disk = yield* smallDisk(90)

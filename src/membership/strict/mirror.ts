@@ -127,13 +127,13 @@ export class Mirror {
     this.#arrived(revision)
   }
 
-  #put(kv: KeyValue, changes: Map<SectionId, SectionChanges>): void {
+  #put(kv: KeyValue, changes: Map<SectionId, SectionChanges>, readAt = kv.modRevision): void {
     const place = this.#layout.parse(kv.key)
     switch (place?._tag) {
       case "Member":
         return this.#member(place.section, decodeMember(place.section, kv.value))
       case "Name":
-        return this.learn(place.name, decodeName(kv.value), kv.modRevision)
+        return this.learn(place.name, decodeName(kv.value), kv.modRevision, readAt)
       case "Entry": {
         const entry = decodeEntry(place.key, kv.value)
         if (entry !== undefined) changesOf(changes, place.section).written.push([place.key, entry.version, entry.value])
@@ -194,17 +194,26 @@ export class Mirror {
       if (place?._tag === "Name") names.delete(place.name)
       if (place?._tag === "Member") members.delete(place.section)
       if (place?._tag === "Entry" || place?._tag === "Version") sections.delete(place.section)
-      this.#put(kv, changes)
+      this.#put(kv, changes, revision)
     }
     for (const [section, { erased, written }] of changes) {
       const there = new Set(written.map(([key]) => key))
       for (const key of this.#replica.keysOf(section)) if (!there.has(key)) erased.push(key)
     }
     this.#applyChanges(changes)
+    // a replica takes no earlier versions, which a store has after it has lost writes
+    const setBack = new Map([...changes].filter(([section, listed]) => !this.#matches(section, listed)))
+    for (const section of setBack.keys()) this.#dropSection(section)
+    this.#applyChanges(setBack)
     for (const name of names) this.learn(name, undefined, revision)
     for (const section of members) this.#member(section, undefined)
     for (const section of sections) this.#dropSection(section)
     this.#arrived(revision)
+  }
+
+  #matches(section: SectionId, { erased, written }: SectionChanges): boolean {
+    return written.every(([key, version]) => this.#replica.versionOf(section, key) === version) &&
+      erased.every((key) => this.#replica.get(section, key) === undefined)
   }
 }
 

@@ -16,6 +16,7 @@ import {
 } from "../../protocol/rules/claims.ts"
 import { extrasOf, withExtras } from "../../protocol/rules/claimExtras.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
+import { hasLife } from "../../protocol/rules/lives.ts"
 import type { Replica } from "../../protocol/rules/replica.ts"
 import { Unavailable } from "../../SwormError.ts"
 import type { Sections as Contract } from "../backend.ts"
@@ -270,6 +271,8 @@ export class StoreSections implements Contract {
   /**
    * Writes this node's entries again after its lease has ended: by then its names are free, or owned by others. `listed`:
    * all that is in the store, also entries that this node wanted to erase.
+   *
+   * A life continues from its stored entry, as after a crash: the entry in memory may have turns that the database has lost.
    */
   rewriteAll(listed: ReadonlyArray<KeyValue>): void {
     const { own } = this.replica
@@ -285,16 +288,21 @@ export class StoreSections implements Contract {
       const before = (stored.get(key) as NameEntry | undefined)?.claim
       const record = this.#parts.mirror.names.get(key)?.record
       const isMine = record?._tag === "Held" && record.holder === own
-      const claim = isMine ? entry?.claim ?? before : this.#keptClaim(key, before)
-      this.#accepted.delete(key)
+      const latest = hasLife(entry?.claim) ? before : entry?.claim ?? before
+      const claim = isMine ? latest : this.#keptClaim(key, before)
       const isVoid = entry?.tombstone !== undefined && this.#isOutdated(key, entry.tombstone)
       const tombstone = (isVoid ? stored.get(key) as NameEntry | undefined : entry)?.tombstone
+      this.#accepted.delete(key)
       this.#rewrite(key, claim, tombstone)
     }
   }
 
-  /** An end that the store never got must not drop the sends of a copy that has run since, or end its renewed lease. */
-  #isOutdated(key: string, { reason }: Tombstone): boolean {
+  /** Whether the stored tombstone counts instead of this one. */
+  #isOutdated(key: string, tombstone: Tombstone): boolean {
+    // the database has had these ends. If it has lost them, it has their processes again
+    if (hasLife(tombstone) || tombstone === (this.#accepted.get(key) as NameEntry | undefined)?.tombstone) return true
+    // an end that the store never got must not drop the sends of a copy that has run since, or end its renewed lease
+    const { reason } = tombstone
     return this.claimsOf(key).some(({ claim, section }) =>
       section !== this.replica.own && (reason === "LeaseExpired" || claim.extras?.hasSends === true)
     )

@@ -155,7 +155,9 @@ export class SnapshotMerger {
     const side = decodeSide(type, row, momentOf(parts))
     if (isUndecodableSide(side)) return side
     const handled = decodeHandled(row.handled, parts.nowMs())
-    mergeInto(this.#core, process, claim, side, { isBehind: true, isTaken: true })
+    // deferred timers are those of commits, which the store has lost if its row has no agenda
+    const claimed = parts.directory.entryAt(parts.node.section, sworm, name)?.claim?.extras?.timers ?? []
+    mergeInto(this.#core, process, claim, side, { isBehind: true, isTaken: true, claimed })
     applyHandled(parts, sworm, name, process, handled, { isAll: false, isUnstored: true })
     ancestry.comesAfter(afterAll(row.after, [row]), true)
     cursor.advance(this.#rows!.baseOf(process, row))

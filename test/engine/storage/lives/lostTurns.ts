@@ -1,0 +1,150 @@
+/** Two simulated nodes on a database with a standby, and all that a lost turn can have done to the account `ADA`. */
+import { assert } from "@effect/vitest"
+import { Effect, Layer, Ref, Schema, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { Collection, Index, type Memory, Node, Process, Sends, Sworm } from "@sworm/sworm"
+import { Engine } from "@sworm/sworm/backend"
+import { VirtualNetwork } from "@sworm/sworm/testing"
+import { makeWorld } from "../../../support/world.ts"
+import { steer } from "../../support.ts"
+import { standbyOf } from "./standby.ts"
+
+const [ADA, BOB, NEW, BELL] = ["ada@a", "bob@b", "new@a", "bell@a"]
+const TIMER_MS = 10_000
+
+const payload = { text: Schema.String }
+const Texts = Schema.Array(Schema.String)
+const Account = Process.make("Account", {
+  state: Texts,
+  protocol: [
+    Rpc.make("Note", { payload }),
+    Rpc.make("NoteOnce", { payload, primaryKey: ({ text }) => text }),
+    Rpc.make("Enter", { payload }),
+    Rpc.make("Set"),
+    Rpc.make("Cancel"),
+    Rpc.make("Send"),
+    Rpc.make("Stop"),
+    Rpc.make("Get", { success: Texts })
+  ]
+})
+/** A type without a state has no lives. */
+const Bell = Process.make("Bell", { protocol: [Rpc.make("Ring")] })
+const entries = Collection.of(Account, "entries", Schema.String)
+const byNotes = Index.of(Account, "byNotes", (notes) => [notes.length])
+class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account, Bell], durable: true, placement: steer }) {}
+
+const Note = ({ text }: { readonly text: string }, { state }: { readonly state: Ref.Ref<typeof Texts.Type> }) =>
+  Ref.update(state, (notes) => [...notes, text])
+
+/** Only the first start sets the timer of `init`: a later one would hide its cancellation. */
+let isFirstStart = true
+
+const AccountLayer = Bank.toLayer(Sends.from(Account, [Account]), {
+  init: (context) =>
+    isFirstStart
+      ? Effect.as(Process.timers(context).after("Note", TIMER_MS, { text: "init" }, { id: "init" }), [])
+      : Effect.succeed([]),
+  handlers: {
+    Note,
+    NoteOnce: Note,
+    Enter: ({ text }, self) => entries.set(self, text, text),
+    Set: (_, { timers }) => timers.after("Note", TIMER_MS, { text: "timer" }, { id: "timer" }),
+    Cancel: (_, { timers }) => timers.cancel("init"),
+    Send: (_, self) => self.send(Account, BOB, "Note", { text: "send" }),
+    Stop: (_, { stop }) => stop,
+    Get: Effect.fnUntraced(function* (_, self) {
+      const page = yield* entries.list(self, { limit: 10 })
+      return [...yield* Ref.get(self.state), ...page.entries.map(({ value }) => value)].sort()
+    })
+  },
+  returned: () => Effect.void
+})
+const BellLayer = Bank.toLayer(Bell, { init: () => Effect.void, handlers: { Ring: () => Effect.void } })
+
+type Step = (bank: Bank["Service"]) => Effect.Effect<unknown, unknown>
+
+const ada = (bank: Bank["Service"]) => bank.client(Account, ADA)
+const register = (bank: Bank["Service"], name: string, text: string) =>
+  Effect.andThen(bank.register(name, Account, {}, { restart: "transient" }), bank.client(Account, name).Enter({ text }))
+
+export const lostTurns = {
+  "a timer": (bank) => ada(bank).Set(),
+  "a cancelled timer": (bank) => ada(bank).Cancel(),
+  "a keyed answer": (bank) => ada(bank).NoteOnce({ text: "once" }),
+  "an entry": (bank) => ada(bank).Enter({ text: "lost" }),
+  "a send": (bank) => ada(bank).Send(),
+  "a stop": (bank) => ada(bank).Stop(),
+  "an end": (bank) => bank.unregister(ADA),
+  "an end without a life": (bank) => bank.unregister(BELL),
+  "a registration": (bank) => register(bank, NEW, "lost"),
+  "a second life": (bank) => Effect.andThen(bank.unregister(ADA), register(bank, ADA, "lost")),
+  "an alias": (bank) => bank.alias("lost", ADA),
+  "a moved alias": (bank) => Effect.andThen(bank.unregister("kept"), bank.alias("kept", BOB))
+} satisfies Record<string, Step>
+
+const everything = Effect.gen(function* () {
+  const bank = yield* Bank
+  const shown = (call: Effect.Effect<unknown, { readonly reason: string }>) =>
+    Effect.match(call, { onFailure: ({ reason }) => reason, onSuccess: String })
+  const get = (name: string) => shown(bank.client(Account, name).Get())
+  yield* shown(ada(bank).NoteOnce({ text: "once" }))
+  return yield* Effect.all({
+    kept: Effect.forEach([ADA, "kept", BOB], get),
+    lost: Effect.forEach([NEW, "lost"], get),
+    bell: Effect.isSuccess(bank.client(Bell, BELL).Ring()),
+    index: Stream.runCollect(Stream.map(Index.find(Bank, byNotes), ({ key, name }) => `${name} ${key}`))
+  })
+})
+
+/** What happens besides the loss. `"unnoticed"`: the nodes keep their leases. */
+export type Failover = "all stay" | "the holder dies" | "the holder has restarted" | "unnoticed"
+
+export const assertForgotten = async (turn: keyof typeof lostTurns, failover: Failover): Promise<void> => {
+  const { form, pass, run, world } = makeWorld<Bank | Memory.Services, unknown>({
+    seed: 1,
+    promises: false,
+    transactions: true,
+    node: (id, _, machine, stores) => {
+      standby.connect(machine, stores)
+      return Bank.layer.pipe(
+        Layer.provide([AccountLayer, BellLayer]),
+        Layer.provideMerge(Engine.layerOnStore(stores.strict, { sleepingNames: true })),
+        Layer.provide([VirtualNetwork.layerTransportOn(id), stores.layer]),
+        Layer.provideMerge(Node.layer({ id }))
+      )
+    }
+  })
+  const standby: ReturnType<typeof standbyOf> = standbyOf(world)
+  const take = async (step: Step): Promise<void> => {
+    await run("b", Effect.flatMap(Bank, step))
+    await pass(500)
+  }
+  isFirstStart = true
+  await form(["a", "b"])
+  await take((bank) => Effect.all([register(bank, ADA, "ada"), register(bank, BOB, "bob")]))
+  await take((bank) => Effect.all([bank.alias("kept", ADA), bank.register(BELL, Bell, {})]))
+  isFirstStart = false
+  standby.lag()
+  await take(lostTurns[turn])
+  if (failover === "the holder dies") world.crash("a")
+  if (failover === "the holder has restarted") {
+    const left = world.leave("a")!
+    await pass(60_000, () => left.exit !== undefined)
+    world.start("a", [])
+    await pass(3000)
+  }
+  if (failover === "unnoticed") {
+    standby.promoteAtOnce()
+    // a process finds the loss by its next commit
+    await take((bank) => Effect.ignore(ada(bank).Enter({ text: "ada" })))
+  } else await standby.promote()
+  await pass(TIMER_MS + 6000)
+  for (const { id } of world.running) {
+    assert.deepStrictEqual(await run(id, everything), {
+      kept: ["ada,init,once", "ada,init,once", "bob,init"],
+      lost: ["NotRegistered", "NotRegistered"],
+      bell: true,
+      index: [`${BOB} 1`, `${ADA} 2`]
+    })
+  }
+}

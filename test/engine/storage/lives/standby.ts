@@ -1,0 +1,65 @@
+/** A standby of the simulated stores, which repeats their requests until it is told to lag. */
+import { Effect } from "effect"
+import type { Simulation } from "@sworm/sworm/testing"
+import { transactionsOf, withTransactions } from "../../../../src/model/rows/transactions.ts"
+import type { Machine } from "../../../../src/testing/simulation/Machine.ts"
+import { Stores } from "../../../../src/testing/simulation/Stores.ts"
+
+type Methods = Record<string, (...args: ReadonlyArray<unknown>) => Effect.Effect<unknown, unknown>>
+
+const replicator = { id: "replicator", soon: (run: () => void) => run() } as Machine
+
+const methodOf = (stores: Simulation.NodeStores, { method, store }: Simulation.StoreArrival): Methods[string] => {
+  const all = method.startsWith("fenced.")
+    ? stores.snapshots.fenced
+    : { ...transactionsOf(stores.snapshots), ...stores[store] }
+  return (all as unknown as Methods)[method.replace("fenced.", "")]!
+}
+
+/** Makes the methods of `primary` call those of `standby` once that is promoted. */
+const redirect = (primary: object, standby: object, isPromoted: () => boolean): void => {
+  for (const [name, method] of Object.entries(primary as Methods)) {
+    if (typeof method !== "function") continue
+    const either: Methods[string] = (...args) => (isPromoted() ? (standby as Methods)[name]! : method)(...args)
+    const lazy: Methods[string] = (...args) => Effect.suspend(() => either(...args))
+    Object.assign(primary, { [name]: name === "watch" ? either : lazy })
+  }
+}
+
+export const standbyOf = ({ stores, timeline }: Pick<Simulation.World<never>, "stores" | "timeline">) => {
+  const standby = new Stores(timeline, 1, true)
+  standby.change({ delay: { minMs: 0, maxMs: 0 } }, { node: replicator.id })
+  const direct = standby.of(replicator)
+  const state = { lags: false, hasRows: false, hasBackend: false, lostRevisions: 0 }
+  stores.observe((arrival) => {
+    if (arrival.outcome === "notExecuted" || arrival.method === "watch") return
+    if (!state.lags) Effect.runFork(Effect.ignore(methodOf(direct, arrival)(...arrival.args)))
+    else if (arrival.method === "txn" || arrival.method === "revoke") state.lostRevisions++
+  })
+  return {
+    connect: (machine: Machine, primary: Simulation.NodeStores): void => {
+      const [other, transactions] = [standby.of(machine), transactionsOf(primary.snapshots)!]
+      const partsOf = ({ names, snapshots }: Simulation.NodeStores) =>
+        [names, snapshots, snapshots.fenced!, transactionsOf(snapshots)!] as const
+      partsOf(primary).forEach((part, at) => redirect(part, partsOf(other)[at]!, () => state.hasRows))
+      redirect(primary.strict, other.strict, () => state.hasBackend)
+      // a store whose methods were replaced has lost its transactions
+      withTransactions(primary.snapshots, transactions)
+    },
+    lag: (): void => void (state.lags = true),
+    /** Takes over after all leases have ended. Revisions go on above the lost ones, as on PostgreSQL. */
+    promote: async (): Promise<void> => {
+      stores.change({ away: "refusing" })
+      for (let at = 0; at < state.lostRevisions; at++) {
+        Effect.runFork(direct.strict.txn({ then: [{ put: "skipped", value: "" }] }))
+      }
+      await timeline.pass(timeline.nowMs + 6000)
+      state.hasRows = state.hasBackend = true
+    },
+    /** Takes over unnoticed, which is possible only if the backend has lost nothing. */
+    promoteAtOnce: (): void => {
+      if (state.lostRevisions > 0) throw new Error("the backend has changed while the standby lagged")
+      state.hasRows = true
+    }
+  }
+}
