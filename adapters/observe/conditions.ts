@@ -41,7 +41,10 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
   },
   StoreOverloaded: {
     of: "store",
-    advice: { "overloaded store": "give the database or its link more capacity, or store less with each call" }
+    advice: {
+      "overloaded store":
+        "look for locks; otherwise give the database or its link more capacity, or store less with each call"
+    }
   },
   StateUnreadable: {
     of: "processes",

@@ -9,7 +9,10 @@ import type { SectionId } from "../../protocol/rules/ids.ts"
 /** Calls back once: whether the present image has been stored. */
 export type OnceStored = (settle: (isStored: boolean) => void) => void
 
-const UNKNOWN = [CALL_ERROR, ["OutcomeUnknown", "its node was lost before its changes were stored"]]
+const UNKNOWN = [CALL_ERROR, [
+  "OutcomeUnknown",
+  "its process restarted, and could not confirm that its changes are stored"
+]]
 
 const keyOf = (caller: SectionId, seq: number): string => `${caller} ${seq}`
 
