@@ -5,7 +5,7 @@
  */
 import { Deferred, Effect, Exit, Latch, Scope } from "effect"
 import { loadPg, openReadCommitted, type PgConfig, type PgModule, type PgServer } from "./dialling.ts"
-import { findOrphans, retag } from "./orphans.ts"
+import { endAbandoned, findOrphans, retag } from "./orphans.ts"
 import { PostgresError } from "./PostgresError.ts"
 import { type Login, newTag } from "./TaggedSession.ts"
 
@@ -98,6 +98,8 @@ export class Logins {
   #serve(): Effect.Effect<unknown> {
     const served = Effect.gen({ self: this }, function* () {
       const spare = yield* this.#open(this.#servers, this.#spareTag)
+      // the slots may have timed out on the locks of a lost node
+      yield* Effect.onError(endAbandoned(spare.driver, this.#spareTag), () => spare.close)
       for (let looks = 0; looks < LOOKS_MAX && this.#waiting.size > 0; looks++) {
         if (yield* Effect.onError(this.#look(spare), () => spare.close)) return
         yield* Effect.sleep(LOOK_MS)

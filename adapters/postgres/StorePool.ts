@@ -1,9 +1,11 @@
 /** The stores' own connections: a pool of slots, so that a session counts until the server has ended it. */
 import { Effect, Latch, type Scope, Semaphore } from "effect"
 import type { SqlError } from "effect/sql"
+import { RateLimit } from "../../src/util/rateLimit.ts"
 import { failureOf, isConnectionLost } from "../sql/errors.ts"
 import type { Reserve, StoreConnection } from "../sql/reserving.ts"
 import type { Logins } from "./Logins.ts"
+import { END_ABANDONED } from "./orphans.ts"
 import { codeOf } from "./PostgresError.ts"
 import { asSqlError, READ_ONLY, SILENT_MS } from "./primaryPool.ts"
 import type { TaggedSession } from "./TaggedSession.ts"
@@ -13,6 +15,8 @@ import { SessionSlot } from "./SessionSlot.ts"
 const SLOTS = 4
 /** After a login has failed, requests share the open sessions for this long. */
 const LOGIN_PAUSE_MS = 1000
+/** How often a node whose writes meet locks looks for abandoned transactions. */
+const UNLOCK_EVERY_MS = 2000
 
 const endsSession = (error: SqlError.SqlError): boolean =>
   [undefined, READ_ONLY].includes(codeOf(error)) || isConnectionLost(failureOf(error)) ||
@@ -25,6 +29,7 @@ class Loan implements StoreConnection {
   /** When the first statement after the last answer was sent. */
   askedMs: number | undefined
   isBroken = false
+  hasMetLock = false
 
   constructor(slot: SessionSlot, session: TaggedSession) {
     this.slot = slot
@@ -45,6 +50,7 @@ class Loan implements StoreConnection {
       return Effect.flatMap(Effect.result(run), (result) => {
         this.askedMs = undefined
         this.isBroken ||= result._tag === "Failure" && endsSession(result.failure)
+        this.hasMetLock ||= result._tag === "Failure" && result.failure.reason._tag === "LockTimeoutError"
         return Effect.fromResult(result)
       })
     })
@@ -58,6 +64,7 @@ export class StorePool {
   readonly #returned = Latch.makeUnsafe(false)
   /** Only the first of the waiting requests looks for a session. */
   readonly #line = Semaphore.makeUnsafe(1)
+  readonly #unlocks = new RateLimit(UNLOCK_EVERY_MS, () => performance.now())
   /** Counts the calls of `release`, which also close the sessions that were in use. */
   #releases = 0
 
@@ -107,12 +114,15 @@ export class StorePool {
   }
 
   #end(loan: Loan, releases: number): Effect.Effect<unknown> {
-    if (loan.askedMs === undefined) return this.#putBack(loan, releases)
     // the caller has left, and the session is free once it has answered
-    const answered = Effect.timeout(
-      loan.executeUnprepared("SELECT 1", []),
-      loan.askedMs + SILENT_MS - performance.now()
-    )
+    if (loan.askedMs !== undefined) return this.#putBackAfter("SELECT 1", loan, releases)
+    if (loan.hasMetLock && this.#unlocks.take("")) return this.#putBackAfter(END_ABANDONED, loan, releases)
+    return this.#putBack(loan, releases)
+  }
+
+  #putBackAfter(sql: string, loan: Loan, releases: number): Effect.Effect<unknown> {
+    const nowMs = performance.now()
+    const answered = Effect.timeout(loan.executeUnprepared(sql, []), (loan.askedMs ?? nowMs) + SILENT_MS - nowMs)
     return Effect.forkIn(Effect.andThen(Effect.ignore(answered), () => this.#putBack(loan, releases)), this.#scope)
   }
 

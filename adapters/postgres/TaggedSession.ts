@@ -17,8 +17,10 @@ export interface Login {
   readonly close: Effect.Effect<void>
 }
 
+export const TAG_START = "/* sworm "
+
 /** Returns a comment for the start of statements, by which `pg_stat_activity` shows their sender, also behind a pooler. */
-export const newTag = (): string => `/* sworm ${crypto.randomUUID().slice(-12)} */ `
+export const newTag = (): string => `${TAG_START}${crypto.randomUUID().slice(-12)} */ `
 
 /** Lets the caller leave without interrupting the work. That ends with its connection at the latest. */
 const detached = <A, E>(work: Effect.Effect<A, E>): Effect.Effect<A, E> =>

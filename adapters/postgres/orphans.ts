@@ -1,8 +1,9 @@
-/** Finds the sessions that the server still has after this node has closed or lost their connections. */
+/** Finds the sessions that the server still has after a node has closed or lost their connections. */
 import { Effect } from "effect"
+import { RESPONSE_MS_MAX } from "../sql/client.ts"
 import type { DriverSession } from "./dialling.ts"
 import { PostgresError, toError } from "./PostgresError.ts"
-import type { PgRow } from "./TaggedSession.ts"
+import { type PgRow, TAG_START } from "./TaggedSession.ts"
 
 const operation = "look for sessions that were given up"
 const ANSWER_MS_MAX = 5000
@@ -13,6 +14,14 @@ const ORPHANS = `from pg_stat_activity a join json_array_elements_text($1::text:
 
 /** Such a session would wait until TCP gives up. It isn't committing, so ending it is safe. */
 const WAITS_FOR_CLIENT = "a.wait_event in ('ClientRead', 'ClientWrite')"
+
+/**
+ * Ends the transactions of any node that hold locks, and have waited for their client for longer than it waits for them. A session
+ * that has got half of a request isn't idle, and a proxy answers TCP's keepalive, so the server would keep it for ever.
+ */
+export const END_ABANDONED: string = `select pg_terminate_backend(a.pid) from pg_stat_activity a
+  where starts_with(a.query, '${TAG_START}') and a.datname = current_database() and a.usename = current_user
+    and a.backend_xid is not null and ${WAITS_FOR_CLIENT} and a.state_change < now() - interval '${RESPONSE_MS_MAX} ms'`
 
 const ask = (
   driver: DriverSession,
@@ -30,6 +39,10 @@ const ask = (
 /** Makes the server show a session with this tag. */
 export const retag = (driver: DriverSession, tag: string): Effect.Effect<unknown, PostgresError> =>
   ask(driver, `${tag}select 1`)
+
+/** Fails only on a silent connection: a role that may not end sessions must still log in. */
+export const endAbandoned = (driver: DriverSession, tag: string): Effect.Effect<unknown, PostgresError> =>
+  Effect.catchIf(ask(driver, tag + END_ABANDONED), ({ reason }) => reason !== "Timeout", () => Effect.void)
 
 /** Returns what the other sessions with these tags wait for, by tag, and ends those that wait for this node. */
 export const findOrphans = Effect.fnUntraced(function* (

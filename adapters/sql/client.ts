@@ -7,7 +7,7 @@ import { failureOf, noResponse, SQLITE_BUSY, storeError } from "./errors.ts"
 import { readInPostgres, sendToPostgres, writeInPostgres } from "./postgresSessions.ts"
 import { reserveOf } from "./reserving.ts"
 
-const RESPONSE_MS_MAX = 15_000
+export const RESPONSE_MS_MAX = 15_000
 const LIMITS = { lockMs: 2000, statementMs: RESPONSE_MS_MAX, idleMs: 5000 }
 
 /** Conflicts with other transactions: this one has changed nothing, and can run again. */

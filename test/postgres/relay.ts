@@ -1,5 +1,6 @@
 /** A relay to a test's server that can fall silent, without telling either side. */
 import { Effect } from "effect"
+import type { Buffer } from "node:buffer"
 import { connect, type Socket } from "node:net"
 import { serve } from "../cluster/proxy.ts"
 
@@ -7,6 +8,7 @@ export const startRelay = Effect.fnUntraced(function* (url: string) {
   let target = new URL(url).port
   const sockets: Array<Socket> = []
   let last: string | undefined
+  let missingBytes = Infinity
   let isSilent = false
   let losses = 0
   const cut = Effect.sync(() => sockets.forEach((socket) => socket.destroy()))
@@ -17,8 +19,10 @@ export const startRelay = Effect.fnUntraced(function* (url: string) {
     const before = losses
     const isLost = () => isSilent || losses > before
     far.on("data", (data) => isLost() || near.write(data)).on("end", () => isLost() || near.end())
-    near.on("end", () => isLost() || far.end()).on("data", (data) => {
-      isSilent ||= last !== undefined && data.includes(last)
+    near.on("end", () => isLost() || far.end()).on("data", (data: Buffer) => {
+      const isLast = last !== undefined && data.includes(last)
+      if (isLast && !isLost()) far.write(data.subarray(0, -missingBytes))
+      isSilent ||= isLast
       if (!isLost()) far.write(data)
     })
   })
@@ -32,7 +36,10 @@ export const startRelay = Effect.fnUntraced(function* (url: string) {
       losses++
       target = `${next}`
     },
-    /** Nothing passes from the first request on that has this text. */
-    silenceAt: (text: string) => void (last = text)
+    /** Nothing passes from the first request on that has this text. With `bytes`, that request loses only its last bytes. */
+    silenceAt: (text: string, bytes = Infinity) => {
+      last = text
+      missingBytes = bytes
+    }
   }
 })
