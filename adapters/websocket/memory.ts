@@ -1,6 +1,7 @@
 /** Reads memory use and its limits from the runtime, for placement and admission of processes. */
 import process from "node:process"
 import v8 from "node:v8"
+import { residentBytes } from "../../src/util/environment.ts"
 import type { MemoryUse, ReadMemory } from "../../src/util/memory.ts"
 
 const MIB = 2 ** 20
@@ -84,7 +85,7 @@ export const makeReadMemory = (): ReadMemory => {
   const heap = readHeap()
   const limitBytes = readConstraint()
   return () => {
-    const program: MemoryUse = { of: "program", usedBytes: process.memoryUsage.rss(), limitBytes }
+    const program: MemoryUse = { of: "program", usedBytes: residentBytes(), limitBytes }
     return heap === undefined ? [program] : [heap(), program]
   }
 }

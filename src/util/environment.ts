@@ -1,4 +1,6 @@
 /** Access to the environment and resource usage of the program, on each runtime. In a browser there is nothing. */
+import { orUndefined } from "./orUndefined.ts"
+
 interface DenoPermissions {
   readonly querySync: (of: { readonly name: "env"; readonly variable: string }) => { readonly state: string }
 }
@@ -6,14 +8,19 @@ interface DenoPermissions {
 interface Program {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly cpuUsage: () => { readonly user: number; readonly system: number }
-  readonly memoryUsage: () => { readonly rss: number }
+  readonly memoryUsage: { readonly rss: () => number }
 }
 const { process } = globalThis as { readonly process?: Program }
+
+let lastRss = 0
+
+/** The program's memory, or its last reading: on Linux the runtime opens a file for it, and throws if no descriptor is left. */
+export const residentBytes = (): number => lastRss = orUndefined(() => process?.memoryUsage.rss()) ?? lastRss
 
 /** Processor time since the program began, and its current memory. */
 export const usage = (): { readonly cpuMs: number; readonly memoryBytes: number } => {
   const { system, user } = process?.cpuUsage() ?? { system: 0, user: 0 }
-  return { cpuMs: Math.round((system + user) / 1000), memoryBytes: process?.memoryUsage().rss ?? 0 }
+  return { cpuMs: Math.round((system + user) / 1000), memoryBytes: residentBytes() }
 }
 
 /** Whether Deno allows reading a variable; without permission it would prompt, and block the program. */

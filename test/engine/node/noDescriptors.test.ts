@@ -1,0 +1,21 @@
+// On Linux, the runtime needs a file descriptor to measure the program's memory.
+import { assert, it } from "@effect/vitest"
+import process from "node:process"
+import { makeReadMemory } from "../../../adapters/websocket/memory.ts"
+import { usage } from "../../../src/util/environment.ts"
+
+it("a program without file descriptors keeps the last reading of its memory", () => {
+  const read = makeReadMemory()
+  const { usedBytes } = read().at(-1)!
+  assert.isAbove(usedBytes, 0)
+  const { memoryUsage } = process
+  const fail = (): never => {
+    throw new Error("EMFILE: too many open files, uv_resident_set_memory")
+  }
+  process.memoryUsage = Object.assign(fail, { rss: fail })
+  try {
+    assert.deepStrictEqual([read().at(-1)!.usedBytes, usage().memoryBytes], [usedBytes, usedBytes])
+  } finally {
+    process.memoryUsage = memoryUsage
+  }
+})
