@@ -10,7 +10,7 @@
  */
 import { Effect } from "effect"
 import type { FencingToken } from "../Process.ts"
-import { latestEpoch } from "../protocol/rules/claims.ts"
+import { MAX_PLAUSIBLE_EPOCH } from "../protocol/rules/claims.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -33,7 +33,7 @@ export const overtake = (core: Core, process: LocalProcess, stored: FencingToken
     const mayRise = (): boolean =>
       hasName(core, process) && isOursOrEarlier(core, stored) && isOnlySide(core, process.hosted)
     // a corrupt token must leave room for later epochs
-    const isPlausible = Number.isSafeInteger(stored.epoch) && stored.epoch < (wallMs() + latestEpoch(wallMs())) / 2
+    const isPlausible = Number.isSafeInteger(stored.epoch) && stored.epoch < MAX_PLAUSIBLE_EPOCH
     if (!isPlausible || wallMs() - stored.boot > MAX_AGE_MS || !mayRise()) return false
     const others = (): ReadonlyArray<string> =>
       members.view().present.map(({ id }) => id).filter((id) => id !== node.id)

@@ -54,6 +54,13 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/membership/strict/rules.test.ts", "each start has a higher epoch"]
   },
   {
+    id: "epochs-end-early",
+    what: "epochs may be only a century above the clock, which a store passes after some million revisions",
+    rule: "sleep",
+    edits: edit("src/protocol/rules/claims.ts", "EPOCH = 9e15", "EPOCH = 3.2e12"),
+    test: ["test/engine/membership/strict/agedStore.test.ts", "names start, move, fail over"]
+  },
+  {
     id: "wake-not-forwarded",
     what: "a node takes a sleeping name that another is to run",
     rule: "sleep",

@@ -307,7 +307,7 @@ export class Replication implements Sections {
     if (!this.#view.isAccepted(from.id)) return
     const message = unpackSync(body)
     if (highestEpoch(message) > (this.#hooks.latestEpoch?.() ?? Infinity)) {
-      throw new BadFrame("Expected no epoch from the future: compare the clocks of the nodes")
+      throw new BadFrame("Expected no epoch from the future")
     }
     if (reportedVersion(this.replica.own, message) > this.replica.version(this.replica.own)) {
       this.#hooks.onUnknownOwnVersion?.(from.id)

@@ -118,13 +118,14 @@ export interface Replicas extends SnapshotId {
   readonly after: ReadonlyArray<ClaimId>
 }
 
-/** Epochs begin at the time at which a cluster was formed, and no clock is a century ahead. */
-const CENTURY_MS = 100 * 365 * 24 * 60 * 60 * 1000
+/** Nearly all safe integers: a strict backend uses a million epochs for each revision, and its names may move to gossip. */
+export const MAX_PLAUSIBLE_EPOCH = 9e15
 
 /**
  * Highest epoch that a node issues or accepts: after a corrupt one, each further claim would need an even higher one.
+ * The limit rises with the clock, so there is always room for those.
  */
-export const latestEpoch = (wallMs: number): number => wallMs + CENTURY_MS
+export const latestEpoch = (wallMs: number): number => wallMs + MAX_PLAUSIBLE_EPOCH
 
 /** Why a registration ended for good. */
 export type EndReason = "Unregistered" | "Ended" | "Crashed" | "GivenUp" | "LeaseExpired" | "OwnerGone"

@@ -65,12 +65,13 @@ export class Stores {
   }
 
   /**
-   * Frees the history of the strict store, before a test measures the heap. All nodes must be idle.
+   * Frees the history of the strict store, before a test measures the heap. All nodes must be idle. `skipped` revisions
+   * age the store.
    *
    * @internal
    */
-  compact(): void {
-    this.#strict.compact()
+  compact(skipped = 0): void {
+    this.#strict.compact(skipped)
   }
 
   /** Returns the stores for the code on a machine. */

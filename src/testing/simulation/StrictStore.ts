@@ -150,9 +150,9 @@ export class StrictStore {
     return () => void this.#waiters.delete(waiter)
   }
 
-  /** Frees the history, which all watches must have read. */
-  compact(): void {
-    this.#compacted += this.#history.splice(0).length
+  /** Frees the history, which all watches must have read, and skips revisions. */
+  compact(skipped: number): void {
+    this.#compacted += this.#history.splice(0).length + skipped
   }
 
   /** Returns the changes of these keys from a revision on. */
