@@ -56,7 +56,7 @@ const START_TIMEOUT_MS = 30_000
 
 /**
  * With a quorum, the last holder may have restarted the process on the other side of a split until it had to stop. The
- * next copy begins above the epochs of those restarts, of which no node here knows.
+ * next copy begins above the epochs of those restarts, of which no node here knows. A strict backend skips epochs itself.
  */
 const UNSEEN_RESTARTS = 100_000
 
@@ -303,7 +303,8 @@ export class Takeovers {
     const core = this.#core
     const spec = decision.from.spec!
     const hosted = core.parts.processes.hosted(sworm)
-    const unseen = hosted !== undefined && Quorum.usesQuorum(hosted) ? UNSEEN_RESTARTS : 0
+    const isOnGossip = core.parts.authority === undefined
+    const unseen = isOnGossip && hosted !== undefined && Quorum.usesQuorum(hosted) ? UNSEEN_RESTARTS : 0
     const epoch = Math.max(decision.epoch, core.names.nextEpoch(sworm, name)) + unseen
     // the next registration must not get the args or the state of this one
     const decideAgain = (): TakeOver | undefined => {

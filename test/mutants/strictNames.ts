@@ -48,7 +48,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     rule: "sleep",
     edits: edit(
       "src/membership/strict/nameRules.ts",
-      "Math.max(record.epoch, revision * EPOCHS_PER_REVISION)",
+      "Math.max(record.epoch, firstEpochOf(revision))",
       "record.epoch"
     ),
     test: ["test/engine/membership/strict/rules.test.ts", "each start has a higher epoch"]

@@ -9,6 +9,7 @@
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Compare, Step } from "./sharedStore.ts"
 import { encodeName, type Layout, type NameRecord } from "./layout.ts"
+import { firstEpochOf, revisionOfEpoch } from "./epochs.ts"
 
 /** Own it, at this epoch or above. `isNew`: the name was free, and its process has not started yet. */
 type ToHold = { readonly _tag: "Hold"; readonly epoch: number; readonly isNew: boolean }
@@ -53,12 +54,6 @@ export interface StoreKnowledge {
 }
 
 /**
- * Epochs of a name never go back, not even after its record was deleted. To that end a new record begins at the store's
- * revision times this number, and no epoch exceeds what the revision at its writing allows.
- */
-export const EPOCHS_PER_REVISION = 2 ** 20
-
-/**
  * A process that restarts raises its epoch before the store knows. A node that acquires its name after its owner is gone
  * skips this many epochs, to be above all that the owner may have used.
  */
@@ -69,9 +64,7 @@ const UNSTORED_EPOCHS = 1024
  * follows every end of the name. The stored number may be lower, since the writer could not know that revision.
  */
 export const effectiveRecord = ({ record, revision }: KnownName): NameRecord =>
-  record._tag === "Held" && record.isNew
-    ? { ...record, epoch: Math.max(record.epoch, revision * EPOCHS_PER_REVISION) }
-    : record
+  record._tag === "Held" && record.isNew ? { ...record, epoch: Math.max(record.epoch, firstEpochOf(revision)) } : record
 
 const nothing: NamePlan = { _tag: "Nothing" }
 
@@ -139,8 +132,8 @@ const hold = (knowledge: StoreKnowledge, name: string, known: KnownName | undefi
   const { layout, self } = knowledge
   if (known === undefined) {
     // nodes of 0.1 take the stored epoch as it is
-    const high = isNew ? Math.max(epoch, knowledge.revision() * EPOCHS_PER_REVISION) : epoch
-    const revision = Math.floor(high / EPOCHS_PER_REVISION)
+    const high = isNew ? Math.max(epoch, firstEpochOf(knowledge.revision())) : epoch
+    const revision = revisionOfEpoch(high)
     const when = [absent(layout.name(name))]
     // a running process has its epoch already, and the name may have ended above it
     if (!isNew) when.push({ key: layout.ended, modRevision: revision + 1, is: "<" })
@@ -158,7 +151,7 @@ const hold = (knowledge: StoreKnowledge, name: string, known: KnownName | undefi
   }
   const least = before === undefined
     // the epoch that it had before it became an alias is unknown
-    ? known.revision * EPOCHS_PER_REVISION
+    ? firstEpochOf(known.revision)
     : isMine
     ? before.epoch
     : before.epoch + UNSTORED_EPOCHS

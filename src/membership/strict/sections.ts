@@ -25,9 +25,10 @@ import type { Commits } from "./commits.ts"
 import { decodeEntry, encodeEntry, encodeVersion, type Layout } from "./layout.ts"
 import type { Mirror } from "./mirror.ts"
 import { whileAnswered } from "./whileAnswered.ts"
-import { EPOCHS_PER_REVISION, type NameRequest } from "./nameRules.ts"
+import type { NameRequest } from "./nameRules.ts"
 import { Waiters } from "./waiters.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
+import { firstEpochOf } from "./epochs.ts"
 
 const STORED_TIMEOUT_MS = 5000
 
@@ -365,7 +366,7 @@ export class StoreSections implements Contract {
 
   /** The lowest epoch that is above all of a deleted name. */
   get floor(): number {
-    return this.#parts.mirror.revision * EPOCHS_PER_REVISION
+    return firstEpochOf(this.#parts.mirror.revision)
   }
 
   /** Deletes the section of a gone node from the store, unless the node has come back. */

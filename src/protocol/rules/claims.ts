@@ -118,7 +118,7 @@ export interface Replicas extends SnapshotId {
   readonly after: ReadonlyArray<ClaimId>
 }
 
-/** Nearly all safe integers: a strict backend uses a million epochs for each revision, and its names may move to gossip. */
+/** Nearly all safe integers: a strict backend uses thousands of epochs for each revision, and its names may move to gossip. */
 export const MAX_PLAUSIBLE_EPOCH = 9e15
 
 /**

@@ -15,35 +15,39 @@ const App = Layer.provide(Tills.layer, Tills.toLayer(Till, counting))
 const NAMES = ["1", "2", "3", "4", "5", "6"]
 const ON_GOSSIP = ["x", "y"]
 
-it.each([5e6, 8.5e9])("at revision %i names start, move, fail over, and go on under gossip", async (revision) => {
-  const { form, pass, run, world } = makeWorld<Tills, unknown>({
-    seed: 1,
-    transactions: true,
-    node: (id, seeds, _, stores) => {
-      const strict = Engine.layerOnStore(stores.strict, { sleepingNames: true }).pipe(
-        Layer.provide(VirtualNetwork.layerTransportOn(id)),
-        Layer.provide(Node.layer({ id }))
-      )
-      const node = ON_GOSSIP.includes(id) ? Memory.layerNode({ id, seeds }) : strict
-      return App.pipe(Layer.provide(node), Layer.provide(stores.layer))
+it.each([5e6, 2 ** 23 - 15, 1e12])(
+  "at revision %i names start, move, fail over, and go on under gossip",
+  async (revision) => {
+    const { form, pass, run, world } = makeWorld<Tills, unknown>({
+      seed: 1,
+      transactions: true,
+      node: (id, seeds, _, stores) => {
+        const strict = Engine.layerOnStore(stores.strict, { sleepingNames: true }).pipe(
+          Layer.provide(VirtualNetwork.layerTransportOn(id)),
+          Layer.provide(Node.layer({ id }))
+        )
+        const node = ON_GOSSIP.includes(id) ? Memory.layerNode({ id, seeds }) : strict
+        return App.pipe(Layer.provide(node), Layer.provide(stores.layer))
+      }
+    })
+    const addsTo = async (id: string, count: number): Promise<void> => {
+      const add = Tills.use((tills) => Effect.forEach(NAMES, (name) => tills.ensure(Till, name, {}).Add()))
+      assert.deepStrictEqual(await run(id, add), NAMES.map(() => count))
     }
-  })
-  const addsTo = async (id: string, count: number): Promise<void> => {
-    const add = Tills.use((tills) => Effect.forEach(NAMES, (name) => tills.ensure(Till, name, {}).Add()))
-    assert.deepStrictEqual(await run(id, add), NAMES.map(() => count))
-  }
-  world.stores.compact(revision)
-  await form(["a", "b", "c"])
-  await addsTo("a", 1)
-  world.leave("c")
-  await pass(3000)
-  await addsTo("a", 2)
-  world.crash("b")
-  await pass(8000)
-  await addsTo("a", 3)
-  world.crash("a")
-  await pass(30_000)
-  await form(ON_GOSSIP)
-  await addsTo("x", 4)
-  await addsTo("y", 5)
-}, TIMEOUT_MS)
+    world.stores.compact(revision)
+    await form(["a", "b", "c"])
+    await addsTo("a", 1)
+    world.leave("c")
+    await pass(3000)
+    await addsTo("a", 2)
+    world.crash("b")
+    await pass(8000)
+    await addsTo("a", 3)
+    world.crash("a")
+    await pass(30_000)
+    await form(ON_GOSSIP)
+    await addsTo("x", 4)
+    await addsTo("y", 5)
+  },
+  TIMEOUT_MS
+)

@@ -15,7 +15,7 @@ import {
   type NameRecord
 } from "../../../../src/membership/strict/layout.ts"
 import { Mirror } from "../../../../src/membership/strict/mirror.ts"
-import { EPOCHS_PER_REVISION, type NameRequest } from "../../../../src/membership/strict/nameRules.ts"
+import type { NameRequest } from "../../../../src/membership/strict/nameRules.ts"
 import * as Memory from "../../../../adapters/etcd/memory.ts"
 import { storeOf } from "../../../../adapters/etcd/store.ts"
 import type { Step, StoreError } from "../../../../src/membership/strict/sharedStore.ts"
@@ -23,6 +23,7 @@ import { hash32 } from "../../../../src/protocol/rules/hash.ts"
 import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { Replica } from "../../../../src/protocol/rules/replica.ts"
 import { adjustUntil } from "../../../support/testClock.ts"
+import { firstEpochOf } from "../../../../src/membership/strict/epochs.ts"
 
 const SELF = sectionId("a", 1)
 const OTHER = sectionId("b", 1)
@@ -306,7 +307,7 @@ describe("commits to the store", () => {
       const taken = yield* lose("hold", { _tag: "Hold", epoch: 1, isNew: true })
       assert.strictEqual(taken?.version, 1)
       const record = yield* bed.recordOf("x")
-      assert.isAtLeast(record?._tag === "Held" ? record.epoch : 0, EPOCHS_PER_REVISION)
+      assert.isAtLeast(record?._tag === "Held" ? record.epoch : 0, firstEpochOf(1))
       const given = yield* lose("pass", { _tag: "Pass", to: OTHER, epoch: 1 })
       assert.strictEqual(given?.version, 2)
       // the other node passes the name back, so that this one can free it
@@ -419,6 +420,6 @@ describe("a free name", () => {
       bed.add("hold", { requests: [hold("x")], onDone: (owned) => epoch = owned.get(keyOf("x"))!.epoch })
       yield* adjustUntil("it is taken", Effect.sync(() => epoch > 0))
       assert.strictEqual(bed.counts.transactions, 1)
-      assert.isAbove(epoch, revision * EPOCHS_PER_REVISION)
+      assert.isAbove(epoch, firstEpochOf(revision))
     }))
 })

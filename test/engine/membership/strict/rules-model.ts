@@ -45,9 +45,10 @@ export class Etcd {
   readonly highestEnded = new Map<string, number>()
   readonly log: Array<Happened> = []
   readonly #keys = new Map<string, Stored>()
-  revision = 1
+  revision: number
 
-  constructor(nodes: ReadonlyArray<string>, names: ReadonlyArray<string>) {
+  constructor(nodes: ReadonlyArray<string>, names: ReadonlyArray<string>, revision = 1) {
+    this.revision = revision
     this.names = names.map((name) => `Things\n${name}`)
     this.nodes = nodes.map((node) => new ModelNode(this, `1/${node}`))
   }

@@ -2,7 +2,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Layout, type NameRecord } from "../../../../src/membership/strict/layout.ts"
 import {
-  EPOCHS_PER_REVISION,
   type KnownName,
   type NamePlan,
   type NameRequest,
@@ -10,6 +9,7 @@ import {
 } from "../../../../src/membership/strict/nameRules.ts"
 import { randomOf } from "../../../model/explore.ts"
 import { Etcd, type ModelNode, type Started } from "./rules-model.ts"
+import { firstEpochOf, revisionOfEpoch } from "../../../../src/membership/strict/epochs.ts"
 
 const SELF = "1/a"
 const OTHER = "1/b"
@@ -58,8 +58,8 @@ const outcomeOf = (of: NamePlan): Outcome =>
   of._tag === "Nothing" ? "nothing" : of._tag === "Refused" ? "refused" : of.becomes ?? "removed"
 
 const TAKEN = 10 + 1024
-const NEW = AT * EPOCHS_PER_REVISION
-const FRESH = 100 * EPOCHS_PER_REVISION
+const NEW = firstEpochOf(AT)
+const FRESH = firstEpochOf(100)
 
 const table: ReadonlyArray<readonly [what: string, wish: NameRequest, expected: Readonly<Record<Kind, Outcome>>]> = [
   ["to start a process", { _tag: "Hold", epoch: 5, isNew: true }, {
@@ -71,7 +71,7 @@ const table: ReadonlyArray<readonly [what: string, wish: NameRequest, expected: 
     gone: held(SELF, false, TAKEN),
     goneAndNew: held(SELF, true, NEW + 1024),
     alias: "refused",
-    leftAlias: held(SELF, true, AT * EPOCHS_PER_REVISION)
+    leftAlias: held(SELF, true, firstEpochOf(AT))
   }],
   ["to say that it runs", { _tag: "Hold", epoch: 2000, isNew: false }, {
     nobody: held(SELF, false, 2000),
@@ -82,7 +82,7 @@ const table: ReadonlyArray<readonly [what: string, wish: NameRequest, expected: 
     gone: held(SELF, false, 2000),
     goneAndNew: held(SELF, false, NEW + 1024),
     alias: "refused",
-    leftAlias: held(SELF, false, AT * EPOCHS_PER_REVISION)
+    leftAlias: held(SELF, false, firstEpochOf(AT))
   }],
   ["to pass it to another node", { _tag: "Pass", to: OTHER, epoch: 7 }, {
     nobody: "nothing",
@@ -192,7 +192,7 @@ describe("the transaction for a change", () => {
   })
 
   it("must prove that no name has ended since if the known epoch is too low", () => {
-    const low = plan(undefined, { _tag: "Hold", epoch: 3 * EPOCHS_PER_REVISION + 1, isNew: false })
+    const low = plan(undefined, { _tag: "Hold", epoch: firstEpochOf(3) + 1, isNew: false })
     assert.deepStrictEqual(conditions(low).slice(1), ["nothing ended from 4 on"])
   })
 
@@ -213,6 +213,14 @@ describe("the transaction for a change", () => {
   })
 })
 
+it.each([[1, 2 ** 20], [4_700_000, 4_700_000 * 2 ** 20], [2 ** 23 + 1, 2 ** 43 + 8192], [1e12, 8_200_727_373_545_472]])(
+  "the epochs of revision %i begin at %i",
+  (revision, epoch) => {
+    assert.strictEqual(firstEpochOf(revision), epoch)
+    assert.deepStrictEqual([epoch - 1, epoch, epoch + 8191].map(revisionOfEpoch), [revision - 1, revision, revision])
+  }
+)
+
 const STEPS = 400
 const SEEDS = 150
 
@@ -223,12 +231,12 @@ const step = (etcd: Etcd, node: ModelNode, random: () => number): void => {
   if (dice === 5) return void (random() < 0.5 ? node.lose() : node.join())
   if (dice < 9) return void node.send(random() < 0.15)
   if (dice === 9) return node.crashAndRestart(random)
-  node.ask(random, random() < 0.5 ? 1 : etcd.revision * EPOCHS_PER_REVISION + 1)
+  node.ask(random, random() < 0.5 ? 1 : firstEpochOf(etcd.revision) + 1)
 }
 
 const play = (seed: number): Etcd => {
   const random = randomOf(seed)
-  const etcd = new Etcd(["a", "b", "c"], ["x", "y"])
+  const etcd = new Etcd(["a", "b", "c"], ["x", "y"], [1, 2 ** 23 - 20, 1e12][seed % 3]!)
   for (let at = 0; at < STEPS; at++) {
     step(etcd, etcd.nodes[Math.floor(random() * etcd.nodes.length)]!, random)
     for (const name of etcd.names) {
