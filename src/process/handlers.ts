@@ -30,7 +30,10 @@ type AfterHandler = (envelope: Envelope, exit: HandlerEnd) => void
 interface HandlingProcess extends InvokedProcess, ReplyingProcess, WaitingProcess {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends" | "timings">
   readonly ending: InvokedProcess["ending"] & ReplyingProcess["ending"]
-  readonly existing: { readonly followers: Pick<Followers, "handled"> | undefined }
+  readonly existing: {
+    readonly followers: Pick<Followers, "handled"> | undefined
+    readonly waits: WaitingProcess["waits"] | undefined
+  }
 }
 
 let lastRun = 0
@@ -173,6 +176,8 @@ export class ProcessHandlers {
   begin(envelope: Envelope): void {
     this.#current = envelope
     this.#run = ++lastRun
+    // a call that an earlier handler has given up may still run, but this one doesn't wait for it
+    this.#process.existing.waits?.waitFor(undefined)
     if (this.#process.type.hasReads === true) this.#finishedState = Ref.getUnsafe(this.#process.state)
     this.#launch(envelope, this.#handled)
   }

@@ -5,9 +5,14 @@
 import { Effect, type Fiber } from "effect"
 import type { Envelope, WaitingProcess } from "./envelope.ts"
 import { LOOK_MS } from "./ownTurns.ts"
+import { isUninterruptible } from "../util/effectInternals.ts"
 import { repeatWhile } from "../util/loops.ts"
 
 const MAX_CHAIN = 32
+/** The suffix of a link whose handler can't be interrupted, and so passes no cancellation on. */
+const UNINTERRUPTIBLE = "!"
+/** How long a cancellation may take along a chain. Handlers that it hasn't reached would see their calls fail, and go on. */
+const CANCEL_WITHIN_MS = 1000
 
 export interface RunningHandler {
   readonly envelope: Envelope
@@ -51,24 +56,37 @@ export class WaitGraph {
    */
   chainOn(fiber: Fiber.Fiber<unknown, unknown>): ReadonlyArray<string> | undefined {
     const handler = this.#process.handlers.running.find((one) => one.fiber === fiber)
-    return handler && [...handler.envelope.chain.slice(1 - MAX_CHAIN), this.#linkOf(handler)]
+    if (handler === undefined) return undefined
+    const link = this.#linkOf(handler) + (isUninterruptible() ? UNINTERRUPTIBLE : "")
+    return [...handler.envelope.chain.slice(1 - MAX_CHAIN), link]
   }
 
   /** Counts a call for which a handler waits. Only while there is one can an incoming call close a cycle. */
-  calling<A, E>(call: Effect.Effect<A, E>): Effect.Effect<A, E> {
+  calling<A, E>(chain: ReadonlyArray<string>, call: Effect.Effect<A, E>): Effect.Effect<A, E> {
     return Effect.suspend(() => {
       this.#outgoing++
-      const whole = this.#process.options.reentrant ? this.#withNested(call) : call
+      const whole = this.#process.options.reentrant ? this.#withNested(chain.at(-1)!, call) : call
       return Effect.ensuring(whole, Effect.sync(() => void this.#outgoing--))
     })
   }
 
   /** A reentrant turn can outlast a call that times out. The caller waits for it, since its undoing would erase later changes. */
-  #withNested<A, E>(call: Effect.Effect<A, E>): Effect.Effect<A, E> {
+  #withNested<A, E>(link: string, call: Effect.Effect<A, E>): Effect.Effect<A, E> {
     const { handlers } = this.#process
     const outer = handlers.running.filter(isInTurn).map(({ run }) => run)
     const hasNested = (): boolean => handlers.running.some((one) => isInTurn(one) && !outer.includes(one.run))
-    return Effect.flatMap(Effect.exit(call), (exit) => Effect.andThen(waitWhile(hasNested), exit))
+    return Effect.flatMap(Effect.exit(call), (exit) => {
+      if (!hasNested()) return exit
+      const cancelling = Effect.forever(Effect.delay(Effect.sync(() => this.#cancelAfter(link)), CANCEL_WITHIN_MS))
+      return Effect.andThen(Effect.raceFirst(waitWhile(hasNested), cancelling), exit)
+    })
+  }
+
+  /** Interrupts the reentrant calls whose cancellation was lost, as with a node in the middle of their chain. */
+  #cancelAfter(link: string): void {
+    for (const { envelope: { chain }, fiber } of this.#process.handlers.running) {
+      if (chain.findLast((one) => one === link || one.endsWith(UNINTERRUPTIBLE)) === link) fiber?.interruptUnsafe()
+    }
   }
 
   /** Completes when each running turn waits for a call. One whose caller has left may still be at work, or in a finalizer. */
@@ -91,7 +109,8 @@ export class WaitGraph {
 
   /** Whether the chain contains a message that is being handled here. An earlier message of this process doesn't wait. */
   #isIn(chain: ReadonlyArray<string>): boolean {
-    return this.#process.handlers.running.some((handler) => chain.includes(this.#linkOf(handler)))
+    const links = this.#process.handlers.running.map((handler) => this.#linkOf(handler))
+    return links.some((link) => chain.includes(link) || chain.includes(link + UNINTERRUPTIBLE))
   }
 
   #linkOf({ run }: RunningHandler): string {

@@ -132,6 +132,34 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     test: [undone, "is not committed by its repetition"]
   },
   {
+    id: "orphan-holds-caller",
+    what: "a handler waits for a reentrant call whose caller has died",
+    rule: "rule 2",
+    edits: edit("src/process/waitGraph.ts", "this.#cancelAfter(link)", "link"),
+    test: [undone, "the node between has died"]
+  },
+  {
+    id: "awaited-reentrant-cancelled",
+    what: "a reentrant call is cancelled although its caller still waits",
+    rule: "rule 2",
+    edits: edit("src/process/waitGraph.ts", " || one.endsWith(UNINTERRUPTIBLE)", ""),
+    test: [undone, "goes on for a handler"]
+  },
+  {
+    id: "wait-outlives-handler",
+    what: "a late call enters a turn that doesn't wait for it",
+    rule: "rule 2",
+    edits: edit("src/process/handlers.ts", "this.#process.existing.waits?.waitFor(undefined)", ""),
+    test: [undone, "nothing of a later message"]
+  },
+  {
+    id: "gate-extends-timeout",
+    what: "the timeout of a call starts over after the output gate",
+    rule: "rule 2",
+    edits: edit("src/messaging/calls/dispatch.ts", "{ ...to, timeoutMs: leftMs() }", "to"),
+    test: [undone, "includes its wait"]
+  },
+  {
     id: "undo-detaches-answers",
     what: "the first answer of a process is lost if a reentrant call is undone",
     rule: "rule 2",

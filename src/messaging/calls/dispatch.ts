@@ -166,7 +166,10 @@ export const make = Effect.fnUntraced(function* (
   /** Begins a call within the calling fiber: if that belongs to a handler, its process waits for the answer. */
   const begin = (to: Callee, message: Message, input: unknown): Effect.Effect<unknown, unknown> => {
     const gate = gateOf(to.name, to.timeoutMs)
-    return gate === undefined ? beginNow(to, message, input) : Effect.flatMap(gate, () => beginNow(to, message, input))
+    if (gate === undefined) return beginNow(to, message, input)
+    const deadlineMs = nowMs() + to.timeoutMs
+    const leftMs = (): number => Math.max(1, Math.ceil(deadlineMs - nowMs()))
+    return Effect.flatMap(gate, () => beginNow({ ...to, timeoutMs: leftMs() }, message, input))
   }
 
   const beginNow = (to: Callee, message: Message, input: unknown) => {
@@ -187,10 +190,11 @@ export const make = Effect.fnUntraced(function* (
       const inSpan = (span: Tracer.AnySpan | undefined) =>
         caller.call(callee, processes.answering(sworm, name), message, payload, from, chain ?? NO_CHAIN, span)
       const made = sending("client", callee, message, inSpan)
-      return from === undefined ? made : from.waits.calling(made)
+      return from === undefined ? made : from.waits.calling(chain!, made)
     }
     const span = borrowSpan(fiber)
     return from === undefined ? caller.call(callee, here, message, payload, from, NO_CHAIN, span) : from.waits.calling(
+      chain!,
       Effect.suspend(() => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain!, span))
     )
   }

@@ -1,6 +1,6 @@
 // Turns that end badly: what their undoing takes back, and what it must leave.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
 import { add, addInPlace, type Call, NAME, openLists, OTHER, sleep, type Step } from "./lists.ts"
 
 const same = assert.deepStrictEqual
@@ -20,6 +20,8 @@ const open = async (run?: () => Effect.Effect<void>) => {
 
 const hang: Step = () => Effect.never
 const hangAndCleanUp: Step = () => Effect.ensuring(Effect.never, Effect.sleep(200))
+const toItsEnd = (...steps: ReadonlyArray<Step>): Step => (self, sworm) =>
+  Effect.uninterruptible(Effect.forEach(steps, (step) => step(self, sworm)))
 
 describe("a reentrant call that times out", () => {
   it.each([[hang, 0], [hangAndCleanUp, 1000]])("takes nothing of the waiting handler along: %#", async (wait, ms) => {
@@ -38,6 +40,29 @@ describe("a reentrant call that times out", () => {
     const { burst, tryFor, turn } = await open()
     const twice = [tryFor(500, NAME, add("half"), hangAndCleanUp), tryFor(50, NAME, add("late"))]
     same(await burst("a", turn(tryFor(4000, OTHER, ...twice), add("1"))), ["1"])
+  })
+
+  it("is interrupted although the node between has died", async () => {
+    const { burst, cluster, tryFor, turn, writes } = await open()
+    cluster.begin("a", turn(tryFor(500, OTHER, tryFor(60_000, NAME, add("half"), hang)), add("1")))
+    await cluster.pass(100)
+    cluster.world.crash("b")
+    await cluster.pass(1600)
+    same([[...writes], await burst("a", turn())], [["1"], ["1"]])
+  })
+
+  it("goes on for a handler that can't be interrupted", async () => {
+    const { burst, tryFor, turn } = await open()
+    const back = toItsEnd(tryFor(4000, NAME, sleep(2500), add("1")))
+    same(await burst("a", turn(toItsEnd(tryFor(500, OTHER, back)), add("2"))), ["1 2"])
+  })
+
+  it("commits nothing of a later message", async () => {
+    const { List, burst, tryFor, turn } = await open()
+    await burst("a", (sworm) => sworm.register("near@a", List, {}))
+    await burst("a", turn(tryFor(500, "near@a", toItsEnd(sleep(1000), tryFor(4000, NAME, add("1"))))))
+    await burst("a", turn(add("half"), tryFor(1000, OTHER, hang), () => Effect.interrupt))
+    same(await burst("a", turn()), ["1"])
   })
 
   it("leaves the first key of its process remembered", async () => {
@@ -99,4 +124,17 @@ it("a handler whose caller has died is interrupted after its timeout", async () 
   same(await burst("a", turn()), ["Timeout"])
   await cluster.pass(10_000)
   same(await burst("a", turn()), [""])
+})
+
+it("the timeout of a handler's call includes its wait for a shared write", async () => {
+  const { List, burst, jobOf, turn } = await openLists()
+  let tookMs = 0
+  const call: Step = (_, sworm) =>
+    sworm.client(List, OTHER, { timeout: 500 }).Do(jobOf(hang)).pipe(
+      Effect.ignore,
+      Effect.timed,
+      Effect.map(([took]) => tookMs = Duration.toMillis(took))
+    )
+  await burst("a", turn(add("1")), turn(call))
+  assert.closeTo(tookMs, 500, 10)
 })
