@@ -18,6 +18,7 @@ const Account = Process.make("Account", {
   protocol: [
     Rpc.make("Pay", { payload: { to: Schema.String } }),
     Rpc.make("Credit"),
+    Rpc.make("PayNobody"),
     Rpc.make("Plan"),
     Rpc.make("Wait"),
     Rpc.make("Refuse", { error: Schema.String }),
@@ -34,12 +35,13 @@ const AccountLayer = Bank.toLayer(Sends.from(Account, [Account]), {
   handlers: {
     Pay: ({ to }, self) => Effect.andThen(work("paying"), self.send(Account, to, "Credit", undefined, { start: {} })),
     Credit: () => work("crediting"),
+    PayNobody: (_, self) => self.send(Account, "nobody", "Credit", undefined),
     Plan: (_, { timers }) => timers.after("Pay", 1000, { to: "bo@b" }),
     Wait: () => Effect.sleep(500),
     Refuse: () => Effect.fail("no"),
     Lines: () => Stream.fromEffect(work("listing"))
   },
-  returned: () => Effect.void
+  returned: () => work("refunding")
 })
 const Banking = Layer.provide(Bank.layer, AccountLayer)
 
@@ -132,6 +134,12 @@ describe.each(backends)("a trace on %s", (backend) => {
     const wait = Effect.flatMap(account("ada@a"), (one) => one.Wait())
     await request(Effect.all([wait, move, Effect.delay(credit, 100)], { concurrency: "unbounded" }))
     assert.includeMembers(collector.traceOf("request"), ["Account/Credit", "crediting"])
+  })
+
+  it("has a send that comes back", async () => {
+    const { collector, request } = await open(backend)
+    await request(Effect.flatMap(account("ada@a"), (one) => one.PayNobody()))
+    assert.include(collector.traceOf("request"), "refunding")
   })
 
   it("begins with a timer", async () => {

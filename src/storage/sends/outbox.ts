@@ -7,6 +7,7 @@ import type { DoneQuery, Pin, Return } from "../../messaging/calls/sendMessages.
 import { changeLedger, ledgerOf } from "../../process/image/image.ts"
 import { equal } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
+import { decodeSpan } from "../../process/tracing.ts"
 import type { Turn } from "../../process/turn.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
 import { CallError, Overloaded } from "../../SwormError.ts"
@@ -183,7 +184,9 @@ export class Outbox {
     this.#returning.add(turn)
     return new TurnSteps(process, turn).run(() => {
       changeLedger(process, (ledger) => Rules.withoutRefused(ledger, send))
-      return keepingIndexes(process, returned!(decoded.value, process.self))
+      const handled = keepingIndexes(process, returned!(decoded.value, process.self))
+      const span = decodeSpan(send.span)
+      return span === undefined ? handled : Effect.withParentSpan(handled, span)
     }, (exit) => {
       if (exit._tag === "Failure") return `it has come back, and returned has died: ${describe(exit)}`
       if (before !== undefined && !equal(before, stateBytesOf(process))) onRefund!(send)
