@@ -97,7 +97,7 @@ const ofSends = (): ReadonlyArray<Limit> => [
   ],
   [
     "deaths of a send's handler, or failed starts of its receiver",
-    `${count("src/storage/sends/lane.ts", "MAX_TRIES")}; then it comes back`
+    `${count("src/storage/sends/deaths.ts", "MAX_TRIES")}; then it comes back`
   ],
   [
     "a chain of processes that have no room for more sends, where A waits for B, B for C, and so on",

@@ -172,9 +172,16 @@ export const sendMutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "send-dies-for-ever",
-    what: "a send whose handler dies never comes back",
+    what: "a send whose handler dies gets new tries on each node of its receiver",
     rule: "sends: return",
     edits: edit(lane, "attempts.deaths++", "attempts.deaths"),
+    test: [sends, "after seven deaths"]
+  },
+  {
+    id: "send-dies-unseen",
+    what: "a send whose handler dies after the timeout of its delivery never comes back",
+    rule: "sends: return",
+    edits: edit(receiving, "deaths.add({ series, number }) || ", ""),
     test: [sends, "comes back once as"]
   },
   {

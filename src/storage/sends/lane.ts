@@ -15,11 +15,10 @@ import { Deliver, type LedgerMessage, PinAlias, TakeBack } from "../../messaging
 import { agendaOf } from "../../process/image/image.ts"
 import type { Reports } from "../../node/reports.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
+import { MAX_TRIES } from "./deaths.ts"
 import type { Outbox } from "./outbox.ts"
 import type { Post } from "./post.ts"
 
-/** How often a handler may die, or a start fail, before the send comes back. */
-const MAX_TRIES = 7
 /** A send that waits for this long is reported. */
 const LONG_MS = 10_000
 

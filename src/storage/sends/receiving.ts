@@ -9,6 +9,7 @@ import { invokeSent } from "../../process/invocation.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
 import { CallError, Overloaded, StoreUnavailable } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
+import type { SendDeaths } from "./deaths.ts"
 import { fromBytes, toBytes } from "./payloads.ts"
 import { TurnSteps } from "./steps.ts"
 
@@ -26,6 +27,7 @@ export interface ReceiverFacts {
   readonly unfit: string | undefined
   /** For each of its own pending sends, the number of full outboxes that it waits for. */
   readonly depths: () => ReadonlyArray<number>
+  readonly deaths: SendDeaths
 }
 
 const later = (detail: string): Rules.SendObstacle => ({ _tag: "Later", detail })
@@ -55,12 +57,12 @@ const obstacleOf = (
     : { _tag: "Doubted", proof: { continuity, ticket: Rules.ticketOf(ledger) } }
 }
 
-/** Converts the exit of a handler that has not succeeded. */
+/** Converts the exit of a handler that has not succeeded. `countDeath` returns whether this was its last try. */
 const failureOf = (
   receiver: string,
   message: Message,
   exit: Exit.Failure<unknown, unknown>,
-  isLastTry: boolean
+  countDeath: () => boolean
 ): Rules.SendObstacle => {
   let detail = describe(exit).slice(0, MAX_DETAIL)
   if (!Cause.hasDies(exit.cause) && Cause.hasFails(exit.cause)) {
@@ -76,12 +78,12 @@ const failureOf = (
       (failure instanceof CallError && failure.reason === "UnknownMessage")
     if (error._tag === "Failure" && isOfNode) return later(detail)
   }
-  return isLastTry ? { _tag: "Refused", refusal: { reason: "Crashed", detail } } : { _tag: "Died", detail }
+  return countDeath() ? { _tag: "Refused", refusal: { reason: "Crashed", detail } } : { _tag: "Died", detail }
 }
 
 const handleOne = (
   process: LocalProcess,
-  { depths }: ReceiverFacts,
+  { deaths, depths }: ReceiverFacts,
   envelope: Envelope,
   steps: TurnSteps,
   { from, isLastTry, series, sends, to }: Rules.SendBatch,
@@ -97,11 +99,10 @@ const handleOne = (
   const span = decodeSpan(send.span)
   const handle = (): Effect.Effect<unknown, unknown> => invokeSent(process, envelope, message, payload.value)
   const traced = span === undefined ? handle : () => inOwnSpan(process, message, { parent: span }, handle)
+  const countDeath = (): boolean => deaths.add({ series, number }) || (isLastTry && send === sends[0])
   return steps.run(traced, (exit, isOverloaded) => {
     const full = isOverloaded ? Rules.whenFull(depths()) : undefined
-    const obstacle = exit._tag === "Success"
-      ? undefined
-      : full ?? failureOf(process.name, message, exit, isLastTry && send === sends[0])
+    const obstacle = exit._tag === "Success" ? undefined : full ?? failureOf(process.name, message, exit, countDeath)
     if (obstacle?._tag === "Died") {
       const text =
         `The send "${tag}" of "${from.name}" to "${process.name}" of "${process.sworm}" has died, and is undone`

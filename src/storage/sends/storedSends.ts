@@ -7,6 +7,7 @@
  *   marks.ts       the claim is marked, before the snapshot is stored
  *   lane.ts        the stored send is delivered, or comes back
  *   receiving.ts   the receiver handles it, and records its sender
+ *   deaths.ts      its node counts the deaths of the handler
  *   senders.ts     the receiver forgets senders that are done
  * ```
  *
@@ -25,6 +26,7 @@ import { CurrentTurn } from "../../process/turn.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
 import { InvalidInput } from "../../SwormError.ts"
 import { keyOf } from "../../util/keyOf.ts"
+import { SendDeaths } from "./deaths.ts"
 import { SendLane } from "./lane.ts"
 import { Marks } from "./marks.ts"
 import { Outbox } from "./outbox.ts"
@@ -109,6 +111,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   readonly #parts: StoredSendsParts
   readonly #post: Post
   readonly #marks: Marks
+  readonly #deaths = new SendDeaths()
   readonly #offices = new WeakMap<LocalProcess, Office>()
   /** Has the time before which a process needs no tending. */
   readonly #tended = new Map<LocalProcess, number>()
@@ -201,7 +204,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     if (message === Deliver) {
       const continuity = this.#parts.core.names.entry(process.sworm, process.name)?.claim?.continuity ?? 0
       const depths = (): ReadonlyArray<number> => this.#officeOf(process).depths
-      return receive(process, { continuity, unfit, depths }, envelope, payload as Rules.SendBatch)
+      return receive(process, { continuity, unfit, depths, deaths: this.#deaths }, envelope, payload as Rules.SendBatch)
     }
     if (message === IsDone) {
       const query = payload as DoneQuery

@@ -1,6 +1,7 @@
 // A stored send is part of its turn, and changes its receiver once or comes back once.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Tracer } from "effect"
+import { Handoff } from "@sworm/sworm"
 import { textOf } from "../../process/turns/accounts.ts"
 import { Account, ADA, BO, openAlone, openBank, type Self } from "./tellers.ts"
 
@@ -120,6 +121,10 @@ describe("a send that can't be delivered", () => {
     [BO, "+half;fail", "Failed", 1],
     [BO, "+half;die", "Crashed", 7],
     [BO, "+half;interrupt", "Crashed", 7],
+    // these outlast their deliveries, so the sender gets no receipt
+    [BO, "+half;sleep 5500;fail", "Failed", 1],
+    [BO, "+half;sleep 5500;die", "Crashed", 7],
+    [BO, "+half;sleep 5500;interrupt", "Crashed", 7],
     ["nobody", "+half", "NotRegistered", 0]
   ])("to %s with %s comes back once as %s, and has changed nothing", async (to, steps, reason, tries) => {
     const bank = await openAlone()
@@ -128,6 +133,15 @@ describe("a send that can't be delivered", () => {
     assert.deepStrictEqual(await bank.lines("a", BO), ["before", "after"])
     assert.deepStrictEqual(await bank.lines("a", ADA), [`${reason}: ${steps}`])
     assert.deepStrictEqual([bank.count("+half"), bank.told("Crashed"), bank.told("SendReturned")], [tries, 0, 1])
+  })
+
+  it("comes back after seven deaths, also if its receiver has moved between them", async () => {
+    const bank = await openBank()
+    await bank.done("a", ADA, `>${BO} die`)
+    await bank.begins("die", 2)
+    await bank.cluster.get("a", () => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.move("Bank", BO, "a")))
+    await bank.begins("+Crashed: die")
+    assert.strictEqual(bank.count("die"), 7)
   })
 
   it("leaves no change in place, no timer, no send and no stop behind, and brings the error", async () => {
