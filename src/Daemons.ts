@@ -1,5 +1,5 @@
 /** Effects that run as long as the cluster does: once, several times, or once on each node. */
-import { Cause, Clock, type Duration, Effect, Layer, Option, Schedule, Schema, type Scope, Stream } from "effect"
+import { type Cause, Clock, type Duration, Effect, Layer, Option, Schedule, Schema, type Scope, Stream } from "effect"
 import { Node } from "./Node.ts"
 import * as Placement from "./Placement.ts"
 import * as Process from "./Process.ts"
@@ -36,7 +36,7 @@ export interface DaemonsOptions extends DaemonOptions {
   readonly size: number | "each node"
 }
 
-/** Retry interval of a registration that failed or was lost. */
+/** Retry interval of a registration that failed or was lost, and of a daemon whose backoff has ended. */
 const LOOK_EVERY: Duration.Input = "1 second"
 
 const defaultBackoff: Schedule.Schedule<unknown> = Schedule.min([
@@ -191,27 +191,26 @@ const onEachNode = <E, R>(
     const registry = yield* Registry
     const { id, labels } = yield* Node
     if (placement?.allows?.(id, { id, labels, hash: 0, load: 0 }) === false) return
+    const report = (cause: Cause.Cause<unknown>): Effect.Effect<void> => warn(`"${sworm}" failed`, cause)
     const once = Effect.scoped(Effect.gen(function* () {
       yield* registry.adopt(sworm, id)
-      const begun = yield* Clock.monotonicTimeNanos
       // restarts if the name is lost, and registers again
       const isGone = registry.watch(sworm, { name: id }).pipe(
         Stream.filter(({ _tag }) => _tag === "Unregistered"),
         Stream.take(1),
         Stream.runDrain
       )
-      yield* Effect.catchCause(
-        Effect.raceFirst(run({ index: 0, node: id }), isGone),
-        (cause) => Cause.hasInterruptsOnly(cause) ? Effect.failCause(cause) : warn(`"${sworm}" failed`, cause)
-      )
-      return (yield* Clock.monotonicTimeNanos) - begun > LONG_RUN_NANOS
+      yield* Effect.catchCause(Effect.raceFirst(run({ index: 0, node: id }), isGone), report)
     }))
     const loop = Effect.gen(function* () {
       while (true) {
         const wait = yield* Schedule.toStepWithSleep(backoff)
         for (let isLong = false; !isLong;) {
-          isLong = yield* Effect.orElseSucceed(once, () => false)
-          yield* Effect.ignore(wait(undefined))
+          const begun = yield* Clock.monotonicTimeNanos
+          // `run` may throw before it returns an effect, and its finalizers may die
+          yield* Effect.catchCause(Effect.ignore(once), report)
+          isLong = (yield* Clock.monotonicTimeNanos) - begun > LONG_RUN_NANOS
+          yield* Effect.catch(wait(undefined), () => Effect.sleep(LOOK_EVERY))
         }
       }
     })

@@ -176,6 +176,13 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/process/turns/operating.test.ts", "is named with advice"]
   },
   {
+    id: "daemon-ends-silently",
+    what: "a defect outside its effect ends a daemon on each node",
+    rule: "reports",
+    edits: edit("src/Daemons.ts", "Effect.catchCause(Effect.ignore(once), report)", "Effect.ignore(once)"),
+    test: ["test/engine/supervisor/daemonEnds.test.ts", "and stops with its node"]
+  },
+  {
     id: "passive-try-again",
     what: "`restart` of a passive process advises to try again",
     rule: "reports",
