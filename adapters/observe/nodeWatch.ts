@@ -2,11 +2,11 @@
  * Watches one node: counts its calls, looks for stuck executions, and logs when its conditions begin and end. `Setup` runs this
  * also without `observe`.
  */
-import { Effect, type Scope } from "effect"
+import { Clock, Effect, type Scope } from "effect"
 import { Membership } from "../../src/Membership.ts"
 import type { Registry } from "../../src/Registry.ts"
 import { type Inside, lookInside } from "../../src/services/inspection/inside.ts"
-import { info, logWarning } from "../../src/util/log.ts"
+import { info, logWarning, warn } from "../../src/util/log.ts"
 import { CallCounter, type MessageTotals } from "./calls.ts"
 import { type ConditionFinding, conditionsOf, type NodeObstacles } from "./conditions.ts"
 import { type ExecutionScan, makeExecutionScan } from "./executionScan.ts"
@@ -15,6 +15,8 @@ import { stuckExecutions } from "./stuckExecutions.ts"
 
 const LOOK_MS = 10_000
 const LOOKS_IN_A_MINUTE = 60_000 / LOOK_MS
+/** A wall clock that goes back by less is not logged. */
+const MIN_SETBACK_MS = 60_000
 
 export interface NodeWatch {
   readonly calls: CallCounter
@@ -33,12 +35,20 @@ const logChanges = Effect.fnUntraced(
   }
 )
 
+const logSetback = (backMs: number): Effect.Effect<void> =>
+  backMs < MIN_SETBACK_MS ? Effect.void : warn(
+    `This node's clock was set back by ${Math.round(backMs / 1000)} seconds. Timers keep their times, so even ` +
+      "repeated ones may wait that much longer. To end the wait, cancel them and set them again"
+  )
+
 const keepLooking = Effect.fnUntraced(function* (node: string, inside: Inside, { calls, own }: NodeWatch) {
   /** The totals at each look of the last minute. */
   const totals: Array<ReadonlyArray<MessageTotals>> = [[]]
   let logged: ReadonlyArray<ConditionFinding> = []
   while (true) {
+    const expectedMs = (yield* Clock.currentTimeMillis) + LOOK_MS
     yield* Effect.sleep(LOOK_MS)
+    yield* logSetback(expectedMs - (yield* Clock.currentTimeMillis))
     if (totals.push(calls.totals) > LOOKS_IN_A_MINUTE + 1) totals.shift()
     const failing = failingCalls(node, totals[0]!, totals.at(-1)!)
     inside.setObstacles(failing === undefined ? [] : [failing])

@@ -26,6 +26,8 @@ import * as Retries from "./retries.ts"
 
 /** Repeated timers of this period or longer can outlast a stay in memory, so the claim follows their ticks. */
 const LONG_PERIOD_MS = 30_000
+/** The clocks of nodes may differ this much before a timer counts as set by a wrong one. */
+const MAX_SKEW_MS = 60_000
 
 /** Whether a handler or a middleware has failed with an error of the program, which no caller gets. */
 const isRefusal = (exit: Exit.Exit<unknown, unknown>): exit is Exit.Failure<unknown, unknown> =>
@@ -86,6 +88,7 @@ export class Timetable<P extends TimedProcess<P>> {
     const process = this.#process
     inherited.delete(process)
     const agenda = agendaOf(process)
+    for (const timer of agenda?.timers ?? claimed) this.#warnIfAhead(timer)
     if (agenda === undefined) return this.#afterInit(List.withoutWake(claimed), early, false)
     const timers = this.#afterInit(agenda.timers, early, true)
     if (!process.isAtomic) {
@@ -99,6 +102,15 @@ export class Timetable<P extends TimedProcess<P>> {
     // the image of a move may have a turn that was never stored; its source has listed the timers that were
     const committed = process.snapshots?.row.hasMovedHere === true ? undefined : process.snapshots?.lastAgenda?.timers
     return committed ?? List.withoutWake(claimed)
+  }
+
+  /** A repeated timer that is ahead of its schedule keeps its time: if this clock is the wrong one, runs would be repeated. */
+  #warnIfAhead(timer: Timer): void {
+    const { name, sworm } = this.#process
+    const fromMs = this.#process.wallMs() + MAX_SKEW_MS
+    if (timer.atMs <= (timer.everyMs === undefined ? nextRunMs(timer, fromMs) : fromMs + timer.everyMs)) return
+    const text = `The timer "${timer.id}" of "${name}" of "${sworm}" skips its runs, since a clock was set back`
+    this.#process.warn(`${text}. If this node's clock is right, cancel the timer and set it again`, "timer ahead")
   }
 
   #afterInit(timers: List.TimerList, early: ReadonlyArray<Change>, isExact: boolean): List.TimerList {
