@@ -7,7 +7,7 @@
  */
 import { Deferred, Effect, Fiber, type Scope, Stream } from "effect"
 import { HttpServerResponse } from "effect/http"
-import type { FromServer } from "../remote/frames.ts"
+import { type FromServer, HEARTBEAT_MS } from "../remote/frames.ts"
 import type { HttpRequest, HttpResponse } from "./access.ts"
 import type { RpcResponses } from "./exchange.ts"
 import { type EncodedError, errorOf, isTransient } from "./statuses.ts"
@@ -16,8 +16,8 @@ const FINISHED = "end"
 
 const COMMENT = ":\n\n"
 
-/** Comments keep proxies from ending a connection that is idle. */
-const idle = Stream.map(Stream.drop(Stream.tick("20 seconds"), 1), () => COMMENT)
+/** Comments keep proxies and servers from ending an idle connection, as `Bun.serve` does after 10 seconds. */
+const idle = Stream.map(Stream.drop(Stream.tick(HEARTBEAT_MS), 1), () => COMMENT)
 
 const data = (value: unknown): string => `data: ${JSON.stringify(value) ?? ""}\n`
 

@@ -4,6 +4,7 @@ import { Headers, HttpRouter, HttpServerError, HttpServerRequest, HttpServerResp
 import { exactMs } from "../../src/util/clocks.ts"
 import { rareWarnings, warn } from "../../src/util/log.ts"
 import { EXPOSED, type HttpRequest, type HttpResponse, isJson, refuse } from "./access.ts"
+import { hideDottedI } from "./dottedI.ts"
 import { credentialsIn, type PageTrust, parseOrigins, trustOf } from "./origins.ts"
 
 /** Changes a request before any middleware sees it. */
@@ -112,6 +113,16 @@ export const makeGuard = Effect.fnUntraced(function* (
       return Effect.succeed(
         HttpServerResponse.setHeader(refuse(405, `use one of the methods ${allow}`), "allow", allow)
       )
+    })
+  )
+  yield* router.addGlobalMiddleware((routed) =>
+    Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) => {
+      const url = hideDottedI(request.url)
+      const isAffected = url !== request.url && [...patterns].some(([pattern, methods]) =>
+        pattern.includes(":") && methods.includes(request.method) && leadsTo(url, pattern)
+      )
+      if (!isAffected) return routed
+      return Effect.provideService(routed, HttpServerRequest.HttpServerRequest, request.modify({ url }))
     })
   )
   const filters = yield* CurrentFilters

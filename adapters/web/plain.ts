@@ -18,6 +18,7 @@ import { qualified } from "../remote/frames.ts"
 import { callerHeaders, type HttpRequest, type HttpResponse, refuse } from "./access.ts"
 import { awaitingAdmission } from "./admissions.ts"
 import type { Connections } from "./connections.ts"
+import { restoreDottedI } from "./dottedI.ts"
 import { respondWithEvents } from "./events.ts"
 import { ONLY, respond, respondAll, type RpcResponses } from "./exchange.ts"
 import type { AddRoute } from "./guard.ts"
@@ -53,6 +54,9 @@ const NAME_PARTS = ["name", "name1", "name2", "name3", "name4", "name5"]
 /** The segment of a long name. Each part has one way to match, so the expression doesn't backtrack. */
 const LONG_NAME = NAME_PARTS.map((part, at) => `:${part}(${at === 0 ? "" : "[^]{0,99}$|"}[^]{100})`).join("")
 
+const nameOf = (params: Readonly<Record<string, string | undefined>>): string =>
+  restoreDottedI(NAME_PARTS.map((part) => params[part]).join(""))
+
 type RouteOutcome = Effect.Effect<HttpResponse, HttpResponse, Scope.Scope>
 
 /** Adds the route `{path}/{name}/{last}`. `answer` may fail with a refusal. */
@@ -62,7 +66,7 @@ const addNamedRoute = (
   answer: (request: HttpRequest, name: string) => RouteOutcome
 ): Effect.Effect<void> => {
   const respondTo = (request: HttpRequest) =>
-    Effect.flatMap(HttpRouter.params, (params) => answer(request, NAME_PARTS.map((part) => params[part]).join("")))
+    Effect.flatMap(HttpRouter.params, (params) => answer(request, nameOf(params)))
       .pipe(Effect.catch(Effect.succeed))
   return Effect.forEach([":name", LONG_NAME], (name) => add(method, `${path}/${name}/${last}`, respondTo), {
     discard: true

@@ -37,7 +37,8 @@ itVirtual("A quiet stream begins at once, and stays alive with comments", () =>
     const { headers, status, text } = yield* ask("GET /feeds/a/Quiet", { ms: 10 })
     assert.isBelow((yield* Clock.currentTimeMillis) - beganMs, 100)
     assert.deepStrictEqual([status, headers["content-type"], text], [200, "text/event-stream", ":\n\n"])
-    assert.strictEqual((yield* ask("GET /feeds/a/Quiet", { ms: 50_000 })).text, ":\n\n".repeat(3))
+    // `Bun.serve` cuts a response after 10 silent seconds
+    assert.strictEqual((yield* ask("GET /feeds/a/Quiet", { ms: 12_000 })).text, ":\n\n".repeat(3))
   }))
 
 itVirtual("A finished stream is not run again", () =>

@@ -12,7 +12,7 @@ itVirtual(
       const { feeds, layer } = yield* startFeeds
       const { ask } = yield* asking(Layer.merge(layer(), HttpRouter.add("GET", "/*", HttpServerResponse.text("page"))))
       const long = [99, 100, 101, 200, 201, 512].map((length) => "Ab/;?#%2F\n:".repeat(60).slice(0, length))
-      for (const name of [...long, `x${"😀".repeat(127)}`]) {
+      for (const name of [...long, `x${"😀".repeat(127)}`, "İzmir", "İ/".repeat(170)]) {
         const path = `/feeds/${encodeURIComponent(name)}` as const
         assert.include((yield* ask(`POST ${path}/Clear`)).text, "NotRegistered")
         yield* feeds.register(name, Feed, {})
@@ -24,6 +24,18 @@ itVirtual(
       assert.strictEqual((yield* ask(`POST /feeds/${"x".repeat(10_000)}/Clear`)).status, 404)
     })
 )
+
+itVirtual("A capital İ stays as it is in queries, and on the program's routes", () =>
+  Effect.gen(function* () {
+    const { feeds, layer } = yield* startFeeds
+    const echo = HttpRouter.add("*", "/*", ({ url }) => Effect.succeed(HttpServerResponse.text(url)))
+    const { ask } = yield* asking(Layer.merge(layer(), echo))
+    yield* feeds.register("İ", Feed, {})
+    assert.strictEqual((yield* ask("GET /feeds/%c4%b0/Find?topics=/%C4%B0/x")).text, '["/İ/x"]')
+    for (const path of ["/feeds/%C4%B0/Clear", "/towns/%C4%B0/Find"] as const) {
+      assert.strictEqual((yield* ask(`GET ${path}`)).text, path)
+    }
+  }))
 
 itVirtual("A list in a query has any number of elements", () =>
   Effect.gen(function* () {
