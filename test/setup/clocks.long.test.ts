@@ -7,7 +7,7 @@ import { vi } from "vitest"
 import { Simulation } from "@sworm/sworm/testing"
 import * as Setup from "../../adapters/setup/mod.ts"
 import * as Workflows from "../../adapters/workflow/mod.ts"
-import { Memory, SnapshotStore } from "../../mod.ts"
+import { Index, Memory, Process, SnapshotStore, Sworm } from "../../mod.ts"
 import { Account, Bank, Live } from "./bank.ts"
 
 const DAY_MS = 24 * 60 * 60_000
@@ -62,6 +62,20 @@ for (
         yield* month
         expect(yield* Trial.poll(id)).toMatchObject({ value: { _tag: "Complete" } })
       }).pipe(Effect.provide(TrialLayer.pipe(Layer.provideMerge(Workflows.layer()), Layer.provide(node))))
+    )
+  }, 20_000)
+
+  it.effect(`a month with an index takes few sleeps on ${on}`, () => {
+    const Box = Process.make("Box", { state: Schema.Int, protocol: [] })
+    const bySize = Index.of(Box, "bySize", (size) => [size])
+    class Boxes extends Sworm.Service<Boxes>()("Boxes", { processes: [Box], durable: true }) {}
+    const BoxLayer = Boxes.toLayer(Box, { init: () => Effect.succeed(1), handlers: {} })
+    return withMonth((month) =>
+      Effect.gen(function* () {
+        yield* (yield* Boxes).register("one", Box, {})
+        yield* month
+        expect(yield* Index.count(Boxes, bySize)).toBe(1)
+      }).pipe(Effect.provide(Boxes.layer.pipe(Layer.provide(BoxLayer), Layer.provide(node))))
     )
   }, 20_000)
 

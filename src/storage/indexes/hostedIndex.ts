@@ -118,7 +118,8 @@ export class HostedIndex {
     // the store's errors are logged where they occur
     const build = yield* Effect.orElseSucceed(this.#step(this.#isBuilder), () => NO_BUILD)
     if (build.failure !== null) reports.warn(this.#whyNotWhole(build).message, this.index.prefix)
-    if (build.phase === "whole") return yield* Effect.timeoutOption(this.#hasNews.await, LOOK_MS)
+    const restMs = this.index.durable.isPrivate ? Infinity : LOOK_MS
+    if (build.phase === "whole") return yield* Effect.timeoutOption(this.#hasNews.await, restMs)
     const goesOn = build.phase !== "void" && build.failure === null && this.#isBuilder()
     yield* Effect.sleep(goesOn ? PAUSE * (nowMs() - sinceMs) : RETRY_MS)
   }))
