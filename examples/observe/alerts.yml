@@ -27,13 +27,27 @@ groups:
         annotations:
           summary: "{{ $value }} nodes have died, and none has come in their place"
           action: "sworm status says which: start them again, or others instead"
+      # `increase` misses what a node has counted before its first scrape, so these two rules also look at new series
       - alert: SwormProcessesLost
-        expr: sum by (sworm, event) (increase(sworm_process_events_total{event=~"GivenUp|StateLost|StateUnreachable|StartFailed"}[10m])) > 0
+        expr: |
+          sum by (sworm, event) (
+            increase(sworm_process_events_total{event=~"GivenUp|StateLost|StateUnreachable|StartFailed"}[10m]) > 0
+            or sworm_process_events_total{event=~"GivenUp|StateLost|StateUnreachable|StartFailed"}
+              unless last_over_time(sworm_process_events_total{event=~"GivenUp|StateLost|StateUnreachable|StartFailed"}[1h] offset 10m)
+          ) > 0
         annotations:
           summary: "Processes of {{ $labels.sworm }}: {{ $labels.event }}"
           action: "the nodes' logs name them, and why"
       - alert: SwormSendsInDoubt
-        expr: sum by (sworm) (increase(sworm_process_events_total{event="SendsDropped"}[10m]) or increase(sworm_sends_returned_total{reason="OutcomeUnknown"}[10m])) > 0
+        expr: |
+          sum by (sworm) (
+            increase(sworm_process_events_total{event="SendsDropped"}[10m]) > 0
+            or sworm_process_events_total{event="SendsDropped"}
+              unless last_over_time(sworm_process_events_total{event="SendsDropped"}[1h] offset 10m)
+            or increase(sworm_sends_returned_total{reason="OutcomeUnknown"}[10m]) > 0
+            or sworm_sends_returned_total{reason="OutcomeUnknown"}
+              unless last_over_time(sworm_sends_returned_total{reason="OutcomeUnknown"}[1h] offset 10m)
+          ) > 0
         annotations:
           summary: "Stored sends of {{ $labels.sworm }} were dropped, or their outcome is unknown"
           action: "the page's events name the senders: compare their states with those of their receivers"

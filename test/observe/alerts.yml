@@ -37,6 +37,27 @@ tests:
             }
       - { expr: "count(ALERTS) or vector(0)", eval_time: 25m, exp_samples: [{ labels: "{}", value: 0 }] }
 
+  - name: losses before the first scrape of a new node, and no second alert after scrapes have failed
+    interval: 1m
+    input_series:
+      - { series: 'sworm_ready{job="sworm",instance="a"}', values: "1x60" }
+      - series: 'sworm_process_events_total{job="sworm",instance="b",sworm="S",event="StateLost"}'
+        values: "_x10 1x19 stale _x14 1x15"
+      - series: 'sworm_process_events_total{job="sworm",instance="b",sworm="S",event="GivenUp"}'
+        values: "_x10 0x50"
+      - series: 'sworm_process_events_total{job="sworm",instance="b",sworm="S",event="SendsDropped"}'
+        values: "_x10 1x50"
+      - series: 'sworm_sends_returned_total{job="sworm",instance="b",sworm="T",reason="OutcomeUnknown"}'
+        values: "_x10 1x50"
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 13m
+        exp_samples:
+          - { labels: '{alertname="SwormProcessesLost"}', value: 1 }
+          - { labels: '{alertname="SwormSendsInDoubt"}', value: 2 }
+      - { expr: ALERTS, eval_time: 25m, exp_samples: [] }
+      - { expr: ALERTS, eval_time: 48m, exp_samples: [] }
+
   - name: a send that waits for long, and one whose outcome is unknown
     interval: 1m
     input_series:
