@@ -49,7 +49,7 @@ const StartFailedBase: ErrorClass<
 /** The process did not start: its `init` failed, died or took longer than `startTimeout`; or its args do not decode. */
 export class StartFailed extends StartFailedBase {
   override get message(): string {
-    return `Cannot start "${this.name}" on "${this.node}": ${this.detail}`
+    return `Cannot start ${this.name === "" ? "the process" : `"${this.name}" on "${this.node}"`}: ${this.detail}`
   }
 }
 

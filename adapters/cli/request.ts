@@ -17,7 +17,9 @@ export interface Target {
 }
 export const Target: Context.Service<Target, Target> = Context.Service<Target>("sworm/cli/Target")
 
-const WITHIN = "10 seconds"
+const QUERY_WITHIN = "10 seconds"
+/** Longer than the node's own limits, such as `callTimeout`, so that the command can report the outcome. */
+const ACTION_WITHIN = "2 minutes"
 
 /**
  * Builds the URL of an endpoint. `url` may have a path, if a proxy serves the node there; without a scheme, `http` is
@@ -57,10 +59,11 @@ const send = (path: string, body?: unknown): Effect.Effect<Response, CommandErro
         return new CommandError({ code: Code.unreachable, message: `Nobody answers at ${url}: ${advice}` })
       }
     })
+    const within = body === undefined ? QUERY_WITHIN : ACTION_WITHIN
     const response = yield* Effect.timeoutOrElse(sent, {
-      duration: WITHIN,
+      duration: within,
       orElse: () =>
-        Effect.fail(new CommandError({ code: Code.unreachable, message: `${url} does not answer within ${WITHIN}` }))
+        Effect.fail(new CommandError({ code: Code.unreachable, message: `${url} does not answer within ${within}` }))
     })
     const to = response.headers.get("location")
     if (to !== null) {

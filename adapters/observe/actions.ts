@@ -2,7 +2,7 @@
  * HTTP endpoints that change something: moves, restarts, cordons, drains and calls, for operators. Programs can do the
  * same through the services.
  */
-import { Duration, Effect, Exit, Layer, Schema, Stream } from "effect"
+import { Cause, Duration, Effect, Exit, Layer, Schema, Stream } from "effect"
 import { HttpRouter, HttpServerRequest, type HttpServerResponse } from "effect/http"
 import { DEFAULT_TIMEOUT_MS, Dispatch } from "../../src/Dispatch.ts"
 import { Handoff } from "../../src/Handoff.ts"
@@ -61,9 +61,9 @@ const callWith = (
   // a call could ask for values that `states` keeps private
   if (sworm.startsWith(SWORM_PREFIX) && tag === "Timeline") return Effect.succeed(refuse("use /timeline", 403))
   const decoded = payload === undefined ? Exit.succeed(undefined) : message.payload.decode(payload)
-  if (Exit.isFailure(decoded)) return Effect.succeed(refuse(String(decoded.cause)))
+  if (Exit.isFailure(decoded)) return Effect.succeed(refuse(reasonOf(Cause.squash(decoded.cause))))
   const answer = Effect.flatMap(
-    dispatch.call({ sworm, name, timeoutMs: DEFAULT_TIMEOUT_MS }, message, decoded.value),
+    dispatch.call({ sworm, name, timeoutMs: dispatch.timeoutMs ?? DEFAULT_TIMEOUT_MS }, message, decoded.value),
     message.success.encode
   )
   return Effect.match(answer, {
@@ -80,7 +80,7 @@ const drain = ({ drain }: Handoff) =>
         const deadline = seconds === undefined ? undefined : Duration.seconds(seconds)
         const lines = drain({ node, deadline }).pipe(
           Stream.map((progress) => `${JSON.stringify(progress)}\n`),
-          Stream.catchCause((cause) => Stream.make(`${JSON.stringify({ error: String(cause) })}\n`))
+          Stream.catchCause((cause) => Stream.make(`${JSON.stringify({ error: reasonOf(Cause.squash(cause)) })}\n`))
         )
         return streamed(lines, "application/x-ndjson")
       })

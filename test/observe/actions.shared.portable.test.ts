@@ -9,12 +9,13 @@ import { Counter, start } from "./support.ts"
 class TooLow
   extends Schema.TaggedError<TooLow>()("TooLow", { cents: Schema.BigInt, pin: Schema.Redacted(Schema.String) }) {}
 const Till = Process.make("Till", {
-  protocol: [Rpc.make("Sum", { success: Schema.Any }), Rpc.make("Take", { error: TooLow })]
+  protocol: [Rpc.make("Sum", { success: Schema.Any }), Rpc.make("Take", { error: TooLow }), Rpc.make("Hang")]
 })
 class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till] }) {}
 const TillLayer = Tills.toLayer(Till, {
   init: () => Effect.void,
   handlers: {
+    Hang: () => Effect.never,
     Sum: () => Effect.succeed(2n ** 60n),
     Take: () => Effect.fail(new TooLow({ cents: 5n, pin: Redacted.make("hunter2") }))
   }
@@ -33,6 +34,14 @@ describe("the HTTP API", () => {
         [status, JSON.parse(JSON.parse(body).error)],
         [409, { _tag: "TooLow", cents: { "~bigint": "5" }, pin: "<redacted>" }]
       )
+    }))
+
+  it.live("gives a call the node's callTimeout", () =>
+    Effect.gen(function* () {
+      const { act, services } = yield* start({ also: Layer.provide(Tills.layer, TillLayer), callTimeout: 123 })
+      const tills = yield* Effect.provideContext(Tills, services as unknown as Context.Context<Tills>)
+      yield* tills.register("till", Till, {})
+      assert.include((yield* act("/call", { sworm: "Tills", name: "till", message: "Hang" }))[1], "123 ms")
     }))
 
   it.live("calls, moves and ends processes, and drains nodes", () =>
@@ -71,6 +80,7 @@ describe("the HTTP API", () => {
         Effect.map(a.act("/call", { ...about, message: "Get" }), ([, answer]) => answer === '{"answer":0}')
       )
 
+      assert.match((yield* a.act("/drain", { node: "typo" }))[1], /^\{"error":"Cannot drain/)
       const [drained, lines] = yield* a.act("/drain", { node: "b", seconds: 30 })
       assert.strictEqual(drained, 200)
       const last = JSON.parse(lines.trim().split("\n").at(-1)!) as { readonly left: number; readonly isFinal: boolean }

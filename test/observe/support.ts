@@ -48,19 +48,30 @@ export interface StartOptions extends Observe.ServeOptions {
   readonly storesStates?: boolean
   /** Whether the backend is etcd, in memory and for this node alone. Default: gossip. */
   readonly isStrict?: boolean
+  /** On gossip, in milliseconds. */
+  readonly callTimeout?: number
 }
 
 export const start = Effect.fnUntraced(
   function* (
-    { also = Layer.empty, comesIn = true, id = "here", isStrict, join = [], secret, storesStates, ...options }:
-      StartOptions = {}
+    {
+      also = Layer.empty,
+      callTimeout,
+      comesIn = true,
+      id = "here",
+      isStrict,
+      join = [],
+      secret,
+      storesStates,
+      ...options
+    }: StartOptions = {}
   ) {
     let nodeAddress = ""
     const services = yield* Layer.build(
       Layer.merge(Hosting, also).pipe(
         Layer.provideMerge(Observe.layer({ listen: "127.0.0.1:0", ...options })),
         Layer.provideMerge(
-          isStrict === true ? Strict : Gossip.layer({ preset: "local", shutdownTimeout: "200 millis" })
+          isStrict === true ? Strict : Gossip.layer({ preset: "local", shutdownTimeout: "200 millis", callTimeout })
         ),
         Layer.provide([NameStore.layerMemory, storesStates === true ? SnapshotStore.layerFencedMemory : Layer.empty]),
         Layer.provide(
