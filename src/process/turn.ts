@@ -53,9 +53,9 @@ interface Checkpoint {
 export const hasUnstored = (process: TurnOwner): boolean =>
   streamedOf(process) !== undefined || process.snapshots?.cadence.hasLooseChange === true
 
-const checkpointOf = (process: TurnOwner, turn: Turn): Checkpoint => ({
+const checkpointOf = (process: TurnOwner, turn: Turn, isNested: boolean): Checkpoint => ({
   image: capture(process),
-  saved: !turn.isOfStream && (hasUnstored(process) || process.snapshots?.isAheadOfLast === true)
+  saved: !turn.isOfStream && (isNested || hasUnstored(process) || process.snapshots?.isAheadOfLast === true)
     ? process.snapshots!.save()
     : undefined,
   isEnding: process.isEnding,
@@ -72,15 +72,18 @@ export const isInterrupted = (exit: Exit.Exit<unknown, unknown>): boolean =>
 
 export class Turn {
   readonly #process: TurnOwner
+  readonly #isNested: boolean
   /** The start of the turn, or the last commit of a reentrant call within it. */
   #before: Checkpoint
   #handler: "not begun" | "ended" | "answered" | "interrupted" = "not begun"
   #isVoid = false
   #overload: CallError | undefined
 
-  constructor(process: TurnOwner) {
+  /** `isNested`: it is a reentrant turn of an atomic process, and begins amid the changes of another. */
+  constructor(process: TurnOwner, isNested = false) {
     this.#process = process
-    this.#before = checkpointOf(process, this)
+    this.#isNested = isNested
+    this.#before = checkpointOf(process, this, isNested)
   }
 
   /**
@@ -171,7 +174,7 @@ export class Turn {
 
   /** Called when a reentrant call commits, and before each send of a delivery. */
   advance(): void {
-    this.#before = checkpointOf(this.#process, this)
+    this.#before = checkpointOf(this.#process, this, this.#isNested)
   }
 
   /** Leaves the undoing of this turn to a reentrant one that is still running, and may yet commit both. */

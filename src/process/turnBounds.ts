@@ -1,5 +1,5 @@
 /** The beginning and the end of a turn (`turn.ts`): whether its handler runs, and whether it commits or is undone. */
-import { Cause, Exit } from "effect"
+import { Cause, Exit, Ref } from "effect"
 import { ledgerOf } from "./image/image.ts"
 import type { Savepoint } from "./image/savepoint.ts"
 import { nestingOf } from "../protocol/wire/nesting.ts"
@@ -8,6 +8,7 @@ import type { OwnerOf } from "./owner.ts"
 import { Turn, type TurnOwner } from "./turn.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { Timetable } from "./timers/timetable.ts"
+import { CallError } from "../SwormError.ts"
 
 type HandlerReply = Exit.Exit<unknown, unknown>
 
@@ -27,7 +28,10 @@ export const beginTurn = (process: TurningProcess, envelope: Envelope): HandlerR
   // the payload of a send was checked by its sender
   const tooDeep = process.isAtomic && message.isOfSends !== true ? nestingOf(payload) : undefined
   if (tooDeep !== undefined && firing === undefined) return callError(process, "Encoding", `its payload ${tooDeep}`)
-  envelope.turn = new Turn(process)
+  envelope.turn = new Turn(
+    process,
+    process.options.reentrant && process.isAtomic && process.handlers.running.length > 1
+  )
   return firing === undefined || process.timetable.beginsFiring(firing) ? undefined : Exit.void
 }
 
@@ -59,9 +63,22 @@ const undo = (process: TurningProcess, envelope: Envelope, turn: Turn): void => 
   const inner = handled[handled.indexOf(envelope) + 1]
   if (inner !== undefined) return inner.turn === undefined ? undefined : turn.leaveTo(inner.turn)
   // `run` may hold the objects of the state, which no longer matters once the process is ending
-  const isAlone = handled.length === 1 && (!process.hasRun || process.isDraining)
-  turn.undo(isAlone ? (saved) => restoreState(process, saved) : undefined)
+  const isHeldByRun = process.hasRun && !process.isDraining
+  const waiting = handled.filter((other) => other !== envelope)
+  turn.undo(isHeldByRun ? undefined : (saved) => undoInPlace(process, waiting, saved))
   process.snapshots?.cadence.undone()
+}
+
+/** Undoing a change in place replaces the state's objects. Waiting handlers may hold the old ones, so they are undone, too. */
+const undoInPlace = (process: TurningProcess, waiting: ReadonlyArray<Envelope>, saved: Savepoint | undefined): void => {
+  if (waiting.length > 0 && saved === undefined) return
+  const state = Ref.getUnsafe(process.state)
+  restoreState(process, saved)
+  if (Ref.getUnsafe(process.state) === state) return
+  const detail = "a reentrant call was undone after it had changed the state in place. Replace the state instead"
+  for (const { turn } of waiting) {
+    turn?.overload(new CallError({ name: process.name, reason: "OutcomeUnknown", detail }))
+  }
 }
 
 const restoreState = ({ isAtomic, snapshots }: TurningProcess, saved?: Savepoint): void =>

@@ -482,5 +482,12 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 2",
     edits: edit("src/process/streamTurn.ts", " && !this.#isAwaited", ""),
     test: ["test/engine/process/turns/streamFinalizers.test.ts", "its finalizer counts at a leave"]
+  },
+  {
+    id: "reentrant-change-in-place-stays",
+    what: "the waiting handler commits what an interrupted reentrant call has changed in place",
+    rule: "commits",
+    edits: edit("src/process/turn.ts", "isNested || ", ""),
+    test: ["test/engine/process/turns/undone.test.ts", "commits nothing if"]
   }
 ]

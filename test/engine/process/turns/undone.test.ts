@@ -30,6 +30,16 @@ describe("a reentrant call that times out", () => {
     same([await burst("a", turn()), writes], [["1"], ["1"]])
   })
 
+  it.each([
+    ["both change", addInPlace, addInPlace, ["OutcomeUnknown", "1"]],
+    ["it changes", add, addInPlace, ["OutcomeUnknown", "1"]],
+    ["the waiting handler changes", addInPlace, add, ["1 2 3", "1 2 3"]]
+  ])("commits nothing if %s the state in place", async (_, outer, inner, outcomes) => {
+    const { burst, tryFor, turn } = await open()
+    await burst("a", turn(add("1")))
+    same(await burst("a", turn(outer("2"), tryFor(500, NAME, inner("half"), hang), outer("3")), turn()), outcomes)
+  })
+
   it("is not committed by its repetition", async () => {
     const { burst, tryFor, turn } = await open()
     const twice = [tryFor(500, NAME, add("half"), hangAndCleanUp), tryFor(1000, NAME, add("1"))]
