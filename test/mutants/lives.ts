@@ -219,6 +219,34 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/lives/aliases.test.ts", "while its registrar is behind"]
   },
   {
+    id: "repetition-follows-alias",
+    what: "a call that may have run follows its alias to another process",
+    rule: "lives",
+    edits: edit("src/messaging/calls/caller.ts", "sentTo === undefined ? asked : before?.name ?? asked", "asked"),
+    test: ["test/engine/registry/removedAliases.test.ts", "is repeated at its first process"]
+  },
+  {
+    id: "view-follows-alias",
+    what: "a follower sees the next process that gets its alias",
+    rule: "lives",
+    edits: edit("src/process/views/followedViews.ts", "this.#registered ??= current", "current"),
+    test: ["test/engine/registry/removedAliases.test.ts", "ends its followers"]
+  },
+  {
+    id: "refused-follower-gets-value",
+    what: "a follower whose stream can't be opened gets the value of earlier ones",
+    rule: "lives",
+    edits: edit("src/process/views/followedViews.ts", "opening, Exit.fail(error)", "opening, Exit.void"),
+    test: ["test/engine/process/views/following.test.ts", "without an outdated value"]
+  },
+  {
+    id: "ended-name-seems-asleep",
+    what: "a monitor takes back a final event",
+    rule: "lives",
+    edits: edit("src/node/directory/watches.ts", "last?.isFinal === false", "true"),
+    test: ["test/engine/registry/removedAliases.test.ts", "is down for good"]
+  },
+  {
     id: "failed-end-drops-answer",
     what: "after a failed end, the image is stored again without the reply that waits for that end",
     rule: "lives",

@@ -320,9 +320,11 @@ export class Caller {
     while (true) {
       // a call that was sent may have been executed, and a send would only come again
       const mayRefuse = sentTo === undefined && message.isOfSends !== true
-      const at = directory.find(sworm, asked) ??
-        (yield* directory.locate(sworm, asked, mayRefuse ? refusable : undefined))
-      const name = at === "moving" || at === undefined ? asked : at.name
+      // a repetition must not follow an alias to another process, whose lineage can have the same number
+      const sought = sentTo === undefined ? asked : before?.name ?? asked
+      const at = directory.find(sworm, sought) ??
+        (yield* directory.locate(sworm, sought, mayRefuse ? refusable : undefined))
+      const name = at === "moving" || at === undefined ? sought : at.name
       const answer = this.#pending.lateAnswer(seq)
       if (answer !== undefined && !isRefusal(answer)) return yield* this.#readAnswer(seq, name, message, answer)
       const attempt = at === "moving" || at === undefined ? undefined : attemptAt(at)

@@ -85,6 +85,7 @@ export const make = Effect.fnUntraced(function* (
   const views = new FollowedViews({
     nowMs,
     fork,
+    resolve: (sworm, name) => directory.find(sworm, name)?.name,
     open: (callee, message, everyMs) =>
       Effect.suspend(() => {
         const here = processes.answering(callee.sworm, callee.name)

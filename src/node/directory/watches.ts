@@ -139,18 +139,24 @@ export class Watches {
   #stateOf(sworm: string, name: string, last: MonitorState | undefined): MonitorState {
     const slot = this.#names.resolve(sworm, name)
     const top = slot?.top
+    const before = last?.up ?? last?.was
     const down = (reason: DownReason, isFinal: boolean): MonitorState => ({ up: undefined, reason, isFinal })
     if (slot !== undefined && top !== undefined) {
       if (this.#names.isGone(top.section)) return down(top.claim.mode === "adopted" ? "OwnerGone" : "NodeLost", false)
       if (extrasOf(top.claim).isDown) return down("Crashed", false)
-      const before = last?.up ?? last?.was
       const reason = before === undefined ? "NotRegistered" : this.#whyElsewhere(before, top, slot)
       return { up: { ref: slot.ref!, held: top }, reason, isFinal: false }
     }
     if (slot?.view.claims[0] !== undefined) return down("Stopped", false)
     const ended = slot?.view.endReason
     if (ended !== undefined) return down(ended, true)
-    if ((last?.up ?? last?.was) !== undefined && this.#names.isStored(sworm)) return down("Stopped", false)
+    if (before !== undefined && this.#names.isStored(sworm)) {
+      // an alias leaves no tombstone: only the name of its process tells a sleep from an end
+      const own = this.#names.resolve(sworm, before.ref.name)?.view
+      const reason = own?.claims[0] === undefined ? own?.endReason : "Unregistered"
+      if (reason !== undefined) return down(reason, true)
+      if (last?.isFinal === false) return down("Stopped", false)
+    }
     return down(last?.up === undefined ? "NotRegistered" : "Unregistered", true)
   }
 

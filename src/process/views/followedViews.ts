@@ -37,6 +37,8 @@ const RETRY_MS_MAX = 1000
 export interface FollowingParts {
   readonly nowMs: () => number
   readonly fork: (run: Effect.Effect<void>) => Fiber.Fiber<void>
+  /** The registered name for a name or alias, if this node knows where it runs. */
+  readonly resolve: (sworm: string, name: string) => string | undefined
   /** Calls the process for a stream of frames. */
   readonly open: (callee: Callee, message: Message, everyMs: number) => Effect.Effect<unknown, unknown>
 }
@@ -81,9 +83,10 @@ export class FollowedViews {
       this.#unshared.add(own)
       return own
     }
+    const key = keyOf(callee.sworm, callee.name)
+    this.#views.get(view)?.get(key)?.endIfAliasRemoved()
     let processes = this.#views.get(view)
     if (processes === undefined) this.#views.set(view, processes = new Map())
-    const key = keyOf(callee.sworm, callee.name)
     let followed = processes.get(key)
     if (followed === undefined || followed.hasEnded) {
       processes.set(key, followed = new FollowedView(this.#parts, callee, view))
@@ -125,10 +128,12 @@ class FollowedView {
   #everyMs = Infinity
   #fiber: Fiber.Fiber<void> | undefined
   /** Completes with the first frame of the stream that is being opened, if one is. */
-  #opening: Deferred.Deferred<void> | undefined
+  #opening: Deferred.Deferred<void, CallError> | undefined
   /** The same for the stream after that. */
-  #next: Deferred.Deferred<void> | undefined
+  #next: Deferred.Deferred<void, CallError> | undefined
   #hasEnded = false
+  /** The registered name of the process that is followed; the callee may be an alias. */
+  #registered: string | undefined
   /** Why the last stream ended. */
   #lastError: CallError | undefined
   /** The latest value that was decoded, for all followers. */
@@ -162,9 +167,9 @@ class FollowedView {
   }
 
   /** Opens the stream again. Followers that join while it is being opened share the next one. */
-  #open(): Deferred.Deferred<void> {
+  #open(): Deferred.Deferred<void, CallError> {
     if (this.#opening !== undefined) return this.#next ??= Deferred.makeUnsafe()
-    const opening = this.#opening = Deferred.makeUnsafe<void>()
+    const opening = this.#opening = Deferred.makeUnsafe<void, CallError>()
     this.#begin()
     return opening
   }
@@ -175,7 +180,7 @@ class FollowedView {
   }
 
   /** Called with the first frame of a stream. */
-  #opened(opening: Deferred.Deferred<void>): void {
+  #opened(opening: Deferred.Deferred<void, CallError>): void {
     this.#opening = this.#next
     this.#next = undefined
     Deferred.doneUnsafe(opening, Exit.void)
@@ -194,9 +199,20 @@ class FollowedView {
     this.#hasEnded = true
     this.latest.end(Exit.fail(error))
     for (const opening of [this.#opening, this.#next]) {
-      if (opening !== undefined) Deferred.doneUnsafe(opening, Exit.void)
+      if (opening !== undefined) Deferred.doneUnsafe(opening, Exit.fail(error))
     }
     this.#fiber?.interruptUnsafe()
+  }
+
+  /** Keeps an alias from showing a process that has lost it, and its followers from seeing the next one that gets it. */
+  endIfAliasRemoved(): void {
+    const { name, sworm } = this.callee
+    const current = this.#parts.resolve(sworm, name)
+    const first = this.#registered ??= current
+    if (first === undefined || first === current) return
+    // neither name is found while the process fails over, or after its end
+    if (current === undefined && this.#parts.resolve(sworm, first) === undefined) return
+    this.end(new CallError({ name, reason: "NotRegistered", detail: "the alias was removed from its process" }))
   }
 
   values(everyMs: number): Stream.Stream<unknown, CallError> {
@@ -224,6 +240,8 @@ class FollowedView {
       >
       const take = (frame: ViewFrame): Effect.Effect<void> =>
         Effect.sync(() => {
+          this.endIfAliasRemoved()
+          if (this.#hasEnded) return
           failures = 0
           this.#lastError = undefined
           this.#take(frame)

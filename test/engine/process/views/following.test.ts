@@ -154,6 +154,18 @@ describe("the stream of a follower", { timeout: TIMEOUT_MS }, () => {
     }
   })
 
+  it("fails without an outdated value if the process has ended before it began", async () => {
+    const cluster = await twoNodes()
+    await allEndOn(cluster, [follow(cluster, "b", "one@a")], 0)
+    cluster.world.network.partition(["a"], ["b"])
+    cluster.begin("a", (games) => games.unregister("one@a"))
+    await cluster.pass(100)
+    const late = follow(cluster, "b", "one@a", { timeout: "1 minute" })
+    await cluster.heal()
+    await cluster.until("it fails", () => late.end() !== undefined)
+    assert.deepStrictEqual(late.turns, [])
+  })
+
   it("fails if the view doesn't fit its schema, and the process goes on", async () => {
     const cluster = await twoNodes()
     const followers = ["a", "b"].map((id) => follow(cluster, id, "one@a"))

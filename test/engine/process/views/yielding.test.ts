@@ -65,7 +65,12 @@ describe("a follower that yields", () => {
           onEnd(() => open--)
           return Stream.concat(Stream.make({ all: 1 }), Stream.never)
         })
-        const views = new FollowedViews({ nowMs: () => 0, fork: Effect.runFork, open: () => Effect.succeed(frames) })
+        const views = new FollowedViews({
+          nowMs: () => 0,
+          fork: Effect.runFork,
+          resolve: (_, name) => name,
+          open: () => Effect.succeed(frames)
+        })
         const stream = views.follow({ sworm: "games", name: "one", timeoutMs: 1000 }, Turn, 20).values
         return { stream, then: (interrupt) => interrupt(), isRight: () => open === 0 }
       })
