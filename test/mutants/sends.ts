@@ -178,6 +178,13 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     test: [sends, "after seven deaths"]
   },
   {
+    id: "send-starves",
+    what: "a delivery never waits long enough for a mailbox that calls keep busy",
+    rule: "sends: return",
+    edits: edit(lane, "return this.trouble !== undefined", "return false"),
+    test: ["test/engine/storage/sends/backlog.test.ts", "has a backlog"]
+  },
+  {
     id: "send-dies-unseen",
     what: "a send whose handler dies after the timeout of its delivery never comes back",
     rule: "sends: return",

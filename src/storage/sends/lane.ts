@@ -77,6 +77,10 @@ export class SendLane {
       `is pending: ${attempts.why}`
   }
 
+  get #isLate(): boolean {
+    return this.trouble !== undefined
+  }
+
   /** Why the last attempt with this send has failed. */
   whyPending(send: Rules.SendId): string | undefined {
     return this.#attempts !== undefined && Rules.isSameSend(this.#attempts.send, send) ? this.#attempts.why : undefined
@@ -139,7 +143,7 @@ export class SendLane {
       proof: this.#proof ?? (continuity === undefined ? undefined : { continuity, ticket: undefined }),
       isLastTry: attempts.deaths >= MAX_TRIES - 1
     }
-    const called = this.#parts.post.call({ sworm: first.sworm, name: delivery.name }, Deliver, delivery)
+    const called = this.#parts.post.call({ sworm: first.sworm, name: delivery.name }, Deliver, delivery, this.#isLate)
     return Effect.flatMap(called, (reached) => {
       attempts.depth = 0
       switch (reached._tag) {
@@ -241,7 +245,7 @@ export class SendLane {
 
   /** Has the sender do something in a turn. */
   #inTurn<Payload>(message: LedgerMessage<Payload, string | undefined>, payload: Payload): LaneStep {
-    return Effect.map(this.#parts.post.call(this.#outbox.process, message, payload), (reached) => {
+    return Effect.map(this.#parts.post.call(this.#outbox.process, message, payload, this.#isLate), (reached) => {
       if (reached._tag === "Replied") return reached.reply
       return `the sender has not stored its outcome${reached._tag === "Unknown" ? `: ${reached.detail}` : ""}`
     })

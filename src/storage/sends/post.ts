@@ -67,15 +67,18 @@ export class Post {
     return this.#lines.withPermits(keyOf(sworm, name), 1, attempt)
   }
 
+  /** `isLate`: it waits as long as the program's calls do, which could otherwise keep it out of a busy mailbox for ever. */
   call<Payload, Reply>(
     { name, sworm }: SendAddress,
     message: LedgerMessage<Payload, Reply>,
-    payload: Payload
+    payload: Payload,
+    isLate = false
   ): Effect.Effect<Reached<Reply>> {
     const { core, waking } = this.#parts
     // then a name doesn't count as absent while no node hosts its sworm
     waking.declare(sworm)
-    const called = core.parts.dispatch.call({ sworm, name, timeoutMs: DEFAULT_TIMEOUT_MS }, message, payload)
+    const timeoutMs = Math.max(DEFAULT_TIMEOUT_MS, isLate ? core.parts.dispatch.timeoutMs ?? 0 : 0)
+    const called = core.parts.dispatch.call({ sworm, name, timeoutMs }, message, payload)
     return Effect.flatMap(Effect.exit(called), (exit): Effect.Effect<Reached<Reply>> => {
       if (exit._tag === "Success") return Exit.succeed({ _tag: "Replied", reply: exit.value as Reply })
       const [first] = exit.cause.reasons

@@ -78,7 +78,7 @@ export class Senders {
     inquiry.state = "asking"
     this.#asking++
     const query = { series, number, to: { sworm: this.#process.sworm, name: to } }
-    return Effect.map(this.#post.call({ sworm, name }, IsDone, query), (reached) => {
+    return Effect.map(this.#post.call({ sworm, name }, IsDone, query, inquiry.failures > 1), (reached) => {
       this.#asking--
       // a process with pending sends neither ends nor runs on a host without durable names
       const isDone = reached._tag === "Replied" ? reached.reply : reached._tag !== "Unknown"
