@@ -136,7 +136,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         Effect.succeed(candidates.some(({ load, node }) => node === "b" && load === 1)),
         "the load of b"
       )
-      yield* check(history.length === 1 && history[0]!.what.includes(`started on "b"`), "its history")
+      // a registration that has taken over a second is listed before its start
+      const starts = history.filter(({ what }) => what !== "registered")
+      yield* check(starts.length === 1 && starts[0]!.what.includes(`started on "b"`), "its history")
       yield* check(aliveSince! > 0, "since when")
     }
     yield* equal(told[0]!.registrar, told[1]!.registrar, "the registrar, asked from both")
