@@ -54,6 +54,13 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/membership/strict/rules.test.ts", "each start has a higher epoch"]
   },
   {
+    id: "old-tombstone-frees",
+    what: "the tombstone of an earlier registration frees a name that waits for a node",
+    rule: "sleep",
+    edits: edit("src/membership/strict/sections.ts", " || !includesAll(registrations, claim.registrations)", ""),
+    test: ["test/engine/membership/strict/lateTombstones.test.ts", "free a name whose holder"]
+  },
+  {
     id: "epochs-end-early",
     what: "epochs may be only a century above the clock, which a store passes after some million revisions",
     rule: "sleep",

@@ -122,7 +122,7 @@ export class StoreSections implements Contract {
         return [[key, { _tag: "Pass", to: before.successor ?? "", epoch: before.epoch }]]
       }
       if (tombstone === undefined && mine?.claim?.mode !== "live" && mine?.claim?.mode !== "adopted") return []
-      if (tombstone !== undefined && this.#isRegisteredAbove(key, tombstone.epoch)) return []
+      if (tombstone !== undefined && this.#isRegisteredAbove(key, tombstone)) return []
       return [[key, { _tag: "Free" }], ...unaliased([])]
     }
     const aliases = extrasOf(claim).aliases.map((name) => siblingOf(key, name))
@@ -135,13 +135,15 @@ export class StoreSections implements Contract {
 
   /**
    * Whether another node has registered the name anew: a tombstone copied from a dead node may be of an earlier
-   * registration.
+   * registration. During a move or a failover, the later claim is not in the section of the name's holder.
    */
-  #isRegisteredAbove(key: string, epoch: number): boolean {
+  #isRegisteredAbove(key: string, { epoch, registrations }: Tombstone): boolean {
     const record = this.#parts.mirror.names.get(key)?.record
-    if (record?._tag !== "Held" || record.holder === this.replica.own) return false
-    const entry = this.replica.get(record.holder, key) as NameEntry | undefined
-    return (entry?.claim?.epoch ?? 0) > epoch
+    if (record?._tag !== "Held") return false
+    return this.claimsOf(key).some(({ claim, section }) =>
+      section !== this.replica.own && claim.epoch > epoch &&
+      (section === record.holder || !includesAll(registrations, claim.registrations))
+    )
   }
 
   /**
@@ -286,14 +288,17 @@ export class StoreSections implements Contract {
         continue
       }
       const entry = value as NameEntry | undefined
-      const before = (stored.get(key) as NameEntry | undefined)?.claim
+      const inStore = stored.get(key) as NameEntry | undefined
+      const before = inStore?.claim
       const record = this.#parts.mirror.names.get(key)?.record
       const isMine = record?._tag === "Held" && record.holder === own
       const latest = hasLife(entry?.claim) ? before : entry?.claim ?? before
       const claim = isMine ? latest : this.#keptClaim(key, before)
       const isVoid = entry?.tombstone !== undefined && this.#isOutdated(key, entry.tombstone)
-      const tombstone = (isVoid ? stored.get(key) as NameEntry | undefined : entry)?.tombstone
-      this.#accepted.delete(key)
+      const tombstone = (isVoid ? inStore : entry)?.tombstone
+      // a stored tombstone has freed its name already, which may belong to a later registration by now
+      if (inStore !== undefined && before === undefined && !isMine) this.#accepted.set(key, inStore)
+      else this.#accepted.delete(key)
       this.#rewrite(key, claim, tombstone)
     }
   }

@@ -36,6 +36,13 @@ interface Bed {
   readonly endElsewhere: Effect.Effect<unknown, EtcdError>
   /** Writes a tombstone, and returns whether it counts as the end of the name. */
   readonly end: Effect.Effect<boolean>
+  /** Writes the tombstone of an earlier registration. */
+  readonly endEarlier: Effect.Effect<unknown>
+  /** Gives the name to a node, or to none, and lets this node read the store. */
+  readonly pass: (holder: string) => Effect.Effect<void, EtcdError>
+  /** Writes this node's entries again, as with a new lease. */
+  readonly rewrite: Effect.Effect<unknown, EtcdError>
+  readonly isRegistered: Effect.Effect<boolean, EtcdError>
 }
 
 /** A node that knows a claim and the record of the name, and hears of no change since. */
@@ -101,6 +108,16 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
     return {
       memory,
       endElsewhere: other.deleteRange({ key: layout.name(KEY) }),
+      endEarlier: Effect.suspend(() => settled(sections.write(KEY, entry(undefined, tombstone(10, ["r0"]))))),
+      pass: Effect.fnUntraced(function* (to) {
+        yield* other.put(layout.name(KEY), encodeName({ _tag: "Held", holder: to, epoch: 21, isNew: false }))
+        mirror.reset(yield* other.range(layout.watched))
+      }),
+      rewrite: Effect.flatMap(other.range(layout.watched), ({ kvs }) => {
+        sections.rewriteAll(kvs)
+        return settled(replica.version(SELF))
+      }),
+      isRegistered: Effect.map(other.range({ key: layout.name(KEY) }), ({ count }) => count > 0),
       end: Effect.suspend(() => {
         const ended: NameEntry = entry(undefined, tombstone(20, ["r1"]))
         return settled(sections.write(KEY, ended))
@@ -130,5 +147,24 @@ describe("a tombstone for a name", () => {
       yield* TestClock.adjust(100)
       yield* memory.fault(undefined, { client: "own" })
       assert.isTrue(yield* Fiber.join(ended))
+    }))
+})
+
+describe("the tombstone of an earlier registration", () => {
+  it.effect.each([GONE, "", SELF, sectionId("c", 1)])(
+    "doesn't free a name whose holder is '%s'",
+    (holder) =>
+      Effect.gen(function* () {
+        const { endEarlier, isRegistered, pass, rewrite } = yield* open(GONE)
+        yield* Effect.all([pass(holder), endEarlier, rewrite])
+        assert.isTrue(yield* isRegistered)
+      })
+  )
+
+  it.effect("frees nothing with a new lease, even before the later claim is known", () =>
+    Effect.gen(function* () {
+      const { end, isRegistered, pass, rewrite } = yield* open(GONE)
+      yield* Effect.all([end, pass(""), rewrite])
+      assert.isTrue(yield* isRegistered)
     }))
 })
