@@ -6,6 +6,11 @@ import type { Timing, Timings } from "./callLatency.ts"
 import type { OwnEnd } from "./ending.ts"
 import { callError, type Envelope, type Failed } from "./envelope.ts"
 import { exitForCaller } from "./untaken.ts"
+import { repeatWhile } from "../util/loops.ts"
+import { LOOK_MS } from "./ownTurns.ts"
+
+/** How long a reply waits for an end that a move has delayed. */
+const END_AFTER_MOVE_MS = 2000
 
 const FENCED =
   "its node has lost the quorum, or its lease: it is cut off, or was stalled. The call was not executed: repeat it"
@@ -70,9 +75,20 @@ export const answer = (
     process.ending.stop()
     const kept = process.ending.awaitStored()
     if (kept !== undefined) return answerAfter(process, kept, envelope, reply)
+  } else if (process.isStopDue && process.status === "frozen" && process.isFree && process.isAtomic) {
+    if (!process.isDraining) return answerAfter(process, endAfterMove(process), envelope, reply)
   }
   envelope.answer(reply)
 }
+
+/** A move gives up a process that has called `stop`, which then ends here. The `stop` is stored, so the reply holds in any case. */
+const endAfterMove = (process: ReplyingProcess): Effect.Effect<boolean> =>
+  repeatWhile(() => process.isStopDue && process.status !== "closed", () => Effect.sleep(LOOK_MS)).pipe(
+    Effect.andThen(() => process.ending.awaitStored() ?? Effect.void),
+    Effect.timeoutOption(END_AFTER_MOVE_MS),
+    Effect.as(true),
+    Effect.provideContext(process.type.context)
+  )
 
 /** Replies once the end is stored: the caller of a room that closes relies on finding it closed. */
 const answerAfter = (

@@ -484,6 +484,13 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/process/turns/streamFinalizers.test.ts", "its finalizer counts at a leave"]
   },
   {
+    id: "stop-in-move-answered-early",
+    what: "a call that runs stop while a move begins is answered before its name is free",
+    rule: "commits",
+    edits: edit("src/process/replies.ts", "if (!process.isDraining) return", "if (false) return"),
+    test: ["test/engine/storage/lives/stopInMove.test.ts", "the name is free"]
+  },
+  {
     id: "reentrant-change-in-place-stays",
     what: "the waiting handler commits what an interrupted reentrant call has changed in place",
     rule: "commits",

@@ -1,0 +1,24 @@
+// A move freezes a process while the turn that has called `stop` is being stored.
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { TIMEOUT_MS } from "../../support.ts"
+import { backends, NAME, openCarts } from "./carts.ts"
+
+it.each(backends)("the name is free once that call is answered, on %s", async (backend) => {
+  const carts = await openCarts({ backend, hasRun: false, ids: ["a", "b"] })
+  const { Cart, cluster, stores } = carts
+  stores.change({ delay: { minMs: 10, maxMs: 20 } })
+  await carts.register("a", "first")
+  for (const afterMs of [0, 10, 20, 30, 50]) {
+    await cluster.pass(1000)
+    const [holder, other] = carts.sides()
+    const renewed = cluster.begin(
+      holder,
+      (all) => Effect.andThen(all.client(Cart, NAME).Close(), all.register(NAME, Cart, { owner: `${afterMs}` }))
+    )
+    await cluster.pass(afterMs)
+    cluster.moving(NAME, other, holder)
+    assert.strictEqual((await cluster.ended(renewed))._tag, "Success", `after ${afterMs} ms`)
+    assert.strictEqual(await carts.call(other, "Show"), `${afterMs} []`)
+  }
+}, TIMEOUT_MS)
