@@ -3,6 +3,7 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const rules = "test/engine/storage/lives/rules.test.ts"
 const lateEnds = "test/engine/storage/lives/lateEnds.test.ts"
+const lateErasures = "test/engine/storage/lives/lateErasures.test.ts"
 
 export const lifeMutants: ReadonlyArray<Mutant> = [
   {
@@ -106,6 +107,20 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     rule: "lives: 2",
     edits: edit("src/storage/names/lives.ts", "stored.recalled !== undefined", "false"),
     test: [rules, "switches to durable names"]
+  },
+  {
+    id: "erasure-hits-next-registration",
+    what: "the tombstone of a lost node erases the row of the next registration",
+    rule: "H26",
+    edits: edit("src/storage/commit/erasure.ts", "= isOwn ?", "= true ?"),
+    test: [lateErasures, "spares the next registration"]
+  },
+  {
+    id: "state-outlives-entries",
+    what: "a copy writes its state over an end that has erased its entries",
+    rule: "H26",
+    edits: edit("src/storage/commit/rowWriter.ts", "if (isErased &&", "if (false &&"),
+    test: [lateErasures, "No state outlives"]
   },
   {
     id: "life-ends-without-record",

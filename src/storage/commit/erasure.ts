@@ -12,7 +12,7 @@ import type { Core } from "../../node/core.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { union } from "../../protocol/rules/claims.ts"
 import { endedIn } from "../../protocol/rules/durableNames.ts"
-import { areEnded } from "../../protocol/rules/lives.ts"
+import { areEnded, overlap } from "../../protocol/rules/lives.ts"
 import { sectionOfClaim } from "../../protocol/rules/ids.ts"
 import { isErasedBy, type RowEnd } from "../../protocol/rules/rows.ts"
 import { afterAll } from "../../protocol/rules/snapshots.ts"
@@ -57,9 +57,11 @@ export class Erasure {
 
   /** Must be called before the tombstone is written, while this node still lists the process. */
   begin(sworm: string, name: string, { epoch, registrations: named }: RowEnd): void {
-    const { nowMs, processes } = this.#core.parts
-    const snapshots = processes.get(sworm, name)?.snapshots
+    const { names, parts: { nowMs, processes } } = this.#core
     const pending = { sworm, name, epoch, registrations: endedIn(named), isFinal: false, untilMs: nowMs() + GIVE_UP_MS }
+    // the tombstone of a lost node may meet the process of a later registration, whose row must stay
+    const isOwn = overlap(pending.registrations, names.entry(sworm, name)?.claim?.registrations ?? [])
+    const snapshots = isOwn ? processes.get(sworm, name)?.snapshots : undefined
     this.#attempt({ ...pending, base: snapshots?.row.base }, RETRY_MIN_MS)
     if (!this.#rows.isFenced && snapshots?.row.isInDoubt === true) this.#later(pending, SECOND_MS)
   }

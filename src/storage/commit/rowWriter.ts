@@ -255,7 +255,11 @@ export class RowWriter {
     const claim = core.names.claimOf(process)
     if (claim === undefined) return undefined
     const { epoch, registrations } = claim
-    const { included } = snapshots!.row
+    const { base, collections, included } = snapshots!.row
+    // an end has erased the entries, even if later ends have pushed this registration off the row's list
+    const isErased = isEmptyRow(row) && row.head.registrations.length === 0 &&
+      row.head.version > (base?.head.version ?? 0)
+    if (isErased && (collections?.size ?? 0) > 0) return "end"
     const resolution = resolutionOf(core, sharing, process, claim, row)
     const verdict = verdictOn(row, {
       epoch,
