@@ -91,7 +91,7 @@ export interface ProcessOptions {
   readonly idleTimeout?: Duration.Input | undefined
   /**
    * Behaviour when a chain of calls comes back to a process that is waiting for it. `false` (default): the call fails
-   * with `Reentrant`. `true`: it runs at once, between two steps of the waiting handler.
+   * with `Reentrant`. `true`: it runs between two steps of the waiting handler.
    */
   readonly reentrant?: boolean | undefined
   /**

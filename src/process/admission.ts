@@ -75,7 +75,9 @@ const reenter = (process: AdmittingProcess, envelope: Envelope): void => {
   if (isReentrant && process.code.isResident) {
     return process.handlers.beginNested(envelope, process.isAtomic ? process.existing.waits!.allWaiting : undefined)
   }
-  const how = "fork the call, use cast, or declare its type `reentrant`"
+  const how = `fork the call${
+    process.options.reentrant ? ", or use cast" : ", use cast, or declare its type `reentrant`"
+  }`
   envelope.answer(callError(process, "Reentrant", `it waits for its own caller: ${how}`))
 }
 

@@ -20,7 +20,7 @@ import {
   type PendingWrite,
   withWrite
 } from "../protocol/rules/collections.ts"
-import { isAmong } from "../protocol/rules/rows.ts"
+import { isAmong, isBefore } from "../protocol/rules/rows.ts"
 import { bytesIn, queryAfter } from "../model/rows/pages.ts"
 import type { FoundItems, ItemQuery, RangeEntry } from "../model/rows/transactions.ts"
 import { compareUtf8 } from "../util/compareUtf8.ts"
@@ -281,7 +281,8 @@ export class ProcessEntries implements EntryAccess {
     const mayBeAhead = "keys" in query && lastWrite === undefined && isPending(lastWriteOf(this.#process))
     const known = head === undefined || mayBeAhead ? undefined : access.cache.get(head, query)
     return Effect.flatMap(known ? Exit.succeed(known) : this.#readPages(access, query), ({ id, items }) => {
-      if (id === undefined) return OVERTAKEN
+      // a store that has lost commits answers with an earlier one of this copy
+      if (id === undefined || (head !== undefined && isBefore({ id }, head))) return OVERTAKEN
       const isWhole = (id === head?.id && isKeptIn(head.collections)) ||
         (isAmong(cursor.included, { id }) && isKeptIn(this.generations))
       return isWhole ? Exit.succeed(items) : OVERTAKEN

@@ -11,6 +11,7 @@ import type { Engine } from "./engine.ts"
 import type { Core } from "../node/core.ts"
 import { entryOf } from "../node/directory/nameEntries.ts"
 import { countPresent, presentMembers, presentNames, presentRefs } from "../node/directory/presentNames.ts"
+import type { MonitoredProcess } from "../node/directory/watches.ts"
 import { askAsleep } from "./inspection/sleepingNames.ts"
 import { gated, gatedAll } from "../registry/changes.ts"
 
@@ -75,14 +76,16 @@ const find = ({ warming, parts: { directory } }: Core, sworm: string, name: stri
 
 /** Reports a sleeping name as stopped: memory alone takes it for one that is not registered. */
 const monitor = (engine: Engine, sworm: string, name: string): Stream.Stream<MonitorEvent> =>
-  Stream.mapEffect(
-    engine.core.parts.directory.watches.monitor(sworm, name),
-    (event) =>
-      event._tag === "Down" && event.reason === "NotRegistered"
-        ? Effect.map(askAsleep(engine, sworm, name), (found): MonitorEvent =>
-          found === undefined ? event : { ...event, reason: "Stopped", isFinal: false })
-        : Effect.succeed(event)
-  )
+  Stream.suspend(() => {
+    const process: MonitoredProcess = {}
+    return Stream.mapEffect(engine.core.parts.directory.watches.monitor(sworm, name, process), (event) => {
+      if (event._tag !== "Down" || event.reason !== "NotRegistered") return Effect.succeed(event)
+      return Effect.map(askAsleep(engine, sworm, name), (found): MonitorEvent => {
+        if (typeof found === "object") process.name = found.name
+        return found === undefined ? event : { ...event, reason: "Stopped", isFinal: false }
+      })
+    })
+  })
 
 const tables = ({ core, keeper }: Engine): RegistryTables => {
   const { parts: { dispatch, members, sections: { replica }, requests }, names: { tombs } } = core

@@ -123,6 +123,20 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     test: [lateErasures, "No state outlives"]
   },
   {
+    id: "read-of-lost-commit",
+    what: "a state is shown with the entries of a store that has gone back",
+    rule: "stores",
+    edits: edit("src/process/processEntries.ts", "isBefore({ id }, head)", "false"),
+    test: ["test/engine/storage/lives/lostTurns.test.ts", "A read finds a lost entry"]
+  },
+  {
+    id: "alias-ends-unseen",
+    what: "the monitor of an alias misses the end of its sleeping process",
+    rule: "lives",
+    edits: edit("src/node/directory/watches.ts", "process?.name !== slot.name && ", ""),
+    test: ["test/engine/registry/removedAliases.test.ts", "is unregistered in that sleep"]
+  },
+  {
     id: "life-ends-without-record",
     what: "the last transaction of a life leaves out its record",
     rule: "lives: 3",

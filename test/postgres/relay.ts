@@ -36,7 +36,7 @@ export const startRelay = Effect.fnUntraced(function* (url: string) {
       losses++
       target = `${next}`
     },
-    /** Nothing passes from the first request on that has this text. With `bytes`, that request loses only its last bytes. */
+    /** Silences the relay from the first request that has this text. With `bytes`, that request loses only its last bytes. */
     silenceAt: (text: string, bytes = Infinity) => {
       last = text
       missingBytes = bytes

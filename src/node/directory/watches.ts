@@ -19,12 +19,17 @@ export interface NameIndex {
   readonly isGone: (section: SectionId) => boolean
 }
 
+/** The process of a monitored name, until that has ended. The end of a sleeping one shows under none of its aliases. */
+export interface MonitoredProcess {
+  name?: string | undefined
+}
+
 interface Watcher {
   readonly target: WatchTarget
   /** Changed slots that were not reported yet, with the last reported holder. */
   readonly pending: Map<Slot, Held | undefined>
-  /** Whether changes of members concern it, too. */
-  readonly seesMembers: boolean
+  /** Set for a monitor, which changes of members concern, too. */
+  readonly process: MonitoredProcess | undefined
   resume: (() => void) | undefined
 }
 
@@ -40,7 +45,8 @@ export class Watches {
     const watchers = this.#watchers.get(slot.sworm)
     if (watchers === undefined) return
     for (const watcher of watchers) {
-      if (!matches(watcher.target, slot, before) && !matches(watcher.target, slot, slot.top)) continue
+      const { process, target } = watcher
+      if (process?.name !== slot.name && !matches(target, slot, before) && !matches(target, slot, slot.top)) continue
       if (!watcher.pending.has(slot)) watcher.pending.set(slot, before)
       watcher.resume?.()
     }
@@ -57,7 +63,7 @@ export class Watches {
     const watchers = this.#watchers.get(sworm)
     if (watchers === undefined) return undefined
     return (name) => {
-      for (const { target } of watchers) if (isIn(target, name)) return true
+      for (const { process, target } of watchers) if (isIn(target, name) || process?.name === name) return true
       return false
     }
   }
@@ -65,7 +71,7 @@ export class Watches {
   /** Checks all watchers: the holder of a name may have died or come back. */
   membersChanged(): void {
     for (const watchers of this.#watchers.values()) {
-      for (const watcher of watchers) if (watcher.seesMembers) watcher.resume?.()
+      for (const watcher of watchers) if (watcher.process !== undefined) watcher.resume?.()
     }
   }
 
@@ -73,11 +79,11 @@ export class Watches {
   #stream<A>(
     sworm: string,
     target: WatchTarget,
-    seesMembers: boolean,
+    process: MonitoredProcess | undefined,
     begin: (watcher: Watcher) => { readonly first: A; readonly next: () => ReadonlyArray<A> }
   ): Stream.Stream<A> {
     return Stream.unwrap(Effect.gen({ self: this }, function* () {
-      const watcher: Watcher = { target, pending: new Map(), seesMembers, resume: undefined }
+      const watcher: Watcher = { target, pending: new Map(), process, resume: undefined }
       // reads the state and subscribes in one step, so that no change is missed
       const subscribe = Effect.sync(() => {
         this.#watchers.set(sworm, (this.#watchers.get(sworm) ?? new Set<Watcher>()).add(watcher))
@@ -104,7 +110,7 @@ export class Watches {
   }
 
   watch(sworm: string, target: WatchTarget): Stream.Stream<WatchEvent> {
-    return this.#stream<WatchEvent>(sworm, target, false, (watcher) => {
+    return this.#stream<WatchEvent>(sworm, target, undefined, (watcher) => {
       const entries = [...this.#names.slots(sworm)].flatMap((slot) =>
         slot.top !== undefined && matches(target, slot, slot.top) ? [entryOf(slot, slot.top)] : []
       )
@@ -122,12 +128,14 @@ export class Watches {
     return isEmpty && endReason === undefined && this.#names.isStored(sworm)
   }
 
-  monitor(sworm: string, name: string): Stream.Stream<MonitorEvent> {
-    return this.#stream<MonitorEvent>(sworm, { name }, true, (watcher) => {
-      let last = this.#stateOf(sworm, name, undefined)
+  monitor(sworm: string, name: string, process: MonitoredProcess): Stream.Stream<MonitorEvent> {
+    return this.#stream<MonitorEvent>(sworm, { name }, process, (watcher) => {
+      let last = this.#stateOf(sworm, name, undefined, undefined)
+      process.name = last.up?.ref.name
       const next = (): ReadonlyArray<MonitorEvent> => {
         watcher.pending.clear()
-        const now = this.#stateOf(sworm, name, last)
+        const now = this.#stateOf(sworm, name, last, process.name)
+        if (now.up !== undefined || (now.isFinal && now.reason !== "NotRegistered")) process.name = now.up?.ref.name
         const events = transitions(last, now)
         last = now.up !== undefined ? now : { ...now, was: last.up ?? last.was }
         return events
@@ -136,7 +144,7 @@ export class Watches {
     })
   }
 
-  #stateOf(sworm: string, name: string, last: MonitorState | undefined): MonitorState {
+  #stateOf(sworm: string, name: string, last: MonitorState | undefined, known: string | undefined): MonitorState {
     const slot = this.#names.resolve(sworm, name)
     const top = slot?.top
     const before = last?.up ?? last?.was
@@ -150,9 +158,10 @@ export class Watches {
     if (slot?.view.claims[0] !== undefined) return down("Stopped", false)
     const ended = slot?.view.endReason
     if (ended !== undefined) return down(ended, true)
-    if (before !== undefined && this.#names.isStored(sworm)) {
+    const ownName = known ?? before?.ref.name
+    if (ownName !== undefined && this.#names.isStored(sworm)) {
       // an alias leaves no tombstone: only the name of its process tells a sleep from an end
-      const own = this.#names.resolve(sworm, before.ref.name)?.view
+      const own = this.#names.resolve(sworm, ownName)?.view
       const reason = own?.claims[0] === undefined ? own?.endReason : "Unregistered"
       if (reason !== undefined) return down(reason, true)
       if (last?.isFinal === false) return down("Stopped", false)

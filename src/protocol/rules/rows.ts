@@ -77,6 +77,12 @@ export const isAmong = (ranges: ReadonlyArray<CommitRange>, head: Pick<RowHead, 
   return ranges.some(([one, first, last]) => one === writer && first <= seq && seq <= last)
 }
 
+/** Whether both commits are of one writer, in this order. */
+export const isBefore = (a: Pick<RowHead, "id">, b: Pick<RowHead, "id">): boolean => {
+  const [writer, seq] = commitOf(b)
+  return isAmong([[writer, 0, seq - 1]], a)
+}
+
 /** The condition of the next commit. */
 export interface Precondition {
   /** The id of the row that was read; empty if there was none. */

@@ -1,4 +1,4 @@
-// What has begun under an alias stays with its process when the alias is removed, or passes to another.
+// Calls, followers and monitors of an alias stay with its process when the alias is removed, or passes to another.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { Handoff } from "@sworm/sworm"
@@ -82,6 +82,19 @@ describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
       assert.strictEqual(seen.at(-1), "final")
     }
   )
+
+  describe.each(["before", "during"])("with a monitor from %s its sleep", (since) => {
+    it.each(["card", "ada@a"])("is down for good once %s is unregistered in that sleep", async (ended) => {
+      const { asleep, cluster, monitor, run } = await open(backend)
+      if (since === "during") await asleep()
+      const seen = await monitor()
+      await asleep()
+      assert.strictEqual(seen.at(-1), "Down")
+      await run((desks) => desks.unregister(ended))
+      await cluster.pass(2000)
+      assert.strictEqual(seen.at(-1), "final")
+    })
+  })
 })
 
 describe("a call by an alias whose node is lost", () => {

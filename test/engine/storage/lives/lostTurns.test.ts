@@ -1,4 +1,4 @@
-// One case of `lostTurns.long.test.ts` for each place in which a node could remember a lost turn.
+// This file has one case of `lostTurns.long.test.ts` for each place in which a node could remember a lost turn.
 import { it } from "@effect/vitest"
 import { assertForgotten } from "./lostTurns.ts"
 
@@ -6,3 +6,4 @@ it("A returning node forgets a lost timer", () => assertForgotten("a timer", "al
 it("A returning node forgets a lost end", () => assertForgotten("an end without a life", "all stay"))
 it("A node forgets the lost writes of a dead one", () => assertForgotten("a second life", "the holder dies"))
 it("A running process that goes back to its row forgets a lost timer", () => assertForgotten("a timer", "unnoticed"))
+it("A read finds a lost entry before the next commit", () => assertForgotten("a note with an entry", "found by a read"))

@@ -72,6 +72,7 @@ export const lostTurns = {
   "a cancelled timer": (bank) => ada(bank).Cancel(),
   "a keyed answer": (bank) => ada(bank).NoteOnce({ text: "once" }),
   "an entry": (bank) => ada(bank).Enter({ text: "lost" }),
+  "a note with an entry": (bank) => Effect.andThen(ada(bank).Note({ text: "lost" }), ada(bank).Enter({ text: "lost" })),
   "a send": (bank) => ada(bank).Send(),
   "a stop": (bank) => ada(bank).Stop(),
   "an end": (bank) => bank.unregister(ADA),
@@ -96,8 +97,8 @@ const everything = Effect.gen(function* () {
   })
 })
 
-/** What happens besides the loss. `"unnoticed"`: the nodes keep their leases. */
-export type Failover = "all stay" | "the holder dies" | "the holder has restarted" | "unnoticed"
+/** The course of a failover. In the last two, the nodes keep their leases. */
+export type Failover = "all stay" | "the holder dies" | "the holder has restarted" | "unnoticed" | "found by a read"
 
 export const assertForgotten = async (turn: keyof typeof lostTurns, failover: Failover): Promise<void> => {
   const { form, pass, run, world } = makeWorld<Bank | Memory.Services, unknown>({
@@ -137,6 +138,10 @@ export const assertForgotten = async (turn: keyof typeof lostTurns, failover: Fa
     standby.promoteAtOnce()
     // a process finds the loss by its next commit
     await take((bank) => Effect.ignore(ada(bank).Enter({ text: "ada" })))
+  } else if (failover === "found by a read") {
+    standby.promoteAtOnce()
+    const shown = await run("b", Effect.flatMap(Bank, (bank) => Effect.orElseSucceed(ada(bank).Get(), () => [])))
+    assert.notInclude(shown, "lost")
   } else await standby.promote()
   await pass(TIMER_MS + 6000)
   for (const { id } of world.running) {
