@@ -10,7 +10,8 @@ const suites = ["quick", "long", "always", "cases", "shared", "whole"] as const
 
 /**
  * - `quick`, which has no mark: in `npm test`. No server, and no timeout that a busy machine could reach.
- * - `long`: in memory and in virtual time like those, but left to CI for their processor time.
+ * - `long`: in memory and in virtual time like those, but left to CI for their processor time. `npm test` has their tests
+ *   that catch a mutant.
  * - `always`: in real time, with each run of CI.
  * - `cases`: conformance in real time; each run of CI has a share of the cases of each file.
  * - `shared`: in real time; each run of CI has a share of these files.
@@ -33,9 +34,9 @@ export const isInMemory = (file: string): boolean => ["quick", "long"].includes(
 export const dependsOnRuntime = (file: string): boolean => marksOf(file).includes("portable")
 
 const bySuite = (a: string, b: string): number =>
-  suites.indexOf(suiteOf(a)) - suites.indexOf(suiteOf(b)) || Number(isLive(a)) - Number(isLive(b))
+  Number(isInMemory(b)) - Number(isInMemory(a)) || suites.indexOf(suiteOf(a)) - suites.indexOf(suiteOf(b))
 
-/** All test files, in the order in which they run. Live files end their suite, when the machine is least busy. */
+/** All test files, in the order in which they run. Live files follow those in memory, when the machine is least busy. */
 export const testFiles = (): ReadonlyArray<string> =>
   readdirSync(fileURLToPath(new URL(".", import.meta.url)), { recursive: true, encoding: "utf8" })
     .filter((path) => path.endsWith(".test.ts"))

@@ -1,7 +1,9 @@
 /** The stages of each test command. Stages run one after the other, so tests in real time have the machine to themselves. */
+import { mutants } from "../../test/mutants/all.ts"
 import { formatShare, isInShare, type Share } from "../../test/support/share.ts"
 import { dependsOnRuntime, isInMemory, type Suite, suiteOf } from "../../test/suites.ts"
 import { type RuntimeName, runtimeNames } from "../runtimes.ts"
+import { patternOf, type Selection } from "./selection.ts"
 
 /** Test files on one runtime. */
 export interface TestStage {
@@ -9,6 +11,7 @@ export interface TestStage {
   readonly runtime: RuntimeName
   readonly files: ReadonlyArray<string>
   readonly share?: Share
+  readonly selection?: Selection
 }
 
 /** A script whose last line is `N passed, N failed`. */
@@ -46,10 +49,21 @@ const fixedSeeds: ReadonlyArray<ScriptStage> = [
   ...["1", "41", "81"].map((from) => simulation(`lives from seed ${from}`, "--lives", "--seeds", "40", "--from", from))
 ]
 
-/** `npm test`. */
-export const quickPlan = (files: Files): ReadonlyArray<Stage> => [
-  { title: "quick tests", runtime: "node", files: of(files, "quick") }
-]
+/** `npm test`: the quick files, and those tests of the long ones that catch a mutant. */
+export const quickPlan = (files: Files): ReadonlyArray<TestStage> => {
+  const selection = Object.fromEntries(
+    of(files, "long").flatMap((file) => {
+      const titles = mutants.flatMap(({ test }) => test?.[0] === file ? test[1] : [])
+      return titles.length === 0 ? [] : [[file, patternOf(titles)]]
+    })
+  )
+  return [{
+    title: "quick tests",
+    runtime: "node",
+    files: [...of(files, "quick"), ...Object.keys(selection)],
+    selection
+  }]
+}
 
 /** The stages of `.ci/run` after `npm test`. `firstSeed` and `share` change with the commit; `touched` files replace Node's share. */
 export const ciPlan = (files: Files, share: Share, firstSeed: number, touched: Files = []): ReadonlyArray<Stage> => {
@@ -117,7 +131,7 @@ export const withoutNode = (plan: ReadonlyArray<Stage>, substitute: RuntimeName)
 
 const reasons: Readonly<Record<Suite, string>> = {
   quick: 'in "npm test"',
-  long: 'for their processor time: in ".ci/run" and "npm run test:all"',
+  long: 'for their processor time, except tests that catch a mutant: in ".ci/run" and "npm run test:all"',
   always: 'in real time: in ".ci/run" and "npm run test:all"',
   cases: 'in real time: in ".ci/run" and "npm run test:all"',
   shared: 'in real time: in "npm run test:all", and some with each commit in ".ci/run"',
@@ -128,7 +142,9 @@ const reasons: Readonly<Record<Suite, string>> = {
 export const leftOutBy = (plan: ReadonlyArray<Stage>, files: Files): ReadonlyArray<string> =>
   files.flatMap((file) => {
     const runtimes = new Set(
-      plan.flatMap((stage) => "files" in stage && stage.files.includes(file) ? stage.runtime : [])
+      plan.flatMap((stage) =>
+        "files" in stage && stage.files.includes(file) && stage.selection?.[file] === undefined ? stage.runtime : []
+      )
     )
     if (runtimes.size === 0) return [reasons[suiteOf(file)]]
     if (runtimes.size === runtimeNames.length) return []

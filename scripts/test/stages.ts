@@ -37,7 +37,12 @@ const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Pr
   ])
   const { code } = await run(runtime.command, stage.runtime === "bun" ? ["--bun", ...args] : args, {
     timeout: LIMIT_MS,
-    env: { ...caches, SWORM_RESULT: file, SWORM_SHARE: formatShare(stage.share ?? ALL) }
+    env: {
+      ...caches,
+      SWORM_RESULT: file,
+      SWORM_SHARE: formatShare(stage.share ?? ALL),
+      SWORM_SELECTION: JSON.stringify(stage.selection ?? {})
+    }
   })
   if (!existsSync(file)) return failed("vitest ended without a result")
   const result = JSON.parse(readFileSync(file, "utf8")) as Result

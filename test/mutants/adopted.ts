@@ -3,7 +3,7 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const adopting = "src/registry/adopting.ts"
 const returning = "src/supervisor/returning.ts"
-const scopes = "test/engine/registry/adoptedScopes.test.ts"
+const scopes = "test/engine/registry/adoptedScopes.long.test.ts"
 
 export const adoptedMutants: ReadonlyArray<Mutant> = [
   {

@@ -107,7 +107,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     rule: "H21",
     edits: edit("src/messaging/calls/receiver.ts", "    if (this.inbox.addCopy(caller, frame)) return\n", ""),
     test: [
-      "test/engine/messaging/refusals.test.ts",
+      "test/engine/messaging/refusals.long.test.ts",
       "[H21] calls that were refused after the node stood still aren't executed, though their callers had sent them again"
     ]
   },
@@ -130,7 +130,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a caller that a reply resumes overtakes the mailbox",
     rule: "order of messages",
     edits: edit("src/process/admission.ts", "!isStackDeep() && waiting === 0", "!isStackDeep()"),
-    test: ["test/engine/process/fairness.test.ts", "take turns"]
+    test: ["test/engine/process/fairness.long.test.ts", "take turns"]
   },
   {
     id: "context-of-last-caller",

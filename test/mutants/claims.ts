@@ -188,7 +188,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "(member.boot > boot || (",
       "((member.boot >= boot && isGone(member.status)) || ("
     ),
-    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H8]"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H8]"]
   },
   {
     id: "released-erased-at-once",
@@ -230,7 +230,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "Math.max(this.#parts.directory.view(sworm, name).highestEpoch, this.#parts.sections.floor) + 1",
       "this.#parts.directory.view(sworm, name).highestEpoch + 1"
     ),
-    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H5]"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H5]"]
   },
   {
     id: "below-the-ended-shown",
@@ -249,7 +249,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "H20",
     edits: edit(fence, "if (!Quorum.usesQuorum(hosted)) return true", "if (hosted !== undefined) return true"),
     seeds: [15],
-    test: ["test/engine/node/placement/majority.test.ts", "[D3]"]
+    test: ["test/engine/node/placement/majority.long.test.ts", "[D3]"]
   },
   {
     id: "minority-runs-on",
@@ -307,7 +307,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "this.#mayTakeOver = true"
     ),
     test: [
-      "test/engine/registry/acknowledgedIsKept.test.ts",
+      "test/engine/registry/acknowledgedIsKept.long.test.ts",
       "[H13] takes over nothing from another dead node before it knows who has done so"
     ]
   },

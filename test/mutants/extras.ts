@@ -106,7 +106,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     rule: "streams",
     edits: edit(streams, "    if (index === inbound.received) {\n", "    if (index >= inbound.received) {\n"),
     seeds: [6],
-    test: ["test/engine/messaging/streams.test.ts", "over a network that reorders frames"]
+    test: ["test/engine/messaging/streams.long.test.ts", "over a network that reorders frames"]
   },
   {
     id: "chunks-not-repeated",
@@ -118,7 +118,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
       "        if (out.resendAtMs > now || now > 0) continue\n"
     ),
     seeds: [27],
-    test: ["test/engine/messaging/streams.test.ts", "over a network that loses half of the frames"]
+    test: ["test/engine/messaging/streams.long.test.ts", "over a network that loses half of the frames"]
   },
   {
     id: "streams-not-stopped",

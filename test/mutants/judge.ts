@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process"
 import { readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { toolRuntime } from "../../scripts/run.ts"
+import { patternOf } from "../../scripts/test/selection.ts"
 import { apply, type Copy, copyOf, restore, whyNot } from "./copy.ts"
 import { type Mutant, shapeOf } from "./mutant.ts"
 import type { Probed } from "./probe.ts"
@@ -71,11 +72,10 @@ const REPORT = ".mutant-report.json"
  * A file that can't be loaded has no tests, and catches nothing.
  */
 const testIn = async (folder: string, file: string, titles: ReadonlyArray<string>): Promise<Tested | undefined> => {
-  const pattern = titles.map((title) => title.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")).join("|")
   const reporters = ["--reporter=json", `--outputFile=${REPORT}`]
   const cache = ["--fsModuleCache", `--fsModuleCachePath=${join(folder, ".compiled")}`]
   rmSync(join(folder, REPORT), { force: true })
-  await runIn(folder, VITEST, ["run", file, "-t", pattern, "--bail=1", ...reporters, ...cache])
+  await runIn(folder, VITEST, ["run", file, "-t", patternOf(titles), "--bail=1", ...reporters, ...cache])
   let report: Report | undefined
   try {
     report = parsed<Report>(readFileSync(join(folder, REPORT), "utf8"))

@@ -14,7 +14,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (preparedFrom === undefined || isGone(preparedFrom)) return true",
       "if (self !== undefined) return true"
     ),
-    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H7]"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H7]"]
   },
   {
     id: "leave-without-timers",
@@ -45,7 +45,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (source !== undefined && source.successor !== self && source.epoch < 0) {"
     ),
     seeds: [3],
-    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H7]"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H7]"]
   },
   {
     id: "late-offer-waited-for",
@@ -103,7 +103,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
         `if (top.claim.mode === "prepared" && !elsewhere) return undefined`
       )
     ],
-    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H7]"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H7]"]
   },
   {
     id: "resume-below-prepared",
@@ -220,7 +220,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "Effect.sync(() => process?.freezeNow())"
     ),
     test: [
-      "test/engine/supervisor/settledTogether.test.ts",
+      "test/engine/supervisor/settledTogether.long.test.ts",
       "are merged after their current messages, with the changes that these make"
     ]
   },
@@ -229,7 +229,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a superseded copy that handles a message delays those that are sent with it",
     rule: "R7",
     edits: edit("src/supervisor/conflict.ts", " || !process.freezesAtOnce", ""),
-    test: ["test/engine/supervisor/settledTogether.test.ts", "are merged without waiting for one that is busy"]
+    test: ["test/engine/supervisor/settledTogether.long.test.ts", "are merged without waiting for one that is busy"]
   },
   {
     id: "loser-never-closes",
@@ -316,7 +316,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "within one lineage, a copy that has changed nothing replaces one with acknowledged changes",
     rule: "R7",
     edits: edit("src/process/image/merge.ts", "mine.continuity ? isBehind :", "mine.continuity ? false :"),
-    test: ["test/engine/storage/snapshots/fastForward.test.ts", "if the other side has only read it"]
+    test: ["test/engine/storage/snapshots/fastForward.long.test.ts", "if the other side has only read it"]
   },
   {
     id: "fast-forward-over-changes",
@@ -327,20 +327,20 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (isChanged || this.#isChangeDue) this.#changedAt = this.#lastId",
       ""
     ),
-    test: ["test/engine/storage/snapshots/fastForward.test.ts", "has the changes of the other side"]
+    test: ["test/engine/storage/snapshots/fastForward.long.test.ts", "has the changes of the other side"]
   },
   {
     id: "groups-not-merged",
     what: "the surviving copy doesn't take over the other's groups",
     rule: "R7, H28",
     edits: edit(merging, "groups: union(claim.groups, theirs.claim.groups)", "groups: claim.groups"),
-    test: ["test/engine/supervisor/merging.test.ts", "[H28]"]
+    test: ["test/engine/supervisor/merging.long.test.ts", "[H28]"]
   },
   {
     id: "timeout-for-each-sworm",
     what: "each sworm has the whole `shutdownTimeout`",
     rule: "R6",
     edits: edit("src/handoff/leaveBudget.ts", "steps > 0 ? -1 : 1", "1"),
-    test: ["test/engine/handoff/severalSworms.test.ts", "busy handlers"]
+    test: ["test/engine/handoff/severalSworms.long.test.ts", "busy handlers"]
   }
 ]

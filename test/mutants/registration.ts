@@ -13,7 +13,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "  rendezvous(hash32(name), active)?.id",
       "  rendezvous(hash32(name), active) && members.self().id"
     ),
-    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H15]"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H15]"]
   },
   {
     id: "views-not-compared",
@@ -24,7 +24,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "if (!sections.synced || members.view().hash !== viewHash) return again",
       "if (!sections.synced || members.view().hash === undefined) return again"
     ),
-    test: ["test/engine/registry/lateRegistrations.test.ts", "[H15]"]
+    test: ["test/engine/registry/lateRegistrations.long.test.ts", "[H15]"]
   },
   {
     id: "previous-not-asked",
@@ -35,7 +35,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "for (const view of members.previous()) {",
       "for (const view of members.previous().slice(0, 0)) {"
     ),
-    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H15]"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H15]"]
   },
   {
     id: "refusal-of-the-uninformed",
@@ -57,7 +57,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "|| hasRoom(choice, first.id)) return first",
       ") return first\n    if (first !== undefined) return first"
     ),
-    test: ["test/engine/node/placement/fullNodes.test.ts", "when a node is lost"]
+    test: ["test/engine/node/placement/fullNodes.long.test.ts", "when a node is lost"]
   },
   {
     id: "not-reserved",
@@ -68,7 +68,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "if (reserved !== undefined) return this.#afterReserved(",
       "if (reserved !== undefined && reserved.reg === reg) return this.#afterReserved("
     ),
-    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "of two registrations at once"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "of two registrations at once"]
   },
   {
     id: "reserved-too-short",
@@ -79,7 +79,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "      if (made === AGAIN) return again\n",
       "      if (made === AGAIN) return again\n      if (made.version > 0) return Exit.succeed(made)\n"
     ),
-    test: ["test/engine/registry/lateRegistrations.test.ts", "[H14]"]
+    test: ["test/engine/registry/lateRegistrations.long.test.ts", "[H14]"]
   },
   {
     id: "retried-as-another",
@@ -91,7 +91,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "first ?? this.#attempt({ ...wanted, reg: `${++this.#lastSeq}${wanted.reg}` }, undefined)"
     ),
     seeds: [63],
-    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H12]"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H12]"]
   },
   {
     id: "ended-registered-again",
@@ -102,7 +102,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "  if (view.tombed.includes(reg)) return Exit.fail(new Unregistered({ sworm, name }))\n",
       ""
     ),
-    test: ["test/engine/registry/lateRegistrations.test.ts", "[H12]"]
+    test: ["test/engine/registry/lateRegistrations.long.test.ts", "[H12]"]
   },
   {
     id: "refusal-believed",
@@ -114,7 +114,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "if (asked.size >= 0 ||"
     ),
     test: [
-      "test/engine/registry/lostAnswers.test.ts",
+      "test/engine/registry/lostAnswers.long.test.ts",
       "[H12] isn't refused because of an earlier registration whose end its caller can't learn of"
     ]
   },
@@ -127,7 +127,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "this.#storedTo = others.length === 0 ? Infinity : 0",
       "this.#storedTo = others.length >= 0 ? Infinity : 0"
     ),
-    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "an acknowledged change"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "an acknowledged change"]
   },
   {
     id: "unregister-without-tomb",
@@ -139,7 +139,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "return { claim: undefined, tombstone: epoch < 0 ? { registrations: [], epoch, reason } : tombstone }"
     ),
     seeds: [1],
-    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H2]"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H2]"]
   },
   {
     id: "tomb-names-top-only",
@@ -172,7 +172,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "ends.writeTombstone(sworm, name, how, { claim: claim ?? own, isStored })",
       "    core.parts.sections.write(`n${sworm}\\n${name}`, undefined)\n"
     ),
-    test: ["test/engine/registry/acknowledgedIsKept.test.ts", "[H26]"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H26]"]
   },
   {
     id: "caller-not-caught-up",

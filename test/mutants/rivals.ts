@@ -1,7 +1,7 @@
 /** Faults in the meeting of a copy with one that has started on the other side of a split. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const bothRegister = "test/engine/process/turns/bothRegister.test.ts"
+const bothRegister = "test/engine/process/turns/bothRegister.long.test.ts"
 const secondCluster = "test/engine/process/turns/secondCluster.test.ts"
 
 export const rivalMutants: ReadonlyArray<Mutant> = [

@@ -5,8 +5,8 @@ const table = "src/protocol/rules/snapshots.ts"
 const when = "src/process/processSnapshots.ts"
 const where = "src/storage/snapshots/replication.ts"
 const recall = "src/storage/snapshots/recall.ts"
-const catchUp = "test/engine/storage/snapshots/outdatedState.test.ts"
-const tests = "test/engine/storage/snapshots/snapshots.test.ts"
+const catchUp = "test/engine/storage/snapshots/outdatedState.long.test.ts"
+const tests = "test/engine/storage/snapshots/snapshots.long.test.ts"
 
 export const snapshotMutants: ReadonlyArray<Mutant> = [
   {
@@ -67,7 +67,10 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "the choice of replicas ignores members that have changed while a state was being sent",
     rule: "H23",
     edits: edit("src/storage/snapshots/replication.ts", "    this.#compare(process, nodes)\n", ""),
-    test: ["test/engine/storage/snapshots/promises.test.ts", "has one copy with its state after the sides have met"]
+    test: [
+      "test/engine/storage/snapshots/promises.long.test.ts",
+      "has one copy with its state after the sides have met"
+    ]
   },
   {
     id: "ended-comes-back",
@@ -118,7 +121,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       { file: "src/supervisor/reconciler.ts", find: "      else this.#mergeSnapshots(slot)\n", replace: "" },
       { file: "src/storage/snapshots/keptForOthers.ts", find: "        this.#notifySoon(slot)\n", replace: "" }
     ],
-    test: ["test/engine/storage/snapshots/faults.test.ts", "returns"]
+    test: ["test/engine/storage/snapshots/faults.long.test.ts", "returns"]
   },
   {
     id: "nothing-found-is-all",
@@ -132,7 +135,10 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "a node that now runs the name doesn't merge the lost copy's state that it has stored itself",
     rule: "H23, R7",
     edits: edit("src/storage/snapshots/keptForOthers.ts", "? this.#takeIn(sworm, name, unmerged)", "? Effect.void"),
-    test: ["test/engine/storage/snapshots/faults.test.ts", "returns it although it was declared dead when it was asked"]
+    test: [
+      "test/engine/storage/snapshots/faults.long.test.ts",
+      "returns it although it was declared dead when it was asked"
+    ]
   },
   {
     id: "outdated-copy-overwrites",

@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const streamTurn = "src/process/streamTurn.ts"
-const streams = "test/engine/process/turns/streams.test.ts"
+const streams = "test/engine/process/turns/streams.long.test.ts"
 
 export const streamMutants: ReadonlyArray<Mutant> = [
   {

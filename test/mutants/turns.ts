@@ -12,11 +12,11 @@ const ancestry = "src/process/ancestry.ts"
 const timed = "src/process/timers/timetable.ts"
 const recall = "src/storage/snapshots/recall.ts"
 const orders = "test/engine/process/turns/orders.test.ts"
-const atomic = "test/engine/process/turns/atomic.test.ts"
+const atomic = "test/engine/process/turns/atomic.long.test.ts"
 const undone = "test/engine/process/turns/undone.test.ts"
-const outdated = "test/engine/process/turns/outdated.test.ts"
-const failingTimers = "test/engine/process/turns/failingTimers.test.ts"
-const timers = "test/engine/process/turns/timers.test.ts"
+const outdated = "test/engine/process/turns/outdated.long.test.ts"
+const failingTimers = "test/engine/process/turns/failingTimers.long.test.ts"
+const timers = "test/engine/process/turns/timers.long.test.ts"
 
 const withoutUndo = edit(commits, "isUndone: storage.hasStore", "isUndone: false")
 
@@ -26,7 +26,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "setting the same schedule again drops a run that is due",
     rule: "rule 4",
     edits: edit("src/process/timers/timetable.ts", "timer.cron !== undefined &&", "false &&"),
-    test: ["test/engine/process/turns/cron.test.ts", "sets the same schedule"]
+    test: ["test/engine/process/turns/cron.long.test.ts", "sets the same schedule"]
   },
   {
     id: "replaced-payload-fires",
@@ -44,7 +44,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "`dueAt` in `init` misses the timers of the earlier claim",
     rule: "rule 4",
     edits: edit(timed, "claimed.length > 0", "false"),
-    test: ["test/engine/process/turns/cron.test.ts", "is known to init"]
+    test: ["test/engine/process/turns/cron.long.test.ts", "is known to init"]
   },
   {
     id: "read-shows-unstored-timer",
@@ -58,14 +58,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the pause after a refused message delays the next run",
     rule: "rule 4",
     edits: edit("src/process/timers/retries.ts", "pauseMs, nextRunMs(timer, wallMs)", "pauseMs"),
-    test: ["test/engine/process/turns/cron.test.ts", "a schedule of seconds"]
+    test: ["test/engine/process/turns/cron.long.test.ts", "a schedule of seconds"]
   },
   {
     id: "cron-pauses-past-run",
     what: "the pause after a failed run delays the next one",
     rule: "rule 4",
     edits: edit("src/process/timers/retries.ts", "one.untilMs, nextRunMs(timer, wallMs)", "one.untilMs"),
-    test: ["test/engine/process/turns/cron.test.ts", "skips no run"]
+    test: ["test/engine/process/turns/cron.long.test.ts", "skips no run"]
   },
   {
     id: "starts-without-store",
@@ -234,7 +234,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a copy is refused for ever by the snapshot of a rival that is lost",
     rule: "rule 5",
     edits: edit("src/storage/commit/rowWriter.ts", "outdated.refusedByRow(process, row)", ""),
-    test: ["test/engine/process/turns/outdated.test.ts", "goes on from the rival's stored state"]
+    test: ["test/engine/process/turns/outdated.long.test.ts", "goes on from the rival's stored state"]
   },
   {
     id: "unstored-merged",
@@ -330,7 +330,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the state of a durable name is removed before its end is stored",
     rule: "rule 1",
     edits: edit("src/storage/commit/erasure.ts", "return isFinal ?", "return true ?"),
-    test: ["test/engine/process/turns/halfEnded.test.ts", "the store of names is away"]
+    test: ["test/engine/process/turns/halfEnded.long.test.ts", "the store of names is away"]
   },
   {
     id: "half-turn-stored",
@@ -359,14 +359,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a call is answered from a replica's snapshot before the store has that",
     rule: "rule 3",
     edits: edit("src/messaging/calls/delivery.ts", "if (this.#unstored.defers(caller, seq)) return", ""),
-    test: ["test/engine/process/turns/atomic.test.ts", "is not given before the store has the change"]
+    test: ["test/engine/process/turns/atomic.long.test.ts", "is not given before the store has the change"]
   },
   {
     id: "outdated-for-ever",
     what: "an outdated copy waits for a side that is lost",
     rule: "rule 5",
     edits: edit("src/supervisor/outdatedCopies.ts", "if (snapshot === quiet?.snapshot) return true", ""),
-    test: ["test/engine/process/turns/ordered.test.ts", "goes on from the store if the other side is lost"]
+    test: ["test/engine/process/turns/ordered.long.test.ts", "goes on from the store if the other side is lost"]
   },
   {
     id: "stale-after-merge",
@@ -481,7 +481,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a clean stop drops the changes of a stream's finalizer",
     rule: "rule 2",
     edits: edit("src/process/streamTurn.ts", " && !this.#isAwaited", ""),
-    test: ["test/engine/process/turns/streamFinalizers.test.ts", "its finalizer counts at a leave"]
+    test: ["test/engine/process/turns/streamFinalizers.long.test.ts", "its finalizer counts at a leave"]
   },
   {
     id: "stop-in-move-answered-early",

@@ -2,12 +2,12 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const ownTurns = "test/engine/process/turns/ownTurns.test.ts"
-const cluster = "test/workflow/cluster.test.ts"
+const cluster = "test/workflow/cluster.long.test.ts"
 const compensations = "test/workflow/compensations.test.ts"
 const innocents = "test/workflow/innocents.test.ts"
 const reasons = "test/workflow/reasons.test.ts"
 const timeouts = "test/workflow/timeouts.test.ts"
-const engine = "test/workflow/engine.test.ts"
+const engine = "test/workflow/engine.long.test.ts"
 
 export const workflowMutants: ReadonlyArray<Mutant> = [
   {
@@ -40,7 +40,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
       "this.writeItems(change.items)",
       "this.writeItems([...change.items, ...change.parts])"
     ),
-    test: ["test/engine/storage/commit/rules.test.ts", "writes no part of a log"]
+    test: ["test/engine/storage/commit/rules.long.test.ts", "writes no part of a log"]
   },
   {
     id: "unstored-part-sealed",
