@@ -23,7 +23,8 @@ tests.live("no command prints an address that it gets in place of a file", () =>
     }
   }), timeout_ms)
 
-const PROGRAM = `
+/** A function, since vitest's `import.meta.resolve` throws on Deno, which skips these tests. */
+const program = (): string => `
 import { Effect } from "${import.meta.resolve("effect")}"
 import { env } from "${new URL("../../adapters/discovery/lists.ts", import.meta.url)}"
 const { SWORM_LISTEN, SWORM_PEERS } = process.env
@@ -32,7 +33,7 @@ console.log("listen", SWORM_LISTEN, "peers", SWORM_PEERS, "found", ...await Effe
 /** What a program gets from `sworm run`. Nothing loads its `.env`, and it opens no port. */
 const givenBy = Effect.fnUntraced(function* (env: Record<string, string>, envFile = "") {
   const cwd = dirname(yield* newFile)
-  writeFileSync(join(cwd, "main.mjs"), PROGRAM)
+  writeFileSync(join(cwd, "main.mjs"), program())
   writeFileSync(join(cwd, ".env"), envFile)
   const { said } = yield* swormRun(["main.mjs", "--nodes", "1", "--port", "4300"], "node", { cwd, env })
   yield* waitUntil("it has printed", Effect.sync(() => said().includes(" end")))

@@ -11,6 +11,8 @@ import type { ResolvedGossipOptions } from "../Options.ts"
 import type { Replication } from "../replication/replication.ts"
 
 const STEP_MS = 5
+/** The most that one step counts towards `formDelay`: a node that stalls can't hear from its seeds. */
+const STEP_MAX_MS = 20
 const WARMING_REDIAL_MS = 1000
 const EXCHANGE_MS = 200
 const NEWS_MS = 200
@@ -116,7 +118,9 @@ export const catchUp = Effect.fnUntraced(function* (
       replication.caughtUp()
       break
     }
+    const stepAt = now()
     yield* Effect.sleep(STEP_MS)
+    since += Math.max(0, now() - stepAt - STEP_MAX_MS)
   }
   members.announce({ synced: true })
 })
