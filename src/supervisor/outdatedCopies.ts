@@ -94,6 +94,18 @@ export class OutdatedCopies {
     fork(attempt(0))
   }
 
+  /** Drops a copy with its timers, so that a failover starts it from the store. If its name is locked, the next refusal does that. */
+  drop(process: LocalProcess): void {
+    const { name, sworm } = process
+    const { closings, launcher, names, operations, parts } = this.#core
+    if (!process.isServing || names.claimOf(process) === undefined || operations.isUnderWay(sworm, name)) return
+    parts.owner.part.listTimers(process, [], false)
+    closings.mark(process)
+    names.apply(sworm, name, { _tag: "Release", successor: undefined })
+    launcher.letGo(sworm, name, process)
+    closings.close(process, "Superseded")
+  }
+
   /** The other copy may have no record: its name isn't durable, or it was lost between its writes to the two stores. */
   refusedByRow({ name, sworm }: NamedProcess, row: ProcessRow): void {
     const { authority, members, node, processes } = this.#core.parts

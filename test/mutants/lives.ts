@@ -130,6 +130,13 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/lives/lostTurns.test.ts", "A read finds a lost entry"]
   },
   {
+    id: "state-outlives-first-turns",
+    what: "a state is stored again although the store has lost all its entries",
+    rule: "stores",
+    edits: edit("src/storage/commit/rowWriter.ts", "if (isLost) return", "if (false) return"),
+    test: ["test/engine/storage/lives/lostFirstTurns.long.test.ts", "is dropped after"]
+  },
+  {
     id: "alias-ends-unseen",
     what: "the monitor of an alias misses the end of its sleeping process",
     rule: "lives",

@@ -24,6 +24,7 @@ export interface RefusedCopies {
   has(process: LocalProcess): boolean
   refusedByRow(process: LocalProcess, row: ProcessRow): void
   endedElsewhere(process: LocalProcess): void
+  drop(process: LocalProcess): void
 }
 
 export type RecordWriterParts =

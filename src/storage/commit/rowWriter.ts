@@ -37,6 +37,7 @@ import type { SnapshotParts } from "../snapshots/parts.ts"
 import { commitEnd } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import { orMissing, type Unstored } from "../snapshots/storeRequests.ts"
+import { hasLostAll, noteSetback, startOver } from "./lostWrites.ts"
 import type { RecordWriter, RefusedCopies } from "./recordWriter.ts"
 import { resolutionOf } from "./resolution.ts"
 import { divide, withdrawBlocks } from "./rowItems.ts"
@@ -195,10 +196,11 @@ export class RowWriter {
     const before = cursor.base
     const over = cursor.fence > 0 ? aboveEpoch(before?.over ?? preconditionAfter(NO_HEAD), cursor.fence) : before?.over
     const row = yield* orMissing(rows.read(process, over))
-    if (row !== undefined && before !== undefined && cursor.base === before) this.#noteSetback(process, before, row)
+    if (row !== undefined && before !== undefined && cursor.base === before) noteSetback(core, process, before, row)
     const isUnchanged = before?.over.id === (row?.head.id ?? "")
     if (taken !== undefined && !isUnchanged) yield* withdrawBlocks(rows, process, taken, row)
     const verdict = yield* row === undefined ? this.#verdictOnMissing(process) : this.#verdictOn(process, row)
+    const isLost = verdict === "replace" && taken !== undefined && (yield* hasLostAll(this.#parts, process, row))
     const claim = core.names.claimOf(process)
     if (verdict === undefined || claim === undefined || cursor.base !== before || taken?.isVoid() === true) {
       return FAILED
@@ -209,6 +211,7 @@ export class RowWriter {
     cursor.fence = isRace && row.holder !== core.parts.node.section ? fenceAgainst(row) : 0
     if (row === undefined || verdict === "replace") {
       const base = rows.baseOf(process, row, over)
+      if (isLost) return yield* Effect.as(startOver(this.#parts, process, claim, base), SUPERSEDED)
       const isNews = row !== undefined && !isUnchanged && (isAmendment(row.head) || !cursor.includes(row.head))
       if (isNews && sharing.isCached(process)) this.#adopt(process, claim, row)
       return void cursor.advance(isUnchanged ? { ...before, over: base.over } : base)
@@ -227,16 +230,6 @@ export class RowWriter {
     if (verdict !== "end" && cursor.orders.length > 0) yield* this.#amend(process, claim, row)
     return SUPERSEDED
   })
-
-  /** A store that has lost commits gets the image again. Their entries are gone, so a process with collections goes back, too. */
-  #noteSetback({ name, snapshots, sworm }: LocalProcess, { head }: RowBase, row: ProcessRow): void {
-    if (row.head.version === 0 || row.head.version >= head.version || !isOfRegistration(row, head.registrations)) return
-    const text =
-      `The snapshot store has lost writes of "${name}" of "${sworm}" that it had confirmed, as after a restore or ` +
-      "the failover to a replica that lags. Stop all nodes before a restore, and replicate the database synchronously"
-    this.#parts.core.reports.warn(text, "lost writes")
-    if (head.collections.size > 0) snapshots!.row.voidCommits()
-  }
 
   /** A life has a row from its beginning. If that is gone, the record tells whether it was lost, or deleted after the end. */
   #verdictOnMissing(process: LocalProcess): Effect.Effect<"replace" | undefined> {

@@ -37,6 +37,7 @@ export const standbyOf = ({ stores, timeline }: Pick<Simulation.World<never>, "s
     else if (arrival.method === "txn" || arrival.method === "revoke") state.lostRevisions++
   })
   return {
+    stores: standby,
     connect: (machine: Machine, primary: Simulation.NodeStores): void => {
       const [other, transactions] = [standby.of(machine), transactionsOf(primary.snapshots)!]
       const partsOf = ({ names, snapshots }: Simulation.NodeStores) =>
@@ -56,6 +57,8 @@ export const standbyOf = ({ stores, timeline }: Pick<Simulation.World<never>, "s
       await timeline.pass(timeline.nowMs + 6000)
       state.hasRows = state.hasBackend = true
     },
+    /** Takes over the stores of a cluster whose backend is another database. */
+    promoteStores: (): void => void (state.hasRows = true),
     /** Takes over unnoticed, which is possible only if the backend has lost nothing. */
     promoteAtOnce: (): void => {
       if (state.lostRevisions > 0) throw new Error("the backend has changed while the standby lagged")
