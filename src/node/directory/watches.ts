@@ -134,6 +134,8 @@ export class Watches {
       process.name = last.up?.ref.name
       const next = (): ReadonlyArray<MonitorEvent> => {
         watcher.pending.clear()
+        // the store has shown that it sleeps, and that was reported
+        if (process.name !== undefined && last.isFinal) last = { ...last, reason: "Stopped", isFinal: false }
         const now = this.#stateOf(sworm, name, last, process.name)
         if (now.up !== undefined || (now.isFinal && now.reason !== "NotRegistered")) process.name = now.up?.ref.name
         const events = transitions(last, now)

@@ -84,6 +84,15 @@ describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
   )
 
   describe.each(["before", "during"])("with a monitor from %s its sleep", (since) => {
+    it("is reported as down once for each sleep", async () => {
+      const { asleep, monitor, run } = await open(backend)
+      if (since === "during") await asleep()
+      const seen = await monitor()
+      await asleep()
+      await run((desks) => desks.join("staff", "card"))
+      assert.deepStrictEqual(seen, since === "during" ? ["Down", "Up"] : ["Up", "Down", "Up"])
+    })
+
     it.each(["card", "ada@a"])("is down for good once %s is unregistered in that sleep", async (ended) => {
       const { asleep, cluster, monitor, run } = await open(backend)
       if (since === "during") await asleep()
