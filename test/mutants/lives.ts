@@ -134,7 +134,21 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a state is stored again although the store has lost all its entries",
     rule: "stores",
     edits: edit("src/storage/commit/rowWriter.ts", "if (isLost) return", "if (false) return"),
-    test: ["test/engine/storage/lives/lostFirstTurns.long.test.ts", "is dropped after"]
+    test: ["test/engine/storage/lives/lostEntries.long.test.ts", "a loss is found although"]
+  },
+  {
+    id: "move-forgets-version",
+    what: "the target of a move stores its state over a row that has gone back",
+    rule: "stores",
+    edits: edit("src/model/rows/rowCursor.ts", "moved?.version ?? 0", "0"),
+    test: ["test/engine/storage/lives/lostEntries.long.test.ts", "the target of a move finds"]
+  },
+  {
+    id: "refused-sleep-loops",
+    what: "an idle copy that its row refuses never takes that row",
+    rule: "stores",
+    edits: edit("src/storage/names/leavingMemory.ts", "kept === SUPERSEDED &&", "false &&"),
+    test: ["test/engine/storage/lives/lostEntries.long.test.ts", "An idle process that has lost"]
   },
   {
     id: "alias-ends-unseen",

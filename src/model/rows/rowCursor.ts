@@ -37,6 +37,7 @@ export interface MovedCursor {
   readonly orders: ReadonlyArray<Order>
   readonly isAnew: boolean
   readonly collections: Generations | undefined
+  readonly version?: number | undefined
 }
 
 const NONE: ReadonlyArray<never> = []
@@ -63,6 +64,7 @@ export class RowCursor {
   recordedMs = Infinity
   /** The time that the store took for its last commit. */
   storeMs = 0
+  #version = 0
   #writer: string | undefined
   #lastSeq = 0
   /** The id of its last commit, unless that is void. */
@@ -78,6 +80,11 @@ export class RowCursor {
   /** Its stored collections; `undefined` if it has come from an earlier release, and has not seen its row. */
   get collections(): Generations | undefined {
     return this.isAnew ? NO_GENERATIONS : this.#collections
+  }
+
+  /** The version of the last row that its image is known to include; 0 if there is none. */
+  get version(): number {
+    return this.#version
   }
 
   /** Whether it has come by a move, and has not seen its row since. */
@@ -126,6 +133,7 @@ export class RowCursor {
   /** Called when its image includes a row that it has read or written. */
   advance(base: RowBase): void {
     this.base = base
+    this.#version = base.head.version
     // a row that has gone missing is written again
     if (base.head.id !== "" || this.#collections === undefined) this.#collections = base.head.collections
     this.#origin = base.head.id === "" ? NONE : base.head.id
@@ -137,6 +145,12 @@ export class RowCursor {
   voidCommits(): void {
     this.#firstSeq = this.#lastSeq + 1
     this.#lastId = undefined
+  }
+
+  /** Makes it treat every commit as another copy's, so that it takes the row. */
+  disown(): void {
+    this.voidCommits()
+    this.#origin = NONE
   }
 
   /** Takes over the orders of a copy that has lost a conflict; returns all that are pending. */
@@ -153,7 +167,8 @@ export class RowCursor {
       included: this.hasOrigin ? this.included.slice(-MAX_RANGES) : undefined,
       orders: this.orders,
       isAnew: this.isAnew,
-      collections: this.#collections
+      collections: this.#collections,
+      version: this.#version
     }
   }
 
@@ -162,6 +177,7 @@ export class RowCursor {
     this.#hasMovedHere = true
     this.#origin = moved?.included
     this.#collections = moved?.collections
+    this.#version = moved?.version ?? 0
     this.isAnew ||= moved?.isAnew === true
     this.orders = moved?.orders ?? NONE
   }

@@ -7,8 +7,8 @@ import type { RowBase } from "../../model/rows/rowCursor.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { hasLife } from "../../protocol/rules/lives.ts"
-import { commitId, firstRow, isEmptyRow, isOfRegistration, type ProcessRow } from "../../protocol/rules/rows.ts"
+import { overlap } from "../../protocol/rules/lives.ts"
+import { commitId, firstRow, isOfRegistration, type ProcessRow } from "../../protocol/rules/rows.ts"
 import { directoryKey } from "../snapshots/housekeeping.ts"
 import { commitEmpty } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
@@ -30,25 +30,51 @@ const warn = ({ reports }: Core, { name, sworm }: LocalProcess): void => {
   reports.warn(text, "lost writes")
 }
 
-/** Makes a process with collections take its row, if that is older than the one it knows. */
-export const noteSetback = (core: Core, process: LocalProcess, { head }: RowBase, row: ProcessRow): void => {
-  if (row.head.version === 0 || row.head.version >= head.version || !isOfRegistration(row, head.registrations)) return
-  warn(core, process)
-  if (head.collections.size > 0) process.snapshots!.row.voidCommits()
+/** Whether the cursor's version is one of this node's store. The source of a move may have another. */
+const isOfThisStore = (sharing: StoreSharing, process: LocalProcess): boolean => {
+  const [{ sworm }, { row, storage }] = [process, process.snapshots!]
+  return !row.hasMovedHere || sharing.isShared(sworm) || (storage.hasLife(process) && !sharing.isDivided(sworm))
 }
 
-/** Whether every commit of a process with collections is lost. Their directory outlasts the loss of the row alone. */
-export const hasLostAll = (
+/** Whether this row is older than the one whose `version` the process knew before the read. */
+const isBehind = ({ head }: ProcessRow, version: number): boolean => head.version > 0 && head.version < version
+
+const hasEntries = ({ snapshots }: LocalProcess, row?: ProcessRow): boolean =>
+  !snapshots!.row.isAnew && (snapshots!.row.collections?.size ?? 0) + (row?.head.collections.size ?? 0) > 0
+
+/** Makes a process with entries take its row, if that has an earlier state of it. */
+export const noteSetback = (
+  { core, sharing }: LossParts,
+  process: LocalProcess,
+  row: ProcessRow,
+  version: number
+): void => {
+  const claim = core.names.claimOf(process)
+  if (claim === undefined || !isBehind(row, version) || !isOfRegistration(row, claim.registrations)) return
+  if (!isOfThisStore(sharing, process)) return
+  warn(core, process)
+  if (hasEntries(process, row)) process.snapshots!.row.disown()
+}
+
+/** Whether replacing this row would give a state other entries than its own. */
+export const wouldTear = (
   { rows, sharing }: LossParts,
   process: LocalProcess,
-  row: ProcessRow | undefined
+  row: ProcessRow | undefined,
+  version: number
 ): Effect.Effect<boolean, Unstored> => {
-  const hasEntries = (process.snapshots!.row.collections?.size ?? 0) > 0 && sharing.isShared(process.sworm)
-  if (!hasEntries || (row !== undefined && !isEmptyRow(row))) return Exit.succeed(false)
-  return Effect.map(rows.item(directoryKey(process)), (directory) => directory === undefined)
+  if (
+    version === 0 || !hasEntries(process, row) || process.snapshots!.row.isReset || !isOfThisStore(sharing, process)
+  ) {
+    return Exit.succeed(false)
+  }
+  // the directory of the collections outlasts the loss of the row alone
+  return row === undefined
+    ? Effect.map(rows.item(directoryKey(process)), (directory) => directory === undefined)
+    : Exit.succeed(isBehind(row, version))
 }
 
-/** Starts such a process from its args. A life gets its empty row back first, or a replica would stand in for that. */
+/** Drops a copy that `wouldTear`. If the store has no row of it, it gets an empty one, or a replica would stand in for that. */
 export const startOver = Effect.fnUntraced(function* (
   { core, outdated, rows }: LossParts,
   process: LocalProcess,
@@ -57,7 +83,7 @@ export const startOver = Effect.fnUntraced(function* (
 ): Effect.fn.Return<void, Unstored> {
   process.snapshots!.row.base = undefined
   warn(core, process)
-  if (base.head.id === "" && hasLife(claim)) {
+  if (base.continuity !== claim.continuity && !overlap(base.head.registrations, claim.registrations)) {
     const stamp = { holder: core.parts.node.section, id: commitId(rows.newId(), 0), wallMs: core.parts.wallMs() }
     yield* commitEmpty(rows, process, base, firstRow(base.head, undefined, claim, stamp), { items: [] })
   }

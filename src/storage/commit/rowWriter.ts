@@ -37,7 +37,7 @@ import type { SnapshotParts } from "../snapshots/parts.ts"
 import { commitEnd } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import { orMissing, type Unstored } from "../snapshots/storeRequests.ts"
-import { hasLostAll, noteSetback, startOver } from "./lostWrites.ts"
+import { noteSetback, startOver, wouldTear } from "./lostWrites.ts"
 import type { RecordWriter, RefusedCopies } from "./recordWriter.ts"
 import { resolutionOf } from "./resolution.ts"
 import { divide, withdrawBlocks } from "./rowItems.ts"
@@ -193,14 +193,15 @@ export class RowWriter {
   ): Effect.fn.Return<CommitOutcome | undefined, Unstored> {
     const { core, merger, outdated, rows, sharing } = this.#parts
     const cursor = process.snapshots!.row
-    const before = cursor.base
+    const { base: before, version } = cursor
     const over = cursor.fence > 0 ? aboveEpoch(before?.over ?? preconditionAfter(NO_HEAD), cursor.fence) : before?.over
     const row = yield* orMissing(rows.read(process, over))
-    if (row !== undefined && before !== undefined && cursor.base === before) noteSetback(core, process, before, row)
+    if (row !== undefined && cursor.base === before) noteSetback(this.#parts, process, row, version)
     const isUnchanged = before?.over.id === (row?.head.id ?? "")
     if (taken !== undefined && !isUnchanged) yield* withdrawBlocks(rows, process, taken, row)
     const verdict = yield* row === undefined ? this.#verdictOnMissing(process) : this.#verdictOn(process, row)
-    const isLost = verdict === "replace" && taken !== undefined && (yield* hasLostAll(this.#parts, process, row))
+    const isLost = verdict === "replace" && taken !== undefined &&
+      (yield* wouldTear(this.#parts, process, row, version))
     const claim = core.names.claimOf(process)
     if (verdict === undefined || claim === undefined || cursor.base !== before || taken?.isVoid() === true) {
       return FAILED
@@ -248,10 +249,9 @@ export class RowWriter {
     const claim = core.names.claimOf(process)
     if (claim === undefined) return undefined
     const { epoch, registrations } = claim
-    const { base, collections, included } = snapshots!.row
+    const { collections, included, version } = snapshots!.row
     // an end has erased the entries, even if later ends have pushed this registration off the row's list
-    const isErased = isEmptyRow(row) && row.head.registrations.length === 0 &&
-      row.head.version > (base?.head.version ?? 0)
+    const isErased = isEmptyRow(row) && row.head.registrations.length === 0 && row.head.version > version
     if (isErased && (collections?.size ?? 0) > 0) return "end"
     const resolution = resolutionOf(core, sharing, process, claim, row)
     const verdict = verdictOn(row, {

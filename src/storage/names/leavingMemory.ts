@@ -115,10 +115,11 @@ export class LeavingMemory {
 
   #leave(process: LocalProcess): Effect.Effect<void> {
     const { name, sworm } = process
+    let kept = STORED
     const leave = Effect.gen({ self: this }, function* () {
       // written again, since calls that changed nothing are only in the deduplication table
       process.snapshots?.expire()
-      const kept = process.snapshots === undefined ? STORED : yield* process.snapshots.commit
+      kept = process.snapshots === undefined ? STORED : yield* process.snapshots.commit
       // begins the merge with the copy that has written the store, which may be asleep
       if (kept === SUPERSEDED) yield* process.snapshots!.storage.isOutdated(process)
       const claim = this.#onlyClaim(process)
@@ -135,6 +136,11 @@ export class LeavingMemory {
       this.#core.names.apply(sworm, name, { _tag: "Erase" })
       yield* process.closeNow("Idle")
     })
-    return this.#core.operations.run(sworm, name, () => leave) ?? Effect.void
+    // a refused copy needs the lock to take its row, so it commits once more without it
+    const reload = (): Effect.Effect<unknown> =>
+      kept === SUPERSEDED && process.status === "passive" && this.#sharing.isCached(process)
+        ? process.snapshots!.commit
+        : Effect.void
+    return Effect.asVoid(Effect.flatMap(this.#core.operations.run(sworm, name, () => leave) ?? Effect.void, reload))
   }
 }

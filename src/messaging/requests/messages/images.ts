@@ -60,7 +60,13 @@ export const offer = fields({
   answered: omissible(list(count)),
   attachments: omissible(bytes),
   /** The commits that the image includes, and the orders that its row may lack. */
-  row: omissible(fields({ included: maybe(list(commitRange)), orders, isAnew: flag, collections: maybe(generations) }))
+  row: omissible(fields({
+    included: maybe(list(commitRange)),
+    orders,
+    isAnew: flag,
+    collections: maybe(generations),
+    version: omissible(count)
+  }))
 })
 export type Offered = ValueOf<typeof offer>
 
