@@ -81,7 +81,10 @@ const monitor = (engine: Engine, sworm: string, name: string): Stream.Stream<Mon
     return Stream.mapEffect(engine.core.parts.directory.watches.monitor(sworm, name, process), (event) => {
       if (event._tag !== "Down" || event.reason !== "NotRegistered") return Effect.succeed(event)
       return Effect.map(askAsleep(engine, sworm, name), (found): MonitorEvent => {
-        if (typeof found === "object") process.name = found.name
+        if (typeof found === "object") {
+          process.name = found.name
+          process.isFoundAsleep = true
+        }
         return found === undefined ? event : { ...event, reason: "Stopped", isFinal: false }
       })
     })

@@ -22,6 +22,8 @@ export interface NameIndex {
 /** The process of a monitored name, until that has ended. The end of a sleeping one shows under none of its aliases. */
 export interface MonitoredProcess {
   name?: string | undefined
+  /** Whether the last event has reported a sleep that only the store knows. */
+  isFoundAsleep?: boolean
 }
 
 interface Watcher {
@@ -134,8 +136,8 @@ export class Watches {
       process.name = last.up?.ref.name
       const next = (): ReadonlyArray<MonitorEvent> => {
         watcher.pending.clear()
-        // the store has shown that it sleeps, and that was reported
-        if (process.name !== undefined && last.isFinal) last = { ...last, reason: "Stopped", isFinal: false }
+        if (process.isFoundAsleep === true && last.isFinal) last = { ...last, reason: "Stopped", isFinal: false }
+        process.isFoundAsleep = false
         const now = this.#stateOf(sworm, name, last, process.name)
         if (now.up !== undefined || (now.isFinal && now.reason !== "NotRegistered")) process.name = now.up?.ref.name
         const events = transitions(last, now)
