@@ -147,7 +147,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "refused-sleep-loops",
     what: "an idle copy that its row refuses never takes that row",
     rule: "stores",
-    edits: edit("src/storage/names/leavingMemory.ts", "kept === SUPERSEDED &&", "false &&"),
+    edits: edit("src/storage/names/leavingMemory.ts", "mustReload &&", "false &&"),
     test: ["test/engine/storage/lives/lostEntries.long.test.ts", "An idle process that has lost"]
   },
   {

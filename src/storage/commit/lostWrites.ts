@@ -7,6 +7,7 @@ import type { RowBase } from "../../model/rows/rowCursor.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
+import { isExpiring, NO_GENERATIONS } from "../../protocol/rules/collections.ts"
 import { overlap } from "../../protocol/rules/lives.ts"
 import { commitId, firstRow, isOfRegistration, type ProcessRow } from "../../protocol/rules/rows.ts"
 import { directoryKey } from "../snapshots/housekeeping.ts"
@@ -39,9 +40,6 @@ const isOfThisStore = (sharing: StoreSharing, process: LocalProcess): boolean =>
 /** Whether this row is older than the one whose `version` the process knew before the read. */
 const isBehind = ({ head }: ProcessRow, version: number): boolean => head.version > 0 && head.version < version
 
-const hasEntries = ({ snapshots }: LocalProcess, row?: ProcessRow): boolean =>
-  !snapshots!.row.isAnew && (snapshots!.row.collections?.size ?? 0) + (row?.head.collections.size ?? 0) > 0
-
 /** Makes a process with entries take its row, if that has an earlier state of it. */
 export const noteSetback = (
   { core, sharing }: LossParts,
@@ -53,7 +51,8 @@ export const noteSetback = (
   if (claim === undefined || !isBehind(row, version) || !isOfRegistration(row, claim.registrations)) return
   if (!isOfThisStore(sharing, process)) return
   warn(core, process)
-  if (hasEntries(process, row)) process.snapshots!.row.disown()
+  const cursor = process.snapshots!.row
+  if (!cursor.isAnew && (cursor.collections?.size ?? 0) + row.head.collections.size > 0) cursor.disown()
 }
 
 /** Whether replacing this row would give a state other entries than its own. */
@@ -63,11 +62,10 @@ export const wouldTear = (
   row: ProcessRow | undefined,
   version: number
 ): Effect.Effect<boolean, Unstored> => {
-  if (
-    version === 0 || !hasEntries(process, row) || process.snapshots!.row.isReset || !isOfThisStore(sharing, process)
-  ) {
-    return Exit.succeed(false)
-  }
+  const { collections = NO_GENERATIONS, isAnew, isReset } = process.snapshots!.row
+  // the answers to old keys are not worth the whole state
+  const hasEntries = ![...collections.keys()].every(isExpiring) || (row?.head.collections.size ?? 0) > 0
+  if (version === 0 || !hasEntries || isAnew || isReset || !isOfThisStore(sharing, process)) return Exit.succeed(false)
   // the directory of the collections outlasts the loss of the row alone
   return row === undefined
     ? Effect.map(rows.item(directoryKey(process)), (directory) => directory === undefined)

@@ -115,13 +115,13 @@ export class LeavingMemory {
 
   #leave(process: LocalProcess): Effect.Effect<void> {
     const { name, sworm } = process
-    let kept = STORED
+    let mustReload = false
     const leave = Effect.gen({ self: this }, function* () {
       // written again, since calls that changed nothing are only in the deduplication table
       process.snapshots?.expire()
-      kept = process.snapshots === undefined ? STORED : yield* process.snapshots.commit
+      const kept = process.snapshots === undefined ? STORED : yield* process.snapshots.commit
       // begins the merge with the copy that has written the store, which may be asleep
-      if (kept === SUPERSEDED) yield* process.snapshots!.storage.isOutdated(process)
+      if (kept === SUPERSEDED) mustReload = !(yield* process.snapshots!.storage.isOutdated(process))
       const claim = this.#onlyClaim(process)
       if (kept !== STORED || claim === undefined) return
       // with the time of the next timer as it is now
@@ -138,7 +138,7 @@ export class LeavingMemory {
     })
     // a refused copy needs the lock to take its row, so it commits once more without it
     const reload = (): Effect.Effect<unknown> =>
-      kept === SUPERSEDED && process.status === "passive" && this.#sharing.isCached(process)
+      mustReload && process.status === "passive" && this.#sharing.isCached(process)
         ? process.snapshots!.commit
         : Effect.void
     return Effect.asVoid(Effect.flatMap(this.#core.operations.run(sworm, name, () => leave) ?? Effect.void, reload))

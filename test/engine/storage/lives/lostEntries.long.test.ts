@@ -18,6 +18,7 @@ const Cart = Process.make("Cart", {
     Rpc.make("Add", { payload: { text: Schema.String } }),
     Rpc.make("AddLater"),
     Rpc.make("Clear"),
+    Rpc.make("Rename", { payload: { text: Schema.String }, primaryKey: ({ text }) => text }),
     Rpc.make("Touch"),
     Rpc.make("Get", { success: Schema.Struct({ state: Texts, entries: Texts }) })
   ]
@@ -32,6 +33,7 @@ const CartLayer = Shop.toLayer(Cart, {
       Effect.andThen(Ref.update(self.state, (texts) => [...texts, text]), items.set(self, text, text)),
     AddLater: (_, { timers }) => timers.after("Add", "10 seconds", { text: "timer" }),
     Clear: (_, self) => Effect.andThen(Ref.set(self.state, []), items.clear(self)),
+    Rename: ({ text }, { state }) => Ref.set(state, [text]),
     Touch: (_, { timers }) => timers.after("Get", "1 day"),
     Get: Effect.fnUntraced(function* (_, self) {
       const page = yield* items.list(self, { limit: 100 })
@@ -109,7 +111,15 @@ const open = async (backend: string, count = 1) => {
     const state = [...texts, "zebra"]
     assert.deepStrictEqual(await read(), names.map(() => ({ state, entries: state })))
   }
-  return { assertHas, each, hasWarned: () => logs.flat().join().includes("has lost writes"), play, standby, world }
+  return {
+    assertHas,
+    cart,
+    each,
+    hasWarned: () => logs.flat().join().includes("has lost writes"),
+    play,
+    standby,
+    world
+  }
 }
 
 /** Each history loses the steps after `lag`, and leaves these texts. */
@@ -183,4 +193,16 @@ it("A state starts over if the backend has lost its writes, too", async () => {
   await play("register lag new timer")
   await standby.promote()
   await assertHas([])
+})
+
+it("A state outlives the answers for which it had no room", async () => {
+  const { cart, each, play } = await open("gossip")
+  await play("lag register")
+  for (let round = 0; round < 21; round++) {
+    const keys = Array.from({ length: 500 }, (_, at) => ({ text: `${round} ${at}` }))
+    await each((name) => Effect.forEach(keys, (key) => cart(name).Rename(key), { concurrency: "unbounded" }))
+  }
+  await each((name) => cart(name).Rename({ text: "last" }))
+  await play("failover touch")
+  assert.deepStrictEqual(await each((name) => cart(name).Get()), [{ state: ["last"], entries: [] }])
 })
