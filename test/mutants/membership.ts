@@ -229,6 +229,14 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     ]
   },
   {
+    id: "all-step-back",
+    what: "nodes that flap together leave too few to run the processes",
+    rule: "H19",
+    edits: edit("adapters/gossip/failover/flapDamping.ts", " && !this.#areTooManyOut()", ""),
+    seeds: [1005387],
+    shape: { nodes: 5, steps: 60 }
+  },
+  {
     id: "flapping-dialled-at-once",
     what: "a member that dies again and again is dialled as soon each time",
     rule: "H19",

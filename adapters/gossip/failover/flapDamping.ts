@@ -11,6 +11,7 @@ import type { Members } from "../../../src/membership/backend.ts"
 const DEATHS = 3
 const WITHIN_MS = 60_000
 const QUIET_MS = 30_000
+const LOOK_MS = 1000
 
 export class FlapDamping {
   readonly #members: () => Members
@@ -38,10 +39,7 @@ export class FlapDamping {
     const now = this.#nowMs()
     this.#deaths = [...this.#deaths.filter((atMs) => now - atMs < WITHIN_MS), now]
     if (this.#deaths.length < DEATHS || !this.#isActive) return
-    const { active } = this.#members().view()
-    const self = this.#members().self()
-    // the remaining nodes must be able to run the processes
-    if (active.filter(({ id }) => id !== self.id).length < 2 || !self.synced || this.#isNeeded()) return
+    if (!this.#members().self().synced || !this.#isSpare()) return
     this.#isActive = false
     this.#fork(Effect.gen({ self: this }, function* () {
       yield* warn(
@@ -49,10 +47,22 @@ export class FlapDamping {
           `${QUIET_MS / 1000} seconds. Look for long computations, and for a network that stalls`
       )
       this.#members().announce({ synced: false })
-      do yield* Effect.sleep(QUIET_MS)
-      while (this.#nowMs() - this.#deaths.at(-1)! < QUIET_MS)
+      do yield* Effect.sleep(LOOK_MS)
+      while (this.#nowMs() - this.#deaths.at(-1)! < QUIET_MS && !this.#areTooManyOut())
       this.#isActive = true
       this.#members().announce({ synced: true })
     }))
+  }
+
+  /** Whether the remaining nodes can run the processes. */
+  #isSpare(): boolean {
+    const self = this.#members().self().id
+    return this.#members().view().active.filter(({ id }) => id !== self).length >= 2 && !this.#isNeeded()
+  }
+
+  /** Nodes that step back at the same moment have each counted on the others. */
+  #areTooManyOut(): boolean {
+    const self = this.#members().self().id
+    return !this.#isSpare() && this.#members().view().present.some(({ id, synced }) => id !== self && !synced)
   }
 }
