@@ -29,6 +29,7 @@ export class Arrival {
   readonly #process: ArrivingProcess
   #from: SectionId | undefined
   #offeredEpoch = 0
+  #preparedMs = 0
   /** Epoch and number of the last part of a commit that was received. */
   #epoch = 0
   #part = 0
@@ -45,6 +46,11 @@ export class Arrival {
     this.#process.become("prepared")
     this.#from = from
     this.#offeredEpoch = offeredEpoch
+    this.#preparedMs = this.#process.nowMs()
+  }
+
+  get preparedMs(): number {
+    return this.#preparedMs
   }
 
   /** Section of the source node, until this copy serves. */

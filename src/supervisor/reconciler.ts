@@ -295,6 +295,7 @@ export class Reconciler {
       case "Resume":
         return void core.names.apply(sworm, name, { _tag: "Rise", epoch: decision.epoch })
       case "Close": {
+        if (decision.isPresumed === true && this.#awaitsSource(slot, process!)) return
         // a prepared copy has no successor: its source never released the name
         const successor = process?.status === "prepared" ? undefined : slot.view.claims[0]!.section
         core.names.apply(sworm, name, { _tag: "Release", successor })
@@ -311,6 +312,21 @@ export class Reconciler {
         if (this.#readsStore(slot, decision) && this.line.holdsBack(sworm, name)) return
         return this.#takeOver(slot, decision)
     }
+  }
+
+  /** Gives the claim of a move's source `handoffTimeout` to arrive: that node may have released its only state to this copy. */
+  #awaitsSource(slot: Slot, process: LocalProcess): boolean {
+    const { fork, nowMs, options } = this.#core.parts
+    const { preparedFrom, preparedMs } = process.arrival
+    const leftMs = preparedMs + options.handoffTimeoutMs - nowMs()
+    if (leftMs < 1) return false
+    // it also closes if the copy above it has died meanwhile, since a failover would wait for it
+    const close = (): void => {
+      if (process.status !== "prepared" || slot.view.claims.some(({ section }) => section === preparedFrom)) return
+      this.#decideEach([slot], (_, decision) => this.#perform(slot, decision ?? { _tag: "Close" }))
+    }
+    fork(Effect.delay(Effect.sync(close), leftMs))
+    return true
   }
 
   #readsStore({ sworm }: Slot, { from }: TakeOver): boolean {

@@ -48,6 +48,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H7]"]
   },
   {
+    id: "source-presumed-erased",
+    what: "a prepared copy closes for the other side's copy before the claim of its source has arrived",
+    rule: "R6, R7",
+    edits: edit("src/supervisor/reconciler.ts", "decision.isPresumed === true &&", "false &&"),
+    seeds: [1004615],
+    shape: { nodes: 5, steps: 60 }
+  },
+  {
     id: "late-offer-waited-for",
     what: "all wait for a copy whose offer was withdrawn, after the next target has died",
     rule: "R6, H7",

@@ -93,7 +93,11 @@ export type Decision =
   /** R7: another live copy precedes this one. Freeze, send it the state, and close once it has merged that. */
   | { readonly _tag: "Settle"; readonly survivor: Held }
   /** R7: the surviving copy has merged this claim. Close this copy, and keep its claim as released. */
-  | { readonly _tag: "Close" }
+  | {
+    readonly _tag: "Close"
+    /** R6: set if the claim of a prepared copy's source is unknown, and presumed to be erased. It may be on its way instead. */
+    readonly isPresumed?: boolean
+  }
   /** R8: `by` supersedes this claim, which no longer serves. Erase it once every node has `by`. */
   | { readonly _tag: "Erase"; readonly by: Held }
 
@@ -275,7 +279,7 @@ const decideBelow = (view: NameView, top: Held, mine: Claim, local: LocalState):
     // takes a higher epoch, or dies
     const by = view.claims.find((other) => serves(other) && isAbove(other))
     if (by === undefined || sourceOf(view, local) !== undefined) return undefined
-    return by.claim.continuity > mine.continuity ? { _tag: "GoLive" } : { _tag: "Close" }
+    return by.claim.continuity > mine.continuity ? { _tag: "GoLive" } : { _tag: "Close", isPresumed: true }
   }
   // the successor may not know yet that it may serve
   const successor = view.claims.find(({ section }) => section === mine.successor)
