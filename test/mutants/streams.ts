@@ -59,6 +59,6 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     what: "a move takes a stream's change of the state along, without its entries",
     rule: "changes of a stream",
     edits: edit("src/process/image/image.ts", "streamed.has(process) && isPending(lastWriteOf(process))", "false"),
-    test: [streams, "move with its entries"]
+    test: [streams, "don't move without its entries"]
   }
 ]

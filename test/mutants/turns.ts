@@ -393,7 +393,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       ...edit(
         "src/storage/snapshots/mergeInto.ts",
         "agendaOf(claimed ?? listed)",
-        "(claimed === undefined ? mine.agenda : agendaOf(claimed))"
+        "mine.agenda"
       ),
       ...withoutUndo
     ],

@@ -74,6 +74,18 @@ describe("the changes of a stream", () => {
     same(await contents(), ["s", "n"])
   })
 
+  it("don't move without its entries while the store is away", async () => {
+    const { cluster, contents, flow, note } = await open()
+    cluster.begin("a", flow(all(add("s"), note("n"), sleep(9000))))
+    await cluster.pass(500)
+    cluster.world.stores.change({ away: "refusing" }, { store: "snapshots" })
+    const move = cluster.moving(NAME, "b", "a")
+    await cluster.pass(3000)
+    cluster.world.stores.heal()
+    await cluster.ended(move)
+    assert.oneOf((await contents()).join(""), ["sn", ""])
+  })
+
   it("can be read by it at once", async () => {
     const { burst, flow, note, notes } = await open()
     const copy: Step = (self, sworm) =>
