@@ -1,5 +1,5 @@
 /** Runs many random histories, several at a time, and summarises their results. */
-import { Effect, References } from "effect"
+import { Effect, Fiber, References } from "effect"
 import { mkdirSync, writeFileSync } from "node:fs"
 import { dirname } from "node:path"
 import { fileURLToPath } from "node:url"
@@ -17,13 +17,19 @@ export interface SoakOptions {
   readonly isReal: boolean
 }
 
+const LIMIT = "4 minutes"
+
 type Sums = Omit<Outcome, "findings" | "incidents" | "lines">
 
 /** Runs a history. If it doesn't end, that is a finding, too. */
 const one = (seed: number, isReal: boolean): Effect.Effect<Outcome> => {
   const bed = isReal ? Effect.flatMap(startServers({ members: 3 }), serverBed) : memoryBed
   const none = { operations: 0, unknown: 0, copies: 0, writes: 0, refusedWrites: 0, handled: 0 }
-  return Effect.scoped(Effect.flatMap(bed, (made) => play(seed, made))).pipe(
+  return bed.pipe(
+    // detached, since a node that hangs while it closes can't be interrupted
+    Effect.flatMap((made) => Effect.forkDetach(Effect.scoped(play(seed, made)))),
+    Effect.flatMap((played) => Effect.timeout(Fiber.join(played), LIMIT)),
+    Effect.scoped,
     Effect.catchCause((cause) => Effect.succeed({ ...none, findings: [String(cause)], incidents: [], lines: [] }))
   )
 }
