@@ -2,7 +2,7 @@
  * Timers in a binary heap, with one runtime timer for the earliest of them: one for each would cost more than the call
  * that it limits.
  */
-import { Effect, type Scope } from "effect"
+import { Effect, Scope } from "effect"
 import { forkInScope } from "./forkInScope.ts"
 
 export interface Alarm {
@@ -147,3 +147,11 @@ export const afterInScope: Effect.Effect<After, never, Scope.Scope> = Effect.map
   forkInScope,
   (fork) => (millis, run) => fork(later(millis, run))
 )
+
+/**
+ * An `After` for time limits. A scope closes its latest fibers first, so it would stop a timer, and then wait for the uninterruptible
+ * fiber that has set it. These timers run until all that is added to the scope from now on has closed.
+ */
+export const afterForDeadlines: Effect.Effect<After, never, Scope.Scope> = Effect.gen(function* () {
+  return yield* Scope.provide(afterInScope, yield* Scope.fork(yield* Effect.scope))
+})

@@ -350,5 +350,12 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit("src/handoff/leaveBudget.ts", "steps > 0 ? -1 : 1", "1"),
     test: ["test/engine/handoff/severalSworms.long.test.ts", "busy handlers"]
+  },
+  {
+    id: "closing-stops-deadlines",
+    what: "a closing node stops the timer of its requests, and then waits for a move's commit",
+    rule: "R6",
+    edits: edit("src/util/alarms.ts", "yield* Scope.fork(yield* Effect.scope)", "yield* Effect.scope"),
+    test: ["test/engine/handoff/leavingInSilence.long.test.ts", "of a move closes in time with a silent"]
   }
 ]

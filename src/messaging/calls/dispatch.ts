@@ -10,7 +10,7 @@ import { Caller } from "./caller.ts"
 import { Caster } from "./caster.ts"
 import { steadyMs } from "../../util/clocks.ts"
 import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
-import { afterInScope, later } from "../../util/alarms.ts"
+import { afterForDeadlines, later } from "../../util/alarms.ts"
 import { DroppedCasts, type OnDropped } from "./droppedCasts.ts"
 import { currentHeaders } from "./headers.ts"
 import { FollowedViews } from "../../process/views/followedViews.ts"
@@ -70,7 +70,7 @@ export const make = Effect.fnUntraced(function* (
   const clock = yield* Clock.Clock
   const nowMs = steadyMs(clock)
   const context = yield* Effect.context<never>()
-  const after = yield* afterInScope
+  const after = yield* afterForDeadlines
   const parts = { node, transport, processes, workload, directory, nowMs, after }
   const caller: Caller = new Caller({ ...parts, startedMs: clock.currentTimeMillisUnsafe() }, () => receiver)
   const fork = Effect.runForkWith(context)

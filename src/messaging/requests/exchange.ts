@@ -9,7 +9,7 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import { sectionId } from "../../protocol/rules/ids.ts"
 import { numbersFrom } from "../../protocol/rules/numbering.ts"
 import { asArray, asCount, asFlag, BadFrame, Channel } from "../../protocol/wire/wire.ts"
-import { type After, afterInScope, type Alarm, Alarms } from "../../util/alarms.ts"
+import { type After, afterForDeadlines, type Alarm, Alarms } from "../../util/alarms.ts"
 import { steadyMs } from "../../util/clocks.ts"
 import { attempted } from "../../util/done.ts"
 import { Ticker } from "../../util/ticking.ts"
@@ -142,7 +142,7 @@ export const makeExchange = Effect.fnUntraced(function* (
     // most fibers end at once, and need no place in the scope
     Fiber.runIn(Effect.runForkWith(context)(effect), scope)
   }
-  const after = yield* afterInScope
+  const after = yield* afterForDeadlines
   const times = { nowMs: steadyMs(clock), startedMs: clock.currentTimeMillisUnsafe() }
   const exchange = new Endpoint(transport, limits, { ...times, after, flush, fork, working: ticker.wake })
   const endReceive = transport.receive(Channel.request, exchange.receive)
