@@ -1,0 +1,51 @@
+// A prepared copy hears of a copy above it, but never gets the claim of its source (PROTOCOL R6).
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Exit } from "effect"
+import { TestCluster } from "../testCluster.ts"
+import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
+
+const NAME = "one@a"
+const SOURCE = "a"
+const LATE = "b"
+const HOLDER = "c"
+const HANDOFF_MS = 300
+
+/** Leaves a prepared copy on a node that gets only the offer, and then the claim of the next holder. Returns its start time. */
+const leavePrepared = async (cluster: TestCluster<Things>, stage: Stage): Promise<number> => {
+  const { network } = cluster.world
+  network.partition([SOURCE, HOLDER], [LATE])
+  await cluster.get(SOURCE, (things) => things.register(NAME, Thing, { start: 3 }))
+  await cluster.untilLasting("the claim has been sent", () => cluster.whereis(HOLDER, NAME) === SOURCE, 100)
+  network.heal()
+  // it can't ask for what it has missed
+  for (const id of [SOURCE, HOLDER]) network.cut(LATE, id)
+  const offered = cluster.moving(NAME, LATE, SOURCE)
+  await cluster.until("the offer is there", () => stage.count("at init") === 1)
+  network.cut(SOURCE, LATE)
+  assert.isTrue(Exit.isFailure(await cluster.ended(offered)))
+  await cluster.get(SOURCE, (things) => things.client(Thing, NAME).Add({ by: 4 }))
+  assert.isFalse(cluster.isRegistered(LATE, NAME))
+  const preparedMs = cluster.nowMs
+  Effect.runSync(stage.open("init"))
+  assert.isTrue(Exit.isSuccess(await cluster.ended(cluster.moving(NAME, HOLDER, SOURCE))))
+  await cluster.until("it knows the next holder", () => cluster.whereis(LATE, NAME) === HOLDER)
+  return preparedMs
+}
+
+describe("a prepared copy below another, whose source's claim stays unknown", () => {
+  it("closes after `handoffTimeout`, and no sooner", async () => {
+    const stage = new Stage()
+    const init = ({ handoff }: { readonly handoff: number | undefined }) =>
+      handoff === undefined ? Effect.void : stage.pass("init")
+    const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive", init }), {
+      settings: { handoffTimeout: HANDOFF_MS }
+    })
+    await cluster.form(SOURCE, LATE, HOLDER)
+    const preparedMs = await leavePrepared(cluster, stage)
+    await cluster.until("it closes", () => stage.count("stop Superseded") === 1, 2 * HANDOFF_MS)
+    assert.closeTo(cluster.nowMs - preparedMs, HANDOFF_MS, 20)
+    await cluster.heal()
+    assert.strictEqual(await cluster.get(LATE, (things) => things.client(Thing, NAME).Get()), 7)
+    assert.deepStrictEqual(cluster.running(), [`${NAME} on ${HOLDER}`])
+  }, TIMEOUT_MS)
+})
