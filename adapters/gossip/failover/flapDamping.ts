@@ -60,9 +60,10 @@ export class FlapDamping {
     return this.#members().view().active.filter(({ id }) => id !== self).length >= 2 && !this.#isNeeded()
   }
 
-  /** Nodes that step back at the same moment have each counted on the others. */
+  /** Whether a node on which this one has counted has stepped back, too, or is lost. A node that sees no other may be cut off. */
   #areTooManyOut(): boolean {
     const self = this.#members().self().id
-    return !this.#isSpare() && this.#members().view().present.some(({ id, synced }) => id !== self && !synced)
+    const others = this.#members().view().present.filter(({ id }) => id !== self)
+    return others.some(({ synced }) => !synced) ? !this.#isSpare() : others.length > 0 && this.#isNeeded()
   }
 }

@@ -1,7 +1,8 @@
 // [P79] [H19] Flap damping: a node that is repeatedly declared dead runs nothing until it is stable.
 import { assert, describe, it } from "@effect/vitest"
+import { Placement } from "@sworm/sworm"
 import { TestCluster } from "../testCluster.ts"
-import { Stage, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
+import { Stage, steer, Thing, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 /** Stalls a node until the others declare it dead, and lets it return. */
 const flap = async <Self>(cluster: TestCluster<Self>, id: string, others: ReadonlyArray<string>) => {
@@ -36,6 +37,16 @@ describe("[P79] a node that flaps", () => {
     },
     TIMEOUT_MS
   )
+
+  it("returns early if the loss of another node costs a sworm its quorum", async () => {
+    const cluster = new TestCluster(thingsOf(new Stage(), { placement: Placement.quorum(2, steer) }))
+    await cluster.form("a", "b", "c")
+    await cluster.get("a", (things) => things.register("one@b", Thing, { start: 1 }))
+    for (let times = 1; times <= 3; times++) await flap(cluster, "c", ["a", "b"])
+    await cluster.untilLasting("c steps back", () => !cluster.syncedOn("a").includes("c"))
+    cluster.world.crash("b")
+    await cluster.until("the process runs again", () => cluster.running().length === 1, 10_000)
+  }, TIMEOUT_MS)
 
   it("keeps running what no other node could", async () => {
     const cluster = new TestCluster(thingsOf(new Stage()), { seed: 4 })
