@@ -29,6 +29,7 @@ import { ColdOrphans } from "./coldOrphans.ts"
 import { LongWaits } from "./longWaits.ts"
 import { type TakeOver, Takeovers } from "./takeover.ts"
 import { TakeoverLine } from "./takeoverLine.ts"
+import { SourceWaits } from "./sourceWaits.ts"
 import { UnsettledNames } from "./unsettledNames.ts"
 import type { SnapshotParts } from "../storage/snapshots/parts.ts"
 
@@ -48,6 +49,7 @@ export class Reconciler {
   readonly #core: Core
   readonly #parts: ReconcilerParts
   readonly #dirty = new Set<Slot>()
+  readonly #sourceWaits: SourceWaits
   readonly #unsettled: UnsettledNames
   readonly #orphans: ColdOrphans
   readonly #review: () => void
@@ -65,6 +67,7 @@ export class Reconciler {
   constructor(parts: ReconcilerParts) {
     const { core } = this.#parts = parts
     this.#core = core
+    this.#sourceWaits = new SourceWaits(core, ({ name, sworm }) => this.free(sworm, name))
     this.#unsettled = new UnsettledNames(core)
     this.#orphans = new ColdOrphans(
       core,
@@ -185,7 +188,8 @@ export class Reconciler {
     const { members, node } = this.#core.parts
     const mine = slot.entryOf(node.section)
     if (mine === undefined ? isOthersOnly(slot, members.isGone) : this.#isOursOnly(slot)) return undefined
-    return decide(slot.view, mine, this.#localState(slot, members.isGone, isHome ?? (() => this.#isHome(slot))))
+    return decide(slot.view, mine, this.#localState(slot, members.isGone, isHome ?? (() => this.#isHome(slot)))) ??
+      (this.#sourceWaits.isOverdue(slot) ? { _tag: "Close" } : undefined)
   }
 
   /** Whether this node's running copy is the only one known, as for nearly all processes: nothing is to decide. */
@@ -295,7 +299,7 @@ export class Reconciler {
       case "Resume":
         return void core.names.apply(sworm, name, { _tag: "Rise", epoch: decision.epoch })
       case "Close": {
-        if (decision.isPresumed === true && this.#awaitsSource(slot, process!)) return
+        if (decision.isPresumed === true && this.#sourceWaits.awaits(process!)) return
         // a prepared copy has no successor: its source never released the name
         const successor = process?.status === "prepared" ? undefined : slot.view.claims[0]!.section
         core.names.apply(sworm, name, { _tag: "Release", successor })
@@ -312,21 +316,6 @@ export class Reconciler {
         if (this.#readsStore(slot, decision) && this.line.holdsBack(sworm, name)) return
         return this.#takeOver(slot, decision)
     }
-  }
-
-  /** Gives the claim of a move's source `handoffTimeout` to arrive: that node may have released its only state to this copy. */
-  #awaitsSource(slot: Slot, process: LocalProcess): boolean {
-    const { fork, nowMs, options } = this.#core.parts
-    const { preparedFrom, preparedMs } = process.arrival
-    const leftMs = preparedMs + options.handoffTimeoutMs - nowMs()
-    if (leftMs < 1) return false
-    // it also closes if the copy above it has died meanwhile, since a failover would wait for it
-    const close = (): void => {
-      if (process.status !== "prepared" || slot.view.claims.some(({ section }) => section === preparedFrom)) return
-      this.#decideEach([slot], (_, decision) => this.#perform(slot, decision ?? { _tag: "Close" }))
-    }
-    fork(Effect.delay(Effect.sync(close), leftMs))
-    return true
   }
 
   #readsStore({ sworm }: Slot, { from }: TakeOver): boolean {

@@ -1,7 +1,7 @@
 // A prepared copy hears of a copy above it, but never gets the claim of its source (PROTOCOL R6).
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { TestCluster } from "../testCluster.ts"
+import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const NAME = "one@a"
@@ -32,20 +32,40 @@ const leavePrepared = async (cluster: TestCluster<Things>, stage: Stage): Promis
   return preparedMs
 }
 
-describe("a prepared copy below another, whose source's claim stays unknown", () => {
+/** The start of a moved copy waits at the door "init". */
+const form = async (options: TestClusterOptions) => {
+  const stage = new Stage()
+  const init = ({ handoff }: { readonly handoff: number | undefined }) =>
+    handoff === undefined ? Effect.void : stage.pass("init")
+  const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive", init }), options)
+  await cluster.form(SOURCE, LATE, HOLDER)
+  return { cluster, stage, hasClosed: (): boolean => stage.count("stop Superseded") === 1 }
+}
+
+describe("a prepared copy below another, whose source's claim stays unknown", { timeout: TIMEOUT_MS }, () => {
   it("closes after `handoffTimeout`, and no sooner", async () => {
-    const stage = new Stage()
-    const init = ({ handoff }: { readonly handoff: number | undefined }) =>
-      handoff === undefined ? Effect.void : stage.pass("init")
-    const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive", init }), {
-      settings: { handoffTimeout: HANDOFF_MS }
-    })
-    await cluster.form(SOURCE, LATE, HOLDER)
+    const { cluster, hasClosed, stage } = await form({ settings: { handoffTimeout: HANDOFF_MS } })
     const preparedMs = await leavePrepared(cluster, stage)
-    await cluster.until("it closes", () => stage.count("stop Superseded") === 1, 2 * HANDOFF_MS)
+    await cluster.until("it closes", hasClosed, 2 * HANDOFF_MS)
     assert.closeTo(cluster.nowMs - preparedMs, HANDOFF_MS, 20)
     await cluster.heal()
     assert.strictEqual(await cluster.get(LATE, (things) => things.client(Thing, NAME).Get()), 7)
     assert.deepStrictEqual(cluster.running(), [`${NAME} on ${HOLDER}`])
-  }, TIMEOUT_MS)
+  })
+
+  it("closes at once on a strict store, where the claim can only have been erased", async () => {
+    const { cluster, hasClosed, stage } = await form({ strict: () => ({}) })
+    await cluster.get(SOURCE, (things) => things.register(NAME, Thing, { start: 3 }))
+    const offered = cluster.moving(NAME, LATE, SOURCE)
+    // the outage begins just before the offer times out, and is shorter than a lease
+    await cluster.pass(9900)
+    cluster.world.stores.change({ away: "refusing" }, { store: "strict", node: LATE })
+    assert.isTrue(Exit.isFailure(await cluster.ended(offered)))
+    Effect.runSync(stage.open("init"))
+    assert.isTrue(Exit.isSuccess(await cluster.ended(cluster.moving(NAME, HOLDER, SOURCE))))
+    await cluster.always("it stays prepared", () => !hasClosed(), 2500)
+    cluster.world.stores.heal()
+    await cluster.until("it closes", hasClosed, 1500)
+    assert.deepStrictEqual(cluster.running(), [`${NAME} on ${HOLDER}`])
+  })
 })
