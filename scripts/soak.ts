@@ -1,4 +1,4 @@
-// Runs the tests that take too long for every run: `npm run soak` runs all of them (about four hours), `npm run soak -- sim
+// Runs the tests that take too long for every run: `npm run soak` runs all of them (about seven hours), `npm run soak -- sim
 // quiet` some. Each prints what it found; `--write` puts that into its row in docs/internals/testing.md.
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
