@@ -356,6 +356,6 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a closing node stops the timer of its requests, and then waits for a move's commit",
     rule: "R6",
     edits: edit("src/util/alarms.ts", "yield* Scope.fork(yield* Effect.scope)", "yield* Effect.scope"),
-    test: ["test/engine/handoff/leavingInSilence.long.test.ts", "of a move closes in time with a silent"]
+    test: ["test/engine/handoff/leavingInSilence.long.test.ts", "a source whose target is silent"]
   }
 ]

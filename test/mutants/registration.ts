@@ -79,7 +79,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "      if (made === AGAIN) return again\n",
       "      if (made === AGAIN) return again\n      if (made.version > 0) return Exit.succeed(made)\n"
     ),
-    test: ["test/engine/registry/lateRegistrations.long.test.ts", "[H14]"]
+    test: ["test/engine/registry/lateRegistrations.long.test.ts", "of the first ten"]
   },
   {
     id: "retried-as-another",

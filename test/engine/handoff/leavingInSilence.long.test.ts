@@ -47,14 +47,16 @@ const closeAfter = async (afterMs: number, id: string, silent: Silent, isStrict:
 }
 
 describe.each([["a strict store", true], ["gossip", false]])("on %s", { timeout: TIMEOUT_MS }, (_, isStrict) => {
-  for (const [role, id] of [["source", "a"], ["target", "b"]] as const) {
-    it.each<Silent>(["peer", "store", "peer and store"])(
-      `the ${role} of a move closes in time with a silent %s`,
-      async (silent) => {
-        let afterMs = 0
-        while (!await closeAfter(afterMs, id, silent, isStrict)) afterMs += STEP_MS
-        assert.isAbove(afterMs, 2 * STEP_MS, "the move has taken several steps")
-      }
-    )
-  }
+  it.each<[string, string, Silent]>([
+    ["a source whose target is silent", "a", "peer"],
+    ["a source whose store is silent", "a", "store"],
+    ["a source that reaches nobody", "a", "peer and store"],
+    ["a target whose source is silent", "b", "peer"],
+    ["a target whose store is silent", "b", "store"],
+    ["a target that reaches nobody", "b", "peer and store"]
+  ])("%s closes in time", async (_, id, silent) => {
+    let afterMs = 0
+    while (!await closeAfter(afterMs, id, silent, isStrict)) afterMs += STEP_MS
+    assert.isAbove(afterMs, 2 * STEP_MS, "the move has taken several steps")
+  })
 })
