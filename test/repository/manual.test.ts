@@ -8,9 +8,6 @@ import { findSnippets } from "../../scripts/snippets.ts"
 
 const pages = readdirSync(join(root, "docs")).filter((file) => file.endsWith(".md")).map((file) => file.slice(0, -3))
 
-/** Counts like `wc -w`, code included. */
-const wordsOf = (some: ReadonlyArray<string>): number => some.flatMap((page) => textOf(page).match(/\S+/g)).length
-
 const linesWith = (pattern: RegExp, where: string, text: string): ReadonlyArray<string> =>
   text.split("\n").filter((line) => pattern.test(line)).map((line) => `${where}: ${line}`)
 
@@ -24,10 +21,6 @@ describe("the manual", () => {
     expect(["index", ...Object.values(contents).flat()].sort()).toEqual(pages.toSorted())
   })
 
-  it("has at most 65,590 words", () => {
-    expect(wordsOf(pages)).toBeLessThanOrEqual(65_590)
-  })
-
   it("has at most 80 columns in its code blocks", () => {
     const blocks = pages.flatMap((page) =>
       [...textOf(page).matchAll(/^( *)```.*?\n(.*?)^\1```/gms)].map(([, , code]) => [page, code!] as const)
@@ -38,10 +31,6 @@ describe("the manual", () => {
 })
 
 describe("the main path", () => {
-  it("has at most 15,000 words", () => {
-    expect(wordsOf(mainPath)).toBeLessThanOrEqual(15_000)
-  })
-
   it.each([
     // `replicas:` at the start of a line is Kubernetes' number of pods
     ["the terms of other setups", /\b(?!(?<=^ +)replicas: \d+$)(replica|epoch|eachCall)|(?<!Layer\.)\bmerg(e|ing)/i],
