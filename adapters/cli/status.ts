@@ -29,7 +29,7 @@ export const statusOf = (
   const problems = [
     ...ok ? [] : [`"${self}" is not ready: ${why}`],
     ...missing.map(({ id, status }) => `"${id}" is ${status}`),
-    // these are the conditions, to which a node of 0.1.3 gives no names
+    // These findings are the conditions.
     ...found.filter(({ isWell, of }) => !isWell && (of === "store" || of === "processes"))
       .map((one) => `${titleOf(one)}. What to do: ${one.advice}`),
     ...differences.filter(({ matters }) => matters).map(({ advice, follows, nodes, of, option }) =>

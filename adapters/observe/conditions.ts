@@ -7,7 +7,7 @@ import type { Obstacle, ObstacleKind } from "../../src/services/inspection/probl
 import type { Finding } from "./finding.ts"
 
 interface ConditionRule {
-  /** `sworm status` of 0.1.3 shows only findings of these two. */
+  /** `sworm status` shows only the findings of these two subjects. */
   readonly of: "store" | "processes"
   readonly isCritical?: true
   /** The kinds of obstacles that cause the condition, with the advice for each. */

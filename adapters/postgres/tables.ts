@@ -260,7 +260,7 @@ begin${durable}
   return true;
 end $body$;
 
--- for nodes of 0.1.3 and earlier
+-- Nodes of 0.2.0 check their right to execute this function, although they never call it.
 create or replace function ${prune}(upto bigint) returns void language plpgsql volatile as $body$
 #variable_conflict use_column
 begin

@@ -1,7 +1,7 @@
 /** Puts the public layers together, in the order that they need. `docs/setup.md` prints them. */
 import { Effect, Layer } from "effect"
 import type { SqlClient } from "effect/sql"
-import { MarksAtStart, OwnBackend } from "../../src/storage/snapshots/oneBackend.ts"
+import { MarksAtStart } from "../../src/storage/snapshots/oneBackend.ts"
 import * as SnapshotStore from "../../src/SnapshotStore.ts"
 import { ttlSeconds } from "../../src/membership/strict/options.ts"
 import { InvalidInput, type SnapshotStoreError, type TransportError } from "../../src/SwormError.ts"
@@ -21,7 +21,7 @@ import * as WebSocketTransport from "../websocket/mod.ts"
 import type { Choice } from "./choice.ts"
 import type { SetupOptions } from "./options.ts"
 import { discoveryOf, isTexts } from "./peers.ts"
-import { gossipBeside, schemaOfBackend, schemaOfStores, storesDatabase } from "./schema.ts"
+import { schemaOfBackend, schemaOfStores, storesDatabase } from "./schema.ts"
 import { timeoutsFor, TIMINGS } from "./timings.ts"
 import { layerLoneNode } from "./loneNode.ts"
 
@@ -94,10 +94,7 @@ const besidePostgres = ({ backend }: Choice, options: SetupOptions): NodeLayer<S
     const database = yield* storesDatabase
     const ofStores = options.schema ?? (yield* schemaOfStores(database))
     if (backend === "etcd") return onEtcd(options)
-    if (backend === "gossip") {
-      const own = gossipBeside(database, options.schema ?? "public", options.cluster ?? "default")
-      return Layer.provide(onGossip(options), Layer.succeed(OwnBackend)(own))
-    }
+    if (backend === "gossip") return onGossip(options)
     const schema = options.schema ?? (yield* schemaOfBackend(database, ofStores))
     const strict = Postgres.layerClient({ ...knownOf(Known.postgresOnClient, options), schema, sleepingNames: true })
     return Layer.provideMerge(strict, transportOf(options))

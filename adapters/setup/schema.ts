@@ -1,16 +1,12 @@
 /** Finds the schema of the PostgreSQL backend, once the stores have their tables. */
 import { Effect } from "effect"
 import { SqlClient } from "effect/sql"
-import { GOSSIP, type OwnBackend } from "../../src/storage/snapshots/oneBackend.ts"
-import { Layout } from "../../src/membership/strict/layout.ts"
-import { resolveStoreOptions } from "../../src/membership/strict/options.ts"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import { info, warn } from "../../src/util/log.ts"
-import { nameInMark, tablesOf } from "../postgres/tables.ts"
+import { tablesOf } from "../postgres/tables.ts"
 import { fromClient } from "../sql/client.ts"
 import type { Database } from "../sql/database.ts"
 import { ONE_SCHEMA } from "../sql/tables.ts"
-import { toText } from "../sql/text.ts"
 
 const PREFIX = "sworm_"
 
@@ -81,21 +77,4 @@ const hasBackend = (database: Database, schema: string) =>
 const hasBackendRun = Effect.fnUntraced(function* (database: Database, schema: string) {
   return (yield* hasBackend(database, schema)) &&
     (yield* hasRows(database, `${tablesOf(schema, PREFIX).revision} WHERE revision > 1`))
-})
-
-/** Gossip, for a node that can see whether a node of 0.1.3 has a lease in this schema. */
-export const gossipBeside = (database: Database, schema: string, cluster: string): OwnBackend => ({
-  name: GOSSIP,
-  backendOf: Effect.fnUntraced(function* (node) {
-    if (!(yield* hasBackend(database, schema))) return GOSSIP
-    const tables = tablesOf(schema, PREFIX)
-    // the leases of killed nodes stay in the table until a node of their backend ends them
-    const leased = yield* database.read({
-      sql: `SELECT e.key FROM ${tables.entries} e JOIN ${tables.leases} l ON l.id = e.lease
-        WHERE l.renewed + make_interval(secs => l.seconds) > now()`,
-      params: []
-    })
-    const layout = new Layout(resolveStoreOptions({}, cluster).prefix)
-    return leased.some(({ key }) => layout.isMemberKey(toText(key), node)) ? nameInMark(tables) : GOSSIP
-  })
 })

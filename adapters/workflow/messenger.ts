@@ -16,7 +16,6 @@ import { type Insisting, orAbsent, refuse, type Trouble } from "./retry.ts"
 import { type SecretPaths, secretsOfPayload } from "./secrets.ts"
 import type { Clients, WorkflowClient } from "./sworms.ts"
 import { codecsOf } from "./values.ts"
-import { SwormError } from "../../mod.ts"
 
 export type ExecuteOptions = Parameters<WorkflowEngine.Encoded["execute"]>[1]
 
@@ -113,16 +112,9 @@ export class Messenger {
     return this.#send(what, at, (sworm) => orAbsent(sworm.client(Execution, at.id).Poke({ interrupt }), undefined))
   }
 
-  /** The children of an execution that has ended; none if its node runs an earlier release. */
+  /** The children of an execution that has ended. */
   orphans(at: Parent): Effect.Effect<ReadonlyArray<Parent>> {
-    const isUnknown = (error: unknown): boolean =>
-      error instanceof SwormError.CallError && error.reason === "UnknownMessage"
-    return this.#send(
-      "interrupt",
-      at,
-      (sworm) =>
-        Effect.catchIf(orAbsent(sworm.client(Execution, at.id).Orphans(), []), isUnknown, () => Effect.succeed([]))
-    )
+    return this.#send("interrupt", at, (sworm) => orAbsent(sworm.client(Execution, at.id).Orphans(), []))
   }
 
   /** Has an execution look whether its children and jobs still exist. */

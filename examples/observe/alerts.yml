@@ -130,7 +130,7 @@ groups:
         annotations:
           summary: "A timer keeps failing, or its message can't be read"
           action: "sworm doctor says where, why, and what to do"
-      # the age of the oldest send names its sworm, and nodes of 0.1.3 have it, too
+      # the age of the oldest send names its sworm
       - alert: SwormSendsWait
         expr: max by (job, sworm) (sworm_oldest_send_seconds) >= 10 or on (job) max by (job) (sworm_condition{condition="SendsWait"}) > 0
         for: 5m

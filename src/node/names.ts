@@ -69,14 +69,6 @@ export class Names {
     return entry
   }
 
-  /** Writes the claims of a sworm whose timers are deferred. */
-  writeDeferred(sworm: string): void {
-    for (const name of this.#deferred.get(sworm)?.keys() ?? []) {
-      const entry = this.entry(sworm, name)
-      if (entry !== undefined) this.#write(sworm, name, entry, entry)
-    }
-  }
-
   /** Applies an event that must be valid; returns the version of this node's section that contains the result. */
   apply(sworm: string, name: string, event: Transition): number {
     const version = this.attempt(sworm, name, event)

@@ -1,14 +1,14 @@
 /**
- * Refuses nodes of releases before 0.1.3, which could damage what later ones have stored.
+ * Rejects nodes of releases before 0.2.0, which could damage what later ones have stored.
  *
  * Closing their connections would leave two clusters on one store. So the backends keep the node that comes second from
- * joining. An older node can still get in, since a strict store and nodes of 0.1.3 admit it: then it is drained.
+ * joining. An older node can still get in, since a strict store and nodes of 0.2.0 admit it. Such a node is drained.
  */
 import { Effect } from "effect"
 import type { Members, ReleaseChecks, ReleaseVerdict } from "../membership/backend.ts"
 import { type SectionId, sectionId } from "../protocol/rules/ids.ts"
 import { isGone, type MemberRecord } from "../protocol/rules/members.ts"
-import { olderRelease, SPOKEN } from "../protocol/rules/versions.ts"
+import { olderRelease, OLDEST_COMPATIBLE, SPOKEN } from "../protocol/rules/versions.ts"
 import type { Transport } from "../Transport.ts"
 import { warn } from "../util/log.ts"
 import type { Port } from "../util/port.ts"
@@ -92,10 +92,11 @@ export class OlderNodes implements ReleaseChecks {
     }
   })
 
-  /** 0.1.3 has the handshake of the releases before it, but only it announces `correct`. */
+  /** A relayed connection has no version. The announcement of `living`, which 0.2.0 introduced, then identifies the release. */
   #isCompatible({ boot, id }: MemberRecord): boolean {
-    return this.isCurrent(id) ||
-      this.#parts.requests.connected?.peers.runCan(sectionId(id, boot), Method.correct.number) === true
+    const { requests, transport } = this.#parts
+    return (transport.versionWith?.(id) ?? 0) >= OLDEST_COMPATIBLE ||
+      requests.connected?.peers.runCan(sectionId(id, boot), Method.living.number) === true
   }
 
   /** Whether answers come from this run, and not from a later one with its id. */

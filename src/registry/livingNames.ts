@@ -127,14 +127,11 @@ export class LivingNames {
     return directory.ref(sworm, name) === undefined ? directory.view(sworm, name).claims[0]?.claim : undefined
   }
 
-  /** Returns `undefined` if the node doesn't answer. One of 0.1.3 can't tell, so its claims count. */
+  /** Returns `undefined` if the node doesn't answer. */
   #ask(id: string, sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<boolean> | undefined> {
-    const { node, requests: { peers } } = this.#core.parts
-    if (id === node.id) return this.#areLivingHere(sworm, names)
-    return Effect.map(
-      tryAsk(this.#core, id, Method.living, { sworm, names }),
-      (answers) => peers.can(id, Method.living.number) === false ? names.map(() => true) : answers
-    )
+    return id === this.#core.parts.node.id
+      ? this.#areLivingHere(sworm, names)
+      : tryAsk(this.#core, id, Method.living, { sworm, names })
   }
 
   #areLivingHere(sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<boolean>> {

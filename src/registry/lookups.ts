@@ -22,13 +22,9 @@ export class Lookups {
   constructor(core: Core, waking: Waking) {
     this.#core = core
     this.#waking = waking
-    const { authority, requests, sections: { replica } } = core.parts
+    const { requests } = core.parts
     requests.answer(Method.locate, ({ canWake, name, sworm }) => this.#onLocate(sworm, name, canWake))
-    requests.answer(Method.confirm, ({ name, sworm }) => {
-      // a linearizable look-up of 0.1.3 asks the backend next, which lacks a woken name until its claim is stored
-      if (authority?.isOthers(sworm, name, "") !== false) return Effect.succeed(this.#confirmed(sworm, name))
-      return Effect.map(authority.accepted(replica.version(replica.own)), () => this.#confirmed(sworm, name))
-    })
+    requests.answer(Method.confirm, ({ name, sworm }) => Effect.succeed(this.#confirmed(sworm, name)))
   }
 
   /**

@@ -92,7 +92,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   const snapshots = makeSnapshots(core, snapshotStore)
   const durable = makeDurable(core, nameStore, snapshots)
   const { rows } = snapshots
-  if (isGuarded) rows?.requests.use.markAs((yield* OwnBackend).name, yield* MarksAtStart)
+  rows?.requests.use.markAs(yield* OwnBackend, isGuarded && (yield* MarksAtStart))
   const erasure = rows && new Erasure(core, rows, durable)
   const lastWrites = [durable.durable.close, erasure?.finish, rows?.requests.patience.outlive, rows?.requests.use.end]
   yield* Effect.addFinalizer(() => Effect.forEach(lastWrites, (write) => write ?? Effect.void))

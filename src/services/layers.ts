@@ -13,7 +13,6 @@ import { ownChannels } from "../membership/strict/channels.ts"
 import { resolveStoreOptions, type StoreOptions, storeRules } from "../membership/strict/options.ts"
 import type { SharedStore } from "../membership/strict/sharedStore.ts"
 import { makeStoreBackend, type StoreHints } from "../membership/strict/storeBackend.ts"
-import { Layout } from "../membership/strict/layout.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { Transport } from "../Transport.ts"
 import { withoutSpan } from "../util/traceContext.ts"
@@ -24,7 +23,7 @@ import { announced } from "./announcing.ts"
 import { makeEngine } from "./engine.ts"
 import { makeServices, type Services } from "./services.ts"
 import { forVisitors } from "./visiting.ts"
-import { GOSSIP, OwnBackend } from "../storage/snapshots/oneBackend.ts"
+import { OwnBackend } from "../storage/snapshots/oneBackend.ts"
 
 /**
  * Creates an engine and its services. Closing the scope leaves the cluster. Dies with `InvalidInput` if an option would
@@ -63,20 +62,9 @@ export const layerOnStore = (
           `maxKeptBytes (${resolved.maxKeptBytes}) can. Raise that, too`
       )
     }
-    const own = leasedIn(store, new Layout(resolved.prefix), hints.nameInMark ?? store.name)
+    const own = hints.nameInMark ?? store.name
     return Layer.provide(
       layer(makeStoreBackend(store, resolved, hints), options),
       Layer.succeedContext(Context.add(Context.make(Transport, ownChannels(transport)), OwnBackend, own))
     )
   }))
-
-const MEMBERS_MAX = 10_000
-
-const leasedIn = (store: SharedStore, layout: Layout, name: string): OwnBackend => ({
-  name,
-  backendOf: (node) =>
-    Effect.map(
-      store.range(layout.members, { limit: MEMBERS_MAX }),
-      ({ kvs }) => kvs.some(({ key }) => layout.isMemberKey(key, node)) ? name : GOSSIP
-    )
-})

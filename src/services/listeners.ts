@@ -56,8 +56,6 @@ export const onClusterChange = (rooms: RoomParts): void => {
   if (rooms.core.parts.authority?.holds() === false) rooms.recall.parked.parkAll()
   rooms.sharing.look()
   rooms.indexing.look()
-  // a host of 0.1.3 reads timers from claims when it inspects or resets a name
-  for (const sworm of rooms.durable.sworms) if (!rooms.lives.areKeptByAll(sworm)) rooms.core.names.writeDeferred(sworm)
   // a node may have been lost while it swept
   rooms.rows?.hasTrash.openUnsafe()
   rooms.reconciler.lookAtAll()

@@ -57,13 +57,6 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/lives/timers.test.ts", "change the record only"]
   },
   {
-    id: "row-timers-beside-old-host",
-    what: "claims lack their timers after a host of 0.1.3 has joined",
-    rule: "timers",
-    edits: edit("src/services/listeners.ts", "!rooms.lives.areKeptByAll(sworm)", "false"),
-    test: ["test/engine/storage/lives/timers.test.ts", "announces no lives"]
-  },
-  {
     id: "remembered-entry-stale",
     what: "a commit leaves the remembered entries as they were",
     rule: "collections",

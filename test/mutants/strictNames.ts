@@ -121,13 +121,6 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     test: [tests, "keeps names, states and ends"]
   },
   {
-    id: "woken-confirmed-early",
-    what: "a woken name is confirmed before the backend has it",
-    rule: "sleep",
-    edits: edit("src/registry/lookups.ts", 'authority?.isOthers(sworm, name, "") !== false', "true"),
-    test: ["test/engine/storage/names/strictWakes.test.ts", "is confirmed to another node"]
-  },
-  {
     id: "stale-claim-started",
     what: "a strict backend starts a name from a claim that is older than its record",
     rule: "sleep",

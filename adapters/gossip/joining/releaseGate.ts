@@ -28,7 +28,7 @@ export const makeReleaseGate = (
       if (member === undefined) return transport.peers().some(({ id, visitor }) => id === peer && visitor !== undefined)
       const isCompatible = releases.verdictOn(member) === "compatible"
       if (members().self().synced) return isCompatible || member.synced
-      // a node of 0.1.3 may have older ones in its cluster
+      // A node of the last release may have older nodes in its cluster.
       return isCompatible && findOlder() === undefined && others().every((one) => releases.verdictOn(one) !== undefined)
     },
     outside: () => {

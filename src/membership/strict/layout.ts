@@ -40,12 +40,6 @@ export class Layout {
     return `${this.prefix}m/${section}`
   }
 
-  /** Whether a key is that of a member, of any run of this node. */
-  isMemberKey(key: string, node: string): boolean {
-    const parsed = this.parse(key)
-    return parsed?._tag === "Member" && nodeOf(parsed.section) === node
-  }
-
   name(name: string): string {
     return `${this.prefix}n/${name}`
   }

@@ -43,10 +43,6 @@ import * as Reports from "./messages/reports.ts"
  * only its line here: `peers.can(node, name)` is `true` for the nodes that have it.
  */
 export const ABILITIES = [
-  // all nodes have these three, but one of 0.1.3 leaves out timers, sends and headers for a node that doesn't announce them
-  "longOffers",
-  "commitHeaders",
-  "settleAttachments",
   // lives with names that only the store of names has
   "sleepingNames"
 ] as const
@@ -192,7 +188,7 @@ export const Method = {
 
   /** any node → a host of the sworm: does the store have this name? Wake it, unless the store is too busy for that timeout */
   wake: request(34, fields({ ...named, timeoutMs: omissible(millis) }), woken, allowed),
-  /** node that has found a sleeping name → its next holder: wake it yourself. Nodes of 0.1 take this for `wake` */
+  /** node that has found a sleeping name → its next holder: wake it yourself */
   wakeOwn: request(34, fields({ ...named, tag: constant("own") }), woken, allowed),
   /** node that wakes a name → its last holder: is it still in your registry? */
   claimed: request(

@@ -7,14 +7,17 @@ export interface Versions {
   readonly newest: number
 }
 
-/** Version 2 has the messages of version 1. It only says that a node runs 0.2.0 or later. */
-export const SPOKEN: Versions = { oldest: 1, newest: 2 }
+/** All three versions have the same messages. They only identify the release: version 2 is 0.2.0, and version 3 is 0.3.0. */
+export const SPOKEN: Versions = { oldest: 1, newest: 3 }
 
-const OLDER = "runs a release before 0.1.3"
+/** The version of the last release. Older nodes may still connect, so that `node/olderNodes.ts` can reject them. */
+export const OLDEST_COMPATIBLE = 2
+
+const OLDER = "runs a release before 0.2.0"
 
 /** Why a node is refused, and what to do. */
 export const olderRelease = (node: string): string =>
-  `"${node}" ${OLDER}, which can't be in one cluster with this one. Upgrade all nodes to 0.1.3 first, or stop all older nodes once`
+  `"${node}" ${OLDER}, which can't be in one cluster with this one. Upgrade all nodes to 0.2.0 first, or stop all older nodes once`
 
 export const isOlderRelease = (reason: string): boolean => reason.includes(OLDER)
 

@@ -337,10 +337,7 @@ export const parseStoreKey = (key: string): string | undefined => key[0] === STO
 /** Key of the id of a node's snapshot store. Earlier releases store and forward it without reading it. */
 export const ROW_STORE_KEY = "rows"
 
-/**
- * Key by which a node announces that it begins and ends lives, and finds their timers in their rows. 0.1.3 stores and forwards it
- * without reading it.
- */
+/** Key by which a node announces that it begins and ends lives, and finds their timers in their rows. */
 export const LIVES_KEY = "lives"
 
 /** Key of the prefixes of the indexes that a node keeps. */

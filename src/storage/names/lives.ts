@@ -7,7 +7,7 @@
  * Faults:
  * - The answer to a transaction is lost: it is repeated under the same id, which does no harm.
  * - The node is lost before the claim: the next message wakes the name. Before the tombstone: the failover finds the end.
- * - A host runs 0.1.3, which unites registrations and ends them by tombstones: no life begins until it has gone.
+ * - A host has separate stores for rows and records, and so ends registrations by tombstones: no life begins until it has gone.
  */
 import { Effect, Exit, Schedule } from "effect"
 import type { WrittenName } from "../../NameStore.ts"

@@ -47,7 +47,7 @@ describe("a node that has announced its abilities", () => {
     const { b, requests: { peers } } = askingB(() => Exit.void)
     peers.onAnnounced(from, peers.own)
     b.boot++
-    assert.isUndefined(peers.can("b", "longOffers"))
+    assert.isUndefined(peers.can("b", "sleepingNames"))
   })
 
   it("is remembered however many visitors come, and they are not", () => {
@@ -56,12 +56,15 @@ describe("a node that has announced its abilities", () => {
     peers.onAnnounced(from, peers.own)
     for (let n = 0; n < 2000; n++) peers.onAnnounced({ ...from, id: `visitor ${n}` }, peers.own)
     members.set("visitor 0", { boot: 1 })
-    assert.deepStrictEqual([peers.can("b", "longOffers"), peers.can("visitor 0", "longOffers")], [true, undefined])
+    assert.deepStrictEqual([peers.can("b", "sleepingNames"), peers.can("visitor 0", "sleepingNames")], [
+      true,
+      undefined
+    ])
   })
 })
 
 it("the names of abilities never change, since nodes announce them", () => {
-  assert.includeMembers([...ABILITIES], ["longOffers", "commitHeaders", "settleAttachments", "sleepingNames"])
+  assert.includeMembers([...ABILITIES], ["sleepingNames"])
 })
 
 it.effect.each([{ reply: [3] }, { reply: [3, {}] }])(

@@ -86,8 +86,6 @@ export const timerCases = (backend: typeof backends[number]): void => {
     await set("watch", null)
     assert.isDefined((await record()).dueMs)
     await cluster.form("old")
-    await cluster.pass(1000)
-    assert.isUndefined((await record()).dueMs)
     await set("watch", 60_000)
     await set("watch", null)
     assert.isUndefined((await record()).dueMs)

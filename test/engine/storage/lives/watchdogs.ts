@@ -45,7 +45,7 @@ export const openWatchdog = async (backend: typeof backends[number], ids = ["a",
   }
   const cluster = new TestCluster(build, {
     transactions: true,
-    // with two stores the node "old" announces no lives, like one of 0.1.3
+    // with two stores the node "old" announces no lives
     stores: ({ names, snapshots }, id) => ({ snapshots, names: id === "old" ? { ...names } : names }),
     strict: () => backend === "strict" ? { sleepingNames: true } : undefined
   })

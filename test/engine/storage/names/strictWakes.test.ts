@@ -54,17 +54,6 @@ describe("a name that wakes on a strict backend", { timeout: TIMEOUT_MS }, () =>
     assert.strictEqual(Option.getOrUndefined(found.ref)?.node, "b")
   })
 
-  // a linearizable look-up of 0.1.3 relies on this
-  it("is confirmed to another node only when its claim is stored", async () => {
-    const names = Array.from({ length: 6 }, (_, n) => `${n}@b`)
-    const { cluster } = await open(...names)
-    cluster.world.stores.change({ delay: { minMs: 100, maxMs: 100 } }, { store: "strict", node: "b" })
-    for (const name of names) {
-      await cluster.get("a", (lamps) => lamps.whereis(name, "owner"))
-      assert.include(cluster.names("a"), name)
-    }
-  })
-
   it("starts once, although that takes longer than a request may", async () => {
     const { add, cluster, start } = await open(NAME)
     let starts = 0

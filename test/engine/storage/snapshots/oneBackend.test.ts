@@ -17,10 +17,7 @@ const write = (store: Store, mark: Partial<StoreMark>) =>
 const start = (store: Store, name: string) =>
   requireOneBackend(store).pipe(
     Effect.provideService(MarksAtStart, true),
-    Effect.provideService(OwnBackend, {
-      name,
-      backendOf: (node) => node === "unknown" ? Effect.fail("away") : Effect.succeed(node === "leased" ? name : GOSSIP)
-    }),
+    Effect.provideService(OwnBackend, name),
     Effect.provide([Node.layer({ id: name }), Logger.layer([])])
   )
 
@@ -33,10 +30,8 @@ const cases: Record<string, readonly [ReadonlyArray<Partial<StoreMark>>, string]
   "nodes that take turns": [["a", "b", "c"].map((node) => ({ ...gossip, node })), "is refused after 20 s"],
   "killed nodes of another backend": [[gossip], "starts after 12 s"],
   "a mark of another time": [[{ ...gossip, atMs: 2 ** 50 }], "starts after 0 s"],
-  "0.1.3 with a lease": [[{ node: "leased" }, { node: "leased" }], "starts after 0 s"],
-  "0.1.3 without a lease": [[{}, {}], "is refused after 10 s"],
-  "0.1.3 whose lease can't be looked up": [[{ node: "unknown" }, { node: "unknown" }], "starts after 0 s"],
-  "nodes of 0.1.3 that leave": [[{ node: "a" }, { node: "b" }, { node: "leased" }], "starts after 20 s"]
+  "a running node of 0.1.3": [[{}, {}], "is refused after 10 s"],
+  "a killed node of 0.1.3": [[{}], "starts after 12 s"]
 }
 
 for (const [title, [marks, expected]] of Object.entries(cases)) {
