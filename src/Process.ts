@@ -76,7 +76,10 @@ export interface ProcessOptions {
   readonly startTimeout?: Duration.Input | undefined
   /** How many messages may wait while one is handled; further ones fail with `MailboxFull`. Default 1,024. */
   readonly mailboxCapacity?: number | undefined
-  /** Whether the process keeps its state when it moves. With `false` it starts afresh. Default `true`. */
+  /**
+   * Whether the process keeps its state when it moves. With `false` it starts from its args, unless the sworm has
+   * `durable: true`. Default `true`.
+   */
   readonly handoff?: boolean | undefined
   /**
    * How long to wait for the process's `stop` and its finalizers when it is closed. `"brutal"`: `stop` is not called,

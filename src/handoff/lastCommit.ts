@@ -1,4 +1,4 @@
-/** The last commit of an `"eachCall"` process that no other node takes over from a leaving one. */
+/** The last commit of a process that no other node takes over from a leaving one. */
 import { Effect, Schedule } from "effect"
 import { callError } from "../process/envelope.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -9,6 +9,10 @@ import { hasUnstored } from "../process/turn.ts"
 const LAST_COMMIT_MS = 5000
 /** More first writes would keep the store from the changes of other processes. */
 const MAX_FIRST_WRITES = 1000
+
+/** A durable process with periodic snapshots may lose its last changes with a kill, but not at a graceful stop. */
+export const needsLastCommit = ({ hosted, isAtomic, snapshots, status }: LocalProcess): boolean =>
+  (isAtomic || (hosted.durable === true && snapshots !== undefined)) && (status === "running" || status === "passive")
 
 /** Returns the processes that get no last commit: those beyond the limit which have only the state of `init`. */
 export const skipFirstWrites = (processes: ReadonlyArray<LocalProcess>): ReadonlySet<LocalProcess> => {
@@ -46,7 +50,7 @@ export const commitLast: (process: LocalProcess) => Effect.Effect<void> = Effect
   // the hook of a process that has just become passive may still change it
   yield* code.awaitClosed() ?? Effect.void
   code.abandonClosing()
-  if (!process.isFrozen || (!hasUnstored(process) && snapshots!.current !== undefined)) return
+  if (!process.isFrozen || (process.isAtomic && !hasUnstored(process) && snapshots!.current !== undefined)) return
   const retries = { while: (outcome: unknown) => outcome === FAILED, schedule: Schedule.spaced(RETRY_MS) }
   yield* Effect.timeoutOption(Effect.repeat(snapshots!.commit, retries), LAST_COMMIT_MS)
 })

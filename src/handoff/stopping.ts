@@ -4,7 +4,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import { forkInSlices } from "../util/slices.ts"
-import { commitLast, skipFirstWrites } from "./lastCommit.ts"
+import { commitLast, needsLastCommit, skipFirstWrites } from "./lastCommit.ts"
 
 /** Retry delay. */
 export const SETTLE_MS = 50
@@ -97,7 +97,7 @@ const closeHere = (core: Core, process: LocalProcess, mayCommit = false): Effect
     const { name, sworm } = process
     const { processes } = core.parts
     if (processes.get(sworm, name) !== process) return Effect.void
-    const commits = mayCommit && process.isAtomic && (process.status === "running" || process.status === "passive")
+    const commits = mayCommit && needsLastCommit(process)
     const closing = Effect.andThen(
       commits ? Effect.andThen(commitLast(process), process.close("Shutdown")) : process.close("Shutdown"),
       Effect.sync(() => {

@@ -8,7 +8,7 @@ import { orderedSchema } from "../model/schemas/plainSchema.ts"
 import { captureContext } from "../util/asyncContext.ts"
 import { withScheduler } from "../util/scheduler.ts"
 import { isKeyed, isRead, isUninterruptible, keyCallerOf, needsSamePayload } from "./annotations.ts"
-import { resolveOptions } from "./options.ts"
+import { enforcedOptions, resolveOptions } from "./options.ts"
 import { versionedCodec } from "../model/schemas/versionedCodec.ts"
 
 const compileMessage = (type: string, rpc: Rpc.AnyWithProps): Message => {
@@ -82,7 +82,7 @@ export const compileType = (
     hasReads: type.protocol.some((rpc) => isRead(rpc as Rpc.AnyWithProps)),
     hasKeys,
     messages,
-    options: resolveOptions(type.options, defaults, ofDurable),
+    options: resolveOptions(enforcedOptions(durable), type.options, defaults, ofDurable),
     implementation,
     context: withScheduler(context),
     inLayer: captureContext(),

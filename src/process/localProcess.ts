@@ -83,7 +83,7 @@ export class LocalProcess {
     this.owner = owner
     this.hosted = hosted
     this.type = type
-    this.options = optionsFor(type.options, spec.options)
+    this.options = optionsFor(type.options, spec.options, hosted.durable)
     this.name = name
     this.spec = spec
     this.#epoch = epoch

@@ -63,6 +63,10 @@ export const checkOptions = (
   }
 }
 
+/** The options that no process type or registration can override. A move must not delete a durable state. */
+export const enforcedOptions = (durable: boolean | undefined): Pick<Process.ProcessOptions, "handoff"> =>
+  durable === true ? { handoff: true } : {}
+
 /** Merges options and adds the defaults. Where an option is given several times, the first counts. */
 export const resolveOptions = (...given: ReadonlyArray<Process.TypeOptions>): ResolvedProcessOptions => {
   const layers = given.map((options) => checkOptions("", options).options)
@@ -119,7 +123,8 @@ export const specOptions = (options: Process.ProcessOptions): SpecOptions | unde
 /** Applies the options of one registration to those of its type. */
 export const optionsFor = (
   options: ResolvedProcessOptions,
-  wanted: SpecOptions | undefined
+  wanted: SpecOptions | undefined,
+  durable: boolean | undefined
 ): ResolvedProcessOptions => {
   if (wanted === undefined) return options
   return {
@@ -129,6 +134,6 @@ export const optionsFor = (
     shutdownTimeoutMs: wanted.shutdownTimeoutMs ?? options.shutdownTimeoutMs,
     idleTimeoutMs: wanted.idleTimeoutMs ?? options.idleTimeoutMs,
     mailboxCapacity: wanted.mailboxCapacity ?? options.mailboxCapacity,
-    handoff: wanted.handoff ?? options.handoff
+    handoff: enforcedOptions(durable).handoff ?? wanted.handoff ?? options.handoff
   }
 }

@@ -26,10 +26,15 @@ const unusedOfType = (type: HostedType): ReadonlyArray<string> => {
 /** Returns a warning for each. A default of the sworm is unused only if it applies to none of its types. */
 export const unusedOptions = (
   sworm: string,
-  defaults: Process.ProcessOptions,
+  defaults: Process.ProcessOptions & { readonly durable?: boolean | undefined },
   types: ReadonlyArray<HostedType>
 ): ReadonlyArray<string> => [
   ...types.flatMap(unusedOfType),
+  ...defaults.durable === true && types.some(({ declared }) => (declared.options.handoff ?? defaults.handoff) === false)
+    ? [
+      `Option handoff: false has no effect in sworm "${sworm}": a durable process keeps its state. Leave the option out`
+    ]
+    : [],
   ...defaults.snapshot !== undefined && !types.some(hasImage)
     ? [
       `Option snapshot of sworm "${sworm}" has no effect: none of its process types has a state or a message with a ` +

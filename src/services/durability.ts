@@ -69,7 +69,7 @@ export const whatIsLost = (
       `a restart loses them. ${DECLARE}`
   }
   const dropped = kept.filter(({ options }) => !options.handoff)
-  if (durable !== true || dropped.length === 0) return undefined
+  if (wanted !== "durable" || dropped.length === 0) return undefined
   return `Option handoff: false drops the states of ${listed(dropped)} of "${id}" with each move, ` +
-    "although they are durable. Leave it out"
+    `although their names are durable. ${DECLARE}`
 }
