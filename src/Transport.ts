@@ -75,6 +75,8 @@ export interface Transport {
    * not refused, and a node doesn't notice that its strict store is a copy.
    */
   readonly versionWith?: ((node: string) => number | undefined) | undefined
+  /** Returns the node that relays the messages to a peer without a direct connection. Absent if the transport has no relays. */
+  readonly relayOf?: ((node: string) => string | undefined) | undefined
 }
 
 /** The service that connects a node to others. `WebSocketTransport.layer` provides it. */

@@ -131,6 +131,7 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
   const core = new Core({
     node,
     isVisitor: transport.isVisitor === true,
+    relayOf: (id) => transport.relayOf?.(id),
     isAlone: isAloneHere,
     options,
     nowMs,

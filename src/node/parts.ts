@@ -43,6 +43,8 @@ export interface CoreParts {
   readonly node: Node
   /** Whether this node is a visitor: members reject most of its requests, and log them. */
   readonly isVisitor: boolean
+  /** Returns the node that relays the messages to a peer without a direct connection. */
+  readonly relayOf: (node: string) => string | undefined
   /** Whether this node has neither another member nor a connection, so that periodic work may rest. */
   readonly isAlone: () => boolean
   readonly options: ResolvedOptions

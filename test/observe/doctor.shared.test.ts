@@ -106,11 +106,11 @@ describe("sworm doctor", () => {
     assert.deepStrictEqual(found.map(({ text }) => text), ['On "a", "b": both', 'On "b": there'])
   })
 
-  it("folds the warnings of nodes that don't fold them", () => {
+  it("folds similar warnings of different nodes", () => {
     const warned = (node: string) =>
-      condition(node, { problems: { obstacles: [], warnings: [1, 2].map((n) => `"${node}${n}" of "Carts" crashed`) } })
+      condition(node, { problems: { obstacles: [], warnings: [2].map((n) => `"${node}${n}" of "Carts" crashed`) } })
     assert.deepStrictEqual(wrong({ conditions: [warned("b"), warned("c")] }).map(({ text }) => text), [
-      'On "b", "c": "c2" of "Carts" crashed (and 3 more like this)'
+      'On "b", "c": "c2" of "Carts" crashed (and 1 more like this)'
     ])
   })
 

@@ -3,6 +3,7 @@ import { Effect } from "effect"
 import type { Discovery } from "../../../src/Discovery.ts"
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 import type { TransportError } from "../../../src/SwormError.ts"
+import { DialFailures } from "../../../src/messaging/transport/dialFailures.ts"
 import type { Dialler } from "../../../src/messaging/transport/dialler.ts"
 import { Sharing } from "../../../src/messaging/transport/sharedAddresses.ts"
 import type { Transport } from "../../../src/Transport.ts"
@@ -32,21 +33,10 @@ export const makeDial = (
 ): Effect.Effect<void> => {
   const sharing = new Sharing()
   let unused: string | undefined
-  // one log line per address and kind of failure, until it changes. A refused connection is logged only if the next
-  // round is refused too: the node may be about to start
-  const problems = new Map<string, { readonly reason: string; readonly sinceMs: number; isLogged: boolean }>()
+  const problems = new DialFailures(now)
+  // A refused connection is logged only if the next round is refused too, since the node may be about to start.
   const logProblem = (error: TransportError): Effect.Effect<void> =>
-    Effect.suspend(() => {
-      const { address, detail, reason } = error
-      let problem = problems.get(address)
-      if (problem?.reason !== reason) {
-        problems.set(address, problem = { reason, sinceMs: now(), isLogged: false })
-      }
-      const isEarly = reason === "Refused" && now() - problem.sinceMs < redialIntervalMs
-      if (problem.isLogged || isEarly) return Effect.void
-      problem.isLogged = true
-      return warn(`Cannot reach "${address}" (${reason}): ${detail}. Still trying`)
-    })
+    problems.failed(error, error.reason === "Refused" ? redialIntervalMs : 0, "Still trying")
 
   return Effect.gen(function* () {
     const linked = new Set(transport.peers().map((peer) => peer.id))
@@ -66,7 +56,7 @@ export const makeDial = (
       addresses,
       (address) =>
         Effect.match(dialler.dial(address, DIAL_TIMEOUT_MS), {
-          onSuccess: () => void problems.delete(address),
+          onSuccess: () => problems.reached(address),
           onFailure: (error) => void failures.set(address, error)
         }),
       { concurrency: 16, discard: true }

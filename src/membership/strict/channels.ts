@@ -15,5 +15,6 @@ export const ownChannels = (transport: Transport): Transport => ({
   learn: (node, address) => transport.learn(node, address),
   disconnect: (node, detail) => transport.disconnect(node, detail),
   peers: () => transport.peers(),
-  versionWith: transport.versionWith
+  versionWith: transport.versionWith,
+  relayOf: transport.relayOf
 })

@@ -21,14 +21,13 @@ import { Node } from "../../Node.ts"
 import { Replica } from "../../protocol/rules/replica.ts"
 import { parseKey } from "../../protocol/wire/wire.ts"
 import { steadyMs, wallMs } from "../../util/clocks.ts"
-import { info, rareWarnings, warn } from "../../util/log.ts"
+import { info, rareWarnings } from "../../util/log.ts"
 import { Transport } from "../../Transport.ts"
-import { Dialler } from "../../messaging/transport/dialler.ts"
 import type { Backend, EngineEvents } from "../backend.ts"
 import type { ResolvedOptions } from "../options.ts"
-import { Sharing } from "../../messaging/transport/sharedAddresses.ts"
 import { Admission } from "./admission.ts"
 import { Commits } from "./commits.ts"
+import { makeDial, REDIAL_MS } from "./dialling.ts"
 import { Layout } from "./layout.ts"
 import { KeyLookups } from "./lookups.ts"
 import { StoreMembers } from "./members.ts"
@@ -41,8 +40,6 @@ import type { ResolvedStoreOptions } from "./options.ts"
 import type { SharedStore, StoreError } from "./sharedStore.ts"
 import { repeatWhile } from "../../util/loops.ts"
 
-const REDIAL_MS = 1000
-const DIAL_TIMEOUT_MS = 2000
 /**
  * After this long a node doesn't wait for a revision any more, since the store decides in any case. The watch may be dead,
  * and is restarted.
@@ -154,15 +151,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
         if (isHeld) events.fork(info(`This node has a lease in ${store.name} again`))
       }
     })
-    const dialler = new Dialler(transport, nowMs, REDIAL_MS)
-    const sharing = new Sharing()
-    const dial = Effect.suspend(() => {
-      const linked = new Set(transport.peers().map((peer) => peer.id)).add(id)
-      for (const line of sharing.look(members.view().present, linked, nowMs())) events.fork(warn(line))
-      const missing = members.view().present.filter((one) => one.address !== "" && !linked.has(one.id))
-      const dialOne = (address: string) => Effect.ignore(dialler.dial(address, DIAL_TIMEOUT_MS))
-      return Effect.forEach(missing, (one) => dialOne(one.address), { concurrency: 16, discard: true })
-    })
+    const dial = makeDial(transport, members, nowMs)
     const sweep = Effect.sync(() => {
       sections.sweep()
       authority.sweep()

@@ -9,6 +9,7 @@ import type { Peer, Transport, TransportEvents } from "../../Transport.ts"
 import { steadyMs } from "../../util/clocks.ts"
 import { debug } from "../../util/log.ts"
 import { forkInScope } from "../../util/forkInScope.ts"
+import { CHECK_ADDRESS, DialFailures, MEMBER_PATIENCE_MS } from "./dialFailures.ts"
 
 const TICK_MS = 100
 /** Limit of buffered bytes for one relayed peer. */
@@ -48,6 +49,15 @@ export const make = Effect.fnUntraced(
       }
     }
 
+    const failures = new DialFailures(nowMs)
+    /** Tries to replace a relayed connection. The backend sees a connected peer, so only this module can log the failure. */
+    const dialDirectly = (id: string, address: string): Effect.Effect<unknown> =>
+      Effect.catch(direct.connect(address), (error) => {
+        const via = relays.relayOf(id)
+        if (via === undefined) return Effect.void
+        return failures.failed(error, MEMBER_PATIENCE_MS, `"${via}" relays the messages to "${id}": ${CHECK_ADDRESS}`)
+      })
+
     const act = (output: RelayOutput): void => {
       switch (output._tag) {
         case "Send":
@@ -55,6 +65,7 @@ export const make = Effect.fnUntraced(
           return perform(relays.refused(output.to, output.frame))
         case "Up":
           if (output.via !== undefined) run(debug(`"${output.peer.id}" is reached through "${output.via}"`))
+          else failures.reached(output.peer.address)
           return listeners.forEach((events) => events.up(output.peer))
         case "Down":
           return listeners.forEach((events) => events.down(output.peer, output.detail))
@@ -65,7 +76,7 @@ export const make = Effect.fnUntraced(
         case "Disconnect":
           return direct.disconnect(output.id, output.detail)
         case "Dial":
-          return run(Effect.ignore(direct.connect(output.address)))
+          return run(dialDirectly(output.id, output.address))
       }
     }
 
@@ -159,7 +170,8 @@ export const make = Effect.fnUntraced(
       },
       peers: () => relays.peers(),
       present: direct.present,
-      versionWith: direct.versionWith
+      versionWith: direct.versionWith,
+      relayOf: (node) => relays.relayOf(node)
     }
   }
 )

@@ -27,7 +27,7 @@ export type RelayOutput =
   | { readonly _tag: "Deliver"; readonly from: RelayPeer; readonly channel: number; readonly body: Uint8Array }
   /** Closes a connection that is of no use any more. */
   | { readonly _tag: "Disconnect"; readonly id: string; readonly detail: string }
-  | { readonly _tag: "Dial"; readonly address: string }
+  | { readonly _tag: "Dial"; readonly id: string; readonly address: string }
 
 /** Time for a direct connection to come up before a relay is looked for. */
 const PATIENCE_MS = 250
@@ -93,6 +93,10 @@ export class Relays {
   /** Whether the node is reached through a relay. */
   isRelayed(id: string): boolean {
     return this.#relayed.has(id)
+  }
+
+  relayOf(id: string): string | undefined {
+    return this.#relayed.get(id)?.via
   }
 
   peers(): Array<RelayPeer> {
@@ -203,7 +207,7 @@ export class Relays {
     for (const [id, search] of [...this.#searches]) if (now >= search.nextAtMs) this.#ask(id, search, now)
     for (const { peer } of this.#relayed.values()) {
       if (peer.address === "" || this.#onTrial.has(peer.id) || !this.#trials.isDue(peer, now)) continue
-      this.#out.push({ _tag: "Dial", address: peer.address })
+      this.#out.push({ _tag: "Dial", id: peer.id, address: peer.address })
     }
     for (const trial of this.#onTrial.values()) if (this.#self < trial.peer.id) this.#test(trial, now)
     for (const [id, { untilMs }] of this.#held) if (now > untilMs + FORGET_MS) this.#held.delete(id)

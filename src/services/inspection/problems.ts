@@ -33,6 +33,7 @@ export type ObstacleKind =
   | "quarantine"
   | "failing starts"
   | "dead member"
+  | "relayed member"
   | "pending send"
 
 /** All obstacles of one kind: a store that fails, processes and timers that don't run, or sends that wait. */
@@ -114,6 +115,13 @@ export const obstaclesOf = (
     }
   }
   add("failing starts", whyFailing)
+  for (const { address, id: other } of members.view().present) {
+    const via = address === "" ? undefined : core.parts.relayOf(other)
+    add(
+      "relayed member",
+      via && `"${id}" has no connection to "${other}" at ${address}, so "${via}" relays their messages`
+    )
+  }
   const [dead] = awaitedMembers(core)
   if (dead !== undefined && leavingMemory.awaitsMembers) {
     const text = `Idle names stay in memory, since the dead node "${dead.id}" may return`

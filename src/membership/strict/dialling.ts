@@ -1,0 +1,37 @@
+/** Connects a node of a strict backend to the other members, and logs those that it can't reach. */
+import { Effect } from "effect"
+import { CHECK_ADDRESS, DialFailures, MEMBER_PATIENCE_MS } from "../../messaging/transport/dialFailures.ts"
+import { Dialler } from "../../messaging/transport/dialler.ts"
+import { Sharing } from "../../messaging/transport/sharedAddresses.ts"
+import type { MemberRecord } from "../../protocol/rules/members.ts"
+import type { Transport } from "../../Transport.ts"
+import { warn } from "../../util/log.ts"
+import type { Members } from "../backend.ts"
+
+export const REDIAL_MS = 1000
+const DIAL_TIMEOUT_MS = 2000
+
+/** Returns one round of dials, to all members without a connection. */
+export const makeDial = (transport: Transport, members: Members, nowMs: () => number): Effect.Effect<void> => {
+  const dialler = new Dialler(transport, nowMs, REDIAL_MS)
+  const sharing = new Sharing()
+  const failures = new DialFailures(nowMs)
+
+  const dial = ({ address, id }: MemberRecord): Effect.Effect<void> => {
+    const consequence = `Calls to the processes on "${id}" fail while it is a member: if it runs, ${CHECK_ADDRESS}`
+    return Effect.catch(
+      dialler.dial(address, DIAL_TIMEOUT_MS),
+      (error) => failures.failed(error, MEMBER_PATIENCE_MS, consequence)
+    )
+  }
+
+  return Effect.gen(function* () {
+    const { present } = members.view()
+    const peers = transport.peers()
+    for (const { address } of peers) failures.reached(address)
+    const linked = new Set(peers.map(({ id }) => id)).add(members.self().id)
+    for (const line of sharing.look(present, linked, nowMs())) yield* warn(line)
+    const missing = present.filter(({ address, id }) => address !== "" && !linked.has(id))
+    yield* Effect.forEach(missing, dial, { concurrency: 16, discard: true })
+  })
+}
