@@ -32,6 +32,8 @@ export interface TransportEvents {
    * one because it is connected to that run.
    */
   readonly contested?: ((other: Run | undefined) => void) | undefined
+  /** A frame has arrived on a channel without a receiver, and is dropped. */
+  readonly unreceived?: ((from: Peer, channel: number) => void) | undefined
 }
 
 /**

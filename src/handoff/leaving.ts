@@ -4,7 +4,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import { partWith, warnOfUnfit } from "./unreadableStates.ts"
-import { countEnded, endsHere, reportStaying } from "./losses.ts"
+import { endsHere, reportLastLosses, reportStaying } from "./losses.ts"
 import type { Mover } from "./source.ts"
 import { closeInOrder, SETTLE_MS } from "./stopping.ts"
 import type { Moving } from "./pacing.ts"
@@ -116,7 +116,7 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
     if (stayingMembers(core).length > 0) {
       reportStaying(core, left)
       yield* partWith(core, mover.refusals, lost, hopeless, inTime)
-    } else if (lost.length > 0) yield* Effect.andThen(warnOfUnfit(lost), countEnded(core, lost))
+    } else if (left.length > 0) yield* Effect.andThen(warnOfUnfit(lost), reportLastLosses(core, left))
     // processes without a time limit for closing are not waited for beyond the time that the node has
     const closed = Effect.andThen(closeInOrder(core, left), core.closings.over(sworm))
     yield* inTime(() => Effect.timeoutOption(closed, options.standstillMs))

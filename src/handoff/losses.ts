@@ -30,25 +30,35 @@ const replicasOf = ({ names, parts }: Core, { name, sworm }: LocalProcess): Read
 export const isLost = (core: Core, process: LocalProcess): boolean =>
   endsHere(core, process) && !replicasOf(core, process).some((section) => mayReturn(core.parts.members, section))
 
-/** Counts processes that end with this node, which logs the number when it has left. Returns those whose state is lost. */
-export const countEnded = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<Array<LocalProcess>> => {
-  const stateful = processes.filter((process) => isLost(core, process))
+/** Counts processes that end with this node, and publishes an event for each lost state. Returns the processes with such a state. */
+const recordEnded = Effect.fnUntraced(function* (core: Core, processes: ReadonlyArray<LocalProcess>, detail: string) {
+  const lost = processes.filter((process) => isLost(core, process))
   core.ended.processes += processes.length
-  core.ended.states += stateful.length
-  return Effect.as(Metric.update(statesLost, stateful.length), stateful)
-}
+  core.ended.states += lost.length
+  yield* Metric.update(statesLost, lost.length)
+  for (const [at, { epoch, name, node, sworm }] of lost.entries()) {
+    core.parts.events.publish({ _tag: "StateLost", ref: { sworm, name, node, epoch }, detail })
+    if (at % BATCH === BATCH - 1) yield* Effect.yieldNow
+  }
+  return lost
+})
 
 /** Reports the states that are lost although other nodes start these processes again. */
-export const reportLosses = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
-  Effect.gen(function* () {
-    if (processes.length === 0) return
-    const lost = yield* countEnded(core, processes)
-    for (const [at, { epoch, name, node, sworm }] of lost.entries()) {
-      const detail = "its node left before another node had taken it; elsewhere it starts from its args"
-      core.parts.events.publish({ _tag: "StateLost", ref: { sworm, name, node, epoch }, detail })
-      if (at % BATCH === BATCH - 1) yield* Effect.yieldNow
-    }
-    yield* warn(lossLine(processes.length, lost))
+export const reportLosses = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
+  if (processes.length === 0) return Effect.void
+  const detail = "its node left before another node had taken it; elsewhere it starts from its args"
+  return Effect.flatMap(recordEnded(core, processes, detail), (lost) => warn(lossLine(processes.length, lost)))
+}
+
+/** Reports the states that end with the last node of a cluster. The log is silent where the program expects that loss. */
+export const reportLastLosses = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
+  Effect.flatMap(recordEnded(core, processes, "the last node of its cluster has left, and no store has it"), (lost) => {
+    const unexpected = lost.filter(({ hosted }) => hosted.durable !== false)
+    if (unexpected.length === 0 || core.parts.isOneProgram) return Effect.void
+    return warn(
+      `The last node of this cluster leaves, and ${lostStates(unexpected)}. If other nodes run, they are in another ` +
+        "cluster. Declare the sworm with durable: true to keep its states, or with durable: false if this loss is expected"
+    )
   })
 
 /** Reports the states that end with this node because their type has refused to move them. */
@@ -61,11 +71,17 @@ export const reportStaying = (core: Core, processes: ReadonlyArray<LocalProcess>
   }
 }
 
+const lostStates = (lost: ReadonlyArray<LocalProcess>): string => {
+  const named = lost.slice(0, MAX_NAMED).map(({ name, sworm }) => `"${name}" of "${sworm}"`).join(", ")
+  const more = lost.length > MAX_NAMED ? ` and ${lost.length - MAX_NAMED} more` : ""
+  return `${lost.length} states are lost: ${named}${more}`
+}
+
 const lossLine = (count: number, lost: ReadonlyArray<LocalProcess>): string => {
   const said = `${count} processes could not be handed over`
   if (lost.length === 0) return `${said}: other nodes start them from their snapshots or args`
-  const named = lost.slice(0, MAX_NAMED).map(({ name, sworm }) => `"${name}" of "${sworm}"`).join(", ")
-  const more = lost.length > MAX_NAMED ? ` and ${lost.length - MAX_NAMED} more` : ""
-  return `${said}, and ${lost.length} states are lost: ${named}${more}. Other nodes start them from their args. Stop a ` +
-    `node only when another one that hosts its sworms is ready`
+  return `${said}, and ${
+    lostStates(lost)
+  }. Other nodes start them from their args. Stop a node only when another one ` +
+    "that hosts its sworms is ready"
 }

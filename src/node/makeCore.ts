@@ -35,7 +35,7 @@ import { askIfListed, causal } from "./causality.ts"
 import { Core } from "./core.ts"
 import { Memory } from "./memory.ts"
 import { OlderNodes } from "./olderNodes.ts"
-import type { NameListener } from "./parts.ts"
+import { IsOneProgram, type NameListener } from "./parts.ts"
 import { DEFAULT_TIMEOUT_MS, delayOf } from "../Dispatch.ts"
 import { makeWorkload } from "./makeWorkload.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
@@ -131,6 +131,7 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
   const core = new Core({
     node,
     isVisitor: transport.isVisitor === true,
+    isOneProgram: yield* IsOneProgram,
     relayOf: (id) => transport.relayOf?.(id),
     isAlone: isAloneHere,
     options,

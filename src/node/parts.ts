@@ -1,5 +1,5 @@
 /** The parts that everything on one node shares. */
-import type { Effect } from "effect"
+import { Context, type Effect } from "effect"
 import type { LocalDispatch } from "../messaging/calls/dispatch.ts"
 import type { Move } from "../Handoff.ts"
 import type { Node } from "../Node.ts"
@@ -39,8 +39,14 @@ export interface NameListener {
   readonly orphaned: (sworm: string, name: string, tombstone: Tombstone, isMine: boolean) => void
 }
 
+/** Whether the whole cluster is within this program, as with `Memory.layer`. */
+export const IsOneProgram: Context.Reference<boolean> = Context.Reference("sworm/IsOneProgram", {
+  defaultValue: () => false
+})
+
 export interface CoreParts {
   readonly node: Node
+  readonly isOneProgram: boolean
   /** Whether this node is a visitor: members reject most of its requests, and log them. */
   readonly isVisitor: boolean
   /** Returns the node that relays the messages to a peer without a direct connection. */

@@ -46,7 +46,7 @@ import { warn } from "../util/log.ts"
 import { Comparing } from "./settingsCheck.ts"
 import { listenersOf, onClusterChange, type RoomParts } from "./listeners.ts"
 import { Readiness } from "./readiness.ts"
-import { IsOneProgram, IsOnlyNode, UnmetOptions } from "./unmetOptions.ts"
+import { IsOnlyNode, UnmetOptions } from "./unmetOptions.ts"
 import { watchMistakes } from "../util/mistakes.ts"
 import { isInRealTime } from "../util/scheduler.ts"
 import { Committer } from "../storage/commit/committer.ts"
@@ -119,7 +119,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     unmet: new UnmetOptions(core, {
       snapshots: snapshotStore,
       names: nameStore,
-      isOneProgram: yield* IsOneProgram,
+      isOneProgram: core.parts.isOneProgram,
       isOnlyNode: yield* IsOnlyNode
     })
   }

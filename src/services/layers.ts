@@ -4,10 +4,11 @@
  *
  * @module
  */
-import { Context, Effect, Layer, type Scope } from "effect"
+import { Context, Effect, flow, Layer, type Scope } from "effect"
 import type { Backend, EngineEvents } from "../membership/backend.ts"
 import { warnOfGossipOptions } from "../membership/foreignOptions.ts"
 import { type EngineOptions, engineRules, type ResolvedOptions } from "../membership/options.ts"
+import { watchForGossipNodes } from "../membership/otherBackend.ts"
 import { Node } from "../Node.ts"
 import { ownChannels } from "../membership/strict/channels.ts"
 import { resolveStoreOptions, type StoreOptions, storeRules } from "../membership/strict/options.ts"
@@ -63,8 +64,12 @@ export const layerOnStore = (
       )
     }
     const own = hints.nameInMark ?? store.name
+    const makeBackend = flow(
+      makeStoreBackend(store, resolved, hints),
+      Effect.tap(({ members }) => watchForGossipNodes(transport, store.name, (id) => members.member(id) !== undefined))
+    )
     return Layer.provide(
-      layer(makeStoreBackend(store, resolved, hints), options),
+      layer(makeBackend, options),
       Layer.succeedContext(Context.add(Context.make(Transport, ownChannels(transport)), OwnBackend, own))
     )
   }))

@@ -13,11 +13,6 @@ import { type NodeSetup, SQL, takesSnapshots, whatIsLost, whyNotDurable } from "
 
 const LASTING_MS = 60_000
 
-/** Whether the whole cluster is within this program, as with `Memory.layer`. */
-export const IsOneProgram: Context.Reference<boolean> = Context.Reference("sworm/IsOneProgram", {
-  defaultValue: () => false
-})
-
 /** See `NodeSetup`. */
 export const IsOnlyNode: Context.Reference<boolean> = Context.Reference("sworm/IsOnlyNode", {
   defaultValue: () => false

@@ -18,6 +18,7 @@ import { ticking } from "../../../src/util/ticking.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { publish } from "../../../src/util/publish.ts"
 import type { EngineEvents, Members } from "../../../src/membership/backend.ts"
+import { watchForStrictNodes } from "../../../src/membership/otherBackend.ts"
 import { Dialler } from "../../../src/messaging/transport/dialler.ts"
 import * as Contesting from "./duplicateId.ts"
 import { DIAL_TIMEOUT_MS, makeDial } from "./dialling.ts"
@@ -203,6 +204,7 @@ export const make = Effect.fnUntraced(function* (
       endEvents()
     })
   )
+  yield* watchForStrictNodes(transport)
   wake = yield* ticking({
     everyMs: options.swim.probeTimeoutMs / 2,
     tick: () => whileInside(() => swim.tick(now())),

@@ -109,7 +109,8 @@ export const make = Effect.fnUntraced(
       up: (peer) => perform(relays.up(peer, nowMs())),
       down: ({ id }, detail) => perform(relays.down(id, detail, nowMs())),
       unreachable: (id, refused) => perform(relays.unreachable(id, refused, nowMs())),
-      contested: (other) => listeners.forEach((events) => events.contested?.(other))
+      contested: (other) => listeners.forEach((events) => events.contested?.(other)),
+      unreceived: (from, channel) => listeners.forEach((events) => events.unreceived?.(from, channel))
     })
     for (const peer of direct.peers()) perform(relays.up(peer, nowMs()))
     yield* Effect.addFinalizer(() =>

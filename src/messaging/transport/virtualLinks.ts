@@ -154,7 +154,9 @@ export class VirtualLinks {
     this.delivered++
     this.observe({ from: from.host, to: link.to.host, channel, body })
     try {
-      link.to.takers.get(channel)?.(from.peer, body)
+      const take = link.to.takers.get(channel)
+      if (take !== undefined) return take(from.peer, body)
+      for (const events of link.to.events) events.unreceived?.(from.peer, channel)
     } catch {
       // disconnects a peer that breaks the protocol, as a socket does
       this.close(from, link.to)

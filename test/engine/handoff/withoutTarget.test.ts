@@ -57,11 +57,19 @@ describe("a node that leaves while no other can take its processes", { timeout: 
     assert.match(lines[0]!, /^30 processes could not be handed over, and 30 states are lost: "n0" of "Things"/)
   })
 
-  it("doesn't wait if it is the last node", async () => {
+  it("doesn't wait if it is the last node, and names the lost states", async () => {
     const cluster = await clusterOf()
     const since = cluster.nowMs
     await cluster.leave("a")
     assert.isBelow(cluster.nowMs - since, 100)
+    assert.match(cluster.world.nodes.get("a")!.machine.warnings.join(), /^The last node .* 30 states are lost: "n0" of/)
+  })
+
+  it("doesn't warn as the last node if the sworm has durable: false", async () => {
+    const cluster = new TestCluster(thingsOf(new Stage(), { durable: false }))
+    await cluster.form("a")
+    await cluster.get("a", (client) => client.register("n0", Thing, { start: 7 }))
+    await cluster.leave("a")
     assert.deepStrictEqual(cluster.world.nodes.get("a")!.machine.warnings, [])
   })
 })
