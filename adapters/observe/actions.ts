@@ -9,6 +9,7 @@ import { Handoff } from "../../src/Handoff.ts"
 import { Membership } from "../../src/Membership.ts"
 import { Registry } from "../../src/Registry.ts"
 import type { Message } from "../../src/model/hosted/hosted.ts"
+import { whyPayloadIsAltered } from "../../src/model/schemas/masking.ts"
 import { type Inside, lookInside } from "../../src/services/inspection/inside.ts"
 import { SWORM_PREFIX } from "../workflow/sworms.ts"
 import { json, refuse, streamed, toJsonText } from "./routes.ts"
@@ -62,6 +63,8 @@ const callWith = (
   if (sworm.startsWith(SWORM_PREFIX) && tag === "Timeline") return Effect.succeed(refuse("use /timeline", 403))
   const decoded = payload === undefined ? Exit.succeed(undefined) : message.payload.decode(payload)
   if (Exit.isFailure(decoded)) return Effect.succeed(refuse(reasonOf(Cause.squash(decoded.cause))))
+  const altered = payload === undefined ? undefined : whyPayloadIsAltered(message.payload, payload, decoded.value)
+  if (altered !== undefined) return Effect.succeed(refuse(altered))
   const answer = Effect.flatMap(
     dispatch.call({ sworm, name, timeoutMs: dispatch.timeoutMs ?? DEFAULT_TIMEOUT_MS }, message, decoded.value),
     message.success.encode

@@ -37,6 +37,9 @@ describe("the sworm command", () => {
       const wrong = yield* run("call", "device-1", "Add", '{"by":"x"}')
       assert.strictEqual(wrong.code, 1)
       assert.match(wrong.err, /by/)
+      const misspelled = yield* run("call", "device-1", "Add", '{"by":1,"tmies":2}')
+      assert.strictEqual(misspelled.code, 1)
+      assert.match(misspelled.err, /no such field.*tmies/s)
       const { holder } = yield* a.read("/why?sworm=Counters&name=device-1") as Effect.Effect<
         { readonly holder: { readonly node: string } }
       >

@@ -1,6 +1,8 @@
 /**
  * Shows a stored value to an operator without its `Redacted` parts, and puts them back into the corrected one. The decoded value
  * tells where they are, whatever its schema makes of them. Where that can't be followed into the encoded value, all of it is hidden.
+ *
+ * Also checks that a schema doesn't silently alter the state or the payload that an operator has typed.
  */
 import { type Exit, Function, Option, Redacted, Result, SchemaAST } from "effect"
 import type { PlainCodec } from "../hosted/hosted.ts"
@@ -152,7 +154,8 @@ const fieldsOf = (path: JsonPath): string => JSON.stringify(path.map((key) => ty
 const droppedField = (given: unknown, kept: unknown, path: JsonPath): JsonPath | undefined => {
   if (!isObject(given) || !isObject(kept) || REDACTED in given || LOG in given) return undefined
   for (const [key, part] of Object.entries(given)) {
-    const isKept = key in kept || Array.isArray(given) || (isObject(part) && (REDACTED in part || LOG in part))
+    const isKept = Object.hasOwn(kept, key) || Array.isArray(given) ||
+      (isObject(part) && (REDACTED in part || LOG in part))
     const dropped = isKept ? droppedField(part, kept[key], [...path, key]) : [...path, key]
     if (dropped !== undefined) return dropped
   }
@@ -179,13 +182,32 @@ const leavesOnlyIn = (one: unknown, other: unknown) => {
   return leavesOf(one).filter(({ path, value }) => !known.has(fieldsOf(path) + spelledOut(value)))
 }
 
+/** The word for what happens to an operator's input: a state is stored, and a payload is encoded. */
+type Use = "stored" | "encoded"
+
 /** Names a value that decoding has changed, as when `Date` guesses. It quotes only from `shown`, which has no secrets. */
-const rewrittenValue = (given: unknown, kept: unknown, shown: unknown): string | undefined => {
+const rewrittenValue = (given: unknown, kept: unknown, shown: unknown, use: Use): string | undefined => {
   const [lost] = leavesOnlyIn(given, kept)
   if (lost === undefined) return undefined
   const made = leavesOnlyIn(shown, given).find(({ path }) => fieldsOf(path) === fieldsOf(lost.path))
-  const stored = JSON.stringify(made?.value) ?? "another one"
-  return `a value would be stored as ${stored}: write what you mean in the stored form${showPath(lost.path)}`
+  const result = JSON.stringify(made?.value) ?? "another one"
+  return `a value would be ${use} as ${result}: write what you mean in the ${use} form${showPath(lost.path)}`
+}
+
+/** Returns what a round trip through the schema has dropped or changed. All three values are tagged JSON. */
+const whyAltered = (given: unknown, kept: unknown, shown: unknown, use: Use): string | undefined => {
+  const dropped = droppedField(given, kept, [])
+  return dropped === undefined
+    ? rewrittenValue(given, kept, shown, use)
+    : `the schema has no such field${showPath(dropped)}`
+}
+
+/** Returns why `decoded` is not the payload that an operator has typed: the schema has dropped a field, or guessed a value. */
+export const whyPayloadIsAltered = (codec: PlainCodec, given: unknown, decoded: unknown): string | undefined => {
+  const encoded = codec.encode(decoded)
+  // The call itself reports a payload that it has to encode and can't.
+  if (encoded._tag === "Failure") return undefined
+  return whyAltered(toTaggedJson(given), toTaggedJson(encoded.value ?? {}), mask(codec, encoded.value).shown, "encoded")
 }
 
 /** Returns the data to store for a corrected value: with the secrets, the logs and the undeclared fields of the stored `data`. */
@@ -221,10 +243,8 @@ export const unmask = (codec: PlainCodec, data: unknown, corrected: unknown): Re
   const [version, value] = untagVersion(encoded.value)
   const inLatest = latest.encode(decoded.value)
   const kept = inLatest._tag === "Success" ? toTaggedJson(inLatest.value) : corrected
-  const dropped = droppedField(corrected, kept, [])
-  if (dropped !== undefined) return Result.fail(`the schema has no such field${showPath(dropped)}`)
-  const rewritten = rewrittenValue(corrected, kept, after.shown)
-  if (rewritten !== undefined) return Result.fail(rewritten)
+  const altered = whyAltered(corrected, kept, after.shown, "stored")
+  if (altered !== undefined) return Result.fail(altered)
   const schema = SchemaAST.toEncoded(writer.schema)
   const unknown = version === storedVersion ? collectUnknownFields(schema, stored) : undefined
   return Result.succeed(tagVersion(version, unknown === undefined ? value : withUnknownFields(schema, value, unknown)))
