@@ -70,7 +70,7 @@ export class Patience {
         this.#alarms.cancel(alarm)
         store.open--
         const blockedMs = blocked.end(blockedFrom)
-        if (exit._tag === "Success") this.#answered(sinceMs, blockedMs)
+        if (exit._tag === "Success") this.#answered(sinceMs, blockedMs, record === undefined ? "read" : "write")
         if (!hasLeft) answer(exit)
         else if (late !== undefined && this.#late.delete(record)) Deferred.doneUnsafe(late, Exit.void)
       })
@@ -117,12 +117,12 @@ export class Patience {
     return this.#parts.workload.stallEndedMs > sinceMs
   }
 
-  #answered(sinceMs: number, blockedMs: number): void {
+  #answered(sinceMs: number, blockedMs: number, kind: "read" | "write"): void {
     const atMs = this.#parts.nowMs()
     const tookMs = atMs - sinceMs
     const { store } = this.#parts.workload
     // a busy node reads its answers late, which proves no overload of the store. Nor may it hide one that is proven
-    store.answered(store.isOverloaded ? tookMs : tookMs - blockedMs, atMs)
+    store.answered(store.isOverloaded ? tookMs : tookMs - blockedMs, atMs, kind)
     if (TIMES * tookMs > this.limitMs && !this.#hasStalledSince(sinceMs)) this.#slowest = { tookMs, atMs }
     // an answer that is nearly as slow keeps the limit up
     else if (2 * tookMs > this.#slowest.tookMs) this.#slowest.atMs = atMs

@@ -42,6 +42,8 @@ export class Backlog {
   readonly #periods: Array<PacePeriod> = []
   #periodSinceMs: number
   #served = 0
+  /** When the last entry began. */
+  #servedMs = 0
   /** Estimated time for each entry; 0 while unknown. */
   #paceMs = 0
   /** Measured from the second period on, which most queues never reach. */
@@ -59,8 +61,10 @@ export class Backlog {
   /** The backlog of the next queue in its place. An overload outlasts a moment in which the queue is empty. */
   next(nowMs: number): Backlog {
     if (nowMs >= this.#overloadedUntilMs) return new Backlog(nowMs)
+    // Queues that drain within a period must count, or the pace of the overload would never be corrected.
+    if (this.#served > 0) this.#endPeriod(0)
     this.#periodSinceMs = nowMs
-    this.#served = this.#surplus = 0
+    this.#surplus = 0
     this.#costs = undefined
     return this
   }
@@ -81,15 +85,20 @@ export class Backlog {
   /** Counts entries that have begun, and left `size` behind. Returns whether there is a new estimate. */
   served(count: number, size: number, nowMs: number): boolean {
     this.#served += count
-    const tookMs = nowMs - this.#periodSinceMs
-    if (tookMs < PERIOD_MS || this.#served === 0) return false
-    if (this.#periods.push({ tookMs, served: this.#served, size }) > PERIODS) this.#periods.shift()
-    this.#periodSinceMs = nowMs
-    this.#served = 0
-    this.#paceMs = paceOf(this.#periods)
+    this.#servedMs = nowMs
+    if (nowMs - this.#periodSinceMs < PERIOD_MS || this.#served === 0) return false
+    this.#endPeriod(size)
     this.#costs ??= new MessageCosts()
     this.#costs.estimate()
     return this.#paceMs > 0
+  }
+
+  #endPeriod(size: number): void {
+    const tookMs = this.#servedMs - this.#periodSinceMs
+    if (this.#periods.push({ tookMs, served: this.#served, size }) > PERIODS) this.#periods.shift()
+    this.#periodSinceMs = this.#servedMs
+    this.#served = 0
+    this.#paceMs = paceOf(this.#periods)
   }
 
   /** Whether to refuse a new call behind `size` entries. `isNested`: a handler waits for it, whose work would be lost. */

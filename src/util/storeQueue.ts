@@ -5,6 +5,9 @@
  * A store is not overloaded if it is away, or if it is equally slow at any load: refusals would help nobody. So the estimate
  * exists only while slow answers arrive, and the quickest of them counts as the latency without a queue. As in `Backlog`, a
  * call that would be late proves an overload, during which the queue is kept short.
+ *
+ * A few slow answers among many quick ones inflate that estimate, and each refusal prolongs the overload. So the estimate counts
+ * only while measurements confirm it: most reads or most writes must have waited.
  */
 
 /** A quicker answer has not been queued. */
@@ -28,6 +31,34 @@ const START_REQUESTS = 8
 export const STORE_OVERLOADED =
   "the store is overloaded. Give the database or its link more capacity, or store less with each call"
 
+/** The most that one side can lead by, so that a few answers reverse a verdict at any rate of requests. */
+const MAX_LEAD = 10
+
+/** A majority vote of the recent answers of one kind, on whether they have waited in a queue. */
+class QueueVote {
+  /** The decaying number of answers that have waited, minus that of the others. */
+  #lead = 0
+  #quickestMs = Infinity
+  #votedMs = 0
+  #validUntilMs = 0
+
+  /** `latencyMs` is an upper bound of the time that an answer takes without a queue. */
+  add(tookMs: number, latencyMs: number, nowMs: number): void {
+    this.#quickestMs = Math.min(this.#quickestMs, tookMs, latencyMs)
+    const vote = tookMs >= this.#quickestMs + SLOW_MS ? 1 : -1
+    const lead = this.#lead * Math.exp((this.#votedMs - nowMs) / MEMORY_MS) + vote
+    this.#lead = Math.max(-MAX_LEAD, Math.min(MAX_LEAD, lead))
+    this.#votedMs = nowMs
+    this.#validUntilMs = nowMs + MEMORY_MS + tookMs
+  }
+
+  showsQueue(nowMs: number): boolean {
+    return this.#lead > 0 && nowMs < this.#validUntilMs
+  }
+}
+
+const newVotes = () => ({ read: new QueueVote(), write: new QueueVote() })
+
 export class StoreQueue {
   /** The number of requests without an answer. */
   open = 0
@@ -49,6 +80,8 @@ export class StoreQueue {
   #answeredMs = 0
   /** The number of requests that were open at the last slow answer, and still have no answer. */
   #behind = 0
+  /** The votes since the first slow answer. Reads vote separately, since they may bypass a queue of writes. */
+  #votes = newVotes()
   /** The overload concerns timeouts up to this one. */
   #missedTimeoutMs = 0
   #overloadedUntilMs = 0
@@ -58,9 +91,10 @@ export class StoreQueue {
     this.#onRefused = onRefused
   }
 
-  answered(tookMs: number, nowMs: number): void {
+  answered(tookMs: number, nowMs: number, kind: "read" | "write"): void {
     if (tookMs >= SLOW_MS) this.#measure(tookMs, nowMs)
     else if (nowMs - tookMs <= this.#answeredMs) this.#behind--
+    if (this.#sumMs > 0) this.#votes[kind].add(tookMs, this.#latencyMs, nowMs)
     // the queue has drained, so the time until the next slow answer says nothing about the store's pace
     if (this.#behind <= 0 && nowMs >= this.#overloadedUntilMs) this.#sumMs = 0
   }
@@ -74,10 +108,14 @@ export class StoreQueue {
 
   #measure(tookMs: number, nowMs: number): void {
     const isFirst = !this.isSlow
-    if (isFirst) this.#wakeMs = 0
+    if (isFirst) {
+      this.#wakeMs = 0
+      this.#votes = newVotes()
+    }
     const intervalMs = isFirst ? 0 : nowMs - this.#answeredMs
     const kept = isFirst ? 0 : Math.exp(-intervalMs / MEMORY_MS)
-    this.#spanMs = this.#spanMs * kept + intervalMs
+    // The store may have been idle before this request began.
+    this.#spanMs = this.#spanMs * kept + Math.min(intervalMs, tookMs)
     this.#sumMs = this.#sumMs * kept + tookMs
     this.#squares = this.#squares * kept + tookMs ** 2
     this.#latencyMs = isFirst ? tookMs : Math.min(this.#latencyMs, tookMs)
@@ -124,6 +162,7 @@ export class StoreQueue {
     const limitMs = timeoutMs / requests
     const isOverloaded = nowMs < this.#overloadedUntilMs && timeoutMs <= 2 * this.#missedTimeoutMs
     const areWakesQueued = coming > this.#peak && this.#wakeMs > Math.max(limitMs / 2, START_REQUESTS * this.#latencyMs)
+    if (!areWakesQueued && !this.#votes.read.showsQueue(nowMs) && !this.#votes.write.showsQueue(nowMs)) return undefined
     const size = this.open + (isOverloaded || areWakesQueued ? coming : 0)
     const waitMs = (size - SPARE_REQUESTS) * this.#paceMs
     const latencyMs = Math.min(this.#latencyMs, CALL_SHARE * limitMs)

@@ -16,6 +16,8 @@ export type StoreKind = "snapshots" | "names" | "strict"
 export interface StoreCondition {
   /** The time that a request takes to the store, and its answer back. Default: 0.5 to 5 ms each. */
   readonly delay?: { readonly minMs: number; readonly maxMs: number } | undefined
+  /** Noisy latencies, as on a cloud's disk: this share of the answers, from 0 to 1, takes `extraMs` longer. */
+  readonly outliers?: { readonly share: number; readonly extraMs: number } | undefined
   /** The share of requests, from 0 to 1, that fail and are not executed. */
   readonly failures?: number | undefined
   /** The share of requests, from 0 to 1, that are executed and fail all the same. */
@@ -87,8 +89,9 @@ export class StoreLinks {
       this.#travel(request, (transfer) => {
         const answer = (afterMs: number, exit: Exit.Exit<A, E>): void =>
           this.#after(afterMs + transfer(exit), () => machine.soon(() => resume(exit)))
-        const { away, failures = 0, lostAnswers = 0 } = this.#conditionOf(request)
-        const backMs = away === "silent" ? SILENCE_MS : this.#delayOf(request)
+        const { away, failures = 0, lostAnswers = 0, outliers } = this.#conditionOf(request)
+        const extraMs = outliers !== undefined && this.#random() < outliers.share ? outliers.extraMs : 0
+        const backMs = away === "silent" ? SILENCE_MS : this.#delayOf(request) + extraMs
         if (away !== undefined || this.#random() < failures) {
           this.#notify({ ...request, outcome: "notExecuted", result: undefined })
           return answer(backMs, Exit.fail(failure(`the simulated store is ${away ?? "failing"}`)))

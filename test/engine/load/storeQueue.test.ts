@@ -12,7 +12,7 @@ const start = () => {
   const refusesAfter = (seconds: number, open: number, tookMs: number): boolean => {
     queue.open = open
     return Array.from({ length: 10 * seconds }, () => {
-      queue.answered(tookMs, nowMs += 100)
+      queue.answered(tookMs, nowMs += 100, "write")
       return queue.refuses(5000, 1, false) !== undefined
     }).at(-1)!
   }
@@ -31,8 +31,8 @@ describe("the queue of a store", () => {
     const { pass, queue } = start()
     for (const tookMs of [150, 1900]) {
       queue.open = behind
-      queue.answered(tookMs, pass(tookMs))
-      for (let left = behind; left > 0; left--) queue.answered(20, pass(1))
+      queue.answered(tookMs, pass(tookMs), "write")
+      for (let left = behind; left > 0; left--) queue.answered(20, pass(1), "write")
     }
     queue.open = 100
     assert.deepStrictEqual([queue.refuses(5000, 1, false), queue.refusesStart(5000)], [undefined, undefined])
