@@ -49,6 +49,12 @@ export interface Dispatch {
   /** The timeout of calls without one of their own. */
   readonly timeoutMs?: number | undefined
   /**
+   * Returns the error for a new connection, stream or follower if this node is short of memory.
+   *
+   * @internal
+   */
+  readonly rejectsStream?: ((name: string) => CallError | undefined) | undefined
+  /**
    * Calls a process by name and waits for its answer. Fails with `CallError`, or with an error that the protocol
    * declares.
    */

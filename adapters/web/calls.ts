@@ -3,6 +3,8 @@ import { Cause, type Duration, Effect, Fiber, Option, Schema, Stream } from "eff
 import type { Headers } from "effect/http"
 import { Rpc, RpcClient, RpcGroup } from "effect/rpc"
 import { framesOf } from "../../src/messaging/calls/client.ts"
+import { SHORT_OF_MEMORY } from "../../src/process/workload.ts"
+import { isExceededFrame } from "../../src/protocol/wire/callFrames.ts"
 import type { CallOptions } from "../../src/Dispatch.ts"
 import type { PlainConversion } from "../../src/model/hosted/hosted.ts"
 import type * as Process from "../../src/Process.ts"
@@ -115,7 +117,9 @@ export const makeHandlers = (
         return Effect.fail(callError(name, error.reason, KEY_REUSED_PREFIX + error.detail))
       }
       if (error instanceof CallError) {
-        return Effect.fail(error.reason === "NotRegistered" ? notRegistered(name) : callError(name, error.reason))
+        const { detail, reason } = error
+        if (reason === "NotRegistered") return Effect.fail(notRegistered(name))
+        return Effect.fail(callError(name, reason, isExceededFrame(detail) || detail === SHORT_OF_MEMORY ? detail : ""))
       }
       const encoded = error === undefined ? undefined : errors.encode(error)
       if (encoded?._tag === "Success") return Effect.fail(encoded.value as object)

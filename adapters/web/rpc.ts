@@ -2,7 +2,7 @@
 import { ByteSize, Effect, Fiber, type Scope, Semaphore, Stream } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
 import { Socket } from "effect/socket"
-import { type FromServer, HEARTBEAT, HEARTBEAT_MS, RESTARTING } from "../remote/frames.ts"
+import { callError, type FromServer, HEARTBEAT, HEARTBEAT_MS, RESTARTING } from "../remote/frames.ts"
 import { nestingOfJson } from "../../src/protocol/wire/nesting.ts"
 import { callerHeaders, type HttpRequest, type HttpResponse, refuse } from "./access.ts"
 import { respond, respondAll } from "./exchange.ts"
@@ -78,8 +78,13 @@ export const overWebSocket = (
   calls: ServedCalls,
   request: HttpRequest,
   leaving: Leaving | undefined
-): Effect.Effect<HttpResponse, never, Scope.Scope> =>
-  Effect.matchEffect(Effect.provideService(request.upgrade, NeededMessageBytes, calls.maxBytes), {
+): Effect.Effect<HttpResponse, never, Scope.Scope> => {
+  const rejection = calls.rejectsConnection()
+  if (rejection !== undefined) {
+    const error = callError("", rejection.reason, rejection.detail)
+    return Effect.succeed(HttpServerResponse.jsonUnsafe(error, { status: 503 }))
+  }
+  return Effect.matchEffect(Effect.provideService(request.upgrade, NeededMessageBytes, calls.maxBytes), {
     onFailure: () =>
       Effect.succeed(
         refuse(426, "open a WebSocket here, or POST. If you did: this server can't, but Web.layerServer can")
@@ -90,6 +95,7 @@ export const overWebSocket = (
         HttpServerResponse.empty()
       )
   })
+}
 
 const NDJSON = { contentType: "application/x-ndjson" } as const
 

@@ -3,7 +3,8 @@ import { Deferred, Duration, Effect, type Schema, type Scope, Tracer } from "eff
 import { type Rpc, RpcServer } from "effect/rpc"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
-import { InvalidInput } from "../../src/SwormError.ts"
+import { rejectsConnection } from "../../src/messaging/calls/client.ts"
+import { type CallError, InvalidInput } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
 import { type AnyExposed, type Creatable, type CreateSchema, type Exposed, streamOf } from "../remote/exposed.ts"
 import { qualified, unreachable } from "../remote/frames.ts"
@@ -88,6 +89,8 @@ export const served = <
 /** The parts that the routes of a path share. */
 export interface ServedCalls {
   readonly connections: Connections
+  /** Returns the error for a new WebSocket if the node is short of memory. */
+  readonly rejectsConnection: () => CallError | undefined
   /** The tags of requests that are answered by a stream. */
   readonly streams: ReadonlySet<string>
   /** The largest message of any type. */
@@ -146,5 +149,7 @@ export const serveCalls = <Self>(
     const maxBytes = Math.max(0, ...types.map(({ exposed }) => exposed.maxBytes))
     const maxBytesOf = (message: unknown): number =>
       limits.get((Object(message) as { readonly tag?: unknown }).tag) ?? maxBytes
-    return { connections, streams, maxBytes, maxBytesOf }
+    // All sworms of a program share its memory, so the first one answers for them.
+    const first = types[0] && (yield* types[0].sworm) as CalledSworm
+    return { connections, streams, maxBytes, maxBytesOf, rejectsConnection: () => first && rejectsConnection(first) }
   })

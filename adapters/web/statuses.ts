@@ -5,6 +5,7 @@ import type { Rpc } from "effect/rpc"
 import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
 import { CallError, type CallFailure, KeyReused } from "../../src/SwormError.ts"
 import { declaredErrorsOf } from "../remote/exposed.ts"
+import { isExceededFrame } from "../../src/protocol/wire/callFrames.ts"
 import { callError, type FromServer, isKeyReused } from "../remote/frames.ts"
 import { type HttpResponse, NOT_BEGUN } from "./access.ts"
 
@@ -58,9 +59,9 @@ const statusOf = (error: EncodedError): number => {
 /** Statuses of calls that no handler has seen. */
 const BEFORE_HANDLER: ReadonlySet<number> = new Set([NOT_ALLOWED, 404, CONFLICT, 503])
 
-/** Whether the server has found the request wrong. An `Encoding` from the cluster has no detail, and may be the reply's. */
+/** Whether the server has found the request wrong. An `Encoding` from the cluster has no detail but a size, and may be the reply's. */
 const isUnfit = ({ _tag, detail, reason }: EncodedError): boolean =>
-  _tag === "CallError" && reason === "Encoding" && Boolean(detail)
+  _tag === "CallError" && reason === "Encoding" && !!detail && !isExceededFrame(detail)
 
 /** The encoded error of a final response; `undefined` if it has succeeded. */
 export const errorOf = (response: FromServer): EncodedError | undefined => {

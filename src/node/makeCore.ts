@@ -117,7 +117,8 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
   })
   requestsPort.connect(requests)
   const processes = new LocalProcesses()
-  const workload = yield* makeWorkload(() => authority === undefined && isAloneHere(), changed, fork)
+  const memory = new Memory(yield* ProgramMemory, options.maxMemoryBytes, nowMs)
+  const workload = yield* makeWorkload(() => authority === undefined && isAloneHere(), changed, memory, fork)
   const dispatch = yield* Dispatching.make(
     node,
     transport,
@@ -145,7 +146,7 @@ export const makeCore = Effect.fnUntraced(function* <E, R>(
     members,
     requests,
     processes,
-    memory: new Memory(yield* ProgramMemory, options.maxMemoryBytes, nowMs),
+    memory,
     timings: new Timings(exactMs(clock), isInRealTime(context) ? realDelay : undefined),
     workload,
     dispatch,

@@ -7,11 +7,13 @@ import { rareWarnings } from "../util/log.ts"
 import { Pacer, unpaced } from "../util/pacer.ts"
 import type { Signal } from "../util/signal.ts"
 import { ticking } from "../util/ticking.ts"
+import type { Memory } from "./memory.ts"
 
 /** `isIdle`: whether nobody would notice a stall; it changes only with `changed`. */
 export const makeWorkload = Effect.fnUntraced(function* (
   isIdle: () => boolean,
   changed: Signal,
+  memory: Memory,
   inScope: (effect: Effect.Effect<unknown>) => void
 ): Effect.fn.Return<Workload, never, Scope.Scope> {
   const clock = yield* Clock.Clock
@@ -23,7 +25,13 @@ export const makeWorkload = Effect.fnUntraced(function* (
     soon: (run) => void fork(Effect.andThen(Effect.yieldNow, Effect.sync(run))),
     after: (millis, run) => void fork(later(millis, run))
   })
-  const workload = new Workload({ pacer, nowMs, after: yield* afterInScope, warn: rareWarnings(nowMs, inScope) })
+  const workload = new Workload({
+    pacer,
+    nowMs,
+    after: yield* afterInScope,
+    hasRoomForStreams: () => memory.hasRoomForStreams,
+    warn: rareWarnings(nowMs, inScope)
+  })
   if (isTestClock(clock)) return workload
   changed.listen(yield* ticking({ everyMs: LOOK_MS, tick: () => workload.look(!isIdle()), isIdle }))
   return workload

@@ -14,6 +14,8 @@ import type { MemoryUse, ReadMemory } from "../util/memory.ts"
 const FULL: Readonly<Record<MemoryUse["of"], number>> = { heap: 0.85, program: 0.95 }
 /** Hysteresis of the log: a node reports that it has room again when its fullness is below this. */
 const AGAIN = 0.95
+/** New connections, streams and followers are rejected at this fullness, so that they leave room for processes to wake. */
+const FULL_FOR_STREAMS = 0.9
 const FRESH_MS = 10
 const LOOK_EVERY_MS = 1000
 
@@ -62,6 +64,10 @@ export class Memory {
 
   isFull(more = 0): boolean {
     return this.fullness(more) >= 1
+  }
+
+  get hasRoomForStreams(): boolean {
+    return this.fullness() < FULL_FOR_STREAMS
   }
 
   #limitOf({ limitBytes, of }: MemoryUse): number {

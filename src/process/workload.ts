@@ -2,7 +2,7 @@
 import { Effect, Metric } from "effect"
 import type { Pacer } from "../util/pacer.ts"
 import { STORE_OVERLOADED, StoreQueue } from "../util/storeQueue.ts"
-import type { ProcessRef } from "../SwormError.ts"
+import { Overloaded, type ProcessRef } from "../SwormError.ts"
 
 /** The shortest stall that is reported: from about this length on, other nodes suspect this one. */
 export const STALL_MS = 2000
@@ -13,12 +13,16 @@ export const overloaded: Metric.Counter<number> = Metric.counter("sworm_calls_re
   description: "Calls that were refused, because too many were waiting"
 })
 
+export const SHORT_OF_MEMORY = "the node has too little memory left for new connections, streams and followers"
+
 type BlamedProcess = Pick<ProcessRef, "name" | "sworm">
 
 export interface WorkloadParts {
   readonly pacer: Pacer
   readonly nowMs: () => number
   readonly after: (millis: number, run: () => void) => void
+  /** Whether the memory suffices for another connection, stream or follower. */
+  readonly hasRoomForStreams: () => boolean
   /** Logs a warning, rate-limited by kind. */
   readonly warn: (kind: string, text: string) => void
 }
@@ -84,11 +88,20 @@ export class Workload {
     )
   }
 
-  /** Counts a call that is refused: by the mailbox of a process, for the store, or else by the node. */
-  refused(by?: BlamedProcess | "store"): void {
+  /** Returns the error for a new connection, stream or follower if this node is short of memory. */
+  rejectsStream(name: string): Overloaded | undefined {
+    if (this.#parts.hasRoomForStreams()) return undefined
+    this.refused("memory")
+    return new Overloaded({ name, reason: "MailboxFull", detail: SHORT_OF_MEMORY })
+  }
+
+  /** Counts a call that is refused: by the mailbox of a process, for the store, for lack of memory, or else by the node. */
+  refused(by?: BlamedProcess | "store" | "memory"): void {
     if (this.#refusals++ > 0) return
     const why = by === "store"
       ? STORE_OVERLOADED
+      : by === "memory"
+      ? `${SHORT_OF_MEMORY}. Add a node, or give it more memory`
       : by === undefined
       ? "this node is overloaded. Find out which handlers are slow, or add nodes to the cluster"
       : `"${by.name}" of "${by.sworm}" is overloaded. Make its handlers quicker, or spread its work over more names`

@@ -3,4 +3,4 @@ import { Workload } from "../../src/process/workload.ts"
 import { unpaced } from "../../src/util/pacer.ts"
 
 export const idleWorkload = (): Workload =>
-  new Workload({ pacer: unpaced(), nowMs: () => 0, after: () => {}, warn: () => {} })
+  new Workload({ pacer: unpaced(), nowMs: () => 0, after: () => {}, hasRoomForStreams: () => true, warn: () => {} })

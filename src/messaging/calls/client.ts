@@ -102,6 +102,16 @@ type Register<E> = (
   options?: RegisterOptions
 ) => Effect.Effect<ProcessRef, E>
 
+const DISPATCH: unique symbol = Symbol("dispatch")
+
+interface WithDispatch {
+  readonly [DISPATCH]?: Dispatch
+}
+
+/** Returns the error with which a server rejects a new connection, if the node of this client is short of memory. */
+export const rejectsConnection = (client: object): CallError | undefined =>
+  (client as WithDispatch)[DISPATCH]?.rejectsStream?.("")
+
 const framesOfValues = new WeakMap<object, Following["frames"]>()
 
 /** Returns what `follow` has returned as encoded frames, which a server can pass on. */
@@ -111,7 +121,7 @@ export const framesOf = (values: object): Following["frames"] => {
   return frames
 }
 
-export const makeClient = (parts: ClientParts): Erased => {
+export const makeClient = (parts: ClientParts): Erased & WithDispatch => {
   const { dispatch, isDurable, keys, metadata, registry, supervisor, sworm, types } = parts
   const { callTagged, cast } = messenger(parts)
   const { nameOf } = keys
@@ -307,6 +317,7 @@ export const makeClient = (parts: ClientParts): Erased => {
       .pipe(Effect.map(metadata.decode), Effect.catchDefect(invalidAgain))
 
   return {
+    [DISPATCH]: dispatch,
     register,
     registerAll,
     ensureAll,

@@ -22,7 +22,7 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import { type Envelope, NO_CHAIN } from "../../process/envelope.ts"
 import { wasShed, wasUntaken } from "../../process/untaken.ts"
 import { gather } from "../../process/admission.ts"
-import { encodeExit, encodeReply, TOO_LARGE } from "./responses.ts"
+import { encodeExit, encodeReply } from "./responses.ts"
 import { findSendMessage } from "./sendMessages.ts"
 import { type ForkStream, OutboundStreams } from "./streams.ts"
 import { type OnceStored, UnstoredAnswers } from "./unstoredAnswers.ts"
@@ -170,7 +170,11 @@ export class CallDelivery {
       const cancelAtMs = forwarded.deadlineMs + CANCEL_GRACE_MS
       getOrInsert(this.#running, caller, () => new Map()).set(seq, { process, envelope, repeats: 0, cancelAtMs })
     }
-    process.receive(envelope)
+    // All followers on a node share one stream of a view without middleware. That stream opens again after each move.
+    const isShared = message.view !== undefined && message.view.middleware === undefined
+    const rejection = message.isStream && !isShared ? process.workload.rejectsStream(process.name) : undefined
+    if (rejection === undefined) process.receive(envelope)
+    else envelope.answer(Exit.fail(rejection))
   }
 
   #ran(caller: SectionId, seq: number): void {
@@ -254,7 +258,8 @@ export class CallDelivery {
       this.calls.forget(caller, seq)
       this.calls.refuse(caller, seq)
     } else this.calls.answer(caller, seq, [kind, value])
-    if (!this.reply(caller, seq, kind, value)) this.#cannotAnswer(process, message, caller, TOO_LARGE)
+    const tooLarge = this.reply(caller, seq, kind, value)
+    if (tooLarge !== undefined) this.#cannotAnswer(process, message, caller, tooLarge)
   }
 
   #encode(process: LocalProcess, message: Message, caller: SectionId, exit: CallExit): Frame.EncodedResponse {
@@ -272,23 +277,22 @@ export class CallDelivery {
     this.#parts.warn(`${sworm} ${type} ${tag}`, text)
   }
 
-  /** Sends a response; `false` if it was too large, and an error was sent instead. */
-  reply(caller: SectionId, seq: number, kind: number, value: unknown): boolean {
+  /** Sends a response. If the response is too large, sends an error instead, and returns its detail. */
+  reply(caller: SectionId, seq: number, kind: number, value: unknown): string | undefined {
     const { caller: own, node, transport } = this.#parts
     if (caller === node.section) {
       own.onReply(node.id, seq, Frame.readReply(kind, value))
-      return true
+      return undefined
     }
     const to = nodeOf(caller)
     const frame = encodeReply(seq, kind, value)
-    if (transport.send(to, Channel.call, frame, "user")) return true
+    if (transport.send(to, Channel.call, frame, "user")) return undefined
+    const tooLarge = frame.byteLength > transport.maxFrameBytes
+      ? Frame.exceedsFrame("the reply is", frame.byteLength, transport.maxFrameBytes)
+      : undefined
     // the caller gets an error instead of a timeout
-    transport.send(
-      to,
-      Channel.call,
-      msgpack.encode([Frame.REPLY, seq, Frame.CALL_ERROR, ["Encoding", TOO_LARGE]]),
-      "user"
-    )
-    return frame.byteLength <= transport.maxFrameBytes
+    const error = ["Encoding", tooLarge ?? "the reply could not be sent"]
+    transport.send(to, Channel.call, msgpack.encode([Frame.REPLY, seq, Frame.CALL_ERROR, error]), "user")
+    return tooLarge
   }
 }

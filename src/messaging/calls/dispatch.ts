@@ -82,8 +82,10 @@ export const make = Effect.fnUntraced(function* (
   const { delivery } = receiver
   const caster = new Caster({ ...parts, caller, drops, receiver: delivery.casts })
 
+  const rejectsStream = (name: string): CallError | undefined => workload.rejectsStream(name)
   const views = new FollowedViews({
     nowMs,
+    rejectsStream,
     fork,
     resolve: (sworm, name) => directory.find(sworm, name)?.name,
     open: (callee, message, everyMs) =>
@@ -175,6 +177,8 @@ export const make = Effect.fnUntraced(function* (
 
   const beginNow = (to: Callee, message: Message, input: unknown) => {
     const { name, sworm } = to
+    const rejection = message.isStream ? rejectsStream(name) : undefined
+    if (rejection !== undefined) return Exit.fail(rejection)
     let payload: unknown
     try {
       payload = message.make(input)
@@ -237,6 +241,7 @@ export const make = Effect.fnUntraced(function* (
   return {
     call,
     timeoutMs,
+    rejectsStream,
     ensure: (callee, message, input) => immediate(beginEnsured, callee, message, input),
     cast,
     stream: (callee, message, input, begin = (input) => call(callee, message, input)) =>

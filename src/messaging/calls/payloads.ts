@@ -1,5 +1,6 @@
 /** Payloads of calls and casts, as frames carry them. */
 import { Exit } from "effect"
+import { exceedsFrame } from "../../protocol/wire/callFrames.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { weigh } from "../../protocol/wire/weigh.ts"
 import { CallError } from "../../SwormError.ts"
@@ -21,11 +22,10 @@ export const encodePayload = (name: string, sent: CallOrCast, maxFrameBytes: num
   if (encoded._tag === "Failure") return failed(name, describe(encoded))
   // text takes at most three times its length, so only larger payloads are measured
   const whole = headers === undefined ? encoded.value : [encoded.value, { ...headers }]
-  if (weigh(whole) * 3 < maxFrameBytes || msgpack.encode(whole).byteLength + HEADER < maxFrameBytes) {
-    return encoded as Exit.Success<unknown>
-  }
+  const bytes = weigh(whole) * 3 < maxFrameBytes ? 0 : msgpack.encode(whole).byteLength + HEADER
+  if (bytes < maxFrameBytes) return encoded as Exit.Success<unknown>
   const what = headers === undefined ? "the payload is" : "the payload and its headers are"
-  return failed(name, `${what} larger than a frame (${maxFrameBytes} bytes)`)
+  return failed(name, exceedsFrame(what, bytes, maxFrameBytes))
 }
 
 const failed = (name: string, detail: string): EncodedPayload =>

@@ -7,8 +7,6 @@ import type { Message } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { errorOf } from "../../util/done.ts"
 
-export const TOO_LARGE = "the reply could not be sent: is it larger than a frame?"
-
 /** Encodes a response frame. A value that passed its schema may still not be encodable: a cycle, a symbol. */
 export const encodeReply = (seq: number, kind: number, value: unknown): Uint8Array => {
   try {

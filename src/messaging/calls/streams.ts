@@ -8,7 +8,16 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { weigh } from "../../protocol/wire/weigh.ts"
 import { CallError } from "../../SwormError.ts"
-import { CALL_ERROR, CANCEL, CHUNK, END, MORE, SUCCESS } from "../../protocol/wire/callFrames.ts"
+import {
+  CALL_ERROR,
+  CANCEL,
+  CHUNK,
+  END,
+  exceedsFrame,
+  type FramedPart,
+  MORE,
+  SUCCESS
+} from "../../protocol/wire/callFrames.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { encodingError, readAnswer } from "./responses.ts"
@@ -92,7 +101,9 @@ export class OutboundStreams {
       if (out.isCancelled) return
       const interrupted = exit._tag === "Failure" && Cause.hasInterruptsOnly(exit.cause)
       const end = interrupted ? [CALL_ERROR, ["Stopped", "the stream was interrupted"]] : encodeEnd(exit)
-      this.#transmit(out, (index) => [END, seq, index, ...end])
+      const tooLarge = this.#tooLarge("the reply is", end, weigh(end))
+      const sent = tooLarge === undefined ? end : [CALL_ERROR, ["Encoding", tooLarge]]
+      this.#transmit(out, (index) => [END, seq, index, ...sent])
     })
   }
 
@@ -104,7 +115,9 @@ export class OutboundStreams {
       for (const item of items) {
         const encoded = message.success.encode(item)
         const size = encoded._tag === "Success" ? weigh(encoded.value) : 0
-        const wrong = encoded._tag === "Failure" ? describe(encoded) : this.#tooLarge(encoded.value, size)
+        const wrong = encoded._tag === "Failure"
+          ? describe(encoded)
+          : this.#tooLarge("an element is", encoded.value, size)
         if (wrong !== undefined || encoded._tag === "Failure") {
           // sends the elements before the failure first
           if (chunk.length > 0) yield* this.#sendChunk(out, chunk)
@@ -123,12 +136,12 @@ export class OutboundStreams {
   }
 
   /**
-   * Encodes an element and checks that it fits a frame. Text takes at most three times its length, so only larger ones
+   * Checks that an element or the end fits a frame. Text takes at most three times its length, so only larger ones
    * are measured.
    */
-  #tooLarge(value: unknown, size: number): string | undefined {
-    const fits = size * 3 < this.#frameBytes || msgpack.encode(value).byteLength + FRAME_HEADER < this.#frameBytes
-    return fits ? undefined : `an element is larger than a frame (${this.#frameBytes} bytes)`
+  #tooLarge(part: FramedPart, value: unknown, size: number): string | undefined {
+    const bytes = size * 3 < this.#frameBytes ? 0 : msgpack.encode(value).byteLength + FRAME_HEADER
+    return bytes < this.#frameBytes ? undefined : exceedsFrame(part, bytes, this.#frameBytes)
   }
 
   #sendChunk(out: Outbound, items: ReadonlyArray<unknown>): Effect.Effect<void> {

@@ -39,6 +39,8 @@ export interface FollowingParts {
   readonly fork: (run: Effect.Effect<void>) => Fiber.Fiber<void>
   /** The registered name for a name or alias, if this node knows where it runs. */
   readonly resolve: (sworm: string, name: string) => string | undefined
+  /** Returns the error for a new follower if this node is short of memory. */
+  readonly rejectsStream: (name: string) => CallError | undefined
   /** Calls the process for a stream of frames. */
   readonly open: (callee: Callee, message: Message, everyMs: number) => Effect.Effect<unknown, unknown>
 }
@@ -65,6 +67,8 @@ export class FollowedViews {
           const detail = `this node has ${MAX_FOLLOWERS} followers already`
           return Stream.fail(new CallError({ name, reason: "MailboxFull", detail }))
         }
+        const rejection = this.#parts.rejectsStream(name)
+        if (rejection !== undefined) return Stream.fail(rejection)
         const followed = this.#find(callee, view)
         this.#followers++
         onEnd(() => this.#leave(followed))

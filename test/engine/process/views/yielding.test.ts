@@ -68,6 +68,7 @@ describe("a follower that yields", () => {
         const views = new FollowedViews({
           nowMs: () => 0,
           fork: Effect.runFork,
+          rejectsStream: () => undefined,
           resolve: (_, name) => name,
           open: () => Effect.succeed(frames)
         })
