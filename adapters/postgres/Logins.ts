@@ -43,6 +43,8 @@ const orphaned = (wait: string): PostgresError =>
   })
 
 export class Logins {
+  /** When the server last had too many connections to accept one of the backend, by `performance.now()`. */
+  backendRefusedMs: number = -Infinity
   readonly #pg: PgModule
   readonly #servers: ReadonlyArray<PgServer>
   readonly #scope: Scope.Scope

@@ -1,6 +1,10 @@
-/** The stores' own connections: a pool of slots, so that a session counts until the server has ended it. */
+/**
+ * The stores' own connections: a pool of slots, so that a session counts until the server has ended it. The pool shrinks to one
+ * session when the others are idle, or when the backend lacks a connection.
+ */
 import { Effect, Latch, type Scope, Semaphore } from "effect"
 import type { SqlError } from "effect/sql"
+import { clearInterval, setInterval } from "node:timers"
 import { RateLimit } from "../../src/util/rateLimit.ts"
 import { failureOf, isConnectionLost } from "../sql/errors.ts"
 import type { Reserve, StoreConnection } from "../sql/reserving.ts"
@@ -17,6 +21,12 @@ const SLOTS = 4
 const LOGIN_PAUSE_MS = 1000
 /** How often a node whose writes meet locks looks for abandoned transactions. */
 const UNLOCK_EVERY_MS = 2000
+
+/** A session that has been unused for this long is closed, unless it is the last one. */
+const IDLE_MS = 10_000
+const SHRINK_EVERY_MS = 1000
+/** How long the pool stays at one session after the server has refused the backend. The backend tries again sooner. */
+const YIELD_MS = 10_000
 
 const endsSession = (error: SqlError.SqlError): boolean =>
   [undefined, READ_ONLY].includes(codeOf(error)) || isConnectionLost(failureOf(error)) ||
@@ -60,7 +70,9 @@ class Loan implements StoreConnection {
 export class StorePool {
   readonly #slots: ReadonlyArray<SessionSlot>
   readonly #scope: Scope.Scope
-  readonly #free: Set<SessionSlot>
+  readonly #logins: Logins
+  /** The slots without a loan, each with the time at which it was last used. */
+  readonly #free: Map<SessionSlot, number>
   readonly #returned = Latch.makeUnsafe(false)
   /** Only the first of the waiting requests looks for a session. */
   readonly #line = Semaphore.makeUnsafe(1)
@@ -68,15 +80,23 @@ export class StorePool {
   /** Counts the calls of `release`, which also close the sessions that were in use. */
   #releases = 0
 
-  private constructor(slots: ReadonlyArray<SessionSlot>, scope: Scope.Scope) {
+  private constructor(logins: Logins, slots: ReadonlyArray<SessionSlot>, scope: Scope.Scope) {
     this.#slots = slots
     this.#scope = scope
-    this.#free = new Set(slots)
+    this.#logins = logins
+    this.#free = new Map(slots.map((slot) => [slot, 0]))
   }
 
   static make(logins: Logins): Effect.Effect<StorePool, never, Scope.Scope> {
-    const slots = Effect.replicateEffect(SessionSlot.make(logins), SLOTS)
-    return Effect.zipWith(slots, Effect.scope, (all, scope) => new StorePool(all, scope))
+    return Effect.gen(function* () {
+      const slots = yield* Effect.replicateEffect(SessionSlot.make(logins), SLOTS)
+      const pool = new StorePool(logins, slots, yield* Effect.scope)
+      const fork = Effect.runForkWith(yield* Effect.context<never>())
+      // Connections are idle in real time, whichever clock the program has.
+      const timer = setInterval(() => fork(pool.#shrink()), SHRINK_EVERY_MS).unref()
+      yield* Effect.addFinalizer(() => Effect.sync(() => clearInterval(timer)))
+      return pool
+    })
   }
 
   readonly reserve: Reserve = this.#line.withPermit(Effect.suspend(() => this.#take()))
@@ -84,12 +104,29 @@ export class StorePool {
   /** Closes the connections, once they are free. */
   readonly release: Effect.Effect<void> = Effect.suspend(() => {
     this.#releases++
-    return Effect.all([...this.#free].map((slot) => slot.giveUp(slot.current)), { discard: true })
+    return Effect.all([...this.#free.keys()].map((slot) => slot.giveUp(slot.current)), { discard: true })
   })
+
+  get #yieldsToBackend(): boolean {
+    return performance.now() - this.#logins.backendRefusedMs < YIELD_MS
+  }
+
+  /** The slots with a session. The first one is kept when the pool shrinks. */
+  get #open(): ReadonlyArray<SessionSlot> {
+    return this.#slots.filter(({ current }) => current !== undefined)
+  }
+
+  /** Closes one free session that the pool can do without. */
+  #shrink(): Effect.Effect<void> {
+    const usedBeforeMs = performance.now() - (this.#yieldsToBackend ? 0 : IDLE_MS)
+    const surplus = this.#open.slice(1).find((slot) => (this.#free.get(slot) ?? Infinity) <= usedBeforeMs)
+    return surplus?.giveUp(surplus.current) ?? Effect.void
+  }
 
   #take(): Reserve {
     return Effect.uninterruptibleMask((restore) => {
-      const slot = [...this.#free].find(({ current }) => current !== undefined)
+      // Requests prefer the first sessions, so that the others become idle.
+      const slot = this.#open.slice(0, this.#yieldsToBackend ? 1 : SLOTS).find((slot) => this.#free.has(slot))
       if (slot === undefined) {
         this.#returned.closeUnsafe()
         return restore(Effect.andThen(Effect.raceFirst(this.#returned.await, this.#openOne()), () => this.#take()))
@@ -102,14 +139,15 @@ export class StorePool {
 
   /** Fails only if there is no open session to wait for. */
   #openOne(): Effect.Effect<unknown, SqlError.SqlError> {
-    const [slot] = this.#free
+    if (this.#yieldsToBackend && this.#open.length > 0) return Effect.sleep(LOGIN_PAUSE_MS)
+    const [slot] = this.#free.keys()
     if (slot === undefined) return Effect.never
-    const hasOpen = (): boolean => this.#slots.some(({ current }) => current !== undefined)
+    const hasOpen = (): boolean => this.#open.length > 0
     const pauseMs = Math.max(...this.#slots.map(({ failedMs }) => failedMs)) + LOGIN_PAUSE_MS - performance.now()
     if (pauseMs > 0 && hasOpen()) return Effect.sleep(pauseMs)
     // slots take turns, since some may have orphans
     this.#free.delete(slot)
-    this.#free.add(slot)
+    this.#free.set(slot, performance.now())
     return Effect.catch(slot.session, (error) => hasOpen() ? Effect.void : Effect.fail(asSqlError(error)))
   }
 
@@ -128,7 +166,7 @@ export class StorePool {
 
   #putBack({ askedMs, isBroken, session, slot }: Loan, releases: number): Effect.Effect<unknown> {
     const free = Effect.sync(() => {
-      this.#free.add(slot)
+      this.#free.set(slot, performance.now())
       this.#returned.openUnsafe()
     })
     if (releases !== this.#releases) return Effect.andThen(slot.giveUp(session), free)

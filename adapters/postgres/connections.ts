@@ -3,6 +3,9 @@
  * and for renewals of the lease, which must not wait for the others. The last also gets the notifications. With any other
  * `SqlClient` all share its pool, and there are no notifications.
  *
+ * If the server refuses one of the three because it has too many connections, that one's statements share another, and the stores
+ * give up their surplus (`StorePool.ts`). So a node that has any connection for its backend can renew its lease.
+ *
  * A statement that isn't answered in time isn't cancelled (`TaggedSession.ts`). Its connection is replaced instead (`SessionSlot.ts`).
  */
 import { Clock, Context, Effect, Fiber, type Scope } from "effect"
@@ -15,6 +18,7 @@ import { Logins } from "./Logins.ts"
 import type { PostgresAddress, PostgresSsl } from "./Options.ts"
 import { isOfIsolation, PostgresError, toError } from "./PostgresError.ts"
 import type { Notifications, PgRow, TaggedSession } from "./TaggedSession.ts"
+import { asSqlError, isCrowded } from "./primaryPool.ts"
 import { SessionSlot } from "./SessionSlot.ts"
 import { loginsOfClients } from "./sqlClient.ts"
 
@@ -50,6 +54,9 @@ const ABANDONED_MS_MAX = 60_000
 /** After this long without an answer a connection is tested, before a statement that can't be repeated. */
 const IDLE_MS = 500
 
+/** After the server has refused a connection, its statements share another one for this long before the next login. */
+const SHARING_MS = 5000
+
 const timedOut = ({ limitMs, operation }: Pick<PgStatement, "limitMs" | "operation">): PostgresError =>
   new PostgresError({ reason: "Timeout", operation, detail: `no answer within ${limitMs} ms` })
 
@@ -73,11 +80,15 @@ class OwnConnection implements ServerConnection {
     this.#nowMs = nowMs
   }
 
+  get isOpen(): boolean {
+    return this.#slot.current !== undefined
+  }
+
   run(statement: PgStatement): Effect.Effect<ReadonlyArray<PgRow>, PostgresError> {
     // the server's default isolation may have changed, which a new session overrides
     const run = repeating((one) => Effect.catchIf(this.#runOnce(one), isOfIsolation, () => this.#runOnce(one)))
     return Effect.suspend(() => {
-      const isIdle = this.#slot.current !== undefined && this.#nowMs() - this.#answeredMs >= IDLE_MS
+      const isIdle = this.isOpen && this.#nowMs() - this.#answeredMs >= IDLE_MS
       if (statement.isRepeatable === true || !isIdle) return run(statement)
       // servers and poolers end idle sessions, and the driver reports that like a statement whose answer is lost
       return Effect.andThen(run({ ...statement, sql: "select 1", params: [], isRepeatable: true }), run(statement))
@@ -109,16 +120,36 @@ class OwnConnection implements ServerConnection {
   }
 }
 
+/** Uses `preferred`, or while the server refuses that, the first open one of `others`. A refused login has sent no statement. */
+const orShared = (logins: Logins, preferred: OwnConnection, others: ReadonlyArray<OwnConnection>): ServerConnection => {
+  let refusedMs = -Infinity
+  const openOther = (): OwnConnection | undefined => others.find(({ isOpen }) => isOpen)
+  return {
+    run: (statement) =>
+      Effect.suspend(() => {
+        const shared = !preferred.isOpen && performance.now() - refusedMs < SHARING_MS ? openOther() : undefined
+        if (shared !== undefined) return shared.run(statement)
+        return Effect.catchIf(preferred.run(statement), (error) => isCrowded(asSqlError(error)), (error) => {
+          logins.backendRefusedMs = refusedMs = performance.now()
+          return openOther()?.run(statement) ?? Effect.fail(error)
+        })
+      })
+  }
+}
+
 const own = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scope> =>
   Effect.gen(function* () {
     const nowMs = steadyMs(yield* Clock.Clock)
     const congestion = new Congestion(nowMs)
     const renewals = new OwnConnection(yield* SessionSlot.make(logins, { mayListen: true }), nowMs, congestion)
     const listening = { operation: "listen to notifications", limitMs: LISTEN_MS_MAX }
+    const changes = new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion)
+    const reads = new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion)
+    // Changes can wait for locks, so they and the renewals share a connection only as the last resort.
     return {
-      changes: new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion),
-      reads: new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion),
-      renewals,
+      changes: orShared(logins, changes, [reads, renewals]),
+      reads: orShared(logins, reads, [changes, renewals]),
+      renewals: orShared(logins, renewals, [reads, changes]),
       listen: (channel) => renewals.use(listening, (session) => session.listen(channel))
     }
   })

@@ -103,7 +103,7 @@ export const layerFencedStore = (
         reportOptions("Postgres.layerFencedStore", Known.postgresOnClient, options),
         rightsOfFencedStore
       ),
-      requireUsable
+      requireUsable("changes")
     ),
     ({ connections: { changes }, settings: { requestMs, tables }, store: { prepared } }) =>
       makeFencedStore(changes, tables, prepared, requestMs)
@@ -114,7 +114,7 @@ const on = <R>(
   options: ClientBackendOptions
 ): Layer.Layer<Services, InvalidInput | PostgresError, Exclude<R, Scope.Scope> | Node | Transport> =>
   Layer.unwrap(
-    Effect.map(Effect.tap(openStore(connected, options), requireUsable), (opened) =>
+    Effect.map(Effect.tap(openStore(connected, options), requireUsable("renewals")), (opened) =>
       Engine.layerOnStore(opened.store, opened.checked, {
         raiseLimit: "raise maxKeptBytes",
         check: checkOf(opened),

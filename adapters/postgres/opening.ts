@@ -65,6 +65,7 @@ export const openStore = <R>(
 export const checkOf = ({ connections, settings }: OpenedStore): Effect.Effect<void> =>
   checkServer(connections.reads, settings.requestMs)
 
-/** Fails the start of a layer on a server that can't be used as it is set. */
-export const requireUsable = ({ connections, settings }: OpenedStore): Effect.Effect<void, PostgresError> =>
-  refuseUnusable(connections.changes, settings.requestMs)
+/** Fails the start of a layer on a server that can't be used as it is set. This opens `first` before the other connections. */
+export const requireUsable =
+  (first: "renewals" | "changes") => ({ connections, settings }: OpenedStore): Effect.Effect<void, PostgresError> =>
+    refuseUnusable(connections[first], settings.requestMs)
