@@ -1,6 +1,9 @@
-/** Refuses a turn that leaves a state for which an index has no valid key. */
+/**
+ * Rejects a turn that makes the key of an index invalid. A state whose key was invalid before, as when a deploy has added the index,
+ * keeps working: only the queries of that index fail.
+ */
 import { Effect, Exit, Ref } from "effect"
-import { indexesOf, whyUnindexable } from "../model/hosted/indexes.ts"
+import { type DeclaredIndex, indexesOf, keyIn, whyUnindexable } from "../model/hosted/indexes.ts"
 import { CallError } from "../SwormError.ts"
 import { CurrentTurn, type Turn, type TurnOwner } from "./turn.ts"
 import type { ProcessBasics } from "./basics.ts"
@@ -9,7 +12,9 @@ type IndexedProcess = ProcessBasics & TurnOwner
 
 export const refuseIfUnindexable = (process: IndexedProcess, turn: Turn | undefined): void => {
   const { name, state, sworm, type } = process
-  const why = whyUnindexable(type, Ref.getUnsafe(state))
+  const wasInvalid = (index: DeclaredIndex): boolean =>
+    turn !== undefined && typeof keyIn(index, turn.readStateBefore()) === "string"
+  const why = whyUnindexable(type, Ref.getUnsafe(state), wasInvalid)
   if (why === undefined) return
   // a cast or a timer has no caller that would get the error
   process.warn(`A turn of "${name}" of "${sworm}" is refused: ${why}`, `index ${sworm}`)

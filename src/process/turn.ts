@@ -19,7 +19,8 @@
  */
 import { Cause, Context, Effect, Exit } from "effect"
 import { answersOf, capture, type Carrier, type Image, install, streamedOf } from "./image/image.ts"
-import type { Savepoint } from "./image/savepoint.ts"
+import { bytesOf, type PackedState, unpackState } from "./image/packedState.ts"
+import { packSavepoint, type Savepoint } from "./image/savepoint.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import type { CallError } from "../SwormError.ts"
 import type { PendingWrite } from "../protocol/rules/collections.ts"
@@ -32,6 +33,7 @@ export interface TurnOwner extends Carrier {
   readonly snapshots: {
     readonly cadence: { readonly hasLooseChange: boolean }
     readonly isAheadOfLast: boolean
+    readonly packed: PackedState | undefined
     save(): Savepoint | string
   } | undefined
   readonly ending: { setDue(isDue: boolean): void }
@@ -161,6 +163,17 @@ export class Turn {
 
   get lastWriteBefore(): PendingWrite | undefined {
     return this.#before.image.lastWrite
+  }
+
+  /**
+   * Returns the state without the changes of this turn, and of the handlers that wait for it. The state is decoded from its bytes,
+   * since the turn may have changed it in place.
+   */
+  readStateBefore(): unknown {
+    const { image, saved } = this.#before
+    const packed = typeof saved === "object" && !this.#isNested ? packSavepoint(saved) : this.#process.snapshots?.packed
+    const decoded = packed && this.#process.type.state.decode(unpackState(bytesOf(packed)))
+    return decoded?._tag === "Success" ? decoded.value : image.state
   }
 
   get isVoid(): boolean {

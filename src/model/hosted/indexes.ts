@@ -26,10 +26,15 @@ export const keyIn = ({ keyOf }: DeclaredIndex, state: unknown): ReadonlyArray<I
   }
 }
 
-export const whyUnindexable = (type: HostedType, state: unknown): string | undefined => {
+/** Returns why a state has no valid key in one of its indexes. An index for which `isExempt` holds doesn't count. */
+export const whyUnindexable = (
+  type: HostedType,
+  state: unknown,
+  isExempt: (index: DeclaredIndex) => boolean = () => false
+): string | undefined => {
   for (const index of indexesOf(type)) {
     const key = keyIn(index, state)
-    if (typeof key === "string") return `in the index "${index.name}", ${key}`
+    if (typeof key === "string" && !isExempt(index)) return `in the index "${index.name}", ${key}`
   }
   return undefined
 }

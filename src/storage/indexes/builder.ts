@@ -102,3 +102,31 @@ export const amendRows = Effect.fnUntraced(
     return { ...build, ...progress, failure: null }
   }
 )
+
+/** The number of rows, and again of entries, that `findMismatch` verifies. */
+const SAMPLE = 50
+
+/**
+ * Returns a name whose stored entry differs from the one that this program computes, which shows that the function has changed.
+ * The sample of rows finds missing entries. The sample of entries finds wrong ones, also if the first rows are of other types.
+ */
+export const findMismatch = Effect.fnUntraced(
+  function* (index: BuiltIndex): Effect.fn.Return<string | undefined, Unstored> {
+    const { prefix, rows, sworm, type } = index
+    const differs = (name: string, row: ProcessRow | undefined): boolean => {
+      if (row?.type !== type.name || stateIn(row, type)._tag === "Failure") return false
+      const expected = Result.getOrElse(entryOf(index, name, row), () => encodeIndexEntry(prefix, "invalid", name))
+      return expected !== row.head.indexed.find((entry) => entry.startsWith(prefix))
+    }
+    const range = { sworm, from: "", to: undefined, limit: SAMPLE }
+    const page = (yield* rows.requests.run("verify an index", () => rows.transactions!.range(range))).map(scanned)
+    const found = page.find(({ name, row }) => differs(name, row))
+    if (found !== undefined) return found.name
+    for (const [entry] of yield* readItems(rows, prefix, endOfPrefix(prefix), SAMPLE)) {
+      const { name } = decodeIndexEntry(prefix, entry)
+      if (page.some((one) => one.name === name)) continue
+      if (differs(name, yield* orMissing(rows.read({ sworm, name })))) return name
+    }
+    return undefined
+  }
+)

@@ -18,7 +18,7 @@ import { areMarkedAfter, readStoreLog } from "../snapshots/storeLog.ts"
 import type { Unstored } from "../snapshots/storeRequests.ts"
 import { nextFrom } from "../snapshots/storeScan.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
-import { amendRows, type BuiltIndex, removeOrphans } from "./builder.ts"
+import { amendRows, type BuiltIndex, findMismatch, removeOrphans } from "./builder.ts"
 import { type Build, failureOf, NO_BUILD, readBuilds, readItems, voidBuild, writeBuild } from "./builds.ts"
 import { awaitFirstStates } from "./firstStates.ts"
 
@@ -42,6 +42,8 @@ export class HostedIndex {
   readonly #oneStep = Semaphore.makeUnsafe(1)
   readonly #hasNews = Latch.makeUnsafe(false)
   #isVoidDue = false
+  /** The generation in whose sample this host has found no mismatch. */
+  #verified: number | undefined
 
   constructor(core: Core, sharing: StoreSharing, index: BuiltIndex) {
     this.#core = core
@@ -118,11 +120,27 @@ export class HostedIndex {
     // the store's errors are logged where they occur
     const build = yield* Effect.orElseSucceed(this.#step(this.#isBuilder), () => NO_BUILD)
     if (build.failure !== null) reports.warn(this.#whyNotWhole(build).message, this.index.prefix)
+    if (build.phase === "whole" && build.generation !== this.#verified) yield* Effect.ignore(this.#verify(build))
     const restMs = this.index.durable.isPrivate ? Infinity : LOOK_MS
     if (build.phase === "whole") return yield* Effect.timeoutOption(this.#hasNews.await, restMs)
     const goesOn = build.phase !== "void" && build.failure === null && this.#isBuilder()
     yield* Effect.sleep(goesOn ? PAUSE * (nowMs() - sinceMs) : RETRY_MS)
   }))
+
+  /** Warns if the entries come from another function. The warning is repeated with each check, until the sample matches. */
+  #verify({ generation }: Build): Effect.Effect<void, Unstored> {
+    const { declared, prefix, sworm } = this.index
+    return Effect.map(findMismatch(this.index), (name) => {
+      if (name === undefined) this.#verified = generation
+      // A host without the index may have joined meanwhile, and written that row.
+      else if (this.#lack === undefined) {
+        const text =
+          `The index "${declared.name}" of "${sworm}" doesn't match its function: the stored key of "${name}" ` +
+          "differs from the computed one, so queries return wrong results. Give the index a new name, to build it again"
+        this.#core.reports.warn(text, prefix)
+      }
+    })
+  }
 
   // ---- queries
 
