@@ -399,6 +399,13 @@ export const Service = <Self>() =>
 export const warnOfUnknownOptions = (of: string, known: ReadonlyArray<string>, options: object): void =>
   mistakesIn(of, Object.fromEntries(known.map((name) => [name, {}])), options).forEach(reportMistake)
 
+/**
+ * Runs a step of a shutdown, and advances a `TestClock` that nobody adjusts. For modules that are built on Sworm.
+ *
+ * @internal
+ */
+export const shuttingDown = <A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => withClosingClock(step)
+
 export { type Daemon, type DaemonOptions, daemons, type DaemonsOptions, singleton } from "./Daemons.ts"
 export type { CallOptions } from "./Dispatch.ts"
 export type { AdoptOptions, ReplaceOptions } from "./Registry.ts"
@@ -412,3 +419,4 @@ export type {
   ToRegister,
   Watched
 } from "./SwormClient.ts"
+import { withClosingClock } from "./util/closingClock.ts"

@@ -6,6 +6,7 @@ import { callError } from "../remote/frames.ts"
 import { type HttpResponse, notServing } from "./access.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
 import { statuses } from "./statuses.ts"
+import { withClosingClock } from "../../src/util/closingClock.ts"
 
 const FINISH_MS = 5000
 
@@ -50,7 +51,7 @@ export const fetchHandler = <E, R>(
       if (!requests.isIdle) yield* Effect.timeoutOption(Effect.andThen(leaving.finish, requests.done), FINISH_MS)
       closed.openUnsafe()
     })
-    yield* Effect.addFinalizer(() => leave)
+    yield* Effect.addFinalizer(() => withClosingClock(leave))
 
     const handle = HttpEffect.toWebHandlerWith<never, Effect.Services<typeof app>>(yield* Effect.context<never>())(
       serve

@@ -16,6 +16,7 @@ import { CurrentLeaving, Leaving } from "./leaving.ts"
 import { makeSockets } from "./sockets.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
+import { withClosingClock } from "../../src/util/closingClock.ts"
 
 /** The options of `Web.layerServer`. */
 export interface ServerOptions {
@@ -96,7 +97,7 @@ const make = Effect.fnUntraced(function* (
   })
 
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = (app, middleware) =>
-    Effect.andThen(server.serve(app, middleware as never), Effect.addFinalizer(() => leave))
+    Effect.andThen(server.serve(app, middleware as never), Effect.addFinalizer(() => withClosingClock(leave)))
 
   return Context.make(HttpServer.HttpServer, HttpServer.make({ serve, address: server.address })).pipe(
     Context.add(CurrentLeaving, leaving),

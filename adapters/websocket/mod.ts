@@ -25,6 +25,7 @@ import { admittedOf, type VisitorOptions } from "./visitors.ts"
 import { WebSockets } from "./WebSockets.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
+import { withClosingClock } from "../../src/util/closingClock.ts"
 
 export type { Secret } from "./secrets.ts"
 export { type Tls, type TlsFiles, tlsFiles } from "./tls.ts"
@@ -154,7 +155,7 @@ const make = Effect.fnUntraced(function* (
     limits,
     yield* Effect.context<never>()
   )
-  yield* Effect.addFinalizer(() => sockets.close)
+  yield* Effect.addFinalizer(() => withClosingClock(sockets.close))
   const transport = yield* Relaying.make(node.id, sockets)
   const { discovery = Discovery.seeds(peersOfEnvironment() ?? []) } = options
   const self: Discovery.Self = {

@@ -10,6 +10,7 @@ import { makeFront } from "./tlsFront.ts"
 import { openPort } from "./listening.ts"
 import { startTimeout } from "./timers.ts"
 import type { Trust } from "./tls.ts"
+import { withClosingClock } from "../../src/util/closingClock.ts"
 
 export interface Server {
   /** The listening address, with the actual port. */
@@ -42,27 +43,30 @@ export const listen = (
     const closed = Effect.callback<void>((resume) => {
       server.close(() => resume(Effect.void))
     }).pipe(Effect.timeoutOrElse({ duration: 500, orElse: () => Effect.sync(() => web.closeAllConnections()) }))
-    return Effect.map(Effect.acquireRelease(openPort(server, { host, port }), () => closed), (): Server => {
-      server.on("error", () => {})
-      const upgrading = closeIdle(server, limits)
-      const sockets = new WebSocketServer({
-        noServer: true,
-        maxPayload: maxPayload(limits.maxFrameBytes),
-        perMessageDeflate: false,
-        clientTracking: false
-      })
-      return {
-        address: { host, port: (server.address() as AddressInfo).port },
-        accept: (take) => {
-          web.on("upgrade", (request, socket, head) => {
-            upgrading(request.socket)
-            const from = request.socket.remoteAddress?.replace(/^::ffff:/, "") ?? "an unknown address"
-            const why = distrust(request.socket)
-            sockets.handleUpgrade(request, socket, head, (socket) => take(socket, from, why))
-          })
+    return Effect.map(
+      Effect.acquireRelease(openPort(server, { host, port }), () => withClosingClock(closed)),
+      (): Server => {
+        server.on("error", () => {})
+        const upgrading = closeIdle(server, limits)
+        const sockets = new WebSocketServer({
+          noServer: true,
+          maxPayload: maxPayload(limits.maxFrameBytes),
+          perMessageDeflate: false,
+          clientTracking: false
+        })
+        return {
+          address: { host, port: (server.address() as AddressInfo).port },
+          accept: (take) => {
+            web.on("upgrade", (request, socket, head) => {
+              upgrading(request.socket)
+              const from = request.socket.remoteAddress?.replace(/^::ffff:/, "") ?? "an unknown address"
+              const why = distrust(request.socket)
+              sockets.handleUpgrade(request, socket, head, (socket) => take(socket, from, why))
+            })
+          }
         }
       }
-    })
+    )
   })
 
 /** Identifies a connection by its remote end: equal for the TCP socket and for the TLS socket on top of it. */

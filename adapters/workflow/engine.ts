@@ -1,7 +1,7 @@
 /** The functions of a `WorkflowEngine`: those for callers send messages to executions, and `register` hosts a workflow's sworm. */
 import { Context, Effect, Layer, Ref, Scope, Semaphore } from "effect"
 import { type Workflow, WorkflowEngine } from "effect/workflow"
-import { Log, type Placement, Process, type Sworm, SwormError } from "../../mod.ts"
+import { Log, type Placement, Process, Sworm, SwormError } from "../../mod.ts"
 import { ActivityConcurrency } from "./annotations.ts"
 import { executeChild, interruptChildren } from "./children.ts"
 import { childKey, deferredKey, discardedKey, JOURNAL_FULL, signalledKey, wordsFor } from "./entries.ts"
@@ -143,7 +143,9 @@ const makeRegister = (
     yield* Effect.provideContext(Layer.build(Layer.provide(sworm.layer, executions)), services)
     // runs before the sworm's own finalizer moves the executions away
     yield* Effect.addFinalizer(() =>
-      Effect.all([registered.activities.finish(tag, finishMs), jobs.finishOf(tag)], { concurrency: 2 })
+      Sworm.shuttingDown(
+        Effect.all([registered.activities.finish(tag, finishMs), jobs.finishOf(tag)], { concurrency: 2 })
+      )
     )
   })
 }

@@ -2,7 +2,7 @@
 import { Clock, Context, Effect, Fiber, Option, Schema } from "effect"
 import type { PersistedQueue } from "effect/persistence"
 import { DurableDeferred } from "effect/workflow"
-import { Registry, type Sworm } from "../../mod.ts"
+import { Registry, Sworm } from "../../mod.ts"
 import type { Parent } from "./execution.ts"
 import { warn } from "./warn.ts"
 
@@ -42,7 +42,8 @@ class RunningJobs {
           })
         )),
         Fiber.join,
-        (worker) => Effect.ensuring(this.#stop(name, worker), Effect.sync(() => this.#jobs.delete(worker)))
+        (worker) =>
+          Effect.ensuring(Sworm.shuttingDown(this.#stop(name, worker)), Effect.sync(() => this.#jobs.delete(worker)))
       )
     return { ...queue, take }
   }

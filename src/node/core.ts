@@ -14,6 +14,7 @@ import { Operations } from "./operations.ts"
 import { type Adopted, Launcher } from "./launcher.ts"
 import { WantedNames } from "./wantedNames.ts"
 import { FirstStarts } from "./firstStarts.ts"
+import { withClosingClock } from "../util/closingClock.ts"
 
 const MAX_RESTORED = 64
 
@@ -74,5 +75,10 @@ export class Core {
   /** Whether the external store has committed this write; always true without one. */
   accepted(version: number): Effect.Effect<boolean> {
     return this.parts.authority?.accepted(version) ?? Effect.succeed(true)
+  }
+
+  /** Runs a step of this node's shutdown, which must end under a `TestClock`, too. */
+  shuttingDown<A>(step: Effect.Effect<A>): Effect.Effect<A> {
+    return withClosingClock(step, () => this.parts.workload.store.open > 0)
   }
 }

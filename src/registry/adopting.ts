@@ -23,6 +23,7 @@ import { registerMillis } from "./limits.ts"
 import type { Registering } from "./register.ts"
 import { endEarlierAdoption } from "./replacing.ts"
 import type { Ends } from "./ends.ts"
+import { withClosingClock } from "../util/closingClock.ts"
 
 export interface AdoptingParts {
   readonly core: Core
@@ -47,7 +48,7 @@ export const adopt = (
     const adoption = new Adoption(parts, { sworm, name, spec: undefined, metadata, leaseMs }, options, answering)
     // a child scope, so that a failed adoption leaves no finalizer in the caller's
     const scope = yield* Scope.fork(yield* Effect.scope)
-    yield* Scope.addFinalizer(scope, Effect.suspend(() => adoption.end()))
+    yield* Scope.addFinalizer(scope, withClosingClock(Effect.suspend(() => adoption.end())))
     const ref = yield* Effect.onError(interruptible(adoption.begin()), () => Scope.close(scope, Exit.void))
     // a scope that closes interrupts this before it ends the adoption
     if (options.onLost) yield* Effect.forkIn(Effect.andThen(adoption.over.await, logged(options.onLost)), scope)

@@ -71,7 +71,9 @@ export const makeEngine = Effect.fnUntraced(function* <E, R>(
   // timers, retries and the handlers of requests.
   const partsScope = yield* Scope.fork(yield* Effect.scope)
   const engine = yield* Effect.provideService(makeParts(given, makeBackend), Scope.Scope, partsScope)
-  yield* Effect.addFinalizer(() => engine.leave)
+  yield* Effect.addFinalizer((exit) =>
+    engine.core.shuttingDown(Effect.ensuring(engine.leave, Scope.close(partsScope, exit)))
+  )
   if (!engine.core.parts.isVisitor) yield* Effect.forkScoped(engine.recorder.run)
   return engine
 })

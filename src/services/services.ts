@@ -44,7 +44,7 @@ const membershipOf = (engine: Engine): Membership => {
     changes: members.changes,
     awaitSynced: awaitSynced(engine),
     setLabels: (labels) => setLabels(members, labels),
-    leave
+    leave: core.shuttingDown(leave)
   }
   // inherited, since a copy by a user, which may have other methods, must not give access to this node
   return Object.assign(Object.create(internals) as typeof internals, membership)

@@ -16,6 +16,7 @@ import { IncomingBody } from "./incomingBody.ts"
 import { type AppResponse, respond } from "./response.ts"
 import { RequestsUnderWay } from "./underWay.ts"
 import { onlyWebSockets, refusalOf, type WebSocketAcceptor } from "./upgrades.ts"
+import { withClosingClock } from "../../../src/util/closingClock.ts"
 
 type AppRequest = HttpServerRequest.HttpServerRequest
 
@@ -172,7 +173,7 @@ export const openServer = Effect.fnUntraced(function* (
       server.closeAllConnections()
       // upgraded connections are not among those, and `close` waits for them
       for (const stream of upgraded) stream.destroy()
-    }).pipe(Effect.timeoutOption(FINALIZERS_MS)))
+    }).pipe(Effect.timeoutOption(FINALIZERS_MS), withClosingClock))
 
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = Effect.fnUntraced(function* (app, middleware) {
     const context = yield* Effect.context<never>()
@@ -192,7 +193,7 @@ export const openServer = Effect.fnUntraced(function* (
         runApp = undefined
         webSockets?.closeAll()
       }
-      return Effect.timeoutOption(Fiber.interruptAll([...running]), FINALIZERS_MS)
+      return withClosingClock(Effect.timeoutOption(Fiber.interruptAll([...running]), FINALIZERS_MS))
     })
   })
 
