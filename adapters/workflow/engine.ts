@@ -124,12 +124,12 @@ const makeRegister = (
       // the mark is part of the name's first record then, which saves a write
       init: (context) =>
         Effect.as(context.handoff === undefined ? Process.markBusy(context, true) : Effect.void, NOT_STARTED),
-      run: (self) => new RunningExecution({ ...parts, registered }, self).run,
+      run: (self) => new RunningExecution({ ...parts, messenger, registered }, self).run,
       quarantine: {
         attempt: ({ journal, marks = 0, received = 0, status }) =>
           status === "Running" ? `its step ${Log.length(journal) - marks - received}` : undefined,
         retriesEarly: true,
-        during: (reason, self) => new RunningExecution({ ...parts, registered }, self).awaitResume(reason)
+        during: (reason, self) => new RunningExecution({ ...parts, messenger, registered }, self).awaitResume(reason)
       },
       stop: (reason, { state }) => {
         const { parents } = Ref.getUnsafe(state)

@@ -21,6 +21,8 @@ export type ExecuteOptions = Parameters<WorkflowEngine.Encoded["execute"]>[1]
 
 /** Further starts wait before their timeouts begin: otherwise a burst would time out together, and return together. */
 const CONCURRENT_STARTS = 200
+/** Further signals to one execution wait on this node: thousands of children that end together would overload their parent. */
+const CONCURRENT_SIGNALS = 16
 /** Limit of a key in lists, which every node keeps with the name. */
 const MAX_SHOWN_KEY = 200
 const EXPIRED_MS = 100
@@ -40,6 +42,8 @@ export class Messenger {
   readonly #insisting: Insisting
   /** By workflow, since one that no node runs must not hold up the others. */
   readonly #starts = new Map<string, Semaphore.Semaphore>()
+  /** The executions to which signals are under way or wait, with the number of those signals. */
+  readonly #signals = new Map<string, { readonly line: Semaphore.Semaphore; count: number }>()
 
   constructor(clients: Clients, insisting: Insisting) {
     this.#clients = clients
@@ -124,7 +128,26 @@ export class Messenger {
 
   /** Returns `false` if the journal is full. */
   signal(at: Parent, key: string, text: string, secrets: SecretPaths): Effect.Effect<boolean> {
-    return this.#send("signal", at, (sworm) => sworm.ensure(Execution, at.id, {}).Signal({ key, text, secrets }))
+    return this.#send(
+      "signal",
+      at,
+      (sworm) => this.paceSignal(at, sworm.ensure(Execution, at.id, {}).Signal({ key, text, secrets }))
+    )
+  }
+
+  /** Runs one attempt of a signal, once this node has few enough under way to that execution. */
+  paceSignal<A, E>({ id, workflow }: Parent, signal: Effect.Effect<A, E>): Effect.Effect<A, E> {
+    const execution = `${workflow}/${id}`
+    return Effect.acquireUseRelease(
+      Effect.sync(() => {
+        const signals = this.#signals.get(execution) ?? { line: Semaphore.makeUnsafe(CONCURRENT_SIGNALS), count: 0 }
+        this.#signals.set(execution, signals)
+        signals.count++
+        return signals
+      }),
+      ({ line }) => line.withPermit(signal),
+      (signals) => Effect.sync(() => void (--signals.count === 0 && this.#signals.delete(execution)))
+    )
   }
 
   /** Effect asks again by its schedule, so this may fail to notice the end. */

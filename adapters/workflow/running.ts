@@ -5,13 +5,14 @@
 import { Clock, Deferred, Effect, Exit, Fiber, Option, Ref, Scope } from "effect"
 import { Process } from "../../mod.ts"
 import { childKey, stepOf } from "./entries.ts"
-import { CHECK, Entries, Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
+import { CHECK, Entries, Execution, type ExecutionState, hasEnded, outcomeOf, type Parent } from "./execution.ts"
 import { type Insisting, orAbsent, type Trouble } from "./retry.ts"
 import { Journal } from "./journal.ts"
 import { Pass, type PassOutcome, type RegisteredWorkflow, stuckBy } from "./pass.ts"
 import type { Clients } from "./sworms.ts"
 import { change, type ExecutionSelf, keysInTurn, KnownEntries, MAX_MISSED } from "./turns.ts"
 import { warn } from "./warn.ts"
+import type { Messenger } from "./messenger.ts"
 
 /** How long a new process waits for its first message, before it stores that it has had none. */
 const FIRST_MESSAGE_MS = 10_000
@@ -23,6 +24,7 @@ export interface RunningParts {
   readonly registered: RegisteredWorkflow
   readonly clients: Clients
   readonly insisting: Insisting
+  readonly messenger: Messenger
 }
 
 export class RunningExecution {
@@ -161,11 +163,13 @@ export class RunningExecution {
 
   #tellParents({ parents, result, secrets }: ExecutionState): Effect.Effect<void> {
     const signal = { key: childKey(this.#workflow, this.#self.name), text: result, ...secrets && { secrets } }
-    return Effect.forEach(parents, ({ id, workflow }) =>
-      Effect.flatMap(
-        this.#parts.clients(workflow),
-        (sworm) => this.#insist(orAbsent(sworm.client(Execution, id).Signal(signal), true))
-      ), { concurrency: 16, discard: true })
+    const { clients, messenger } = this.#parts
+    const tell = (parent: Parent) =>
+      Effect.flatMap(clients(parent.workflow), (sworm) => {
+        const signalled = orAbsent(sworm.client(Execution, parent.id).Signal(signal), true)
+        return this.#insist(messenger.paceSignal(parent, signalled))
+      })
+    return Effect.forEach(parents, tell, { concurrency: 16, discard: true })
   }
 
   /** Writes a status into the metadata of the name, unless that has it. */

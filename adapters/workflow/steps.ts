@@ -11,6 +11,7 @@ import {
   JOURNAL_FULL,
   RACE,
   RETRY,
+  stepOf,
   wordsFor
 } from "./entries.ts"
 import { defectsOf, nameError, placeOf } from "./failures.ts"
@@ -81,23 +82,40 @@ interface ActivityCall {
   readonly caller: BranchFiber
 }
 
+/** Names the failure of an activity. Its error is encoded already, so the secrets in it are plain, and have to be removed. */
+const nameFailure = (cause: Cause.Cause<unknown>, notes: EntryNotes): string => {
+  const failure = cause.reasons.find(Cause.isFailReason)
+  return nameError(failure ? withoutSecrets("error", failure.error, notes.secrets!) : Cause.squash(cause))
+}
+
 /** Keeps a failure that the journal doesn't get, under `SuspendOnFailure` or without `CaptureDefects`. */
 const keepUnstored = Effect.fnUntraced(
   function* (pass: Pass, key: string, notes: EntryNotes, cause: Cause.Cause<unknown>) {
     const text = yield* Effect.orElseSucceed(activityExits.write(Exit.failCause(cause)), () => "null")
-    // the error is encoded already, so its secrets are plain
-    const failure = cause.reasons.find(Cause.isFailReason)
-    const words = nameError(failure ? withoutSecrets("error", failure.error, notes.secrets!) : Cause.squash(cause))
+    const words = nameFailure(cause, notes)
     // an earlier failure may have lost a race
     pass.failures.stuckAt = { entry: { ...notes, key, atMs: yield* Clock.currentTimeMillis, text }, words }
   }
 )
 
-const warnOfDefect = ({ registered, self }: Pass, { name }: Activity.Any, defect: unknown): Effect.Effect<void> =>
-  warn(
-    `The activity "${name}" of the execution "${self.name}" of "${registered.workflow._tag}" has died: ` +
-      nameError(defect) + placeOf(defect)
-  )
+/** A few failed attempts are normal. From this attempt on, a failure is logged whenever the number of attempts has doubled. */
+const FIRST_LOGGED_ATTEMPT = 4
+
+/** Logs a defect of an activity, or an error with which it keeps failing under `Activity.retry`. */
+const warnOfFailure = (
+  { registered, self }: Pass,
+  key: string,
+  notes: EntryNotes,
+  cause: Cause.Cause<unknown>
+): Effect.Effect<void> => {
+  const { attempt = 1, name } = stepOf(key)
+  const subject = `The activity "${name}" of the execution "${self.name}" of "${registered.workflow._tag}"`
+  const defects = defectsOf(Exit.failCause(cause))
+  if (defects.length > 0) return warn(`${subject} has died: ${nameError(defects[0])}${placeOf(defects[0])}`)
+  return attempt >= FIRST_LOGGED_ATTEMPT && Number.isInteger(Math.log2(attempt))
+    ? warn(`${subject} keeps failing, now in attempt ${attempt}: ${nameFailure(cause, notes)}`)
+    : Effect.void
+}
 
 const runActivity = (
   pass: Pass,
@@ -126,7 +144,7 @@ const runActivity = (
     )
     pass.self.held.running.delete(key)
     if (failure !== undefined && !pass.isAbandoned) {
-      for (const defect of defectsOf(Exit.failCause(failure)).slice(0, 1)) yield* warnOfDefect(pass, activity, defect)
+      yield* warnOfFailure(pass, key, notes, failure)
       if (exit._tag === "Failure" || exit.value._tag === "Suspended") yield* keepUnstored(pass, key, notes, failure)
     }
     const result = yield* exit

@@ -127,3 +127,22 @@ it("a value without a record of its secrets is hidden", () => {
   const textOf = (head: string) => showValue(decodeEntry(`${head}\n1234`), { from: 0, showsValues: true })!.text
   assert.deepStrictEqual(['["p",1]', '["p",1,null,0]', '["p",1,[]]'].map(textOf), [undefined, undefined, "1234"])
 })
+
+it("an activity that keeps failing is logged ever more rarely, without its secrets", async () => {
+  const error = Schema.TaggedStruct("KeyExpired", { message: Schema.Redacted(Schema.String) })
+  const charge = Activity.make({
+    name: "Charge",
+    error,
+    execute: Effect.fail(error.make({ message: Redacted.make("sk-123") }))
+  })
+  const program = Flow.toLayer(() =>
+    Effect.mapError(Effect.as(Activity.retry(charge, { times: 20 }), ""), () => "declined")
+  )
+  const cluster = await new Cluster(() => program, { backend: "strict", transactions: true }).form("a")
+  await cluster.get("a", Effect.exit(Flow.execute({ key: "one" })))
+  const attempts = cluster.warnings.map((line) =>
+    /"Charge" .* keeps failing, now in attempt (\d+): KeyExpired/.exec(line)?.[1]
+  )
+  assert.deepStrictEqual(attempts, ["4", "8", "16"])
+  assert.notInclude(cluster.warnings.join(), "sk-123")
+})
