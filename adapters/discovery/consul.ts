@@ -70,6 +70,13 @@ export const consul = (options: ConsulOptions): Source => {
       if (instances.length === 0 && response.headers.get("x-consul-results-filtered-by-acls") === "true") {
         return yield* fail(`${url.host} shows this token none of the instances${advice}`)
       }
+      // Consul sends that header only in response to a token. Without a token, its default policy is the only hint.
+      const isDenied = !headers["x-consul-token"] && response.headers.get("x-consul-default-acl-policy") === "deny"
+      if (instances.length === 0 && isDenied) {
+        return yield* fail(
+          `${url.host} shows no instances, and its ACLs deny by default: set the option token${advice}`
+        )
+      }
       return {
         index: Number(response.headers.get("x-consul-index")) || 0,
         addresses: instances.map(({ Node, Service }) =>

@@ -61,6 +61,13 @@ describe("Consul as a source of addresses", () => {
       assert.match(yield* failureOf(url), /answers 403: Permission denied.*; give the token service:read for "shop"/)
       agent.refusal = undefined
       assert.deepStrictEqual(yield* consul({ service: "shop", url }).look, [])
+      agent.defaultPolicy = "deny"
+      assert.match(yield* failureOf(url), /its ACLs deny by default: set the option token/)
+      assert.match(
+        (yield* Effect.flip(consul({ service: "shop", url, token: "" }).look)).detail,
+        /set the option token/
+      )
+      assert.deepStrictEqual(yield* consul({ service: "shop", url, token: "right" }).look, [])
       agent.isFiltered = true
       assert.match(yield* failureOf(url), /none of the instances; give the token service:read for "shop" and node:read/)
       agent.refusal = { code: 500, text: "No cluster leader" }

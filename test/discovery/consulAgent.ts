@@ -13,6 +13,7 @@ export class Agent {
   instances: ReadonlyArray<Instance> = []
   /** The token may see none of them. */
   isFiltered = false
+  defaultPolicy: "allow" | "deny" = "allow"
   refusal: { readonly code: number; readonly text: string } | undefined
 
   answer(url: URL, response: ServerResponse): void {
@@ -25,6 +26,7 @@ export class Agent {
         Checks: [{ CheckID: "serfHealth", Status: "critical" }]
       }))
       const filtered = this.isFiltered ? { "x-consul-results-filtered-by-acls": "true" } : {}
+      response.setHeader("x-consul-default-acl-policy", this.defaultPolicy)
       response.writeHead(200, { "x-consul-index": String(this.index), ...filtered }).end(JSON.stringify(body))
     }
     const index = url.searchParams.get("index")
