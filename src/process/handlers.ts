@@ -22,6 +22,7 @@ import { answer, endTiming, type ReplyingProcess, replyOf } from "./replies.ts"
 import { isInterrupted, type Turn } from "./turn.ts"
 import { endTurn } from "./turnBounds.ts"
 import type { RunningHandler } from "./waitGraph.ts"
+import { warn } from "../util/log.ts"
 
 type HandlerFiber = Fiber.Fiber<unknown, unknown>
 type HandlerEnd = Exit.Exit<unknown, unknown>
@@ -399,7 +400,7 @@ export class ProcessHandlers {
       answer()
     } catch (error) {
       // an exception that leaves an observer would end the program
-      Effect.runFork(Effect.logError(`The answer of "${this.#process.name}" could not be given`, error))
+      Effect.runFork(warn(`The answer of "${this.#process.name}" could not be given`, Cause.die(error)))
     } finally {
       callStack.depth--
     }

@@ -1,8 +1,8 @@
 /**
  * Logging that can't fail: a logger may throw (a full disk, a user's own logger), and that must not end its caller.
- * Names and errors are escaped, so that each call writes one line.
+ * Names and errors are escaped, so that each call writes one line, followed at most by a stack trace.
  */
-import { type Cause, Effect, type Scope } from "effect"
+import { Cause, Effect, type Scope } from "effect"
 import { asLine } from "../protocol/wire/text.ts"
 import { variable } from "./environment.ts"
 import { RateLimit } from "./rateLimit.ts"
@@ -18,9 +18,32 @@ const warnings: Array<Warning> = []
 /** The latest warnings of this program, oldest first, for the page and the command. */
 export const lastWarnings = (): ReadonlyArray<Warning> => warnings
 
+/** Returns the error itself if it is harmless, and otherwise a copy in which only the frames of the stack begin new lines. */
+const escapeError = (error: Error): Error => {
+  const { message, name, stack = "" } = error
+  const title = `${name}: ${message}`
+  const lines = stack.startsWith(title) ? stack.slice(title.length).split("\n") : ["", ...stack.split("\n")]
+  const escaped = [asLine(title), ...lines.filter((line) => /^ +at /.test(line)).map(asLine)].join("\n")
+  const cause = error.cause instanceof Error ? escapeError(error.cause) : undefined
+  if (escaped === stack && cause === error.cause) return error
+  return Object.assign(new Error(asLine(message), cause && { cause }), { name: asLine(name), stack: escaped })
+}
+
+/** Loggers print the messages of errors verbatim, and a message may quote a user's input. A harmless cause stays as it is. */
+const escapeCause = (cause: Cause.Cause<unknown>): Cause.Cause<unknown> => {
+  const errors = Cause.prettyErrors(cause)
+  const escaped = errors.map(escapeError)
+  return escaped.every((error, at) => error === errors[at])
+    ? cause
+    : Cause.fromReasons(escaped.map(Cause.makeDieReason))
+}
+
 /** Logs a warning of a cause that the doctor checks by itself, so that it is not shown once the cause has gone. */
 export const logWarning = (text: string, cause?: Cause.Cause<unknown>): Effect.Effect<void> =>
-  Effect.catchCause(Effect.logWarning(asLine(text), ...cause === undefined ? [] : [cause]), () => Effect.void)
+  Effect.catchCause(
+    Effect.suspend(() => Effect.logWarning(asLine(text), ...cause === undefined ? [] : [escapeCause(cause)])),
+    () => Effect.void
+  )
 
 export const warn = (text: string, cause?: Cause.Cause<unknown>): Effect.Effect<void> =>
   Effect.clockWith((clock) => {
