@@ -11,9 +11,12 @@ import { collectionsOf, type EntryAccess, type EntryScan } from "../model/hosted
 import { lastWriteOf, setLastWrite } from "./image/image.ts"
 import {
   entryPrefix,
+  findEmptied,
   type Generations,
   isExpiring,
   isPending,
+  type ItemRange,
+  justAfter,
   MAX_TURN_BYTES,
   MAX_TURN_WRITES,
   pendingItems,
@@ -63,6 +66,23 @@ const UNCHANGED = ". This message has changed nothing"
 const NOT_CONFIRMED = "the snapshot store has not confirmed that this is the latest copy of its process"
 const NOT_SHARED =
   "its collections can't be changed while a host of its sworm has another store, or has not reached this one"
+
+const contains = ({ from, to }: ItemRange, key: string): boolean =>
+  compareUtf8(from, key) <= 0 && compareUtf8(key, to) < 0
+
+/** The part of a range that a read passes before it finds its first key. */
+const partBefore = (range: ItemRange, first: string | undefined, isReversed: boolean): ItemRange =>
+  first === undefined ? range : isReversed ? { ...range, from: justAfter(first) } : { ...range, to: first }
+
+/** Skips the beginning of a read that pending writes have emptied. Otherwise a loop would read all that it has removed again. */
+const withoutEmptied = (last: PendingWrite | undefined, { from, to }: ItemRange, isReversed: boolean): ItemRange => {
+  if (isReversed) {
+    const end = findEmptied(last, (one) => compareUtf8(one.from, to) < 0 && compareUtf8(to, one.to) <= 0)?.from ?? to
+    return { from, to: compareUtf8(from, end) < 0 ? end : from }
+  }
+  const start = findEmptied(last, (one) => contains(one, from))?.to ?? from
+  return { from: compareUtf8(start, to) < 0 ? start : to, to }
+}
 
 export class ProcessEntries implements EntryAccess {
   readonly #process: CollectingProcess
@@ -126,21 +146,38 @@ export class ProcessEntries implements EntryAccess {
       }
       if (generation === undefined) return Exit.succeed([])
       scan.last = { reader, generation }
-      const { isReversed, limit } = range
       const prefix = entryPrefix(generation)
-      const [from, to] = [prefix + range.from, prefix + range.to]
-      const pending = pendingItems(view.lastWrite, (key) => compareUtf8(from, key) <= 0 && compareUtf8(key, to) < 0)
-      const written = [...pending].flatMap(([key, value]): ReadonlyArray<RangeEntry> =>
-        value === undefined ? [] : [[key, value]]
-      )
+      const items = { from: prefix + range.from, to: prefix + range.to }
       return Effect.map(
-        this.#read(view, { from, to, isReversed, limit: limit + pending.size - written.length }, collection),
-        (stored) => {
-          const all = pending.size === 0 ? stored : [...stored.filter(([key]) => !pending.has(key)), ...written]
-            .sort(([a], [b]) => isReversed === true ? compareUtf8(b, a) : compareUtf8(a, b))
-          return all.slice(0, limit).map(([key, value]): RangeEntry => [key.slice(prefix.length), value])
-        }
+        this.#list(view, collection, items, range.isReversed === true, range.limit),
+        (found) => found.map(([key, value]): RangeEntry => [key.slice(prefix.length), value])
       )
+    })
+  }
+
+  /** Returns the first stored items of a range, with the pending writes applied. */
+  #list(
+    view: EntryView,
+    collection: string,
+    range: ItemRange,
+    isReversed: boolean,
+    limit: number
+  ): Attempted<ReadonlyArray<RangeEntry>> {
+    const { lastWrite } = view
+    const pending = pendingItems(lastWrite, (key) => contains(range, key))
+    const rest = withoutEmptied(lastWrite, range, isReversed)
+    const written: Array<RangeEntry> = []
+    let removed = 0
+    for (const [key, value] of pending) {
+      if (value !== undefined) written.push([key, value])
+      else if (contains(rest, key)) removed++
+    }
+    return Effect.map(this.#read(view, { ...rest, isReversed, limit: limit + removed }, collection), (stored) => {
+      if (pending.size === 0) return stored.slice(0, limit)
+      const all = [...stored.filter(([key]) => !pending.has(key)), ...written]
+        .sort(([a], [b]) => isReversed ? compareUtf8(b, a) : compareUtf8(a, b))
+      lastWrite!.emptied = partBefore(range, all[0]?.[0], isReversed)
+      return all.slice(0, limit)
     })
   }
 

@@ -60,6 +60,14 @@ export interface PendingWrite {
   readonly bytes: number
   /** `"committed"` once this write is, which frees the earlier ones. */
   before: PendingWrite | "committed" | undefined
+  /** A range that a read has found empty right after this write. Later reads skip it in the store, which still has its entries. */
+  emptied?: ItemRange
+}
+
+/** The keys of items from `from` up to, but without, `to`. */
+export interface ItemRange {
+  readonly from: string
+  readonly to: string
 }
 
 export const isPending = (write: PendingWrite | undefined): boolean =>
@@ -89,6 +97,17 @@ export const pendingItems = (
     if (write.key !== undefined && !items.has(write.key) && isSelected(write.key)) items.set(write.key, write.value)
   }
   return items
+}
+
+/** The latest range that was found empty after a pending write, among the selected ones. */
+export const findEmptied = (
+  last: PendingWrite | undefined,
+  isSelected: (range: ItemRange) => boolean
+): ItemRange | undefined => {
+  for (let write = last; write !== undefined && write.before !== "committed"; write = write.before) {
+    if (write.emptied !== undefined && isSelected(write.emptied)) return write.emptied
+  }
+  return undefined
 }
 
 // ---- collections that expire

@@ -4,6 +4,7 @@ import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Collection, Process, Sends, States, Sworm, SwormError } from "@sworm/sworm"
 import { steer } from "../../support.ts"
 import { ONE, openDepot, upTo } from "./shelves.ts"
+import type { FoundItems } from "../../../../src/model/rows/transactions.ts"
 
 const same = assert.deepStrictEqual
 
@@ -209,6 +210,26 @@ describe("a collection that is replaced", () => {
 })
 
 describe("a range of keys", () => {
+  it.each([[100, false], [1000, false], [1000, true]])(
+    "is read in linear time by a loop that removes %i entries (reverse: %s)",
+    async (size, reverse) => {
+      const { call, depot } = await open()
+      await depot.run(call("Run", replaceBy(upTo(size))))
+      let read = 0
+      depot.world.stores.observe(({ result }) =>
+        void (read += (result as Partial<FoundItems> | undefined)?.items?.length ?? 0)
+      )
+      const removeAll: Code = Effect.fnUntraced(function* (self) {
+        yield* Effect.repeat(numbers.removeRange(self, { limit: 20, reverse }), { while: ({ hasMore }) => hasMore })
+        yield* numbers.set(self, 50, 50)
+        return yield* numbers.count(self)
+      })
+      same(await depot.run(call("Run", removeAll)), 1)
+      assert.isAtLeast(read, size)
+      assert.isAtMost(read, 3.1 * size)
+    }
+  )
+
   it("is counted over several pages, and removed up to a limit", async () => {
     const { call, depot } = await open()
     const run = (code: Code) => depot.run(call("Run", code))
