@@ -49,7 +49,7 @@ import * as Plain from "../util/plain.ts"
 const CHECKED_SNAPSHOTS = 8
 
 /** How long an order waits for its commit. It succeeds all the same, and is committed later. */
-const ORDER_MS = 2000
+export const ORDER_MS = 2000
 
 /** The process of which snapshots are taken. */
 interface KeptProcess extends ScheduledProcess {

@@ -24,6 +24,8 @@ import type { Lookups } from "./lookups.ts"
 import { isOrder, type Order } from "../protocol/rules/rows.ts"
 import { CurrentProcess } from "../process/currentProcess.ts"
 import { outputGate } from "../process/outputGate.ts"
+import { ORDER_MS } from "../process/processSnapshots.ts"
+import type { DurableNames } from "../storage/names/durableNames.ts"
 
 /** The output gate for a change of the registry; `undefined` if the code on that fiber need not wait. */
 export const gateOf = (
@@ -51,8 +53,10 @@ export class Changes {
   readonly #core: Core
   readonly #lookups: Lookups
   readonly #leases: Leases
+  readonly #durable: DurableNames
 
-  constructor(core: Core, lookups: Lookups, leases: Leases) {
+  constructor(core: Core, lookups: Lookups, leases: Leases, durable: DurableNames) {
+    this.#durable = durable
     this.#core = core
     this.#lookups = lookups
     this.#leases = leases
@@ -148,8 +152,14 @@ export class Changes {
     return Effect.withFiber((fiber) => this.refuseOwn(sworm, name, operation) ?? gateOf(fiber, operation) ?? Exit.void)
   }
 
+  /** Waits for a limited time until the store has the change: in the row, and in the name's record, from which `stored` lists. */
   #commit(sworm: string, name: string, order: Order): Effect.Effect<void> {
-    return this.#core.parts.processes.get(sworm, name)?.snapshots?.commitOrder(order) ?? Exit.void
+    const { nowMs, processes } = this.#core.parts
+    const inRow = processes.get(sworm, name)?.snapshots?.commitOrder(order) ?? Exit.void
+    if (!this.#durable.keeps(sworm)) return inRow
+    const untilMs = nowMs() + ORDER_MS
+    const inRecord = this.#durable.settled(sworm, name, "store")
+    return Effect.andThen(inRow, () => Effect.ignore(Effect.timeout(inRecord, untilMs - nowMs())))
   }
 
   /** Locates the holder; `AGAIN` while the name moves. */

@@ -32,7 +32,7 @@ export const makeRegistration = (
 ): RegistrationParts => {
   const leases = new Leases(core.parts.nowMs, new SharedRenewals(core, durable))
   const lookups = new Lookups(core, waking)
-  const changes = new Changes(core, lookups, leases)
+  const changes = new Changes(core, lookups, leases, durable)
   const registrar = new Registrar(core, changes, new Starter(core, recall, { durable, lives, waking }), waking)
   const ends = new Ends(core, lives, waking)
   return {
