@@ -40,6 +40,7 @@ const ofNames = (): ReadonlyArray<Limit> => [
       bytes("src/process/timers/api.ts", "MAX_TIMER_BYTES")
     } of payloads`
   ],
+  ["the id of a timer", bytes("src/process/timers/api.ts", "MAX_ID_BYTES")],
   ["the period of a timer", `at least ${time("src/protocol/rules/claimExtras.ts", "SHORTEST_PERIOD_MS")}`],
   ["processes in a link", count("src/services/supervisor.ts", "MAX_LINKED")],
   ["given-up processes that a node remembers", count("src/supervisor/givenUp.ts", "MAX")],

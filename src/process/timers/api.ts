@@ -1,5 +1,5 @@
 /** The `timers` of a process: its code sets and cancels timers with it. */
-import { DateTime, Duration, Effect } from "effect"
+import { Cron, DateTime, Duration, Effect, Formatter, Option } from "effect"
 import type { Timer } from "../../protocol/rules/claims.ts"
 import { SHORTEST_PERIOD_MS } from "../../protocol/rules/claimExtras.ts"
 import { weigh } from "../../protocol/wire/weigh.ts"
@@ -13,10 +13,12 @@ import { CurrentTurn, type Turn } from "../turn.ts"
 import { encodeSchedule, nextInSchedule } from "./cron.ts"
 import * as Known from "../../util/knownOptions.ts"
 import { reportOptions } from "../../util/mistakes.ts"
+import { firstBytes } from "../../protocol/wire/text.ts"
 
 // Limits for each process: its claim contains the timers, and every node stores every claim.
 const MAX_TIMERS = 64
 const MAX_TIMER_BYTES = 32 * 1024
+const MAX_ID_BYTES = 1024
 
 /** The process to which the timers belong. */
 interface TimerOwner {
@@ -47,13 +49,13 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
 
   get after(): Timers<never>["after"] {
     return (tag, delay, payload, options) =>
-      this.#set(tag, payload, options, (wallMs) => ({ atMs: wallMs + millis(delay), everyMs: undefined }))
+      this.#set(tag, payload, options, (wallMs) => ({ atMs: wallMs + millis("delay", delay), everyMs: undefined }))
   }
 
   get every(): Timers<never>["every"] {
     return (tag, period, payload, options) =>
       this.#set(tag, payload, options, (wallMs) => {
-        const everyMs = millis(period)
+        const everyMs = millis("period", period)
         if (everyMs < SHORTEST_PERIOD_MS || everyMs === Infinity) {
           throw new InvalidInput({
             what: "period",
@@ -66,18 +68,13 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
 
   get at(): Timers<never>["at"] {
     return (tag, when, payload, options) =>
-      this.#set(tag, payload, options, () => ({
-        atMs: Math.max(
-          0,
-          typeof when === "number" ? when : when instanceof Date ? when.getTime() : DateTime.toEpochMillis(when)
-        ),
-        everyMs: undefined
-      }))
+      this.#set(tag, payload, options, () => ({ atMs: Math.max(0, epochMillis(when)), everyMs: undefined }))
   }
 
   get cron(): Required<Timers<never>>["cron"] {
     return (tag, cron, payload, options) =>
       this.#set(tag, payload, options, (sinceMs) => {
+        if (!Cron.isCron(cron)) throw invalid("cron", cron, 'a Cron, such as Cron.parseUnsafe("0 9 * * *")')
         const schedule = encodeSchedule(cron)
         const atMs = nextInSchedule(schedule, sinceMs)
         if (atMs === Infinity) throw new InvalidInput({ what: "cron", detail: `no date matches ${schedule}` })
@@ -119,7 +116,7 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
       const due = when(process.wallMs())
       if (!Number.isFinite(due.atMs)) throw new InvalidInput({ what: "time", detail: String(due.atMs) })
       reportOptions("a timer", Known.timer, options)
-      const timer: Timer = { id: options?.id ?? tag, ...due, tag, payload: encoded.value }
+      const timer: Timer = { id: checkedId(options?.id ?? tag), ...due, tag, payload: encoded.value }
       checkRoom(process, timer)
       process.handlers.changeFor(turn, `timer ${timer.id}`, () => process.timetable.setTimer(timer, turn !== undefined))
     })
@@ -147,4 +144,25 @@ const checkRoom = (process: TimerOwner, timer: Timer): void => {
   }
 }
 
-const millis = (input: Duration.Input): number => Math.max(0, Duration.toMillis(Duration.fromInputUnsafe(input)))
+const invalid = (what: string, given: unknown, expected: string): InvalidInput =>
+  new InvalidInput({ what, detail: `${firstBytes(Formatter.format(given), 100)} is not allowed: give ${expected}` })
+
+const checkedId = (id: string): string => {
+  if (typeof id === "string" && firstBytes(id, MAX_ID_BYTES) === id) return id
+  throw invalid("id of a timer", id, `a string of at most ${MAX_ID_BYTES} bytes`)
+}
+
+/** Effect turns `NaN` into a duration of zero, with which the timer would fire immediately. */
+const millis = (what: "delay" | "period", input: Duration.Input): number => {
+  const hasNaN = (typeof input === "object" ? Object.values(input ?? {}) : [input]).some(Number.isNaN)
+  const duration = hasNaN ? Option.none() : Duration.fromInput(input)
+  if (Option.isNone(duration)) throw invalid(what, input, 'a duration, such as "5 seconds" or a number of ms')
+  return Math.max(0, Duration.toMillis(duration.value))
+}
+
+const epochMillis = (when: number | Date | DateTime.DateTime): number => {
+  if (typeof when === "number") return when
+  if (when instanceof Date) return when.getTime()
+  if (DateTime.isDateTime(when)) return DateTime.toEpochMillis(when)
+  throw invalid("time", when, "a Date, a DateTime, or the ms since 1970")
+}
