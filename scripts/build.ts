@@ -43,6 +43,7 @@ const manifest = (): Record<string, unknown> => {
     "bugs",
     "license",
     "type",
+    "sideEffects",
     "engines",
     "dependencies",
     "peerDependencies",
@@ -50,7 +51,6 @@ const manifest = (): Record<string, unknown> => {
   ]
   return {
     ...Object.fromEntries(kept.map((key) => [key, source[key]])),
-    sideEffects: false,
     bin: { sworm: "./adapters/cli/main.js" },
     exports: { ...Object.fromEntries(built), ...types },
     imports,

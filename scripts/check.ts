@@ -46,6 +46,16 @@ const declarations = (): Promise<Outcome> => {
   return runTool("ts7/bin/tsc", ["--project", folder], quiet)
 }
 
+/** Users of Deno and Bun check the sources with their own settings, which are less strict than ours, and infer other types. */
+const withDefaultSettings = (): Promise<Outcome> => {
+  const project = join(root, ".reports/defaults.json")
+  const compilerOptions = { exactOptionalPropertyTypes: false, noUncheckedIndexedAccess: false }
+  const include = ["../mod.ts", "../src", "../adapters"]
+  mkdirSync(join(root, ".reports"), { recursive: true })
+  writeFileSync(project, JSON.stringify({ extends: "../tsconfig.json", compilerOptions, include }))
+  return runTool("ts7/bin/tsc", ["--project", project], quiet)
+}
+
 const attw = (): Promise<Outcome> => {
   const archive = readdirSync(packed).find((name) => name.endsWith(".tgz")) ?? "missing.tgz"
   return runTool(
@@ -57,6 +67,7 @@ const attw = (): Promise<Outcome> => {
 
 const steps: ReadonlyArray<readonly [name: string, step: () => Promise<Outcome>]> = [
   ["types", () => runTool("ts7/bin/tsc", ["--noEmit"], quiet)],
+  ["types of the sources, with default settings", withDefaultSettings],
   ["types of the page's script", () => runTool("ts7/bin/tsc", ["--project", "adapters/observe/page/browser"], quiet)],
   ["types of the room example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/room/page"], quiet)],
   ["types of the auction example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/auction/page"], quiet)],

@@ -245,7 +245,9 @@ export class LocalNodes {
   #peerVariables(): Readonly<Record<string, string>> {
     const positions = new Set([...Array(this.#options.nodes).keys(), ...this.#running.keys()])
     const peers = Array.from(positions, (at) => this.#addressOf(at)).join()
-    const defaults = this.#env.isSet("SWORM_PEERS") ? {} : { SWORM_PEERS: peers, SWORM_DEFAULT_PEERS: peers }
+    const defaults: Record<string, string> = this.#env.isSet("SWORM_PEERS")
+      ? {}
+      : { SWORM_PEERS: peers, SWORM_DEFAULT_PEERS: peers }
     return { SWORM_RUN_PEERS: peers, ...defaults }
   }
 

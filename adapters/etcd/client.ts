@@ -73,7 +73,7 @@ export const make = (given: EtcdOptions): Effect.Effect<EtcdClient, EtcdError, S
     const fetch = options.tls === undefined ? fetchPastProxies : yield* makeFetch(options.tls)
     const http = Context.get(
       yield* Layer.build(FetchHttpClient.layer.pipe(
-        Layer.provide(Layer.succeed(FetchHttpClient.Fetch)(fetch)),
+        Layer.provide(Layer.succeed(FetchHttpClient.Fetch)(fetch as typeof globalThis.fetch)),
         Layer.provide(Layer.succeed(HttpClient.TracerDisabledWhen)(() => true)),
         Layer.provide(Layer.succeed(FetchHttpClient.RequestInit)({ redirect: "error" }))
       )),

@@ -40,7 +40,7 @@ const corsHeaders = (
   isTypedClient: boolean
 ): ResponseHeaders => {
   if (origin === undefined || trust === "own" || trust === "refused") return { vary: "origin" }
-  const allowed = trust === "listed" || isTypedClient
+  const allowed: ResponseHeaders = trust === "listed" || isTypedClient
     ? { "access-control-allow-origin": origin, "access-control-allow-credentials": "true" }
     : { "access-control-allow-origin": "*" }
   return { vary: "origin", ...allowed, ...EXPOSED }

@@ -139,6 +139,29 @@ describe.each(["fresh", "installed"])("mod.ts, from outside a clone that is %s",
     writeFileSync(join(place, app, "readme.ts"), byPath(counter))
     assert.include(sh(app, "bun readme.ts"), "two copies of the package effect")
   }, timeout_ms)
+
+  it.each([
+    ["deno", `${forDeno}deno check all.ts 2>&1`, "deno bundle --platform browser --minify page.ts --output page.js"],
+    [
+      "bun",
+      `bun init -y\n${forBun.replace(/^echo .*/, "")}bun add react @types/react preact\nnode ${tsc}`,
+      "bun build --minify page.ts --outfile page.js"
+    ]
+  ])("has types for the default settings of %s, and bundles a page without the server", (runtime, check, bundle) => {
+    const app = folder(`${clone}/all-${runtime}`)
+    const { exports } = JSON.parse(readFileSync(join(root, "deno.json"), "utf8")) as { readonly exports: object }
+    const all = Object.keys(exports).map((path, at) => `export * as entry${at} from "@sworm/sworm${path.slice(1)}"`)
+    const page = [
+      'import { Process } from "@sworm/sworm"',
+      'import * as Remote from "@sworm/sworm/remote"',
+      "console.log(Process.make, Remote.client)"
+    ]
+    writeFileSync(join(place, app, "all.ts"), all.join("\n"))
+    writeFileSync(join(place, app, "page.ts"), page.join("\n"))
+    assert.notInclude(sh(app, check), "Linked package ignored")
+    sh(app, bundle)
+    assert.notInclude(readFileSync(join(place, app, "page.js"), "utf8"), "sworm_states_lost")
+  }, timeout_ms)
 })
 
 describe("[U6] the installed package", () => {

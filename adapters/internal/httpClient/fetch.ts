@@ -21,7 +21,8 @@ export interface TlsOptions {
   readonly key?: string | undefined
 }
 
-type Fetch = typeof globalThis.fetch
+/** Only the call signature: in Bun's types, `fetch` also has properties. */
+type Fetch = (...args: Parameters<typeof globalThis.fetch>) => Promise<Response>
 
 /** Deno retries a request if its reused connection breaks: requests that must not be repeated get a new connection. */
 const repeats = "Deno" in globalThis
