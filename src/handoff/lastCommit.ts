@@ -30,6 +30,12 @@ export const skipFirstWrites = (processes: ReadonlyArray<LocalProcess>): Readonl
  */
 export const commitLast: (process: LocalProcess) => Effect.Effect<void> = Effect.fnUntraced(function* (process) {
   const { atHand, code, ending, options, snapshots } = process
+  // Periodic snapshots have no rollback, so the commit would store half of the handler.
+  if (!process.isAtomic && !process.isFree) {
+    const text =
+      `"${process.name}" of "${process.sworm}" stops during a handler, and loses the changes since its last snapshot`
+    return process.warn(`${text}. Leave out the option snapshot, to store each turn`, "last snapshot")
+  }
   process.freezeNow()
   // calls fail at once, since finalizers that call each other would wait for ever
   ending.drain(true)

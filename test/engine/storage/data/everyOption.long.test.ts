@@ -31,11 +31,19 @@ const variants: ReadonlyArray<Variant> = [
 
 /** Opens an account on a cluster of two nodes. */
 const open = async (backend: string, { answer, registration, sworm, type }: Variant) => {
-  const Account = Process.make("Account", { ...account, protocol: [...account.protocol, Rpc.make("Die")], ...type })
+  const Account = Process.make("Account", {
+    ...account,
+    protocol: [...account.protocol, Rpc.make("Die"), Rpc.make("Hang")],
+    ...type
+  })
   class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account], durable: true, ...sworm }) {}
   const implementation = Bank.toLayer(Account, {
     init: accounting.init,
-    handlers: { ...accounting.handlers, Die: () => Effect.die("on purpose") },
+    handlers: {
+      ...accounting.handlers,
+      Die: () => Effect.die("on purpose"),
+      Hang: (_, self) => Effect.andThen(accounting.handlers.Add({ op: "half" }, self), Effect.never)
+    },
     beginHandoff: answer && (() => Effect.succeed(answer))
   })
   const cluster = new TestCluster({ service: Bank, layer: Layer.provide(Bank.layer, implementation) }, {
@@ -59,6 +67,12 @@ const open = async (backend: string, { answer, registration, sworm, type }: Vari
       await cluster.leave("a")
       await cluster.leave("b")
       await cluster.form("a", "b")
+    },
+    leaveDuringHandler: async () => {
+      await cluster.pass(2000)
+      await cluster.get("a", (bank) => bank.cast(Account, "ada", "Hang"))
+      await cluster.pass(100)
+      await replace((id) => cluster.leave(id), [holder()])
     },
     kill: () => replace((id) => cluster.world.crash(id), [holder()]),
     crash: async () => {
@@ -91,6 +105,11 @@ describe.each(["gossip", "strict"])("a durable process on %s", (backend) => {
     { type: { snapshot: { every: "1 hour" }, shutdownTimeout: "brutal" }, answer: Handoff.ignore }
   ])("keeps its state through graceful stops with %j", async (variant) => {
     expect(await (await open(backend, variant))(GRACEFUL)).toEqual(GRACEFUL)
+  })
+
+  it("stores no half of a handler with its last periodic snapshot", async () => {
+    const run = await open(backend, { type: { snapshot: { every: "1 second" } } })
+    expect(await run(["leaveDuringHandler"])).toEqual(["leaveDuringHandler"])
   })
 
   it("starts from its args after an explicit Handoff.restart", async () => {
