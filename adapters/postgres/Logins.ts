@@ -4,6 +4,7 @@
  * has replaced a vanished one has none.
  */
 import { Deferred, Effect, Exit, Latch, Scope } from "effect"
+import { Signal } from "../../src/util/signal.ts"
 import { loadPg, openReadCommitted, type PgConfig, type PgModule, type PgServer } from "./dialling.ts"
 import { endAbandoned, findOrphans, retag } from "./orphans.ts"
 import { PostgresError } from "./PostgresError.ts"
@@ -45,6 +46,8 @@ const orphaned = (wait: string): PostgresError =>
 export class Logins {
   /** When the server last had too many connections to accept one of the backend, by `performance.now()`. */
   backendRefusedMs: number = -Infinity
+  /** Emitted when the server has too many connections to accept even one of the stores. */
+  readonly storesRefused: Signal = new Signal()
   readonly #pg: PgModule
   readonly #servers: ReadonlyArray<PgServer>
   readonly #scope: Scope.Scope

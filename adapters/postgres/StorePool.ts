@@ -11,7 +11,7 @@ import type { Reserve, StoreConnection } from "../sql/reserving.ts"
 import type { Logins } from "./Logins.ts"
 import { END_ABANDONED } from "./orphans.ts"
 import { codeOf } from "./PostgresError.ts"
-import { asSqlError, READ_ONLY, SILENT_MS } from "./primaryPool.ts"
+import { asSqlError, isCrowded, READ_ONLY, SILENT_MS } from "./primaryPool.ts"
 import type { TaggedSession } from "./TaggedSession.ts"
 import { SessionSlot } from "./SessionSlot.ts"
 
@@ -148,7 +148,11 @@ export class StorePool {
     // slots take turns, since some may have orphans
     this.#free.delete(slot)
     this.#free.set(slot, performance.now())
-    return Effect.catch(slot.session, (error) => hasOpen() ? Effect.void : Effect.fail(asSqlError(error)))
+    return Effect.catch(slot.session, (error) => {
+      if (hasOpen()) return Effect.void
+      if (isCrowded(asSqlError(error))) this.#logins.storesRefused.emit()
+      return Effect.fail(asSqlError(error))
+    })
   }
 
   #end(loan: Loan, releases: number): Effect.Effect<unknown> {

@@ -4,7 +4,8 @@
  * `SqlClient` all share its pool, and there are no notifications.
  *
  * If the server refuses one of the three because it has too many connections, that one's statements share another, and the stores
- * give up their surplus (`StorePool.ts`). So a node that has any connection for its backend can renew its lease.
+ * give up their surplus (`StorePool.ts`). So a node that has any connection for its backend can renew its lease. If the stores
+ * get no connection at all, the backend gives one up.
  *
  * A statement that isn't answered in time isn't cancelled (`TaggedSession.ts`). Its connection is replaced instead (`SessionSlot.ts`).
  */
@@ -69,10 +70,13 @@ const repeating = (runOnce: ServerConnection["run"]): ServerConnection["run"] =>
 // ---- connections of its own
 
 class OwnConnection implements ServerConnection {
+  /** When this connection last had to do without a login, by `performance.now()`. */
+  sharesSinceMs = -Infinity
   readonly #slot: SessionSlot
   readonly #nowMs: () => number
   readonly #congestion: Congestion
   #answeredMs = -Infinity
+  #requests = 0
 
   constructor(slot: SessionSlot, nowMs: () => number, congestion: Congestion) {
     this.#congestion = congestion
@@ -82,6 +86,14 @@ class OwnConnection implements ServerConnection {
 
   get isOpen(): boolean {
     return this.#slot.current !== undefined
+  }
+
+  get isIdle(): boolean {
+    return this.#requests === 0
+  }
+
+  close(): Effect.Effect<void> {
+    return this.#slot.giveUp(this.#slot.current)
   }
 
   run(statement: PgStatement): Effect.Effect<ReadonlyArray<PgRow>, PostgresError> {
@@ -115,22 +127,29 @@ class OwnConnection implements ServerConnection {
         ["Timeout", "Unreachable", "ReadOnly"].includes(error.reason) || isOfIsolation(error)
           ? this.#slot.giveUp(used)
           : Effect.void
-      )
+      ),
+      (sent) =>
+        Effect.acquireUseRelease(
+          Effect.sync(() => this.#requests++),
+          () => sent,
+          () => Effect.sync(() => this.#requests--)
+        )
     )
   }
 }
 
 /** Uses `preferred`, or while the server refuses that, the first open one of `others`. A refused login has sent no statement. */
 const orShared = (logins: Logins, preferred: OwnConnection, others: ReadonlyArray<OwnConnection>): ServerConnection => {
-  let refusedMs = -Infinity
   const openOther = (): OwnConnection | undefined => others.find(({ isOpen }) => isOpen)
   return {
     run: (statement) =>
       Effect.suspend(() => {
-        const shared = !preferred.isOpen && performance.now() - refusedMs < SHARING_MS ? openOther() : undefined
+        const shared = !preferred.isOpen && performance.now() - preferred.sharesSinceMs < SHARING_MS
+          ? openOther()
+          : undefined
         if (shared !== undefined) return shared.run(statement)
         return Effect.catchIf(preferred.run(statement), (error) => isCrowded(asSqlError(error)), (error) => {
-          logins.backendRefusedMs = refusedMs = performance.now()
+          logins.backendRefusedMs = preferred.sharesSinceMs = performance.now()
           return openOther()?.run(statement) ?? Effect.fail(error)
         })
       })
@@ -145,6 +164,13 @@ const own = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scop
     const listening = { operation: "listen to notifications", limitMs: LISTEN_MS_MAX }
     const changes = new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion)
     const reads = new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion)
+    const fork = Effect.runForkWith(yield* Effect.context<never>())
+    logins.storesRefused.listen(() => {
+      const all = [reads, changes, renewals]
+      for (const one of all) one.sharesSinceMs = performance.now()
+      const surplus = all.filter(({ isOpen }) => isOpen).slice(0, -1).find(({ isIdle }) => isIdle)
+      if (surplus !== undefined) fork(surplus.close())
+    })
     // Changes can wait for locks, so they and the renewals share a connection only as the last resort.
     return {
       changes: orShared(logins, changes, [reads, renewals]),

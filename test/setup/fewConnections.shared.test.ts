@@ -72,3 +72,17 @@ tests.live(
     }),
   timeout_ms
 )
+
+tests.live("the backend gives a connection to stores that have none", () =>
+  Effect.gen(function* () {
+    const { connections, deposit, url } = yield* startWithLimit(4)
+    yield* deposit(1)
+    yield* waitUntil("all are open", Effect.map(connections, (open) => open === 4))
+    psql(url, "ALTER ROLE app CONNECTION LIMIT 3")
+    // The stores have connected first, to create their tables.
+    psql(
+      url,
+      "SELECT pg_terminate_backend((SELECT pid FROM pg_stat_activity WHERE usename = 'app' ORDER BY backend_start LIMIT 1))"
+    )
+    expect(yield* deposit(1)).toBe(2)
+  }), timeout_ms)
