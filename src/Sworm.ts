@@ -28,6 +28,7 @@ import { InvalidInput } from "./SwormError.ts"
 import { Supervisor } from "./Supervisor.ts"
 import type { RpcsOf, SwormClient } from "./SwormClient.ts"
 import { explainingTestClock } from "./messaging/calls/testClock.ts"
+import { withClosingClock } from "./util/closingClock.ts"
 import * as Known from "./util/knownOptions.ts"
 import { refusalOf, reportMistake, warnOfMistake } from "./util/mistakes.ts"
 import { mistakesIn } from "./util/optionMistakes.ts"
@@ -400,11 +401,13 @@ export const warnOfUnknownOptions = (of: string, known: ReadonlyArray<string>, o
   mistakesIn(of, Object.fromEntries(known.map((name) => [name, {}])), options).forEach(reportMistake)
 
 /**
- * Runs a step of a shutdown, and advances a `TestClock` that nobody adjusts. For modules that are built on Sworm.
+ * Runs a step of a shutdown whose work may be interrupted, and quickly advances a `TestClock` that nobody adjusts.
+ * For modules that are built on Sworm.
  *
  * @internal
  */
-export const shuttingDown = <A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => withClosingClock(step)
+export const shuttingDown = <A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  withClosingClock(step, { realTimeMs: 0 })
 
 export { type Daemon, type DaemonOptions, daemons, type DaemonsOptions, singleton } from "./Daemons.ts"
 export type { CallOptions } from "./Dispatch.ts"
@@ -419,4 +422,3 @@ export type {
   ToRegister,
   Watched
 } from "./SwormClient.ts"
-import { withClosingClock } from "./util/closingClock.ts"

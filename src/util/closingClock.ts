@@ -13,25 +13,38 @@ const PATIENCE_TICKS = 100
 const GROWTH = 1.2
 const MAX_STEP_MS = 60_000
 
-const advanceWhenStill = Effect.fnUntraced(function* (clock: TestClock.TestClock, awaitsIo: () => boolean) {
-  for (let stillTicks = 0, stepMs = TICK_MS;;) {
-    const beforeMs = clock.currentTimeMillisUnsafe()
-    yield* clock.withLive(Effect.sleep(TICK_MS))
-    stillTicks = clock.currentTimeMillisUnsafe() === beforeMs ? stillTicks + 1 : 0
-    const isDue = stillTicks >= PATIENCE_TICKS
-    stepMs = isDue && !awaitsIo() ? Math.min(MAX_STEP_MS, Math.ceil(stepMs * GROWTH)) : TICK_MS
-    if (isDue) yield* clock.adjust(stepMs)
-  }
-})
+/** The program's own hooks may wait for real I/O. They get the default `shutdownTimeout` of a process in real time. */
+const HOOKS_MS = 5000
 
-/** Runs a step of a shutdown. While `awaitsIo` holds, the clock advances no faster than real time, so that writes can finish. */
+export interface ClosingPace {
+  /** For how long the clock advances no faster than real time. */
+  readonly realTimeMs?: number
+  /** While this holds, the clock doesn't speed up either, so that writes can finish. */
+  readonly awaitsIo?: () => boolean
+}
+
+const advanceWhenStill = Effect.fnUntraced(
+  function* (clock: TestClock.TestClock, { awaitsIo, realTimeMs = HOOKS_MS }: ClosingPace) {
+    for (let stillTicks = 0, stepMs = TICK_MS;;) {
+      const beforeMs = clock.currentTimeMillisUnsafe()
+      yield* clock.withLive(Effect.sleep(TICK_MS))
+      stillTicks = clock.currentTimeMillisUnsafe() === beforeMs ? stillTicks + 1 : 0
+      const isDue = stillTicks >= PATIENCE_TICKS
+      const speedsUp = isDue && stillTicks * TICK_MS >= realTimeMs && awaitsIo?.() !== true
+      stepMs = speedsUp ? Math.min(MAX_STEP_MS, Math.ceil(stepMs * GROWTH)) : TICK_MS
+      if (isDue) yield* clock.adjust(stepMs)
+    }
+  }
+)
+
+/** Runs a step of a shutdown. */
 export const withClosingClock = <A, E, R>(
   shutdown: Effect.Effect<A, E, R>,
-  awaitsIo: () => boolean = () => false
+  pace: ClosingPace = {}
 ): Effect.Effect<A, E, R> =>
   Effect.clockWith((clock) =>
     !isTestClock(clock) || !("withLive" in clock) ? shutdown : Effect.acquireUseRelease(
-      Effect.forkDetach(advanceWhenStill(clock as TestClock.TestClock, awaitsIo)),
+      Effect.forkDetach(advanceWhenStill(clock as TestClock.TestClock, pace)),
       () => shutdown,
       (advancing) => Effect.sync(() => advancing.interruptUnsafe())
     )

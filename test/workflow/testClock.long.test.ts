@@ -2,6 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
+import { TestClock } from "effect/testing"
 import { Activity, DurableQueue, Workflow } from "effect/workflow"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
@@ -37,12 +38,14 @@ describe.concurrent("a layer closes", { timeout: 30_000 }, () => {
       expect(steps).toEqual(["begun", "ended"])
     }))
 
-  it.effect.each(["stop", "a finalizer", "a finalizer of run", "a handler"])(
+  it.effect.each(["stop", "a finalizer", "a finalizer of run", "a handler", "stop, in real time,"])(
     "while %s sleeps",
     (place) =>
       Effect.gen(function* () {
-        const { run, steps } = recorded(Effect.sleep("2 seconds"))
-        const at = (here: string) => here === place ? run : Effect.void
+        const { run, steps } = recorded(
+          place.includes("real") ? TestClock.withLive(Effect.sleep(2500)) : Effect.sleep(500)
+        )
+        const at = (here: string) => here === place.split(",")[0] ? run : Effect.void
         const Door = Process.make("Door", { state: Schema.Int, protocol: [Rpc.make("Open")] })
         class House extends Sworm.Service<House>()("House", { processes: [Door], durable: true }) {}
         const DoorLayer = House.toLayer(Door, {
