@@ -5,6 +5,7 @@ import type { Rpc } from "effect/rpc"
 import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
 import { CallError, type CallFailure, KeyReused } from "../../src/SwormError.ts"
 import { declaredErrorsOf } from "../remote/exposed.ts"
+import { SHORT_OF_MEMORY } from "../../src/process/workload.ts"
 import { isExceededFrame } from "../../src/protocol/wire/callFrames.ts"
 import { callError, type FromServer, isKeyReused } from "../remote/frames.ts"
 import { type HttpResponse, NOT_BEGUN } from "./access.ts"
@@ -77,7 +78,9 @@ export const errorResponses = (rpc: Rpc.AnyWithProps): (error: EncodedError) => 
   return (error) => {
     const status = statusOf(error)
     const headers = (BEFORE_HANDLER.has(status) || isUnfit(error)) && !isDeclared(error) ? NOT_BEGUN : {}
-    return HttpServerResponse.jsonUnsafe(error, { status, headers })
+    // Thousands of idle connections would use up the memory that is left.
+    const closing = error.detail === SHORT_OF_MEMORY && { connection: "close" }
+    return HttpServerResponse.jsonUnsafe(error, { status, headers: { ...headers, ...closing } })
   }
 }
 

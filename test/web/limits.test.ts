@@ -71,6 +71,7 @@ describe("a node that is short of memory", () => {
     await useMemory(full, 80)
     expect(await request("other", line)).toMatchObject({
       status: 503,
+      headers: usualStatus === 200 ? { connection: "close" } : {},
       text: expect.stringMatching(/MailboxFull.*memory/)
     })
     await useMemory(full, 50)
