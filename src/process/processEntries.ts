@@ -74,14 +74,15 @@ const contains = ({ from, to }: ItemRange, key: string): boolean =>
 const partBefore = (range: ItemRange, first: string | undefined, isReversed: boolean): ItemRange =>
   first === undefined ? range : isReversed ? { ...range, from: justAfter(first) } : { ...range, to: first }
 
-/** Skips the beginning of a read that pending writes have emptied. Otherwise a loop would read all that it has removed again. */
-const withoutEmptied = (last: PendingWrite | undefined, { from, to }: ItemRange, isReversed: boolean): ItemRange => {
-  if (isReversed) {
-    const end = findEmptied(last, (one) => compareUtf8(one.from, to) < 0 && compareUtf8(to, one.to) <= 0)?.from ?? to
-    return { from, to: compareUtf8(from, end) < 0 ? end : from }
-  }
-  const start = findEmptied(last, (one) => contains(one, from))?.to ?? from
-  return { from: compareUtf8(start, to) < 0 ? start : to, to }
+const covers = (outer: ItemRange, inner: ItemRange): boolean =>
+  compareUtf8(outer.from, inner.from) <= 0 && compareUtf8(inner.to, outer.to) <= 0
+
+/** Returns the rest of a read after an empty part, or `undefined` if the read doesn't begin in that part. */
+const partAfter = (range: ItemRange, empty: ItemRange, isReversed: boolean): ItemRange | undefined => {
+  const { from, to } = range
+  if (covers(empty, range)) return { from, to: from }
+  if (!isReversed) return contains(empty, from) ? { from: empty.to, to } : undefined
+  return compareUtf8(empty.from, to) < 0 && compareUtf8(to, empty.to) <= 0 ? { from, to: empty.from } : undefined
 }
 
 export class ProcessEntries implements EntryAccess {
@@ -164,8 +165,11 @@ export class ProcessEntries implements EntryAccess {
     limit: number
   ): Attempted<ReadonlyArray<RangeEntry>> {
     const { lastWrite } = view
-    const pending = pendingItems(lastWrite, (key) => contains(range, key))
-    const rest = withoutEmptied(lastWrite, range, isReversed)
+    // A loop that removes page after page must not read and walk all earlier pages again.
+    const earlier = findEmptied(lastWrite, (empty) => partAfter(range, empty, isReversed) !== undefined)
+    const rest = earlier === undefined ? range : partAfter(range, earlier.emptied!, isReversed)!
+    const since = earlier?.summarized !== undefined && covers(earlier.summarized, range) ? earlier : undefined
+    const pending = pendingItems(lastWrite, (key) => contains(range, key), since)
     const written: Array<RangeEntry> = []
     let removed = 0
     for (const [key, value] of pending) {
@@ -176,7 +180,8 @@ export class ProcessEntries implements EntryAccess {
       if (pending.size === 0) return stored.slice(0, limit)
       const all = [...stored.filter(([key]) => !pending.has(key)), ...written]
         .sort(([a], [b]) => isReversed ? compareUtf8(b, a) : compareUtf8(a, b))
-      lastWrite!.emptied = partBefore(range, all[0]?.[0], isReversed)
+      const emptied = lastWrite!.emptied = partBefore(range, all[0]?.[0], isReversed)
+      lastWrite!.summarized = [...pending.keys()].every((key) => contains(emptied, key)) ? range : undefined
       return all.slice(0, limit)
     })
   }

@@ -62,6 +62,8 @@ export interface PendingWrite {
   before: PendingWrite | "committed" | undefined
   /** A range that a read has found empty right after this write. Later reads skip it in the store, which still has its entries. */
   emptied?: ItemRange
+  /** The whole range of that read, if the pending writes up to this one have touched only its `emptied` part. */
+  summarized?: ItemRange | undefined
 }
 
 /** The keys of items from `from` up to, but without, `to`. */
@@ -87,25 +89,27 @@ export const withWrite = (
   before
 })
 
-/** The latest pending value of each selected item; `undefined` for one that is removed. */
+/** The latest pending value of each selected item; `undefined` for one that is removed. Only writes after `since` count. */
 export const pendingItems = (
   last: PendingWrite | undefined,
-  isSelected: (key: string) => boolean
+  isSelected: (key: string) => boolean,
+  since?: PendingWrite
 ): Map<string, Uint8Array | undefined> => {
   const items = new Map<string, Uint8Array | undefined>()
   for (let write = last; write !== undefined && write.before !== "committed"; write = write.before) {
+    if (write === since) break
     if (write.key !== undefined && !items.has(write.key) && isSelected(write.key)) items.set(write.key, write.value)
   }
   return items
 }
 
-/** The latest range that was found empty after a pending write, among the selected ones. */
+/** The latest pending write whose `emptied` range is selected. */
 export const findEmptied = (
   last: PendingWrite | undefined,
   isSelected: (range: ItemRange) => boolean
-): ItemRange | undefined => {
+): PendingWrite | undefined => {
   for (let write = last; write !== undefined && write.before !== "committed"; write = write.before) {
-    if (write.emptied !== undefined && isSelected(write.emptied)) return write.emptied
+    if (write.emptied !== undefined && isSelected(write.emptied)) return write
   }
   return undefined
 }
