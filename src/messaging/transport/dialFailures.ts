@@ -9,14 +9,14 @@ const MAX_ADDRESSES = 1000
 /** How long the dials to a member must fail before that is logged. A member that has only died is usually gone by then. */
 export const MEMBER_PATIENCE_MS = 10_000
 
-interface Failure {
+interface FailingAddress {
   readonly sinceMs: number
   readonly loggedReasons: Set<string>
 }
 
 export class DialFailures {
   readonly #nowMs: () => number
-  readonly #failures = new Map<string, Failure>()
+  readonly #failures = new Map<string, FailingAddress>()
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
