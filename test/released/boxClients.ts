@@ -92,10 +92,13 @@ class BoxClient {
   })
 }
 
+const briefNames = named("brief", 6)
+const lastingNames = named("lasting", 4)
+
 /** Starts clients whose names end all the time, and some whose names only grow, and sleep now and then. */
 export const startClients = Effect.fnUntraced(function* (callers: () => ReadonlyArray<Depot>) {
-  const brief = named("brief", 6).map((name) => new BoxClient(name, callers))
-  const lasting = named("lasting", 4).map((name) => new BoxClient(name, callers))
+  const brief = briefNames.map((name) => new BoxClient(name, callers))
+  const lasting = lastingNames.map((name) => new BoxClient(name, callers))
   const all = [...brief, ...lasting]
   const liveAll = (client: BoxClient) =>
     Effect.flatMap(
@@ -108,6 +111,7 @@ export const startClients = Effect.fnUntraced(function* (callers: () => Readonly
     Effect.forEach(loops, (loop) => Effect.repeat(loop, { while: () => isOn }), { concurrency: "unbounded" })
   )
   return {
+    names: [...briefNames, ...lastingNames],
     /** Waits until each client has completed three more scripts. Fails if one has had a wrong answer. */
     goOn: Effect.suspend(() => {
       const before = all.map(({ completed }) => completed)

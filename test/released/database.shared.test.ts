@@ -78,7 +78,10 @@ const share = (release: Release, setup: Setup) =>
     yield* pay(again, "without the node of today", again)
   })
 
-/** The released node counts on a complete registry; that of 7371b6d doesn't use the store of names. */
+/**
+ * A node without `sleepingNames` needs a complete registry. `release` stores the data before this version starts and after it has
+ * stopped, and only the latest release runs beside this version.
+ */
 const sleepBeside = (release: Release) =>
   Effect.gen(function* () {
     const backend = yield* makeDatabase("backend")
@@ -101,13 +104,20 @@ const sleepBeside = (release: Release) =>
     yield* ask(today, "read", closed)
     for (const account of [kept, closed]) yield* becomes("it has left memory", placeOf(today, account), false)
 
-    const old = yield* startBank(release, backend, { id: "old" })
+    const old = yield* startBank(latest, backend, { id: "old" })
     yield* seeEachOther([today, old])
     for (const account of [kept, closed]) yield* becomes("it is back in memory", placeOf(old, account), true)
-    yield* ask(old, "close", closed)
+    if (release === latest) yield* ask(old, "close", closed)
     yield* today.kill
-    assert.include(yield* ask(old, "pay", { ...kept, order: "old", cents: 1 }), { balance: 3 })
-    yield* old.kill
+    let last = old
+    if (release !== latest) {
+      yield* seeEachOther([old])
+      yield* old.terminate
+      last = yield* startBank(release, backend, { id: "last" })
+      yield* ask(last, "close", closed)
+    }
+    assert.include(yield* ask(last, "pay", { ...kept, order: "old", cents: 1 }), { balance: 3 })
+    yield* last.kill
 
     const again = yield* startBank("today", sleeping, { id: "again" })
     assert.deepStrictEqual((yield* ask(again, "read", kept)).orders, ["before", "today", "old"])
@@ -119,5 +129,11 @@ describe(`[U3] nodes of ${latest} and of this version execute each key once, thr
   needing(withPostgres).live("on the PostgreSQL backend", () => share(latest, "backend"), timeout_ms)
   needing(withPostgres).live("where only this one has sleepingNames", () => sleepBeside(latest), timeout_ms)
 })
+
+needing(withPostgres).live(
+  "[U2] names that 7753f74 has stored without sleepingNames are opened with that option",
+  () => sleepBeside("7753f74"),
+  timeout_ms
+)
 
 afterAll(() => assert.deepStrictEqual(survivors(), [], "processes left behind"))

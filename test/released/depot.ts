@@ -1,18 +1,25 @@
 /**
  * A node with `Setup` and `durable: true`, whose boxes keep each value in a versioned state and in a collection. It runs on
- * 7753f74 and on all later versions. `depots.ts` starts it.
+ * 7753f74 and on all later versions. Its index and its cron timers need 22978dd. `depots.ts` starts it.
  */
-import { Effect, Layer, Option, Ref, Schema } from "effect"
+import { Cron, Effect, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { parseArgs } from "node:util"
 import { Collection, Membership, Process, Sworm, Versions } from "@sworm/sworm"
+import * as Library from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
 import { type CommandsOf, Quiet, runUntilStopped, serve } from "./commands.ts"
 
 const text = { type: "string", default: "" } as const
-const { values: { id, join: seeds, place, setup } } = parseArgs({
-  options: { id: text, setup: text, place: text, join: { type: "string", multiple: true, default: [] } }
+const { values: { aheadMs, hasIndex, id, join: seeds, place, setup } } = parseArgs({
+  options: {
+    ...{ id: text, setup: text, place: text, aheadMs: text, hasIndex: text },
+    join: { type: "string", multiple: true, default: [] }
+  }
 })
+
+const now = Date.now
+Date.now = () => now() + Number(aheadMs)
 
 const Ints = Schema.Array(Schema.Int)
 
@@ -36,11 +43,16 @@ const Box = Process.make("Box", {
   protocol: [
     Rpc.make("Append", { payload: { value: Schema.Int }, success: Contents }),
     Rpc.make("Read", { success: Contents }),
+    Rpc.make("Schedule", { payload: { cron: Schema.String, value: Schema.Int } }),
     Rpc.make("Clear"),
     Rpc.make("Stop", { success: Contents })
   ]
 })
 const entries = Collection.of(Box, "entries", Schema.Int, { keys: "integer", versions: entryVersions })
+
+// A named import would fail on 7753f74, which doesn't export `Index`.
+const { Index } = Library
+const byLife = hasIndex === "true" ? Index.of(Box, "byLife", ({ life, values }) => [life, values.length]) : undefined
 
 const Counter = Process.make("Counter", {
   state: Schema.Int,
@@ -68,6 +80,7 @@ const BoxLayer = Depot.toLayer(Box, {
       return yield* contentsOf(self)
     }),
     Read: (_, self) => contentsOf(self),
+    Schedule: ({ cron, value }, { timers }) => timers.cron!("Append", Cron.parseUnsafe(cron), { value }),
     Clear: (_, self) =>
       Effect.andThen(entries.clear(self), Ref.update(self.state, ({ life }) => ({ life, values: [] }))),
     Stop: (_, self) => Effect.tap(contentsOf(self), self.stop)
@@ -108,6 +121,13 @@ const main = Effect.gen(function* () {
     ensure: ({ name, value }: Operands) => depot.ensure(Box, name, { life: value }).Append({ value }),
     append: ({ name, value }: Operands) => depot.client(Box, name).Append({ value }),
     read: (name: string) => depot.client(Box, name).Read(),
+    /** Sets a cron timer that appends the value. */
+    schedule: ({ name, ...timer }: Operands & { readonly cron: string }) => depot.client(Box, name).Schedule(timer),
+    /** Returns all entries of the index, without waking a process. */
+    indexed: () =>
+      Stream.runCollect(
+        Stream.map(Index.find(Depot, byLife!), ({ key: [life, size], name }) => ({ name, life, size }))
+      ),
     clear: (name: string) => depot.client(Box, name).Clear(),
     stop: (name: string) => depot.client(Box, name).Stop(),
     unregister: (name: string) => depot.unregister(name),

@@ -12,6 +12,13 @@ export type Depot = TestNode<Commands>
 /** Gossip with SQLite, or the strict backend on PostgreSQL. */
 export type DepotSetup = "sqlite" | "postgres"
 
+export interface DepotOptions {
+  /** Whether the program declares an index on its boxes. */
+  readonly hasIndex?: boolean
+  /** How far the node's wall clock is ahead. */
+  readonly aheadMs?: number
+}
+
 const sources = sourcesOf("depot.ts", "commands.ts")
 
 /** Creates an empty database, and returns a function that starts a node on it. */
@@ -20,13 +27,15 @@ export const makeDepots = (setup: DepotSetup) =>
 
 /** The same for a database that exists. `"gossip"` has its stores in PostgreSQL. */
 export const depotsOn = (database: { readonly setup: DepotSetup | "gossip"; readonly place: string }) =>
-  Effect.fnUntraced(function* (version: Version, id: string, beside: ReadonlyArray<Depot> = []) {
-    const folder = version === "today" ? unpack(sources).today : unpack(sources, version).released
-    const options = { id, join: beside.map((other) => other.address()), ...database }
-    const node = yield* start(same, options, { program: join(folder, "depot.ts") })
-    yield* seeEachOther([node, ...beside as unknown as ReadonlyArray<TestNode>])
-    return node as unknown as Depot
-  })
+  Effect.fnUntraced(
+    function* (version: Version, id: string, beside: ReadonlyArray<Depot> = [], more: DepotOptions = {}) {
+      const folder = version === "today" ? unpack(sources).today : unpack(sources, version).released
+      const options = { id, join: beside.map((other) => other.address()), ...database, ...more }
+      const node = yield* start(same, options, { program: join(folder, "depot.ts") })
+      yield* seeEachOther([node, ...beside as unknown as ReadonlyArray<TestNode>])
+      return node as unknown as Depot
+    }
+  )
 
 /** The contents of an intact box. */
 export const boxOf = (life: number, ...values: ReadonlyArray<number>): Contents => ({

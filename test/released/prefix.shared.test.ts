@@ -21,7 +21,7 @@ import { startServers, withEtcd } from "../etcd/servers.ts"
 import { needing } from "../support/needs.ts"
 import { callWithoutFail } from "./calls.ts"
 import type { Commands } from "./teller.ts"
-import { latest, type Release, sourcesOf, unpack } from "./version.ts"
+import { latest, type Release, releasesSince, sourcesOf, unpack } from "./version.ts"
 
 const teller = sourcesOf("teller.ts", "commands.ts")
 type Version = Release | "today"
@@ -44,13 +44,13 @@ const ask = <C extends keyof Commands>(
   node.ask(command as never, takes as never) as Effect.Effect<never, CommandFailed | NodeGone>
 
 /** The visible data of what a node has registered, also after another node has amended it. */
-const told = (of: string, by?: string): object => ({
+const told = (of: string, by?: string, total = by === undefined ? 1 : 11): object => ({
   names: [`page of ${of}`, `also ${of}`, ...by === undefined ? [] : [`${by}'s name for it`]],
   groups: [by === undefined ? "pages" : `amended by ${by}`],
   metadata: by === undefined ? { by: of, tags: ["a", "b"] } : { by },
   motto: { text: by === undefined ? of : `amended by ${by}` },
   isGivenUp: by === undefined,
-  read: { title: `by ${of}`, since: "2026-01-01T00:00:00.000Z", total: by === undefined ? 1 : 11, bytes: [0, 255] }
+  read: { title: `by ${of}`, since: "2026-01-01T00:00:00.000Z", total, bytes: [0, 255] }
 })
 
 /** Waits until all of these nodes see this data, and the timer still fires. */
@@ -169,6 +169,52 @@ needing(withEtcd).describe(`[U3] nodes of ${latest} and of this version on one p
       }),
     timeout_ms
   )
+})
+
+/** The states of the pages are only in replicas, so they are lost with the nodes. All that etcd has stored must remain. */
+const opensAfterKill = Effect.fnUntraced(function* (release: Release) {
+  const { endpoints } = yield* startServers()
+  const etcd = yield* make({ endpoints })
+  const [from, to] = [yield* startOne(release, "a", endpoints), yield* startOne(release, "b", endpoints)]
+  yield* seeEachOther([from, to])
+  for (const node of [from, to]) yield* ask(node, "tell", undefined)
+  for (const { id } of [from, to]) yield* allSee([from, to], id, told(id))
+  yield* ask(to, "amend", { of: from.id })
+  const twins = [`twin of ${from.id}`, `twin of ${to.id}`] as const
+  yield* ask(to, "link", { names: twins })
+  const [ended] = yield* ask(to, "register", { names: ["ended"] })
+  yield* ask(to, "unregister", { name: "ended" })
+  yield* ask(to, "register", { names: ["lent"], lease: 3000 })
+  const slow = `slow of ${from.id}`
+  yield* ask(from, "increment", { names: [slow], by: 7 })
+  yield* Effect.forkScoped(Effect.exit(ask(from, "move", { name: slow, to: to.id })))
+  yield* waitUntil(
+    "etcd has the moving state",
+    Effect.map(etcd.get(`shared/x/nPages\n${slow}`), (kept) => kept !== undefined)
+  )
+  yield* Effect.all([from.kill, to.kill], { concurrency: "unbounded" })
+
+  const today = yield* startOne("today", "c", endpoints)
+  yield* seeEachOther([today])
+  const whereis = (name: string) => ask(today, "whereis", { name })
+  yield* allSee([today], from.id, told(from.id, to.id, 0))
+  yield* allSee([today], to.id, told(to.id, undefined, 0))
+  assert.deepStrictEqual(yield* ask(today, "increment", { names: [slow, ...twins], by: 1 }), [8, 1, 1])
+  const { epoch } = (yield* whereis(twins[0]))!
+  yield* ask(today, "crash", { name: twins[1] })
+  yield* waitUntil(
+    "the linked process restarts",
+    Effect.map(whereis(twins[0]), (ref) => ref !== null && ref.epoch > epoch)
+  )
+  yield* waitUntil("the lease has expired", Effect.isSuccess(ask(today, "register", { names: ["lent"] })))
+  const [again] = yield* ask(today, "register", { names: ["ended"] })
+  assert.isAbove(again!.epoch, ended!.epoch)
+})
+
+needing(withEtcd).describe("[U2] links, leases, failed processes and moving states in etcd", () => {
+  for (const release of releasesSince("7753f74")) {
+    it.live(`are restored after all nodes of ${release} were killed`, () => opensAfterKill(release), timeout_ms)
+  }
 })
 
 afterAll(() => assert.deepStrictEqual(survivors(), [], "processes left behind"))

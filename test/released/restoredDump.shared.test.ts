@@ -5,8 +5,9 @@ import { survivors, timeout_ms } from "../cluster/harness.ts"
 import { restoredDump, startServer, withPostgres } from "../postgres/servers.ts"
 import { needing } from "../support/needs.ts"
 import { boxOf, depotsOn } from "./depots.ts"
+import { latest } from "./version.ts"
 
-for (const [version, id] of [["7753f74", "drill"], ["today", "drill"], ["today", "live"]] as const) {
+for (const [version, id] of [["7753f74", "drill"], [latest, "drill"], ["today", "drill"], ["today", "live"]] as const) {
   needing(withPostgres).live(
     `the node "${id}" on a restored dump changes nothing on the node "live" of ${version}`,
     () =>

@@ -4,7 +4,7 @@ import { Effect, type Scope } from "effect"
 import { becomes, failureOf } from "./banks.ts"
 import { DELAY_MS } from "./orders.ts"
 import { type Backend, haveBegun, haveStatus, linesOf, makeShops, type Shop } from "./shops.ts"
-import type { Release } from "./version.ts"
+import { type Release, releasesSince } from "./version.ts"
 
 /** One kind of stored data. The node "old" writes it, and the node "new" reads it, `DELAY_MS` later by its clock. */
 interface Kind {
@@ -94,6 +94,22 @@ const sleepingNames: Kind = {
       assert.strictEqual(yield* failureOf(today.ask("open", name)), "NameTaken")
     }
     assert.strictEqual(yield* failureOf(today.ask("read", "closed")), "NotRegistered")
+  }
+}
+
+const cronTimers: Kind = {
+  *write(old) {
+    // This daily timer is not due for the writer, and is overdue for the reader.
+    const due = new Date(Date.now() + DELAY_MS)
+    const cron = `${due.getUTCMinutes()} ${due.getUTCHours()} * * *`
+    yield* old.ask("open", "scheduled")
+    yield* old.ask("repeat", { name: "scheduled", cron, bell: "daily" })
+    yield* isAsleep(old, "scheduled")
+  },
+  *read(today) {
+    yield* haveBegun(today, "scheduled: daily")
+    yield* isAsleep(today, "scheduled")
+    assert.deepStrictEqual(yield* linesOf(today, "scheduled"), ["daily"])
   }
 }
 
@@ -190,6 +206,7 @@ const queueItems: Kind = {
 /** All kinds share the two nodes, since starting those takes most of the time. */
 export const finishesWorkOf = Effect.fnUntraced(function* (release: Release, backend: Backend) {
   const kinds = [sends, logs, sleepingNames, workflows, queueItems]
+  if (releasesSince("22978dd").includes(release)) kinds.push(cronTimers)
   const start = yield* makeShops(backend)
   const old = yield* start(release, "old")
   yield* Effect.forEach(kinds, ({ write }) => Effect.gen(() => write(old)), { concurrency: "unbounded" })

@@ -70,24 +70,7 @@ const kept = (release: Release, store: string, endpoint = "") =>
     }
   })
 
-for (const release of releases) {
-  describe(`[U2] data that ${release} has stored`, () => {
-    for (const store of ["files", "keyvalue"]) {
-      it.live(`${store}: every state is restored when its name is registered again`, () =>
-        Effect.gen(function* () {
-          const { found } = yield* kept(release, store)
-          // a timer of the writer may have fired before it was killed
-          const withoutTimer = (state: object): object => ({ ...state, rang: undefined })
-          assert.deepStrictEqual(
-            found.map(({ name, state, title }) => ({ name, state: withoutTimer(state), title })),
-            NAMES.map((name, at) => ({ name, state: stateAt(at, { rang: undefined }), title: "anew" }))
-          )
-        }), timeout_ms)
-    }
-  })
-}
-
-// at the same time, since each reader waits until the lease of its writer has expired
+// Each reader on etcd waits until the lease of its writer has expired, so these tests start first and the others run meanwhile.
 describe.concurrent("[U2] data in etcd", () => {
   for (const release of releases) {
     needing(withEtcd).live(
@@ -109,6 +92,29 @@ describe.concurrent("[U2] data in etcd", () => {
           assert.strictEqual(alias, "plain")
           assert.deepStrictEqual(motto, { text: "read" })
         }),
+      timeout_ms
+    )
+  }
+})
+
+const restoresStates = Effect.fnUntraced(function* (release: Release, store: string) {
+  const { found } = yield* kept(release, store)
+  // a timer of the writer may have fired before it was killed
+  const withoutTimer = (state: object): object => ({ ...state, rang: undefined })
+  assert.deepStrictEqual(
+    found.map(({ name, state, title }) => ({ name, state: withoutTimer(state), title })),
+    NAMES.map((name, at) => ({ name, state: stateAt(at, { rang: undefined }), title: "anew" })),
+    store
+  )
+})
+
+// A reader waits to see whether an older writer renews its mark. Both stores share one test, since only five tests run concurrently.
+describe.concurrent("[U2] data in a folder and in a key-value store", () => {
+  for (const release of releases) {
+    it.live(
+      `of ${release}: every state is restored when its name is registered again`,
+      () =>
+        Effect.forEach(["files", "keyvalue"], (store) => restoresStates(release, store), { concurrency: "unbounded" }),
       timeout_ms
     )
   }
