@@ -1,8 +1,8 @@
 // The HTTP endpoints of a node, for health checks, Prometheus and people, and who is refused.
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Metric } from "effect"
+import { Context, Effect, Layer, Metric } from "effect"
 import { request } from "node:http"
-import { Handoff, type Membership } from "@sworm/sworm"
+import { Handoff, type Membership, Process, Sworm } from "@sworm/sworm"
 import { rejection } from "../../adapters/observe/server.ts"
 import type { NodeTimes } from "../../src/services/inspection/callTimes.ts"
 import { waitUntil } from "../cluster/wait.ts"
@@ -52,7 +52,11 @@ describe("the HTTP endpoints of a node", () => {
 
   it.live("have metrics in Prometheus's format", () =>
     Effect.gen(function* () {
-      const { ask, counters, read } = yield* start()
+      const Idle = Process.make("Idle", { protocol: [] })
+      class Unused extends Sworm.Service<Unused>()("Unused", { processes: [Idle] }) {}
+      const { ask, counters, read } = yield* start({
+        also: Layer.provide(Unused.layer, Unused.toLayer(Idle, { init: () => Effect.void, handlers: {} }))
+      })
       // nodes of other tests in this program appear as labels
       const name = "named-nowhere-else"
       yield* counters.register(name, Counter, {})
@@ -67,7 +71,7 @@ describe("the HTTP endpoints of a node", () => {
       for (const event of ["GivenUp", "StateLost", "StartFailed"]) {
         assert.include(
           before,
-          `sworm_process_events_total{sworm="Counters",event="${event}"} 0\n`,
+          `sworm_process_events_total{sworm="Unused",event="${event}"} 0\n`,
           "so that 1 is a rise"
         )
       }

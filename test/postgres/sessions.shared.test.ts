@@ -138,8 +138,9 @@ const cases = (): void => {
         assert.include((yield* read).message, "a statement that this node has given up (relation)")
         yield* Effect.forkScoped(Effect.forever(read))
         const renewed = waitUntil("it is renewed", Effect.isSuccess(store.keepAlive(id)))
-        yield* renewed
-        const [renewals] = yield* sessions(administer, "query ~ 'renew1'")
+        // The server shows only the last statement of a session, and this session also runs `LISTEN`.
+        const renewing = Effect.andThen(renewed, sessions(administer, "query ~ 'renew1'"))
+        const renewals = yield* waitUntil("its session is found", Effect.map(renewing, ([pid]) => pid))
         yield* Effect.andThen(administer(`select pg_terminate_backend(${renewals}, 10000)`), renewed)
         assert.isAtMost(most(), 8)
       })

@@ -90,7 +90,7 @@ describe("before the handshake", () => {
       const saying = (change: object) => says((peer) => peer.text(JSON.stringify({ ...hello, ...change })))
       yield* refuses(node, saying({ cluster: "other" }), /cluster.*"other".*"default"|cluster.*"default".*"other"/)
       yield* refuses(node, saying({ version: 99, newest: 99 }), /versions 99 and 1 to 3 of/)
-      yield* refuses(node, saying({ version: 3, newest: 4 }), /versions 3 to 4 and 1 to 2 of/)
+      yield* refuses(node, saying({ version: 4, newest: 5 }), /versions 4 to 5 and 1 to 3 of/)
       yield* refuses(node, saying({ hash: "md5" }), /hash.*"md5"/)
       yield* refuses(node, saying({ id: "node" }), /two nodes run as "node"/)
       yield* takesFriends(node)
