@@ -28,6 +28,19 @@ const put: Use<void> = ({ snapshots }) => snapshots.put("S", "ada", ONE)
 const get: Use<Uint8Array | undefined> = ({ snapshots }) => snapshots.get("S", "ada")
 
 describe("the simulated stores of snapshots and names", () => {
+  it("lose the latest writes with each failover to a standby, and keep the earlier ones", async () => {
+    const { ask, pass, world } = await twoNodes()
+    const failOver = world.stores.addStandby()
+    await ask("a", put)
+    for (const value of [2, 3]) {
+      await pass(5000)
+      await ask("a", ({ snapshots }) => snapshots.put("S", "ada", Uint8Array.of(value)))
+      assert.deepStrictEqual(await ask("b", get), Uint8Array.of(value))
+      failOver(1000)
+      assert.deepStrictEqual(await ask("b", get), ONE)
+    }
+  })
+
   it("answer each method as those in memory do", async () => {
     const record = { sworm: "S", name: "ada", revision: 1, data: ONE, aliases: ["x"], groups: ["g"], dueMs: 5 }
     const history = ({ names, snapshots }: Pick<Simulation.NodeStores, "names" | "snapshots">) =>

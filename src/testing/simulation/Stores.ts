@@ -31,15 +31,51 @@ export interface NodeStores {
 
 type StoreMethod<Args extends ReadonlyArray<unknown>, A, E> = (...args: Args) => Effect.Effect<A, E>
 
+const NAME_STORE_ID = "simulated"
+
+/** An empty database with the stores of states and of names, as a table of its methods. */
+const makeDatabase = () => {
+  const [snapshots, names] = [SnapshotStore.makeMemory(), NameStore.makeMemory(NAME_STORE_ID)]
+  const { fenced, get, put, remove } = snapshots
+  const { commit, items, range, removeRange, removeRow } = transactionsOf(snapshots)!
+  const { due, forget, list, read, withAlias, write } = names
+  const lookUp: LookUp = (sworm, name, withRow) =>
+    Effect.all({
+      own: Effect.map(read(sworm, [name]), ([own]) => own),
+      aliased: withAlias(sworm, name),
+      row: withRow ? Effect.all({ data: snapshots.get(sworm, name) }) : Effect.undefined
+    })
+  const commitWithRecord = Effect.fnUntraced(function* (change: RowCommit) {
+    const { name, record, sworm } = change
+    const isRepeated = record !== undefined && (yield* items(sworm, name, { keys: [] })).id === change.id
+    if (record === undefined || isRepeated) return yield* commit(change)
+    const [before] = yield* read(sworm, [name])
+    return (before?.revision ?? 0) === record.revision - 1 && (yield* commit(change)) && (yield* write([record]))[0]!
+  })
+  return {
+    ...{ get, put, remove, "fenced.fence": fenced!.fence, "fenced.put": fenced!.put },
+    ...{ lookUp, commit: commitWithRecord, range, items, removeRange, removeRow },
+    ...{ read, withAlias, write, list, due, forget }
+  }
+}
+
+type SimulatedDatabase = ReturnType<typeof makeDatabase>
+
+const executeOn = (database: SimulatedDatabase, method: string, args: ReadonlyArray<unknown>) =>
+  (database[method as keyof SimulatedDatabase] as StoreMethod<ReadonlyArray<unknown>, unknown, SnapshotStoreError>)(
+    ...args
+  )
+
 /** The stores that the nodes of a `World` share. */
 export class Stores {
   readonly #links: StoreLinks
-  readonly #snapshots = SnapshotStore.makeMemory()
-  readonly #names = NameStore.makeMemory("simulated")
+  readonly #timeline: Timeline
+  #database = makeDatabase()
   readonly #strict: StrictStore
   readonly #hasTransactions: boolean
 
   constructor(timeline: Timeline, seed: number, hasTransactions = false) {
+    this.#timeline = timeline
     this.#hasTransactions = hasTransactions
     this.#links = new StoreLinks(timeline, seed)
     this.#strict = new StrictStore(timeline)
@@ -74,12 +110,28 @@ export class Stores {
     this.#strict.compact(skipped)
   }
 
+  /**
+   * Gives the stores of states and names an asynchronous standby. Call this before any node starts. The returned function fails
+   * over to the standby, which lacks the confirmed writes of the last `lagMs`.
+   */
+  addStandby(): (lagMs: number) => void {
+    let executed: Array<{ readonly atMs: number; readonly request: StoreArrival }> = []
+    this.observe((request) => {
+      if (request.store === "strict" || request.outcome === "notExecuted") return
+      executed.push({ atMs: this.#timeline.nowMs, request })
+    })
+    return (lagMs) => {
+      executed = executed.filter(({ atMs }) => atMs <= this.#timeline.nowMs - lagMs)
+      this.#database = makeDatabase()
+      for (const { request } of executed) Effect.runSyncExit(executeOn(this.#database, request.method, request.args))
+    }
+  }
+
   /** Returns the stores for the code on a machine. */
   of(machine: Machine): NodeStores {
     const unfencedSnapshots = this.#unfencedOf(machine)
-    const remote = this.#remote(machine, "snapshots", snapshotStoreError)
-    const { fence, put } = this.#snapshots.fenced!
-    const fenced = { fence: remote("fenced.fence", fence), put: remote("fenced.put", put) }
+    const remote = this.#databaseOf(machine, "snapshots")
+    const fenced = { fence: remote("fenced.fence"), put: remote("fenced.put") }
     const snapshots = { ...unfencedSnapshots, fenced }
     const names = this.#namesOf(machine)
     if (this.#hasTransactions) withTransactions(snapshots, this.#transactionsOf(machine, names))
@@ -101,51 +153,41 @@ export class Stores {
     }
   }
 
+  /** Returns the methods of the database as a machine calls them. A request reaches the database that serves when it arrives. */
+  #databaseOf(machine: Machine, store: StoreKind) {
+    const remote = this.#remote(machine, store, snapshotStoreError)
+    return <Method extends keyof SimulatedDatabase>(method: Method) =>
+      remote(method, (...args) => executeOn(this.#database, method, args)) as SimulatedDatabase[Method]
+  }
+
   #unfencedOf(machine: Machine): SnapshotStore.SnapshotStore {
-    const remote = this.#remote(machine, "snapshots", snapshotStoreError)
-    const { get, put, remove } = this.#snapshots
-    return { get: remote("get", get), put: remote("put", put), remove: remote("remove", remove) }
+    const remote = this.#databaseOf(machine, "snapshots")
+    return { get: remote("get"), put: remote("put"), remove: remote("remove") }
   }
 
   #transactionsOf(machine: Machine, names: NameStore.NameStore): Transactions {
-    const remote = this.#remote(machine, "snapshots", snapshotStoreError)
-    const { commit, items, range, removeRange, removeRow } = transactionsOf(this.#snapshots)!
-    const { read, withAlias, write } = this.#names
-    const lookUp: LookUp = (sworm, name, withRow) =>
-      Effect.all({
-        own: Effect.map(read(sworm, [name]), ([own]) => own),
-        aliased: withAlias(sworm, name),
-        row: withRow ? Effect.all({ data: this.#snapshots.get(sworm, name) }) : Effect.undefined
-      })
-    const commitWithRecord = Effect.fnUntraced(function* (change: RowCommit) {
-      const { name, record, sworm } = change
-      const isRepeated = record !== undefined && (yield* items(sworm, name, { keys: [] })).id === change.id
-      if (record === undefined || isRepeated) return yield* commit(change)
-      const [before] = yield* read(sworm, [name])
-      return (before?.revision ?? 0) === record.revision - 1 && (yield* commit(change)) && (yield* write([record]))[0]!
-    })
+    const remote = this.#databaseOf(machine, "snapshots")
     return {
       names,
-      lookUp: this.#remote(machine, "names", snapshotStoreError)("lookUp", lookUp),
-      commit: remote("commit", commitWithRecord),
-      range: remote("range", range),
-      items: remote("items", items),
-      removeRange: remote("removeRange", removeRange),
-      removeRow: remote("removeRow", removeRow)
+      lookUp: this.#databaseOf(machine, "names")("lookUp"),
+      commit: remote("commit"),
+      range: remote("range"),
+      items: remote("items"),
+      removeRange: remote("removeRange"),
+      removeRow: remote("removeRow")
     }
   }
 
   #namesOf(machine: Machine): NameStore.NameStore {
-    const remote = this.#remote(machine, "names", snapshotStoreError)
-    const { due, forget, id, list, read, withAlias, write } = this.#names
+    const remote = this.#databaseOf(machine, "names")
     return {
-      id,
-      read: remote("read", read),
-      withAlias: remote("withAlias", withAlias),
-      write: remote("write", write),
-      list: remote("list", list),
-      due: remote("due", due),
-      forget: remote("forget", forget)
+      id: NAME_STORE_ID,
+      read: remote("read"),
+      withAlias: remote("withAlias"),
+      write: remote("write"),
+      list: remote("list"),
+      due: remote("due"),
+      forget: remote("forget")
     }
   }
 
