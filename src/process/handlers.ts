@@ -23,6 +23,7 @@ import { isInterrupted, type Turn } from "./turn.ts"
 import { endTurn } from "./turnBounds.ts"
 import type { RunningHandler } from "./waitGraph.ts"
 import { warn } from "../util/log.ts"
+import { concurrencyLimit } from "./capacity.ts"
 
 type HandlerFiber = Fiber.Fiber<unknown, unknown>
 type HandlerEnd = Exit.Exit<unknown, unknown>
@@ -245,7 +246,7 @@ export class ProcessHandlers {
   /** Handles a message that only reads. It neither waits for others nor delays them. */
   read(envelope: Envelope): void {
     const reads = (this.#concurrent ??= new Concurrent()).reads ??= new Map()
-    if (reads.size >= this.#process.options.mailboxCapacity) {
+    if (reads.size >= concurrencyLimit(this.#process)) {
       return envelope.answer(callError(this.#process, "MailboxFull", `${reads.size} messages read already`))
     }
     if (isStackDeep()) return queueMicrotask(() => this.#process.receive(envelope))
@@ -266,7 +267,7 @@ export class ProcessHandlers {
   beginNested(envelope: Envelope, ready: Effect.Effect<void> = Effect.void): void {
     const process = this.#process
     const nested = (this.#concurrent ??= new Concurrent()).nested ??= new Map()
-    if (nested.size >= process.options.mailboxCapacity) {
+    if (nested.size >= concurrencyLimit(process)) {
       return envelope.answer(callError(process, "MailboxFull", `${nested.size} calls of its own are under way`))
     }
     // its commit would include the changes of the waiting handler

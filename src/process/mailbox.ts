@@ -6,6 +6,7 @@
  */
 import { Exit } from "effect"
 import { isStackDeep } from "./callStack.ts"
+import { mailboxLimit } from "./capacity.ts"
 import { callError, type Envelope, isRead, NO_CHAIN, type WaitingProcess } from "./envelope.ts"
 import type { ProcessHandlers } from "./handlers.ts"
 import { OwnTurn } from "./ownTurns.ts"
@@ -36,7 +37,7 @@ export class Mailbox {
   add(envelope: Envelope, extraRoom = 0): void {
     const process = this.#process
     const queue = this.#queue
-    if (queue.length >= process.options.mailboxCapacity + extraRoom) {
+    if (queue.length >= mailboxLimit(process, extraRoom)) {
       if (envelope.isAnswered !== false) process.owner.timings.refused(process.sworm, envelope.message, envelope.timing)
       return envelope.answer(callError(process, "MailboxFull", `${queue.length} messages wait already`))
     }

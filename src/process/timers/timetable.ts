@@ -23,6 +23,7 @@ import type { OwnerOf } from "../owner.ts"
 import * as List from "../../protocol/rules/timers.ts"
 import { nextRunMs } from "./cron.ts"
 import * as Retries from "./retries.ts"
+import { mailboxLimit } from "../capacity.ts"
 
 /** Repeated timers of this period or longer can outlast a stay in memory, so the claim follows their ticks. */
 const LONG_PERIOD_MS = 30_000
@@ -245,9 +246,10 @@ export class Timetable<P extends TimedProcess<P>> {
 
   /** Whether a timer may fire now; a full mailbox or a restart delays it. */
   takesTimer(): boolean {
-    const { existing: { arrival }, isServing, options, queued } = this.#process
+    const { existing: { arrival }, isServing, queued } = this.#process
     // overdue timers wait for the messages that were queued at the source of a move: one of these may cancel them
-    return isServing && queued.length < options.mailboxCapacity && arrival?.awaitsCommit(this.#process.nowMs()) !== true
+    return isServing && queued.length < mailboxLimit(this.#process) &&
+      arrival?.awaitsCommit(this.#process.nowMs()) !== true
   }
 
   #hasMessageOf(timer: Timer): boolean {
