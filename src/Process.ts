@@ -533,7 +533,7 @@ export interface Implementation<
    * the real state; of two that continue an `"eachCall"` snapshot, the changed one is kept if the other is unchanged.
    */
   readonly resolveConflict?: ((mine: State, theirs: State, context: ConflictContext) => State) | undefined
-  /** Runs before the process's scope closes. */
+  /** Runs before the process's scope closes. A process that is stopped in its first `init` on a node skips it. */
   readonly stop?: ((reason: StopReason, self: Self<State, Rpcs, Args, Held>) => Effect.Effect<void>) | undefined
   /** For a `run` that works through steps. Without it, all of `run` is one attempt, which waits during a quarantine. */
   readonly quarantine?: Quarantine<State, Self<State, Rpcs, Args, Held>> | undefined

@@ -46,8 +46,8 @@ export class ProcessCode {
   #isResident = false
   #hasEnded = false
   #held: unknown
-  /** Whether `acquire` is running or has failed: then `stop` is not called. */
-  #isAcquiring = false
+  /** Whether `self` lacks the result of `acquire`, or its first state: then `stop` is not called. */
+  #isIncomplete = false
   #resources: Resources | undefined
   /** Completes when the resources that were closed last are released. */
   #closing: Deferred.Deferred<void> | undefined
@@ -130,6 +130,7 @@ export class ProcessCode {
         `The init of "${process.type.name}" returns a state that is not stored: give Process.make its schema as the option state`
       )
     }
+    this.#isIncomplete = false
     process.beginWith(handoff === undefined ? exit.value : handoff.state)
     installForm(process, handoff)
     return Exit.void
@@ -145,7 +146,7 @@ export class ProcessCode {
     this.#isResident = true
     const snapshotAge = handoff?.ageMs === undefined ? undefined : Duration.millis(handoff.ageMs)
     const context = { args, sworm, name, epoch, handoff: handoff?.state, snapshotAge, timers, held: undefined }
-    this.#isAcquiring = acquire !== undefined
+    this.#isIncomplete = acquire !== undefined || process.status === "starting"
     const beganMs = process.workload.pacer.begin()
     let started: Started
     try {
@@ -163,7 +164,7 @@ export class ProcessCode {
   #initWith(acquiring: Started, init: Init, context: Parameters<Init>[0]): Started {
     return Effect.flatMap(acquiring, (held) => {
       this.#held = held
-      this.#isAcquiring = false
+      this.#isIncomplete = this.#process.status === "starting"
       return init({ ...context, held })
     })
   }
@@ -299,7 +300,7 @@ export class ProcessCode {
     const process = this.#process
     const { shutdownTimeoutMs } = process.options
     const waitMs = Math.min(shutdownTimeoutMs, limitMs)
-    const stop = shutdownTimeoutMs === 0 || this.#isAcquiring ? undefined : process.type.implementation?.stop
+    const stop = shutdownTimeoutMs === 0 || this.#isIncomplete ? undefined : process.type.implementation?.stop
     const wasResident = this.#isResident
     const resources = stop === undefined ? this.#resources : this.#opened
     this.#release()
