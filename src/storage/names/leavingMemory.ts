@@ -41,8 +41,8 @@ export class LeavingMemory {
   readonly #core: Core
   readonly #durable: DurableNames
   readonly #sharing: StoreSharing
-  /** Passive processes, and since when. */
-  readonly #passive = new Map<LocalProcess, number>()
+  /** Passive processes. Each time that a process becomes passive, it gets a new period. */
+  readonly #passive = new Map<LocalProcess, { readonly sinceMs: number }>()
   readonly #poll = polling(LOOK_MS, () => this.#passive.size > 0, () => this.#leaveAll())
 
   constructor(core: Core, durable: DurableNames, sharing: StoreSharing) {
@@ -56,7 +56,7 @@ export class LeavingMemory {
     const { authority, hasSnapshotStore } = this.#core.parts
     const isStored = !process.type.hasState || (process.snapshots !== undefined && hasSnapshotStore)
     if (!isStored || authority?.letsSleep === false || !this.#durable.keeps(process.sworm)) return
-    this.#passive.set(process, this.#core.parts.nowMs())
+    this.#passive.set(process, { sinceMs: this.#core.parts.nowMs() })
     this.#poll(this.#core.parts.fork)
   }
 
@@ -78,7 +78,7 @@ export class LeavingMemory {
     if (!isSteady || this.#passive.size === 0) return Effect.void
     const leaving: Array<LocalProcess> = []
     const latestMs = sections.replica.hasBurialMarks ? nowMs() - BURIAL_MS : Infinity
-    for (const [process, sinceMs] of this.#passive) {
+    for (const [process, { sinceMs }] of this.#passive) {
       if (leaving.length === (workload.store.isOverloaded ? MAX_LEAVING_OVERLOADED : MAX_LEAVING)) break
       const isSafe = away.length === 0 || this.#sharing.isCached(process)
       const hasClosed = process.code.endsAtOnce || nowMs() - sinceMs >= process.options.shutdownTimeoutMs
@@ -115,6 +115,7 @@ export class LeavingMemory {
 
   #leave(process: LocalProcess): Effect.Effect<void> {
     const { name, sworm } = process
+    const period = this.#passive.get(process)
     let mustReload = false
     const leave = Effect.gen({ self: this }, function* () {
       // written again, since calls that changed nothing are only in the deduplication table
@@ -130,6 +131,8 @@ export class LeavingMemory {
       const outcome = yield* Effect.orElseSucceed(this.#durable.settled(sworm, name, "store"), () => "outdated")
       if (outcome !== "written" || this.#onlyClaim(process) !== claim) return
       if (process.status !== "passive" || process.waiting > 0 || process.isFollowed) return
+      // A process that has been awake during these writes may have changes that they lack.
+      if (this.#passive.get(process) !== period) return
       if (process.snapshots?.cadence.hasLooseChange === true || process.isEnding) return
       this.#passive.delete(process)
       this.#core.parts.processes.remove(process)
