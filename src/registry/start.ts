@@ -187,6 +187,11 @@ export class Starter {
         "Undecodable",
         ({ undecodable }) => Effect.fail(new Unavailable({ operation: `register "${name}"`, detail: undecodable }))
       ),
+      // If this node has stopped hosting the sworm meanwhile, the registrar picks another one.
+      Effect.catchTag(
+        "StartFailed",
+        (error): StartAttempt => this.#core.parts.processes.hosted(sworm) ? Effect.fail(error) : again
+      ),
       Effect.catchTag(["StartFailed", "Unavailable"], this.#unlessLost)
     )
   }
