@@ -7,6 +7,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { mayReturn } from "../storage/snapshots/formerHolders.ts"
 import { warn } from "../util/log.ts"
+import { needsLastCommit } from "./lastCommit.ts"
 
 /** Maximum number of events in one go: a subscriber that is 4,096 behind misses the oldest. */
 const BATCH = 1000
@@ -30,9 +31,12 @@ const replicasOf = ({ names, parts }: Core, { name, sworm }: LocalProcess): Read
 export const isLost = (core: Core, process: LocalProcess): boolean =>
   endsHere(core, process) && !replicasOf(core, process).some((section) => mayReturn(core.parts.members, section))
 
+const isStoredAtStop = ({ parts }: Core, process: LocalProcess): boolean =>
+  parts.hasSnapshotStore && needsLastCommit(process) && process.isFree
+
 /** Counts processes that end with this node, and publishes an event for each lost state. Returns the processes with such a state. */
 const recordEnded = Effect.fnUntraced(function* (core: Core, processes: ReadonlyArray<LocalProcess>, detail: string) {
-  const lost = processes.filter((process) => isLost(core, process))
+  const lost = processes.filter((process) => isLost(core, process) && !isStoredAtStop(core, process))
   core.ended.processes += processes.length
   core.ended.states += lost.length
   yield* Metric.update(statesLost, lost.length)
