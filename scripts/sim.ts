@@ -9,6 +9,7 @@
 //   --bank      simulates a bank with stores instead
 //   --lives     simulates names that begin and end all the time instead; it chooses its own nodes, and has 130 steps
 //   --load      simulates work that takes processor time instead; it has no script, and chooses its own nodes
+//   --programs  generates a program for each seed instead (docs/internals/programs.md); --kind also takes a known failure
 //   --without A,B  of the bank or the lives, switches these features off (`features` in their plan.ts)
 //   --brief     doesn't shorten the scripts of failures, which takes up to 200 runs each
 //   --kind K    counts only violations of this kind, the word before their colon
@@ -30,6 +31,9 @@ import { play } from "../test/simulation/lives/play.ts"
 import { checkers as loadCheckers } from "../test/simulation/load/checkers.ts"
 import { planOf as loadPlanOf } from "../test/simulation/load/plan.ts"
 import { simulate as simulateLoad } from "../test/simulation/load/simulate.ts"
+import { rules } from "../test/simulation/programs/judge.ts"
+import { knownFailures } from "../test/simulation/programs/knownFailures.ts"
+import { type SeedOutcome, simulateProgram } from "../test/simulation/programs/simulate.ts"
 import {
   briefReportOf,
   type Failure,
@@ -55,6 +59,7 @@ const { values } = parseArgs({
     bank: { type: "boolean", default: false },
     lives: { type: "boolean", default: false },
     load: { type: "boolean", default: false },
+    programs: { type: "boolean", default: false },
     without: { type: "string" },
     brief: { type: "boolean", default: false },
     kind: { type: "string" },
@@ -84,6 +89,12 @@ if (without?.includes("gossip") && without.includes("strict")) {
   console.error("--without takes gossip or strict, not both: the bank needs a backend")
   process.exit(2)
 }
+if (
+  values.programs && values.kind !== undefined && ![...rules, ...knownFailures].some(({ id }) => id === values.kind)
+) {
+  console.error(`With --programs, --kind takes a rule or a known failure, not "${values.kind}"`)
+  process.exit(2)
+}
 const seeds = count(values.seeds, "seeds")
 const from = count(values.from, "from")
 const steps = values.steps ?? `${values.lives ? STEPS : 60}`
@@ -96,6 +107,7 @@ const flags = [
   ...["--steps", steps],
   ...values.bank ? ["--bank"] : [],
   ...values.load ? ["--load"] : [],
+  ...values.programs ? ["--programs"] : [],
   ...without === undefined ? [] : ["--without", without.join()],
   ...values.kind === undefined ? [] : ["--kind", values.kind]
 ]
@@ -120,31 +132,41 @@ interface Part {
   readonly failures: ReadonlyArray<Failure>
 }
 
-const runSeeds = async <P extends Scripted>(
-  planFor: (seed: number) => P,
-  run: (plan: P, verbose?: boolean) => Promise<Result>
-): Promise<Part> => {
+const runEach = async (run: (seed: number) => Promise<SeedOutcome>): Promise<Part> => {
   const failures: Array<Failure> = []
   let counts: ReadonlyArray<Count> = []
   for (const seed of chosen) {
-    const plan = cut(planFor(seed))
-    const whole = await run(plan, values.trace)
-    const violations = whole.violations.filter((one) => values.kind === undefined || kindOf(one) === values.kind)
-    const result = { ...whole, violations }
-    counts = sum([...counts, ...result.counts])
-    if (values.trace) console.log(result.trace.join("\n"))
-    if (seeds === 1) console.log(`seed ${seed}: trace ${result.hash}, settled after ${result.settledMs} ms`)
-    if (violations.length === 0) continue
-    failures.push({ seed, kinds: [...new Set(violations.map(kindOf))] })
-    // a script that `--only` has cut has other numbers of steps than the command to repeat it needs
-    const isBrief = values.brief || values.load || values.only !== undefined
-    console.log(isBrief ? briefReportOf(seed, result) : await reportOf(plan, result, run, flags.join(" ")))
+    const { counts: added, kinds, report } = await run(seed)
+    counts = sum([...counts, ...added])
+    if (report.length > 0) console.log(report.join("\n"))
+    if (kinds.length > 0) failures.push({ seed, kinds })
   }
   return { passed: seeds - failures.length, failed: failures.length, counts, failures }
 }
 
+const runSeeds = <P extends Scripted>(
+  planFor: (seed: number) => P,
+  run: (plan: P, verbose?: boolean) => Promise<Result>
+): Promise<Part> =>
+  runEach(async (seed) => {
+    const plan = cut(planFor(seed))
+    const whole = await run(plan, values.trace)
+    const violations = whole.violations.filter((one) => values.kind === undefined || kindOf(one) === values.kind)
+    const result = { ...whole, violations }
+    const report = values.trace ? [...result.trace] : []
+    if (seeds === 1) report.push(`seed ${seed}: trace ${result.hash}, settled after ${result.settledMs} ms`)
+    // a script that `--only` has cut has other numbers of steps than the command to repeat it needs
+    const isBrief = values.brief || values.load || values.only !== undefined
+    if (violations.length > 0) {
+      report.push(isBrief ? briefReportOf(seed, result) : await reportOf(plan, result, run, flags.join(" ")))
+    }
+    return { counts: result.counts, kinds: [...new Set(violations.map(kindOf))], report }
+  })
+
 const runHere = (): Promise<Part> =>
-  values.load
+  values.programs
+    ? runEach((seed) => simulateProgram(seed, values))
+    : values.load
     ? runSeeds((seed: number) => ({ ...loadPlanOf(seed), script: [] }), simulateLoad)
     : values.lives
     ? runSeeds((seed) => livesPlanOf(seed, { ...shape, without }), play)
@@ -192,7 +214,7 @@ if (values.job) {
     : values.bank
     ? [...bankCheckers, ...transferCheckers, ...safeCheckers]
     : checkers
-  const names = used.map(({ name }) => name)
+  const names = values.programs ? rules.map(({ id }) => id) : used.map(({ name }) => name)
   const failures = parts.flatMap((part) => part.failures)
   console.log(tableOf(names, parts.flatMap(({ counts }) => counts)))
   if (failures.length > 0) console.log(kindsTableOf(failures))

@@ -51,6 +51,7 @@ const working: Array<Item> = [
       page("Stored formats", "/internals/formats"),
       page("Decisions", "/internals/decisions"),
       page("How Sworm is tested", "/internals/testing"),
+      page("Generated programs", "/internals/programs"),
       page("Writing an adapter", "/internals/adapter"),
       page("Benchmarks", "/project/bench")
     ]

@@ -49,6 +49,8 @@ const fixedSeeds: ReadonlyArray<ScriptStage> = [
   ...["1", "41", "81"].map((from) => simulation(`lives from seed ${from}`, "--lives", "--seeds", "40", "--from", from))
 ]
 
+const generatedPrograms: ScriptStage = simulation("generated programs", "--programs", "--seeds", "800", "--brief")
+
 /** `npm test`: the quick files, and those tests of the long ones that catch a mutant. */
 export const quickPlan = (files: Files): ReadonlyArray<TestStage> => {
   const selection = Object.fromEntries(
@@ -93,6 +95,7 @@ export const ciPlan = (files: Files, share: Share, firstSeed: number, touched: F
     ...inMemory,
     // each share has one stage of the plain simulation, one of the bank, and one of lives
     ...fixedSeeds.filter((_, at) => at % 3 === share.index % 3),
+    generatedPrograms,
     simulation("simulation, seeds of this commit", "--seeds", "30", "--from", `${firstSeed}`),
     simulation("lives, seeds of this commit", "--lives", "--seeds", "20", "--from", `${firstSeed}`),
     { title: "mutants", script: "scripts/mutants.ts", args: ["--share", formatShare(share)] },
@@ -115,6 +118,7 @@ export const filesPlan = (files: Files, runtimes: ReadonlyArray<RuntimeName>): R
 export const allPlan = (files: Files): ReadonlyArray<Stage> => [
   ...filesPlan(files, runtimeNames),
   ...fixedSeeds,
+  generatedPrograms,
   { title: "mutants", script: "scripts/mutants.ts", args: [] }
 ]
 

@@ -1,12 +1,32 @@
-/** Each public function that changes something is in a simulated workload. A new one counts as such until it is listed here. */
+/**
+ * Each public operation, observer and option is used by a simulation, or is listed here with a reason. The test reads the sources
+ * of the simulations. It also fails for a listed item that has become used.
+ */
 import { assert, describe, it } from "@effect/vitest"
 import { readdirSync, readFileSync } from "node:fs"
+import * as knownOptions from "../../src/util/knownOptions.ts"
 
 const codeOf = (path: string): string =>
   readFileSync(new URL(path, import.meta.url), "utf8").replace(/\/\*[^]*?\*\/|\/\/ .*/g, "")
 
-const workloads = readdirSync(new URL(".", import.meta.url), { recursive: true, encoding: "utf8" })
-  .filter((path) => path.endsWith(".ts") && !/\.test\.ts$|checkers/i.test(path)).map(codeOf).join("\n")
+const sources = readdirSync(new URL(".", import.meta.url), { recursive: true, encoding: "utf8" })
+  .filter((path) => path.endsWith(".ts") && !path.endsWith(".test.ts")).map(codeOf)
+
+/** The reason for which no simulation uses some items, by their names, which are separated by spaces. */
+type Exemptions = Readonly<Record<string, string>>
+
+const NO_MODEL = "No model judges it yet. Tests with fixed scenarios cover it."
+const DEFAULTS = "The simulations run with the defaults, from which their time limits follow."
+const FILTER = "It only filters a result that is simulated."
+const PASSED_ON = "They become options of a sworm, which are simulated."
+const PURE =
+  "Placements are pure functions with tests of their own. One hashed, one sticky and two guarded ones are simulated."
+const WITHOUT_CLUSTER = "`States` reads a store without a cluster."
+
+const namesIn = (exemptions: Exemptions = {}): Array<string> =>
+  Object.keys(exemptions).flatMap((names) => names.split(" "))
+
+// ---- operations and observers
 
 /** Returns the members of an interface, or without one the functions of the module. */
 const membersOf = (api: string): ReadonlyArray<string> => {
@@ -23,44 +43,132 @@ const membersOf = (api: string): ReadonlyArray<string> => {
 /** A sworm's client passes its calls on to the functions of the same names in the registry and the supervisor. */
 const CLIENT = "client|bank|vault"
 
-/** `receivers` are what workloads call their variables of that type. */
-const apis: ReadonlyArray<readonly [api: string, receivers: string, changeNothing: string]> = [
-  [
-    "SwormClient.SwormClient",
-    CLIENT,
-    "whereis registered entry select stored countStored keys keyOf count watch monitor changes follow members groups meta " +
-    "which countChildren givenUp explain plan events"
-  ],
-  [
-    "Registry.Registry",
-    `registry|${CLIENT}`,
-    "whereis lookup registered select entry count meta members groups changes watch monitor stored untilLiving tables"
-  ],
-  ["Registry.StoredNames", "stored", "page all members"],
-  ["Supervisor.Supervisor", `supervisor|${CLIENT}`, "which countChildren givenUp explain plan events"],
-  ["Handoff.Handoff", "handoff", "moves"],
-  ["Membership.Membership", "membership", "self members changes awaitSynced"],
-  ["Process", "Process", "make timers"],
-  ["Process.Self", "self", "sworm name args held node epoch token"],
-  ["Process.Timers", "timers", "dueAt"],
-  ["Sends.Sender", "self", ""],
-  ["Log.LogOf", "log", "read"],
-  ["Collection.Collection", "statement", "type name get getAll list"],
-  ["Collection.RangedCollection", "recent", "count"],
-  ["Fenced.Fenced", "fenced", "read"],
-  ["Daemons", "Sworm", ""]
+/** `receivers` are what simulations call their variables of that type. */
+const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?: Exemptions]> = [
+  ["SwormClient.SwormClient", CLIENT, {
+    changes: NO_MODEL,
+    events: "It filters the events of the supervisor, which are simulated."
+  }],
+  ["Registry.Registry", `registry|${CLIENT}`, {
+    "lookup changes": NO_MODEL,
+    "untilLiving tables": "The first is internal, and the second only counts entries for metrics."
+  }],
+  ["Registry.StoredNames", "stored", {
+    "page all members": "The simulations reach them through the client of a sworm."
+  }],
+  ["Supervisor.Supervisor", `supervisor|${CLIENT}`],
+  ["Handoff.Handoff", "handoff", { moves: NO_MODEL }],
+  ["Membership.Membership", "membership", { "members changes awaitSynced": NO_MODEL }],
+  ["Process", "Process"],
+  ["Process.Self", "self", { token: "It combines the epoch and the node, which are simulated." }],
+  ["Process.Timers", "timers", { dueAt: "It reads the list of timers, whose firings are simulated." }],
+  ["Sends.Sender", "self"],
+  ["Log.LogOf", "log"],
+  ["Collection.Collection", "statement|entries", { "type name": "They are constants." }],
+  ["Collection.RangedCollection", "recent|entries"],
+  ["Fenced.Fenced", "fenced", { read: "It reads a store and involves no process." }],
+  ["Daemons", "Sworm"],
+  ["Index", "Index"],
+  ["States", "States", { "stream entries check": WITHOUT_CLUSTER }],
+  ["View", "View"],
+  ["Placement", "Placement", {
+    "rendezvous weighted ring boundedLoads random preferLocal where labels label allow deny keepOldest downAll spread pin make":
+      PURE
+  }]
 ]
 
 /** Programs reach `host` only by the layer of a sworm. */
 const usesOf = (receivers: string, member: string): RegExp =>
   member === "host" ? /\bHost\.layer\b/ : new RegExp(`\\b(${receivers})(\\.${member}\\b|\\[[^\\]]*"${member}")`)
 
-describe("the simulated workloads", () => {
-  it.each(apis)("use all of %s that changes something", (api, receivers, changeNothing) => {
-    const [members, listed] = [membersOf(api), changeNothing.split(" ").filter(Boolean)]
-    assert.includeMembers([...members], listed)
-    const changing = members.filter((member) => !listed.includes(member))
-    assert.isNotEmpty(changing)
-    assert.deepStrictEqual(changing.filter((member) => !usesOf(receivers, member).test(workloads)), [])
+// ---- options
+
+type OptionSet = keyof typeof knownOptions
+
+/** For each set of options, the calls that take it. */
+const optionSets: ReadonlyArray<readonly [set: OptionSet, calls: RegExp, exemptions?: Exemptions]> = [
+  ["processType", /Process\.make\(/g],
+  ["sworm", /Sworm\.Service<\w+>\(\)\(/g],
+  ["implementation", /\.toLayer\(/g, {
+    beginHandoff: NO_MODEL,
+    quarantine: "It needs a process that kills its node several times, which has tests of its own."
+  }],
+  ["register", /\.(register|whereisOrRegister|ensure)\(|registrationOf = \(name: string\) => \(/g],
+  ["adopt", /\.adopt\(/g],
+  ["call", /\.client\(/g],
+  ["follow", /\.follow\(/g],
+  ["timer", /timers\.(after|every|cron!?)\(/g],
+  ["commit", /Process\.commit\(/g],
+  ["send", /\.send\(/g],
+  ["view", /View\.of\(/g, { "middleware recheckEvery": "They authorize followers, which no model judges." }],
+  ["collection", /Collection\.of\(/g, {
+    versions: "Entries migrate when they are decoded, as states do, whose versions are simulated."
+  }],
+  ["keyRange", /\.(removeRange|count)\(/g, { prefix: FILTER }],
+  ["list", /\.list\(/g, { prefix: FILTER }],
+  ["find", /Index\.find\(/g, { "prefix after before": FILTER }],
+  ["states", /States\.\w+\(/g, { prefix: WITHOUT_CLUSTER }],
+  ["select", /\.select\(/g, { type: FILTER }],
+  ["stored", /\.(stored|countStored)\(/g, { "after prefix type where": FILTER }],
+  ["link", /\.link\(/g],
+  ["reset", /\.reset\(/g],
+  ["plan", /\.plan\(/g],
+  ["drain", /\.drain\(/g],
+  ["daemons", /Sworm\.daemons\(/g, { "placement backoff": PASSED_ON }],
+  ["singleton", /Sworm\.singleton\(/g, { "placement backoff": PASSED_ON }],
+  ["world", /Simulation\.World(<.*>)?\(/g, { weather: "The simulations change the network by faults." }],
+  ["memory", /Memory\.layerNode\(|Engine\.layer\w*\(|Node\.layer\(/g, {
+    "cluster host labels prefix localMessages": "They name things or add checks, and change no protocol.",
+    "expect cordoned": "They decide how a node starts, which has tests of its own.",
+    "maxStateBytes snapshotBytes maxMemoryBytes maxKeptBytes": "Sizes in memory are not simulated.",
+    "concurrentMoves movesPerSecond minResidence redistributeAfter": DEFAULTS,
+    "forgetAfter syncInterval settleTimeout stopWithin joinGrace": DEFAULTS
+  }]
+]
+
+const unsimulatedSets: Exemptions = {
+  "postgres postgresOnClient postgresClient etcd etcdClient sql sqlite backup fileSystem":
+    "They need real databases or files.",
+  "webSockets dns kubernetes consul multicast etcdSource setup start": "They need a real network.",
+  "web webPath served webServer expose connect promiseCall observe": "They need real HTTP.",
+  "node backend": 'The set "memory" includes them.',
+  "network": "A world makes its own network.",
+  "spread placement": PURE
+}
+
+/** The text between the parenthesis that ends at `from` and its counterpart. */
+const argumentsAt = (code: string, from: number): string => {
+  let end = from
+  for (let depth = 1; depth > 0 && end < code.length; end++) {
+    depth += Number(code[end] === "(") - Number(code[end] === ")")
+  }
+  return code.slice(from, end - 1)
+}
+
+/** The arguments of all such calls. If a call takes its options from a spread or a variable, its whole file counts. */
+const argumentsOf = (calls: RegExp): string =>
+  sources.flatMap((code) =>
+    Array.from(code.matchAll(calls), (call) => argumentsAt(code, call.index + call[0].length))
+      .map((text) => /\.\.\.|\b(options|implementation)\s*$/.test(text) ? code : text)
+  ).join("\n")
+
+describe("the simulations", () => {
+  it.for(apis)("use all of %s", ([api, receivers, exemptions]) => {
+    const members = membersOf(api)
+    assert.isNotEmpty(members)
+    const unused = members.filter((member) => !sources.some((code) => usesOf(receivers, member).test(code)))
+    assert.sameMembers([...new Set(unused)], namesIn(exemptions), `unused: ${unused.join(" ")}`)
+  })
+
+  it.for(optionSets)("set all options of %s", ([set, calls, exemptions]) => {
+    const given = argumentsOf(calls)
+    const unused = Object.keys(knownOptions[set]).filter((option) =>
+      !new RegExp(`[{,]\\s*${option}\\s*[:,}]`).test(given)
+    )
+    assert.sameMembers(unused, namesIn(exemptions), `unused: ${unused.join(" ")}`)
+  })
+
+  it("account for each set of options", () => {
+    assert.sameMembers([...optionSets.map(([set]) => set), ...namesIn(unsimulatedSets)], Object.keys(knownOptions))
   })
 })

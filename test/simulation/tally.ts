@@ -56,8 +56,9 @@ export const sum = (counts: ReadonlyArray<Count>): ReadonlyArray<Count> => {
 
 /** Formats a line for each kind of unit of each checker, and one for each further excuse. */
 export const tableOf = (checkers: ReadonlyArray<string>, counts: ReadonlyArray<Count>): string => {
+  const width = Math.max(13, ...checkers.map(({ length }) => length))
   const line = (checker: string, judged: string, unit: string, excused = "", needed = "", reason = ""): string =>
-    [checker.padEnd(13), judged.padStart(7), unit.padEnd(21), excused.padStart(7), needed.padStart(6), reason]
+    [checker.padEnd(width), judged.padStart(7), unit.padEnd(21), excused.padStart(7), needed.padStart(6), reason]
       .join("  ").trimEnd()
   const sums = sum(counts)
   const lines = checkers.flatMap((checker) => {

@@ -1,0 +1,123 @@
+/** The process type and the sworm of a generated program, in the version that a node runs. */
+import { Cron, Effect, Layer, Schedule, Schema } from "effect"
+import { ClusterSchema } from "effect/cluster"
+import { Rpc, RpcMiddleware } from "effect/rpc"
+import { Collection, Index, Placement, Process, Sends, Sworm, Versions, View } from "@sworm/sworm"
+import { type FaultKind, leaseOf, operationsOf, type Program, storesEachTurn } from "./program.ts"
+
+/** The deploys whose changes the code of a node has. */
+export type Release = ReadonlyArray<FaultKind>
+
+const State = Schema.Struct({ life: Schema.Int, marks: Schema.Array(Schema.Int), version: Schema.Int })
+const Shown = Schema.Struct({ ...State.fields, by: Schema.Int })
+
+export class Declined extends Schema.TaggedError<Declined>()("Declined", { shown: Shown }) {}
+
+export class Guard extends RpcMiddleware.Service<Guard>()("Guard") {}
+
+/** A message has only the id of the step that has sent it. The handler finds its script in the history. */
+const message = { payload: { step: Schema.Int }, success: Shown, error: Declined }
+
+const protocol = [
+  Rpc.make("call", message),
+  Rpc.make("cast", message),
+  Rpc.make("timer", message),
+  Rpc.make("send", message),
+  Rpc.make("uninterruptibleCall", message).annotate(ClusterSchema.Uninterruptible, true),
+  Rpc.make("guardedCall", message).middleware(Guard),
+  Rpc.make("keyedCall", {
+    ...message,
+    payload: { step: Schema.Int, key: Schema.Int },
+    primaryKey: ({ key }) => `${key}`
+  }),
+  Rpc.make("read", message).annotate(Process.Reads, true),
+  Rpc.make("stream", { ...message, stream: true })
+] as const
+
+const PLACEMENTS = {
+  quorum: Placement.quorum(2),
+  keepMajority: Placement.keepMajority(),
+  leastLoaded: Placement.leastLoaded
+}
+
+export const declare = (program: Program, release: Release) => {
+  const { durable, options } = program
+  const { handoff, idleTimeout, mailboxCapacity, restart, restartLimit, shutdownTimeout, startTimeout } = options
+  const optionsOn = (level: typeof options.setOn) =>
+    level === options.setOn
+      ? { handoff, idleTimeout, mailboxCapacity, restart, restartLimit, shutdownTimeout, startTimeout }
+      : {}
+  // A registration can't set these options.
+  const ofTypeOrSworm = {
+    backoff: options.backoff === undefined ? undefined : Schedule.spaced(options.backoff),
+    reentrant: options.reentrant,
+    snapshot: options.snapshot
+  }
+  const version = release.includes("deployVersion") ? 2 : 1
+
+  const Actor = Process.make("Actor", {
+    state: State,
+    versions: version === 1
+      ? undefined
+      : Versions.from(State).to(State, (state) => ({ ...state, version: state.version + 1 })),
+    protocol,
+    rememberKeys: options.rememberKeys,
+    ...options.setOn !== "sworm" && ofTypeOrSworm,
+    ...optionsOn(undefined)
+  })
+  const view = View.of(Actor, "view", State, (state) => state)
+  const entries = storesEachTurn(program) ? Collection.of(Actor, "entries", Schema.Int, { keys: "integer" }) : undefined
+  const index = options.index || release.includes("deployIndex")
+    ? Index.of(Actor, "index", ({ life, marks }) => [life, marks.length, marks.at(-1) ?? 0] as const)
+    : undefined
+
+  class Actors extends Sworm.Service<Actors>()("Actors", {
+    processes: [Actor],
+    durable,
+    names: durable ? "durable" : undefined,
+    key: Schema.String,
+    metadata: Schema.UndefinedOr(Schema.Int),
+    placement: options.placement && PLACEMENTS[options.placement],
+    redistribution: options.redistribution,
+    maxChildren: options.maxChildren,
+    maxResident: options.maxResident,
+    ...options.setOn === "sworm" && ofTypeOrSworm,
+    ...optionsOn("sworm")
+  }) {}
+
+  const Sender = Sends.from(Actor, operationsOf(program).some(({ kind }) => kind === "send") ? [Actor] : [])
+  const registrationOf = (name: string) => ({
+    ...optionsOn("registration"),
+    lease: leaseOf(program, name),
+    metadata: 0
+  })
+  return { Actor, Actors, Sender, entries, index, registrationOf, version, view }
+}
+
+export type Declarations = ReturnType<typeof declare>
+export type ActorsClient = Declarations["Actors"]["Service"]
+export type ActorSelf = Sworm.SelfOf<Declarations["Sender"]>
+
+export const JOBS: ReadonlyArray<string> = ["backup", "report", "cleanup"]
+
+/**
+ * Cron jobs as the manual's recipe makes them: each node registers the jobs when it starts, and `init` sets the schedule. The first
+ * schedule is never due during a program, and the deployed one is due every minute.
+ */
+export const layerCronJobs = (
+  release: Release,
+  onRun: (name: string) => void
+): Layer.Layer<never, never, Sworm.Backend> => {
+  const schedule = Cron.parseUnsafe(release.includes("deploySchedule") ? "* * * * *" : "0 0 29 2 *")
+  const Job = Process.make("Job", { protocol: [Rpc.make("Run")], idleTimeout: 100 })
+  class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable: true }) {}
+  const JobLayer = Jobs.toLayer(Job, {
+    init: ({ timers }) => timers.cron!("Run", schedule),
+    handlers: { Run: (_, { name }) => Effect.sync(() => onRun(name)) }
+  })
+  const register = Effect.retry(
+    Jobs.use((jobs) => Effect.forEach(JOBS, (name) => jobs.whereisOrRegister(name, Job, {}))),
+    Schedule.spaced(1000)
+  )
+  return Layer.effectDiscard(Effect.forkScoped(register)).pipe(Layer.provide(Jobs.layer), Layer.provide(JobLayer))
+}

@@ -1,0 +1,354 @@
+/**
+ * Makes a program from a seed. Each seed enables a random subset of the operations and options, so that rare combinations are
+ * frequent within some seeds (Groce et al., "Swarm Testing", 2012). Faults are operations, too, so they strike inside handlers.
+ */
+import { Effect, Random } from "effect"
+import type { Process } from "@sworm/sworm"
+import * as P from "./program.ts"
+
+type Kinds = ReadonlyArray<P.OperationKind>
+
+// An operation that is listed several times is chosen more often.
+const FLOW: Kinds = ["sleep", "sleep", "sleep", "timeout", "race", "both", "ensuring", "uninterruptible"]
+const REQUESTS: Kinds = [...P.MESSAGES, "call", "call", "stream", "query", "unregister"]
+const TIMERS: Kinds = [...P.TIMER_CHANGES, "after"]
+const IN_PROCESS: Kinds = ["mark", "mark", "mark", "fork", "stop", ...P.ENTRY_READS, ...TIMERS, ...FLOW, ...REQUESTS]
+const IN_TURN: Kinds = [
+  ...IN_PROCESS,
+  ...P.NAMING,
+  ...P.ENTRY_WRITES,
+  ...P.MARKS,
+  "put",
+  "send",
+  "send",
+  "fork",
+  "fail",
+  "die",
+  "interrupt"
+]
+
+/** The operations that each place may use. */
+const PLACES = {
+  client: [
+    ...REQUESTS,
+    ...P.NAMING,
+    ...P.OBSERVERS,
+    "call",
+    "call",
+    "call",
+    "call",
+    "adopt",
+    "adopt",
+    "sleep",
+    "sleep",
+    "timeout",
+    "both"
+  ],
+  turn: IN_TURN,
+  stream: [...IN_TURN, "emit", "emit", "emit", "emit", "commit"],
+  read: ["mark", "fail", "die", "stop", ...P.ENTRY_READS, ...P.ENTRY_READS, ...TIMERS, ...FLOW, ...REQUESTS],
+  middleware: ["sleep", "die", "call", "cast", "join"],
+  acquire: ["sleep", "cast", "join", "publish", ...TIMERS],
+  init: ["sleep", "cast", "join", "setMetadata", "publish", ...TIMERS],
+  run: [...IN_PROCESS, ...P.NAMING, "commit", "commit", "die"],
+  stop: ["mark", "mark", "sleep", "cast", "publish", "call", "join", ...TIMERS]
+} satisfies Record<string, Kinds>
+
+type Place = keyof typeof PLACES
+
+const ALWAYS: Kinds = ["call", "mark", "emit"]
+const NEED_STORED_TURNS: Kinds = [...P.ENTRY_WRITES, ...P.ENTRY_READS, "send", "query", "commit"]
+/** These hide what a process has done before, so fewer seeds have them. */
+const ENDS: Kinds = ["stop", "unregister"]
+
+const STOP_REASONS: ReadonlyArray<Process.StopReason> = [
+  "Moved",
+  "Unregistered",
+  "Crashed",
+  "Ended",
+  "Shutdown",
+  "Superseded",
+  "Idle",
+  "Followed"
+]
+
+const SETUPS = [
+  ...Array(5).fill({ backend: "alone", durable: true }),
+  ...Array(5).fill({ backend: "strict", durable: true }),
+  ...Array(2).fill({ backend: "gossip", durable: true }),
+  ...Array(2).fill({ backend: "strict", durable: false }),
+  ...Array(3).fill({ backend: "gossip", durable: false })
+] as ReadonlyArray<Pick<P.Program, "backend" | "durable">>
+
+/** For each option, the share of seeds that set it, and its values. */
+const OPTIONS: { readonly [Name in keyof P.Options]-?: readonly [number, ...Array<P.Options[Name]>] } = {
+  restart: [0.15, "permanent", "temporary"],
+  restartLimit: [0.2, { max: 0, within: 5000 }, { max: 1, within: 60_000 }],
+  startTimeout: [0.05, 1000],
+  mailboxCapacity: [0.05, 0, 2],
+  handoff: [0.1, false],
+  shutdownTimeout: [0.15, 50, "brutal", "infinite"],
+  idleTimeout: [0.9, 30, 1000, 8000, P.NEVER_MS, P.NEVER_MS],
+  setOn: [0.4, "sworm", "registration"],
+  backoff: [0.1, 200, 2000],
+  reentrant: [0.6, true],
+  rememberKeys: [0.1, 1000],
+  snapshot: [0.45, { every: "call", groupCommit: true }, { every: "call", groupCommit: true }, {
+    every: "call",
+    replicas: 1
+  }, { every: 500 }],
+  placement: [0.2, "quorum", "quorum", "keepMajority", "leastLoaded"],
+  redistribution: [0.05, "passive"],
+  maxChildren: [0.05, 3],
+  maxResident: [0.05, 1],
+  lease: [0.08, 2000, 10_000],
+  ensure: [0.5, true],
+  index: [0.3, true]
+}
+
+const MAX_DEPTH = 5
+
+class Dice {
+  readonly #random: Random.Random
+
+  constructor(seed: number) {
+    this.#random = Effect.runSync(Random.withSeed(Random.Random, seed))
+  }
+
+  chance(share: number): boolean {
+    return this.#random.nextDoubleUnsafe() < share
+  }
+
+  below(limit: number): number {
+    return Math.floor(this.#random.nextDoubleUnsafe() * limit)
+  }
+
+  pick<const A>(values: ReadonlyArray<A>): A {
+    return values[this.below(values.length)]!
+  }
+}
+
+type Setup = Omit<P.Program, "hooks" | "clients">
+
+const setupOf = (seed: number, dice: Dice): Setup => {
+  const { backend, durable } = dice.pick(SETUPS)
+  const chosen = Object.entries(OPTIONS).filter(([, [share]]) => dice.chance(share))
+  const { index, placement, ...others }: P.Options = Object.fromEntries(
+    chosen.map(([name, [, ...values]]) => [name, dice.pick<unknown>(values)])
+  )
+  const options = {
+    ...others,
+    ...index && P.storesEachTurn({ durable, options: others }) && { index },
+    ...placement && backend !== "alone" && { placement }
+  }
+  const nodes = backend === "alone" ? 1 : placement === undefined ? dice.pick([2, 2, 3]) : 3
+  // The names vary, so that their homes do.
+  const names = [..."pqrstuvwxyz"].slice(dice.below(9)).slice(0, dice.pick([1, 1, 2, 2, 3]))
+  return { seed, backend, durable, nodes, storeMs: dice.pick([2, 2, 20, 100]), names, options }
+}
+
+const faultsOf = (setup: Setup): ReadonlyArray<P.FaultKind> => {
+  const { backend, durable, options } = setup
+  const isCluster = backend !== "alone"
+  const when = (applies: boolean, ...kinds: ReadonlyArray<P.FaultKind>) => applies ? kinds : []
+  return [
+    ...when(true, "kill", "kill", "restartAll"),
+    ...when(
+      isCluster,
+      "move",
+      "move",
+      "addNode",
+      "addNode",
+      "restartNode",
+      "partition",
+      "offline",
+      "stall",
+      "deployVersion"
+    ),
+    ...when(isCluster && durable, "deploySchedule"),
+    ...when(isCluster && P.storesEachTurn(setup) && !options.index, "deployIndex"),
+    ...when(durable || backend === "strict", "databaseOutage"),
+    ...when(durable, "lostWrites")
+  ]
+}
+
+/** Writes the scripts of one program. */
+class ScriptWriter {
+  /** Every script so far, at any depth. */
+  readonly #scripts: Array<Array<P.Operation>> = []
+  readonly #dice: Dice
+  readonly #names: ReadonlyArray<string>
+  readonly #enabled: ReadonlySet<P.OperationKind>
+  readonly #durations: ReadonlyArray<number>
+  readonly #selfShare: number
+  readonly #timeoutShare: number
+  #budget = 0
+
+  constructor(setup: Setup, dice: Dice) {
+    const share = dice.pick([0.08, 0.15, 0.3, 0.5])
+    const shareOf = (kind: P.OperationKind): number =>
+      kind === "sleep" ? 0.7 : P.isOneOf(kind, P.CONTROL_FLOW) ? 0.35 : ENDS.includes(kind) ? share / 2 : share
+    const possible = [...new Set<P.OperationKind>(Object.values(PLACES).flat())]
+      .filter((kind) => P.storesEachTurn(setup) || !NEED_STORED_TURNS.includes(kind))
+    this.#dice = dice
+    this.#names = setup.names
+    this.#enabled = new Set([...ALWAYS, ...possible.filter((kind) => dice.chance(shareOf(kind)))])
+    this.#selfShare = dice.pick([0.1, 0.35, 0.7])
+    this.#timeoutShare = dice.pick([0, 0.25, 0.6])
+    this.#durations = dice.pick([[0, 1, 5, 20], [0, 5, 50, 300], [0, 10, 100, 1200], [5, 100, 1200, 6000]])
+  }
+
+  duration(): number {
+    return this.#dice.pick(this.#durations)
+  }
+
+  /** Writes a script of at most about `budget` operations, nested ones included. */
+  write(place: Place, budget: number): Array<P.Operation> {
+    this.#budget = budget
+    return this.#script(place, 0)
+  }
+
+  /** Inserts operations at a random position of a random script. */
+  insert(...operations: P.Script): void {
+    const script = this.#dice.pick(this.#scripts)
+    script.splice(this.#dice.below(script.length + 1), 0, ...operations)
+  }
+
+  #script(place: Place, depth: number): Array<P.Operation> {
+    const kinds = PLACES[place].filter((kind) => this.#enabled.has(kind)) as Kinds
+    const script: Array<P.Operation> = []
+    for (let left = this.#dice.below(5) + (depth > 2 ? 0 : 1); left > 0 && kinds.length > 0; left--) {
+      const hasRoom = this.#budget-- > 0 && depth < MAX_DEPTH
+      const kind = hasRoom ? this.#dice.pick(kinds) : kinds.includes("mark") ? "mark" : "sleep"
+      script.push({ kind, ...this.#argumentsOf(kind, place, (inner = place) => this.#script(inner, depth + 1)) })
+      if (this.#budget < 0) break
+    }
+    this.#scripts.push(script)
+    return script
+  }
+
+  #argumentsOf(kind: P.OperationKind, place: Place, nested: (place?: Place) => P.Script): Partial<P.Operation> {
+    const dice = this.#dice
+    const target = place !== "client" && dice.chance(this.#selfShare) ? "self" : dice.pick(this.#names)
+    const timeout = dice.chance(this.#timeoutShare) ? { ms: 1 + this.duration() } : {}
+    const key = dice.pick([0, 0, 1])
+    switch (kind) {
+      case "call":
+      case "uninterruptibleCall":
+        return { target, ...timeout, body: nested("turn") }
+      case "keyedCall":
+        return { target, key, ...timeout, body: nested("turn") }
+      case "guardedCall":
+        return { target, ...timeout, body: nested("turn"), also: nested("middleware") }
+      case "read":
+        return { target, ...timeout, body: nested("read") }
+      case "cast":
+        return { target, body: nested("turn") }
+      case "publish":
+        return { key, body: nested("turn") }
+      case "send":
+        return { target, ...dice.chance(0.4) && { variant: "start" }, body: nested("turn"), also: nested("turn") }
+      case "stream": {
+        const reader = { count: dice.pick([1, 2, 99, 99]), ms: dice.pick([0, this.duration()]) }
+        const finalizer = dice.chance(0.3) && { also: nested("stop") }
+        return { target, variant: dice.pick(["pull", "push"]), ...reader, body: nested("stream"), ...finalizer }
+      }
+      case "commit":
+        return { ...timeout, body: nested("turn") }
+      case "follow":
+        return { target, ms: 3000 + this.duration() }
+      case "monitor":
+        return { target: dice.pick([target, target, `${target}${key}`, P.ADOPTED]) }
+      case "adopt":
+        return { target: P.ADOPTED, ms: this.duration(), ...dice.chance(0.6) && { variant: "replace" } }
+      case "put":
+      case "remove":
+      case "get":
+        return { key: dice.pick(P.ENTRY_KEYS) }
+      case "removeRange":
+        return { key: dice.pick(P.ENTRY_KEYS), count: dice.pick([1, 2, 4]) }
+      case "after":
+      case "every":
+        // A process can sleep until a timer that is due in more than 30 seconds.
+        return {
+          key,
+          ms: (kind === "every" ? 10 : 0) + (dice.chance(0.1) ? 35_000 : this.duration()),
+          body: nested("turn")
+        }
+      case "cron":
+        return { key, ms: dice.pick([1000, 5000]), body: nested("turn") }
+      case "cancel":
+      case "putMeta":
+      case "link":
+        return { key }
+      case "join":
+      case "leave":
+      case "alias":
+      case "unalias":
+        return { target, key }
+      case "setMetadata":
+      case "unlink":
+      case "renew":
+      case "inspect":
+      case "unregister":
+        return { target }
+      case "sleep":
+        return { ms: this.duration() }
+      case "timeout":
+        return { ms: this.duration(), body: nested() }
+      case "race":
+      case "both":
+      case "ensuring":
+        return { body: nested(), also: nested() }
+      case "uninterruptible":
+        return { body: nested() }
+      case "fork":
+        return {
+          variant: dice.pick(["scoped", "scoped", "child", "detached"]),
+          body: nested(dice.pick([place, "run"]))
+        }
+      case "die":
+      case "interrupt":
+        return { count: dice.pick([1, 1, 2]) }
+      default:
+        return {}
+    }
+  }
+}
+
+export const generate = (seed: number): P.Program => {
+  const dice = new Dice(seed)
+  const setup = setupOf(seed, dice)
+  const writer = new ScriptWriter(setup, dice)
+  const hasService = dice.chance(0.2)
+  const hooks = (["acquire", "init", "run", "stop", "stop"] as const).flatMap((place): ReadonlyArray<P.Hook> => {
+    if (place === "run" && hasService) return [{ place, times: 1000, body: [{ kind: "poll" }] }]
+    if (!dice.chance(place === "init" || place === "run" ? 0.4 : 0.2)) return []
+    const reason = place === "stop" && dice.chance(0.5) && { reason: dice.pick(STOP_REASONS) }
+    return [{ place, ...reason, times: dice.pick([1, 2, 4]), body: writer.write(place, 8) }]
+  })
+  const clients = Array.from({ length: dice.pick([2, 3, 5, 8]) }, (): P.Client => ({
+    node: dice.below(setup.nodes),
+    atMs: dice.pick([0, writer.duration(), 3 * writer.duration(), 1500]),
+    body: writer.write("client", dice.pick([8, 15, 30]))
+  }))
+  const count = dice.pick(hasService ? [1, 2, 2, 2] : setup.backend === "alone" ? [0, 0, 0, 1, 2] : [0, 1, 1, 2, 2])
+  // An outside service matters only if it fails, so that is the first fault.
+  const ofService: ReadonlyArray<P.FaultKind> = setup.backend === "alone"
+    ? ["serviceOutage"]
+    : ["serviceOutage", "serviceOutage", "offline"]
+  const [first, second] = Array.from({ length: count }, (_, at): P.Operation => ({
+    kind: "fault",
+    target: dice.chance(0.7) ? "self" : dice.pick(setup.names),
+    ms: dice.pick([0, 0, 1, 3, writer.duration()]),
+    fault: {
+      kind: dice.pick(hasService && at === 0 ? ofService : faultsOf(setup)),
+      forMs: dice.pick([500, 3000, 15_000, 40_000])
+    }
+  }))
+  if (first !== undefined && second !== undefined && dice.chance(0.5)) {
+    // The second fault strikes in the middle of the first one.
+    writer.insert(first, { ...second, ms: first.ms! + first.fault!.forMs / 2 })
+  } else for (const fault of [first, second]) if (fault !== undefined) writer.insert(fault)
+  return { ...setup, hooks, clients }
+}

@@ -1,0 +1,221 @@
+/** Everything that the code of a program has done and seen, on all nodes. One counter of ticks orders all of it. */
+import { Cause, type Exit } from "effect"
+import { type Process, type Registry, type Supervisor, SwormError } from "@sworm/sworm"
+import { type FaultKind, isOneOf, type Operation, type Program } from "./program.ts"
+
+export const TURNS = ["call", "cast", "timer", "send", "returned", "commit"] as const
+
+export type RunPlace =
+  | typeof TURNS[number]
+  | "read"
+  | "stream"
+  | "middleware"
+  | "acquire"
+  | "init"
+  | "run"
+  | "stop"
+  | "client"
+
+export interface Span {
+  /** The tick at which it began, which also identifies it. */
+  readonly id: number
+  /** The tick at which it ended, or `Infinity`. */
+  end: number
+  readonly startMs: number
+  endMs: number
+  /** `"failed"` is the program's declared error, and `"error"` any error of Sworm. */
+  outcome: "open" | "ok" | "failed" | "error" | "died" | "interrupted" | "killed"
+  /** The reason of a `CallError`, or the tag of another error of Sworm. */
+  error?: string
+  detail?: string
+}
+
+export interface ActorState {
+  /** The id of the run of `init` that made this state from the args. */
+  readonly life: number
+  /** The ids of the steps that have changed this state. */
+  readonly marks: ReadonlyArray<number>
+  /** The version of the state, which each migration raises. */
+  readonly version: number
+}
+
+/** A state as a response, an element or a view has shown it. `by` is the run or the step that has produced it. */
+export interface Shown extends ActorState {
+  readonly by: number
+}
+
+/** One execution of a handler, a stream, a hook or a client. */
+export interface Run extends Span {
+  readonly place: RunPlace
+  readonly name: string
+  readonly node: string
+  /** The state at its beginning. */
+  readonly state: ActorState
+  /** The step that has sent its message or set its timer. */
+  readonly cause: Step | undefined
+  /** The reason that a `stop` hook or a returned send was given. */
+  readonly reason: Process.StopReason | string | undefined
+  readonly steps: Array<Step>
+}
+
+/** One execution of an operation. */
+export interface Step extends Span {
+  readonly operation: Operation
+  readonly run: Run
+  /** The name that it concerns. */
+  readonly target: string
+  /** Whether no turn or stream owns it, as in `run`, or in a fork that has outlived its handler. */
+  readonly isLoose: boolean
+  readonly isFinalizer: boolean
+  /** The runs that it has caused. */
+  readonly runs: Array<Run>
+  /** The states that it has received, each with the tick of its arrival. */
+  readonly received: Array<Shown & { readonly tick: number }>
+  /** The entries that a read of the collection has found. */
+  entries?: ReadonlyMap<number, number>
+  /** The result of a `count`, or the number of processes to which a cast was sent. */
+  count?: number
+  indexed?: ReadonlyArray<
+    { readonly name: string; readonly key: readonly [life: number, marks: number, lastMark: number] }
+  >
+  monitored?: Array<Registry.MonitorEvent & { readonly tick: number }>
+  /** The node of each name, according to the events of a watch. */
+  watched?: Map<string, string>
+}
+
+export interface Fault {
+  readonly kind: FaultKind
+  readonly node: string
+  readonly startMs: number
+  endMs: number
+}
+
+/** An event of the supervisor, or a warning in the log. */
+export interface Report {
+  readonly atMs: number
+  readonly node: string
+  readonly tag: Supervisor.SupervisorEvent["_tag"] | "Warning"
+  /** The name in an event. */
+  readonly name?: string | undefined
+  readonly text: string
+}
+
+/** The conditions that `play.ts` waits for once the faults have stopped. */
+export type Expectation =
+  | "quiet"
+  | "shutdown"
+  | "response"
+  | "sleep"
+  | "balance"
+  | "agreement"
+  | "watch"
+  | "expiry"
+  | "schedule"
+  | "cleanup"
+
+export class History {
+  readonly program: Program
+  readonly runs: Array<Run> = []
+  readonly steps = new Map<number, Step>()
+  readonly faults: Array<Fault> = []
+  readonly reports: Array<Report> = []
+  readonly expectations: Array<{ readonly kind: Expectation; readonly problem: string | undefined }> = []
+  /** The entries of all names after the last calls. */
+  finalEntries: ReadonlyArray<Omit<Registry.DurableEntry, "isAsleep">> = []
+  /** The tick from which on hooks do nothing, no fault strikes, and only the final checks send messages. */
+  calmTick = Infinity
+  /** When code of the program last began or ended. */
+  activeMs = 0
+  ticks = 0
+  readonly #nowMs: () => number
+
+  constructor(program: Program, nowMs: () => number) {
+    this.program = program
+    this.#nowMs = nowMs
+  }
+
+  get isCalm(): boolean {
+    return this.calmTick < Infinity
+  }
+
+  #span(): Span {
+    this.activeMs = this.#nowMs()
+    return { id: ++this.ticks, end: Infinity, startMs: this.activeMs, endMs: Infinity, outcome: "open" }
+  }
+
+  beginRun(given: Pick<Run, "place" | "name" | "node" | "state"> & Partial<Pick<Run, "cause" | "reason">>): Run {
+    const state = { ...given.state, marks: [...given.state.marks] }
+    const run: Run = { ...this.#span(), cause: undefined, reason: undefined, ...given, state, steps: [] }
+    this.runs.push(run)
+    run.cause?.runs.push(run)
+    return run
+  }
+
+  beginStep(operation: Operation, run: Run, isFinalizer: boolean): Step {
+    const isLoose = run.outcome !== "open" || !(isTurn(run) || run.place === "stream")
+    const target = operation.target === undefined || operation.target === "self" ? run.name : operation.target
+    const step: Step = { ...this.#span(), operation, run, target, isLoose, isFinalizer, runs: [], received: [] }
+    this.steps.set(step.id, step)
+    run.steps.push(step)
+    return step
+  }
+
+  finish(span: Span, exit: Exit.Exit<unknown, unknown> | "killed"): void {
+    if (span.outcome !== "open") return
+    this.activeMs = this.#nowMs()
+    Object.assign(
+      span,
+      { end: ++this.ticks, endMs: this.activeMs },
+      exit === "killed" ? { outcome: exit } : outcomeOf(exit)
+    )
+  }
+
+  /** Ends the runs and steps of a node that has died. */
+  bury(node: string): void {
+    for (const run of this.runs.filter((one) => one.node === node)) {
+      for (const span of [...run.steps, run]) this.finish(span, "killed")
+    }
+  }
+
+  report(report: Omit<Report, "atMs">): void {
+    this.reports.push({ ...report, atMs: this.#nowMs() })
+  }
+}
+
+export const isTurn = ({ place }: Run): boolean => isOneOf(place, TURNS)
+
+const outcomeOf = (exit: Exit.Exit<unknown, unknown>): Pick<Span, "outcome" | "error" | "detail"> => {
+  if (exit._tag === "Success") return { outcome: "ok" }
+  const defects = exit.cause.reasons.filter(Cause.isDieReason).map(({ defect }) => String(defect))
+  if (defects.length > 0) return { outcome: "died", detail: defects.join("; ") }
+  if (!Cause.hasFails(exit.cause)) return { outcome: "interrupted" }
+  const error = Cause.squash(exit.cause) as { readonly _tag: string; readonly message: string }
+  if (error._tag === "Declined") return { outcome: "failed" }
+  return {
+    outcome: "error",
+    error: error instanceof SwormError.CallError ? error.reason : error._tag,
+    detail: error.message
+  }
+}
+
+export const describeSpan = (span: Run | Step): string => {
+  const what = "operation" in span
+    ? `${span.operation.kind}${span.operation.target ? ` ${span.target}` : ""} in ${span.run.place} #${span.run.id}`
+    : `${span.place} ${span.reason ?? ""} of ${span.name} on ${span.node}, life ${span.state.life}` +
+      (span.cause ? `, by #${span.cause.id}` : "")
+  return `#${span.id} ${what.replace("  ", " ")}: ${span.detail ?? span.outcome}`
+}
+
+/** The history as lines of text, in the order of time. */
+export const traceOf = ({ faults, reports, runs, steps }: History): ReadonlyArray<string> => {
+  const spans = [...runs, ...steps.values()].sort((a, b) => a.id - b.id)
+    .filter((span) => !("operation" in span && span.operation.kind === "return"))
+  const until = (ms: number): string => `, until ${ms.toFixed()}`
+  return [
+    ...spans.map((span) =>
+      [span.startMs, describeSpan(span) + (span.endMs > span.startMs ? until(span.endMs) : "")] as const
+    ),
+    ...faults.map(({ endMs, kind, node, startMs }) => [startMs, `FAULT ${kind} of ${node}${until(endMs)}`] as const),
+    ...reports.map(({ atMs, name = "", node, tag, text }) => [atMs, `${node}: ${tag} ${name} ${text}`] as const)
+  ].sort(([a], [b]) => a - b).map(([ms, text]) => `${ms.toFixed()} ${text}`)
+}

@@ -1,0 +1,308 @@
+/** Executes the operations of a program on one node, through the public API, and records each in the history. */
+import { type Context, Cron, Effect, Exit, Option, Ref, Scope, Stream } from "effect"
+import { Index, Process } from "@sworm/sworm"
+import { type ActorsClient, type ActorSelf, type Declarations, Declined } from "./declarations.ts"
+import { type History, isTurn, type Run, type Shown, type Step } from "./history.ts"
+import { inspect, monitor, watch } from "./observers.ts"
+import { CALL_TIMEOUT_MS, CONTROL_FLOW, ENTRY_KEYS, isOneOf, type Operation, type Script } from "./program.ts"
+
+export const ON_PURPOSE = "on purpose"
+const POLL_MS = 1000
+
+/** The world around the nodes. */
+export interface Environment {
+  readonly history: History
+  /** Counts the calls with these arguments, over all nodes, beginning at 1. */
+  count(subject: object, name: string): number
+  reachesService(node: string): boolean
+  inflict(step: Step): void
+}
+
+/** The code in which an operation runs. The generator gives each place only the operations for which it has the means. */
+export interface Frame {
+  readonly run: Run
+  readonly self?: ActorSelf
+  readonly timers?: ActorSelf["timers"]
+  readonly emit?: (shown: Shown) => Effect.Effect<unknown>
+  readonly isFinalizer?: boolean
+}
+
+/** Finds a service that is there although the type of the running hook doesn't say so. */
+const ambient = <I, S>(key: Context.Key<I, S>): Effect.Effect<S> =>
+  Effect.map(Effect.serviceOption(key), Option.getOrThrow)
+
+/** The state that code shows to its caller. A read shows the state that it began with, since its changes are dropped. */
+export const shownBy = ({ run, self }: Frame): Shown => {
+  const state = self === undefined || run.place === "read" ? run.state : Ref.getUnsafe(self.state)
+  return { ...state, marks: [...state.marks], by: run.id }
+}
+
+export class Interpreter {
+  readonly node: string
+  readonly declarations: Declarations
+  readonly environment: Environment
+  readonly client: Effect.Effect<ActorsClient>
+  readonly #history: History
+
+  constructor(node: string, declarations: Declarations, environment: Environment) {
+    this.node = node
+    this.declarations = declarations
+    this.environment = environment
+    this.client = ambient(declarations.Actors)
+    this.#history = environment.history
+  }
+
+  /** Begins a run of code that has `self`. */
+  enter(place: Run["place"], self: ActorSelf, origin: Partial<Pick<Run, "cause" | "reason">> = {}): Frame {
+    const run = this.#history.beginRun({
+      place,
+      name: self.name,
+      node: this.node,
+      state: Ref.getUnsafe(self.state),
+      ...origin
+    })
+    return { run, self, timers: self.timers }
+  }
+
+  /** Begins a run of code that has no state. */
+  enterOutside(place: "client" | "middleware", name: string, cause?: Step): Frame {
+    const state = { life: 0, marks: [], version: this.declarations.version }
+    return { run: this.#history.beginRun({ place, name, node: this.node, state, cause }) }
+  }
+
+  /** Executes a whole run, and returns the state that it shows. */
+  execute(enter: () => Frame, script: Script | undefined): Effect.Effect<Shown, Declined> {
+    return Effect.suspend(() => {
+      const frame = enter()
+      return Effect.onExit(
+        Effect.map(this.script(script, frame), () => shownBy(frame)),
+        (exit) => this.leave(frame, exit)
+      )
+    })
+  }
+
+  leave({ run }: Frame, exit: Exit.Exit<unknown, unknown>): Effect.Effect<void> {
+    return Effect.sync(() => {
+      if (isTurn(run)) this.#history.finish(this.#history.beginStep({ kind: "return" }, run, false), Exit.void)
+      this.#history.finish(run, exit)
+    })
+  }
+
+  script(script: Script | undefined, frame: Frame): Effect.Effect<void, Declined> {
+    return Effect.forEach(script ?? [], (operation) => this.step(operation, frame), { discard: true })
+  }
+
+  /** A script goes on after the error of a request. Only its own `fail` ends it with an error. */
+  step(operation: Operation, frame: Frame): Effect.Effect<void, Declined> {
+    return Effect.flatMap(this.client, (client) => {
+      const step = this.#history.beginStep(operation, frame.run, frame.isFinalizer === true)
+      const recorded = <E>(effect: Effect.Effect<unknown, E>) =>
+        Effect.asVoid(Effect.onExit(effect, (exit) => Effect.sync(() => this.#history.finish(step, exit))))
+      if (isOneOf(operation.kind, [...CONTROL_FLOW, "fail"])) return recorded(this.#controlFlow(operation, frame))
+      const performed = this.#onOwnData(step, frame) ?? this.#message(step, frame, client) ??
+        this.#onRegistry(step, client) ??
+        this.#other(step, frame)
+      return Effect.ignore(recorded(performed))
+    })
+  }
+
+  #controlFlow(operation: Operation, frame: Frame): Effect.Effect<unknown, Declined> {
+    const [body, also] = [this.script(operation.body, frame), this.script(operation.also, frame)]
+    switch (operation.kind) {
+      case "timeout":
+        return Effect.timeoutOption(body, operation.ms!)
+      case "race":
+        return Effect.raceFirst(body, also)
+      case "both":
+        return Effect.all([body, also], { concurrency: 2 })
+      case "ensuring":
+        return Effect.ensuring(body, Effect.ignore(this.script(operation.also, { ...frame, isFinalizer: true })))
+      case "uninterruptible":
+        return Effect.uninterruptible(body)
+      case "fork":
+        if (operation.variant === "child") return Effect.forkChild(Effect.exit(body))
+        if (operation.variant === "detached") return Effect.forkDetach(Effect.exit(body))
+        return Effect.flatMap(ambient(Scope.Scope), (scope) => Effect.forkIn(Effect.exit(body), scope))
+      default:
+        // The handler `returned` can't declare an error.
+        return frame.run.place === "returned" ? Effect.void : Effect.fail(new Declined({ shown: shownBy(frame) }))
+    }
+  }
+
+  /** Operations on the state, the collection and the timers. */
+  #onOwnData(step: Step, frame: Frame): Effect.Effect<unknown> | undefined {
+    const { id, operation: { count = 1, key = 0, kind, ms = 0 } } = step
+    const [self, timers, entries] = [frame.self!, frame.timers!, this.declarations.entries!]
+    const timer = [{ step: id }, { id: `timer${key}` }] as const
+    const mark = () => Ref.update(self.state, (state) => ({ ...state, marks: [...state.marks, id] }))
+    switch (kind) {
+      case "mark":
+        return mark()
+      case "mutate":
+        // The manual allows changes in place only within turns.
+        if (step.isLoose || !isTurn(step.run)) return mark()
+        return Effect.map(Ref.get(self.state), ({ marks }) => (marks as Array<number>).push(id))
+      case "put":
+        return entries.set(self, key, id)
+      case "remove":
+        return entries.remove(self, key)
+      case "removeRange":
+        return entries.removeRange(self, { after: key - 1, before: key + count })
+      case "clear":
+        return entries.clear(self)
+      case "list":
+        return Effect.map(
+          entries.list(self, id % 2 === 0 ? {} : { reverse: true, after: -1, before: ENTRY_KEYS.length }),
+          (page) => step.entries = new Map(page.entries.map((one) => [one.key, one.value]))
+        )
+      case "get":
+        return Effect.map(
+          entries.get(self, key),
+          (found) => step.entries = new Map(Option.toArray(found).map((value) => [key, value]))
+        )
+      case "count":
+        return Effect.map(entries.count(self), (found) => step.count = found)
+      case "after":
+        return timers.after("timer", ms, ...timer)
+      case "every":
+        return timers.every("timer", ms, ...timer)
+      case "cron":
+        return timers.cron!("timer", Cron.parseUnsafe(`*/${ms / 1000} * * * * *`), ...timer)
+      case "cancel":
+        return timers.cancel(`timer${key}`)
+      case "stop":
+        return self.stop
+      default:
+        return undefined
+    }
+  }
+
+  #message(step: Step, { self }: Frame, client: ActorsClient): Effect.Effect<unknown, unknown> | undefined {
+    const { operation: { body, count, key = 0, kind, ms, variant }, target } = step
+    const { Actor, registrationOf, view } = this.declarations
+    const history = this.#history
+    const payload = { step: step.id }
+    const callee = (timeout?: number) => {
+      // The final checks register the names that have ended, without a lease that could end them again.
+      if (history.isCalm) return client.ensure(Actor, target, {})
+      return history.program.options.ensure
+        ? client.ensure(Actor, target, {}, { ...registrationOf(target), timeout })
+        : client.client(Actor, target, { timeout, clientMiddleware: false })
+    }
+    const receive = (shown: Shown) =>
+      Effect.sync(() => step.received.push({ ...shown, marks: [...shown.marks], tick: ++history.ticks }))
+    const received = (call: Effect.Effect<Shown, unknown>) =>
+      Effect.tapError(
+        Effect.tap(call, receive),
+        (error) => error instanceof Declined ? receive(error.shown) : Effect.void
+      )
+    switch (kind) {
+      case "call":
+      case "uninterruptibleCall":
+      case "guardedCall":
+      case "read":
+        return received(callee(ms)[kind](payload))
+      case "keyedCall":
+        return received(callee(ms).keyedCall({ ...payload, key }))
+      case "commit":
+        return received(
+          Process.commit(self!, this.execute(() => this.enter("commit", self!, { cause: step }), body), { timeout: ms })
+        )
+      case "cast":
+        return Effect.map(client.cast(Actor, target, "cast", payload), (isSent) => step.count = Number(isSent))
+      case "publish":
+        return client.publish(Actor, `group${key}`, "cast", payload)
+      case "send":
+        return self!.send(Actor, target, "send", payload, variant === "start" ? { start: {} } : {})
+      case "stream":
+        return Stream.runForEach(
+          Stream.take<Shown, unknown, never>(callee().stream(payload), count!),
+          (shown) => Effect.andThen(receive(shown), ms ? Effect.sleep(ms) : Effect.void)
+        )
+      case "follow":
+        return Stream.runForEach(
+          Stream.interruptWhen(
+            client.follow(view, target, { atMost: 50, timeout: CALL_TIMEOUT_MS }),
+            Effect.sleep(ms!)
+          ),
+          (state) => receive({ ...state, by: 0 })
+        )
+      default:
+        return undefined
+    }
+  }
+
+  #onRegistry(step: Step, client: ActorsClient): Effect.Effect<unknown, unknown> | undefined {
+    const { id, operation: { key, kind, ms, variant }, target } = step
+    const { Actors, index } = this.declarations
+    switch (kind) {
+      case "join":
+      case "leave":
+        return client[kind](`group${key}`, target)
+      case "alias":
+        return client.alias(`${target}${key}`, target)
+      case "unalias":
+        return client.unregister(`${target}${key}`)
+      case "setMetadata":
+        return client.setMetadata(target, id)
+      case "putMeta":
+        return client.putMeta(`meta${key}`, id)
+      case "link": {
+        const { names } = this.#history.program
+        return names.length < 2
+          ? Effect.void
+          : client.link({ strategy: key === 0 ? "one_for_all" : "rest_for_one", names })
+      }
+      case "unlink":
+      case "renew":
+      case "unregister":
+        return client[kind](target)
+      case "adopt":
+        return this.#adopt(step, client.adopt(target, { replace: variant === "replace", onLost: Effect.void }), ms!)
+      case "query":
+        if (index === undefined) return Effect.void
+        return Stream.runCollect(Index.find(Actors, index)).pipe(
+          Effect.map((found) => step.indexed = found),
+          Effect.provideService(Actors, client)
+        )
+      case "monitor":
+        return monitor(this.#history, step, client)
+      case "watch":
+        return watch(step, client)
+      case "inspect":
+        return inspect(client, target)
+      default:
+        return undefined
+    }
+  }
+
+  /** Holds an adopted name for a while. That time is recorded as a run which the step has caused. */
+  #adopt(step: Step, adopt: Effect.Effect<unknown, unknown, Scope.Scope>, ms: number): Effect.Effect<unknown, unknown> {
+    const hold = this.execute(() => this.enterOutside("client", step.target, step), [{ kind: "sleep", ms }])
+    return Effect.scoped(Effect.andThen(adopt, hold))
+  }
+
+  #other(step: Step, frame: Frame): Effect.Effect<unknown> {
+    const { operation, run } = step
+    const { environment } = this
+    const strikes = (): boolean => environment.count(operation, run.name) <= operation.count!
+    switch (operation.kind) {
+      case "sleep":
+        return Effect.sleep(operation.ms!)
+      case "emit":
+        return frame.emit?.({ ...shownBy(frame), by: step.id }) ?? Effect.void
+      case "die":
+        return strikes() ? Effect.die(ON_PURPOSE) : Effect.void
+      case "interrupt":
+        return strikes() ? Effect.interrupt : Effect.void
+      case "poll":
+        return Effect.forever(
+          Effect.suspend(() => environment.reachesService(this.node) ? Effect.sleep(POLL_MS) : Effect.die(ON_PURPOSE))
+        )
+      case "fault":
+        return Effect.sync(() => environment.inflict(step))
+      default:
+        throw new Error(`The interpreter lacks the operation "${operation.kind}"`)
+    }
+  }
+}

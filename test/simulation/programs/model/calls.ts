@@ -1,0 +1,276 @@
+/** The rules for calls, casts and streams, and for the errors and durations of all requests. */
+import { isTurn, type Run, type Step } from "../history.ts"
+import { ON_PURPOSE } from "../interpreter.ts"
+import * as P from "../program.ts"
+import type { Facts } from "./facts.ts"
+import { is, isComplete, ISOLATING, overlap, ROUGH, STOPPING } from "./terms.ts"
+import { each, type Rule } from "./rule.ts"
+
+const NOT_EXECUTED = ["NotRegistered", "Stopped", "MailboxFull", "Reentrant"]
+const REQUESTS = [...P.CALLS, "stream", "commit"] as const
+/** Requests that wait for no handler. */
+const QUICK = [
+  ...P.ENTRY_WRITES,
+  ...P.ENTRY_READS,
+  ...P.TIMER_CHANGES,
+  ...P.NAMING,
+  "send",
+  "stop",
+  "query",
+  "cast",
+  "publish",
+  "inspect"
+] as const
+const STALL_MS = 4000
+
+const UNREACHED = ["Timeout", "OutcomeUnknown", "Unavailable", "IndexUnavailable"]
+
+/** The errors that a fault can cause in a request. */
+const errorsOf = (kind: P.FaultKind, request: Step, isOnItsNode: boolean): ReadonlyArray<string> => {
+  // A stream or a commit belongs to one instance.
+  const ofMove = is(request, "stream", "commit") ? ["Stopped", "OutcomeUnknown"] : []
+  if (ROUGH.includes(kind) || kind === "restartAll") return [...UNREACHED, "Stopped"]
+  if (STOPPING.includes(kind)) return isOnItsNode ? [...UNREACHED, "Stopped"] : [...ofMove, "IndexUnavailable"]
+  return kind === "serviceOutage" ? [] : ofMove
+}
+
+/** A turn ends only after its forks, which may resist their interruption. */
+const withResistingForks = (run: Run): Run => {
+  const last = run.steps.findLast((step) => (step.isFinalizer || is(step, "uninterruptible")) && step.end > run.end)
+  return last === undefined ? run : { ...run, end: last.end, endMs: last.endMs }
+}
+
+/** The code that has kept the target of a request busy. */
+const occupantsOf = ({ runs }: Facts, request: Step): ReadonlyArray<Run> =>
+  runs.map(withResistingForks).filter((run) =>
+    run.name === request.target && run.place !== "client" && overlap(run, request) &&
+    (run.place !== "run" || run.steps.some((step) => step.isFinalizer || is(step, "uninterruptible")))
+  )
+
+const busyMs = (runs: ReadonlyArray<Run>): number => runs.reduce((sum, { endMs, startMs }) => sum + endMs - startMs, 0)
+
+/** Whether the target of a request is ending, and waits for the delivery of a send to a receiver that is busy. */
+const waitsForLastSend = (facts: Facts, { end, target }: Step): boolean =>
+  facts.mayEnd(target, end) &&
+  facts.steps("send").some((send) => send.run.name === target && busyMs(occupantsOf(facts, { ...send, end })) > 3000)
+
+/** Whether the program itself has caused the error of a request. */
+const isOwnError = (facts: Facts, request: Step): boolean => {
+  const { detail = "", end, error, operation, run, runs, target } = request
+  const { backoff, mailboxCapacity, restart, startTimeout } = facts.program.options
+  const occupants = occupantsOf(facts, request)
+  const hasCrashed = facts.crashesOf(target, end).length > 0 || runs.some((one) => !isComplete(one))
+  const mayEnd = facts.mayEnd(target, end) || (restart === "permanent" && facts.isLinked(end))
+  const isImpatient = !is(request, "stream") && (operation.ms ?? Infinity) < 7000
+  const isSlow = isImpatient || busyMs(occupants) > 3000 || (backoff !== undefined && (hasCrashed || mayEnd))
+  // These belong to one instance, and end when it stops, or when another turn is rolled back with their changes.
+  const isCutOff = is(request, "stream", "commit") &&
+    (request.isLoose && is(request, "commit") || occupants.some(({ outcome }) => outcome !== "ok"))
+  // "A handler must not wait for a stream that changes its process, since the stream waits for its end."
+  const waitsForOwnStream = detail.includes("not stored within") && busyMs(occupants.filter(isTurn)) > 25_000
+  switch (error) {
+    case "NotRegistered":
+      return mayEnd || facts.isUnborn(target, request)
+    case "Unregistered":
+      return mayEnd
+    case "Reentrant":
+      return run.place !== "client"
+    case "MailboxFull":
+      return mailboxCapacity !== undefined || isSlow
+    case "StartFailed":
+      return hasCrashed || mayEnd || startTimeout !== undefined
+    case "Crashed":
+      // The restart limit also counts the normal ends of a permanent process.
+      return hasCrashed || (restart === "permanent" && mayEnd)
+    case "Stopped":
+      return mayEnd || hasCrashed || isCutOff
+    case "Timeout":
+    case "Unavailable":
+      return isSlow || hasCrashed || waitsForLastSend(facts, request)
+    case "OutcomeUnknown":
+      return facts.dropsOnMove || mayEnd || hasCrashed || isCutOff ||
+        (isSlow && (is(request, "commit") || facts.isNear(request, STOPPING))) || detail.includes("in place") ||
+        waitsForOwnStream
+    default:
+      return false
+  }
+}
+
+const isDisturbed = (facts: Facts, span: Step | Run): boolean => facts.isNear(span, [...ROUGH, ...STOPPING])
+
+/** A change of another name waits for the start of that process. So two hooks can wait for each other until they time out. */
+const waitsByChoice = (step: Step): boolean =>
+  is(step, "sleep", "call") || (is(step, ...P.NAMING) && step.target !== step.run.name)
+
+/** Whether a process starts or stops slowly by its own sleeps and requests, so that changes of its name have to wait. */
+const meetsSlowHook = ({ runs }: Facts, step: Step): boolean =>
+  busyMs(runs.filter((run) =>
+    P.isOneOf(run.place, ["acquire", "init", "stop"]) && overlap(run, step) &&
+    run.steps.some((one) => waitsByChoice(one) && one !== step && one.endMs - one.startMs > 1000)
+  )) > 1000
+
+/** "`init` and `stop` can't change their own registration." */
+const changesOwnNameInStop = (step: Step): boolean =>
+  step.run.place === "stop" && is(step, ...P.NAMING) && step.target === step.run.name
+
+const isAnnouncement = (step: Step): boolean =>
+  is(step, "cast", "publish") && P.isOneOf(step.run.place, ["acquire", "init", "stop"])
+
+const stalls = (step: Step, facts: Facts): boolean =>
+  step.endMs - step.startMs > STALL_MS && step.outcome !== "killed" && !isDisturbed(facts, step) &&
+  !meetsSlowHook(facts, step) && !changesOwnNameInStop(step) &&
+  // The changes of a stream wait for the handler that is running.
+  !(step.run.place === "stream" && busyMs(occupantsOf(facts, step).filter(isTurn)) > 3000)
+
+export const callRules: ReadonlyArray<Rule> = [{
+  id: "call-twice",
+  cites: ["guarantees", "A call takes effect at most once, also across moves."],
+  needs: "intact database",
+  check: each(["call", "uninterruptibleCall", "guardedCall", "keyedCall", "cast", "commit"], (call, facts) => {
+    const turns = call.runs.filter(isTurn)
+    if (turns.length > 1 && !facts.isNear(call, ROUGH)) return "its handler has run twice without a fault"
+    return P.storesEachTurn(facts.program) && turns.filter((turn) => facts.fates.hasEffect(turn)).length > 1 &&
+      "it has taken effect twice"
+  })
+}, {
+  id: "executed-anyway",
+  cites: ["guarantees", "If the error says not executed, no late copy of the call is executed either"],
+  needs: "stored turns",
+  check: each(
+    REQUESTS,
+    ({ error = "", runs }, { fates }) =>
+      NOT_EXECUTED.includes(error) && runs.some((run) => fates.hasEffect(run)) && "it has taken effect"
+  )
+}, {
+  id: "key-twice",
+  cites: ["guarantees", "Of calls and casts with one key, one is executed, while the process remembers the key."],
+  needs: "stored turns",
+  *check({ fates, program, turns }) {
+    const keyed = turns.filter((turn) => is(turn.cause!, "keyedCall") && fates.ofTurn(turn))
+    for (const turn of keyed) {
+      const first = keyed.find(({ cause, id, startMs, state }) =>
+        id < turn.id && state.life === turn.state.life && cause!.operation.key === turn.cause!.operation.key &&
+        turn.startMs < startMs + (program.options.rememberKeys ?? 600_000) - 10
+      )
+      if (first !== undefined) yield { at: turn, text: `#${first.id} had the same key` }
+    }
+  }
+}, {
+  id: "cast-lost",
+  cites: ["guarantees", "A cast can be lost: if its connection breaks, its node dies, or the mailbox is full."],
+  needs: "intact database",
+  check: each(
+    ["cast"],
+    ({ count, runs, startMs, target }, facts) =>
+      count === 1 && runs.length === 0 && !facts.hasHad([...ROUGH, ...STOPPING]) &&
+      !facts.isReported(target, startMs, /^CastDropped/) &&
+      "it is lost without a report"
+  )
+}, {
+  id: "two-at-once",
+  cites: ["guarantees", "Only messages that read, and reentrant calls, skip the queue."],
+  needs: "intact database",
+  *check(facts) {
+    for (const turn of facts.turns.filter((one) => !facts.isNear(one, [...ISOLATING, "databaseOutage"]))) {
+      const other = facts.turns.find((one) =>
+        one.state.life === turn.state.life && one.id < turn.id && turn.id < one.end &&
+        !facts.nestedIn(one).includes(turn)
+      )
+      // A handler that resists its interruption may outlive its instance.
+      const isOfEarlierInstance = other &&
+        facts.runs.some(({ id, name, place }) =>
+          place === "init" && name === turn.name && other.id < id && id < turn.id
+        )
+      if (other !== undefined && !isOfEarlierInstance) yield { at: turn, text: `it has begun during #${other.id}` }
+    }
+  }
+}, {
+  id: "deadline",
+  cites: ["guarantees", "A call is answered, or fails with a typed error by its deadline."],
+  needs: "always",
+  check: each(P.CALLS, (call, facts) => {
+    const isLate = call.endMs - call.startMs > (call.operation.ms ?? P.CALL_TIMEOUT_MS) + 1000
+    // The timeout of `ensure` counts only after a registration.
+    const mayRegister = facts.program.options.ensure &&
+      (facts.isUnborn(call.target, call) || facts.mayEnd(call.target, call.end))
+    return isLate && !mayRegister && !facts.program.options.reentrant && !facts.isNear(call, ["stall"]) &&
+      "it has missed its deadline"
+  })
+}, {
+  id: "needless-error",
+  cites: ["internals/programs", "Each error has a cause in the program, or in a fault that can cause this error."],
+  needs: "intact database",
+  check: each([...REQUESTS, ...QUICK], (request, facts) => {
+    const { detail = "", error, run } = request
+    if (error === undefined) return false
+    const faults = facts.faultsNear(request)
+    const isLeaving = (kind: P.FaultKind, node: string): boolean =>
+      node === run.node || P.isOneOf(kind, P.DEPLOYS) || faults.length > 1
+    if (faults.some(({ kind, node }) => errorsOf(kind, request, isLeaving(kind, node)).includes(error))) return false
+    const isExplained = is(request, ...REQUESTS)
+      ? isOwnError(facts, request)
+      : !error.endsWith("Unavailable") || /being built|its own name in init/.test(detail) ||
+        meetsSlowHook(facts, request) || changesOwnNameInStop(request)
+    return !isExplained && `nothing explains ${error}`
+  })
+}, {
+  id: "needless-interruption",
+  cites: [
+    "internals/programs",
+    "Sworm interrupts a handler only if its caller has left or its process stops, and never interrupts a client."
+  ],
+  needs: "intact database",
+  *check(facts) {
+    for (const run of facts.runs.filter((one) => one.outcome === "interrupted" && !isDisturbed(facts, one))) {
+      if (run.place === "client" && run.cause === undefined) yield { at: run, text: "Sworm has interrupted the client" }
+      if (!isTurn(run)) continue
+      const { end, error, outcome } = run.cause!
+      const hasLeft = run.place === "commit" ||
+        (run.place === "call" && (end < run.end || error === "Timeout" || outcome === "interrupted"))
+      const hasCause = hasLeft || facts.isNearCrash(run) || facts.mayEnd(run.name, run.end) ||
+        run.steps.some((step) => is(step, "interrupt"))
+      if (!hasCause) yield { at: run, text: "nothing explains its interruption" }
+    }
+  }
+}, {
+  id: "hook-waits",
+  cites: [
+    "internals/programs",
+    "No cast or publish from init or a hook waits for its own process, or for another one that is starting."
+  ],
+  needs: "intact database",
+  check: each(
+    ["cast", "publish"],
+    (step, facts) => isAnnouncement(step) && stalls(step, facts) && "it has waited for seconds"
+  )
+}, {
+  id: "stall",
+  cites: [
+    "internals/programs",
+    "Every wait ends, and without a fault, a request that needs no handler takes no seconds."
+  ],
+  needs: "always",
+  *check(facts) {
+    const { calmTick } = facts.history
+    const hanging = facts.allSteps.findLast((step) => step.id < calmTick && step.end > calmTick && !is(step, "poll"))
+    if (hanging !== undefined) yield { at: hanging, text: "it never ends" }
+    for (const step of facts.steps(...QUICK)) {
+      if (!isAnnouncement(step) && stalls(step, facts)) yield { at: step, text: "it has waited for seconds" }
+    }
+  }
+}, {
+  id: "defect",
+  cites: ["guarantees", "refused: the operation fails, and the log says why."],
+  needs: "always",
+  *check(facts) {
+    const { allSteps, history } = facts
+    for (const step of allSteps.filter((one) => one.outcome === "died" && !is(one, ...P.CONTROL_FLOW))) {
+      const isRefused = (step.isLoose || step.end > step.run.end) && is(step, ...P.ENTRY_WRITES, "send", "commit")
+      const hasOutlivedInstance = is(step, ...P.ENTRY_READS) && facts.outlivesInstance(step)
+      if (!isRefused && !hasOutlivedInstance && !step.detail!.includes(ON_PURPOSE)) {
+        yield { at: step, text: "Sworm has thrown" }
+      }
+    }
+    for (const { text } of history.reports) if (/TypeError|RangeError|ReferenceError/.test(text)) yield { text }
+  }
+}]

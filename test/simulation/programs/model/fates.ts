@@ -1,0 +1,171 @@
+/**
+ * What the manual promises for each change of a process that stores each turn, and what has become of the change. All three
+ * verdicts are `true` for kept, `false` for not kept, and `undefined` if either is possible.
+ */
+import type { Run, Step } from "../history.ts"
+import * as P from "../program.ts"
+import type { Facts } from "./facts.ts"
+import { is, isComplete, ROUGH, STOPPING } from "./terms.ts"
+
+export type Verdict = boolean | undefined
+
+export const CHANGES: ReadonlyArray<P.OperationKind> = [
+  ...P.MARKS,
+  ...P.ENTRY_WRITES,
+  ...P.TIMER_CHANGES,
+  "send",
+  "stop",
+  "return"
+]
+
+const memoized = <A>(compute: (step: Step) => A): (step: Step) => A => {
+  const known = new Map<Step, A>()
+  return (step) => (known.has(step) ? known : known.set(step, compute(step))).get(step)!
+}
+
+export class Fates {
+  /** The marks that a response, a view or the index has shown. */
+  readonly shown: ReadonlySet<number>
+  readonly #facts: Facts
+  readonly #finalEntries: ReadonlySet<number>
+
+  constructor(facts: Facts) {
+    this.#facts = facts
+    this.shown = new Set([
+      ...[...facts.responses, ...facts.steps("follow")].flatMap(({ received }) =>
+        received.flatMap(({ marks }) => marks)
+      ),
+      ...facts.steps("query").flatMap(({ indexed = [] }) => indexed.map(({ key: [, , lastMark] }) => lastMark))
+    ])
+    const lists = facts.steps("list").filter(({ id }) => id > facts.history.calmTick)
+    this.#finalEntries = new Set(lists.flatMap(({ entries }) => [...entries?.values() ?? []]))
+  }
+
+  /** The tick at which a caller learned that a change is stored, or `Infinity`. */
+  readonly acknowledgedAt = memoized((change): number => {
+    const { run } = change
+    if (change.isLoose) return Infinity
+    if (run.place !== "stream") {
+      const later = this.#facts.nestedIn(run)
+        .filter(({ end, place, state }) =>
+          place === "call" && end > change.end && end < run.end && state.life === run.state.life
+        )
+      const ids = [run, ...later].map(({ id }) => id)
+      return Math.min(
+        ...this.#facts.responses.filter(({ received }) => ids.includes(received[0]!.by)).map(({ end }) => end)
+      )
+    }
+    const reader = run.cause!
+    const element = reader.received.find(({ by }) => by > change.end && this.#facts.history.steps.get(by)!.run === run)
+    const hasSeenEnd = reader.runs.at(-1) === run && reader.received.length < reader.operation.count! &&
+      isComplete(reader)
+    return element?.tick ?? (hasSeenEnd && !change.isFinalizer ? reader.end : Infinity)
+  })
+
+  /** What the rules of stored data, and the table "What is stored when", promise. */
+  readonly promise = memoized((change): Verdict => {
+    const [facts, { run }] = [this.#facts, change]
+    if (change.outcome !== "ok") return change.outcome === "died" ? false : undefined
+    if (this.acknowledgedAt(change) < Infinity) return true
+    if (change.isLoose) return this.#promiseOutsideTurns(change)
+    const isSafe = facts.survives(run) && !facts.isNear(run, ROUGH) && !facts.isNearCrash(run) &&
+      !this.#mayFailInPlace(run)
+    if (run.place === "stream") {
+      return (isSafe && run.outcome === "ok" && run.cause!.outcome === "ok" && !this.#isWarnedOf(change)) || undefined
+    }
+    if (run.outcome === "ok" || (run.outcome === "failed" && run.place !== "send")) return isSafe || undefined
+    const mayBeCommitted = facts.mayBeSplit(run) &&
+      run.steps.some(({ end, operation }) => operation.body !== undefined && end > change.id)
+    return run.outcome === "killed" || mayBeCommitted || this.cannotBeUndone(change) ? undefined : false
+  })
+
+  #promiseOutsideTurns(change: Step): Verdict {
+    const { run } = change
+    const isMark = is(change, ...P.MARKS)
+    if (run.place === "read" && isMark) return false
+    if (run.place === "stop") {
+      const { shutdownTimeout = 5000 } = this.#facts.program.options
+      if (P.isOneOf(run.reason, ["Moved", "Shutdown", "Superseded"])) return false
+      if (typeof shutdownTimeout === "number" && change.startMs >= run.startMs + shutdownTimeout) return undefined
+      if (isMark && P.isOneOf(run.reason, ["Crashed", "Followed"])) return false
+    }
+    return (this.#facts.survives(run) && this.isStoredSoon(change)) || undefined
+  }
+
+  /** Whether a change outside a turn has no excuse for being lost. */
+  isStoredSoon(change: Step): boolean {
+    const [facts, { run }] = [this.#facts, change]
+    const isStart = run.place === "init" || run.place === "acquire"
+    if (isStart && facts.faultsNear(run).length > 0) return false
+    // A node that has closed can neither store nor log.
+    if (facts.outlivesInstance(change) && facts.isNear(change, STOPPING)) return false
+    const until = run.place === "stop" || isStart ? run : change
+    const hasCrashed = facts.crashes.includes(run) && run.place !== "stop" && run.endMs < until.endMs + 3000
+    return !this.#isWarnedOf(change) && !facts.isNear(this.#untilStorable(change), ROUGH) && !hasCrashed &&
+      !facts.isNearCrash(run, this.#untilStorable(until))
+  }
+
+  /** A change outside a turn is stored "after the turn or restart that is then under way". */
+  #untilStorable(span: Step | Run): Step | Run {
+    const name = "run" in span ? span.run.name : span.name
+    const blocking = this.#facts.runs.filter((run) =>
+      run.name === name && !P.isOneOf(run.place, ["client", "run"]) && run.end > span.id &&
+      run.startMs <= span.endMs + 1000
+    )
+    return { ...span, endMs: Math.max(span.endMs, ...blocking.map(({ endMs }) => endMs)) }
+  }
+
+  #isWarnedOf({ run, startMs }: Step): boolean {
+    return this.#facts.isReported(run.name, startMs, /outside a turn|may be lost/)
+  }
+
+  /** "Sworm can't undo a change in place while `run` is active." */
+  cannotBeUndone(change: Step): boolean {
+    return is(change, "mutate") && this.#facts.program.hooks.some(({ place }) => place === "run")
+  }
+
+  /** "Undoing its changes in place fails that handler." */
+  #mayFailInPlace(turn: Run): boolean {
+    return this.#facts.nestedIn(turn).some((nested) =>
+      !isComplete(nested) && nested.steps.some((step) => is(step, "mutate"))
+    )
+  }
+
+  /** What the final state, the final entries, or the runs that a change has caused say. */
+  evidence(change: Step): Verdict {
+    if (is(change, "put")) return this.#finalEntries.has(change.id) || undefined
+    if (!is(change, ...P.MARKS)) return change.runs.length > 0 || undefined
+    if (this.#facts.survives(change.run)) return this.#facts.finalStates.get(change.run.name)!.marks.includes(change.id)
+    return (is(change, "mark") && this.shown.has(change.id)) || undefined
+  }
+
+  /** Whether `change` can be kept only with `other`. A turn is all or nothing; a stream or a split turn is kept up to some point. */
+  requires(change: Step, other: Step): boolean {
+    const areOwned = [change, other].every((step) => !step.isLoose && is(step, ...CHANGES))
+    if (change === other || !areOwned || other.outcome !== "ok" || this.cannotBeUndone(change)) return false
+    if (change.run.place === "stream") return other.end < change.id && !change.isFinalizer
+    return other.end < change.id || (change.outcome === "ok" && !this.#facts.mayBeSplit(change.run))
+  }
+
+  /** The evidence of a change, or that of the other changes of its run, or else its promise. */
+  readonly of = memoized((change): Verdict => {
+    const { steps } = change.run
+    if (this.evidence(change) !== undefined) return this.evidence(change)
+    if (steps.some((other) => this.evidence(other) === true && this.requires(other, change))) return true
+    if (steps.some((other) => this.evidence(other) === false && this.requires(change, other))) return false
+    return this.promise(change)
+  })
+
+  /** Whether a turn has been committed to its end. */
+  ofTurn(turn: Run): Verdict {
+    const end = turn.steps.find((step) => is(step, "return"))
+    return end !== undefined && this.of(end)
+  }
+
+  /** Whether any change of a turn or a stream is known to be kept. */
+  hasEffect(run: Run): boolean {
+    return run.steps.some((step) =>
+      is(step, ...CHANGES) && !step.isLoose && !this.cannotBeUndone(step) && this.of(step) === true
+    )
+  }
+}

@@ -1,0 +1,30 @@
+/** The rules for a cluster whose faults have stopped. `play.ts` waits for each condition, and records the result. */
+import type { Expectation } from "../history.ts"
+import type { Rule } from "./rule.ts"
+
+const SENTENCES: Readonly<Record<Expectation, Rule["cites"]>> = {
+  quiet: ["internals/programs", "Every wait ends"],
+  shutdown: ["shutdown", "Allow 30 seconds before SIGKILL"],
+  response: ["guarantees", "The processes of a dead node run again on other nodes."],
+  sleep: ["state", "A passive process then leaves memory: it sleeps."],
+  balance: ["placement", "Every node computes the same home, and a process moves when its home changes."],
+  agreement: ["guarantees", "Once things are quiet, all nodes see the same members, names, epochs and groups."],
+  watch: ["guarantees", "it reports what is there, and then at least the latest change of each name."],
+  expiry: ["names", "ends if nobody calls renew(name) for that long."],
+  schedule: [
+    "internals/programs",
+    "A cron job follows a deployed schedule within a minute after the last old node has left."
+  ],
+  cleanup: [
+    "guarantees",
+    "Nodes that are gone, names that have ended and finished calls leave nothing behind for ever."
+  ]
+}
+
+export const livenessRules: ReadonlyArray<Rule> = Object.entries(SENTENCES).map(([id, cites]) => ({
+  id,
+  cites,
+  needs: "always",
+  check: ({ history }) =>
+    history.expectations.flatMap(({ kind, problem }) => kind === id && problem ? [{ text: problem }] : [])
+}))

@@ -1,0 +1,175 @@
+/** The rules for the life of a name: its end, its groups, aliases and metadata, and what monitors see. */
+import type { Run, Step } from "../history.ts"
+import * as P from "../program.ts"
+import type { Facts } from "./facts.ts"
+import { is, isComplete, lifeOf, ROUGH, STOPPING } from "./terms.ts"
+import { CHANGES } from "./fates.ts"
+import { each, type Rule } from "./rule.ts"
+
+/** The runs of `init` that have made a state from the args. */
+const birthsOf = ({ runs }: Facts): ReadonlyArray<Run> => runs.filter(({ id, state }) => id === state.life)
+
+const changesOf = (facts: Facts, birth: Run): ReadonlyArray<Step> =>
+  facts.steps(...CHANGES).filter((change) => lifeOf(change) === birth.id)
+
+/** The `stop` hooks that have seen the end of a name for which no step has asked. */
+const unaskedEnds = (facts: Facts): ReadonlyArray<Run> =>
+  facts.runs.filter(({ id, name, place, reason }) =>
+    place === "stop" && P.isOneOf(reason, ["Unregistered", "Ended"]) && facts.endsOf(name, id).length === 0
+  )
+
+/** Whether a group, an alias or the metadata can have this value at the end. `changes` are the steps that set it. */
+const isPossible = (
+  facts: Facts,
+  name: string,
+  changes: ReadonlyArray<Step>,
+  valueOf: (change: Step) => unknown,
+  value: unknown
+): boolean => {
+  const { life } = facts.finalStates.get(name)!
+  const isEnd = (run: Run): boolean =>
+    run.reason === "Unregistered" || (run.reason === "Ended" && facts.program.options.restart !== "permanent")
+  const endedLife = facts.runs.findLast((run) => run.name === name && isEnd(run) && run.id < life)?.state.life ?? 0
+  const tried = changes.filter(({ error }) => error !== "NotRegistered" && error !== "NameTaken")
+  // A change by a start that has failed is dropped with it.
+  const isSure = ({ id, outcome, run }: Step): boolean =>
+    outcome === "ok" && (id > life || (!facts.mayEnd(name, life) && run.place === "client")) &&
+    !(P.isOneOf(run.place, ["init", "acquire"]) && (facts.crashes.length > 0 || facts.faultsNear(run).length > 0))
+  const sure = tried.filter(isSure)
+  const isOverwritten = (change: Step): boolean =>
+    change.outcome === "ok" && (change.end < endedLife || sure.some(({ id }) => id > change.end))
+  return tried.some((change) => !isOverwritten(change) && valueOf(change) === value) || (!value && sure.length === 0)
+}
+
+const finalDownsOf = ({ monitored = [] }: Step) =>
+  monitored.filter((event) => event._tag === "Down" && event.isFinal && event.reason !== "NotRegistered")
+
+export const nameRules: ReadonlyArray<Rule> = [{
+  id: "deleted",
+  cites: ["guarantees", "Only an explicit command deletes"],
+  needs: "stored turns",
+  *check(facts) {
+    for (
+      const birth of birthsOf(facts).filter((one) => !facts.survives(one) && !facts.mayEndByOptions(one.name, Infinity))
+    ) {
+      const isAsked = facts.endsOf(birth.name).some((end) =>
+        is(end, "stop")
+          ? lifeOf(end) <= birth.id && facts.fates.of(end) !== false
+          : end.end > birth.id || !isComplete(end)
+      )
+      const stored = changesOf(facts, birth).find((change) =>
+        !change.isLoose && !is(change, "return") && facts.fates.of(change)
+      )
+      if (stored !== undefined && !isAsked) yield { at: birth, text: `this life is gone with its change #${stored.id}` }
+    }
+  }
+}, {
+  id: "end-lost",
+  cites: ["guarantees", "What was unregistered never runs again."],
+  needs: "stored turns",
+  *check(facts) {
+    const { fates } = facts
+    for (const birth of birthsOf(facts)) {
+      const changes = changesOf(facts, birth)
+      const end = facts.endsOf(birth.name).find((one) =>
+        is(one, "stop")
+          ? changes.includes(one) && fates.of(one)
+          : one.outcome === "ok" && changes.some((change) => fates.acknowledgedAt(change) < one.id)
+      )
+      if (end === undefined) continue
+      if (facts.survives(birth)) yield { at: end, text: "its life goes on" }
+      const endedAt = end.run.place === "stream" ? Infinity : is(end, "stop") ? fates.acknowledgedAt(end) : end.end
+      // The end of a process waits for its own calls and sends.
+      const late = facts.turns.find((turn) =>
+        turn.place === "call" && turn.state.life === birth.id && turn.cause!.id > endedAt &&
+        turn.cause!.received[0]?.by === turn.id &&
+        turn.cause!.run.place === "client" && !facts.isNear(turn, ROUGH)
+      )
+      if (late !== undefined) yield { at: late, text: `it has run after #${end.id}` }
+    }
+  }
+}, {
+  id: "healthy-instance-ended",
+  cites: ["internals/programs", "A failure ends only the instance that failed."],
+  needs: "intact database",
+  *check(facts) {
+    for (const end of unaskedEnds(facts).filter(({ name }) => P.leaseOf(facts.program, name) === undefined)) {
+      const hasFailed = facts.crashesOf(end.name, end.id).some(({ name, node }) =>
+        node === end.node || name !== end.name
+      )
+      if (!hasFailed) yield { at: end, text: "this instance has not failed, and nobody has asked for its end" }
+    }
+  }
+}, {
+  id: "lease-early",
+  cites: ["guarantees", "A name whose lease is renewed in time stays."],
+  needs: "intact database",
+  *check(facts) {
+    for (
+      const end of unaskedEnds(facts).filter(({ name }) => facts.crashesOf(name).length === 0 && !facts.hasHad(ROUGH))
+    ) {
+      const renewals = facts.steps("renew").filter((one) =>
+        one.target === end.name && one.outcome === "ok" && one.end < end.id
+      )
+      const sinceMs = Math.max(
+        ...[birthsOf(facts).find(({ name }) => name === end.name)!, ...renewals].map(({ startMs }) => startMs)
+      )
+      if (end.startMs < sinceMs + (P.leaseOf(facts.program, end.name) ?? 0) - 2) {
+        yield { at: end, text: "its lease has ended early" }
+      }
+    }
+  }
+}, {
+  id: "naming",
+  cites: [
+    "other-setups",
+    "The name, with its metadata, groups, aliases and timers, survives unless it is given up or all nodes are lost."
+  ],
+  needs: "intact database",
+  *check(facts) {
+    if (facts.hasHad(P.storesEachTurn(facts.program) ? ["databaseOutage", "offline"] : [...ROUGH, "restartAll"])) return
+    for (
+      const { groups, metadata, name, names } of facts.history.finalEntries.filter((entry) =>
+        facts.finalStates.has(entry.name)
+      )
+    ) {
+      const changes = (key: number | undefined, ...kinds: ReadonlyArray<P.OperationKind>) =>
+        facts.steps(...kinds).filter(({ operation, target }) => target === name && operation.key === key)
+      const subjects = [
+        [changes(undefined, "setMetadata"), metadata] as const,
+        ...[0, 1].map((key) => [changes(key, "join", "leave"), groups.includes(`group${key}`)] as const),
+        ...[0, 1].map((key) => [changes(key, "alias", "unalias"), names.includes(`${name}${key}`)] as const)
+      ]
+      const valueOf = (change: Step): unknown => is(change, "setMetadata") ? change.id : is(change, "join", "alias")
+      for (const [steps, value] of subjects) {
+        if (!isPossible(facts, name, steps, valueOf, value)) {
+          yield { at: steps.at(-1), text: `at the end, ${name} has ${value}` }
+        }
+      }
+    }
+  }
+}, {
+  id: "false-end",
+  cites: ["guarantees", "A durable name exists until it ends."],
+  needs: "intact database",
+  check: each(["monitor"], (monitor, facts) => {
+    const { calmTick } = facts.history
+    const name = facts.program.names.find((one) => monitor.target.startsWith(one))
+    const isFalse = ({ tick }: { readonly tick: number }): boolean =>
+      tick < calmTick && !facts.mayEnd(name!, tick) &&
+      (name === monitor.target || !facts.steps("unalias").some(({ id }) => id < tick))
+    return name !== undefined && finalDownsOf(monitor).some(isFalse) && "it has reported an end that has not happened"
+  })
+}, {
+  id: "replace-ends",
+  cites: ["internals/programs", "An adoption with replace is no end of the name: a monitor reports no final Down."],
+  needs: "intact database",
+  check: each(["monitor"], (monitor, facts) => {
+    if (monitor.target !== P.ADOPTED || facts.hasHad([...ROUGH, ...STOPPING])) return false
+    // Each adoption that is released, fails or is interrupted explains one end.
+    const endsBefore = (tick: number): number =>
+      facts.steps("adopt").filter((one) => (one.runs[0] ?? one).end < tick || one.outcome !== "ok").length
+    return finalDownsOf(monitor).some(({ tick }, at) => at >= endsBefore(tick)) &&
+      "it has reported a replacement as an end"
+  })
+}]

@@ -1,0 +1,37 @@
+/** A rule of the model checks one sentence of the manual against a history. */
+import type { Run, Step } from "../history.ts"
+import type { OperationKind } from "../program.ts"
+import type { Facts } from "./facts.ts"
+
+export interface Finding {
+  /** The step or run that breaks the rule, if there is one. */
+  readonly at?: Step | Run | undefined
+  readonly text: string
+}
+
+export interface Rule {
+  readonly id: string
+  /** The page in `docs`, and its sentence without markup. A test verifies the quotation. */
+  readonly cites: readonly [page: string, sentence: string]
+  /**
+   * The histories that the rule judges. `"stored turns"`: those of the recommended setup. `"intact database"`: those of all setups.
+   * `"always"`: also those in which the database has lost confirmed writes.
+   */
+  readonly needs: "stored turns" | "intact database" | "always"
+  readonly check: (facts: Facts) => Iterable<Finding>
+}
+
+export interface Violation extends Finding {
+  readonly rule: string
+}
+
+/** Checks each step of these kinds by itself. `check` returns the problem. */
+export const each = (
+  kinds: ReadonlyArray<OperationKind>,
+  check: (step: Step, facts: Facts) => string | false | undefined
+): Rule["check"] =>
+(facts) =>
+  facts.steps(...kinds).flatMap((at) => {
+    const text = check(at, facts)
+    return text ? [{ at, text }] : []
+  })

@@ -1,0 +1,159 @@
+/** The rules for timers and sends, whose messages are stored with a turn. */
+import type { Step } from "../history.ts"
+import * as P from "../program.ts"
+import type { Facts } from "./facts.ts"
+import { is, isComplete, ISOLATING, lifeOf, overlap } from "./terms.ts"
+import { each, type Rule } from "./rule.ts"
+
+/** Clocks count whole ms. */
+const ROUNDING_MS = 2
+const TRIES = 7
+
+/** The other steps that set or cancel the same timer. */
+const rivalsOf = (set: Step, facts: Facts): ReadonlyArray<Step> =>
+  facts.steps(...P.TIMER_CHANGES).filter((other) =>
+    other !== set && other.target === set.target && other.operation.key === set.operation.key
+  )
+
+/** Whether the order of two changes is unknown. */
+const race = (a: Step, b: Step): boolean =>
+  overlap(a, b) || (a.run !== b.run && (overlap(a.run, b) || overlap(b.run, a)))
+
+/** Whether setting a timer again leaves its overdue message, as `init` and `run` do unless they change a cron schedule. */
+const keepsOverdue = (again: Step, set: Step): boolean =>
+  again.isLoose && !is(again, "cancel") &&
+  !(again.run.place === "init" && is(again, "cron") && is(set, "cron") && again.operation.ms !== set.operation.ms)
+
+export const timerRules: ReadonlyArray<Rule> = [{
+  id: "timer-lost",
+  cites: ["guarantees", "A timer fires at least once, and its turn commits once."],
+  needs: "stored turns",
+  check: each(P.TIMER_SETS, (set, facts) => {
+    const { fates } = facts
+    const isReplaced = rivalsOf(set, facts).some((other) =>
+      (other.id > set.id || race(other, set)) && fates.of(other) !== false
+    )
+    if (!fates.of(set) || !facts.survives(set.run) || isReplaced) return false
+    if (!is(set, "after")) return "the repeated timer has stopped"
+    return set.runs.every((firing) => fates.ofTurn(firing) === false && !facts.mayBeSplit(firing)) &&
+      !facts.isReported(set.target, set.startMs, /^TimerFailed/) && "no turn of the timer has committed"
+  })
+}, {
+  id: "timer-half-done",
+  cites: [
+    "internals/programs",
+    "A timer whose handler is cut short after a nested call fires again, or is reported by TimerFailed."
+  ],
+  needs: "stored turns",
+  check: each(["after"], (set, facts) => {
+    const isReplaced = rivalsOf(set, facts).some((other) =>
+      (other.id > set.id || race(other, set)) && facts.fates.of(other) !== false
+    )
+    const isCutShort = set.runs.some((firing) => facts.mayBeSplit(firing)) &&
+      set.runs.every((firing) => facts.fates.ofTurn(firing) === false)
+    return isCutShort && facts.survives(set.run) && !isReplaced &&
+      !facts.isReported(set.target, set.startMs, /^TimerFailed/) &&
+      "its handler has never reached its end"
+  })
+}, {
+  id: "timer-twice",
+  cites: ["guarantees", "If a timer caused the turn, it also covers the fact that this timer has fired."],
+  needs: "stored turns",
+  check: (facts) =>
+    facts.steps("after").flatMap(({ runs }) => runs.filter((firing) => facts.fates.ofTurn(firing)).slice(1))
+      .map((at) => ({ at, text: "an earlier turn of its timer has committed, too" }))
+}, {
+  id: "timer-reruns",
+  cites: [
+    "internals/programs",
+    "The side of a partition that can't commit runs a timer's handler once at most for one due time."
+  ],
+  needs: "stored turns",
+  check: each(["after"], ({ runs }, facts) => {
+    const isolated = runs.filter((firing) =>
+      isComplete(firing) && facts.isNear(firing, ISOLATING) && !facts.isNearCrash(firing)
+    )
+    // One more run may follow on the same node when the partition has healed.
+    const isRerun = isolated.some(({ node }) => isolated.filter((other) => other.node === node).length > 2)
+    return facts.program.backend === "gossip" && isRerun && `its handler has run ${runs.length} times`
+  })
+}, {
+  id: "timer-early",
+  cites: ["internals/programs", "No timer fires before it is due."],
+  needs: "intact database",
+  check: each(
+    ["after", "every"],
+    (set, facts) =>
+      set.runs.some(({ startMs }) => startMs < set.startMs + set.operation.ms! - ROUNDING_MS) &&
+      !(set.isLoose && rivalsOf(set, facts).some(({ id }) => id < set.id)) && "it has fired early"
+  )
+}, {
+  id: "timer-replaced",
+  cites: ["guarantees", "Replacing or cancelling a timer drops its waiting message."],
+  needs: "stored turns",
+  check: each(P.TIMER_SETS, (set, facts) => {
+    const later = rivalsOf(set, facts).filter((other) => other.id > set.end && lifeOf(other) === lifeOf(set))
+    const firesAfter = (other: Step): boolean =>
+      set.runs.some((firing) =>
+        firing.id > (other.isLoose ? other : other.run).end && facts.fates.ofTurn(firing) &&
+        !facts.isNear(firing, ISOLATING)
+      )
+    const replacing = later.find((other) => facts.fates.of(other) && !race(other, set) && firesAfter(other))
+    return replacing && !later.some((other) => keepsOverdue(other, set)) && `it has fired after #${replacing.id}`
+  })
+}, {
+  id: "timer-of-ended-life",
+  cites: ["guarantees", "Nothing of an ended life reaches the next: no state, alias, group, lease or timer."],
+  needs: "stored turns",
+  check: each(
+    P.TIMER_SETS,
+    (set, facts) =>
+      facts.program.options.restart !== "permanent" && facts.responses.some((call) =>
+        !is(call, "read") && call.received[0]!.life === lifeOf(set)
+      ) &&
+      set.runs.some((firing) => firing.state.life !== lifeOf(set) && facts.fates.ofTurn(firing)) &&
+      "it has fired in another life"
+  )
+}, {
+  id: "send-once",
+  cites: ["guarantees", "A send changes its receiver once, or comes back once"],
+  needs: "stored turns",
+  check: each(["send"], (send, facts) => {
+    const { fates } = facts
+    if (
+      send.runs.filter((run) => fates.ofTurn(run) && run.reason !== "OutcomeUnknown").length > 1
+    ) return "it has taken effect twice"
+    return fates.of(send) && send.runs.every((run) => fates.ofTurn(run) === false) &&
+      !facts.isReported(send.run.name, send.startMs, /^SendsDropped/) && "it has neither arrived nor come back"
+  })
+}, {
+  id: "send-order",
+  cites: ["guarantees", "in order for each sender and name, through crashes, moves, splits and the loss of all nodes"],
+  needs: "stored turns",
+  check: each(["send"], (send, facts) => {
+    const arrivalOf = ({ runs }: Step) => runs.find((run) => run.place === "send" && facts.fates.ofTurn(run))?.id ?? NaN
+    const overtaken = facts.steps("send").find((other) =>
+      lifeOf(other) === lifeOf(send) && other.target === send.target && other.end < send.id &&
+      arrivalOf(other) > arrivalOf(send)
+    )
+    return overtaken && `it has overtaken #${overtaken.id}`
+  })
+}, {
+  id: "send-returned",
+  cites: [
+    "guarantees",
+    "If the message came by self.send, a declared error undoes the turn instead, and the send goes back to its sender."
+  ],
+  needs: "stored turns",
+  check: each(["send"], (send, facts) => {
+    const back = send.runs.find(({ place }) => place === "returned")
+    if (back === undefined) return false
+    const hasCause = back.reason === "Failed"
+      ? send.runs.some(({ outcome }) => outcome === "failed")
+      : back.reason === "Crashed"
+      ? send.runs.filter((run) => !isComplete(run)).length >= TRIES
+      : facts.mayEnd(send.target, back.id) || facts.isUnborn(send.target, send) ||
+        facts.crashesOf(send.target).some(({ outcome }) => outcome === "interrupted")
+    return !hasCause && `it has come back as ${back.reason}`
+  })
+}]

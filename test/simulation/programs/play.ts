@@ -1,0 +1,241 @@
+/**
+ * Runs a program in virtual time. Once its clients and faults have ended, the cluster must settle. Then the final calls collect the
+ * evidence for the model, after a kill of all nodes if the setup promises to survive that. At last all names are unregistered.
+ */
+import { Cause, Effect, Stream } from "effect"
+import { Cluster } from "./cluster.ts"
+import { type ActorsClient, JOBS } from "./declarations.ts"
+import type { Expectation, History } from "./history.ts"
+import { describeRegistry } from "./observers.ts"
+import {
+  hasFault,
+  isOneOf,
+  leaseOf,
+  NEVER_MS,
+  operationsOf,
+  type Program,
+  type Script,
+  storesEachTurn
+} from "./program.ts"
+
+const MAX_BUSY_MS = 3_000_000
+const MAX_TICKS = 20_000
+/** How long a condition may take to hold once the program is quiet. */
+const SETTLE_MS = 300_000
+const REQUEST_MS = 120_000
+
+const nodesOf = (cluster: Cluster): ReadonlyArray<string> => [...cluster.releases.keys()]
+
+/** Makes a request on a node, and throws unless it succeeds. */
+const ask = async <A>(
+  cluster: Cluster,
+  request: (client: ActorsClient) => Effect.Effect<A, unknown>,
+  node = nodesOf(cluster)[0]!
+): Promise<A> => {
+  const running = cluster.world.run(node, Effect.flatMap(cluster.interpreters.get(node)!.client, request))
+  const { machine } = cluster.world.nodes.get(node)!
+  if (running === undefined) throw new Error(`the node ${node} doesn't run: ${machine.warnings.join()}`)
+  await cluster.pass(REQUEST_MS, () => running.exit !== undefined || machine.isDead)
+  if (running.exit?._tag === "Success") return running.exit.value
+  throw running.exit === undefined ? new Error("no response") : Cause.squash(running.exit.cause)
+}
+
+/** Repeats a check until it finds no problem, and records the result. */
+const eventually = async (
+  cluster: Cluster,
+  kind: Expectation,
+  findProblems: () => Promise<ReadonlyArray<string>>,
+  withinMs = SETTLE_MS
+): Promise<void> => {
+  const check = () => findProblems().catch((error) => [String(error)])
+  const untilMs = cluster.nowMs + withinMs
+  let problems = await check()
+  for (let pauseMs = 1000; problems.length > 0 && cluster.nowMs < untilMs; pauseMs *= 1.5) {
+    await cluster.pass(Math.min(pauseMs, untilMs - cluster.nowMs + 1))
+    problems = await check()
+  }
+  cluster.history.expectations.push({ kind, problem: problems[0] })
+}
+
+const untilReady = async (cluster: Cluster): Promise<void> => {
+  const untilMs = cluster.nowMs + REQUEST_MS
+  while (!nodesOf(cluster).every((id) => cluster.isReady(id)) && cluster.nowMs < untilMs) await cluster.pass(100)
+  await cluster.pass(1000)
+}
+
+const startClients = async (cluster: Cluster, { clients, names, options }: Program): Promise<void> => {
+  const { Actor, registrationOf } = cluster.interpreters.get("a")!.declarations
+  for (const name of options.ensure ? [] : names) {
+    // A fault in `init` may make the registration fail.
+    await ask(cluster, (client) => client.register(name, Actor, {}, registrationOf(name)), "a").catch(() => {})
+  }
+  for (const { atMs, body, node } of clients) {
+    cluster.after(atMs, () => {
+      const ready = nodesOf(cluster).filter((id) => cluster.isReady(id))
+      if (ready.length > 0) cluster.runClient(ready[node % ready.length]!, body)
+    })
+  }
+  await cluster.pass(Math.max(0, ...clients.map(({ atMs }) => atMs)))
+}
+
+/** Whether nothing has happened for longer than any pause, timer or timeout that may be under way. */
+const isQuiet = ({ history: { activeMs, faults, runs, steps }, nowMs }: Cluster): boolean => {
+  const mayPause = runs.filter(({ outcome }) => outcome === "died" || outcome === "interrupted").length > 3
+  const mayWait = [...steps.values()].some(({ operation: { kind, ms = 0 }, outcome }) =>
+    (outcome === "open" && kind !== "poll") || ms > 9000
+  )
+  const sinceMs = Math.max(activeMs, ...faults.map(({ endMs, kind }) => endMs + (kind === "move" ? 0 : 30_000)))
+  return nowMs > sinceMs + (mayPause || mayWait ? 66_000 : 12_000)
+}
+
+// ---- the conditions of a settled cluster
+
+const explainAll = (cluster: Cluster) =>
+  ask(cluster, (client) => Effect.forEach(cluster.history.program.names, client.explain))
+
+const findAwake = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
+  const { program, runs, steps } = cluster.history
+  const uses = (kind: string): boolean => [...steps.values()].some(({ operation }) => operation.kind === kind)
+  // A send starts its receiver without the options of a registration.
+  if (program.options.setOn === "registration" && uses("send")) return []
+  // A process with a link or recent sends becomes passive, but stays in memory. So may one that has replaced an ended process.
+  const leavesMemory = (name: string): boolean =>
+    program.durable && program.backend !== "gossip" && !uses("link") &&
+    runs.filter((run) => run.name === name && run.id === run.state.life).length === 1
+  return (await explainAll(cluster))
+    .filter(({ holder, name, status }) => holder !== undefined && (status !== "passive" || leavesMemory(name)))
+    .map(({ name, status }) => `${name} is still in memory, and ${status}`)
+}
+
+const findMisplaced = async (cluster: Cluster): Promise<ReadonlyArray<string>> =>
+  (await explainAll(cluster)).filter(({ holder, home }) => holder !== undefined && holder.node !== home)
+    .map(({ name, why }) => `${name} is not at its home: ${why}`)
+
+const findDisagreements = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
+  const { names } = cluster.history.program
+  const views = new Set<string>()
+  for (const node of nodesOf(cluster)) {
+    views.add(
+      JSON.stringify(
+        await ask(cluster, (client) => Effect.forEach(names, (name) => describeRegistry(client, name)), node)
+      )
+    )
+  }
+  return views.size === 1 ? [] : [[...views].join(" differs from ")]
+}
+
+const findStaleWatches = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
+  const { faults, steps } = cluster.history
+  const isAlive = (node: string): boolean =>
+    cluster.releases.has(node) &&
+    !faults.some((fault) =>
+      fault.kind === "restartAll" || (fault.node === node && isOneOf(fault.kind, ["kill", "restartNode"]))
+    )
+  const awake = await ask(cluster, (client) => client.registered)
+  // A watch reports no sleep, so it may keep each name that exists.
+  const existing = [...awake, ...await entriesOf(cluster)].map(({ name }) => name)
+  return [...steps.values()].flatMap(({ id, run, watched }) => {
+    if (watched === undefined || !isAlive(run.node)) return []
+    const isRight = awake.every(({ name, node }) => watched.get(name) === node) &&
+      [...watched.keys()].every((name) => existing.includes(name))
+    return isRight
+      ? []
+      : [`the watch #${id} has ${JSON.stringify([...watched])}, and the registry ${JSON.stringify(awake)}`]
+  })
+}
+
+const findLeased = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
+  const { program, steps } = cluster.history
+  if ([...steps.values()].some(({ operation }) => operation.variant === "start")) return []
+  return (await explainAll(cluster)).filter(({ name, status }) => leaseOf(program, name) && status !== "not registered")
+    .map(({ name }) => `${name} has outlived its lease`)
+}
+
+const settle = async (cluster: Cluster, { options }: Program): Promise<void> => {
+  const { faults } = cluster.history
+  if (faults.some(({ kind }) => kind === "deploySchedule")) {
+    // A job has a minute to follow the schedule, and is due within another.
+    const problems = () =>
+      Promise.resolve(JOBS.filter((job) => !cluster.jobsRun.has(job)).map((job) => `${job} keeps its old schedule`))
+    await eventually(cluster, "schedule", problems, 120_000)
+  }
+  if (options.lease !== undefined) await eventually(cluster, "expiry", () => findLeased(cluster))
+  if ((options.idleTimeout ?? NEVER_MS) < NEVER_MS) await eventually(cluster, "sleep", () => findAwake(cluster))
+  const staysPut = options.redistribution === "passive" || options.placement === "leastLoaded" ||
+    faults.some(({ kind }) => kind === "move")
+  if (!staysPut) await eventually(cluster, "balance", () => findMisplaced(cluster))
+  await eventually(cluster, "agreement", () => findDisagreements(cluster))
+  await eventually(cluster, "watch", () => findStaleWatches(cluster))
+}
+
+// ---- the evidence
+
+const callAll = (cluster: Cluster, kind: "read" | "call"): Promise<void> =>
+  eventually(cluster, "response", async () => {
+    const { history } = cluster
+    const body: Script = storesEachTurn(history.program) ? [{ kind: "list" }] : []
+    // If the database has lost the first row of a process, the index reports that until the next turn of that process.
+    const query: Script = kind === "read" && hasFault(history.program, "lostWrites") ? [] : [{ kind: "query" }]
+    const script: Script = [...history.program.names.map((target) => ({ kind, target, body })), ...query]
+    const running = cluster.runClient(nodesOf(cluster)[0]!, script)
+    await cluster.pass(REQUEST_MS, () => running?.exit !== undefined)
+    if (running?.exit === undefined) return ["the final client has not ended"]
+    const { steps } = history.runs.findLast(({ place }) => place === "client")!
+    return steps.filter(({ outcome }) => outcome !== "ok").map(({ detail, outcome }) => detail ?? outcome)
+  }, 0)
+
+const entriesOf = (cluster: Cluster): Promise<History["finalEntries"]> =>
+  ask(
+    cluster,
+    (client): Effect.Effect<History["finalEntries"], unknown> =>
+      cluster.history.program.durable
+        ? Stream.runCollect(client.stored())
+        : Effect.map(client.select(), (entries) => entries.map((entry) => ({ ...entry, name: entry.ref.name })))
+  )
+
+const cleanUp = (cluster: Cluster, { durable, names }: Program): Promise<void> =>
+  eventually(cluster, "cleanup", async () => {
+    const { history } = cluster
+    history.finalEntries = await entriesOf(cluster)
+    const { length } = history.runs
+    await ask(cluster, (client) => Effect.forEach(names, client.unregister))
+    await cluster.pass(1000)
+    // These ends are no part of the program.
+    history.runs.length = length
+    const left = await ask(cluster, (client) =>
+      Effect.all({
+        names: client.count(),
+        stored: durable ? client.countStored() : Effect.succeed(0),
+        processes: Effect.map(client.which(), (all) => all.length),
+        groups: Effect.map(client.groups, (all) => all.length)
+      }))
+    return Object.entries(left).filter(([, count]) => count > 0).map(([what, count]) => `${count} ${what} are left`)
+  }, 0)
+
+export const play = async (program: Program): Promise<History> => {
+  const cluster = new Cluster(program)
+  const { history } = cluster
+  await untilReady(cluster)
+  await startClients(cluster, program)
+  while (!isQuiet(cluster) && cluster.nowMs < MAX_BUSY_MS && history.ticks < MAX_TICKS) await cluster.pass(2000)
+  history.expectations.push({
+    kind: "quiet",
+    problem: isQuiet(cluster) ? undefined : `still busy after ${history.ticks} ticks`
+  })
+  if (!isQuiet(cluster)) return history
+
+  history.calmTick = ++history.ticks
+  await settle(cluster, program)
+  // A read may store what would otherwise be lost by the kill, so only half of the programs have one.
+  if (program.seed % 2 === 0) await callAll(cluster, "read")
+  if (storesEachTurn(program)) {
+    for (const id of nodesOf(cluster)) cluster.kill(id)
+    for (const id of nodesOf(cluster)) cluster.start(id)
+    await untilReady(cluster)
+    // The failover of a linked process restarts the others, which would fail the final calls.
+    if (operationsOf(program).some(({ kind }) => kind === "link")) await cluster.pass(30_000)
+  }
+  await callAll(cluster, "call")
+  await cleanUp(cluster, program)
+  return history
+}

@@ -1,0 +1,168 @@
+/** A generated program is plain data: a setup, and trees of operations that one process type and its clients interpret. */
+import type { Process } from "@sworm/sworm"
+
+/** `mark` appends a unique number to the state, and `mutate` does the same in place. */
+export const MARKS = ["mark", "mutate"] as const
+export const ENTRY_WRITES = ["put", "remove", "removeRange", "clear"] as const
+export const ENTRY_READS = ["list", "get", "count"] as const
+export const TIMER_SETS = ["after", "every", "cron"] as const
+export const TIMER_CHANGES = [...TIMER_SETS, "cancel"] as const
+/** Calls of a plain message, and of one with an annotation, a key or a middleware. */
+export const CALLS = ["call", "uninterruptibleCall", "keyedCall", "guardedCall", "read"] as const
+export const MESSAGES = [...CALLS, "cast", "publish", "stream"] as const
+export const NAMING = [
+  "join",
+  "leave",
+  "setMetadata",
+  "alias",
+  "unalias",
+  "putMeta",
+  "link",
+  "unlink",
+  "renew"
+] as const
+export const OBSERVERS = ["follow", "monitor", "watch", "inspect", "query"] as const
+export const CONTROL_FLOW = ["timeout", "race", "both", "ensuring", "uninterruptible", "fork"] as const
+
+export type OperationKind =
+  | (typeof MARKS | typeof ENTRY_WRITES | typeof ENTRY_READS | typeof TIMER_CHANGES | typeof MESSAGES)[number]
+  | (typeof NAMING | typeof OBSERVERS | typeof CONTROL_FLOW)[number]
+  | "send"
+  | "commit"
+  | "emit"
+  | "sleep"
+  | "fail"
+  | "die"
+  | "interrupt"
+  | "stop"
+  | "unregister"
+  | "adopt"
+  /** Uses an outside service until the code is interrupted, and dies when its node can't reach that service. */
+  | "poll"
+  | "fault"
+  /** Never generated: the interpreter records it at the end of each turn, where it stands for the commit. */
+  | "return"
+
+export const DEPLOYS = ["deploySchedule", "deployIndex", "deployVersion"] as const
+
+export type FaultKind =
+  | "move"
+  | "addNode"
+  | "restartNode"
+  | "restartAll"
+  | "kill"
+  | "databaseOutage"
+  | "serviceOutage"
+  /** One node can't reach the other nodes. */
+  | "partition"
+  /** One node reaches nothing: no other node, no database and no outside service. */
+  | "offline"
+  | "stall"
+  | "lostWrites"
+  | typeof DEPLOYS[number]
+
+export interface Operation {
+  readonly kind: OperationKind
+  /** The name that the operation concerns, or `"self"`. */
+  readonly target?: string | undefined
+  /** Selects an entry, a timer, a group, an alias or an idempotency key. */
+  readonly key?: number | undefined
+  /** A delay, a duration or a timeout. */
+  readonly ms?: number | undefined
+  /** How often `die` or `interrupt` strikes, how many elements a reader takes, or how many keys a range has. */
+  readonly count?: number | undefined
+  /** The way in which a stream produces, a fiber is forked, a send starts its receiver, or an adoption takes its name. */
+  readonly variant?: "pull" | "push" | "scoped" | "child" | "detached" | "start" | "replace" | undefined
+  readonly fault?: { readonly kind: FaultKind; readonly forMs: number } | undefined
+  /** The handler of a message or a timer, or the code within a combinator. */
+  readonly body?: Script | undefined
+  /** The second branch, the finalizer, the middleware, or the handler `returned` of a send. */
+  readonly also?: Script | undefined
+}
+
+export type Script = ReadonlyArray<Operation>
+
+/** Code of the process type other than a handler. It runs the first `times` times for each name. */
+export interface Hook {
+  readonly place: "acquire" | "init" | "run" | "stop"
+  /** Restricts `stop` to one reason. */
+  readonly reason?: Process.StopReason | undefined
+  readonly times: number
+  readonly body: Script
+}
+
+export interface Client {
+  /** The position of its node among those that are ready. */
+  readonly node: number
+  readonly atMs: number
+  readonly body: Script
+}
+
+/** The options of the process type, the sworm and the registrations, as data. Durations are in ms. */
+export interface Options {
+  readonly restart?: Process.Restart
+  readonly restartLimit?: { readonly max: number; readonly within: number }
+  readonly startTimeout?: number
+  readonly mailboxCapacity?: number
+  readonly handoff?: false
+  readonly shutdownTimeout?: number | "brutal" | "infinite"
+  readonly idleTimeout?: number
+  /** Where the options above are set. Default: on the process type. */
+  readonly setOn?: "sworm" | "registration"
+  readonly backoff?: number
+  readonly reentrant?: true
+  readonly rememberKeys?: number
+  readonly snapshot?: { readonly every: "call" | number; readonly replicas?: number; readonly groupCommit?: true }
+  readonly placement?: "quorum" | "keepMajority" | "leastLoaded"
+  readonly redistribution?: "passive"
+  readonly maxChildren?: number
+  readonly maxResident?: number
+  /** The lease of the last name. */
+  readonly lease?: number
+  /** Whether calls register their names. Otherwise the names are registered once, before the clients begin. */
+  readonly ensure?: true
+  readonly index?: true
+}
+
+export interface Program {
+  /** The seed of the world's delays and schedules. */
+  readonly seed: number
+  readonly backend: "alone" | "strict" | "gossip"
+  readonly durable: boolean
+  readonly nodes: number
+  /** The longest time that a request takes to the database, or its response back. */
+  readonly storeMs: number
+  readonly names: ReadonlyArray<string>
+  readonly options: Options
+  readonly hooks: ReadonlyArray<Hook>
+  readonly clients: ReadonlyArray<Client>
+}
+
+/** The name that clients adopt. */
+export const ADOPTED = "connection"
+/** The keys of the collection. */
+export const ENTRY_KEYS = [0, 1, 2, 3] as const
+/** With this idle timeout no process sleeps, so the final kill finds the changes that only a sleep would store. */
+export const NEVER_MS = 86_400_000
+/** The timeout of calls, as with `Setup`. */
+export const CALL_TIMEOUT_MS = 20_000
+
+export const isOneOf = <A>(value: A, list: ReadonlyArray<NoInfer<A>>): boolean => list.includes(value)
+
+/** Whether the program has the recommended setup, in which a store commits each turn. */
+export const storesEachTurn = ({ durable, options }: Pick<Program, "durable" | "options">): boolean =>
+  durable && typeof options.snapshot?.every !== "number"
+
+export const hasQuorum = ({ options }: Program): boolean => isOneOf(options.placement, ["quorum", "keepMajority"])
+
+export const leaseOf = ({ names, options }: Program, name: string): number | undefined =>
+  name === names.at(-1) ? options.lease : undefined
+
+export const operationsOf = ({ clients, hooks }: Program): ReadonlyArray<Operation> => {
+  const within = (script: Script = []): Script =>
+    script.flatMap((one) => [one, ...within(one.body), ...within(one.also)])
+  return [...hooks, ...clients].flatMap(({ body }) => within(body))
+}
+
+export const hasFault = (program: Program, kind: FaultKind): boolean =>
+  operationsOf(program).some(({ fault }) => fault?.kind === kind)

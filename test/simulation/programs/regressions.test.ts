@@ -1,0 +1,81 @@
+/** Shrunk programs that once broke a rule of the model. `npm run sim -- --programs` prints such tests. */
+import { expect, it } from "@effect/vitest"
+import { violationsOf } from "./judge.ts"
+import { play } from "./play.ts"
+import type { Operation, Program } from "./program.ts"
+
+const ONE_NODE: Program = {
+  seed: 2,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["x"],
+  options: {},
+  hooks: [],
+  clients: []
+}
+const RESTART_ALL: Operation = { kind: "fault", fault: { kind: "restartAll", forMs: 500 } }
+
+it("a process without mailbox capacity wakes, reads, calls itself and fires its timers", async () => {
+  const program: Program = {
+    ...ONE_NODE,
+    options: { mailboxCapacity: 0, idleTimeout: 1000, reentrant: true },
+    hooks: [{ place: "run", times: 1, body: [] }],
+    clients: [{
+      node: 0,
+      atMs: 500,
+      body: [{ kind: "call", body: [{ kind: "call" }, { kind: "after", key: 0, ms: 50 }] }]
+    }]
+  }
+  expect(await violationsOf(program)).toEqual([])
+  expect([...(await play(program)).steps.values()].filter(({ error }) => error)).toHaveLength(0)
+})
+
+it("a process keeps the changes of a short wake while it leaves memory", async () => {
+  const program: Program = {
+    ...ONE_NODE,
+    storeMs: 100,
+    options: { idleTimeout: 30, snapshot: { every: 500 } },
+    clients: [{
+      node: 0,
+      atMs: 0,
+      body: [300, 340, 380, 420, 460, 500].flatMap((
+        ms
+      ) => [{ kind: "call", body: [{ kind: "mark" }] }, { kind: "sleep", ms }])
+    }]
+  }
+  for (const seed of [1, 2, 3, 4]) expect(await violationsOf({ ...program, seed })).toEqual([])
+})
+
+it("stop is not called without a state", async () => {
+  const program: Program = {
+    ...ONE_NODE,
+    options: { ensure: true },
+    hooks: [{ place: "init", times: 1, body: [RESTART_ALL, { kind: "sleep", ms: 25_000 }] }],
+    clients: [{ node: 0, atMs: 0, body: [{ kind: "call" }] }]
+  }
+  expect(await violationsOf(program)).toEqual([])
+})
+
+it("a start does not fail because its host begins to leave", async () => {
+  const program: Program = {
+    ...ONE_NODE,
+    ...{ seed: 3063, backend: "strict", durable: false, nodes: 3, names: ["v"], options: { ensure: true } },
+    clients: [
+      { node: 0, atMs: 0, body: [{ kind: "call" }] },
+      { node: 1, atMs: 1, body: [{ kind: "fault", fault: { kind: "restartNode", forMs: 40_000 } }] }
+    ]
+  }
+  expect(await violationsOf(program)).toEqual([])
+})
+
+it("the last node reports no loss of a state that it stores when it stops", async () => {
+  const program: Program = {
+    ...ONE_NODE,
+    options: { snapshot: { every: 500 } },
+    clients: [{ node: 0, atMs: 0, body: [{ kind: "call", body: [{ kind: "mark" }] }, RESTART_ALL] }]
+  }
+  expect(await violationsOf(program)).toEqual([])
+  expect((await play(program)).reports.map(({ tag }) => tag)).not.toContain("StateLost")
+})
