@@ -4,7 +4,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import { partWith, warnOfUnfit } from "./unreadableStates.ts"
-import { endsHere, reportLastLosses, reportStaying } from "./losses.ts"
+import { dependsOnLastCommit, endsHere, reportFailedLastCommits, reportLastLosses, reportStaying } from "./losses.ts"
 import type { Mover } from "./source.ts"
 import { closeInOrder, SETTLE_MS } from "./stopping.ts"
 import type { Moving } from "./pacing.ts"
@@ -113,6 +113,7 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
     yield* Effect.ensuring(moves, Effect.sync(() => sworm !== undefined && givenAway.delete(sworm)))
     const left = rest()
     const lost = left.filter((process) => !core.staying.has(process))
+    const unstored = left.filter((process) => dependsOnLastCommit(core, process))
     if (stayingMembers(core).length > 0) {
       reportStaying(core, left)
       yield* partWith(core, mover.refusals, lost, hopeless, inTime)
@@ -120,6 +121,7 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
     // processes without a time limit for closing are not waited for beyond the time that the node has
     const closed = Effect.andThen(closeInOrder(core, left), core.closings.over(sworm))
     yield* inTime(() => Effect.timeoutOption(closed, options.standstillMs))
+    yield* reportFailedLastCommits(core, unstored)
   })
 }
 

@@ -31,13 +31,12 @@ const replicasOf = ({ names, parts }: Core, { name, sworm }: LocalProcess): Read
 export const isLost = (core: Core, process: LocalProcess): boolean =>
   endsHere(core, process) && !replicasOf(core, process).some((section) => mayReturn(core.parts.members, section))
 
-const isStoredAtStop = ({ parts }: Core, process: LocalProcess): boolean =>
-  parts.hasSnapshotStore && needsLastCommit(process) && process.isFree
+/** Whether the first snapshot of a process is yet to be stored by its last commit. Only its end shows whether its state is lost. */
+export const dependsOnLastCommit = (core: Core, process: LocalProcess): boolean =>
+  isLost(core, process) && core.parts.hasSnapshotStore && needsLastCommit(process) && process.isFree
 
-/** Counts processes that end with this node, and publishes an event for each lost state. Returns the processes with such a state. */
-const recordEnded = Effect.fnUntraced(function* (core: Core, processes: ReadonlyArray<LocalProcess>, detail: string) {
-  const lost = processes.filter((process) => isLost(core, process) && !isStoredAtStop(core, process))
-  core.ended.processes += processes.length
+/** Counts lost states, and publishes an event for each. */
+const recordLost = Effect.fnUntraced(function* (core: Core, lost: ReadonlyArray<LocalProcess>, detail: string) {
   core.ended.states += lost.length
   yield* Metric.update(statesLost, lost.length)
   for (const [at, { epoch, name, node, sworm }] of lost.entries()) {
@@ -46,6 +45,35 @@ const recordEnded = Effect.fnUntraced(function* (core: Core, processes: Readonly
   }
   return lost
 })
+
+/** Counts processes that end with this node, and records their lost states. Returns the processes with such a state. */
+const recordEnded = (
+  core: Core,
+  processes: ReadonlyArray<LocalProcess>,
+  detail: string
+): Effect.Effect<ReadonlyArray<LocalProcess>> =>
+  Effect.suspend(() => {
+    core.ended.processes += processes.length
+    return recordLost(
+      core,
+      processes.filter((process) => isLost(core, process) && !dependsOnLastCommit(core, process)),
+      detail
+    )
+  })
+
+/** Reports those processes that have depended on their last commit in vain. */
+export const reportFailedLastCommits = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
+  const lost = processes.filter((process) => isLost(core, process))
+  if (lost.length === 0) return Effect.void
+  return Effect.andThen(
+    recordLost(core, lost, "its node has left before the store had its first snapshot"),
+    warn(
+      `This node leaves before the store has its last snapshots, and ${
+        lostStates(lost)
+      }. Stop nodes only while the store works`
+    )
+  )
+}
 
 /** Reports the states that are lost although other nodes start these processes again. */
 export const reportLosses = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {

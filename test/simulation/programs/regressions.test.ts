@@ -79,3 +79,17 @@ it("the last node reports no loss of a state that it stores when it stops", asyn
   expect(await violationsOf(program)).toEqual([])
   expect((await play(program)).reports.map(({ tag }) => tag)).not.toContain("StateLost")
 })
+
+it("the last node reports the loss of a state that it fails to store when it stops", async () => {
+  const outage: Operation = { kind: "fault", fault: { kind: "databaseOutage", forMs: 40_000 } }
+  const program: Program = {
+    ...ONE_NODE,
+    options: { snapshot: { every: 60_000 } },
+    clients: [{
+      node: 0,
+      atMs: 0,
+      body: [{ kind: "call", body: [{ kind: "mark" }] }, outage, { ...RESTART_ALL, ms: 5 }]
+    }]
+  }
+  expect((await play(program)).reports.filter(({ tag }) => tag === "StateLost")).toHaveLength(1)
+})
