@@ -18,7 +18,6 @@ type Exemptions = Readonly<Record<string, string>>
 const NO_MODEL = "No model judges it yet. Tests with fixed scenarios cover it."
 const DEFAULTS = "The simulations run with the defaults, from which their time limits follow."
 const FILTER = "It only filters a result that is simulated."
-const PASSED_ON = "They become options of a sworm, which are simulated."
 const PURE =
   "Placements are pure functions with tests of their own. One hashed, one sticky and two guarded ones are simulated."
 const WITHOUT_CLUSTER = "`States` reads a store without a cluster."
@@ -50,7 +49,8 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
     events: "It filters the events of the supervisor, which are simulated."
   }],
   ["Registry.Registry", `registry|${CLIENT}`, {
-    "lookup changes": NO_MODEL,
+    changes: NO_MODEL,
+    lookup: "No model judges its guarantees yet.",
     "untilLiving tables": "The first is internal, and the second only counts entries for metrics."
   }],
   ["Registry.StoredNames", "stored", {
@@ -60,7 +60,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["Handoff.Handoff", "handoff", { moves: NO_MODEL }],
   ["Membership.Membership", "membership", { "members changes awaitSynced": NO_MODEL }],
   ["Process", "Process"],
-  ["Process.Self", "self", { token: "It combines the epoch and the node, which are simulated." }],
+  ["Process.Self", "self", { token: NO_MODEL }],
   ["Process.Timers", "timers", { dueAt: "It reads the list of timers, whose firings are simulated." }],
   ["Sends.Sender", "self"],
   ["Log.LogOf", "log"],
@@ -68,6 +68,11 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["Collection.RangedCollection", "recent|entries"],
   ["Fenced.Fenced", "fenced", { read: "It reads a store and involves no process." }],
   ["Daemons", "Sworm"],
+  ["Sworm", "Sworm", { shuttingDown: NO_MODEL, warnOfUnknownOptions: "It checks options before any node runs." }],
+  ["Handoff", "Handoff", { "resume restart ignore": NO_MODEL }],
+  ["Collection", "Collection"],
+  ["Sends", "Sends"],
+  ["Versions", "Versions"],
   ["Index", "Index"],
   ["States", "States", { "stream entries check": WITHOUT_CLUSTER }],
   ["View", "View"],
@@ -76,6 +81,12 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
       PURE
   }]
 ]
+
+const uncheckedModules: Exemptions = {
+  "Discovery Memory NameStore Node SnapshotStore Transport":
+    "They make up a backend, which the simulated world provides.",
+  "SwormError Tally": "They are plain data with pure functions."
+}
 
 /** Programs reach `host` only by the layer of a sworm. */
 const usesOf = (receivers: string, member: string): RegExp =>
@@ -114,8 +125,8 @@ const optionSets: ReadonlyArray<readonly [set: OptionSet, calls: RegExp, exempti
   ["reset", /\.reset\(/g],
   ["plan", /\.plan\(/g],
   ["drain", /\.drain\(/g],
-  ["daemons", /Sworm\.daemons\(/g, { "placement backoff": PASSED_ON }],
-  ["singleton", /Sworm\.singleton\(/g, { "placement backoff": PASSED_ON }],
+  ["daemons", /Sworm\.daemons\(/g, { "placement backoff": NO_MODEL }],
+  ["singleton", /Sworm\.singleton\(/g, { "placement backoff": NO_MODEL }],
   ["world", /Simulation\.World(<.*>)?\(/g, { weather: "The simulations change the network by faults." }],
   ["memory", /Memory\.layerNode\(|Engine\.layer\w*\(|Node\.layer\(/g, {
     "cluster host labels prefix localMessages": "They name things or add checks, and change no protocol.",
@@ -136,20 +147,27 @@ const unsimulatedSets: Exemptions = {
   "spread placement": PURE
 }
 
-/** The text between the parenthesis that ends at `from` and its counterpart. */
-const argumentsAt = (code: string, from: number): string => {
+/** The code from a position up to the bracket that closes around it, or to the end of its statement. */
+const expressionAt = (code: string, from: number, isStatement = false): string => {
   let end = from
-  for (let depth = 1; depth > 0 && end < code.length; end++) {
-    depth += Number(code[end] === "(") - Number(code[end] === ")")
+  for (let depth = 0; end < code.length; end++) {
+    depth += Number("([{".includes(code[end]!)) - Number(")]}".includes(code[end]!))
+    if (
+      depth < 0 ||
+      (isStatement && depth === 0 && /^\n\s*(const|class|return|export|\n)/.test(code.slice(end, end + 30)))
+    ) break
   }
-  return code.slice(from, end - 1)
+  return code.slice(from, end)
 }
 
-/** The arguments of all such calls. If a call takes its options from a spread or a variable, its whole file counts. */
+/** The arguments of all such calls, with the declarations of the constants that they spread or end with. */
 const argumentsOf = (calls: RegExp): string =>
   sources.flatMap((code) =>
-    Array.from(code.matchAll(calls), (call) => argumentsAt(code, call.index + call[0].length))
-      .map((text) => /\.\.\.|\b(options|implementation)\s*$/.test(text) ? code : text)
+    Array.from(code.matchAll(calls), (call) => expressionAt(code, call.index + call[0].length)).flatMap((text) => {
+      const names = (text.match(/\.\.\..*|\w+\s*$/g) ?? []).join(" ").match(/\w+/g) ?? []
+      const declarations = names.flatMap((name) => [...code.matchAll(new RegExp(`const ${name}\\b`, "g"))])
+      return [text, ...declarations.map(({ index }) => expressionAt(code, index, true))]
+    })
   ).join("\n")
 
 describe("the simulations", () => {
@@ -166,6 +184,14 @@ describe("the simulations", () => {
       !new RegExp(`[{,]\\s*${option}\\s*[:,}]`).test(given)
     )
     assert.sameMembers(unused, namesIn(exemptions), `unused: ${unused.join(" ")}`)
+  })
+
+  it("account for each module of the main entry point", () => {
+    const modules = Array.from(codeOf("../../mod.ts").matchAll(/^export \* as (\w+)/gm), ([, name]) => name!)
+    assert.sameMembers(
+      modules.filter((name) => !apis.some(([api]) => api.split(".")[0] === name)),
+      namesIn(uncheckedModules)
+    )
   })
 
   it("account for each set of options", () => {

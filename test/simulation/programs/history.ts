@@ -109,6 +109,7 @@ export type Expectation =
   | "balance"
   | "agreement"
   | "watch"
+  | "monitor"
   | "expiry"
   | "schedule"
   | "cleanup"

@@ -4,7 +4,7 @@ import { Index, Process } from "@sworm/sworm"
 import { type ActorsClient, type ActorSelf, type Declarations, Declined } from "./declarations.ts"
 import { type History, isTurn, type Run, type Shown, type Step } from "./history.ts"
 import { inspect, monitor, watch } from "./observers.ts"
-import { CALL_TIMEOUT_MS, CONTROL_FLOW, ENTRY_KEYS, isOneOf, type Operation, type Script } from "./program.ts"
+import { CALL_TIMEOUT_MS, CONTROL_FLOW, ENTRY_KEYS, isOneOf, NEVER_MS, type Operation, type Script } from "./program.ts"
 
 export const ON_PURPOSE = "on purpose"
 const POLL_MS = 1000
@@ -186,7 +186,7 @@ export class Interpreter {
       // The final checks register the names that have ended, without a lease that could end them again.
       if (history.isCalm) return client.ensure(Actor, target, {})
       return history.program.options.ensure
-        ? client.ensure(Actor, target, {}, { ...registrationOf(target), timeout })
+        ? client.ensure(Actor, target, {}, { ...registrationOf(target), timeout, clientMiddleware: false })
         : client.client(Actor, target, { timeout, clientMiddleware: false })
     }
     const receive = (shown: Shown) =>
@@ -211,7 +211,7 @@ export class Interpreter {
       case "cast":
         return Effect.map(client.cast(Actor, target, "cast", payload), (isSent) => step.count = Number(isSent))
       case "publish":
-        return client.publish(Actor, `group${key}`, "cast", payload)
+        return Effect.map(client.publish(Actor, `group${key}`, "cast", payload), (sent) => step.count = sent)
       case "send":
         return self!.send(Actor, target, "send", payload, variant === "start" ? { start: {} } : {})
       case "stream":
@@ -258,7 +258,11 @@ export class Interpreter {
       case "unregister":
         return client[kind](target)
       case "adopt":
-        return this.#adopt(step, client.adopt(target, { replace: variant === "replace", onLost: Effect.void }), ms!)
+        return this.#adopt(
+          step,
+          client.adopt(target, { replace: variant === "replace", onLost: Effect.void, metadata: id, lease: NEVER_MS }),
+          ms!
+        )
       case "query":
         if (index === undefined) return Effect.void
         return Stream.runCollect(Index.find(Actors, index)).pipe(

@@ -1,12 +1,13 @@
 /**
  * Bugs of the engine that the generated programs find, and that await a redesign of the process and the supervisor. Each entry
- * matches only the circumstances of its bug. A test fails as soon as the seed of an entry passes: delete the entry then.
+ * matches only the circumstances of its bug, or a whole rule that describes nothing but that bug. A test fails as soon as the
+ * seed of an entry passes: delete the entry then.
  */
 import { isTurn, type Run, type Step } from "./history.ts"
 import type { Facts } from "./model/facts.ts"
 import type { Finding } from "./model/rule.ts"
 import { is, isComplete, ISOLATING, overlap, ROUGH } from "./model/terms.ts"
-import { hasQuorum, isOneOf, TIMER_CHANGES } from "./program.ts"
+import { CALLS, ENTRY_READS, ENTRY_WRITES, hasQuorum, isOneOf, TIMER_CHANGES } from "./program.ts"
 
 export interface KnownFailure {
   readonly id: string
@@ -47,13 +48,13 @@ const meetsRestartInCommit = (run: Run, { program, responses, runs }: Facts): bo
 }
 
 export const knownFailures: ReadonlyArray<KnownFailure> = [{
-  // A cast or a publish from `init` waits for a process that is waking, and so does everything that needs the sender.
+  // A cast or a publish from a hook waits for a process that is waking or ending, and so does everything that needs the sender.
   id: "init-publishes",
   seed: 1033,
   rules: ["hook-waits", "stall", "needless-error"],
   matches: atStep((step, facts) =>
     facts.steps("cast", "publish").some((cast) =>
-      isStart(cast.run) && cast.endMs - cast.startMs > 900 && overlap(cast, step)
+      (isStart(cast.run) || cast.run.place === "stop") && cast.endMs - cast.startMs > 900 && overlap(cast, step)
     )
   )
 }, {
@@ -94,9 +95,26 @@ export const knownFailures: ReadonlyArray<KnownFailure> = [{
   // A commit lands after its process has restarted. The next commit is refused, and the process goes back to that row.
   id: "restart-during-commit",
   seed: 486,
-  rules: ["turn-lost", "loose-change-lost", "timer-lost", "timer-twice", "timer-replaced", "commit-order"],
-  matches: ({ at }, facts) =>
-    [runOf(at!), ..."runs" in at! ? at.runs : []].some((run) => meetsRestartInCommit(run, facts))
+  rules: ["turn-lost", "loose-change-lost", "timer-lost", "timer-twice", "timer-replaced", "commit-order", "entries"],
+  matches: ({ at }, facts) => {
+    const step = "operation" in at! ? at : undefined
+    const writes = step && is(step, ...ENTRY_READS)
+      ? facts.steps(...ENTRY_WRITES).filter(({ target }) => target === step.target)
+      : []
+    return [at!, ...step?.runs ?? [], ...writes].some((one) => meetsRestartInCommit(runOf(one), facts))
+  }
+}, {
+  // A change outside a turn moves to a node that is leaving, too, and that node stops without storing it.
+  id: "moved-change-unstored",
+  seed: 5526,
+  rules: ["loose-change-lost", "timer-lost"],
+  matches: atStep(({ id, isLoose, run, startMs }, { runs }) =>
+    isLoose &&
+    runs.some((stop) =>
+      stop.reason === "Shutdown" && stop.name === run.name && stop.node !== run.node && stop.id > id &&
+      stop.startMs < startMs + 1000
+    )
+  )
 }, {
   // A nested call that outlives its caller runs beside the next handler, and commits a part of that handler.
   id: "nested-call-outlives-caller",
@@ -104,11 +122,12 @@ export const knownFailures: ReadonlyArray<KnownFailure> = [{
   rules: ["rollback-kept", "two-at-once"],
   matches: ({ at }, facts) => {
     const run = runOf(at!)
+    const isGivenUp = (call: Step): boolean => !isComplete(call) && call.id < at!.id && call.endMs > run.startMs - 500
+    const isNested = (call: Step): boolean =>
+      [call.run, ...facts.callersOf(call.run)].some(({ name, place }) => name === run.name && place !== "client")
     return facts.program.options.reentrant === true &&
-      facts.turns.some((nested) =>
-        nested.name === run.name && nested.id < run.id && nested.endMs > run.startMs - 500 &&
-        !isComplete(nested.cause!) &&
-        facts.callersOf(nested).some(({ name, place }) => name === run.name && place !== "client")
+      facts.steps(...CALLS).some((call) =>
+        call.target === run.name && call !== run.cause && isNested(call) && isGivenUp(call)
       )
   }
 }, {
@@ -172,7 +191,7 @@ export const knownFailures: ReadonlyArray<KnownFailure> = [{
   rules: ["balance"],
   matches: ({ text }, facts) => text.includes("about to move") && facts.isReported(text[0]!, 0, /^GivenUp/)
 }, {
-  // Neither is a process whose home changes during its start, its merge or an earlier move.
+  // A process whose home changes during its start, its merge or an earlier move is never moved.
   id: "busy-never-move",
   seed: 70,
   rules: ["balance"],
@@ -188,7 +207,7 @@ export const knownFailures: ReadonlyArray<KnownFailure> = [{
   // A node that loses its quorum or its lease drops its states without a report.
   id: "quorum-loses-silently",
   seed: 2,
-  rules: ["silent-loss", "state-lost"],
+  rules: ["silent-loss"],
   matches: atStep((mark, facts) =>
     (hasQuorum(facts.program)
       ? facts.hasHad([...ROUGH, "restartAll"])
@@ -213,6 +232,16 @@ export const knownFailures: ReadonlyArray<KnownFailure> = [{
   seed: 1519,
   rules: ["response"],
   matches: ({ text }, facts) => text.includes("a host has another store") && facts.hasHad(["lostWrites"])
+}, {
+  // A monitor that begins while the database is unavailable takes a free name for a sleeping one, and never asks again.
+  id: "monitor-never-asks-again",
+  seed: 590,
+  rules: ["monitor"],
+  matches: ({ text }, facts) =>
+    text.includes('"Stopped"') &&
+    facts.steps("monitor").some((step) =>
+      text.includes(`#${step.id} `) && step.monitored!.length === 1 && facts.isNear(step, ROUGH)
+    )
 }, {
   // An adoption with `replace` ends the name before it takes it.
   id: "replace-looks-like-end",

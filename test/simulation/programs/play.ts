@@ -5,9 +5,10 @@
 import { Cause, Effect, Stream } from "effect"
 import { Cluster } from "./cluster.ts"
 import { type ActorsClient, JOBS } from "./declarations.ts"
-import type { Expectation, History } from "./history.ts"
+import type { Expectation, History, Step } from "./history.ts"
 import { describeRegistry } from "./observers.ts"
 import {
+  ADOPTED,
   hasFault,
   isOneOf,
   leaseOf,
@@ -124,18 +125,42 @@ const findDisagreements = async (cluster: Cluster): Promise<ReadonlyArray<string
   return views.size === 1 ? [] : [[...views].join(" differs from ")]
 }
 
-const findStaleWatches = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
-  const { faults, steps } = cluster.history
-  const isAlive = (node: string): boolean =>
-    cluster.releases.has(node) &&
+/** The steps of a kind whose node has run ever since, so that their streams are still open. */
+const openObservers = (
+  { history: { faults, steps }, releases }: Cluster,
+  kind: "monitor" | "watch"
+): ReadonlyArray<Step> =>
+  [...steps.values()].filter(({ operation, run: { node } }) =>
+    operation.kind === kind && releases.has(node) &&
     !faults.some((fault) =>
       fault.kind === "restartAll" || (fault.node === node && isOneOf(fault.kind, ["kill", "restartNode"]))
     )
+  )
+
+const findStaleMonitors = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
+  const monitors = openObservers(cluster, "monitor").filter(({ target }) =>
+    [...cluster.history.program.names, ADOPTED].includes(target)
+  )
+  if (monitors.length === 0) return []
+  const awake = await ask(cluster, (client) => client.registered)
+  const existing = (await entriesOf(cluster)).map(({ name }) => name)
+  return monitors.flatMap(({ id, monitored = [], target }) => {
+    const [last, ref] = [monitored.at(-1), awake.find(({ name }) => name === target)]
+    const node = last?._tag === "Up" ? last.ref.node : last?._tag === "Moved" ? last.to.node : undefined
+    const isRight = ref === undefined
+      ? existing.includes(target) || (last?._tag === "Down" && last.isFinal)
+      : node === ref.node
+    return isRight
+      ? []
+      : [`the monitor #${id} has last seen ${JSON.stringify(last)}, and the registry has ${JSON.stringify(ref)}`]
+  })
+}
+
+const findStaleWatches = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
   const awake = await ask(cluster, (client) => client.registered)
   // A watch reports no sleep, so it may keep each name that exists.
   const existing = [...awake, ...await entriesOf(cluster)].map(({ name }) => name)
-  return [...steps.values()].flatMap(({ id, run, watched }) => {
-    if (watched === undefined || !isAlive(run.node)) return []
+  return openObservers(cluster, "watch").flatMap(({ id, watched = new Map<string, string>() }) => {
     const isRight = awake.every(({ name, node }) => watched.get(name) === node) &&
       [...watched.keys()].every((name) => existing.includes(name))
     return isRight
@@ -166,10 +191,12 @@ const settle = async (cluster: Cluster, { options }: Program): Promise<void> => 
   if (!staysPut) await eventually(cluster, "balance", () => findMisplaced(cluster))
   await eventually(cluster, "agreement", () => findDisagreements(cluster))
   await eventually(cluster, "watch", () => findStaleWatches(cluster))
+  await eventually(cluster, "monitor", () => findStaleMonitors(cluster))
 }
 
 // ---- the evidence
 
+/** Every name must respond at once. Only the request by which a process notices lost writes may fail, and is repeated. */
 const callAll = (cluster: Cluster, kind: "read" | "call"): Promise<void> =>
   eventually(cluster, "response", async () => {
     const { history } = cluster
@@ -182,7 +209,7 @@ const callAll = (cluster: Cluster, kind: "read" | "call"): Promise<void> =>
     if (running?.exit === undefined) return ["the final client has not ended"]
     const { steps } = history.runs.findLast(({ place }) => place === "client")!
     return steps.filter(({ outcome }) => outcome !== "ok").map(({ detail, outcome }) => detail ?? outcome)
-  }, 0)
+  }, hasFault(cluster.history.program, "lostWrites") ? 30_000 : 0)
 
 const entriesOf = (cluster: Cluster): Promise<History["finalEntries"]> =>
   ask(

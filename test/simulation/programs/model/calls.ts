@@ -159,13 +159,11 @@ export const callRules: ReadonlyArray<Rule> = [{
   id: "cast-lost",
   cites: ["guarantees", "A cast can be lost: if its connection breaks, its node dies, or the mailbox is full."],
   needs: "intact database",
-  check: each(
-    ["cast"],
-    ({ count, runs, startMs, target }, facts) =>
-      count === 1 && runs.length === 0 && !facts.hasHad([...ROUGH, ...STOPPING]) &&
-      !facts.isReported(target, startMs, /^CastDropped/) &&
-      "it is lost without a report"
-  )
+  check: each(["cast", "publish"], (cast, facts) => {
+    const receivers = is(cast, "cast") ? [cast.target] : facts.program.names
+    return cast.runs.length < (cast.count ?? 0) && !facts.hasHad([...ROUGH, ...STOPPING]) &&
+      !receivers.some((name) => facts.isReported(name, cast.startMs, /^CastDropped/)) && "it is lost without a report"
+  })
 }, {
   id: "two-at-once",
   cites: ["guarantees", "Only messages that read, and reentrant calls, skip the queue."],
@@ -247,7 +245,7 @@ export const callRules: ReadonlyArray<Rule> = [{
   id: "stall",
   cites: [
     "internals/programs",
-    "Every wait ends, and without a fault, a request that needs no handler takes no seconds."
+    "Every wait ends, and without a fault, a request that needs no handler takes at most four seconds."
   ],
   needs: "always",
   *check(facts) {

@@ -1,5 +1,5 @@
 /** The rules for states, collections, views and the index. */
-import { isTurn, type Step } from "../history.ts"
+import { isTurn, type Run, type Step } from "../history.ts"
 import * as P from "../program.ts"
 import type { Facts } from "./facts.ts"
 import { is, isComplete, ISOLATING, lifeOf, overlap, ROUGH, STOPPING } from "./terms.ts"
@@ -79,23 +79,45 @@ const lostMarks = (facts: Facts): ReadonlyArray<Step> =>
 
 const since = ({ run: { startMs } }: Step) => ({ startMs, endMs: Infinity })
 
+/** A snapshot may take this long to be stored once it is due. */
+const SNAPSHOT_MS = 2000
+
+/** From when on a snapshot has a mark. A periodic one is taken between two messages, and no message follows the change of a stream. */
+const snapshotMsOf = ({ program, runs }: Facts, { run, startMs, target }: Step): number => {
+  const every = program.options.snapshot?.every
+  if (every === "call") return -Infinity
+  if (every === undefined || run.place === "stream") return Infinity
+  const afterTurnAt = (ms: number): number =>
+    Math.max(
+      ms,
+      ...runs.filter((one) => one.name === target && occupies(one) && one.startMs <= ms).map(({ endMs }) => endMs)
+    )
+  return afterTurnAt(afterTurnAt(startMs) + every + 200) + SNAPSHOT_MS
+}
+
+const occupies = (run: Run): boolean => isTurn(run) || run.place === "middleware"
+
 /** Whether "What survives what" allows the loss of a mark. */
 const mayBeLost = (facts: Facts, mark: Step): boolean => {
   const { backend, durable, options } = facts.program
-  const faults = facts.faultsNear(since(mark)).map(({ kind }) => kind)
-  const isReplicated = options.snapshot?.every === "call"
-  const hasCrashed = facts.crashesOf(mark.target).some(({ end }) => end > mark.run.id)
-  const hasEnded = options.restart === "temporary" || facts.history.reports.some(({ tag }) => tag === "GivenUp")
+  const faults = facts.faultsNear(since(mark)).filter(({ kind }) => ROUGH.includes(kind) || STOPPING.includes(kind))
+  const hasEnded = options.restart === "temporary" || (!durable && facts.isReported(mark.target, 0, /^GivenUp/))
+  // An earlier fault may keep a periodic snapshot from being stored.
+  const isUnsavedAt = (ms: number): boolean =>
+    hasEnded || Math.min(ms, ...faults.map(({ startMs }) => startMs)) < snapshotMsOf(facts, mark)
   const isBusyAtLeave = facts.runs.some((run) =>
     run.name === mark.target && run.place !== "run" &&
-    (run.endMs - run.startMs > 5000 ||
-      (durable && (isTurn(run) || run.place === "middleware") && run.outcome === "interrupted"))
+    (run.endMs - run.startMs > 5000 || (durable && occupies(run) && run.outcome === "interrupted"))
   )
-  const loses = (kind: P.FaultKind): boolean =>
-    (kind === "kill" && (!isReplicated || hasEnded)) || (kind === "restartAll" && !durable) ||
-    (ISOLATING.includes(kind) && (backend === "gossip" || kind !== "partition" || P.hasQuorum(facts.program))) ||
-    (STOPPING.includes(kind) && (isBusyAtLeave || faults.length > 1)) || (ROUGH.includes(kind) && faults.length > 1)
-  return facts.dropsOnMove || (hasCrashed && (!isReplicated || hasEnded)) || faults.some(loses)
+  const losesNode = (kind: P.FaultKind): boolean =>
+    faults.length > 1 || P.isOneOf(kind, ["kill", "offline", "stall"]) ||
+    (STOPPING.includes(kind) ? isBusyAtLeave : P.hasQuorum(facts.program))
+  const losesReplicas = (kind: P.FaultKind): boolean =>
+    !durable && (kind === "restartAll" || faults.length > 1 || (ISOLATING.includes(kind) && losesNode(kind)))
+  const splits = (kind: P.FaultKind): boolean => backend === "gossip" && ISOLATING.includes(kind)
+  return facts.dropsOnMove ||
+    facts.crashesOf(mark.target).some(({ end, startMs }) => end > mark.run.id && isUnsavedAt(startMs)) ||
+    faults.some(({ kind, startMs }) => splits(kind) || losesReplicas(kind) || (losesNode(kind) && isUnsavedAt(startMs)))
 }
 
 const LOSS_EVENTS = "^(Crashed|Followed|GivenUp|Restored|State(Lost|Dropped|Unreachable))"

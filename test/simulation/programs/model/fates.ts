@@ -116,7 +116,12 @@ export class Fates {
   }
 
   #isWarnedOf({ run, startMs }: Step): boolean {
-    return this.#facts.isReported(run.name, startMs, /outside a turn|may be lost/)
+    // No warning excuses the loss of a change that was made before a graceful stop began, if nothing else has gone wrong.
+    const { faults } = this.#facts.history
+    const precedesCleanStop = faults.length === 1 && STOPPING.includes(faults[0]!.kind) &&
+      startMs < faults[0]!.startMs &&
+      this.#facts.crashesOf(run.name).length === 0 && run.place !== "stop"
+    return !precedesCleanStop && this.#facts.isReported(run.name, startMs, /outside a turn|may be lost/)
   }
 
   /** "Sworm can't undo a change in place while `run` is active." */

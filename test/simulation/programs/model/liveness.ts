@@ -10,6 +10,7 @@ const SENTENCES: Readonly<Record<Expectation, Rule["cites"]>> = {
   balance: ["placement", "Every node computes the same home, and a process moves when its home changes."],
   agreement: ["guarantees", "Once things are quiet, all nodes see the same members, names, epochs and groups."],
   watch: ["guarantees", "it reports what is there, and then at least the latest change of each name."],
+  monitor: ["names", "starts with the process's present status, and reports when it is up, has moved or is down."],
   expiry: ["names", "ends if nobody calls renew(name) for that long."],
   schedule: [
     "internals/programs",

@@ -1,8 +1,8 @@
 /** The rules for timers and sends, whose messages are stored with a turn. */
-import type { Step } from "../history.ts"
+import { isTurn, type Step } from "../history.ts"
 import * as P from "../program.ts"
 import type { Facts } from "./facts.ts"
-import { is, isComplete, ISOLATING, lifeOf, overlap } from "./terms.ts"
+import { is, isComplete, ISOLATING, lifeOf, overlap, ROUGH } from "./terms.ts"
 import { each, type Rule } from "./rule.ts"
 
 /** Clocks count whole ms. */
@@ -37,6 +37,19 @@ export const timerRules: ReadonlyArray<Rule> = [{
     if (!is(set, "after")) return "the repeated timer has stopped"
     return set.runs.every((firing) => fates.ofTurn(firing) === false && !facts.mayBeSplit(firing)) &&
       !facts.isReported(set.target, set.startMs, /^TimerFailed/) && "no turn of the timer has committed"
+  })
+}, {
+  id: "unstored-timer-lost",
+  cites: ["other-setups", "Setting or cancelling a timer takes effect at once."],
+  needs: "intact database",
+  check: each(P.TIMER_SETS, (set, facts) => {
+    const isSure = set.outcome === "ok" && isComplete(set.run) && set.run.place !== "stop" &&
+      !facts.outlivesInstance(set) &&
+      (isTurn(set.run) || facts.faultsNear(set).length === 0)
+    const isAtRisk = facts.mayEnd(set.target, Infinity) || facts.crashesOf(set.target).length > 0 ||
+      facts.hasHad([...ROUGH, "restartAll"])
+    return !P.storesEachTurn(facts.program) && isSure && !isAtRisk && rivalsOf(set, facts).length === 0 &&
+      set.runs.length === 0 && "it has never fired"
   })
 }, {
   id: "timer-half-done",
