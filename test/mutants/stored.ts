@@ -272,7 +272,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
       "  if (hasSnapshotStore && snapshots?.isEachCall === true) return false\n",
       ""
     ),
-    test: [reported, "that the store can't have"]
+    test: ["test/simulation/programs/regressions.test.ts", "stores each turn and has had none"]
   },
   {
     id: "sleeping-alias-taken",

@@ -25,6 +25,7 @@ describe("the queue of a store", () => {
   it("admits a burst if the store is slow at any load", () => {
     const { refusesAfter } = start()
     assert.deepStrictEqual([refusesAfter(10, 20, 2000), refusesAfter(2, 500, 2000)], [false, false])
+    assert.isFalse(refusesAfter(10, 500, 2200), "a wait that is short beside the latency proves no overload")
   })
 
   it.each([0, 3])("admits a burst after two slow commits, with %i quick ones behind each", (behind) => {

@@ -144,8 +144,10 @@ export const knownFailures: ReadonlyArray<KnownFailure> = [{
   id: "stream-says-stopped",
   seed: 11,
   rules: ["executed-anyway", "needless-interruption"],
-  matches: ({ at }) =>
-    ("steps" in at! ? at.steps : [at!]).some((step) => is(step, "stream") && step.runs.some((run) => !isComplete(run)))
+  matches: ({ at }, facts) =>
+    ("steps" in at! ? at.steps : [at!]).some((step) =>
+      is(step, "stream") && step.runs.some((run) => !isComplete(run) || facts.isNearCrash(run))
+    )
 }, {
   // A `stop` hook that outlives `shutdownTimeout` changes the next instance, or its changes are never stored.
   id: "slow-stop-hook",

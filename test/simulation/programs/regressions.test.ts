@@ -15,6 +15,7 @@ const ONE_NODE: Program = {
   hooks: [],
   clients: []
 }
+const OUTAGE: Operation = { kind: "fault", fault: { kind: "databaseOutage", forMs: 40_000 } }
 const RESTART_ALL: Operation = { kind: "fault", fault: { kind: "restartAll", forMs: 500 } }
 
 it("a process without mailbox capacity wakes, reads, calls itself and fires its timers", async () => {
@@ -81,15 +82,19 @@ it("the last node reports no loss of a state that it stores when it stops", asyn
 })
 
 it("the last node reports the loss of a state that it fails to store when it stops", async () => {
-  const outage: Operation = { kind: "fault", fault: { kind: "databaseOutage", forMs: 40_000 } }
   const program: Program = {
     ...ONE_NODE,
     options: { snapshot: { every: 60_000 } },
     clients: [{
       node: 0,
       atMs: 0,
-      body: [{ kind: "call", body: [{ kind: "mark" }] }, outage, { ...RESTART_ALL, ms: 5 }]
+      body: [{ kind: "call", body: [{ kind: "mark" }] }, OUTAGE, { ...RESTART_ALL, ms: 5 }]
     }]
   }
   expect((await play(program)).reports.filter(({ tag }) => tag === "StateLost")).toHaveLength(1)
+})
+
+it("the last node reports no loss of a process that stores each turn and has had none", async () => {
+  const program: Program = { ...ONE_NODE, clients: [{ node: 0, atMs: 0, body: [OUTAGE, { ...RESTART_ALL, ms: 5 }] }] }
+  expect((await play(program)).reports.map(({ tag }) => tag)).not.toContain("StateLost")
 })

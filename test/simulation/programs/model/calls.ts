@@ -100,7 +100,7 @@ const isDisturbed = (facts: Facts, span: Step | Run): boolean => facts.isNear(sp
 
 /** A change of another name waits for the start of that process. So two hooks can wait for each other until they time out. */
 const waitsByChoice = (step: Step): boolean =>
-  is(step, "sleep", "call") || (is(step, ...P.NAMING) && step.target !== step.run.name)
+  is(step, "sleep", "call") || (is(step, ...P.NAMING) && (step.target !== step.run.name || step.run.place === "stop"))
 
 /** Whether a process starts or stops slowly by its own sleeps and requests, so that changes of its name have to wait. */
 const meetsSlowHook = ({ runs }: Facts, step: Step): boolean =>
@@ -112,6 +112,12 @@ const meetsSlowHook = ({ runs }: Facts, step: Step): boolean =>
 /** "`init` and `stop` can't change their own registration." */
 const changesOwnNameInStop = (step: Step): boolean =>
   step.run.place === "stop" && is(step, ...P.NAMING) && step.target === step.run.name
+
+/** Whether a link has begun to restart the process during a turn, which ends that turn even if its handler resists. */
+const isOfFollowedProcess = ({ run, startMs }: Step, { history }: Facts): boolean =>
+  history.reports.some(({ atMs, name, tag }) =>
+    tag === "Followed" && name === run.name && run.startMs <= atMs && atMs <= startMs
+  )
 
 const isAnnouncement = (step: Step): boolean =>
   is(step, "cast", "publish") && P.isOneOf(step.run.place, ["acquire", "init", "stop"])
@@ -263,7 +269,8 @@ export const callRules: ReadonlyArray<Rule> = [{
   *check(facts) {
     const { allSteps, history } = facts
     for (const step of allSteps.filter((one) => one.outcome === "died" && !is(one, ...P.CONTROL_FLOW))) {
-      const isRefused = (step.isLoose || step.end > step.run.end) && is(step, ...P.ENTRY_WRITES, "send", "commit")
+      const isRefused = (step.isLoose || step.end > step.run.end || isOfFollowedProcess(step, facts)) &&
+        is(step, ...P.ENTRY_WRITES, "send", "commit")
       const hasOutlivedInstance = is(step, ...P.ENTRY_READS) && facts.outlivesInstance(step)
       if (!isRefused && !hasOutlivedInstance && !step.detail!.includes(ON_PURPOSE)) {
         yield { at: step, text: "Sworm has thrown" }
