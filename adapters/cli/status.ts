@@ -29,7 +29,7 @@ export const statusOf = (
   const problems = [
     ...ok ? [] : [`"${self}" is not ready: ${why}`],
     ...missing.map(({ id, status }) => `"${id}" is ${status}`),
-    // These findings are the conditions.
+    // Findings about the store and the processes describe the node's current problems.
     ...found.filter(({ isWell, of }) => !isWell && (of === "store" || of === "processes"))
       .map((one) => `${titleOf(one)}. What to do: ${one.advice}`),
     ...differences.filter(({ matters }) => matters).map(({ advice, follows, nodes, of, option }) =>

@@ -183,7 +183,7 @@ export class Cluster implements Environment {
     if (this.history.isCalm || this.count(operation, "") > 1) return
     this.after(operation.ms ?? 0, () => {
       const { forMs, kind } = operation.fault!
-      // One deploy ends before the next one begins.
+      // A deploy is skipped while another deploy is in progress.
       if (isOneOf(kind, DEPLOYS) && [...this.#active].some((one) => isOneOf(one.kind, DEPLOYS))) return
       const node = this.history.runs.findLast(({ name, place }) => name === target && place === "init")?.node ?? "a"
       const fault: Fault = { kind, node, startMs: this.nowMs, endMs: Infinity }

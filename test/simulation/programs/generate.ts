@@ -58,7 +58,7 @@ type Place = keyof typeof PLACES
 
 const ALWAYS: Kinds = ["call", "mark", "emit"]
 const NEED_STORED_TURNS: Kinds = [...P.ENTRY_WRITES, ...P.ENTRY_READS, "send", "query", "commit"]
-/** These hide what a process has done before, so fewer seeds have them. */
+/** The end of a process erases the evidence of its changes, so fewer seeds have ends. */
 const ENDS: Kinds = ["stop", "unregister"]
 
 const STOP_REASONS: ReadonlyArray<Process.StopReason> = [

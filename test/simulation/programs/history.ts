@@ -44,7 +44,7 @@ export interface Shown extends ActorState {
   readonly by: number
 }
 
-/** One execution of a handler, a stream, a hook or a client. */
+/** A run is one execution of a handler, a stream, a hook or a client. */
 export interface Run extends Span {
   readonly place: RunPlace
   readonly name: string
@@ -58,7 +58,7 @@ export interface Run extends Span {
   readonly steps: Array<Step>
 }
 
-/** One execution of an operation. */
+/** A step is one execution of an operation. */
 export interface Step extends Span {
   readonly operation: Operation
   readonly run: Run

@@ -227,7 +227,7 @@ const cleanUp = (cluster: Cluster, { durable, names }: Program): Promise<void> =
     const { length } = history.runs
     await ask(cluster, (client) => Effect.forEach(names, client.unregister))
     await cluster.pass(1000)
-    // These ends are no part of the program.
+    // The stop hooks of the cleanup are no part of the program.
     history.runs.length = length
     const left = await ask(cluster, (client) =>
       Effect.all({

@@ -98,7 +98,7 @@ describe.each(["gossip", "strict"])("a durable process on %s", (backend) => {
     expect(await (await open(backend, variant))(events)).toEqual(events)
   })
 
-  // These options allow a loss after a crash, but not at a graceful stop.
+  // Temporary processes and periodic snapshots allow a loss after a crash, but not at a graceful stop.
   it.each<Variant>([
     { type: { restart: "temporary" } },
     { type: { snapshot: { every: "1 hour" }, handoff: false } },

@@ -63,7 +63,7 @@ const isOwnError = (facts: Facts, request: Step): boolean => {
   const mayEnd = facts.mayEnd(target, end) || (restart === "permanent" && facts.isLinked(end))
   const isImpatient = !is(request, "stream") && (operation.ms ?? Infinity) < 7000
   const isSlow = isImpatient || busyMs(occupants) > 3000 || (backoff !== undefined && (hasCrashed || mayEnd))
-  // These belong to one instance, and end when it stops, or when another turn is rolled back with their changes.
+  // Streams and commits belong to one instance, and end when it stops, or when another turn is rolled back with their changes.
   const isCutOff = is(request, "stream", "commit") &&
     (request.isLoose && is(request, "commit") || occupants.some(({ outcome }) => outcome !== "ok"))
   // "A handler must not wait for a stream that changes its process, since the stream waits for its end."

@@ -121,7 +121,7 @@ const mayBeLost = (facts: Facts, mark: Step): boolean => {
 }
 
 const LOSS_EVENTS = "^(Crashed|Followed|GivenUp|Restored|State(Lost|Dropped|Unreachable))"
-const LOSS_WARNINGS = "lost|loses|outside a turn|earlier state|not be handed over|failed to write"
+const LOSS_WARNINGS = "lost|loses|outside a turn|earlier state|not be handed over"
 const LOSS_REPORTS = new RegExp(`${LOSS_EVENTS}|${LOSS_WARNINGS}`)
 
 export const dataRules: ReadonlyArray<Rule> = [{
@@ -278,7 +278,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   cites: ["internals/programs", "Whenever a running process loses its state, an event or a log line says so."],
   needs: "always",
   *check(facts) {
-    // Nobody is left to report what a killed node has lost.
+    // A killed node can't report its losses.
     if (P.storesEachTurn(facts.program) || facts.hasHad(["kill", "lostWrites"]) || facts.dropsOnMove) return
     for (const mark of lostMarks(facts)) {
       if (!facts.isReported(mark.target, mark.run.startMs, LOSS_REPORTS)) {
