@@ -26,7 +26,7 @@ interface Found {
 const NAMES = ["plain", "with space", "sl/ash", "ünïcödé 🔑", "new\nline", "n".repeat(512)]
 
 /** The state of the name at this place, as its notes have made it. */
-const stateAt = (at: number, more: object): object => ({
+const stateAt = (at: number, more: object = {}): object => ({
   total: at + 1,
   notes: Array.from({ length: at + 1 }, (_, note) => ({
     text: `${NAMES[at]} ${note}`,
@@ -79,6 +79,8 @@ describe.concurrent("[U2] data in etcd", () => {
         Effect.gen(function* () {
           const { endpoints } = yield* startServers()
           const { alias, found, motto } = yield* kept(release, "etcd", endpoints[0])
+          const silent = found.filter(({ state }) => !("rang" in state)).map(({ name }) => name)
+          assert.isEmpty(silent, `the timers of ${JSON.stringify(silent)} have not fired`)
           assert.deepStrictEqual(
             found,
             NAMES.map((name, at) => ({
@@ -99,11 +101,9 @@ describe.concurrent("[U2] data in etcd", () => {
 
 const restoresStates = Effect.fnUntraced(function* (release: Release, store: string) {
   const { found } = yield* kept(release, store)
-  // a timer of the writer may have fired before it was killed
-  const withoutTimer = (state: object): object => ({ ...state, rang: undefined })
   assert.deepStrictEqual(
-    found.map(({ name, state, title }) => ({ name, state: withoutTimer(state), title })),
-    NAMES.map((name, at) => ({ name, state: stateAt(at, { rang: undefined }), title: "anew" })),
+    found.map(({ name, state, title }) => ({ name, state, title })),
+    NAMES.map((name, at) => ({ name, state: stateAt(at), title: "anew" })),
     store
   )
 })
