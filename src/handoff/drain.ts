@@ -116,7 +116,7 @@ export class Draining {
     const movable: Array<LocalProcess> = []
     let isWaiting = false
     for (const process of this.#core.parts.processes.all()) {
-      if (!process.isMovable) isWaiting = true
+      if (!process.isMovable && !process.isPaused) isWaiting = true
       else if (this.#refusal(process) === undefined && this.#target(drain, process) !== undefined) movable.push(process)
     }
     return { movable, isWaiting }

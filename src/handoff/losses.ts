@@ -7,7 +7,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { mayReturn } from "../storage/snapshots/formerHolders.ts"
 import { warn } from "../util/log.ts"
-import { needsLastCommit } from "./lastCommit.ts"
+import { needsLastCommit } from "./stopping.ts"
 
 /** Maximum number of events in one go: a subscriber that is 4,096 behind misses the oldest. */
 const BATCH = 1000
@@ -33,7 +33,7 @@ export const isLost = (core: Core, process: LocalProcess): boolean =>
 
 /** Whether the first snapshot of a process is yet to be stored by its last commit. Only its end shows whether its state is lost. */
 export const dependsOnLastCommit = (core: Core, process: LocalProcess): boolean =>
-  isLost(core, process) && core.parts.hasSnapshotStore && needsLastCommit(process) && process.isFree
+  isLost(core, process) && core.parts.hasSnapshotStore && needsLastCommit(process)
 
 /** Counts lost states, and publishes an event for each. */
 const recordLost = Effect.fnUntraced(function* (core: Core, lost: ReadonlyArray<LocalProcess>, detail: string) {

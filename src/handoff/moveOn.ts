@@ -30,12 +30,12 @@ export const moveOn = (core: Core, mover: Mover, process: LocalProcess, late: La
     // the last move may not have ended at that node
     const isOut = reason !== "Busy" || nowMs() >= untilMs
     if (isOut) process.arrival.triedAt([...tried, to], untilMs)
-    // a move that had frozen the process has resumed it already
-    if (process.status === "passive") process.serve(process.epoch)
+    process.lifecycle.resume()
     return debug(message)
   }
   const move = Effect.suspend(() => {
-    if (!process.arrival.awaitMove()) return Effect.void
+    if (!process.isYetToStart) return Effect.void
+    process.lifecycle.freeze("consult")
     return Effect.matchEffect(mover.move(process, to), {
       onFailure: goOn,
       onSuccess: () => info(`"${name}" could not start on "${node.id}" and has moved on to "${to}"`)

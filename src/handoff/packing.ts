@@ -12,6 +12,8 @@ import { HandoffError, type HandoffFailure } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
 import { bytesAbove, weigh } from "../protocol/wire/weigh.ts"
 import { askFirst, stillHolds } from "./askingFirst.ts"
+import type { FreezeCause } from "../process/status.ts"
+import { attempted, isDone } from "../util/done.ts"
 
 export interface Packed {
   readonly withState: boolean
@@ -25,94 +27,59 @@ export const failed = (
   detail: string
 ): HandoffError => new HandoffError({ name, node, reason, detail })
 
+const causeOf = ({ hosts }: Core, { sworm }: LocalProcess): FreezeCause =>
+  hosts.own(sworm) === undefined ? "eviction" : "move"
+
 /** Freezes the process and encodes its state. It serves again if that fails. */
 export const pack = (core: Core, process: LocalProcess, target: string): Effect.Effect<Packed, HandoffError> => {
-  const { handoffTimeoutMs } = core.parts.options
-  if (isPackedAtOnce(core, process)) return packAtOnce(core, process, target)
-  const packing = Effect.flatMap(askBesideRun(core, process), (first) => {
-    if (first?._tag !== "Ignore") return packWithoutRun(core, process, target, first)
-    core.refusedWithRun.add(process)
-    return encode(core, process, target, first)
-  })
-  const aborted = Effect.callback<never, HandoffError>((resume) => {
-    core.abortMove.set(process, () => resume(Exit.fail(failed(process, target, "NotRunning", "it ends"))))
-    return Effect.sync(() => core.abortMove.delete(process))
-  })
-  return Effect.raceFirst(aborted, inContext(process.type.inLayer, packing)).pipe(
-    Effect.timeoutOrElse({
-      duration: handoffTimeoutMs,
+  const begin = (): Effect.Effect<Packed, HandoffError> =>
+    Effect.flatMapEager(askBesideRun(core, process), (first) => {
+      if (first?._tag !== "Ignore") return freezeAndEncode(core, process, target, first)
+      core.refusedWithRun.add(process)
+      return encode(core, process, target, first)
+    })
+  const packed = isPackedAtOnce(core, process)
+    ? attempted(begin)
+    : Effect.timeoutOrElse(inContext(process.type.inLayer, Effect.suspend(begin)), {
+      duration: core.parts.options.handoffTimeoutMs,
       orElse: () => Effect.fail(failed(process, target, "Busy", "its current message took too long"))
-    }),
-    // a defect in `beginHandoff` must not lose the process
-    Effect.catchDefect((defect) =>
-      Effect.fail(failed(process, target, "Died", `beginHandoff died: ${textOf(defect)}`))
-    ),
-    Effect.onError(() => Effect.sync(() => process.status === "frozen" && process.serve(process.epoch)))
+    })
+  if (isDone(packed)) return packed
+  const what = asked(process) === undefined ? "encoding its state failed" : "beginHandoff died"
+  return packed.pipe(
+    Effect.catchDefect((defect) => Effect.fail(failed(process, target, "Died", `${what}: ${textOf(defect)}`))),
+    Effect.onError(() => Effect.sync(() => process.lifecycle.resume()))
   )
 }
 
-/** Freezes the process, but lets `run` and the streams go on. */
-const idle = (process: LocalProcess): Effect.Effect<void> =>
-  Effect.andThen(Effect.sync(() => process.freezeNow()), process.handlers.idle())
-
-/**
- * Whether the streams end before the state is taken, so that their finalizers count. Those that have changed nothing outlast
- * a move that fails, unless the node gives up the sworm.
- */
-const endsStreams = ({ hosts }: Core, { code, sworm }: LocalProcess): boolean =>
-  code.streamTurns.some((turn) => turn.hasEffect || hosts.own(sworm) === undefined)
-
 /** Returns the answer of a process whose `run` or streams a move would end, if that is worth asking for and may be final. */
 const askBesideRun = (core: Core, process: LocalProcess): Effect.Effect<HandoffAnswer<unknown> | undefined> => {
-  const ask = process.hasRun || endsStreams(core, process) ? asked(process) : undefined
+  const { lifecycle } = process
+  const ask = lifecycle.endsBackgroundWork(causeOf(core, process)) ? asked(process) : undefined
   if (ask === undefined || core.evicted.has(process)) return Effect.undefined
   const answer = () => askFirst(process, ask, core.parts.options.handoffTimeoutMs)
-  return Effect.flatMap(idle(process), () => process.isFrozen && !process.isEnding ? answer() : Effect.undefined)
+  return Effect.flatMap(lifecycle.freeze("consult"), () => isReady(process) ? answer() : Effect.undefined)
 }
 
-const packWithoutRun = (
+const isReady = ({ isEnding, lifecycle }: LocalProcess): boolean => lifecycle.isStopped && !isEnding
+
+const freezeAndEncode = (
   core: Core,
   process: LocalProcess,
   target: string,
   first: HandoffAnswer<unknown> | undefined
-): Effect.Effect<Packed, HandoffError> =>
-  Effect.flatMap(freeze(core, process), (): Effect.Effect<Packed, HandoffError> => {
-    if (!process.isFrozen || process.isEnding) return notPacked(process, target)
-    if (isStoreUnread(process)) {
-      return Effect.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was away"))
+): Effect.Effect<Packed, HandoffError> => {
+  const frozen = process.lifecycle.step === "cancelled" ? Exit.void : process.lifecycle.freeze(causeOf(core, process))
+  return Effect.flatMapEager(frozen, (): Effect.Effect<Packed, HandoffError> => {
+    const gone = process.isFrozen ? "it ends" : "it crashed with its current message"
+    if (!isReady(process)) return Exit.fail(failed(process, target, "NotRunning", gone))
+    if (process.snapshots?.isStoreUnread === true) {
+      return Exit.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was away"))
     }
     if (first !== undefined && stillHolds(first, process)) return encode(core, process, target, first)
-    const answered = asked(process)?.(process.self) ?? Effect.sync(() => usualAnswer(process))
-    return Effect.flatMap(answered, (answer) => encode(core, process, target, answer))
+    const answered = asked(process)?.(process.self) ?? Exit.succeed(usualAnswer(process))
+    return Effect.flatMapEager(answered, (answer) => encode(core, process, target, answer))
   })
-
-/** The move goes on even if the snapshot fails: the store may be away. */
-const freeze = (core: Core, process: LocalProcess): Effect.Effect<unknown> => {
-  if (!storesBeforeMove(core, process)) return process.freeze()
-  // a handler that has crashed meanwhile may have left the state half changed
-  const ifFrozen = (step: () => Effect.Effect<unknown>) => Effect.andThen(() => process.isFrozen ? step() : Effect.void)
-  const stored = process.freeze().pipe(ifFrozen(() => process.snapshots!.commit))
-  if (!endsStreams(core, process)) return stored
-  return idle(process).pipe(ifFrozen(() => Effect.andThen(process.code.finishStreams("Moved"), stored)))
-}
-
-const packAtOnce = (core: Core, process: LocalProcess, target: string): Exit.Exit<Packed, HandoffError> => {
-  process.freezeNow()
-  let packed: Exit.Exit<Packed, HandoffError>
-  try {
-    packed = !process.isFrozen || process.isEnding
-      ? notPacked(process, target)
-      : encode(core, process, target, usualAnswer(process))
-  } catch (defect) {
-    packed = Exit.fail(failed(process, target, "Died", `encoding its state failed: ${textOf(defect)}`))
-  }
-  if (packed._tag === "Failure" && process.isFrozen) process.serve(process.epoch)
-  return packed
-}
-
-const notPacked = (process: LocalProcess, target: string): Exit.Exit<never, HandoffError> => {
-  const gone = process.isFrozen ? "it ends" : "it crashed with its current message"
-  return Exit.fail(failed(process, target, "NotRunning", gone))
 }
 
 const encode = (
@@ -142,24 +109,10 @@ const encode = (
   return Exit.succeed({ withState: true, state: encoded.value })
 }
 
-/** Whether the process has started from a replica, without the store's answer. */
-const isStoreUnread = ({ snapshots }: LocalProcess): boolean =>
-  snapshots?.storage.hasStore === true && !snapshots.row.hasOrigin && !snapshots.row.hasMovedHere
-
-/**
- * Whether the process has to commit before it moves on. Until then its claim doesn't list its predecessors, and a target of an
- * earlier release would take their row for that of another copy.
- */
-const storesBeforeMove = (core: Core, process: LocalProcess): boolean =>
-  isStoreUnread(process) || hasStreamedWrites(process) || endsStreams(core, process) ||
-  (core.parts.hasSnapshotStore && process.snapshots?.isEachCall === true && process.snapshots.isFirstDue)
-
 /** Whether the process can move in a batch: a message being handled, or a slow `init`, would delay the others. */
-export const goesAtOnce = (core: Core, process: LocalProcess): boolean => {
-  const { late, status, type } = process
-  return (status === "running" || status === "passive") && late === undefined && isPackedAtOnce(core, process) &&
-    process.endsAtOnce && !core.launcher.slow.has(type)
-}
+export const goesAtOnce = (core: Core, process: LocalProcess): boolean =>
+  process.isMovable && isPackedAtOnce(core, process) && process.lifecycle.closesAtOnce &&
+  !core.launcher.slow.has(process.type)
 
 /** Whether the state is too large for a batch. This is an estimate, made without encoding it. */
 export const isLarge = ({ parts: { options } }: Core, { state, type }: LocalProcess): boolean =>
@@ -167,7 +120,7 @@ export const isLarge = ({ parts: { options } }: Core, { state, type }: LocalProc
 
 /** Whether packing has nothing to wait for, as with most processes: then it needs no timer and no fiber. */
 const isPackedAtOnce = (core: Core, process: LocalProcess): boolean =>
-  process.freezesAtOnce && asked(process) === undefined && !storesBeforeMove(core, process)
+  asked(process) === undefined && process.lifecycle.freezesAtOnce(causeOf(core, process))
 
 /** The type's `beginHandoff`. With `acquire` it is called only while the process holds its resource. */
 const asked = ({ code, late, type: { implementation: hooks } }: LocalProcess): ErasedImplementation["beginHandoff"] =>

@@ -114,7 +114,7 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
 
   const mayMove = (process: LocalProcess): boolean =>
     // each attempt would end the pause
-    process.isMovable && !process.isPaused && !givenAway.has(process.sworm) &&
+    process.isMovable && !givenAway.has(process.sworm) &&
     process.hosted.redistribution === "active" && !core.staying.has(process)
 
   /** Misplaced processes that the last round has skipped, since they did not serve yet. */

@@ -4,10 +4,26 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import { forkInSlices } from "../util/slices.ts"
-import { commitLast, needsLastCommit, skipFirstWrites } from "./lastCommit.ts"
 
 /** Retry delay. */
 export const SETTLE_MS = 50
+
+/** More first writes would keep the store from the changes of other processes. */
+const MAX_FIRST_WRITES = 1000
+
+/** A durable process with periodic snapshots may lose its last changes with a kill, but not at a graceful stop. */
+export const needsLastCommit = ({ hosted, isAtomic, snapshots }: LocalProcess): boolean =>
+  isAtomic || (hosted.durable === true && snapshots !== undefined)
+
+/** Returns the processes that get no last commit: those beyond the limit which have only the state of `init`. */
+const skipFirstWrites = (processes: ReadonlyArray<LocalProcess>): ReadonlySet<LocalProcess> => {
+  const skipped = processes.filter(({ isAtomic, isFree, snapshots, type }) =>
+    isAtomic && isFree && snapshots!.packed === undefined && type.implementation?.run === undefined
+  ).slice(MAX_FIRST_WRITES)
+  const text = `The states of ${skipped.length} processes that have had no turn are not stored: init makes them again`
+  skipped[0]?.warn(text, "first writes")
+  return new Set(skipped)
+}
 
 interface Minority {
   /** Begins to close processes whose names the store has given to other nodes, in the background. */
@@ -97,14 +113,13 @@ const closeHere = (core: Core, process: LocalProcess, mayCommit = false): Effect
     const { name, sworm } = process
     const { processes } = core.parts
     if (processes.get(sworm, name) !== process) return Effect.void
-    const commits = mayCommit && needsLastCommit(process)
-    const closing = Effect.andThen(
-      commits ? Effect.andThen(commitLast(process), process.close("Shutdown")) : process.close("Shutdown"),
-      Effect.sync(() => {
-        processes.remove(process)
-        release(core, process)
-      })
-    )
+    const hasState = process.isMovable || (process.isYetToStart && process.late?.state !== undefined)
+    const closing = Effect.gen(function* () {
+      if (mayCommit && hasState && needsLastCommit(process)) yield* process.lifecycle.freeze("shutdown")
+      yield* process.close("Shutdown")
+      processes.remove(process)
+      release(core, process)
+    })
     return core.operations.run(sworm, name, () => closing) ??
       Effect.andThen(Effect.sleep(SETTLE_MS), closeHere(core, process, mayCommit))
   })

@@ -106,6 +106,7 @@ export class MoveTarget {
     const isForked = hasOtherCopy(view, [source, core.parts.node.section])
     const prepared = (process: LocalProcess): Prepared => {
       if (isForked) core.forked.add(process)
+      process.lifecycle.prepare()
       process.arrival.prepared(source, claim.epoch)
       this.#refusals.noteUnopened(process, tried)
       process.snapshots?.ancestry.comesAfterCopy(source, claim, true)

@@ -34,7 +34,7 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
     const claim = core.names.entry(sworm, name)?.claim
     const image = capture(process)
     const encoded = encodeState(process.type, image)
-    if (!process.isFrozen || claim?.mode !== "live" || encoded._tag === "Failure") return false
+    if (!process.lifecycle.isStopped || claim?.mode !== "live" || encoded._tag === "Failure") return false
     // above the epoch of the claim, and so above any snapshot of it
     const epoch = core.names.nextEpoch(sworm, name)
     const after = snapshots?.ancestry.after ?? []
@@ -68,7 +68,7 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
     core.names.apply(sworm, name, { _tag: "Change", change })
     return true
   })
-  return Effect.andThen(process.freeze(), keep)
+  return Effect.andThen(process.lifecycle.freeze("eviction"), keep)
 }
 
 /**

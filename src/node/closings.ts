@@ -35,7 +35,7 @@ export class Closings {
    * without the mark.
    */
   mark(process: LocalProcess): void {
-    const takesTime = process.status === "closed" ? this.#closing.has(process) : !process.endsAtOnce
+    const takesTime = process.status === "closed" ? this.#closing.has(process) : !process.lifecycle.closesAtOnce
     if (!takesTime) return
     const key = closingKey(process.sworm, process.name)
     this.#marked.add(key)
@@ -68,7 +68,7 @@ export class Closings {
   close(process: LocalProcess, reason: StopReason): Effect.Effect<void> {
     const before = this.#closing.get(process)
     if (before !== undefined) return Deferred.await(before)
-    const closing = process.closeNow(reason)
+    const closing = process.lifecycle.close(reason)
     if (isDone(closing)) {
       this.#unmark(process)
       return closing

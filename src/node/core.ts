@@ -26,8 +26,6 @@ export class Core {
   readonly refusedWithRun = new WeakSet<LocalProcess>()
   /** Processes that end here unless they move: their `run` is interrupted before they are asked. */
   readonly evicted = new WeakSet<LocalProcess>()
-  /** Aborts the move of a process while it is being packed. */
-  readonly abortMove = new WeakMap<LocalProcess, () => void>()
   /**
    * Processes that were moved here while another copy existed: their states may lack calls that this node had
    * acknowledged before.

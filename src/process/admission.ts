@@ -14,9 +14,9 @@ import type { Followers } from "./followers.ts"
 import type { ProcessHandlers } from "./handlers.ts"
 import type { Mailbox } from "./mailbox.ts"
 import { beginTiming, refuse } from "./replies.ts"
-import type { Restarts } from "./restarts.ts"
 import { shedsForStore, type StoringProcess } from "./shedding.ts"
 import type { WaitGraph } from "./waitGraph.ts"
+import type { Lifecycle } from "./lifecycle.ts"
 
 interface AdmittingProcess extends StoringProcess {
   readonly probation: Probation | undefined
@@ -24,9 +24,12 @@ interface AdmittingProcess extends StoringProcess {
   readonly mailbox: Pick<Mailbox, "add" | "addAndPump" | "queued">
   readonly followers: Pick<Followers, "show">
   readonly code: { readonly isResident: boolean }
-  readonly restarts: Pick<Restarts<never>, "refusal" | "wake">
+  readonly lifecycle: StoringProcess["lifecycle"] & Pick<Lifecycle<never>, "refusal">
   readonly existing: { readonly waits: WaitGraph | undefined }
 }
+
+/** The process whose messages `gather` is queueing. */
+let gathering: AdmittingProcess | undefined
 
 export const admit = (process: AdmittingProcess, envelope: Envelope): void => {
   const { message } = envelope
@@ -36,8 +39,9 @@ export const admit = (process: AdmittingProcess, envelope: Envelope): void => {
   if (!process.mayHandle(envelope)) return refuse(process, envelope)
   if (process.workload.store.isSlow && shedsForStore(process, envelope)) return
   const { handlers, status, waiting } = process
+  if (message.view !== undefined) return process.followers.show(envelope, message.view)
+  if (gathering === process && process.isMovable) return process.mailbox.add(envelope)
   if (isRead(envelope)) {
-    if (message.view !== undefined) return process.followers.show(envelope, message.view)
     const isServing = status === "running" && !process.isStopDue
     if (isServing && (handlers.mayRead || isCycle(process, envelope))) return handlers.read(envelope)
   }
@@ -46,23 +50,22 @@ export const admit = (process: AdmittingProcess, envelope: Envelope): void => {
     return isNext ? handlers.begin(envelope) : process.mailbox.addAndPump(envelope)
   }
   if (status === "closed") return envelope.answer(callError(process, "Stopped", ""))
-  const refusal = status === "restarting" ? process.restarts.refusal : undefined
+  const refusal = process.lifecycle.refusal
   if (refusal !== undefined) return envelope.answer(refusal)
   if (isCycle(process, envelope)) return reenter(process, envelope)
   process.mailbox.add(envelope)
-  if (process.status === "passive" && process.waiting > 0) process.restarts.wake()
+  if (process.status === "passive" && process.waiting > 0) process.lifecycle.wake()
 }
 
 /** Receives several messages, and handles none before all are queued: one may clear the timer that sent another. */
 export const gather = (process: AdmittingProcess, receive: () => void): void => {
-  const { status } = process
-  const isServing = status === "running" || status === "passive"
-  if (isServing) process.become("frozen")
-  receive()
-  // a sender whose message was refused may have ended the process
-  if (!isServing || process.status !== "frozen") return
-  process.become(status)
-  if (status === "passive" && process.waiting > 0) process.restarts.wake()
+  gathering = process
+  try {
+    receive()
+  } finally {
+    gathering = undefined
+  }
+  if (process.status === "passive" && process.waiting > 0) process.lifecycle.wake()
   else process.pump()
 }
 

@@ -41,9 +41,8 @@ export class Arrival {
     this.#process = process
   }
 
-  /** Marks the copy as prepared from a claim that was offered at this epoch. It serves once the move is committed. */
+  /** Records the source of the move, and the epoch of the claim that it has offered. */
   prepared(from: SectionId, offeredEpoch: number): void {
-    this.#process.become("prepared")
     this.#from = from
     this.#offeredEpoch = offeredEpoch
     this.#preparedMs = this.#process.nowMs()
@@ -108,12 +107,5 @@ export class Arrival {
   /** Records the nodes on which it failed to start, and the deadline for retrying a busy one. */
   triedAt(tried: ReadonlyArray<string>, untilMs: number): void {
     if (this.#late !== undefined) this.#late = { ...this.#late, tried, untilMs }
-  }
-
-  /** Makes a process that failed to start here passive until it is moved again; `false` if it was closed meanwhile. */
-  awaitMove(): boolean {
-    if (this.#process.status !== "waking") return false
-    this.#process.become("passive")
-    return true
   }
 }

@@ -1,7 +1,7 @@
 import type { Ref } from "effect"
 import type { Hosted, HostedType, ResolvedProcessOptions } from "../model/hosted/hosted.ts"
 import type { ProcessSnapshots } from "./processSnapshots.ts"
-import type { ProcessStatus } from "./status.ts"
+import type { LifecycleFacts, ProcessStatus } from "./status.ts"
 import type { Envelope, Failed } from "./envelope.ts"
 import type { Spec } from "../protocol/rules/claims.ts"
 import type { Workload } from "./workload.ts"
@@ -16,18 +16,20 @@ export interface ProcessBasics {
   readonly type: HostedType
   readonly options: ResolvedProcessOptions
   readonly status: ProcessStatus
+  readonly lifecycle: LifecycleFacts
   readonly state: Ref.Ref<unknown>
   readonly workload: Workload
   readonly snapshots: ProcessSnapshots | undefined
   readonly isAtomic: boolean
   readonly isFree: boolean
   readonly isServing: boolean
+  readonly isMovable: boolean
+  readonly isYetToStart: boolean
   readonly isStopDue: boolean
   readonly isDraining: boolean
   readonly hasRun: boolean
   readonly atHand: Envelope | undefined
   readonly queued: ReadonlyArray<Envelope>
-  become(status: ProcessStatus): void
   mayHandle(envelope?: Envelope): boolean
   receive(envelope: Envelope): void
   cancel(envelope: Envelope): boolean

@@ -16,7 +16,7 @@ interface EndingProcess<P> extends ProcessBasics {
   readonly owner: Pick<OwnerOf<P>, "awaitEnd" | "droppedState" | "ended" | "sends" | "storage">
   readonly code: { stopRun(): Effect.Effect<void> }
   readonly timetable: { noteStop(): void }
-  readonly restarts: { afterStop(): void; wake(): void }
+  readonly lifecycle: ProcessBasics["lifecycle"] & { startOver(): void }
 }
 
 export class OwnEnd<P extends EndingProcess<P>> {
@@ -53,7 +53,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
     this.#isDue = false
     if (process.spec.restart === "permanent") {
       if (process.type.hasState) process.owner.droppedState?.(process)
-      return process.restarts.afterStop()
+      return process.lifecycle.startOver()
     }
     if (!this.staysForSends()) {
       const committed = this.#hasStoredStop && !process.owner.storage!.hasLife(process) ? undefined : this.commit()
@@ -153,7 +153,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
     this.#committing.addObserver(() => {
       this.#committing = undefined
       this.drain(this.#hasStoredStop)
-      if (process.status === "waking") process.restarts.wake()
+      if (process.status === "waking") process.lifecycle.wake()
     })
   }
 

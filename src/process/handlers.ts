@@ -68,7 +68,6 @@ export class ProcessHandlers {
   /** The state before the current message, for messages that only read. */
   #finishedState: unknown
   #concurrent: Concurrent | undefined
-  #whenIdle: (() => void) | undefined
 
   constructor(process: HandlingProcess) {
     this.#process = process
@@ -106,23 +105,6 @@ export class ProcessHandlers {
     // a send whose handler outlasts the timeout of its delivery would never end otherwise
     if (envelope.message.isOfSends !== true) fiber?.interruptUnsafe()
     return fiber !== undefined
-  }
-
-  /** Completes when no message is being handled, or when the process has restarted and serves again. */
-  idle(): Effect.Effect<void> {
-    return Effect.callback<void>((resume) => {
-      if (this.#process.isFree) return resume(Effect.void)
-      this.#whenIdle = () => {
-        this.#whenIdle = undefined
-        resume(Effect.void)
-      }
-      return Effect.sync(() => void (this.#whenIdle = undefined))
-    })
-  }
-
-  /** Whether an operation, such as a move, waits in `idle`. */
-  get isAwaited(): boolean {
-    return this.#whenIdle !== undefined
   }
 
   // ---- turns
@@ -219,7 +201,7 @@ export class ProcessHandlers {
     const crash = crashOf(exit) ?? pending
     if (crash === undefined) process.existing.followers?.handled()
     answer(process, envelope, exit, crash)
-    if (process.isFree || process.status === "running") this.#whenIdle?.()
+    if (process.status === "frozen" && process.isFree) process.lifecycle.handlersEnded()
     process.pump()
   }
 
@@ -322,7 +304,7 @@ export class ProcessHandlers {
     answer(process, envelope, exit, isLast ? crashOf(exit) : undefined)
     if (concurrent.crashAfter !== undefined) this.#fiber?.interruptUnsafe()
     process.existing.followers?.handled()
-    if (process.isFree || process.status === "running") this.#whenIdle?.()
+    if (process.status === "frozen" && process.isFree) process.lifecycle.handlersEnded()
     process.pump()
   }
 

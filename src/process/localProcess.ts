@@ -1,43 +1,36 @@
 /**
- * A process on this node: its identity, its state, and its life cycle, whose transitions are in `status.ts`. All else is done
- * by its parts. They are created on first use, and no fiber waits for messages, so an idle process is small.
- *
- * `code.start` runs the user's `init`. Once the claim is written, `serve` lets the process handle messages, until `close`
- * ends it. After `idleTimeout`, `passivate` releases its resources and keeps its state; the next message wakes it. For a
- * move, `freeze` stops it here, and a copy at the target continues with its state.
+ * A process on this node: its identity, and the parts that do its work. Most parts are created on first use, and no fiber waits for
+ * messages, so an idle process is small.
  */
 import { Effect, Exit, type Fiber, type Ref } from "effect"
 import type { FencingToken, StopReason } from "../Process.ts"
 import type { ProcessRef } from "../SwormError.ts"
 import type { Hosted, HostedType, ResolvedProcessOptions } from "../model/hosted/hosted.ts"
-import { agendaOf } from "./image/image.ts"
 import type { Change } from "../protocol/rules/claimExtras.ts"
 import type { Spec } from "../protocol/rules/claims.ts"
 import { withContinuityOf } from "../util/continuityOf.ts"
-import { fault } from "../util/log.ts"
 import { admit } from "./admission.ts"
 import { Arrival, type Late } from "./arrival.ts"
 import type { Probation } from "./attempts.ts"
 import { OwnEnd } from "./ending.ts"
-import { callError, type Envelope, type Failed } from "./envelope.ts"
+import type { Envelope, Failed } from "./envelope.ts"
 import { Followers } from "./followers.ts"
 import { ProcessHandlers } from "./handlers.ts"
 import type { SpilledAnswers } from "./keyedCalls.ts"
-import { noteClosed, watchedState } from "./looseChanges.ts"
+import { watchedState } from "./looseChanges.ts"
 import { Mailbox } from "./mailbox.ts"
 import { optionsFor } from "./options.ts"
 import type { OwnerOf } from "./owner.ts"
-import { recallOwnTurns } from "./ownTurns.ts"
 import { ProcessCode } from "./processCode.ts"
 import { ProcessSnapshots } from "./processSnapshots.ts"
-import { Restarts } from "./restarts.ts"
 import { ProcessSelf, ReadingSelf } from "./self.ts"
 import { spilledAnswersOf } from "./spilledAnswers.ts"
-import { mayBecome, type ProcessStatus } from "./status.ts"
+import type { ProcessStatus } from "./status.ts"
 import { ProcessTimers } from "./timers/api.ts"
 import { Timetable } from "./timers/timetable.ts"
 import { WaitGraph } from "./waitGraph.ts"
 import type { Workload } from "./workload.ts"
+import { Lifecycle } from "./lifecycle.ts"
 
 export type ProcessOwner = OwnerOf<LocalProcess>
 
@@ -45,7 +38,6 @@ export type ProcessOwner = OwnerOf<LocalProcess>
 class RareParts {
   mailbox: Mailbox | undefined
   waits: WaitGraph | undefined
-  restarts: Restarts<LocalProcess> | undefined
   ending: OwnEnd<LocalProcess> | undefined
   arrival: Arrival | undefined
   followers: Followers | undefined
@@ -65,11 +57,11 @@ export class LocalProcess {
   readonly name: string
   /** The same object as in the claim. */
   readonly spec: Spec
+  readonly lifecycle: Lifecycle<LocalProcess> = new Lifecycle<LocalProcess>(this)
   readonly code: ProcessCode = new ProcessCode(this)
   /** `undefined` without the option `snapshot`. */
   readonly snapshots: ProcessSnapshots | undefined
   readonly #guard: (() => boolean) | undefined
-  #status: ProcessStatus = "starting"
   #epoch: number
   #state: Ref.Ref<unknown> | undefined
   /** The state until `state` is first read. Many processes never get a message, and need no `Ref`. */
@@ -115,10 +107,6 @@ export class LocalProcess {
     return this.#rare.waits ??= new WaitGraph(this)
   }
 
-  get restarts(): Restarts<LocalProcess> {
-    return this.#rare.restarts ??= new Restarts<LocalProcess>(this)
-  }
-
   get ending(): OwnEnd<LocalProcess> {
     return this.#rare.ending ??= new OwnEnd<LocalProcess>(this)
   }
@@ -155,6 +143,11 @@ export class LocalProcess {
   get probation(): Probation | undefined {
     if (this.#existing.probation?.isOver === true) this.#rare.probation = undefined
     return this.#existing.probation
+  }
+
+  beginProbation(isMoved: boolean): void {
+    const probation = this.owner.probationOf?.(this, isMoved)
+    if (probation !== undefined) this.#rare.probation = probation
   }
 
   changeEarly(change: Change): void {
@@ -260,13 +253,7 @@ export class LocalProcess {
   // ---- status
 
   get status(): ProcessStatus {
-    return this.#status
-  }
-
-  /** Changes the status. A transition that `status.ts` does not allow is reported and ignored. */
-  become(status: ProcessStatus): void {
-    if (mayBecome(this.#status, status)) this.#status = status
-    else Effect.runFork(fault(`"${this.name}" of "${this.sworm}" is ${this.#status}, and can't become ${status}`))
+    return this.lifecycle.status
   }
 
   get isServing(): boolean {
@@ -277,9 +264,9 @@ export class LocalProcess {
     return this.status === "frozen"
   }
 
-  /** Whether it is in a status from which it can be moved. */
+  /** Whether it serves, and is not starting. A paused process can be moved, too, but only if it has to. */
   get isMovable(): boolean {
-    return this.status === "running" || this.status === "passive" || this.isPaused
+    return this.status === "running" || this.status === "passive"
   }
 
   /** Whether a moved process has yet to start: none of its code has seen its state on this node. */
@@ -302,7 +289,7 @@ export class LocalProcess {
 
   /** Whether it refuses messages after too many crashes. */
   get isPaused(): boolean {
-    return this.#existing.restarts?.refusal !== undefined
+    return this.lifecycle.refusal !== undefined
   }
 
   /** Whether it ends after the current message. */
@@ -371,59 +358,17 @@ export class LocalProcess {
 
   // ---- life cycle
 
-  /** Handles messages from now on, queued ones first. During a restart or wake-up only the epoch is set. */
   serve(epoch: number): void {
-    if (this.status === "restarting" || this.status === "waking") this.rise(epoch)
-    else if (this.owner.admits?.(this, epoch) !== false) this.beginServing(epoch)
-  }
-
-  /** Like `serve`, without asking the node; also completes a restart or wake-up. */
-  beginServing(epoch: number): void {
-    if (this.status === "closed") return
-    const before = this.status
-    this.rise(epoch)
-    this.#existing.arrival?.serves(before === "prepared")
-    const isFirst = before === "starting" || before === "prepared"
-    const probation = isFirst ? this.owner.probationOf?.(this, before === "prepared") : undefined
-    if (probation !== undefined) this.#rare.probation = probation
-    if (this.late !== undefined) {
-      if (before === "prepared") this.owner.arrived?.(this, "moved")
-      // `acquire` may take long, and the source may be gone by then
-      if (this.late.state !== undefined) this.snapshots?.cadence.serves()
-      return this.restarts.wake()
-    }
-    // a process that was frozen while passive stays passive
-    this.become(this.code.isResident ? "running" : "passive")
-    if (!this.isAtomic || agendaOf(this)?.isStopping !== true) this.code.startRun()
-    else if (this.spec.restart === "permanent" || !this.ending.staysForSends()) return this.ending.stop()
-    this.#existing.followers?.publish()
-    this.owner.serves(this, true)
-    if (!isFirst) this.probation?.serves()
-    this.snapshots?.cadence.serves()
-    this.#keepResident()
-    if (before === "starting") this.owner.arrived?.(this, "started")
-    if (before === "prepared") this.owner.arrived?.(this, "moved")
-    // `run` may have to act on a state that has come from another copy
-    const isNews = this.isAtomic && this.snapshots?.isChangeDue === true && this.type.implementation?.run !== undefined
-    if (this.status === "passive" && (this.waiting > 0 || this.timetable.isBusy || isNews)) return this.restarts.wake()
-    this.pump()
-  }
-
-  /** Called when it no longer serves: timers and own turns leave the mailbox. */
-  cease(): void {
-    if (this.waiting > 0) this.timetable.recallTimerMessages()
-    if (this.waiting > 0) recallOwnTurns(this)
-    this.owner.serves(this, false)
-    this.probation?.ceased()
+    this.lifecycle.serve(epoch)
   }
 
   crash(exit: Failed, envelope?: Envelope): void {
-    this.restarts.afterCrash(exit, envelope)
+    this.lifecycle.crash(exit, envelope)
   }
 
   touch(): void {
     this.#isUsed = true
-    this.#keepResident()
+    this.keepResident()
   }
 
   /** Returns whether it has handled a message since the last call. */
@@ -433,67 +378,18 @@ export class LocalProcess {
     return isUsed
   }
 
-  #keepResident(): void {
+  keepResident(): void {
     if (this.options.idleTimeoutMs !== undefined || this.hosted.maxResident !== Infinity) this.owner.used(this)
   }
 
-  /** Releases the process's resources and keeps its state; `false` if it is not idle. */
-  passivate(): boolean {
-    const isIdle = this.status === "running" && this.isFree && this.waiting === 0 && this.handlerFibers.length === 0
-    if (!isIdle || this.code.hasReadStreams || this.timetable.isBusy) return false
-    this.become("passive")
-    Effect.runForkWith(this.type.context)(this.code.close("Idle"))
-    return true
+  /** Whether nothing keeps it from sleeping. */
+  get isIdle(): boolean {
+    return this.status === "running" && this.isFree && this.waiting === 0 && this.handlerFibers.length === 0 &&
+      !this.code.hasReadStreams && !this.timetable.isBusy
   }
 
-  /** Stops handling messages; completes when the current one is answered. */
-  freeze(): Effect.Effect<void> {
-    return Effect.suspend(() => {
-      this.freezeNow()
-      if (this.freezesAtOnce) return Effect.void
-      return Effect.flatMap(this.handlers.idle(), () => this.status === "running" ? Effect.void : this.code.stopRun())
-    })
-  }
-
-  /** Stops handling messages, without waiting for the current one. */
-  freezeNow(): void {
-    if (this.status !== "running" && this.status !== "passive" && !this.isYetToStart) return
-    this.become("frozen")
-    this.snapshots?.settleAwaited(false)
-    if (this.late !== undefined) this.#existing.restarts?.interrupt()
-    this.cease()
-  }
-
-  /** Whether `freeze` has nothing to wait for: no handler and no `run` is active. */
-  get freezesAtOnce(): boolean {
-    return this.isFree && !this.hasRun
-  }
-
-  /** Whether `close` has nothing to wait for. */
-  get endsAtOnce(): boolean {
-    return this.code.endsAtOnce && (this.options.shutdownTimeoutMs === 0 || !this.#existing.restarts?.isOpening)
-  }
-
-  /**
-   * Ends the process for good: interrupts its handlers, answers queued messages, and closes its scope. Completes when that is
-   * done, or after the process's `shutdownTimeout` or the given limit. May be called again.
-   */
+  /** Like `lifecycle.close`, but begins only when the effect is run. */
   close(reason: StopReason): Effect.Effect<void> {
-    return Effect.suspend(() => this.closeNow(reason))
-  }
-
-  /** Like `close`, but begins immediately and returns an exit if there is nothing to wait for. */
-  closeNow(reason: StopReason, limitMs = Infinity): Effect.Effect<void> {
-    if (this.status === "closed") return Effect.void
-    this.become("closed")
-    if (this.isAtomic) noteClosed(this, reason)
-    this.snapshots?.giveUpAnswers()
-    this.#existing.followers?.end(reason)
-    this.cease()
-    const started = this.#existing.restarts?.endStart(limitMs) ?? Effect.void
-    const interrupted = this.code.interruptHandlers()
-    for (const envelope of this.takeWaiting()) envelope.answer(callError(this, "Stopped", reason))
-    const release = (): Effect.Effect<void> => this.code.closeNow(reason, limitMs)
-    return Effect.flatMapEager(started, () => Effect.flatMapEager(interrupted, release))
+    return Effect.suspend(() => this.lifecycle.close(reason))
   }
 }

@@ -3,7 +3,6 @@
  * reply waits for them, so each schedules a snapshot. One that can't be stored any more is logged.
  */
 import { Fiber, Ref } from "effect"
-import type { StopReason } from "../Process.ts"
 import { watchedRef } from "../util/watchedRef.ts"
 import type { ProcessBasics } from "./basics.ts"
 import { StreamTurn } from "./streamTurn.ts"
@@ -13,8 +12,6 @@ interface ChangedProcess extends ProcessBasics {
   readonly code: { readonly isResident: boolean }
 }
 
-const closedFor = new WeakMap<ChangedProcess, StopReason>()
-
 const warnOfLoss = (process: ChangedProcess, why: string): void => {
   const what = `A change that "${process.name}" of "${process.sworm}" has made outside a turn is not stored`
   const advice = "Unless the next start repeats it, like a timer in init, make it in a handler or by Process.commit"
@@ -23,14 +20,13 @@ const warnOfLoss = (process: ChangedProcess, why: string): void => {
 
 /** Called for a loose change of the state or a timer, or a loose `stop`. */
 export const noteChange = (process: ChangedProcess): void => {
-  const reason = closedFor.get(process)
+  const reason = process.status === "closed" ? process.lifecycle.stopReason : undefined
   if (reason === undefined) process.snapshots!.cadence.changed()
   // the end of a name deletes its data anyway
   else if (reason !== "Ended" && reason !== "Unregistered") warnOfLoss(process, `its process was closed (${reason})`)
 }
 
-export const noteClosed = (process: ChangedProcess, reason: StopReason): void => {
-  closedFor.set(process, reason)
+export const noteClosed = (process: ChangedProcess): void => {
   if (process.snapshots!.cadence.hasLooseChange) noteChange(process)
 }
 

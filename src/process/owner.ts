@@ -59,7 +59,7 @@ export interface OwnerOf<P> {
   readonly timings: Timings
   readonly workload: Workload
   /** Returns the epoch of a restart, or `undefined` if the process has lost its name. */
-  readonly renew: (process: P) => number | undefined
+  readonly renew: (process: P, followsLink: boolean) => number | undefined
   readonly crashed: (process: P, exit: Failed) => void
   /** Called when the process ends for good: normally, beyond its restart limit, or by a crash of a `temporary` one. */
   readonly ended: (process: P, how: "Ended" | "GivenUp" | "Crashed", detail: string) => void

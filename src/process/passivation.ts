@@ -75,13 +75,13 @@ export class Residency {
     const now = this.#nowMs()
     for (const [sworm, timeouts] of [...this.#sworms]) {
       for (const [timeout, used] of [...timeouts]) {
-        const busy: Array<LocalProcess> = []
+        const due: Array<LocalProcess> = []
         for (const [process, usedAtMs] of used) {
           if (now - usedAtMs < timeout) break
-          if (!this.#passivate(process) && process.timetable.isBusy) busy.push(process)
+          due.push(process)
         }
-        // busy processes may stay for long, and each sweep would go through all of them
-        for (const process of busy) this.used(process)
+        // Busy processes go to the end of the order, or each sweep would go through all of them.
+        for (const process of due) if (!this.#passivate(process) && process.timetable.isBusy) this.used(process)
       }
       this.#shrink(sworm)
     }
@@ -102,8 +102,11 @@ export class Residency {
   }
 
   #passivate(process: LocalProcess): boolean {
-    if (!process.passivate()) return false
+    // A passive process is listed again after it has been frozen.
+    if (!process.isIdle && process.status !== "passive") return false
+    // The process is forgotten first, since its `stop` hook may wake it.
     this.forget(process)
+    if (process.isIdle) process.lifecycle.sleep()
     this.#onPassive(process)
     return true
   }

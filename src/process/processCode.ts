@@ -23,6 +23,8 @@ import { type Probation, type RunningProcess, runOnProbation } from "./attempts.
 import type { CallingProcess } from "./currentProcess.ts"
 import { closedInTime, closeInTime, Resources } from "./resources.ts"
 import type { StreamTurn } from "./streamTurn.ts"
+import { repeatWhile } from "../util/loops.ts"
+import { LOOK_MS } from "./ownTurns.ts"
 
 type Init = ErasedImplementation["init"]
 type Started = ReturnType<Init>
@@ -44,7 +46,6 @@ interface StartingProcess extends CallingProcess, Carrier, RunningProcess {
 export class ProcessCode {
   readonly #process: StartingProcess
   #isResident = false
-  #hasEnded = false
   #held: unknown
   /** Whether `self` lacks the result of `acquire`, or its first state: then `stop` is not called. */
   #isIncomplete = false
@@ -171,7 +172,7 @@ export class ProcessCode {
 
   #initInTime(started: Started): Effect.Effect<Exit.Exit<unknown, unknown>> {
     const process = this.#process
-    const init = Effect.withFiber((fiber) => this.#resources?.awaiting(fiber, started) ?? started)
+    const init = this.#opened!.asMain(started)
     const inTime = Effect.provideContext(inContext(process.type.inLayer, init), this.context!).pipe(
       Effect.timeoutOrElse({
         duration: process.options.startTimeoutMs,
@@ -230,13 +231,14 @@ export class ProcessCode {
     return this.#resources?.hasRun === true
   }
 
-  /** Whether it was closed because its registration has ended. */
-  get hasEnded(): boolean {
-    return this.#hasEnded
+  /** Whether the running code is that of `init` or `run` itself, and not of a fiber that these have forked. */
+  get isOnMainFiber(): boolean {
+    return this.#resources !== undefined && this.#resources.mainFiber === Fiber.getCurrent()
   }
 
-  get awaited(): Fiber.Fiber<unknown, unknown> | undefined {
-    return this.#resources?.awaited
+  /** Ends `run`, and waits for the hooks of a process that has just become passive: both may still change the state. */
+  finishRun(limitMs: number): Effect.Effect<void> {
+    return this.hasRun ? Effect.asVoid(Effect.timeoutOption(this.stopRun(), limitMs)) : this.awaitClosed()
   }
 
   stopRun(): Effect.Effect<void> {
@@ -258,11 +260,13 @@ export class ProcessCode {
 
   /** Ends the streams of a frozen process, and lets their finalizers change it. The caller must commit. */
   finishStreams(reason: StopReason): Effect.Effect<unknown> {
-    const ends = this.streamTurns.map((turn) => turn.awaitEnd())
-    if (ends.length === 0) return Effect.void
+    const turns = this.streamTurns
     this.#resources!.endStreams(this.#process.name, reason)
     const waitMs = Math.min(HANDLER_END_MS, this.#process.options.shutdownTimeoutMs)
-    return Effect.timeoutOption(Effect.all(ends, { concurrency: "unbounded" }), waitMs)
+    return Effect.timeoutOption(
+      repeatWhile(() => turns.some((turn) => turn.isOpen), () => Effect.sleep(LOOK_MS)),
+      waitMs
+    )
   }
 
   /** Whether `run`, a stream or a fiber in the process's scope may still change the state. */
@@ -289,14 +293,8 @@ export class ProcessCode {
     return Effect.timeoutOrElse(Effect.asVoid(Fiber.awaitAll(fibers)), { duration: wait, orElse: () => Effect.void })
   }
 
-  /** Releases all resources of the process; completes when that is done, or after `shutdownTimeout`. */
-  close(reason: StopReason): Effect.Effect<void> {
-    return Effect.suspend(() => this.closeNow(reason, Infinity))
-  }
-
-  /** Like `close`, but begins immediately and returns an exit if there is nothing to wait for. */
-  closeNow(reason: StopReason, limitMs: number): Effect.Effect<void> {
-    this.#hasEnded ||= reason === "Ended" || reason === "Unregistered"
+  /** Begins to release all resources. The result waits for that up to `shutdownTimeout`, and is an exit if it is done. */
+  closeNow(reason: StopReason, limitMs = Infinity): Effect.Effect<void> {
     const process = this.#process
     const { shutdownTimeoutMs } = process.options
     const waitMs = Math.min(shutdownTimeoutMs, limitMs)
@@ -328,9 +326,10 @@ export class ProcessCode {
     return closeInTime(resources, Effect.andThen(resources.stopRun(), inTurn), waitMs, closed)
   }
 
-  /** Waits for the resources that were closed last, up to `shutdownTimeout`; `undefined` if there were none. */
-  awaitClosed(): Effect.Effect<void> | undefined {
-    return this.#closing && closedInTime(this.#closing, this.#process.options.shutdownTimeoutMs)
+  /** Waits for the resources that were closed last, and abandons them after `shutdownTimeout`. */
+  awaitClosed(): Effect.Effect<void> {
+    if (this.#closing === undefined) return Exit.void
+    return Effect.map(closedInTime(this.#closing, this.#process.options.shutdownTimeoutMs), () => this.abandonClosing())
   }
 
   /** Gives up finalizers that are beyond their time limit: they are not awaited again. */

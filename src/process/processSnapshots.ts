@@ -137,6 +137,17 @@ export class ProcessSnapshots {
     return this.commits?.latest !== undefined
   }
 
+  /** Whether the process has started from a replica, without an answer from the store. */
+  get isStoreUnread(): boolean {
+    return this.storage.hasStore && !this.row.hasOrigin && !this.row.hasMovedHere
+  }
+
+  /** Waits for the changes that are on their way to the store; `undefined` if there are none. */
+  awaitWrites(): Effect.Effect<unknown> | undefined {
+    const isInDoubt = this.isEachCall && this.#sentChange > this.#lastTaken
+    return this.commits?.earlier ?? (isInDoubt ? this.lock.write(() => Exit.void) : undefined)
+  }
+
   /** Records a node whose calls the process has handled, here or on an earlier node. */
   noteCaller(caller: SectionId): void {
     this.#callers.add(caller)

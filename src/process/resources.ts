@@ -7,7 +7,6 @@ import { textOf } from "../protocol/wire/failures.ts"
 import { CallError } from "../SwormError.ts"
 import { openStream } from "../util/openStream.ts"
 import { afterSteps } from "../util/afterSteps.ts"
-import { onExitOfBegun } from "../util/effectInternals.ts"
 import { type CallingProcess, CurrentProcess } from "./currentProcess.ts"
 import { CurrentReader, type EntryReader } from "./readers.ts"
 import type { StreamTurn } from "./streamTurn.ts"
@@ -26,7 +25,7 @@ export class Resources {
   readonly inLayer: HostedType["inLayer"]
   /** Fiber of `run`. */
   #run: Fiber.Fiber<unknown, unknown> | undefined
-  #awaited: Fiber.Fiber<unknown, unknown> | undefined
+  #mainFiber: Fiber.Fiber<unknown, unknown> | undefined
   #streamsEnded: Deferred.Deferred<never, CallError> | undefined
   /** The number of reply streams that are being read. */
   #readStreams = 0
@@ -63,7 +62,7 @@ export class Resources {
   /** Starts `run`, unless it is active. `failed` is called if it ends with a failure by itself. */
   run(run: Effect.Effect<unknown, unknown>, failed: (exit: Exit.Failure<unknown, unknown>) => void): void {
     if (this.#run !== undefined) return
-    const fiber = this.#run = this.inLayer(() => Effect.runForkWith(this.context)(run))
+    const fiber = this.#run = this.inLayer(() => Effect.runForkWith(this.context)(this.asMain(run)))
     fiber.addObserver((exit) => {
       if (this.#run !== fiber) return
       this.#run = undefined
@@ -71,22 +70,23 @@ export class Resources {
     })
   }
 
-  /** The fiber that the node waits for: that of `init`, or of an interrupted `run`. */
-  get awaited(): Fiber.Fiber<unknown, unknown> | undefined {
-    return this.#awaited
+  /** The fiber of `init`, and later that of `run`. */
+  get mainFiber(): Fiber.Fiber<unknown, unknown> | undefined {
+    return this.#mainFiber
   }
 
-  /** Sets `awaited` until the returned effect ends. The caller must run it. */
-  awaiting<A, E>(fiber: Fiber.Fiber<unknown, unknown>, wait: Effect.Effect<A, E>): Effect.Effect<A, E> {
-    this.#awaited = fiber
-    return onExitOfBegun(wait, () => this.#awaited = undefined)
+  asMain<A, E>(code: Effect.Effect<A, E>): Effect.Effect<A, E> {
+    return Effect.withFiber((fiber) => {
+      this.#mainFiber = fiber
+      return code
+    })
   }
 
   stopRun(): Effect.Effect<void> {
     return Effect.suspend(() => {
       const fiber = this.#run
       this.#run = undefined
-      return fiber === undefined ? Effect.void : this.awaiting(fiber, Fiber.interrupt(fiber))
+      return fiber === undefined ? Effect.void : Fiber.interrupt(fiber)
     })
   }
 

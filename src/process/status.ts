@@ -9,14 +9,15 @@
  * | `running`                                | `passive`           | it is idle for `idleTimeout`                               |
  * | `passive`                                | `waking`            | a message comes                                            |
  * | `waking`                                 | `running`           | it has started                                             |
- * | `waking`                                 | `passive`           | a moved process can't start here, and is moved again       |
- * | `running`, `passive`, `waking`           | `frozen`            | it is about to be moved or merged                          |
- * | `frozen`                                 | the status before   | the move or merge has failed, or the merge is done         |
+ * | `running`, `passive`, `waking`           | `frozen`            | an operation needs its image, or its node shuts down       |
+ * | `frozen`                                 | the status before   | that operation has left the process on this node           |
  * | `running`, `passive`, `waking`, `frozen` | `restarting`        | it has crashed or ended by itself, or follows one that did |
  * | `restarting`                             | `running`           | it has started                                             |
  * | `restarting`                             | `frozen`            | it is moved during a pause                                 |
  * | any                                      | `closed`            | it ends here, for good                                     |
  */
+import type { StopReason } from "../Process.ts"
+
 export type ProcessStatus =
   /** `init` runs for the first time; not registered yet. */
   | "starting"
@@ -47,6 +48,7 @@ export const mayBecome = (from: ProcessStatus, to: ProcessStatus): boolean => {
     case "restarting":
       return to === "running" || to === "frozen" || to === "closed"
     case "waking":
+      return to === "running" || to === "frozen" || to === "restarting" || to === "closed"
     case "frozen":
       return to !== "starting" && to !== "prepared"
     case "closed":
@@ -57,3 +59,65 @@ export const mayBecome = (from: ProcessStatus, to: ProcessStatus): boolean => {
 /** Whether the process accepts messages, now or once it serves. */
 export const isOpen = ({ status }: { readonly status: ProcessStatus }): boolean =>
   status !== "closed" && status !== "starting"
+
+// ---- the stop sequence
+
+/** The steps that follow the change of the status. The last one ends `run` and all streams, calls `stop`, and closes the scope. */
+export const STOP_STEPS = ["rollback", "handlers", "streams", "run", "commit", "hooks"] as const
+
+export type StopStep = typeof STOP_STEPS[number] | "done" | "cancelled"
+
+/** What each step of the stop sequence does. */
+export interface StopPlan {
+  /** A frozen process runs no hooks until it is closed. */
+  readonly status: "frozen" | "passive" | "restarting" | "closed"
+  readonly messages: "queue" | "wake" | "refuse"
+  /** `cancel` interrupts the handlers that can be undone, and waits for the others and for their commits. */
+  readonly handlers: "continue" | "await" | "cancel" | "interrupt"
+  /** Streams and `run` end before the commit if the changes of their finalizers count. */
+  readonly streams: "continue" | "end if changed" | "end"
+  readonly run: "continue" | "end" | "end in time"
+  readonly image: "keep" | "roll back" | "reset" | "reset at once" | "commit" | `commit ${"if needed" | "with retries"}`
+}
+
+export type FreezeCause = "consult" | "move" | "eviction" | "merge" | "correction" | "end" | "shutdown"
+export type StopCause = FreezeCause | "sleep" | "crash" | "failedWake" | "startOver" | "reset" | "close"
+
+// deno-fmt-ignore
+export const STOP_PLANS: Readonly<Record<StopCause, StopPlan>> = {
+  /** `beginHandoff` is asked first, so that a move that it refuses disturbs nothing. */
+  consult: { status: "frozen", messages: "queue", handlers: "await", streams: "continue", run: "continue", image: "keep" },
+  /** Streams that have changed nothing outlast a move that fails. */
+  move: { status: "frozen", messages: "queue", handlers: "await", streams: "end if changed", run: "end", image: "commit if needed" },
+  /** A move from a node that no longer hosts the sworm. */
+  eviction: { status: "frozen", messages: "queue", handlers: "await", streams: "end", run: "end", image: "commit if needed" },
+  merge: { status: "frozen", messages: "queue", handlers: "await", streams: "continue", run: "end", image: "keep" },
+  correction: { status: "frozen", messages: "queue", handlers: "await", streams: "continue", run: "end", image: "commit" },
+  /** The store decides whether the name ends. The handler at hand may be the one that waits for this decision. */
+  end: { status: "frozen", messages: "queue", handlers: "continue", streams: "continue", run: "continue", image: "keep" },
+  /** No other node takes the process over. The commit precedes the hooks, whose cleanup may empty the state or the timers. */
+  shutdown: { status: "frozen", messages: "refuse", handlers: "cancel", streams: "end", run: "end in time", image: "commit with retries" },
+  sleep: { status: "passive", messages: "wake", handlers: "continue", streams: "continue", run: "continue", image: "keep" },
+  crash: { status: "restarting", messages: "queue", handlers: "interrupt", streams: "continue", run: "continue", image: "roll back" },
+  /** A process whose `init` fails while it wakes has handled nothing, so there is nothing to roll back. */
+  failedWake: { status: "restarting", messages: "queue", handlers: "interrupt", streams: "continue", run: "continue", image: "keep" },
+  /** A `permanent` process has called `stop`. */
+  startOver: { status: "restarting", messages: "queue", handlers: "interrupt", streams: "continue", run: "continue", image: "reset" },
+  /** An operator's reset replaces any row, so it needn't wait for the commits that are under way. */
+  reset: { status: "restarting", messages: "queue", handlers: "interrupt", streams: "continue", run: "continue", image: "reset at once" },
+  close: { status: "closed", messages: "refuse", handlers: "interrupt", streams: "continue", run: "continue", image: "keep" }
+}
+
+/** The life cycle, as the other parts of a process see it. */
+export interface LifecycleFacts {
+  /** The reason of the stop that has caused the status. */
+  readonly stopReason: StopReason | undefined
+  /** The step that the stop sequence of a frozen process has reached. */
+  readonly step: StopStep | undefined
+  /** Called when the last running handler has been answered. */
+  handlersEnded(): void
+  /** Starts a passive or moved process with the image that it has. */
+  wake(): void
+}
+
+export const endsName = (reason: StopReason | undefined): boolean => reason === "Ended" || reason === "Unregistered"

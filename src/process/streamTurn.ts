@@ -8,11 +8,10 @@
 import { Effect, Exit, Fiber, type Ref } from "effect"
 import { CallError } from "../SwormError.ts"
 import { isUninterruptible } from "../util/effectInternals.ts"
-import { repeatWhile } from "../util/loops.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import { capture, type Image, setStreamed, streamedOf } from "./image/image.ts"
 import type { OwnerOf } from "./owner.ts"
-import { commitOwnTurn, LOOK_MS, type TurnTaker } from "./ownTurns.ts"
+import { commitOwnTurn, type TurnTaker } from "./ownTurns.ts"
 import { Turn, type TurnOwner } from "./turn.ts"
 import { refuseIfUnindexable } from "./indexedTurn.ts"
 
@@ -45,7 +44,6 @@ export class StreamTurn extends Turn {
   #hasCommitted = false
   #hasStopped = false
   #isOver = false
-  #isAwaited = false
 
   constructor(process: StreamingProcess, envelope: Envelope) {
     super(process)
@@ -95,7 +93,7 @@ export class StreamTurn extends Turn {
     if (this.#isCutOff) return undefined
     const process = this.#process
     // a move may have taken a part of the image
-    const isTooLate = process.status === "frozen" && process.isFree && !this.#isAwaited
+    const isTooLate = process.status === "frozen" && process.isFree && process.lifecycle.step !== "streams"
     if (isTooLate || this.#isDiscarded) return void (this.#pending = ++lastChange)
     const before = capture(process)
     const isAlone = isSame(before, this.#pending === undefined ? process.snapshots!.lastImage : this.#ownImage)
@@ -159,19 +157,12 @@ export class StreamTurn extends Turn {
     return this.#pending === undefined ? outcome : Effect.andThen(this.#commit(), outcome)
   }
 
-  /** Waits for its end. From this call until the wait is over, it may change its frozen process. */
-  awaitEnd(): Effect.Effect<void> {
-    this.#isAwaited = true
-    const ended = repeatWhile(() => this.isOpen, () => Effect.sleep(LOOK_MS))
-    return Effect.ensuring(ended, Effect.sync(() => this.#isAwaited = false))
-  }
-
   /** Commits what a stream has changed whose reader has left, without holding that up. */
   end(): void {
     const process = this.#process
     this.#isOver = true
     if (this.#pending === undefined) return this.#clearPending()
-    if (this.#isAwaited && !this.#isDiscarded) {
+    if (process.lifecycle.step === "streams" && !this.#isDiscarded) {
       // a frozen process takes no turn, so the changes become loose ones, listed under the process itself
       setStreamed(process, process, this.#pending)
       process.snapshots!.cadence.changed()

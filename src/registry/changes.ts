@@ -26,6 +26,7 @@ import { CurrentProcess } from "../process/currentProcess.ts"
 import { outputGate } from "../process/outputGate.ts"
 import { ORDER_MS } from "../process/processSnapshots.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
+import { endsName } from "../process/status.ts"
 
 /** The output gate for a change of the registry; `undefined` if the code on that fiber need not wait. */
 export const gateOf = (
@@ -83,10 +84,10 @@ export class Changes {
   refuseOwn(sworm: string, name: string, operation: string, isEnd = false): Exit.Exit<never, Unavailable> | undefined {
     const own = this.#core.operations.isUnderWay(sworm, name) ? this.#core.parts.processes.get(sworm, name) : undefined
     if (own === undefined || Fiber.getCurrent()?.getRef(CurrentProcess) !== own) return undefined
-    const isAwaited = own.code.awaited === Fiber.getCurrent() && (own.status === "starting" || isEnd)
+    const isAwaited = own.code.isOnMainFiber && (own.status === "starting" || (isEnd && !own.hasRun))
     const detail = "a process can't do that to its own name in init, stop or a finalizer. Do it in a handler or in run"
     // the `stop` of a process that has ended finds its name free
-    const isStopping = own.status === "closed" && !own.code.hasEnded
+    const isStopping = own.status === "closed" && !endsName(own.lifecycle.stopReason)
     return isAwaited || isStopping ? Exit.fail(new Unavailable({ operation, detail })) : undefined
   }
 
@@ -174,9 +175,7 @@ export class Changes {
   /** Whether the name is locked, or arriving by a move. A move may still be undone, and a change made here would be lost with it. */
   #isBusy(sworm: string, name: string): boolean {
     const { names, operations, parts: { processes } } = this.#core
-    const process = processes.get(sworm, name)
-    // an operation that waits for a handler or `run` reads the claim afterwards, and that code may be waiting for this change
-    if (process?.isFrozen === true && (process.handlers.isAwaited || process.code.awaited !== undefined)) return false
+    if (processes.get(sworm, name)?.lifecycle.acceptsOwnChanges === true) return false
     return operations.isUnderWay(sworm, name) || names.entry(sworm, name)?.claim?.mode === "prepared"
   }
 

@@ -137,10 +137,9 @@ export class Ends {
   // ---- requests of `unregister`
 
   endIfHeld({ name, registrations, sworm }: ToEnd): Effect.Effect<HolderAnswer> {
-    const { abortMove, operations, parts: { authority, directory, processes } } = this.#core
+    const { operations, parts: { authority, directory, processes } } = this.#core
     const process = processes.get(sworm, name)
-    // the handler that a move waits for may be waiting for this end
-    if (process?.isFrozen === true && process.handlers.isAwaited) abortMove.get(process)?.()
+    process?.lifecycle.cancelFreeze()
     if (operations.isUnderWay(sworm, name) || this.lacksHost(sworm)) return Exit.succeed(null)
     // without its lease this node may not know of a later copy, whose sends the end would drop
     if (authority?.holds() === false && processes.hosted(sworm)?.names === "durable") return Exit.succeed(null)
@@ -188,14 +187,14 @@ export class Ends {
   ): Effect.fn.Return<HolderAnswer> {
     const process = this.#core.parts.processes.get(sworm, name)
     const isHeldBack = process?.isServing === true && !process.isDraining
-    if (isHeldBack) process.freezeNow()
+    if (isHeldBack) yield* process.lifecycle.freeze("end")
     const isForced = process === undefined && this.#mayForce(sworm, claim)
     const ending = yield* Effect.orElseSucceed(
       this.#lives.end({ sworm, name }, claim, isForced),
       () => "perhaps" as const
     )
     if (ending === "perhaps" || ending === "bound") {
-      if (isHeldBack && process.isFrozen) process.serve(process.epoch)
+      if (isHeldBack) process.lifecycle.resume()
       process?.snapshots?.commitAgain()
       return ending === "bound" ? null : ending
     }

@@ -115,7 +115,9 @@ export class ConflictResolver {
 
   /** Whether the copy can be sent in a batch: at the first try, with nothing to wait for, and with a small state. */
   #goesAtOnce({ process }: SupersededCopy): boolean {
-    if (process === undefined || process.snapshots !== undefined || !process.freezesAtOnce) return false
+    if (process === undefined || process.snapshots !== undefined || !process.lifecycle.freezesAtOnce("merge")) {
+      return false
+    }
     if (answersOf(process) !== undefined) return false
     if (this.#triedSinceMs(process) !== undefined) return false
     const roomBytes = this.#core.parts.options.deltaBytes / MAX_TOGETHER
@@ -124,7 +126,9 @@ export class ConflictResolver {
 
   /** Freezes the copies and sends their states. The reconciler looks again at those for which that fails. */
   #mergeInto(survivor: SectionId, copies: ReadonlyArray<SupersededCopy>): Effect.Effect<void> {
-    const freeze = Effect.forEach(copies, ({ process }) => process?.freeze() ?? Effect.void, { discard: true })
+    const freeze = Effect.forEach(copies, ({ process }) => process?.lifecycle.freeze("merge") ?? Effect.void, {
+      discard: true
+    })
     return Effect.suspend(() => {
       const states = copies.map((copy) => ({ ...copy, isGivenUp: this.#isGivenUp(copy.process) }))
       return Effect.andThen(freeze, Effect.suspend(() => this.#merge(survivor, states)))
@@ -261,7 +265,7 @@ export class ConflictResolver {
     const claim = names.entry(sworm, name)?.claim
     if (claim === undefined) return undefined
     // while the copy restarts or wakes, its state is not final
-    if (process !== undefined && !process.isFrozen) return undefined
+    if (process !== undefined && !process.lifecycle.isStopped) return undefined
     const encoded = process?.type.hasState === true && !isGivenUp
       ? encodeState(process.type, capture(process))
       : undefined
@@ -304,7 +308,7 @@ export class ConflictResolver {
     const { name, sworm } = process
     const { names } = this.#core
     const claim = names.entry(sworm, name)?.claim
-    if (claim?.mode !== "live" || !process.isFrozen) return
+    if (claim?.mode !== "live" || !process.lifecycle.isStopped) return
     this.#raised.set(process, (this.#raised.get(process) ?? new Set()).add(survivor))
     const epoch = names.nextEpoch(sworm, name)
     names.apply(sworm, name, { _tag: "Rise", epoch })

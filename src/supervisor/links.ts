@@ -60,7 +60,7 @@ export class Links {
       if (process === undefined || link === undefined) continue
       if (process.hosted.names !== "durable" && linkedFailures.isOver(process, link)) {
         owner.part.ended(process, "GivenUp", "a process that it is linked to was given up")
-      } else if (linkedFailures.isDue(process, link) && process.restarts.follow()) {
+      } else if (linkedFailures.isDue(process, link) && process.lifecycle.follow()) {
         reports.emit({ _tag: "Followed", ref: process.ref })
       }
     }

@@ -88,7 +88,7 @@ export class Merging {
       if (claim === undefined || (claim.mode !== "adopted" && process === undefined)) return Exit.succeed(NOT_NOW)
       // an adopted name yields to a process, as soon as that claim arrives here
       if (claim.mode === "adopted" && theirs.claim.mode !== "adopted") return Exit.succeed(NOT_NOW)
-      const mayFreeze = process === undefined || ["running", "passive", "frozen"].includes(process.status)
+      const mayFreeze = process === undefined || process.isMovable || process.isFrozen
       // the claim of the later life ends the other copy
       const isOtherLife = hasLife(claim) && hasLife(theirs.claim) &&
         !overlap(claim.registrations, theirs.claim.registrations)
@@ -110,10 +110,10 @@ export class Merging {
         const detail = `this copy continues without what "${nodeOf(theirs.section)}" had, which can't be read here: `
         core.reports.emit({ _tag: "StateLost", ref: process!.ref, detail: detail + undecodable })
       }
-      return Effect.flatMapEager(freeze(process), (): Effect.Effect<MergeReply> => {
+      return Effect.flatMapEager(process?.lifecycle.freeze("merge") ?? Exit.void, (): Effect.Effect<MergeReply> => {
         // read only now: the message that was being handled may have changed or ended the claim
         const claim = core.names.entry(sworm, name)?.claim
-        if (claim === undefined || (process !== undefined && !process.isFrozen)) return Exit.succeed(NOT_NOW)
+        if (claim === undefined || (process !== undefined && !process.lifecycle.isStopped)) return Exit.succeed(NOT_NOW)
         const hasImage = process !== undefined && (withState || !process.type.hasState)
         const merged = hasImage && !isCached && !isKnown(process, claim, theirs.section, snapshot)
           ? this.#mergeImages(process, claim, theirs, state, attachments)
@@ -232,13 +232,6 @@ export class Merging {
       claimed: extrasOf(claim).timers
     })
   }
-}
-
-/** Freezes a process: at once if it handles no message, as most. */
-const freeze = (process: LocalProcess | undefined): Effect.Effect<void> => {
-  if (process?.freezesAtOnce !== true) return process?.freeze() ?? Exit.void
-  process.freezeNow()
-  return Exit.void
 }
 
 /**

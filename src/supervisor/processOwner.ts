@@ -69,8 +69,8 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
     wallMs,
     timings,
     workload: core.parts.workload,
-    renew: (process) => {
-      const { name, restarts: { isFollowing }, sworm } = process
+    renew: (process, followsLink) => {
+      const { name, sworm } = process
       const claim = claimOf(process)
       if (claim?.mode !== "live" || processes.get(sworm, name) !== process) return undefined
       const epoch = names.nextEpoch(sworm, name)
@@ -81,7 +81,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
         (snapshots.packed !== undefined || extrasOf(claim).replicas === undefined)
       const continuity = isUnbroken ? claim.continuity : stamps.next(wallMs())
       const { link } = extrasOf(claim)
-      const restarted = link === undefined ? undefined : linkedFailures.restarted(process, link, !isFollowing)
+      const restarted = link === undefined ? undefined : linkedFailures.restarted(process, link, !followsLink)
       names.apply(sworm, name, { _tag: "Restart", epoch, continuity, link: restarted })
       return epoch
     },

@@ -143,8 +143,8 @@ export class Resetting {
     }
     const before = processes.get(sworm, name)
     const registrations = registrationsOf(directory.view(sworm, name).claims)
-    if (!dropsState) return before === undefined ? "busy" : before.restarts.resume(false) ? "restarts" : "running"
-    const isBegun = before === undefined ? yield* takeovers.startFromArgs(sworm, name) : before.restarts.resume(true)
+    if (!dropsState) return before === undefined ? "busy" : before.lifecycle.endPause() ? "restarts" : "running"
+    const isBegun = before === undefined ? yield* takeovers.startFromArgs(sworm, name) : before.lifecycle.reset()
     const process = processes.get(sworm, name)
     if (!isBegun || process === undefined) return "busy"
     this.#reportDrop(process.ref)

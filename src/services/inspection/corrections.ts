@@ -7,7 +7,6 @@ import { withOtherState } from "../../process/image/packedState.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
-import { STORED } from "../../process/storage.ts"
 import { commitId, isEmptyRow, type ProcessRow } from "../../protocol/rules/rows.ts"
 import { type BodyOf, Method } from "../../messaging/requests/table.ts"
 import { mask, unmask } from "../../model/schemas/masking.ts"
@@ -60,12 +59,11 @@ export const makeCorrect = ({ core, merger, rows, takeovers }: InspectedParts): 
   const { names, operations, parts: { directory, fork, node, processes, requests } } = core
 
   const whileFrozen = Effect.fnUntraced(function* (process: LocalProcess, correction: Correction) {
-    yield* Effect.timeoutOrElse(process.freeze(), { duration: FREEZE_MS, orElse: () => Effect.fail(BUSY) })
-    // a periodic snapshot, or a change by `run`, may be missing from the row
-    if (!process.isFrozen || (yield* process.snapshots!.commit) !== STORED) return yield* Effect.fail(BUSY)
+    yield* Effect.timeoutOption(process.lifecycle.freeze("correction"), FREEZE_MS)
+    if (!process.lifecycle.isStopped) return yield* Effect.fail(BUSY)
     yield* commit(core, rows!, correction)
     if (!(yield* merger.takeRow(process))) yield* release(process)
-  }, (effect, process) => Effect.ensuring(effect, Effect.sync(() => process.isFrozen && process.serve(process.epoch))))
+  }, (effect, process) => Effect.ensuring(effect, Effect.sync(() => process.lifecycle.resume())))
 
   /** Leaves the name to a failover, which reads the row. */
   const release = (process: LocalProcess): Effect.Effect<void> =>

@@ -8,6 +8,7 @@ import { Method } from "../../messaging/requests/table.ts"
 import { NotRegistered, Unavailable } from "../../SwormError.ts"
 import type { InspectedParts } from "./parts.ts"
 import { explain } from "./explain.ts"
+import type { Failed } from "../../process/envelope.ts"
 
 const ASK_MS = 5000
 
@@ -21,12 +22,13 @@ export const makeRestart = (engine: InspectedParts): RestartByHand => {
   const here = (sworm: string, name: string): boolean => {
     const process = processes.get(sworm, name)
     if (process === undefined) return false
-    if (process.isPaused) return process.restarts.resume(false)
+    if (process.isPaused) return process.lifecycle.endPause()
     const isHeldBack = process.probation?.quarantine !== undefined ||
       (process.status === "passive" && keptTimersOf(process).length > 0)
-    if (!isHeldBack) return process.restarts.byHand()
-    // the timers wake it
-    process.restarts.resume(false)
+    if (!isHeldBack && process.status !== "running") return false
+    // A process that is held back is woken by its timers.
+    if (!isHeldBack) process.crash(Exit.die(new Error("a restart was requested")) as Failed)
+    process.timetable.retryTimers()
     return true
   }
   requests.answer(Method.restart, ({ name, sworm }) => Exit.succeed(here(sworm, name)))

@@ -137,7 +137,7 @@ export class LeavingMemory {
       this.#passive.delete(process)
       this.#core.parts.processes.remove(process)
       this.#core.names.apply(sworm, name, { _tag: "Erase" })
-      yield* process.closeNow("Idle")
+      yield* process.lifecycle.close("Idle")
     })
     // a refused copy needs the lock to take its row, so it commits once more without it
     const reload = (): Effect.Effect<unknown> =>

@@ -181,11 +181,11 @@ export class SnapshotMerger {
   ): Effect.Effect<void> {
     const { name, sworm } = process
     const { names, parts: { options } } = this.#core
-    return process.freeze().pipe(
+    return Effect.suspend(() => process.lifecycle.freeze("merge")).pipe(
       Effect.andThen(find),
       Effect.map((found) => {
         const claim = names.entry(sworm, name)?.claim
-        return process.isFrozen && claim?.mode === "live" ? change(found, claim) : undefined
+        return process.lifecycle.isStopped && claim?.mode === "live" ? change(found, claim) : undefined
       }),
       Effect.timeoutOrElse({ duration: options.handoffTimeoutMs, orElse: () => Effect.undefined }),
       Effect.flatMap((needed) =>

@@ -34,10 +34,10 @@ const setup = () => {
         options: { idleTimeoutMs: idleMs },
         hosted: { maxResident: max },
         timetable: { isBusy: false },
-        passivate: () => {
-          if (one.isIdle) passive.push(name)
+        get isIdle() {
           return one.isIdle
-        }
+        },
+        lifecycle: { sleep: () => passive.push(name) }
       } as unknown as LocalProcess
     }
     return one

@@ -33,19 +33,15 @@ const statuses = Object.keys(
   } satisfies Record<ProcessStatus, 0>
 ) as ReadonlyArray<ProcessStatus>
 
+/** Records each change of the status when it is first read. */
 class Watched extends LocalProcess {
   readonly changes: Array<string> = []
-  readonly refused: Array<string> = []
+  #seen: ProcessStatus = "starting"
 
-  override become(status: ProcessStatus): void {
-    const before = this.status
-    try {
-      super.become(status)
-    } finally {
-      const change = `${before} to ${status}`
-      if (this.status !== status) this.refused.push(change)
-      else if (before !== status) this.changes.push(change)
-    }
+  override get status(): ProcessStatus {
+    const { status } = this.lifecycle
+    if (status !== this.#seen) this.changes.push(`${this.#seen} to ${status}`)
+    return this.#seen = status
   }
 }
 
@@ -98,11 +94,13 @@ const live = (seed: number): Effect.Effect<Watched> =>
       armTimers: nothing,
       timerFailed: nothing,
       warn: nothing,
-      serves: nothing,
+      serves: (process) => void process.status,
       // the move to the next node fails, and the process resumes here
       moveOn: (process) => {
         if (isLikely(0.5)) return false
-        fork(Effect.andThen(later, Effect.sync(() => process.arrival.awaitMove() && process.serve(epoch))))
+        fork(
+          Effect.map(Effect.andThen(later, () => process.lifecycle.freeze("move")), () => process.lifecycle.resume())
+        )
         return true
       },
       used: nothing
@@ -116,7 +114,8 @@ const live = (seed: number): Effect.Effect<Watched> =>
     const starting = yield* Effect.forkChild(started)
     yield* TestClock.adjust(5)
     if (starting.pollUnsafe()?._tag !== "Success") return process
-    if (isMoved) process.arrival.prepared("1/b", epoch)
+    if (isMoved) process.lifecycle.prepare()
+    assert.strictEqual(process.status, isMoved ? "prepared" : "starting")
     const send = (tag: string) => (): void =>
       process.receive({
         message: type.messages.get(tag)!,
@@ -128,27 +127,29 @@ const live = (seed: number): Effect.Effect<Watched> =>
       })
     const settling = [
       () => process.serve(++epoch),
-      () => fork(process.freeze()),
-      () => process.passivate()
+      () => fork(process.lifecycle.freeze("move")),
+      () => process.isIdle && process.lifecycle.sleep()
     ]
     const steps: ReadonlyArray<() => unknown> = [
       ...settling,
       ...settling,
       ...settling,
-      () => process.restarts.follow(),
-      () => process.restarts.freezePaused(),
-      () => process.restarts.byHand(),
+      () => process.lifecycle.follow(),
+      () => process.lifecycle.freezePaused(),
+      () => process.lifecycle.reset(),
       // a caller may end the process while it gets its answer
       () => gather(process, () => isLikely(0.2) ? fork(process.close("Shutdown")) : send("Answer")()),
       ...Life.protocol.map(({ _tag }) => send(_tag))
     ]
     while (isLikely(0.95)) {
       steps[Math.floor(random() * steps.length)]!()
+      assert.include(statuses, process.status)
       if (isLikely(0.5)) yield* TestClock.adjust(isLikely(0.5) ? 1 : 5)
     }
     yield* process.close("Shutdown")
     for (const step of steps) step()
     yield* TestClock.adjust(10)
+    assert.strictEqual(process.status, "closed", `seed ${seed}`)
     return process
   })
 
@@ -158,7 +159,6 @@ describe("the status of a process", () => {
       const seen = new Set<string>()
       for (let seed = 1; seed <= 200; seed++) {
         const process = yield* live(seed)
-        assert.deepStrictEqual(process.refused, [], `seed ${seed}`)
         for (const change of process.changes) seen.add(change)
       }
       const allowed = statuses.flatMap((from) =>

@@ -1,0 +1,518 @@
+/**
+ * The life cycle of a process. This is the only module that changes a status; `status.ts` has the transitions, and the table that
+ * drives the stop sequence.
+ *
+ * A process serves once its claim is written. Whatever makes it stop serving runs the same sequence of steps, and a later stop
+ * overtakes an earlier one. A frozen process then resumes or is closed, a passive process wakes with its next message, and a crashed
+ * process restarts under a higher epoch.
+ *
+ * - Beyond its `restartLimit`, a process is given up. With a durable name it keeps its data, and refuses messages for a growing pause.
+ * - A restart is abandoned if the process has lost its name meanwhile.
+ * - A moved process that fails to start here is moved again, to its source or to a third node.
+ */
+import { Deferred, Effect, Exit, Fiber, Schedule } from "effect"
+import type { StopReason } from "../Process.ts"
+import type { CallError } from "../SwormError.ts"
+import { describe } from "../util/describe.ts"
+import { isDone } from "../util/done.ts"
+import { fault } from "../util/log.ts"
+import type { Arrival, Late } from "./arrival.ts"
+import type { Probation } from "./attempts.ts"
+import type { ProcessBasics } from "./basics.ts"
+import type { OwnEnd } from "./ending.ts"
+import { callError, type Envelope, type Failed } from "./envelope.ts"
+import type { Followers } from "./followers.ts"
+import type { ProcessHandlers } from "./handlers.ts"
+import { agendaOf, answersOf, capture, type GivenState, installAttachments, ledgerOf } from "./image/image.ts"
+import { noteClosed } from "./looseChanges.ts"
+import type { OwnerOf } from "./owner.ts"
+import { recallOwnTurns } from "./ownTurns.ts"
+import type { ProcessCode } from "./processCode.ts"
+import { RestartBudget } from "./restartBudget.ts"
+import * as Status from "./status.ts"
+import { FAILED, RETRY_MS, STORED } from "./storage.ts"
+import type { Timetable } from "./timers/timetable.ts"
+import { hasUnstored } from "./turn.ts"
+
+/** How long a crash or a shutdown waits for a commit that is under way. The last commit of a shutdown gets the same time. */
+const COMMIT_MS = 5000
+
+interface LivingProcess<P> extends ProcessBasics {
+  readonly owner: OwnerOf<P>
+  readonly late: Late | undefined
+  readonly probation: Probation | undefined
+  readonly code: ProcessCode
+  readonly handlers: ProcessHandlers
+  readonly ending: Omit<OwnEnd<never>, never>
+  readonly timetable: Omit<Timetable<never>, never>
+  readonly arrival: Arrival
+  readonly existing: { readonly arrival: Arrival | undefined; readonly followers: Followers | undefined }
+  readonly isEnding: boolean
+  remembers(): void
+  rise(epoch: number): void
+  beginProbation(isMoved: boolean): void
+  keepResident(): void
+  takeWaiting(): ReadonlyArray<Envelope>
+}
+
+/** One run of the stop sequence. */
+interface Stop {
+  readonly plan: Status.StopPlan
+  /** The reason that the `stop` hook and the readers of streams get. */
+  readonly reason: StopReason
+  /** The limit of the wait for the hooks, besides `shutdownTimeout`. */
+  readonly limitMs: number
+  step: Status.StopStep
+  /** Completes when the handlers have ended. It exists once the sequence has had to wait for them. */
+  handlersEnded?: Deferred.Deferred<void>
+  /** The image from which the process restarts. Without one, it starts from its args. */
+  restartsFrom?: GivenState | undefined
+}
+
+export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFacts {
+  readonly #process: P
+  #status: Status.ProcessStatus = "starting"
+  /** The stop that has caused the status, if any. */
+  #stop: Stop | undefined
+  #budget: RestartBudget | undefined
+  /** The fiber of the last restart or wake-up. */
+  #starting: Fiber.Fiber<void> | undefined
+
+  constructor(process: P) {
+    this.#process = process
+  }
+
+  // ---- status
+
+  get status(): Status.ProcessStatus {
+    return this.#status
+  }
+
+  #become(status: Status.ProcessStatus, stop?: Stop): void {
+    const { name, sworm } = this.#process
+    if (!Status.mayBecome(this.#status, status)) {
+      return void Effect.runFork(fault(`"${name}" of "${sworm}" is ${this.#status}, and can't become ${status}`))
+    }
+    this.#status = status
+    this.#stop = stop
+  }
+
+  get stopReason(): StopReason | undefined {
+    return this.#stop?.reason
+  }
+
+  get step(): Status.StopStep | undefined {
+    return this.#status === "frozen" ? this.#stop!.step : undefined
+  }
+
+  /** Whether a freeze has completed, so that its caller may take or replace the image. */
+  get isStopped(): boolean {
+    return this.step === "done"
+  }
+
+  /** Whether a freeze waits for the process's code. That code may change its name despite the lock, since the claim is read later. */
+  get acceptsOwnChanges(): boolean {
+    return this.step === "handlers" || this.step === "streams" || this.step === "run"
+  }
+
+  /** The reply to all messages while the process pauses after too many crashes. */
+  get refusal(): Exit.Exit<never, CallError> | undefined {
+    const why = this.#budget?.pausedBy
+    if (why === undefined || this.#status !== "restarting") return undefined
+    const detail = `it has crashed too often, and pauses. This message was not handled. Its last crash: ${why}`
+    return callError(this.#process, "Crashed", detail)
+  }
+
+  // ---- serving
+
+  /** Marks the process as the target of a move. It serves once the move is committed. */
+  prepare(): void {
+    this.#become("prepared")
+  }
+
+  /** Handles messages from now on, queued ones first. During a restart or wake-up, only the epoch is set. */
+  serve(epoch: number): void {
+    if (this.#status === "restarting" || this.#status === "waking") this.#process.rise(epoch)
+    else if (this.#process.owner.admits?.(this.#process, epoch) !== false) this.#beginServing(epoch)
+  }
+
+  /** Lets a frozen process serve again. */
+  resume(): void {
+    if (this.#status === "frozen") this.serve(this.#process.epoch)
+  }
+
+  #beginServing(epoch: number): void {
+    if (this.#status === "closed") return
+    const process = this.#process
+    const { code, late, owner, snapshots } = process
+    const arrival = this.#status === "starting" ? "started" : this.#status === "prepared" ? "moved" : undefined
+    process.rise(epoch)
+    process.existing.arrival?.serves(arrival === "moved")
+    if (arrival !== undefined) process.beginProbation(arrival === "moved")
+    if (late !== undefined) {
+      if (arrival !== undefined) owner.arrived?.(process, arrival)
+      // `acquire` may take long, and the source may be gone by then, so the state is stored first.
+      if (late.state !== undefined) snapshots?.cadence.serves()
+      return this.wake()
+    }
+    // A process that was frozen while passive stays passive.
+    this.#become(code.isResident ? "running" : "passive")
+    if (!process.isAtomic || agendaOf(process)?.isStopping !== true) code.startRun()
+    else if (process.spec.restart === "permanent" || !process.ending.staysForSends()) return process.ending.stop()
+    process.existing.followers?.publish()
+    owner.serves(process, true)
+    if (arrival === undefined) process.probation?.serves()
+    snapshots?.cadence.serves()
+    process.keepResident()
+    if (arrival !== undefined) owner.arrived?.(process, arrival)
+    if (this.#status !== "passive") return process.pump()
+    // `run` may have to act on a state that has come from another copy.
+    const hasNews = process.isAtomic && snapshots!.isChangeDue && process.type.implementation?.run !== undefined
+    if (process.queued.length > 0 || process.timetable.isBusy || hasNews) this.wake()
+  }
+
+  // ---- reasons to stop
+
+  /**
+   * Stops the process, but keeps its resources. The sequence begins immediately, and returns an exit if it has nothing to wait for.
+   * The caller checks `isStopped` afterwards, since a process that starts can't freeze, and a crash overtakes a freeze.
+   */
+  freeze(cause: Status.FreezeCause): Effect.Effect<void> {
+    if (this.#status !== "frozen" && !this.#process.isMovable && !this.#process.isYetToStart) return Exit.void
+    if (this.#process.late !== undefined) this.#starting?.interruptUnsafe()
+    return this.#advance(this.#begin(cause, cause === "shutdown" ? "Shutdown" : "Moved"))
+  }
+
+  /** Whether `freeze` would have nothing to wait for. */
+  freezesAtOnce(cause: Status.FreezeCause): boolean {
+    return this.#process.isFree && !this.endsBackgroundWork(cause) && !this.#needsCommit(Status.STOP_PLANS[cause])
+  }
+
+  /** Whether `freeze` would end `run` or a stream. */
+  endsBackgroundWork(cause: Status.FreezeCause): boolean {
+    return this.#process.hasRun || this.#endsStreams(Status.STOP_PLANS[cause])
+  }
+
+  /** Cancels a freeze that waits for a handler, since that handler may be waiting for the lock of its name. */
+  cancelFreeze(): void {
+    if (this.step !== "handlers" || this.#stop!.plan.handlers !== "await") return
+    this.#stop!.step = "cancelled"
+    this.handlersEnded()
+  }
+
+  /** Releases the resources of an idle process, and keeps its state. */
+  sleep(): void {
+    const stop = this.#begin("sleep", "Idle")
+    Effect.runForkWith(this.#process.type.context)(this.#advance(stop))
+  }
+
+  /** Ends the process on this node for good. The sequence begins immediately, and waits for the hooks up to `limitMs`. */
+  close(reason: StopReason, limitMs = Infinity): Effect.Effect<void> {
+    if (this.#status === "closed") return Exit.void
+    const process = this.#process
+    const stop = this.#begin("close", reason, limitMs)
+    if (process.isAtomic) noteClosed(process)
+    process.snapshots?.giveUpAnswers()
+    process.existing.followers?.end(reason)
+    return Effect.flatMapEager(this.#interruptStart(limitMs), () => this.#advance(stop))
+  }
+
+  /** Whether `close` would have nothing to wait for. */
+  get closesAtOnce(): boolean {
+    return this.#process.code.endsAtOnce && (this.#process.options.shutdownTimeoutMs === 0 || !this.#isAcquiring)
+  }
+
+  /** Restarts the process from its last snapshot. `envelope` is the message whose handler has died. */
+  crash(exit: Failed, envelope?: Envelope): void {
+    const process = this.#process
+    process.owner.crashed(process, exit)
+    const detail = describe(exit)
+    const counts = envelope?.firing === undefined || process.timetable.timerDied(envelope.firing, detail)
+    this.#restart(this.#begin("crash", "Crashed"), detail, counts)
+  }
+
+  /** Restarts the process because a linked process has crashed. Returns `false` if it can't restart now. */
+  follow(): boolean {
+    if (!this.#process.isMovable) return false
+    this.#restart(this.#begin("crash", "Followed"), "", false)
+    return true
+  }
+
+  /** Starts a `permanent` process from its args, after its code has called `stop`. */
+  startOver(): void {
+    this.#restart(this.#begin("startOver", "Ended"), "it ends again and again", true)
+  }
+
+  /** Ends the pauses of the process and its timers, for an operator. Returns whether the process was paused. */
+  endPause(): boolean {
+    this.#process.timetable.retryTimers()
+    return this.#budget?.resume(false) === true
+  }
+
+  /** Starts the process from its args, for an operator. Returns `false` if that is impossible now. */
+  reset(): boolean {
+    if (this.#status === "restarting") return this.#budget?.resume(true) === true
+    // A reset replaces any row, so it would store the end that an outdated copy has decided.
+    if (!this.#process.isMovable || this.#process.ending.isUnconfirmed) return false
+    this.#process.ending.dropSends()
+    this.#restart(this.#begin("reset", "Ended"), "", false)
+    return true
+  }
+
+  // ---- the stop sequence
+
+  /** Closes admission. Timers and commits leave the mailbox, since they are repeated wherever the process serves next. */
+  #begin(cause: Status.StopCause, reason: StopReason, limitMs = Infinity): Stop {
+    const [process, plan] = [this.#process, Status.STOP_PLANS[cause]]
+    const stop: Stop = { plan, reason, limitMs, step: "rollback" }
+    const overtaken = this.#stop?.handlersEnded
+    this.#become(plan.status, stop)
+    if (overtaken !== undefined) queueMicrotask(() => Deferred.doneUnsafe(overtaken, Exit.void))
+    if (plan.messages === "wake") return stop
+    process.snapshots?.settleAwaited(false)
+    if (process.queued.length > 0) process.timetable.recallTimerMessages()
+    if (process.queued.length > 0) recallOwnTurns(process)
+    process.owner.serves(process, false)
+    process.probation?.ceased()
+    if (plan.messages === "queue") return stop
+    // Finalizers that call each other would otherwise wait until their time is over.
+    if (plan.status === "frozen") process.ending.drain(true)
+    for (const envelope of process.takeWaiting()) envelope.answer(callError(process, "Stopped", reason))
+    return stop
+  }
+
+  /** Takes the remaining steps, unless the stop is cancelled or overtaken. */
+  #advance(stop: Stop, next = 0): Effect.Effect<void> {
+    while (this.#stop === stop && stop.step !== "cancelled" && stop.step !== "done") {
+      stop.step = Status.STOP_STEPS[next++] ?? "done"
+      const waited = this.#takeStep(stop)
+      if (waited !== undefined && !isDone(waited)) return Effect.flatMap(waited, () => this.#advance(stop, next))
+    }
+    return Exit.void
+  }
+
+  #takeStep(stop: Stop): Effect.Effect<unknown> | undefined {
+    const { code, options } = this.#process
+    const { limitMs, plan, reason } = stop
+    switch (stop.step) {
+      case "rollback":
+        return plan.status === "restarting" ? this.#rollBack(stop) : undefined
+      case "handlers":
+        if (plan.handlers === "await") return this.#awaitHandlers(stop)
+        if (plan.handlers === "cancel") return this.#cancelHandlers(stop)
+        return plan.handlers === "interrupt" ? code.interruptHandlers() : undefined
+      case "streams":
+        return this.#endsStreams(plan) ? code.finishStreams(reason) : undefined
+      case "run":
+        if (plan.run === "end in time") return code.finishRun(options.shutdownTimeoutMs)
+        return plan.run === "end" && code.hasRun ? code.stopRun() : undefined
+      case "commit":
+        return this.#needsCommit(plan) ? this.#commit(stop) : undefined
+      case "hooks":
+        return plan.status === "frozen" ? undefined : code.closeNow(reason, limitMs)
+      default:
+        return undefined
+    }
+  }
+
+  /** Waits for commits that are under way, since the store would otherwise get an image that the restarted process lacks. */
+  #rollBack(stop: Stop): Effect.Effect<void> {
+    const process = this.#process
+    const { snapshots } = process
+    for (const turn of process.handlers.turns) turn.annul()
+    if (process.late !== undefined) process.arrival.endLate()
+    process.ending.setDue(false)
+    process.handlers.takeCrash()
+    const written = stop.plan.image === "reset at once" ? undefined : snapshots?.awaitWrites()
+    return Effect.mapEager(
+      written === undefined ? Effect.succeedNone : Effect.timeoutOption(written, COMMIT_MS),
+      () => {
+        if (stop.plan.image === "roll back") {
+          const kept = stop.restartsFrom = snapshots?.last
+          snapshots?.voidUnstored()
+          answersOf(process)?.running.clear()
+          installAttachments(process, { ...kept, answers: process.type.hasState ? kept?.answers : answersOf(process) })
+        } else if (stop.plan.image !== "keep") this.#resetImage()
+        snapshots?.giveUpAnswers()
+      }
+    )
+  }
+
+  /** Drops the state and the answers before a start from the args. Timers and sends stay, and so does a `stop` that ends the name. */
+  #resetImage(): void {
+    const process = this.#process
+    const agenda = agendaOf(process)
+    const isStopping = agenda?.isStopping === true && process.spec.restart !== "permanent"
+    installAttachments(process, { agenda: agenda && { ...agenda, isStopping }, ledger: ledgerOf(process) })
+    process.snapshots?.forget()
+  }
+
+  #awaitHandlers(stop: Stop): Effect.Effect<void> {
+    return this.#process.isFree ? Exit.void : Deferred.await(stop.handlersEnded = Deferred.makeUnsafe())
+  }
+
+  handlersEnded(): void {
+    if (this.#stop?.handlersEnded !== undefined) Deferred.doneUnsafe(this.#stop.handlersEnded, Exit.void)
+  }
+
+  #cancelHandlers(stop: Stop): Effect.Effect<void> {
+    const process = this.#process
+    const { atHand, ending, isAtomic, name, sworm } = process
+    // The outermost handler goes first, or it would commit with the error of an interrupted nested call.
+    if (isAtomic && atHand !== undefined) process.cancel(atHand)
+    return Effect.gen({ self: this }, function* () {
+      // Periodic snapshots have no rollback, so the handlers of such a process get time to finish.
+      if (isAtomic) yield* process.code.interruptHandlers()
+      const ended: Effect.Effect<unknown> = ending.awaitStored() ?? this.#awaitHandlers(stop)
+      yield* Effect.timeoutOption(Effect.exit(ended), COMMIT_MS)
+      if (this.#stop !== stop) return
+      if (!process.isFree) {
+        stop.step = "cancelled"
+        const text = `"${name}" of "${sworm}" stops during a handler, and loses the changes since its last snapshot`
+        if (!isAtomic) process.warn(`${text}. Leave out the option snapshot, to store each turn`, "last snapshot")
+        return
+      }
+      // A `stop` counts only if it precedes the finalizers of `run`, since a shutdown must not delete a name.
+      if (process.isStopDue) process.timetable.noteStop()
+      ending.setDue(false)
+    })
+  }
+
+  #endsStreams({ streams }: Status.StopPlan): boolean {
+    return streams !== "continue" && this.#process.code.streamTurns.some((turn) => streams === "end" || turn.hasEffect)
+  }
+
+  #needsCommit({ image }: Status.StopPlan): boolean {
+    const { isAtomic, snapshots } = this.#process
+    if (snapshots === undefined) return false
+    if (image === "commit with retries") {
+      return hasUnstored(this.#process) || !isAtomic || snapshots.current === undefined
+    }
+    if (image !== "commit if needed") return image === "commit"
+    // Until its first commit, its claim doesn't list its predecessors, and the target would take their row for that of a rival.
+    return hasUnstored(this.#process) || snapshots.isStoreUnread ||
+      (isAtomic && snapshots.isFirstDue && snapshots.storage.hasStore)
+  }
+
+  #commit(stop: Stop): Effect.Effect<unknown> {
+    const { commit } = this.#process.snapshots!
+    // A move continues even if the store is unavailable, since it takes the image along.
+    if (stop.plan.image === "commit if needed") return commit
+    if (stop.plan.image === "commit") {
+      return Effect.map(commit, (outcome) => outcome === STORED || (stop.step = "cancelled"))
+    }
+    const retried = Effect.repeat(commit, {
+      while: (outcome) => outcome === FAILED,
+      schedule: Schedule.spaced(RETRY_MS)
+    })
+    return Effect.timeoutOption(retried, COMMIT_MS)
+  }
+
+  // ---- later starts
+
+  /** Completes a stop, and starts the process again. `counts` says whether that counts towards the restart limit. */
+  #restart(stop: Stop, why: string, counts: boolean): void {
+    const process = this.#process
+    const { code, owner } = process
+    this.#fork(Effect.gen({ self: this }, function* () {
+      yield* this.#advance(stop)
+      code.abandonClosing()
+      if (process.spec.restart === "temporary" && stop.reason === "Crashed" && !process.ending.staysForSends()) {
+        if (yield* process.ending.commit() ?? Exit.succeed(true)) return owner.ended(process, "Crashed", why)
+      }
+      for (let isFollowing = stop.reason === "Followed";; counts = true, isFollowing = false) {
+        const budget = this.#budget ??= new RestartBudget()
+        if (counts && !(yield* budget.allow(process.options, process.nowMs()))) {
+          if (process.hosted.names !== "durable") return owner.ended(process, "GivenUp", why)
+          yield* this.#pause(stop, budget, why)
+        }
+        const epoch = this.#stop === stop ? owner.renew(process, isFollowing) : undefined
+        if (epoch === undefined) return
+        process.rise(epoch)
+        const exit = yield* Effect.exit(code.start(stop.restartsFrom))
+        if (this.#stop !== stop) return yield* code.closeNow("Superseded")
+        if (exit._tag === "Success") {
+          process.snapshots?.beginAnew()
+          return this.#beginServing(process.epoch)
+        }
+        why = describe(exit)
+        owner.crashed(process, exit)
+      }
+    }))
+  }
+
+  /** Refuses messages until the pause is over, or an operator ends it. */
+  #pause(stop: Stop, budget: RestartBudget, why: string): Effect.Effect<void> {
+    const process = this.#process
+    const paused = budget.pause(why, process.nowMs())
+    process.owner.paused?.(process, why, budget.pauseMs)
+    for (const envelope of process.takeWaiting()) envelope.answer(this.refusal!)
+    return Effect.map(paused, (isReset) => {
+      if (!isReset) return
+      stop.restartsFrom = undefined
+      process.ending.dropSends()
+      this.#resetImage()
+    })
+  }
+
+  /** Ends a pause for a move, with the image from which the process would restart. If the move fails, it starts here. */
+  freezePaused(): boolean {
+    const process = this.#process
+    const epoch = this.refusal === undefined ? undefined : process.owner.renew(process, false)
+    if (epoch === undefined) return false
+    this.#starting?.interruptUnsafe()
+    process.rise(epoch)
+    process.arrival.startLate({ from: process.owner.node.section, state: this.#stop!.restartsFrom, tried: [] })
+    this.#begin("move", "Moved")
+    return true
+  }
+
+  wake(): void {
+    const process = this.#process
+    const { code, late, owner } = process
+    this.#become("waking")
+    const interrupted = this.#interruptStart()
+    this.#fork(Effect.gen({ self: this }, function* () {
+      yield* interrupted
+      // The old resources are released before `init` acquires them again.
+      yield* code.awaitClosed()
+      // A finalizer may have called `stop`, or changed the state.
+      if (process.isStopDue) return process.ending.stop()
+      const image = late !== undefined ? late.state : process.type.hasState ? capture(process) : undefined
+      const exit = yield* Effect.exit(code.start(image))
+      if (this.#status !== "waking") return yield* code.closeNow("Superseded")
+      if (exit._tag === "Success") {
+        process.existing.arrival?.endLate()
+        return this.#beginServing(process.epoch)
+      }
+      owner.crashed(process, exit)
+      // `late` is read again, since its list of tried nodes may have grown.
+      const isMoved = process.late !== undefined && process.late.from !== owner.node.section
+      if (isMoved && owner.moveOn(process, process.late!, describe(exit))) return
+      this.#restart(Object.assign(this.#begin("failedWake", "Crashed"), { restartsFrom: image }), describe(exit), true)
+    }))
+  }
+
+  /** The fiber is recorded before its first step, since that step may begin the next start, or close the process. */
+  #fork(start: Effect.Effect<void>): void {
+    Effect.runForkWith(this.#process.type.context)(Effect.withFiber((fiber) => {
+      this.#starting = fiber as Fiber.Fiber<void>
+      return start
+    }))
+  }
+
+  /** Interrupts a restart or wake-up, and waits for an uninterruptible `acquire`, so that its result is released. */
+  #interruptStart(limitMs = Infinity): Effect.Effect<unknown> {
+    this.#starting?.interruptUnsafe()
+    if (!this.#isAcquiring) return Exit.void
+    return Effect.timeoutOption(
+      Fiber.await(this.#starting!),
+      Math.min(limitMs, this.#process.options.shutdownTimeoutMs)
+    )
+  }
+
+  /** Whether a restart or wake-up is in `acquire` or `init`. */
+  get #isAcquiring(): boolean {
+    return this.#process.code.isResident && this.#starting !== undefined && this.#starting.pollUnsafe() === undefined
+  }
+}
