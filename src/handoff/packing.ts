@@ -5,7 +5,6 @@ import type { HandoffAnswer } from "../Handoff.ts"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import { describe } from "../util/describe.ts"
 import { encodeState } from "../process/image/formats.ts"
-import { capture, hasStreamedWrites } from "../process/image/image.ts"
 import { inContext } from "../util/asyncContext.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { HandoffError, type HandoffFailure } from "../SwormError.ts"
@@ -14,6 +13,7 @@ import { bytesAbove, weigh } from "../protocol/wire/weigh.ts"
 import { askFirst, stillHolds } from "./askingFirst.ts"
 import type { FreezeCause } from "../process/status.ts"
 import { attempted, isDone } from "../util/done.ts"
+import { isPending } from "../protocol/rules/collections.ts"
 
 export interface Packed {
   readonly withState: boolean
@@ -93,10 +93,13 @@ const encode = (
     core.staying.add(process)
     return Exit.fail(failed(process, target, "Ignored", "its process type answered ignore"))
   }
-  process.snapshots?.cadence.packed()
+  // Entries don't travel with the image.
+  if (answer._tag === "Resume" && isPending(process.image.parts.lastWrite)) {
+    return Exit.fail(failed(process, target, "Busy", "a stream has unstored writes"))
+  }
+  process.image.handedOver()
   if (answer._tag === "Restart") return Exit.succeed({ withState: false, state: undefined })
-  if (hasStreamedWrites(process)) return Exit.fail(failed(process, target, "Busy", "a stream has unstored writes"))
-  const encoded = encodeState(process.type, { ...capture(process), state: answer.state })
+  const encoded = encodeState(process.type, { ...process.image.capture(), state: answer.state })
   if (encoded._tag === "Failure") {
     const detail = `its state does not encode: ${describe(encoded)}`
     return Exit.fail(failed(process, target, "Encoding", detail))

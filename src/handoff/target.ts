@@ -18,8 +18,7 @@ import { BadFrame } from "../protocol/wire/wire.ts"
 import { attempted, isDone, outcomes } from "../util/done.ts"
 import { describe } from "../util/describe.ts"
 import { decodeAttachments, decodeImage } from "../process/image/formats.ts"
-import { installAttachments } from "../process/image/image.ts"
-import { momentOf } from "../process/keyedCalls.ts"
+import { momentOf } from "../protocol/rules/keyedAnswers.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffFailure, TooManyProcesses } from "../SwormError.ts"
 import type { Peer } from "../Transport.ts"
@@ -111,7 +110,6 @@ export class MoveTarget {
       this.#refusals.noteUnopened(process, tried)
       process.snapshots?.ancestry.comesAfterCopy(source, claim, true)
       process.snapshots?.row.arrive(offered.row)
-      if (handoff === undefined && attachments !== undefined) installAttachments(process, attachments)
       if (answered !== undefined) core.linkedFailures.arrive(process, claim, answered)
       applyHandled(core.parts, sworm, name, process, handled, { isAll: true })
       const continuity = handoff === undefined ? stamps.next(wallMs()) : claim.continuity
@@ -124,7 +122,10 @@ export class MoveTarget {
       return { ok: true, version, epoch }
     }
     const late = type?.implementation?.acquire === undefined ? undefined : { from: source, state: handoff, tried }
-    const started = core.launcher.startNow(sworm, name, spec, epoch, handoff, claim.extras?.timers, late)
+    const started = core.launcher.startNow(sworm, name, spec, epoch, handoff, claim.extras?.timers, {
+      attachments,
+      late
+    })
     if (isDone(started)) return Exit.succeed(prepared(started.value))
     return Effect.matchEffect(started, {
       onFailure: (error) => {

@@ -8,7 +8,6 @@ import { claimId, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import { describe } from "../util/describe.ts"
 import { encodeState, packImage } from "../process/image/formats.ts"
-import { capture } from "../process/image/image.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { warn } from "../util/log.ts"
 import { bytesOf } from "../process/image/packedState.ts"
@@ -32,7 +31,7 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
   }
   const keep = Effect.gen(function* () {
     const claim = core.names.entry(sworm, name)?.claim
-    const image = capture(process)
+    const image = process.image.capture()
     const encoded = encodeState(process.type, image)
     if (!process.lifecycle.isStopped || claim?.mode !== "live" || encoded._tag === "Failure") return false
     // above the epoch of the claim, and so above any snapshot of it

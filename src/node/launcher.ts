@@ -9,8 +9,8 @@ import type { Hosted, HostedType } from "../model/hosted/hosted.ts"
 import { indexesOf } from "../model/hosted/indexes.ts"
 import { describe } from "../util/describe.ts"
 import { decodeAttachments, decodeImage } from "../process/image/formats.ts"
-import type { GivenState } from "../process/image/image.ts"
-import { momentOf } from "../process/keyedCalls.ts"
+import type { Attachments, GivenState } from "../process/image/image.ts"
+import { momentOf } from "../protocol/rules/keyedAnswers.ts"
 import type { Late } from "../process/arrival.ts"
 import { LocalProcess } from "../process/localProcess.ts"
 import { type ProcessRef, StartFailed, TooManyProcesses, type Unavailable } from "../SwormError.ts"
@@ -120,7 +120,7 @@ export class Launcher {
     epoch: number,
     handoff: GivenState | undefined,
     timers?: TimerList,
-    late?: Late
+    move?: { readonly attachments: Attachments | undefined; readonly late: Late | undefined }
   ): Effect.Effect<LocalProcess, StartFailed | TooManyProcesses> {
     const { node, owner, processes } = this.#core.parts
     const hosted = processes.hosted(sworm)
@@ -135,18 +135,19 @@ export class Launcher {
     if (ended !== undefined) {
       // the registration has ended, and the reconciler has not closed the process yet
       this.#remove(ended)
-      const start = () => this.startNow(sworm, name, spec, epoch, handoff, timers, late)
+      const start = () => this.startNow(sworm, name, spec, epoch, handoff, timers, move)
       return Effect.flatMap(ended.close("Unregistered"), start)
     }
     const full = this.fullFor(hosted, name)
     if (full !== undefined) return Exit.fail(full)
     countProcess()
     const process = new LocalProcess(owner.part, hosted, hostedType, name, spec, epoch)
-    if (timers !== undefined) process.timetable.inherit(timers)
+    process.image.inherit(move?.attachments ?? handoff ?? {})
+    process.timetable.inherit(timers ?? [], move !== undefined)
     processes.add(process)
     this.#core.parts.listener.part.made(process)
     const { isBusy } = this.#core.parts.workload.pacer
-    const begun = late === undefined ? process.code.startNow(handoff) : process.arrival.startLate(late)
+    const begun = move?.late === undefined ? process.code.startNow(handoff) : process.arrival.startLate(move.late)
     if (!isDone(begun)) {
       if (!isBusy) this.slow.add(hostedType)
       return this.#finish(process, Effect.flatMap(begun, () => this.#started(process, handoff)))

@@ -12,6 +12,7 @@ import { keyOf } from "../util/keyOf.ts"
 import { fault } from "../util/log.ts"
 import { OrderedMap } from "../util/orderedMap.ts"
 import type { CoreParts } from "./parts.ts"
+import { areSameTimers } from "../protocol/rules/timers.ts"
 
 /** The age of a tombstone of this node. */
 export interface Aging {
@@ -108,11 +109,8 @@ export class Names {
 
   /** Adds what the process changed of its claim before there was one, and the timers of its image. */
   withEarly(process: LocalProcess, claim: Claim): Claim {
-    const early = process.takeEarly()
-    const listed = extrasOf(claim).timers
-    const timers = process.timetable.firstTimers(listed, early)
-    const changed = early.reduce(applyChange, claim)
-    return timers === extrasOf(changed).timers ? changed : withExtras(changed, { timers })
+    const [changed, timers] = [process.takeEarly().reduce(applyChange, claim), process.timetable.forNewClaim()]
+    return areSameTimers(timers, extrasOf(changed).timers) ? changed : withExtras(changed, { timers })
   }
 
   /** Drops all claims and tombstones of this node, which rejoins as a new incarnation (PROTOCOL R11). */

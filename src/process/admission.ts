@@ -23,7 +23,6 @@ interface AdmittingProcess extends StoringProcess {
   readonly handlers: Pick<ProcessHandlers, "begin" | "beginNested" | "hasBegunAny" | "mayBegin" | "mayRead" | "read">
   readonly mailbox: Pick<Mailbox, "add" | "addAndPump" | "queued">
   readonly followers: Pick<Followers, "show">
-  readonly code: { readonly isResident: boolean }
   readonly lifecycle: StoringProcess["lifecycle"] & Pick<Lifecycle<never>, "refusal">
   readonly existing: { readonly waits: WaitGraph | undefined }
 }
@@ -75,7 +74,7 @@ const isCycle = ({ existing }: AdmittingProcess, envelope: Envelope): boolean =>
 const reenter = (process: AdmittingProcess, envelope: Envelope): void => {
   // a reentrant call would commit half of a send
   const isReentrant = process.options.reentrant && process.atHand?.message.isOfSends !== true
-  if (isReentrant && process.code.isResident) {
+  if (isReentrant && process.isResident) {
     return process.handlers.beginNested(envelope, process.isAtomic ? process.existing.waits!.allWaiting : undefined)
   }
   const how = `fork the call${

@@ -50,7 +50,6 @@ const ownerOf = ({ maxAnswerBytes, node, nowMs, remembers, timings, wallMs, work
   renew: () => undefined,
   crashed: nothing,
   ended: nothing,
-  timersOf: () => [],
   listTimers: nothing,
   armTimers: nothing,
   timerFailed: nothing,

@@ -4,9 +4,9 @@ import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import type { Self } from "../Process.ts"
 import { EMPTY_LEDGER, isRepeated, type Receipt, type SendBatch } from "../protocol/rules/sends.ts"
 import { callError, type Envelope } from "./envelope.ts"
-import { ledgerOf } from "./image/image.ts"
 import { ownEnvelope } from "./ownTurns.ts"
 import type { ProcessBasics } from "./basics.ts"
+import type { Attachments } from "./image/image.ts"
 
 /** How long messages wait for a `run` that is held back. Mostly it only waits for the claim to be stored. */
 const RUN_FIRST_MS = 500
@@ -42,14 +42,16 @@ export interface Probation {
 
 /** A stored send, or one that comes back; `undefined` for internal messages that run no code of the program. */
 export const attemptOfSend = (
-  process: { readonly name: string },
+  process: { readonly name: string; readonly image: { readonly parts: Attachments } },
   envelope: Envelope,
   receive: (envelope: Envelope) => void
 ): Attempt | undefined => {
   const { message: { tag }, payload } = envelope
   if (tag !== "Deliver" && tag !== "TakeBack") return undefined
   // a repeated delivery only fetches its receipt, without which a process in quarantine could not be ended
-  if (tag === "Deliver" && isRepeated(ledgerOf(process) ?? EMPTY_LEDGER, payload as SendBatch)) return undefined
+  if (tag === "Deliver" && isRepeated(process.image.parts.ledger ?? EMPTY_LEDGER, payload as SendBatch)) {
+    return undefined
+  }
   return {
     label: tag === "Deliver" ? `a send from "${(payload as SendBatch).from.name}"` : "the return of a send",
     begin: (ended) => {

@@ -1,8 +1,8 @@
 /** Notices mistakes in the code of a process that would lose changes without a sign. */
-import { Ref } from "effect"
+import type { Ref } from "effect"
 import type { HostedType, Message } from "../model/hosted/hosted.ts"
 import { reportMistake } from "../util/mistakes.ts"
-import { watchedRef } from "../util/watchedRef.ts"
+import { setUnwatched, watchedRef } from "../util/watchedRef.ts"
 
 /** Warns of a field of the state that its schema lacks, and so drops. */
 export const checkFields = ({ name, state: codec }: HostedType, state: unknown): void => {
@@ -16,9 +16,9 @@ export const checkFields = ({ name, state: codec }: HostedType, state: unknown):
 
 /** Returns the copy of the state for a message that only reads. It warns when it is changed. */
 export const stateToRead = ({ tag, type }: Message, value: unknown): Ref.Ref<unknown> => {
-  const state: Ref.Ref<unknown> = watchedRef(value, (write) => {
-    write()
-    if (Object.is(Ref.getUnsafe(state), value)) return
+  const state: Ref.Ref<unknown> = watchedRef(value, (next) => {
+    setUnwatched(state, next)
+    if (Object.is(next, value)) return
     reportMistake(
       `"${tag}" of "${type}" changes the state, which is lost, since it only reads: remove Process.Reads from it`
     )

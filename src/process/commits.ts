@@ -9,21 +9,19 @@
  * - The store refuses the image: all turns since the last commit are undone, and their calls fail with `OutcomeUnknown`.
  */
 import { Cause, Deferred, Effect, Exit } from "effect"
-import { type Carrier, installAttachments } from "./image/image.ts"
 import { equal, type PackedState } from "./image/packedState.ts"
-import { packSavepoint, type Savepoint } from "./image/savepoint.ts"
+import { packSavepoint } from "./image/formats.ts"
+import type { ImageOwner, ProcessImage, SealedImage } from "./processImage.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { areSame } from "../protocol/wire/patches.ts"
 import { callError, type Envelope } from "./envelope.ts"
-import type { ProcessStatus } from "./status.ts"
 import { type CommitOutcome, RETRY_MS, type StorageOwner, STORED, SUPERSEDED } from "./storage.ts"
 import { isPending } from "../protocol/rules/collections.ts"
 import * as Plain from "../util/plain.ts"
 
-export interface CommittingProcess extends Carrier {
-  readonly name: string
-  readonly status: ProcessStatus
+export interface CommittingProcess extends ImageOwner {
+  readonly image: ProcessImage
   readonly atHand: Envelope | undefined
   cancel(envelope: Envelope): boolean
 }
@@ -33,11 +31,9 @@ interface CommittedSnapshots {
   readonly storage: StorageOwner<CommittingProcess>
   readonly isStored: boolean
   readonly packed: PackedState | undefined
-  save(): Savepoint | string
-  commitSaved(savepoint: Savepoint, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome>
+  commitSealed(sealed: SealedImage, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome>
   expire(): void
-  rollBack(): boolean
-  restoreState(saved: Savepoint): void
+  refused(): void
   noteCaller(caller: SectionId): void
 }
 
@@ -68,7 +64,8 @@ export class TurnCommits {
   readonly #process: CommittingProcess
   readonly #snapshots: CommittedSnapshots
   #turns: Array<EndedTurn> = []
-  #latest: Savepoint | undefined
+  /** The image after the turns that wait. */
+  #latest: SealedImage | undefined
   /** The commit that is under way. */
   #writing: { interrupt?: Plain.Interrupter } | undefined
   #isReplying = false
@@ -80,9 +77,8 @@ export class TurnCommits {
     this.#snapshots = snapshots
   }
 
-  /** The image after the turns that wait; `undefined` if none does. */
-  get latest(): Savepoint | undefined {
-    return this.#latest
+  get isBusy(): boolean {
+    return this.#latest !== undefined
   }
 
   /** Waits for the turns that have ended so far, and returns whether they are stored; `undefined` if there are none. */
@@ -91,35 +87,25 @@ export class TurnCommits {
     return last && Deferred.await(last.stored ??= Deferred.makeUnsafe())
   }
 
-  /** The answers of the turns that wait. The node's deduplication table gets them only with their replies. */
-  get answers(): ReadonlyArray<MovedCall> {
-    return this.#turns.flatMap(({ answered }) => answered ?? [])
-  }
-
   /** The waiting answers that belong to the stored image. If it were stored again without them, a failover would repeat their calls. */
   get storedAnswers(): ReadonlyArray<MovedCall> {
-    return this.answers.filter((answer) => this.#lastAnswers?.includes(answer))
+    return this.#turns.flatMap(({ answered }) => answered ?? []).filter((answer) => this.#lastAnswers?.includes(answer))
   }
 
   noteStored(answers: ReadonlyArray<MovedCall>): void {
     if (this.#turns.length > 0) this.#lastAnswers = answers
   }
 
-  /** Notes a change from outside the waiting turns, which is made again if they are undone. */
-  keep(what: string, change: () => void): void {
-    for (const { envelope } of this.#turns) envelope.turn?.keep(what, change)
-  }
-
   /** Commits a turn that has ended with `exit`, and calls `goOn` with the reply to send. Returns whether others can follow it. */
   add(envelope: Envelope, ended: HandlerExit, goOn: (reply: HandlerExit) => void): boolean {
     const hasDied = Exit.isFailure(ended) && Cause.hasDies(ended.cause)
-    const saved = hasDied || !this.#isOpen ? undefined : this.#snapshots.save()
-    if (typeof saved !== "object") {
+    const sealed = hasDied || !this.#isOpen ? undefined : this.#process.image.seal()
+    if (typeof sealed !== "object") {
       const exit = hasDied
         ? ended
-        : saved === undefined
+        : sealed === undefined
         ? callError(this.#process, "OutcomeUnknown", ENDED.why)
-        : Exit.die(saved)
+        : Exit.die(sealed)
       if (this.#turns.length === 0) goOn(exit)
       else this.#turns.push({ envelope, exit, goOn, hasDied: true, isChange: false, answered: undefined })
       return false
@@ -127,9 +113,9 @@ export class TurnCommits {
     const answered = envelope.record?.(ended)
     if (answered !== undefined) this.#snapshots.noteCaller(answered.caller)
     const before = this.#latest
-    const isChange = isPending(saved.image.lastWrite) && saved.image.lastWrite !== before?.image.lastWrite ||
-      before !== undefined && (before.image.agenda !== saved.image.agenda || !areSame(before.state, saved.state))
-    this.#latest = saved
+    const isChange = isPending(sealed.image.lastWrite) && sealed.image.lastWrite !== before?.image.lastWrite ||
+      before !== undefined && (before.image.agenda !== sealed.image.agenda || !areSame(before.state, sealed.state))
+    this.#latest = sealed
     this.#turns.push({ envelope, exit: ended, goOn, hasDied: false, isChange, answered })
     this.#write()
     return true
@@ -167,7 +153,7 @@ export class TurnCommits {
       outcome === STORED ? Exit.succeed(length) : this.#afterFailure(outcome, before)
     const awaitRecord = (outcome: CommitOutcome): Effect.Effect<Settlement> =>
       outcome === STORED ? Plain.flatMap(this.#snapshots.storage.awaitRecord(this.#process), settle) : settle(outcome)
-    return Plain.flatMap(this.#snapshots.commitSaved(this.#latest!, answered), awaitRecord)
+    return Plain.flatMap(this.#snapshots.commitSealed(this.#latest!, answered), awaitRecord)
   }
 
   #afterFailure(outcome: CommitOutcome, before: PackedState | undefined): Effect.Effect<Settlement> {
@@ -190,28 +176,11 @@ export class TurnCommits {
     })
   }
 
-  /** Takes the process back to its last snapshot. Returns the message at hand, whose turn is void with the others. */
-  #undo(): Envelope | undefined {
-    const process = this.#process
-    const { atHand } = process
-    // the change of a reentrant call fails the waiting handler's turn, too, and is undone with it
-    const first = this.#turns.find(({ envelope }) => envelope.isHeld === true || (atHand ?? envelope) === envelope)
-      ?.envelope
-    if (first === undefined) return undefined
-    const restore = (saved?: Savepoint): void => {
-      if (this.#snapshots.rollBack()) return
-      if (saved !== undefined) this.#snapshots.restoreState(saved)
-      installAttachments(process, {})
-    }
-    if (first.turn === undefined) restore()
-    else first.turn.undo(restore)
-    atHand?.turn?.annul()
-    return atHand
-  }
-
   #settle(settlement: Settlement): void {
     const isStored = typeof settlement === "number"
-    const voided = !isStored && settlement.isUndone ? this.#undo() : undefined
+    // The turn at hand builds on the refused ones, so it is void with them.
+    const voided = !isStored && settlement.isUndone ? this.#process.atHand : undefined
+    if (!isStored && settlement.isUndone) this.#snapshots.refused()
     const turns = this.#turns.splice(0, isStored && this.#turns[settlement]?.hasDied !== true ? settlement : Infinity)
     if (this.#turns.length === 0) this.#latest = this.#lastAnswers = undefined
     this.#writing = undefined

@@ -10,18 +10,15 @@ import type { ProcessBasics } from "./basics.ts"
 import type { Envelope } from "./envelope.ts"
 import type { OwnerOf } from "./owner.ts"
 import { type CommitOutcome, RETRY_MS, STORED, SUPERSEDED } from "./storage.ts"
-import { agendaOf, changeLedger, ledgerOf } from "./image/image.ts"
 
 interface EndingProcess<P> extends ProcessBasics {
   readonly owner: Pick<OwnerOf<P>, "awaitEnd" | "droppedState" | "ended" | "sends" | "storage">
   readonly code: { stopRun(): Effect.Effect<void> }
-  readonly timetable: { noteStop(): void }
   readonly lifecycle: ProcessBasics["lifecycle"] & { startOver(): void }
 }
 
 export class OwnEnd<P extends EndingProcess<P>> {
   readonly #process: P
-  #isDue = false
   #isDraining = false
   /** Commits the end after a `stop`, and returns whether it holds. */
   #committing: Fiber.Fiber<boolean> | undefined
@@ -31,26 +28,18 @@ export class OwnEnd<P extends EndingProcess<P>> {
     this.#process = process
   }
 
-  get isDue(): boolean {
-    return this.#isDue
-  }
-
-  setDue(isDue: boolean): void {
-    this.#isDue = isDue
-  }
-
   /** Ends the process normally after the current message. */
   stopSoon(): void {
     // a passive process handles no message after which it could stop
     if (this.#process.status === "passive") return this.stop()
-    this.#isDue = true
+    this.#process.image.setStopDue(true)
     if (this.#process.isFree) this.#process.pump()
   }
 
   /** Ends the process after its code has called `stop`; a `permanent` one restarts. */
   stop(): void {
     const process = this.#process
-    this.#isDue = false
+    this.#process.image.setStopDue(false)
     if (process.spec.restart === "permanent") {
       if (process.type.hasState) process.owner.droppedState?.(process)
       return process.lifecycle.startOver()
@@ -66,7 +55,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
 
   /** Called when it has taken the row of another copy: an end that it has decided from its own image is void. */
   annul(): void {
-    this.#isDue = false
+    this.#process.image.setStopDue(false)
     this.#committing?.interruptUnsafe()
   }
 
@@ -90,7 +79,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
     const process = this.#process
     if (!process.isAtomic || process.owner.sends?.delaysEnd(process) !== true) return false
     this.drain(true)
-    process.timetable.noteStop()
+    process.image.markStopping()
     process.snapshots?.schedule(0)
     return true
   }
@@ -98,15 +87,15 @@ export class OwnEnd<P extends EndingProcess<P>> {
   /** Drops the pending sends of a state that is reset. */
   dropSends(): void {
     const process = this.#process
-    if (ledgerOf(process) === undefined) return
+    if (process.image.parts.ledger === undefined) return
     process.owner.sends?.dropped(process)
-    changeLedger(process, this.forgetsSenders ? emptied : (ledger) => ({ ...ledger, pending: [] }))
+    process.image.changeLedger(this.forgetsSenders ? emptied : (ledger) => ({ ...ledger, pending: [] }))
     this.drain(false)
   }
 
   /** Whether a reset would forget senders. It does so only to let the process end, since they may repeat their sends. */
   get forgetsSenders(): boolean {
-    return (ledgerOf(this.#process)?.senders.length ?? 0) > 0 &&
+    return (this.#process.image.parts.ledger?.senders.length ?? 0) > 0 &&
       this.#process.owner.sends?.hasDelayedEnd(this.#process) === true
   }
 
@@ -118,7 +107,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
 
   /** Whether it has decided an end that the store may yet refuse. */
   get isUnconfirmed(): boolean {
-    return this.isCommitting || (agendaOf(this.#process)?.isStopping === true && !this.#hasStoredStop)
+    return this.isCommitting || (this.#process.image.isStopping && !this.#hasStoredStop)
   }
 
   /** The reply that waits for the end. Each write of the row keeps it, or a failover would repeat its call. */
@@ -141,7 +130,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
   }
 
   get #hasStoredStop(): boolean {
-    return this.#process.snapshots?.lastAgenda?.isStopping === true
+    return this.#process.image.stored?.image.agenda?.isStopping === true
   }
 
   /** Refuses messages until its end is committed, or is void. */

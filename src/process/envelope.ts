@@ -7,7 +7,7 @@ import type { Timer } from "../protocol/rules/claims.ts"
 import type { Forwarded, Numbered } from "../protocol/wire/callFrames.ts"
 import type { CallError } from "../SwormError.ts"
 import type { Timing } from "./callLatency.ts"
-import type { Turn } from "./turn.ts"
+import type { Turn } from "./processImage.ts"
 import { failedCall } from "./untaken.ts"
 
 /** A process as a node of the wait-for graph, in which a cycle is a deadlock. */
@@ -50,6 +50,8 @@ export interface Envelope {
   readonly firedMs?: number | undefined
   /** The timer that this message consumes. */
   readonly firing?: Timer | undefined
+  /** When the handler of that timer began, in ms since 1970. The next run of a repeated timer follows this time. */
+  firingSinceMs?: number | undefined
   /** Set while its handler runs, if that can be undone. */
   turn?: Turn | undefined
   /** Whether the message was queued at the source of a move, and came with the process. */
@@ -83,12 +85,12 @@ export const callError = (
   detail: string
 ): Exit.Exit<never, CallError> => Exit.fail(failedCall(process.name, reason, detail))
 
-/**
- * Returns `undefined` if the reply can be sent now. Otherwise it calls `goOn` once with the reply to send, and returns whether
- * later turns could share the commit.
- */
-export type BeforeAnswer = (
-  envelope: Envelope,
-  exit: Exit.Exit<unknown, unknown>,
-  goOn: (exit: Exit.Exit<unknown, unknown>) => void
-) => "alone" | "shareable" | undefined
+/** The reply to a repetition of a call that was cut short after a part of it had been committed. */
+export const HALF_DONE =
+  "its handler was cut short after a reentrant call or a stream had committed some of its changes"
+
+/** Converts an error of code that has had an effect. The advice that the message is safe to repeat no longer holds. */
+export const afterChange = ({ detail, name }: CallError, subject: string): CallError => {
+  const cause = detail.replace(/(\. This message|\. The call|: call again).*/, "")
+  return failedCall(name, "OutcomeUnknown", `${subject} has failed after a change: ${cause}`)
+}

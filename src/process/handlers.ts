@@ -13,17 +13,16 @@ import { Cause, Effect, Exit, type Fiber, Ref } from "effect"
 import { isOver } from "../util/done.ts"
 import { UNMEASURED } from "../util/pacer.ts"
 import { callStack, isStackDeep } from "./callStack.ts"
-import { callError, type Envelope, type Failed, type WaitingProcess } from "./envelope.ts"
+import { afterChange, callError, type Envelope, type Failed, HALF_DONE, type WaitingProcess } from "./envelope.ts"
 import type { Followers } from "./followers.ts"
 import { invoke, type InvokedProcess } from "./invocation.ts"
-import { noteChange } from "./looseChanges.ts"
 import type { OwnerOf } from "./owner.ts"
 import { answer, endTiming, type ReplyingProcess, replyOf } from "./replies.ts"
-import { isInterrupted, type Turn } from "./turn.ts"
-import { endTurn } from "./turnBounds.ts"
+import { isInterrupted } from "./processImage.ts"
 import type { RunningHandler } from "./waitGraph.ts"
 import { warn } from "../util/log.ts"
 import { concurrencyLimit } from "./capacity.ts"
+import type { MovedCall } from "../protocol/rules/calls.ts"
 
 type HandlerFiber = Fiber.Fiber<unknown, unknown>
 type HandlerEnd = Exit.Exit<unknown, unknown>
@@ -31,7 +30,6 @@ type AfterHandler = (envelope: Envelope, exit: HandlerEnd) => void
 
 interface HandlingProcess extends InvokedProcess, ReplyingProcess, WaitingProcess {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends" | "timings">
-  readonly ending: InvokedProcess["ending"] & ReplyingProcess["ending"]
   readonly existing: {
     readonly followers: Pick<Followers, "handled"> | undefined
     readonly waits: WaitingProcess["waits"] | undefined
@@ -56,6 +54,8 @@ class Concurrent {
   reads: Map<Envelope, HandlerFiber> | undefined
   /** Crash of a reentrant call, which takes effect when the waiting handler has ended. */
   crashAfter: Failed | undefined
+  /** The ends of the turns that are cut short, and wait for the reentrant calls within them. */
+  postponed: Array<() => void> = []
 }
 
 export class ProcessHandlers {
@@ -109,13 +109,13 @@ export class ProcessHandlers {
 
   // ---- turns
 
-  get turns(): ReadonlyArray<Turn> {
-    return this.running.flatMap(({ envelope }) => envelope.turn ?? [])
-  }
-
-  /** Whether the handler or the stream of this turn is running. */
-  isInTurn(turn: Turn): boolean {
-    return turn.isOpen && (turn.isOfStream || this.turns.includes(turn))
+  /** The replies that retries of half-done calls get if this node is lost. Each snapshot has them until the calls are answered. */
+  get halfDone(): ReadonlyArray<MovedCall> {
+    if (this.#concurrent?.nested === undefined) return []
+    const halfDone = this.running.filter(({ envelope }) => envelope.turn?.isHalfDone === true)
+    return halfDone.flatMap(({ envelope }) =>
+      envelope.record?.(callError(this.#process, "OutcomeUnknown", HALF_DONE)) ?? []
+    )
   }
 
   /** Waits for the turns before the present one, and returns whether they are stored; `undefined` if no reply is held. */
@@ -123,22 +123,62 @@ export class ProcessHandlers {
     return (this.#concurrent?.held ?? 0) === 0 ? undefined : this.#process.snapshots?.commits?.earlier
   }
 
-  /** Makes a change for the code of a turn, or for code outside any: then it outlasts the turns that are undone. */
-  changeFor(own: Turn | undefined, what: string, change: () => void): void {
-    if (own?.isOfStream === true && own.isOpen) return own.change(change)
-    if (own?.isVoid === true) return
-    const turns = this.#process.isFree ? [] : this.turns
-    if (own === undefined || !turns.includes(own)) { for (const turn of turns) turn.keep(what, change) }
-    if (own === undefined) this.#process.snapshots?.commits?.keep(what, change)
-    if (this.#process.isAtomic && own?.isOpen !== true) noteChange(this.#process)
-    change()
+  /** Postpones a rollback while a reentrant call within that turn is running, since the call builds on the turn's changes. */
+  #postpones(envelope: Envelope, exit: HandlerEnd, ended: AfterHandler): boolean {
+    if (this.#concurrent?.nested === undefined || envelope.turn?.isCutShort(exit) !== true) return false
+    const { image, isAtomic } = this.#process
+    if (isAtomic ? image.turns.at(-1) === envelope.turn : this.running.at(-1)!.envelope === envelope) return false
+    return this.#concurrent.postponed.push(() => ended.call(this, envelope, exit)) > 0
   }
 
-  /** Ends a turn; returns its reply if it commits nothing. A reentrant call that has died has left half of its changes. */
-  #uncommitted(envelope: Envelope, exit: HandlerEnd): HandlerEnd | undefined {
-    if (envelope.turn === undefined && envelope.firing === undefined) return undefined
+  /** Ends the turn of a message, and consumes its timer. Returns the reply if there is nothing to commit. */
+  #endTurn(envelope: Envelope, own: HandlerEnd): HandlerEnd | undefined {
+    const [process, { firing, turn }] = [this.#process, envelope]
+    if (turn === undefined && firing === undefined) return undefined
+    const { image, isAtomic, status } = process
+    // If a nested call has died, its partial changes are in the state, so the outer turn must not commit.
     const crash = this.#concurrent?.crashAfter
-    return endTurn(this.#process, envelope, crash ?? exit) ?? crash
+    const exit = crash ?? own
+    let reply: HandlerEnd | undefined = crash
+    const isServing = status === "running" || status === "frozen"
+    if (isServing && turn !== undefined && (turn.isVoid || turn.isCutShort(exit))) {
+      reply = this.#rollBack(envelope, exit)
+    }
+    if (turn !== undefined) image.endTurn(turn)
+    if (!isServing || turn?.isVoid === true) return reply
+    const commits = reply === undefined && !Exit.hasDies(exit)
+    if (firing !== undefined && (commits || !isAtomic)) process.timetable.hasFired(envelope)
+    if (commits && process.isEnding) image.markStopping()
+    if (commits && image.parts.ledger !== undefined) process.owner.sends?.beforeCommit(process)
+    return reply
+  }
+
+  /** Undoes a turn, and returns its reply. */
+  #rollBack({ isAnswered, message, turn }: Envelope, exit: HandlerEnd): HandlerEnd {
+    const process = this.#process
+    const { error, isHalfDone, isVoid } = turn!
+    // The image has gone back already for a void turn, but its handler may have changed the state in place since.
+    if (isVoid) turn!.advance()
+    process.image.rollBack(turn!)
+    process.snapshots?.undone()
+    if (!process.isAtomic) process.timetable.publish()
+    if (isVoid) return callError(process, "OutcomeUnknown", "its process has restarted before its changes were stored")
+    if (isAnswered === false && error?.reason === "OutcomeUnknown") {
+      process.warn(`"${message.tag}" to "${process.name}" of "${process.sworm}" is undone: ${error.detail}`, "undone")
+    }
+    return error === undefined ? exit : Exit.fail(isHalfDone ? afterChange(error, "its handler") : error)
+  }
+
+  /** Returns `undefined` if the reply can be sent now. Otherwise `reply` is called later, and the result says if turns may follow. */
+  #commit(envelope: Envelope, exit: HandlerEnd, reply: AfterHandler): "alone" | "shareable" | undefined {
+    const { owner: { timings }, snapshots } = this.#process
+    const { timing } = envelope
+    if (timing !== undefined) timing.handledMs = timings.nowMs
+    if (snapshots!.commits === undefined) return void (Exit.hasDies(exit) || snapshots!.handled())
+    const isSealed = snapshots!.commits.add(envelope, exit, (late) => reply.call(this, envelope, late))
+    if (timing !== undefined) timings.awaitsSnapshot(timing)
+    // Until the first commit, messages that only read have no stored image to look at.
+    return isSealed && snapshots!.isStored ? "shareable" : "alone"
   }
 
   // ---- the current message
@@ -168,18 +208,13 @@ export class ProcessHandlers {
 
   #handled(envelope: Envelope, exit: HandlerEnd): void {
     this.#fiber = undefined
-    const uncommitted = this.#uncommitted(envelope, exit)
+    if (this.#postpones(envelope, exit, this.#handled)) return
+    const uncommitted = this.#endTurn(envelope, exit)
     if (uncommitted !== undefined) return this.#finish(envelope, uncommitted)
-    if (this.#process.snapshots === undefined || !this.#awaitsCommit(envelope, exit)) this.#finish(envelope, exit)
-  }
-
-  /** A method of its own, so that only processes with snapshots allocate the closure. */
-  #awaitsCommit(envelope: Envelope, exit: HandlerEnd): boolean {
-    const { timing } = envelope
-    if (timing !== undefined) timing.handledMs = this.#process.owner.timings.nowMs
-    const waits = this.#process.snapshots!.beforeAnswer(envelope, exit, (late) => this.#finish(envelope, late))
-    if (waits === undefined) return false
-    if (timing !== undefined) this.#process.owner.timings.awaitsSnapshot(timing)
+    // A reentrant call may have outlived this handler.
+    if (this.#concurrent !== undefined && !Exit.hasDies(exit)) this.#process.image.splitTurns()
+    const waits = this.#process.snapshots && this.#commit(envelope, exit, this.#finish)
+    if (waits === undefined) return this.#finish(envelope, exit)
     // the message of a timer stays at hand, so that the timer doesn't fire again
     const isHeld = waits === "shareable" && this.#current === envelope && this.#shares(envelope) &&
       envelope.timer === undefined && (this.#concurrent?.nested?.size ?? 0) === 0
@@ -189,7 +224,6 @@ export class ProcessHandlers {
       this.#current = undefined
       this.#process.pump()
     }
-    return true
   }
 
   #finish(envelope: Envelope, exit: HandlerEnd): void {
@@ -211,18 +245,17 @@ export class ProcessHandlers {
   get mayRead(): boolean {
     const process = this.#process
     if (!process.isAtomic) return true
-    const { isStored, lastImage } = process.snapshots!
+    const { stored } = process.image
     // the state of `init` is not stored, but a next copy would begin with it, too
-    if (lastImage === undefined) return !process.hasRun
-    return isStored && (!process.isFree || lastImage.state === Ref.getUnsafe(process.state))
+    if (stored === undefined) return !process.hasRun
+    return process.snapshots!.isStored && (!process.isFree || stored.image.state === Ref.getUnsafe(process.state))
   }
 
   /** The state that a message sees which only reads: the stored one, or that before the current message. */
   stateFor(envelope: Envelope): unknown {
-    const { isAtomic, isFree, snapshots, state } = this.#process
+    const { image: { stored }, isAtomic, isFree, state } = this.#process
     if (isFree || this.#current === envelope) return Ref.getUnsafe(state)
-    const stored = isAtomic ? snapshots!.lastImage : undefined
-    return stored === undefined ? this.#finishedState : stored.state
+    return isAtomic && stored !== undefined ? stored.image.state : this.#finishedState
   }
 
   /** Handles a message that only reads. It neither waits for others nor delays them. */
@@ -253,14 +286,12 @@ export class ProcessHandlers {
       return envelope.answer(callError(process, "MailboxFull", `${nested.size} calls of its own are under way`))
     }
     // its commit would include the changes of the waiting handler
-    if (this.turns.some((turn) => turn.isOverloaded)) {
+    if (process.image.turns.some((turn) => turn.error !== undefined)) {
       return envelope.answer(callError(process, "Reentrant", "the handler that waits for this call will be undone"))
     }
     if (isStackDeep()) {
       return queueMicrotask(() =>
-        !process.code.isResident
-          ? envelope.answer(callError(process, "Stopped", ""))
-          : this.beginNested(envelope, ready)
+        !process.isResident ? envelope.answer(callError(process, "Stopped", "")) : this.beginNested(envelope, ready)
       )
     }
     callStack.depth++
@@ -281,17 +312,14 @@ export class ProcessHandlers {
   }
 
   #handledNested(envelope: Envelope, exit: HandlerEnd): void {
-    const process = this.#process
-    const { timing } = envelope
-    if (timing !== undefined && process.snapshots !== undefined) timing.handledMs = process.owner.timings.nowMs
-    const uncommitted = this.#uncommitted(envelope, exit) ??
+    if (this.#postpones(envelope, exit, this.#handledNested)) return
+    const { image, snapshots } = this.#process
+    const uncommitted = this.#endTurn(envelope, exit) ??
       (crashOf(exit) ?? (isInterrupted(exit) && envelope.turn === undefined ? exit : undefined))
     if (uncommitted !== undefined) return this.#finishNested(envelope, uncommitted)
-    for (const turn of this.turns) turn.advance()
-    const waits =
-      process.snapshots?.beforeAnswer(envelope, exit, (late) => this.#finishNested(envelope, late)) !== undefined
-    if (!waits) this.#finishNested(envelope, exit)
-    else if (timing !== undefined) process.owner.timings.awaitsSnapshot(timing)
+    image.splitTurns(envelope.turn)
+    const waits = snapshots && this.#commit(envelope, exit, this.#finishNested)
+    if (waits === undefined) this.#finishNested(envelope, exit)
   }
 
   #finishNested(envelope: Envelope, exit: HandlerEnd): void {
@@ -303,6 +331,7 @@ export class ProcessHandlers {
     if (!isLast) concurrent.crashAfter ??= crashOf(exit)
     answer(process, envelope, exit, isLast ? crashOf(exit) : undefined)
     if (concurrent.crashAfter !== undefined) this.#fiber?.interruptUnsafe()
+    for (const end of concurrent.postponed.splice(0)) end()
     process.existing.followers?.handled()
     if (process.status === "frozen" && process.isFree) process.lifecycle.handlersEnded()
     process.pump()

@@ -5,25 +5,26 @@
 import { Effect, Exit, Ref } from "effect"
 import { type DeclaredIndex, indexesOf, keyIn, whyUnindexable } from "../model/hosted/indexes.ts"
 import { CallError } from "../SwormError.ts"
-import { CurrentTurn, type Turn, type TurnOwner } from "./turn.ts"
+import { CurrentWriter, type Writer } from "./processImage.ts"
 import type { ProcessBasics } from "./basics.ts"
 
-type IndexedProcess = ProcessBasics & TurnOwner
-
-export const refuseIfUnindexable = (process: IndexedProcess, turn: Turn | undefined): void => {
-  const { name, state, sworm, type } = process
-  const wasInvalid = (index: DeclaredIndex): boolean =>
-    turn !== undefined && typeof keyIn(index, turn.readStateBefore()) === "string"
+export const refuseIfUnindexable = (process: ProcessBasics, writer: Writer | undefined): void => {
+  const { image, name, state, sworm, type } = process
+  const wasInvalid = (index: DeclaredIndex): boolean => {
+    // The changes of a handler that waits for a nested call count as new, too.
+    const before = writer === image.turns[0] ? writer?.checkpoint : image.stored ?? writer?.checkpoint
+    return before !== undefined && typeof keyIn(index, (image.decode(before.packed) ?? before.image).state) === "string"
+  }
   const why = whyUnindexable(type, Ref.getUnsafe(state), wasInvalid)
   if (why === undefined) return
   // a cast or a timer has no caller that would get the error
   process.warn(`A turn of "${name}" of "${sworm}" is refused: ${why}`, `index ${sworm}`)
-  turn?.overload(new CallError({ name, reason: "Encoding", detail: `${why}. This message has changed nothing` }))
+  writer?.abort(new CallError({ name, reason: "Encoding", detail: `${why}. This message has changed nothing` }))
 }
 
 /** Wraps the user's code itself, so that the answer of a refused turn is not remembered by its key. */
-export const keepingIndexes = <A, E>(process: IndexedProcess, handled: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+export const keepingIndexes = <A, E>(process: ProcessBasics, handled: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   !process.isAtomic || indexesOf(process.type).length === 0 ? handled : Effect.onExit(
     handled,
-    (exit) => Exit.hasDies(exit) ? Effect.void : Effect.map(CurrentTurn, (turn) => refuseIfUnindexable(process, turn))
+    (exit) => Exit.hasDies(exit) ? Effect.void : Effect.map(CurrentWriter, (turn) => refuseIfUnindexable(process, turn))
   )

@@ -11,21 +11,21 @@ import type { OwnerOf } from "./owner.ts"
 import { OwnTurn } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
 import { asReader } from "./readers.ts"
-import { type StreamingProcess, StreamTurn } from "./streamTurn.ts"
+import { type StreamingProcess, StreamWriter } from "./streamWriter.ts"
 import { hasTracer } from "../util/traceContext.ts"
 import { handling } from "./tracing.ts"
-import { beginTurn, type TurningProcess } from "./turnBounds.ts"
 import { keepingIndexes } from "./indexedTurn.ts"
+import { nestingOf } from "../protocol/wire/nesting.ts"
+import type { Timetable } from "./timers/timetable.ts"
 
 type Invoked = Effect.Effect<unknown, unknown>
 
-export interface InvokedProcess extends TurningProcess, Remembering, Pick<StreamingProcess, "mailbox"> {
+export interface InvokedProcess extends StreamingProcess, Remembering {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends">
   readonly self: Self<unknown, never>
-  readonly code: Pick<ProcessCode, "context" | "isResident" | "openStream">
-  readonly handlers: TurningProcess["handlers"] & StreamingProcess["handlers"] & {
-    stateFor(envelope: Envelope): unknown
-  }
+  readonly code: Pick<ProcessCode, "context" | "openStream">
+  readonly handlers: StreamingProcess["handlers"] & { stateFor(envelope: Envelope): unknown }
+  readonly timetable: Pick<Timetable<never>, "beginsFiring" | "hasFired" | "publish">
   readingSelf(state: Ref.Ref<unknown>): Self<unknown, never>
 }
 
@@ -47,18 +47,25 @@ const inSpan = (process: InvokedProcess, envelope: Envelope): Invoked =>
 
 const inTurn = (process: InvokedProcess, envelope: Envelope): Invoked => {
   const { message, span } = envelope
-  if (message.hasKey === true || process.isAtomic) {
-    const refusal = beginTurn(process, envelope)
-    if (refusal !== undefined) return refusal
+  if ((message.hasKey === true || process.isAtomic) && !isRead(envelope)) {
+    // The payloads of sends and timers were checked when they were stored.
+    const isUnchecked = process.isAtomic && message.isOfSends !== true && envelope.firing === undefined
+    const tooDeep = isUnchecked ? nestingOf(envelope.payload) : undefined
+    if (tooDeep !== undefined) return callError(process, "Encoding", `its payload ${tooDeep}`)
+    envelope.turn = process.image.beginTurn()
   }
+  if (envelope.firing !== undefined && !process.timetable.beginsFiring(envelope)) return Exit.void
   const isReader = isRead(envelope) && !message.isStream && hasCollections(process.type)
   const result = isReader ? asReader(() => inMiddleware(process, envelope)) : inMiddleware(process, envelope)
   if (!message.isStream) {
     return message.isUninterruptible === true && !Exit.isExit(result) ? Effect.uninterruptible(result) : result
   }
-  const turn = process.isAtomic && message.isRead !== true ? new StreamTurn(process, envelope) : undefined
+  const writer = process.isAtomic && message.isRead !== true ? new StreamWriter(process, envelope) : undefined
   const open = (stream: Stream.Stream<unknown, unknown>) =>
-    process.code.openStream(span === undefined ? stream : Stream.provideService(stream, Tracer.ParentSpan, span), turn)
+    process.code.openStream(
+      span === undefined ? stream : Stream.provideService(stream, Tracer.ParentSpan, span),
+      writer
+    )
   return Effect.mapEager(result as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>, open)
 }
 

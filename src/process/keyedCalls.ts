@@ -5,16 +5,15 @@
  * - With `Process.KeyPerCaller` each caller has its own keys. With `Process.SamePayload` an answer has the fingerprint of its
  *   payload, and the key is refused with any other.
  * - An answer is remembered if the handler has succeeded, or has failed with an error that the message declares. A crash or
- *   an interruption undoes the turn (`turn.ts`), and the next message with the key runs the handler again.
+ *   an interruption undoes the turn (`processImage.ts`), and the next message with the key runs the handler again.
  * - Answers belong to the state: they are in the same snapshots, move along with it, and are reset with it after a crash.
  */
 import { Cause, Duration, Effect, Exit, PrimaryKey } from "effect"
-import type { HostedType, Message } from "../model/hosted/hosted.ts"
-import { answersOf, openAnswers } from "./image/image.ts"
+import type { Message } from "../model/hosted/hosted.ts"
 import { CALL_ERROR, FAILURE, OTHER_PAYLOAD, SUCCESS } from "../protocol/wire/callFrames.ts"
 import {
   KeyedAnswers,
-  type Moment,
+  momentOf,
   type Origin,
   type PlainAnswer,
   REMEMBER_MS,
@@ -25,9 +24,9 @@ import { payloadFingerprint } from "../protocol/rules/payloadFingerprint.ts"
 import { weigh } from "../protocol/wire/weigh.ts"
 import { CallError, KeyReused, Overloaded } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
-import { callError, type Envelope } from "./envelope.ts"
-import type { ProcessStatus } from "./status.ts"
-import { CurrentTurn } from "./turn.ts"
+import { callError, type Envelope, HALF_DONE } from "./envelope.ts"
+import { CurrentWriter } from "./processImage.ts"
+import type { ProcessBasics } from "./basics.ts"
 
 type KeyedResult = Effect.Effect<unknown, unknown>
 
@@ -43,30 +42,15 @@ export interface SpilledAnswers {
 }
 
 /** The process that remembers answers. */
-export interface Remembering {
-  readonly sworm: string
-  readonly name: string
-  readonly status: ProcessStatus
-  readonly type: HostedType
-  nowMs(): number
-  wallMs(): number
+export interface Remembering extends ProcessBasics {
   /** Its node limits the bytes of all answers, since they move in one request with the state. */
   readonly owner: { readonly maxAnswerBytes: number }
   readonly spilledAnswers?: SpilledAnswers | undefined
-  /** Called with the first answer, so that answers expire without further messages. */
-  remembers(): void
-  /** Logs a warning, rate-limited by kind. */
-  warn(text: string, kind: string): void
 }
-
-export const momentOf = (clocks: { nowMs(): number; wallMs(): number }): Moment => ({
-  nowMs: clocks.nowMs(),
-  wallMs: clocks.wallMs()
-})
 
 /** Forgets expired answers; returns whether any are left. */
 export const expireAnswers = (process: Remembering): boolean => {
-  const known = answersOf(process)
+  const known = process.image.parts.answers
   known?.expire(process.nowMs())
   return known !== undefined && known.size > 0
 }
@@ -116,7 +100,14 @@ const handleFor = (
     const answer = known?.get(id, nowMs, caller)
     return answer && read(process, message, answer)
   }
-  const inMemory = repeated(answersOf(process))
+  if (process.image.parts.answers?.running.has(scopedId(id, caller)) === true) {
+    return callError(
+      process,
+      "Reentrant",
+      `"${message.tag}" is being handled, and waits for this call with the same key`
+    )
+  }
+  const inMemory = repeated(process.image.parts.answers)
   if (inMemory !== undefined) return inMemory
   const first = (): KeyedResult => handleFirst(process, envelope, id, origin, handle)
   const stored = process.spilledAnswers?.find(id, caller)
@@ -130,34 +121,31 @@ const handleFirst = (
   origin: Origin | undefined,
   handle: () => KeyedResult
 ): KeyedResult => {
-  const [{ message }, caller, known] = [envelope, origin?.caller, openAnswers(process)]
+  const [{ message }, caller, known] = [envelope, origin?.caller, process.image.openAnswers()]
   const scoped = scopedId(id, caller)
-  if (known.running.has(scoped)) {
-    // a reentrant call: the first one waits for it
-    return callError(
-      process,
-      "Reentrant",
-      `"${message.tag}" is being handled, and waits for this call with the same key`
-    )
-  }
   const isFull = known.isFull(process.nowMs(), process.owner.maxAnswerBytes)
-  const spilled = isFull ? process.spilledAnswers : undefined
+  let spilled = isFull ? process.spilledAnswers : undefined
   if (isFull && spilled?.hasRoom !== true) return refuse(process, envelope, overloaded(process, known))
+  envelope.turn?.whenHalfDone(() => {
+    if (envelope.turn!.isHalfDone || !known.running.has(scoped)) return
+    remember(process, known, id, [CALL_ERROR, HALF_DONE], origin)
+    // The real answer has to replace this one, so it stays in memory, too.
+    spilled = undefined
+  })
   const first = Effect.suspend(() => {
     known.running.add(scoped)
     return handle()
   })
   return Effect.onExit(first, (exit) =>
-    Effect.map(CurrentTurn, (turn) => {
+    Effect.map(CurrentWriter, (turn) => {
       known.running.delete(scoped)
       const given = plainAnswer(message, exit)
       // a handler may go on after a send that had no room, but its turn is undone
-      if (given === undefined || turn?.isOverloaded === true) return
+      if (given === undefined || turn?.error !== undefined) return
       const answers = spilled === undefined ? known : new KeyedAnswers()
       remember(process, answers, id, given, origin)
       envelope.turn?.noteAnswered()
       if (turn?.isVoid !== true) spilled?.add(id, caller, answers)
-      if (known.size === 1) process.remembers()
     }))
 }
 
@@ -201,6 +189,7 @@ const remember = (
     // a value that its schema accepts may still have no encoding: a cycle, a symbol
     add(unsendable(textOf(error)))
   }
+  if (known.size === 1) process.remembers()
 }
 
 const overloaded = (
@@ -235,7 +224,7 @@ const plainAnswer = ({ error, success }: Message, exit: Exit.Exit<unknown, unkno
 }
 
 const read = (process: Remembering, message: Message, [kind, value]: PlainAnswer): Exit.Exit<unknown, unknown> => {
-  if (kind === CALL_ERROR) return callError(process, "Encoding", String(value))
+  if (kind === CALL_ERROR) return callError(process, value === HALF_DONE ? "OutcomeUnknown" : "Encoding", String(value))
   const decoded = (kind === SUCCESS ? message.success : message.error).decode(value)
   if (decoded._tag === "Failure") return callError(process, "Encoding", describe(decoded))
   return kind === SUCCESS ? decoded : Exit.fail(decoded.value)

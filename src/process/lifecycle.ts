@@ -23,8 +23,7 @@ import type { OwnEnd } from "./ending.ts"
 import { callError, type Envelope, type Failed } from "./envelope.ts"
 import type { Followers } from "./followers.ts"
 import type { ProcessHandlers } from "./handlers.ts"
-import { agendaOf, answersOf, capture, type GivenState, installAttachments, ledgerOf } from "./image/image.ts"
-import { noteClosed } from "./looseChanges.ts"
+import type { GivenState } from "./image/image.ts"
 import type { OwnerOf } from "./owner.ts"
 import { recallOwnTurns } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
@@ -32,7 +31,6 @@ import { RestartBudget } from "./restartBudget.ts"
 import * as Status from "./status.ts"
 import { FAILED, RETRY_MS, STORED } from "./storage.ts"
 import type { Timetable } from "./timers/timetable.ts"
-import { hasUnstored } from "./turn.ts"
 
 /** How long a crash or a shutdown waits for a commit that is under way. The last commit of a shutdown gets the same time. */
 const COMMIT_MS = 5000
@@ -47,8 +45,6 @@ interface LivingProcess<P> extends ProcessBasics {
   readonly timetable: Omit<Timetable<never>, never>
   readonly arrival: Arrival
   readonly existing: { readonly arrival: Arrival | undefined; readonly followers: Followers | undefined }
-  readonly isEnding: boolean
-  remembers(): void
   rise(epoch: number): void
   beginProbation(isMoved: boolean): void
   keepResident(): void
@@ -152,17 +148,18 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     if (late !== undefined) {
       if (arrival !== undefined) owner.arrived?.(process, arrival)
       // `acquire` may take long, and the source may be gone by then, so the state is stored first.
-      if (late.state !== undefined) snapshots?.cadence.serves()
+      if (late.state !== undefined) snapshots?.serves()
       return this.wake()
     }
     // A process that was frozen while passive stays passive.
     this.#become(code.isResident ? "running" : "passive")
-    if (!process.isAtomic || agendaOf(process)?.isStopping !== true) code.startRun()
+    if (!process.isAtomic || !process.image.isStopping) code.startRun()
     else if (process.spec.restart === "permanent" || !process.ending.staysForSends()) return process.ending.stop()
     process.existing.followers?.publish()
+    if (process.image.parts.agenda !== undefined) process.timetable.publish()
     owner.serves(process, true)
     if (arrival === undefined) process.probation?.serves()
-    snapshots?.cadence.serves()
+    snapshots?.serves()
     process.keepResident()
     if (arrival !== undefined) owner.arrived?.(process, arrival)
     if (this.#status !== "passive") return process.pump()
@@ -211,8 +208,8 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     if (this.#status === "closed") return Exit.void
     const process = this.#process
     const stop = this.#begin("close", reason, limitMs)
-    if (process.isAtomic) noteClosed(process)
-    process.snapshots?.giveUpAnswers()
+    process.image.closed()
+    process.snapshots?.abandonWrites()
     process.existing.followers?.end(reason)
     return Effect.flatMapEager(this.#interruptStart(limitMs), () => this.#advance(stop))
   }
@@ -319,32 +316,25 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   #rollBack(stop: Stop): Effect.Effect<void> {
     const process = this.#process
     const { snapshots } = process
-    for (const turn of process.handlers.turns) turn.annul()
+    for (const turn of process.image.turns) turn.annul()
     if (process.late !== undefined) process.arrival.endLate()
-    process.ending.setDue(false)
+    process.image.setStopDue(false)
     process.handlers.takeCrash()
     const written = stop.plan.image === "reset at once" ? undefined : snapshots?.awaitWrites()
     return Effect.mapEager(
       written === undefined ? Effect.succeedNone : Effect.timeoutOption(written, COMMIT_MS),
       () => {
-        if (stop.plan.image === "roll back") {
-          const kept = stop.restartsFrom = snapshots?.last
-          snapshots?.voidUnstored()
-          answersOf(process)?.running.clear()
-          installAttachments(process, { ...kept, answers: process.type.hasState ? kept?.answers : answersOf(process) })
-        } else if (stop.plan.image !== "keep") this.#resetImage()
-        snapshots?.giveUpAnswers()
+        if (stop.plan.image === "roll back") stop.restartsFrom = process.image.recover()
+        else if (stop.plan.image !== "keep") this.#resetImage()
+        snapshots?.abandonWrites()
       }
     )
   }
 
-  /** Drops the state and the answers before a start from the args. Timers and sends stay, and so does a `stop` that ends the name. */
   #resetImage(): void {
-    const process = this.#process
-    const agenda = agendaOf(process)
-    const isStopping = agenda?.isStopping === true && process.spec.restart !== "permanent"
-    installAttachments(process, { agenda: agenda && { ...agenda, isStopping }, ledger: ledgerOf(process) })
-    process.snapshots?.forget()
+    this.#process.snapshots?.forget()
+    // A reset doesn't undo a `stop` that ends the name, since that may have been answered.
+    this.#process.image.reset(this.#process.spec.restart !== "permanent")
   }
 
   #awaitHandlers(stop: Stop): Effect.Effect<void> {
@@ -373,24 +363,25 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
         return
       }
       // A `stop` counts only if it precedes the finalizers of `run`, since a shutdown must not delete a name.
-      if (process.isStopDue) process.timetable.noteStop()
-      ending.setDue(false)
+      if (process.isStopDue) process.image.markStopping()
+      process.image.setStopDue(false)
     })
   }
 
   #endsStreams({ streams }: Status.StopPlan): boolean {
-    return streams !== "continue" && this.#process.code.streamTurns.some((turn) => streams === "end" || turn.hasEffect)
+    return streams !== "continue" &&
+      this.#process.code.streamWriters.some((writer) => streams === "end" || writer.hasEffect)
   }
 
   #needsCommit({ image }: Status.StopPlan): boolean {
     const { isAtomic, snapshots } = this.#process
     if (snapshots === undefined) return false
     if (image === "commit with retries") {
-      return hasUnstored(this.#process) || !isAtomic || snapshots.current === undefined
+      return this.#process.image.hasUnstored || !isAtomic || snapshots.current === undefined
     }
     if (image !== "commit if needed") return image === "commit"
     // Until its first commit, its claim doesn't list its predecessors, and the target would take their row for that of a rival.
-    return hasUnstored(this.#process) || snapshots.isStoreUnread ||
+    return this.#process.image.hasUnstored || snapshots.isStoreUnread ||
       (isAtomic && snapshots.isFirstDue && snapshots.storage.hasStore)
   }
 
@@ -432,7 +423,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
         const exit = yield* Effect.exit(code.start(stop.restartsFrom))
         if (this.#stop !== stop) return yield* code.closeNow("Superseded")
         if (exit._tag === "Success") {
-          process.snapshots?.beginAnew()
+          process.snapshots?.restarted()
           return this.#beginServing(process.epoch)
         }
         why = describe(exit)
@@ -478,7 +469,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
       yield* code.awaitClosed()
       // A finalizer may have called `stop`, or changed the state.
       if (process.isStopDue) return process.ending.stop()
-      const image = late !== undefined ? late.state : process.type.hasState ? capture(process) : undefined
+      const image = late !== undefined ? late.state : process.type.hasState ? process.image.capture() : undefined
       const exit = yield* Effect.exit(code.start(image))
       if (this.#status !== "waking") return yield* code.closeNow("Superseded")
       if (exit._tag === "Success") {

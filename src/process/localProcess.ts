@@ -17,7 +17,6 @@ import type { Envelope, Failed } from "./envelope.ts"
 import { Followers } from "./followers.ts"
 import { ProcessHandlers } from "./handlers.ts"
 import type { SpilledAnswers } from "./keyedCalls.ts"
-import { watchedState } from "./looseChanges.ts"
 import { Mailbox } from "./mailbox.ts"
 import { optionsFor } from "./options.ts"
 import type { OwnerOf } from "./owner.ts"
@@ -31,6 +30,7 @@ import { Timetable } from "./timers/timetable.ts"
 import { WaitGraph } from "./waitGraph.ts"
 import type { Workload } from "./workload.ts"
 import { Lifecycle } from "./lifecycle.ts"
+import { ProcessImage } from "./processImage.ts"
 
 export type ProcessOwner = OwnerOf<LocalProcess>
 
@@ -44,6 +44,8 @@ class RareParts {
   probation: Probation | undefined
   /** Changes that `init` has made to the claim before that exists. */
   early: Array<Change> | undefined
+  /** The number of earlier instances whose hooks were still running when the next one started. */
+  retired = 0
 }
 
 const NO_PARTS = new RareParts()
@@ -58,14 +60,12 @@ export class LocalProcess {
   /** The same object as in the claim. */
   readonly spec: Spec
   readonly lifecycle: Lifecycle<LocalProcess> = new Lifecycle<LocalProcess>(this)
+  readonly image: ProcessImage = new ProcessImage(this)
   readonly code: ProcessCode = new ProcessCode(this)
   /** `undefined` without the option `snapshot`. */
   readonly snapshots: ProcessSnapshots | undefined
   readonly #guard: (() => boolean) | undefined
   #epoch: number
-  #state: Ref.Ref<unknown> | undefined
-  /** The state until `state` is first read. Many processes never get a message, and need no `Ref`. */
-  #firstState: unknown
   #isUsed = false
   #self: ProcessSelf | undefined
   #handlers: ProcessHandlers | undefined
@@ -125,6 +125,13 @@ export class LocalProcess {
 
   get self(): ProcessSelf {
     return this.#self ??= new ProcessSelf(this)
+  }
+
+  /** Cuts the code that is still running off from the next instance. */
+  retireInstance(): void {
+    ProcessSelf.retire(this.self)
+    this.#self = undefined
+    this.#rare.retired++
   }
 
   readingSelf(state: Ref.Ref<unknown>): ReadingSelf {
@@ -204,17 +211,7 @@ export class LocalProcess {
   }
 
   get state(): Ref.Ref<unknown> {
-    if (this.#state === undefined) {
-      this.#state = watchedState(this, this.#firstState)
-      this.#firstState = undefined
-    }
-    return this.#state
-  }
-
-  /** Sets the state of a start. It gets a new `Ref`, which code of an earlier start can't change. */
-  beginWith(state: unknown): void {
-    this.#state = undefined
-    this.#firstState = state
+    return this.image.ref
   }
 
   /** Called when a new image is stored. */
@@ -222,7 +219,7 @@ export class LocalProcess {
     if (this.isAtomic) {
       this.#existing.followers?.publish()
       if (this.waiting > 0) this.mailbox.readQueued()
-      this.timetable.stored()
+      this.timetable.publish()
       this.owner.sends?.stored(this)
     }
     this.probation?.stored()
@@ -283,6 +280,10 @@ export class LocalProcess {
     return this.snapshots?.isEachCall === true
   }
 
+  get isResident(): boolean {
+    return this.code.isResident
+  }
+
   get hasRun(): boolean {
     return this.code.hasRun
   }
@@ -294,7 +295,7 @@ export class LocalProcess {
 
   /** Whether it ends after the current message. */
   get isStopDue(): boolean {
-    return this.#existing.ending?.isDue === true
+    return this.image.parts.isStopDue === true
   }
 
   get isDraining(): boolean {

@@ -3,7 +3,7 @@
  * are stored. Their commit never waits for the handler.
  */
 import { Effect, type Fiber } from "effect"
-import { CurrentTurn } from "./turn.ts"
+import { CurrentWriter } from "./processImage.ts"
 import type { CallingProcess } from "./currentProcess.ts"
 
 /** Returns the wait for the code on a fiber, or `undefined` if it has none. The code is interrupted if the turns are undone. */
@@ -13,8 +13,8 @@ export const outputGate = <E>(
   timeoutMs: number,
   late: (detail: string) => E
 ): Effect.Effect<void, E> | undefined => {
-  const turn = process?.snapshots === undefined ? undefined : fiber.getRef(CurrentTurn)
-  if (turn?.isOfStream === true) return undefined
+  const turn = process?.snapshots === undefined ? undefined : fiber.getRef(CurrentWriter)
+  if (turn?.kind === "stream") return undefined
   const isShared = (): boolean =>
     process!.options.snapshot?.groupCommit === true || process!.atHand?.message.isOfSends === true
   if (turn?.isVoid === true && isShared()) return Effect.interrupt

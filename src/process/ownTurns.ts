@@ -8,7 +8,7 @@ import { type CallError, InvalidInput } from "../SwormError.ts"
 import type { Alarms } from "../util/alarms.ts"
 import { within } from "../util/timeLimit.ts"
 import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
-import { CurrentTurn, type Turn } from "./turn.ts"
+import { CurrentWriter } from "./processImage.ts"
 import type { ProcessBasics } from "./basics.ts"
 
 /** How often a commit looks whether it can begin. */
@@ -29,14 +29,14 @@ export const OwnTurn: Message = {
 }
 
 export interface TurnTaker extends ProcessBasics {
-  readonly handlers: { isInTurn(turn: Turn): boolean }
+  readonly owner: { readonly deadlines?: Alarms | undefined }
 }
 
 /** The answer to a commit that has left the mailbox without a turn. */
 const RECALLED: unique symbol = Symbol("recalled")
 
-const forward = (): never => {
-  throw new Error("a commit can't be forwarded")
+export const cannotForward = (): never => {
+  throw new Error("a commit or a timer can't be forwarded")
 }
 
 /** The message by which a process runs `change` as a turn of its own. */
@@ -46,7 +46,7 @@ export const ownEnvelope = (change: () => Effect.Effect<unknown, unknown>, answe
   from: undefined,
   chain: NO_CHAIN,
   answer,
-  forward,
+  forward: cannotForward,
   isAnswered: false
 })
 
@@ -75,23 +75,18 @@ const attempt = (
 export const commitOwnTurn = <A, E, R>(
   process: TurnTaker,
   change: Effect.Effect<A, E, R>,
-  deadlines: Alarms | undefined,
   timeoutMs: number,
   deliver?: (envelope: Envelope) => void
 ): Effect.Effect<A, E | CallError, R> =>
   Effect.contextWith((context: Context.Context<R>) => {
-    if (process.snapshots?.isEachCall !== true || deadlines === undefined) {
+    const { deadlines } = process.owner
+    if (!process.isAtomic || deadlines === undefined) {
       const detail = `"${process.name}" doesn't store each turn. Declare its type with snapshot: "eachCall"`
       return Effect.die(new InvalidInput({ what: "commit", detail }))
     }
-    const turn = deliver === undefined ? Context.get(context, CurrentTurn) : undefined
-    if (turn?.isOfStream === true) turn.noteCommit?.()
-    else if (turn !== undefined && process.handlers.isInTurn(turn)) {
-      return callError(process, "Reentrant", "a handler is committed when it ends, and can't wait for a commit")
-    }
     const provided = Effect.flatMap(
-      CurrentTurn,
-      (own) => Effect.provideContext(change, Context.add(context, CurrentTurn, own))
+      CurrentWriter,
+      (own) => Effect.provideContext(change, Context.add(context, CurrentWriter, own))
     )
     const late = Effect.suspend(() =>
       callError(process, "OutcomeUnknown", `its commit was not stored within ${timeoutMs} ms`)

@@ -67,19 +67,17 @@ export interface OwnerOf<P> {
   readonly paused?: ((process: P, detail: string, forMs: number) => void) | undefined
   /** Called when a `permanent` process with a state has called `stop`, and starts from its args. */
   readonly droppedState?: ((process: P) => void) | undefined
-  /** The timers in its claim; `undefined` while it has none. */
-  readonly timersOf: (process: P) => TimerList | undefined
   /** Writes timers into its claim. `isStored`: a commit has them, so other nodes may not need them. */
   readonly listTimers: (process: P, timers: TimerList, isStored: boolean) => void
-  /** Arms the timers of its claim. */
-  readonly armTimers: (process: P) => void
+  /** Replaces its alarms: the times of its timers, by id. */
+  readonly armTimers: (process: P, alarms: ReadonlyMap<string, number>) => void
   /** Records in the history that a timer has sent its message. Absent: there is no history. */
   readonly timerFired?: ((process: P, timer: Timer) => void) | undefined
   /** Reports a timer whose message can't be handled. `isSpent`: that message is not tried again. */
   readonly timerFailed: (process: P, timer: Timer, detail: string, isSpent: boolean) => void
   /** Logs a warning, rate-limited by kind. */
   readonly warn: (text: string, kind: string) => void
-  /** Called when the process begins or ceases to handle messages: its timers are armed or disarmed. */
+  /** Called when the process begins or ceases to handle messages. Ceasing cancels its alarms. */
   readonly serves: (process: P, isServing: boolean) => void
   /** Called when the process serves on this node for the first time. */
   readonly arrived?: ((process: P, how: "started" | "moved") => void) | undefined

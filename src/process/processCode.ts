@@ -14,7 +14,7 @@ import { type Context, Deferred, Duration, Effect, Exit, Fiber, Scope, type Stre
 import type { StopReason, Timers } from "../Process.ts"
 import { StartFailed } from "../SwormError.ts"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
-import { type Carrier, type GivenState, installAttachments, installForm } from "./image/image.ts"
+import type { GivenState } from "./image/image.ts"
 import { inContext } from "../util/asyncContext.ts"
 import { describe } from "../util/describe.ts"
 import { reportMistake } from "../util/mistakes.ts"
@@ -22,7 +22,7 @@ import { UNMEASURED } from "../util/pacer.ts"
 import { type Probation, type RunningProcess, runOnProbation } from "./attempts.ts"
 import type { CallingProcess } from "./currentProcess.ts"
 import { closedInTime, closeInTime, Resources } from "./resources.ts"
-import type { StreamTurn } from "./streamTurn.ts"
+import type { StreamWriter } from "./streamWriter.ts"
 import { repeatWhile } from "../util/loops.ts"
 import { LOOK_MS } from "./ownTurns.ts"
 
@@ -35,12 +35,12 @@ const STOPPED = Exit.fail("it was stopped while it started")
 /** Time limit for interrupted handlers and streams to end. */
 const HANDLER_END_MS = 1000
 
-interface StartingProcess extends CallingProcess, Carrier, RunningProcess {
+interface StartingProcess extends CallingProcess, RunningProcess {
   readonly node: string
   readonly timers: Timers<never>
   readonly probation: Probation | undefined
   readonly handlerFibers: ReadonlyArray<Fiber.Fiber<unknown, unknown>>
-  beginWith(state: unknown): void
+  retireInstance(): void
 }
 
 export class ProcessCode {
@@ -79,7 +79,7 @@ export class ProcessCode {
   // ---- start
 
   /**
-   * Runs `init`; `handoff` replaces the state that it returns, and at the first start the attachments, too. The process handles
+   * Runs `init`; `handoff` replaces the state that it returns. The process handles
    * no messages until `serve`.
    */
   start(handoff: GivenState | undefined): Effect.Effect<void, StartFailed> {
@@ -98,7 +98,6 @@ export class ProcessCode {
     }
     const args = process.type.args.decode(process.spec.args)
     if (args._tag === "Failure") return Exit.fail(this.#startFailed(`the args do not decode: ${describe(args)}`))
-    if (handoff !== undefined && process.status === "starting") installAttachments(process, handoff)
     const { pacer } = process.workload
     const begun = pacer.isBusy
       ? Effect.flatMap(
@@ -114,9 +113,7 @@ export class ProcessCode {
     const process = this.#process
     const args = process.type.args.decode(process.spec.args)
     if (args._tag === "Failure") return Exit.fail(this.#startFailed(`the args do not decode: ${describe(args)}`))
-    process.beginWith(handoff?.state)
-    installForm(process, handoff)
-    if (handoff !== undefined) installAttachments(process, handoff)
+    process.image.start(handoff ?? { state: undefined })
     return Exit.void
   }
 
@@ -132,8 +129,7 @@ export class ProcessCode {
       )
     }
     this.#isIncomplete = false
-    process.beginWith(handoff === undefined ? exit.value : handoff.state)
-    installForm(process, handoff)
+    process.image.start(handoff ?? { state: exit.value })
     return Exit.void
   }
 
@@ -246,25 +242,25 @@ export class ProcessCode {
   }
 
   /** Ties a reply stream to the resources: it fails when they are closed. */
-  openStream(stream: Stream.Stream<unknown, unknown>, turn?: StreamTurn): Stream.Stream<unknown, unknown> {
-    return this.#opened!.open(this.#process, stream, turn)
+  openStream(stream: Stream.Stream<unknown, unknown>, writer?: StreamWriter): Stream.Stream<unknown, unknown> {
+    return this.#opened!.open(this.#process, stream, writer)
   }
 
   get hasReadStreams(): boolean {
     return this.#resources?.hasReadStreams === true
   }
 
-  get streamTurns(): ReadonlyArray<StreamTurn> {
-    return this.#resources?.streamTurns ?? []
+  get streamWriters(): ReadonlyArray<StreamWriter> {
+    return this.#resources?.streamWriters ?? []
   }
 
   /** Ends the streams of a frozen process, and lets their finalizers change it. The caller must commit. */
   finishStreams(reason: StopReason): Effect.Effect<unknown> {
-    const turns = this.streamTurns
+    const writers = this.streamWriters
     this.#resources!.endStreams(this.#process.name, reason)
     const waitMs = Math.min(HANDLER_END_MS, this.#process.options.shutdownTimeoutMs)
     return Effect.timeoutOption(
-      repeatWhile(() => turns.some((turn) => turn.isOpen), () => Effect.sleep(LOOK_MS)),
+      repeatWhile(() => writers.some((writer) => writer.isOpen), () => Effect.sleep(LOOK_MS)),
       waitMs
     )
   }
@@ -312,8 +308,8 @@ export class ProcessCode {
       Scope.closeUnsafe(resources.scope, Exit.void)
       return Effect.void
     }
-    const { held } = this
-    const stopped = Effect.suspend(() => stop?.(reason, process.self) ?? Effect.void)
+    const [{ held }, { self }] = [this, process]
+    const stopped = Effect.suspend(() => stop?.(reason, self) ?? Effect.void)
     const hook = Effect.map(Effect.exit(Effect.provideContext(stopped, resources.context)), (exit) => {
       // the process may have restarted meanwhile, and hold something new
       if (this.#held === held) this.#held = undefined
@@ -332,8 +328,9 @@ export class ProcessCode {
     return Effect.map(closedInTime(this.#closing, this.#process.options.shutdownTimeoutMs), () => this.abandonClosing())
   }
 
-  /** Gives up finalizers that are beyond their time limit: they are not awaited again. */
+  /** Gives up finalizers that are beyond their time limit: they are not awaited again, and can change nothing. */
   abandonClosing(): void {
+    if (this.#closing !== undefined && !Deferred.isDoneUnsafe(this.#closing)) this.#process.retireInstance()
     this.#closing = undefined
   }
 }

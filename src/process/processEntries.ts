@@ -8,7 +8,6 @@
 import { Deferred, Effect, Exit } from "effect"
 import { CallError, StoreUnavailable } from "../SwormError.ts"
 import { collectionsOf, type EntryAccess, type EntryScan } from "../model/hosted/collections.ts"
-import { lastWriteOf, setLastWrite } from "./image/image.ts"
 import {
   entryPrefix,
   findEmptied,
@@ -28,25 +27,15 @@ import { bytesIn, queryAfter } from "../model/rows/pages.ts"
 import type { FoundItems, ItemQuery, RangeEntry } from "../model/rows/transactions.ts"
 import { compareUtf8 } from "../util/compareUtf8.ts"
 import type { ItemAccess } from "./storage.ts"
-import type { ProcessSnapshots } from "./processSnapshots.ts"
 import { CurrentReader, type EntryReader } from "./readers.ts"
-import { CurrentTurn, type Turn } from "./turn.ts"
-import type { HostedType } from "../model/hosted/hosted.ts"
-
-export interface CollectingProcess {
-  readonly sworm: string
-  readonly name: string
-  readonly snapshots: ProcessSnapshots | undefined
-  readonly type: HostedType
-  readonly code: { readonly isResident: boolean }
-  readonly handlers: { isInTurn(turn: Turn): boolean }
-  warn(text: string, kind: string): void
-}
+import { CurrentWriter, type Writer } from "./processImage.ts"
+import type { ProcessBasics } from "./basics.ts"
+import { StreamWriter } from "./streamWriter.ts"
 
 /** The collections as some code sees them. */
 interface EntryView {
   readonly access: ItemAccess
-  readonly turn: Turn | undefined
+  readonly turn: Writer | undefined
   readonly reader: EntryReader | undefined
   readonly lastWrite: PendingWrite | undefined
   readonly generations: Generations
@@ -86,9 +75,9 @@ const partAfter = (range: ItemRange, empty: ItemRange, isReversed: boolean): Ite
 }
 
 export class ProcessEntries implements EntryAccess {
-  readonly #process: CollectingProcess
+  readonly #process: ProcessBasics
 
-  constructor(process: CollectingProcess) {
+  constructor(process: ProcessBasics) {
     this.#process = process
   }
 
@@ -140,7 +129,7 @@ export class ProcessEntries implements EntryAccess {
     return this.#withView((view) => {
       const generation = view.generations.get(collection)
       const reader = view.turn ?? view.reader
-      const isBesideTurns = view.turn === undefined || view.turn.isOfStream
+      const isBesideTurns = view.turn?.kind !== "turn"
       if (isBesideTurns && last !== undefined && last.reader === reader && last.generation !== generation) {
         const detail = `"${collection}" was cleared between two of its pages: read it again`
         return Exit.fail(new CallError({ name: this.#process.name, reason: "Stopped", detail }))
@@ -192,8 +181,8 @@ export class ProcessEntries implements EntryAccess {
         return this.refuse(`only a handler that may change the state, or Process.commit, can write to "${collection}"`)
       }
       if (!access.isShared) return this.#unavailable(NOT_SHARED)
-      turn.change(() => this.append(collection, key, value))
-      const [{ bytes = 0, count = 0 } = {}, before] = [lastWriteOf(this.#process), turn.lastWriteBefore]
+      turn.image.write(turn, collection, () => this.append(collection, key, value))
+      const [{ bytes = 0, count = 0 } = {}, before] = [turn.image.parts.lastWrite, turn.checkpoint.image.lastWrite]
       return count - (before?.count ?? 0) <= MAX_TURN_WRITES && bytes - (before?.bytes ?? 0) <= MAX_TURN_BYTES
         ? Exit.void
         : this.refuse(
@@ -204,7 +193,7 @@ export class ProcessEntries implements EntryAccess {
 
   /** The collections with the pending writes; `undefined` until the process has seen its row. */
   get generations(): Generations | undefined {
-    const last = lastWriteOf(this.#process)
+    const last = this.#process.image.parts.lastWrite
     return isPending(last) ? last!.generations : this.#process.snapshots!.row.collections
   }
 
@@ -217,7 +206,7 @@ export class ProcessEntries implements EntryAccess {
       generations = new Map(generations).set(collection, this.#process.snapshots!.items!.newId())
     }
     const item = key && entryPrefix(generations.get(collection)!) + key
-    setLastWrite(this.#process, withWrite(lastWriteOf(this.#process), generations, item, value))
+    this.#process.image.setLastWrite(withWrite(this.#process.image.parts.lastWrite, generations, item, value))
   }
 
   get owner(): object {
@@ -255,16 +244,12 @@ export class ProcessEntries implements EntryAccess {
     return Exit.fail(new StoreUnavailable({ name: this.#process.name, reason: "Timeout", detail: detail + UNCHANGED }))
   }
 
-  #ownTurn(turn: Turn | undefined): Turn | undefined {
-    return turn !== undefined && this.#process.handlers.isInTurn(turn) ? turn : undefined
-  }
-
   /** Fails the message of the running code. Without one it returns `otherwise`. */
   #fail<A = never>(error: CallError, otherwise: Effect.Effect<A> = Effect.die(error)): Effect.Effect<A> {
     return Effect.withFiber((fiber) => {
-      const [turn, reader] = [this.#ownTurn(fiber.getRef(CurrentTurn)), fiber.getRef(CurrentReader)]
-      turn?.overload(error)
-      if (turn?.isOfStream === false) return Effect.interrupt
+      const [turn, reader] = [this.#process.image.ifOpen(fiber.getRef(CurrentWriter)), fiber.getRef(CurrentReader)]
+      turn?.abort(error)
+      if (turn?.kind === "turn") return Effect.interrupt
       if (reader === undefined) return otherwise
       Deferred.doneUnsafe(reader, Exit.fail(error))
       return Effect.flatMap(Effect.isFailure(Deferred.await(reader)), (isTold) => isTold ? Effect.interrupt : otherwise)
@@ -273,7 +258,7 @@ export class ProcessEntries implements EntryAccess {
 
   /** Runs an operation. If a commit overtakes it, it is repeated while commits wait; if that was another copy's, after a `confirm`. */
   #withView<A>(use: (view: EntryView) => Attempted<A>): Effect.Effect<A> {
-    const { code, snapshots } = this.#process
+    const { snapshots } = this.#process
     const attempt = this.#attempt(use)
     const locked = () => snapshots!.lock.read(attempt)
     const unconfirmed = () => this.#unavailable(NOT_CONFIRMED)
@@ -286,7 +271,7 @@ export class ProcessEntries implements EntryAccess {
       ),
       Effect.catchIf(isOvertaken, unconfirmed),
       Effect.catch((error) =>
-        error instanceof StoreUnavailable && code.isResident
+        error instanceof StoreUnavailable && this.#process.isResident
           ? this.#fail(error, Effect.delay(this.#withView(use), RETRY_MS))
           : this.#fail(error)
       )
@@ -300,13 +285,19 @@ export class ProcessEntries implements EntryAccess {
       if (access === undefined) {
         return this.refuse("it was declared after the layer of its sworm was built")
       }
-      const current = fiber.getRef(CurrentTurn)
+      const current = fiber.getRef(CurrentWriter)
       if (current?.isVoid === true) return Effect.interrupt
-      const [turn, reader] = [this.#ownTurn(current), fiber.getRef(CurrentReader)]
-      const seesPending = turn?.seesPendingWrites === true
+      const [turn, reader] = [this.#process.image.ifOpen(current), fiber.getRef(CurrentReader)]
+      const seesPending = turn instanceof StreamWriter ? turn.hasWrittenEntries : turn !== undefined
       const generations = seesPending ? this.generations : snapshots!.row.collections
       if (generations === undefined) return OVERTAKEN
-      return use({ access, turn, reader, generations, lastWrite: seesPending ? lastWriteOf(this.#process) : undefined })
+      return use({
+        access,
+        turn,
+        reader,
+        generations,
+        lastWrite: seesPending ? this.#process.image.parts.lastWrite : undefined
+      })
     })
   }
 
@@ -320,7 +311,7 @@ export class ProcessEntries implements EntryAccess {
     const isKeptIn = (others: Generations | undefined): boolean =>
       others?.get(collection) === generations.get(collection)
     // code beside the turns may have seen a commit in the store whose answer is not here yet, and must not go back behind that
-    const mayBeAhead = "keys" in query && lastWrite === undefined && isPending(lastWriteOf(this.#process))
+    const mayBeAhead = "keys" in query && lastWrite === undefined && isPending(this.#process.image.parts.lastWrite)
     const known = head === undefined || mayBeAhead ? undefined : access.cache.get(head, query)
     return Effect.flatMap(known ? Exit.succeed(known) : this.#readPages(access, query), ({ id, items }) => {
       // a store that has lost commits answers with an earlier one of this copy

@@ -1,119 +1,97 @@
 /**
- * Snapshots of one process: its state is replicated to other nodes, so that it survives the loss of this one. This file
- * takes a snapshot; `storage/commit/committer.ts` replicates and stores it, `storage/snapshots/recall.ts` restores it.
+ * Takes the images of one process to its replicas and its store, in order. `storage/commit/committer.ts` writes a snapshot, and
+ * `storage/snapshots/recall.ts` restores it.
  *
- * Normal case, `snapshot: "eachCall"`: each turn ends with a snapshot, for which its reply waits (`commits.ts`).
+ * With `snapshot: "eachCall"`, each turn ends with a snapshot, for which its reply waits (`commits.ts`). All other snapshots are
+ * scheduled, and taken between two messages: periodic ones, those of loose changes, and retries.
  *
- * Normal case, `snapshot: { every }`: a message schedules a snapshot, which is taken between two messages. Replies don't
- * wait for it (`snapshotCadence.ts`).
- *
- * Faults:
- * - A replica does not acknowledge: the snapshot is tried again after `RETRY_MS`, with another node if there is one.
- * - The image is replaced, by a merge or a rollback: snapshots that were taken before are void, wherever they are.
- * - The state doesn't match its schema: with `eachCall` that crashes the process, otherwise it is logged.
- * - The process crashes: it restarts from `last`.
+ * - If a replica does not acknowledge a snapshot, it is tried again after `RETRY_MS`, with another node if there is one.
+ * - If the state doesn't match its schema, a turn crashes the process, and a scheduled snapshot logs a warning.
  */
-import { Cause, Effect, Exit, Fiber } from "effect"
-import type { MovedCall } from "../protocol/rules/calls.ts"
-import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
-import { areAllIn, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
+import { Effect, Exit, Fiber } from "effect"
 import type { SnapshotPlan } from "../model/hosted/hosted.ts"
-import { decodeImage, unpackImage } from "./image/formats.ts"
-import { type Agenda, agendaOf, capture, type Image, install, installForm, setAgenda } from "./image/image.ts"
-import { CommitLock } from "./commitLock.ts"
-import { Ancestry } from "./ancestry.ts"
-import { TurnCommits } from "./commits.ts"
-import { momentOf } from "./keyedCalls.ts"
-import type { BeforeAnswer } from "./envelope.ts"
-import { bytesOf, equal, type PackedState, unpackState } from "./image/packedState.ts"
-import { checkFields } from "./codeMistakes.ts"
-import { type Order, withOrder } from "../protocol/rules/rows.ts"
 import { RowCursor } from "../model/rows/rowCursor.ts"
-import {
-  type CommitOutcome,
-  dueMsOf,
-  FAILED,
-  type ItemAccess,
-  RETRY_MS,
-  type StorageOwner,
-  STORED,
-  type Taken
-} from "./storage.ts"
-import { type ScheduledProcess, SnapshotCadence } from "./snapshotCadence.ts"
-import { packSavepoint, restore, type Savepoint, savepointOf } from "./image/savepoint.ts"
-import { areSame } from "../protocol/wire/patches.ts"
+import type { MovedCall } from "../protocol/rules/calls.ts"
 import { isPending } from "../protocol/rules/collections.ts"
+import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
+import { type Order, withOrder } from "../protocol/rules/rows.ts"
+import { areAllIn, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
+import { warn } from "../util/log.ts"
 import * as Plain from "../util/plain.ts"
+import { Ancestry } from "./ancestry.ts"
+import { checkFields } from "./codeMistakes.ts"
+import { CommitLock } from "./commitLock.ts"
+import { type CommittingProcess, TurnCommits } from "./commits.ts"
+import { decodeImage, packSavepoint, savepointOf } from "./image/formats.ts"
+import { equal, type PackedState, unpackState } from "./image/packedState.ts"
+import type { SealedImage, StoredImage } from "./processImage.ts"
+import type { CommitOutcome, ItemAccess, StorageOwner, Taken } from "./storage.ts"
+import { dueMsOf, FAILED, RETRY_MS, STORED, SUPERSEDED } from "./storage.ts"
+import type { Workload } from "./workload.ts"
 
 /** Number of a process's first snapshots that are checked for fields which the schema lacks. */
 const CHECKED_SNAPSHOTS = 8
+/** The delay after the store has refused a snapshot. It is long, since an operator has to change something. */
+const REFUSED_RETRY_MS = 5000
+/** How soon an `"eachCall"` process stores a loose change. */
+const LOOSE_CHANGE_MS = 1000
+/** The delay of the first snapshot while the store is overloaded. The commit of the call that woke the process makes it needless. */
+const OVERLOADED_FIRST_MS = 10_000
 
 /** How long an order waits for its commit. It succeeds all the same, and is committed later. */
 export const ORDER_MS = 2000
 
-/** The process of which snapshots are taken. */
-interface KeptProcess extends ScheduledProcess {
+export interface SnapshottedProcess extends CommittingProcess {
   readonly epoch: number
-  nowMs(): number
-  wallMs(): number
-  /** Called when `last` has changed. */
+  readonly workload: Workload
+  readonly isFree: boolean
+  readonly isServing: boolean
+  readonly isMovable: boolean
+  readonly isYetToStart: boolean
+  /** Called when a new image is stored. */
   stored(): void
 }
 
-/** The snapshots of one process. */
 export class ProcessSnapshots {
   readonly plan: SnapshotPlan
   readonly ancestry: Ancestry = new Ancestry()
   readonly row: RowCursor = new RowCursor()
-  readonly storage: StorageOwner<KeptProcess>
-  readonly cadence: SnapshotCadence
-  readonly #process: KeptProcess
-  #seq = 0
-  /** The state from which the process restarts after a crash: the newest replicated one, or else the one it started with. */
-  #last: PackedState | undefined
-  /** The parts of `#last` as the process had them. Its answers may have grown since. */
-  #lastImage: Image | undefined
-  /** When `#last` was taken. */
-  #lastMs = 0
-  #lastId: SnapshotId | undefined
-  /** The first snapshot with the state of `#last`; `undefined` while that is the state with which the process started. */
-  #changedAt: SnapshotId | undefined
-  /** Whether the present replicas have `#last`, under the present epoch of the process. */
-  #isCurrent = false
-  /** Number of calls of `expire`. If it changes while a snapshot is being sent, that snapshot is not current either. */
-  #expired = 0
-  /** That number when the write of `#last` began. */
-  #confirmedExpired = -1
-  /** Nodes whose calls the process has handled. */
-  readonly #callers: Set<SectionId> = new Set()
-  /** Whether the process restarts from its args while replicas still have an earlier state. */
-  #isAnew = false
-  /** Number of the latest state that was taken. */
-  #taken = 0
-  /** Number of the state in `#last`; it never decreases. Invariant: `#lastTaken <= #taken`. */
-  #lastTaken = 0
-  /** Number of the last state that was on its way to the store. */
-  #sentTaken = 0
-  /** Number of the last such state that differed from `#last`. */
-  #sentChange = 0
-  /** Snapshots up to this number are void. */
-  #voidTaken = 0
-  /** Whether `#last` is a change that no turn has made, and not stored yet. */
-  #isChangeDue = false
-  /** The earliest timer of the images that the store may have instead of `#last`. */
-  #unsureDueMs = Infinity
+  readonly storage: StorageOwner<SnapshottedProcess>
   /** `undefined` unless replies wait for snapshots. */
   readonly commits: TurnCommits | undefined
+  /** Keeps a later snapshot from overtaking an earlier one. */
+  readonly lock: CommitLock = new CommitLock()
+  readonly #process: SnapshottedProcess
+  #seq = 0
+  /** The snapshot that has the stored image; `undefined` until this copy has written that image. */
+  #lastId: SnapshotId | undefined
+  /** The first snapshot with that image; `undefined` while it is the image with which the process started. */
+  #changedAt: SnapshotId | undefined
+  /** The number of calls of `expire`, and that number when the last successful write began. */
+  #expired = 0
+  #confirmed = -1
+  /** Whether the store may have a change that the stored image lacks. */
+  #isInDoubt = false
+  #isRefused = false
+  /** Whether the stored image is a change that no turn has made, and has yet to be written. */
+  #isChangeDue = false
+  /** Whether the process restarts from its args while the replicas still have an earlier state. */
+  #isReset = false
+  /** Whether a periodic snapshot became due while a message was being handled. */
+  #isOverdue = false
+  /** Whether a warning was logged that the state can't be encoded. */
+  #isUnfit = false
+  /** The earliest timer of the images that the store may have instead of the stored one. */
+  #unsureDueMs = Infinity
+  /** Nodes whose calls the process has handled. */
+  readonly #callers: Set<SectionId> = new Set()
   /** Callbacks of `onceStored`. */
   #awaitingStored: Array<(isStored: boolean) => void> | undefined
-  /** Serializes replication: a later snapshot must not overtake an earlier one. */
-  readonly lock: CommitLock = new CommitLock()
 
-  constructor(plan: SnapshotPlan, process: KeptProcess, storage: StorageOwner<KeptProcess>) {
+  constructor(plan: SnapshotPlan, process: SnapshottedProcess, storage: StorageOwner<SnapshottedProcess>) {
     this.storage = storage
     this.plan = plan
     this.#process = process
-    this.cadence = new SnapshotCadence(process, this)
     this.commits = this.isEachCall ? new TurnCommits(process, this) : undefined
   }
 
@@ -124,28 +102,6 @@ export class ProcessSnapshots {
 
   get isEachCall(): boolean {
     return this.plan.everyMs === 0
-  }
-
-  /** Called when the epoch or the replicas change: the state must be replicated again. */
-  expire(): void {
-    this.#isCurrent = false
-    this.#expired++
-  }
-
-  /** Whether a turn has ended, and its reply waits until it is stored. */
-  get isCommitting(): boolean {
-    return this.commits?.latest !== undefined
-  }
-
-  /** Whether the process has started from a replica, without an answer from the store. */
-  get isStoreUnread(): boolean {
-    return this.storage.hasStore && !this.row.hasOrigin && !this.row.hasMovedHere
-  }
-
-  /** Waits for the changes that are on their way to the store; `undefined` if there are none. */
-  awaitWrites(): Effect.Effect<unknown> | undefined {
-    const isInDoubt = this.isEachCall && this.#sentChange > this.#lastTaken
-    return this.commits?.earlier ?? (isInDoubt ? this.lock.write(() => Exit.void) : undefined)
   }
 
   /** Records a node whose calls the process has handled, here or on an earlier node. */
@@ -160,112 +116,90 @@ export class ProcessSnapshots {
     return [...this.#callers]
   }
 
-  /** Called when the process starts from a given state: it is the one to restart from until there is a newer snapshot. */
-  begin(ageMs = 0): void {
-    const saved = this.save()
-    if (typeof saved !== "string") [this.#last, this.#lastImage] = [packSavepoint(saved), saved.image]
-    this.#lastId = undefined
-    this.#voidEarlier()
-    this.#lastMs = this.#process.wallMs() - ageMs
+  // ---- what the store has
+
+  /** The bytes of the stored image. */
+  get packed(): PackedState | undefined {
+    return this.#process.image.stored?.packed
   }
 
-  /** Called when a merge has changed the image: that is the one to store and to restart from, and no earlier one. */
-  merged(): void {
-    this.row.isAnew = false
-    this.begin()
-    this.countAsChanged()
+  /** A copy of the stored state; `undefined` if there is none. */
+  get lastState(): unknown {
+    const decoded = this.packed && decodeImage(this.#process.type, unpackState(this.packed))
+    return decoded?._tag === "Success" ? decoded.value.state : undefined
   }
 
-  /** Makes `last` a change of this copy once it is stored, although no turn has made it. */
-  countAsChanged(): void {
-    this.#isChangeDue = true
+  /** Whether the process has started from a replica, without an answer from the store. */
+  get isStoreUnread(): boolean {
+    return this.storage.hasStore && !this.row.hasOrigin && !this.row.hasMovedHere
   }
 
-  /** Whether a change that no turn has made, such as a merge, has yet to be stored. */
-  get isChangeDue(): boolean {
-    return this.#isChangeDue
-  }
-
-  /** `mayRowDiffer`: whether its commits that are under way may have another image than the process has now. */
-  #voidEarlier(mayRowDiffer = true): void {
-    if (mayRowDiffer) this.row.voidCommits()
-    this.#voidTaken = this.#taken
-    this.#lastTaken = ++this.#taken
-    this.expire()
-  }
-
-  /** Called when the process restarts from `last`. A later image that is still being stored must not become `last`. */
-  voidUnstored(): void {
-    if (this.isEachCall && this.#taken !== this.#lastTaken) this.#voidEarlier(this.#sentChange > this.#lastTaken)
-  }
-
-  /** Takes the process back to `last`; `false` if there is none. */
-  rollBack(): boolean {
-    const { last } = this
-    this.row.voidCommits()
-    if (last === undefined) return false
-    this.#lastImage = { ...last, streamed: this.#lastImage?.streamed }
-    install(this.#process, this.#lastImage)
-    this.#voidEarlier()
-    return true
-  }
-
-  /** Whether there is no `last`, or a snapshot of no turn has yet to be stored. `restoreState` needs a savepoint then. */
-  get isAheadOfLast(): boolean {
-    return this.isEachCall && (this.#last === undefined || this.#taken !== this.#lastTaken) && !this.isCommitting
-  }
-
-  /** Undoes the changes that an interrupted handler has made to the state in place. `latest`: the image before it. */
-  restoreState(latest: Savepoint | undefined = this.commits?.latest): void {
-    const process = this.#process
-    const present = this.save()
-    if (latest !== undefined) {
-      if (typeof present === "string" || !areSame(present.state, latest.state)) {
-        restore(process, latest, momentOf(process))
-      }
-    } else if (this.#last !== undefined && this.#taken === this.#lastTaken) {
-      if (typeof present === "object" && equal(packSavepoint(present), this.#last)) return
-      const agenda = agendaOf(process)
-      this.rollBack()
-      setAgenda(process, agenda)
-    }
-  }
-
-  /** Called when the process starts from its args. The replicas keep the old state until they get the new one. */
-  forget(): void {
-    this.row.isAnew = true
-    this.#isAnew = this.#last !== undefined
-    this.#last = this.#lastImage = this.#lastId = undefined
-    this.#voidEarlier()
-  }
-
-  /** Called after a restart. If that was from the args, the new state replaces the old one at the replicas. */
-  beginAnew(): void {
-    if (this.#isAnew) this.begin()
-    this.#isAnew = false
-  }
-
-  /** Whether the process has started from a given state, and has not replicated that yet. */
+  /** Whether the process has started from a given image, and has not written that yet. */
   get isFirstDue(): boolean {
-    return this.#last !== undefined && this.#lastId === undefined
+    return this.packed !== undefined && !this.isStored
   }
 
-  /** Whether the replicas and the store have had `last`, so that it may be shown. */
+  /** Whether the replicas and the store have had the stored image, so that it may be shown. */
   get isStored(): boolean {
     return this.#lastId !== undefined
   }
 
-  /** Whether `last` was stored under the present epoch. Until then, a copy whose epoch has risen may lack changes of another. */
+  /** Whether that was under the present epoch. Until then, a copy whose epoch has risen may lack the changes of another. */
   get isStoredInEpoch(): boolean {
     return this.#lastId?.epoch === this.#process.epoch
   }
 
-  /** Whether the store has `last`, and no other snapshot is or was on its way there since. */
-  get isSettled(): boolean {
-    return this.#isCurrent && this.#taken === this.#lastTaken
+  /** Whether the present replicas have the stored image, under the present epoch. */
+  get #isCurrent(): boolean {
+    return this.#confirmed === this.#expired
   }
 
-  /** Calls back when `last` is stored; with `false` if the process freezes, restarts or ends before. */
+  /** Whether the store has the stored image, and no later one is on its way there. */
+  get isSettled(): boolean {
+    const { image } = this.#process
+    return this.#isCurrent && !image.isSealedSince(image.stored!.version)
+  }
+
+  /** Whether the store has refused a turn, and has accepted nothing since. */
+  get isRefused(): boolean {
+    return this.#isRefused
+  }
+
+  /** Whether a turn has ended, and its reply waits until it is stored. */
+  get isCommitting(): boolean {
+    return this.commits?.isBusy === true
+  }
+
+  /** Whether a change that no turn has made, such as a merge, has yet to be written. */
+  get isChangeDue(): boolean {
+    return this.#isChangeDue
+  }
+
+  /** The id of the last snapshot if the image has not changed since; otherwise `undefined`. */
+  get current(): SnapshotId | undefined {
+    // A running turn may yet put back a struct that it has removed, so `image.save` must not forget its unknown fields.
+    const saved = this.packed && savepointOf(this.#process.type, this.#process.image.capture(), this.packed)
+    return typeof saved === "object" && equal(packSavepoint(saved), this.packed!) ? this.#lastId : undefined
+  }
+
+  /** When the earliest timer or `stop` of any image that the store may have is due. */
+  get dueMs(): number {
+    const { stored } = this.#process.image
+    return Math.min(this.#unsureDueMs, dueMsOf(stored?.image.agenda, stored?.takenMs ?? 0))
+  }
+
+  /** Records that the store may have an image with a timer at this time. */
+  mayBeDue(atMs: number): void {
+    this.#unsureDueMs = Math.min(this.#unsureDueMs, atMs)
+  }
+
+  /** Whether a state with the list `after` includes every change that this copy has acknowledged. Only `"eachCall"` tracks that. */
+  isIncludedIn(after: ReadonlyArray<ClaimId>, holder: SectionId): boolean {
+    if (!this.isEachCall || !areAllIn(after, this.ancestry.after)) return false
+    return this.#changedAt === undefined || isIn(after, { ...this.#changedAt, holder })
+  }
+
+  /** Calls back when the first image is written; with `false` if the process stops before. */
   get onceStored(): (settle: (isStored: boolean) => void) => void {
     return (settle) =>
       this.isEachCall && this.isFirstDue ? void (this.#awaitingStored ??= []).push(settle) : settle(true)
@@ -277,123 +211,126 @@ export class ProcessSnapshots {
     for (const settle of awaiting) settle(isStored)
   }
 
-  /** When `last` was taken, in ms since 1970. */
-  get lastMs(): number {
-    return this.#lastMs
+  // ---- replaced images
+
+  /** Called when the epoch or the replicas change: the image must be written again. */
+  expire(): void {
+    this.#expired++
   }
 
-  get lastImage(): Image | undefined {
-    return this.#lastImage
+  /** Disowns the commits that are under way: if one of them arrives, its row counts as that of another copy. */
+  #disown(): void {
+    this.row.voidCommits()
+    this.#isInDoubt = false
+    this.expire()
   }
 
-  get lastAgenda(): Agenda | undefined {
-    return this.#lastImage?.agenda
+  /** Called when the process has got its image from elsewhere. It restarts from that image until it has stored a later one. */
+  begin(ageMs = 0): void {
+    this.#process.image.rebase(this.#process.wallMs() - ageMs)
+    this.#lastId = undefined
+    this.#isReset = false
+    this.#disown()
   }
 
-  /** When the earliest timer or `stop` of any image that the store may have is due. */
-  get dueMs(): number {
-    return Math.min(this.#unsureDueMs, dueMsOf(this.lastAgenda, this.#lastMs))
+  /** Called when a merge has changed the image. */
+  merged(): void {
+    this.row.isAnew = false
+    this.begin()
+    this.countAsChanged()
   }
 
-  /** Records that the store may have an image with a timer at this time. */
-  mayBeDue(atMs: number): void {
-    this.#unsureDueMs = Math.min(this.#unsureDueMs, atMs)
+  /** Makes the image a change of this copy once it is written, although no turn has made it. */
+  countAsChanged(): void {
+    this.#isChangeDue = true
   }
 
-  /**
-   * Whether a state with the list `after` includes every change that this copy, held by `holder`, has acknowledged. Only
-   * `"eachCall"` tracks that.
-   */
-  isIncludedIn(after: ReadonlyArray<ClaimId>, holder: SectionId): boolean {
-    if (!this.isEachCall || !areAllIn(after, this.ancestry.after)) return false
-    return this.#changedAt === undefined || isIn(after, { ...this.#changedAt, holder })
+  /** Called before the process starts from its args. The replicas keep the old state until they get the new one. */
+  forget(): void {
+    this.row.isAnew = true
+    this.#isReset ||= this.packed !== undefined
+    this.#lastId = undefined
+    this.#disown()
   }
 
-  /** The state from which the process restarts after a crash, decoded, with its age. */
-  get last(): Image & { readonly ageMs: number } | undefined {
-    if (this.#last === undefined) return undefined
-    const decoded = unpackImage(this.#process.type, bytesOf(this.#last), momentOf(this.#process))
-    const ageMs = Math.max(0, this.#process.wallMs() - this.#lastMs)
-    return decoded._tag === "Success" ? { ...decoded.value, ageMs } : undefined
+  /** Called after a restart. If that was from the args, the new state replaces the old one at the replicas. */
+  restarted(): void {
+    if (this.#isReset) this.begin()
   }
 
-  /** The state in `last`; `undefined` if there is none. */
-  get lastState(): unknown {
-    if (this.#last === undefined) return undefined
-    const decoded = decodeImage(this.#process.type, unpackState(this.#last))
-    return decoded._tag === "Success" ? decoded.value.state : undefined
+  /** Called when the store has refused the waiting turns. Timers wait for the next successful write, so one is scheduled. */
+  refused(): void {
+    this.#disown()
+    this.#process.image.rollBackUnstored()
+    this.#isRefused = true
+    if (this.#process.image.timers.length > 0) this.schedule(RETRY_MS)
   }
 
-  /** Id of the last snapshot if the state has not changed since; otherwise `undefined`. */
-  get current(): SnapshotId | undefined {
-    // a running turn may yet put back a struct that it has removed, so no unknown field is forgotten here
-    const saved = savepointOf(this.#process.type, this.#present, this.#last)
-    if (this.#last === undefined || typeof saved === "string") return undefined
-    return equal(packSavepoint(saved), this.#last) ? this.#lastId : undefined
+  /** Waits for the changes that are on their way to the store; `undefined` if there are none. */
+  awaitWrites(): Effect.Effect<unknown> | undefined {
+    return this.commits?.earlier ?? (this.isEachCall && this.#isInDoubt ? this.lock.write(() => Exit.void) : undefined)
   }
 
-  /** The state from which the process restarts after a crash, encoded. */
-  get packed(): PackedState | undefined {
-    return this.#last
+  /** Called when the process restarts or ends: the calls that wait for their commit fail with `OutcomeUnknown`. */
+  abandonWrites(): void {
+    if (this.isCommitting || (this.isEachCall && this.#isInDoubt)) this.#disown()
+    if (this.isCommitting) this.commits!.giveUp()
   }
 
-  get #present(): Image {
-    // the agenda of a type that had `"eachCall"` in an earlier deployment is in the claim by now
-    return this.isEachCall ? capture(this.#process) : { ...capture(this.#process), agenda: undefined }
+  // ---- commits
+
+  /** Writes the working image. During a turn or a restart that has changes which don't count, so the stored image is written. */
+  get commit(): Effect.Effect<CommitOutcome> {
+    const process = this.#process
+    return Effect.suspend(() =>
+      process.isFree && process.status !== "restarting" ? this.#commitWorking() : this.#commitStored()
+    )
   }
 
-  /** Returns the present image, or why it can't be encoded. The process keeps only the unknown fields that the image has. */
-  save(): Savepoint | string {
-    const image = this.#present
-    const saved = savepointOf(this.#process.type, image, this.#last)
-    if (typeof saved === "string") return saved
-    if (saved.image !== image) installForm(this.#process, saved.image)
+  #commitWorking(): Effect.Effect<CommitOutcome> {
+    this.#isOverdue = false
+    const sealed = this.#process.image.seal()
+    return typeof sealed === "string" ? Exit.succeed({ _tag: "Unfit", detail: sealed }) : this.commitSealed(sealed, [])
+  }
+
+  /** `answered` are the replies that wait for the image. */
+  commitSealed(sealed: SealedImage, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome> {
+    const [{ image, version }, takenMs] = [sealed, this.#process.wallMs()]
     if (this.#seq < CHECKED_SNAPSHOTS) checkFields(this.#process.type, image.state)
-    return saved
+    return this.lock.write(() => this.#write({ image, packed: packSavepoint(sealed), version, takenMs }, answered))
   }
 
-  /** Replicates the last committed image: during a turn the present one has changes that may yet be undone. */
-  readonly commit: Effect.Effect<CommitOutcome> = Effect.suspend(() =>
-    this.#process.isFree ? this.commitPresent : this.#commitLast
-  )
-
-  /** Replicates the present image, unless the replicas have it. */
-  readonly commitPresent: Effect.Effect<CommitOutcome> = Effect.suspend(() => {
-    this.cadence.taken()
-    const saved = this.save()
-    return typeof saved === "string"
-      ? Effect.succeed<CommitOutcome>({ _tag: "Unfit", detail: saved })
-      : this.commitSaved(saved, this.commits?.answers ?? [])
-  })
-
-  /** `answered`: the replies that wait for the image. */
-  commitSaved(saved: Savepoint, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome> {
-    const taken = ++this.#taken
-    const takenMs = this.#process.wallMs()
-    return this.lock.write(() => this.#commit(saved.image, packSavepoint(saved), taken, takenMs, answered))
+  #commitStored(): Effect.Effect<CommitOutcome> {
+    return this.lock.write(() => {
+      const { stored } = this.#process.image
+      if (stored === undefined || this.#isCurrent) return Exit.succeed(STORED)
+      // The store may have a later turn with its entries, which is being tried again.
+      return this.#isInDoubt && this.isCommitting
+        ? Exit.succeed(FAILED)
+        : this.#write(stored, this.commits?.storedAnswers ?? [])
+    })
   }
 
   /** Stores the image by a write that begins after this moment; `true` proves that no other copy has written. */
-  readonly confirm: Effect.Effect<boolean> = Effect.suspend(() => {
-    this.expire()
-    const expired = this.#expired
-    return Effect.map(this.commit, (outcome) => {
-      // the schedule retries, and begins the merge of an outdated copy
-      if (outcome !== STORED) this.schedule(RETRY_MS)
-      return outcome === STORED && this.#confirmedExpired >= expired
+  get confirm(): Effect.Effect<boolean> {
+    return Effect.suspend(() => {
+      const expired = ++this.#expired
+      return Effect.map(this.commit, (outcome) => {
+        // The scheduled snapshot tries again, and begins the merge of an outdated copy.
+        if (outcome !== STORED) this.schedule(RETRY_MS)
+        return outcome === STORED && this.#confirmed >= expired
+      })
     })
-  })
+  }
 
   /** Commits an order that the claim has got. It never waits for a turn, which may have given it. */
   commitOrder(order: Order): Effect.Effect<void> {
     if (!this.storage.storesOrders(this.#process)) return Effect.void
     this.row.orders = withOrder(this.row.orders, order)
     this.expire()
-    const { status, type } = this.#process
+    const { isMovable, status, type } = this.#process
     if (status === "closed") return Effect.void
-    const commit: Effect.Effect<unknown> = status === "running" || status === "passive"
-      ? this.confirm
-      : this.#commitLast
+    const commit: Effect.Effect<unknown> = isMovable ? this.confirm : this.#commitStored()
     return Effect.asVoid(Effect.timeoutOption(Fiber.await(Effect.runForkWith(type.context)(commit)), ORDER_MS))
   }
 
@@ -403,84 +340,98 @@ export class ProcessSnapshots {
     this.schedule(RETRY_MS)
   }
 
-  /** Replicates the last snapshot again. */
-  readonly #commitLast: Effect.Effect<CommitOutcome> = Effect.suspend(() =>
-    this.lock.write(() => {
-      if (this.#last === undefined || this.#isCurrent) return Effect.succeed(STORED)
-      const answered = this.commits?.storedAnswers ?? []
-      return this.#commit(this.#lastImage!, this.#last, this.#lastTaken, this.#lastMs, answered)
-    })
-  )
-
-  #commit(
-    image: Image,
-    state: PackedState,
-    number: number,
-    takenMs: number,
-    answered: ReadonlyArray<MovedCall>
-  ): Effect.Effect<CommitOutcome> {
-    const isVoid = (): boolean => number <= this.#voidTaken
-    if (isVoid()) return Effect.succeed(FAILED)
-    if (number < this.#lastTaken) return Effect.succeed(STORED)
-    // the store may have a later turn with its items, which is tried again
-    if (number < this.#sentTaken && this.isCommitting) return Effect.succeed(FAILED)
-    this.#sentTaken = number
-    const isChanged = this.#last === undefined || !equal(state, this.#last) || isPending(image.lastWrite)
-    if (isChanged) this.#sentChange = number
-    if (this.#isCurrent && !isChanged) {
-      this.#lastTaken = number
-      this.#lastImage = image
-      return Effect.succeed(STORED)
+  #write(next: StoredImage, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome> {
+    const { epoch, image } = this.#process
+    const { stored } = image
+    const { packed: state, takenMs, version } = next
+    const isVoid = (): boolean => image.isVoid(version)
+    if (isVoid()) return Exit.succeed(FAILED)
+    if (stored !== undefined && version < stored.version) return Exit.succeed(STORED)
+    const isChanged = stored === undefined || !equal(state, stored.packed) || isPending(next.image.lastWrite)
+    if (!isChanged && this.#isCurrent && !this.#isInDoubt) {
+      image.markStored({ ...stored, image: next.image, version })
+      return Exit.succeed(STORED)
     }
-    const { epoch } = this.#process
+    this.#isInDoubt ||= isChanged
     const expired = this.#expired
-    const before = this.#last && this.#lastId && { epoch: this.#lastId.epoch, seq: this.#lastId.seq, state: this.#last }
-    const taken: Taken = { seq: ++this.#seq, takenMs, image, state, answered, before, isVoid }
+    const before = stored && this.#lastId && { epoch: this.#lastId.epoch, seq: this.#lastId.seq, state: stored.packed }
+    const taken: Taken = { seq: ++this.#seq, takenMs, image: next.image, state, answered, before, isVoid }
     return Plain.flatMap(this.storage.commit(this.#process, taken), (outcome) => {
-      if (outcome !== STORED) return Effect.succeed(outcome)
-      if (isVoid()) return Effect.succeed(FAILED)
-      this.#last = state
-      this.#lastImage = image
-      this.#lastTaken = number
-      this.#lastMs = takenMs
+      if (outcome !== STORED) return Exit.succeed(outcome)
+      if (isVoid()) return Exit.succeed(FAILED)
+      image.markStored(next)
       this.commits?.noteStored(answered)
       this.#lastId = { epoch, seq: taken.seq }
       this.#unsureDueMs = Infinity
-      this.#confirmedExpired = expired
+      this.#confirmed = expired
       if (isChanged || this.#isChangeDue) this.#changedAt = this.#lastId
-      this.#isChangeDue = false
-      this.#isCurrent = this.#process.epoch === epoch && this.#expired === expired
+      this.#isChangeDue = this.#isInDoubt = this.#isRefused = false
       this.#process.stored()
       this.settleAwaited(true)
-      return Effect.succeed(STORED)
+      return Exit.succeed(STORED)
     })
   }
 
-  // ---- schedule
+  // ---- snapshots for which no reply waits
 
   /** Schedules a snapshot; an earlier time that is already scheduled stays. */
   schedule(inMs: number): void {
     this.storage.schedule(this.#process, inMs)
   }
 
-  /** Called between a handler's end and the reply. With `eachCall`, the reply waits until the state is replicated. */
-  readonly beforeAnswer: BeforeAnswer = (envelope, exit, goOn) => {
-    // until the first commit, messages that only read have no stored image to look at
-    if (this.commits !== undefined) {
-      return this.commits.add(envelope, exit, goOn) && this.isStored ? "shareable" : "alone"
-    }
-    // the process restarts from the last snapshot: there is no new state to replicate
-    if (Exit.isFailure(exit) && Cause.hasDies(exit.cause)) return undefined
-    this.cadence.handled()
-    return undefined
+  scheduleLooseChange(): void {
+    if (this.#process.isServing) this.schedule(this.isEachCall ? LOOSE_CHANGE_MS : this.plan.everyMs)
   }
 
-  /** Called when the process restarts or ends: calls whose state is not replicated yet fail with `OutcomeUnknown`. */
-  giveUpAnswers(): void {
-    this.settleAwaited(false)
-    if (!this.isCommitting) return
-    this.expire()
-    this.row.voidCommits()
-    this.commits!.giveUp()
+  /** Called when the process begins to serve. The state of `init` needs no snapshot, since the next copy would begin with it, too. */
+  serves(): void {
+    const { hasRun, image, type, workload } = this.#process
+    const isChanged = image.hasUnstored || image.isStopping || image.timers !== image.committedTimers
+    if (this.packed !== undefined || isChanged || this.row.orders.length > 0) {
+      const mayWait = this.isEachCall && this.isFirstDue && !hasRun && workload.store.isOverloaded
+      this.schedule(mayWait ? OVERLOADED_FIRST_MS : 0)
+    } else if (type.implementation?.run !== undefined) this.scheduleLooseChange()
+  }
+
+  /** Called when a turn is rolled back. A snapshot may have come due during it, and no reply follows that would take it. */
+  undone(): void {
+    if (this.isEachCall) this.serves()
+    else this.schedule(0)
+  }
+
+  /** Called after each message of a process with periodic snapshots. */
+  handled(): void {
+    // An overdue snapshot is taken before the next message begins, since a process with a busy mailbox is never free.
+    if (this.#isOverdue) Effect.runForkWith(this.#process.type.context)(this.#followUp(this.#commitWorking()))
+    else this.schedule(this.plan.everyMs)
+  }
+
+  /** Called when the scheduled time has come. */
+  takeScheduled(): Effect.Effect<void> {
+    const { isFree, isMovable, isYetToStart } = this.#process
+    if (!isMovable && !isYetToStart) return Effect.void
+    this.#isOverdue = !isFree
+    return this.#followUp(this.commit)
+  }
+
+  /** Schedules the next snapshot, by the outcome of this one. */
+  #followUp(commit: Effect.Effect<CommitOutcome>): Effect.Effect<void> {
+    return Effect.flatMap(commit, (outcome) => {
+      const { hasRun, image, name, sworm } = this.#process
+      // Asking the store of names begins the merge with a copy that only the store knows.
+      if (outcome === SUPERSEDED) {
+        return Effect.map(
+          this.storage.isOutdated(this.#process),
+          (is) => this.schedule(is ? REFUSED_RETRY_MS : RETRY_MS)
+        )
+      }
+      const unfit = outcome._tag === "Unfit" ? outcome.detail : undefined
+      const isNew = unfit !== undefined && !this.#isUnfit
+      this.#isUnfit = unfit !== undefined
+      if (outcome === FAILED) this.schedule(RETRY_MS)
+      else if (outcome._tag === "Refused") this.schedule(REFUSED_RETRY_MS)
+      else if (image.hasLooseChange || hasRun) this.scheduleLooseChange()
+      return isNew ? warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${unfit}`) : Effect.void
+    })
   }
 }

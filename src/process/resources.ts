@@ -9,8 +9,8 @@ import { openStream } from "../util/openStream.ts"
 import { afterSteps } from "../util/afterSteps.ts"
 import { type CallingProcess, CurrentProcess } from "./currentProcess.ts"
 import { CurrentReader, type EntryReader } from "./readers.ts"
-import type { StreamTurn } from "./streamTurn.ts"
-import { CurrentTurn } from "./turn.ts"
+import { ImmediateWriter, type StreamWriter } from "./streamWriter.ts"
+import { CurrentWriter, isInterrupted } from "./processImage.ts"
 
 /** How long a stream that has stopped its own process may go on, for its last elements. */
 const AFTER_STOP_MS = 1000
@@ -29,8 +29,8 @@ export class Resources {
   #streamsEnded: Deferred.Deferred<never, CallError> | undefined
   /** The number of reply streams that are being read. */
   #readStreams = 0
-  /** The turns of those streams, in an `"eachCall"` process. */
-  #streamTurns: Set<StreamTurn> | undefined
+  /** The writers of those streams, in an `"eachCall"` process. */
+  #streamWriters: Set<StreamWriter> | undefined
 
   constructor({ context: services, inLayer }: HostedType, process: CallingProcess) {
     this.inLayer = inLayer
@@ -45,8 +45,8 @@ export class Resources {
     return this.#readStreams > 0
   }
 
-  get streamTurns(): ReadonlyArray<StreamTurn> {
-    return [...this.#streamTurns ?? []]
+  get streamWriters(): ReadonlyArray<StreamWriter> {
+    return [...this.#streamWriters ?? []]
   }
 
   /** Whether there is nothing to interrupt or finalize. */
@@ -91,33 +91,38 @@ export class Resources {
   }
 
   /** Ties a reply stream to the resources: it fails with `Stopped` when they are closed. */
-  open({ name, type }: CallingProcess, stream: ReplyStream, turn?: StreamTurn): ReplyStream {
-    const context = Context.add(this.context, CurrentTurn, turn)
+  open({ image, isAtomic, name, type }: CallingProcess, stream: ReplyStream, writer?: StreamWriter): ReplyStream {
+    const immediate = !isAtomic && type.hasKeys === true ? new ImmediateWriter(image) : undefined
+    const context = Context.add(this.context, CurrentWriter, writer ?? immediate)
     const closed = this.#streamsEnded ??= Deferred.makeUnsafe()
     return openStream((onEnd) => {
       const reader: EntryReader | undefined = hasCollections(type) ? Deferred.makeUnsafe() : undefined
       this.#readStreams++
-      if (turn !== undefined) (this.#streamTurns ??= new Set()).add(turn)
+      if (writer !== undefined) (this.#streamWriters ??= new Set()).add(writer)
       onEnd(() => {
         this.#readStreams--
-        if (turn !== undefined) this.#streamTurns!.delete(turn)
+        if (writer !== undefined) this.#streamWriters!.delete(writer)
         if (reader !== undefined) Deferred.doneUnsafe(reader, Exit.void)
-        turn?.end()
+        writer?.end()
       })
       const fail = (cause: Cause.Cause<unknown>): Effect.Effect<never, unknown> => {
+        // An interruption inside the stream must not interrupt its reader.
+        if (isInterrupted(Exit.failCause(cause))) {
+          cause = Cause.fail(new CallError({ name, reason: "Stopped", detail: "the stream was interrupted" }))
+        }
         const reason = cause.reasons[0]
         // a stream that dies fails for its reader; the process continues
         return reason?._tag === "Die"
           ? Exit.fail(new CallError({ name, reason: "Crashed", detail: textOf(reason.defect) }))
-          : Exit.failCause(turn === undefined ? cause : Cause.map(cause, (error) => turn.errorOf(error)))
+          : Exit.failCause(writer === undefined ? cause : Cause.map(cause, (error) => writer.errorOf(error)))
       }
       const elements = afterSteps(stream, (exit) => {
         // a fallback after a failed read can be faster than `interruptWhen`
         if (reader !== undefined && Deferred.isDoneUnsafe(reader)) return Effect.never
-        const outcome = turn?.stored(exit) ?? exit
+        const outcome = writer?.stored(exit) ?? exit
         return outcome === exit && exit._tag === "Success" ? exit : Effect.catchCause(outcome, fail)
       })
-      const grace = () => turn?.hasStopped === true ? Effect.sleep(AFTER_STOP_MS) : Effect.void
+      const grace = () => writer?.hasStopped === true ? Effect.sleep(AFTER_STOP_MS) : Effect.void
       const ended = Effect.tapError(Deferred.await(closed), grace)
       const cut = reader === undefined ? ended : Effect.raceFirst(ended, Deferred.await(reader))
       return elements.pipe(

@@ -1,22 +1,22 @@
 /** The `self` of a process: all that its code may use. The process itself is out of that code's reach. */
 import { Effect, Exit, type Ref } from "effect"
 import type { FencingToken, Self, Timers } from "../Process.ts"
-import { InvalidInput } from "../SwormError.ts"
+import { type CallError, InvalidInput } from "../SwormError.ts"
 import type { Declared, SendOptions } from "../Sends.ts"
 import { INTERNALS } from "../model/hosted/ownCode.ts"
 import type { CollectingInternals } from "../model/hosted/collections.ts"
-import type { ProcessHandlers } from "./handlers.ts"
 import type { OwnerOf } from "./owner.ts"
-import { commitOwnTurn, type TurnTaker } from "./ownTurns.ts"
-import { type CollectingProcess, ProcessEntries } from "./processEntries.ts"
-import { StreamTurn } from "./streamTurn.ts"
-import { CurrentTurn } from "./turn.ts"
+import { commitOwnTurn } from "./ownTurns.ts"
+import { ProcessEntries } from "./processEntries.ts"
+import { StreamWriter } from "./streamWriter.ts"
+import { CurrentWriter } from "./processImage.ts"
+import { callError } from "./envelope.ts"
+import { OVERDUE_HOOK, ProcessTimers, type TimerOwner } from "./timers/api.ts"
 
-interface OwnProcess extends TurnTaker, CollectingProcess, Omit<Self<unknown, never>, "args" | "held" | "stop"> {
+interface OwnProcess extends TimerOwner, Pick<Self<unknown, never>, "node" | "token"> {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "sends">
   readonly self: { readonly args: unknown }
-  readonly code: { readonly held: unknown; readonly isResident: boolean }
-  readonly handlers: Pick<ProcessHandlers, "changeFor" | "isInTurn">
+  readonly code: { readonly held: unknown }
   readonly ending: { stopSoon(): void }
 }
 
@@ -27,10 +27,17 @@ export class ProcessSelf implements Self<unknown, never> {
   readonly name: string
   readonly #process: OwnProcess
   #args: unknown
+  /** Set once the process has started again without waiting for the hooks that have this `self`. */
+  #retired: Pick<Self<unknown, never>, "state" | "timers"> & { readonly held: unknown } | undefined
 
   constructor(process: OwnProcess) {
     this.name = process.name
     this.#process = process
+  }
+
+  /** Binds a `self` to the instance that is closing, so that its overdue hooks can't reach the next one. */
+  static retire(self: ProcessSelf): void {
+    self.#retired = { held: self.held, state: self.state, timers: self.timers }
   }
 
   get sworm(): string {
@@ -38,7 +45,7 @@ export class ProcessSelf implements Self<unknown, never> {
   }
 
   get held(): unknown {
-    return this.#process.code.held
+    return (this.#retired ?? this.#process.code).held
   }
 
   get node(): string {
@@ -54,11 +61,11 @@ export class ProcessSelf implements Self<unknown, never> {
   }
 
   get state(): Ref.Ref<unknown> {
-    return this.#process.state
+    return (this.#retired ?? this.#process).state
   }
 
   get timers(): Timers<never> {
-    return this.#process.timers
+    return this.#retired?.timers ?? new ProcessTimers(this.#process)
   }
 
   get args(): unknown {
@@ -74,13 +81,11 @@ export class ProcessSelf implements Self<unknown, never> {
 
   get stop(): Effect.Effect<void> {
     const process = this.#process
-    return Effect.flatMap(
-      CurrentTurn,
-      (turn) =>
-        turn instanceof StreamTurn && turn.isOpen
-          ? turn.commitStop(this.stop)
-          : Exit.succeed(process.handlers.changeFor(turn, "stop", () => process.ending.stopSoon()))
-    )
+    return Effect.flatMap(CurrentWriter, (writer) => {
+      if (this.#retired !== undefined) return Exit.succeed(process.image.warnOfLoss(OVERDUE_HOOK))
+      if (writer instanceof StreamWriter && writer.isOpen) return writer.commitStop(this.stop)
+      return Exit.succeed(process.image.write(writer, "stop", () => process.ending.stopSoon()))
+    })
   }
 
   get send(): SendFn {
@@ -94,8 +99,26 @@ export class ProcessSelf implements Self<unknown, never> {
       entries: new ProcessEntries(process),
       logParts: process.snapshots?.storage.logParts,
       storedParts: process.snapshots?.row.base?.parts,
-      commit: (change, timeoutMs) => commitOwnTurn(process, change, process.owner.deadlines, timeoutMs)
+      commit: (change, timeoutMs) => this.#commit(change, timeoutMs)
     }
+  }
+
+  #commit<A, E, R>(change: Effect.Effect<A, E, R>, timeoutMs: number): Effect.Effect<A, E | CallError, R> {
+    const process = this.#process
+    // A commit that a hook has requested in time waits for the next instance, and is an ordinary turn there.
+    const turn = Effect.suspend(() => {
+      const retired = this.#retired
+      this.#retired = undefined
+      return retired === undefined ? change : Effect.ensuring(change, Effect.sync(() => this.#retired = retired))
+    })
+    return Effect.flatMap(CurrentWriter, (writer) => {
+      if (this.#retired !== undefined) return callError(process, "Stopped", OVERDUE_HOOK)
+      if (writer instanceof StreamWriter) writer.noteCommit()
+      else if (process.isAtomic && process.image.ifOpen(writer) !== undefined) {
+        return callError(process, "Reentrant", "a handler is committed when it ends, and can't wait for a commit")
+      }
+      return commitOwnTurn(process, turn, timeoutMs)
+    })
   }
 }
 

@@ -56,7 +56,7 @@ export const makeQueue: Effect.Effect<SnapshotQueue, never, Scope.Scope> = Effec
   const turns = Semaphore.makeUnsafe(CONCURRENCY)
   return new SnapshotQueue(new Alarms(nowMs, yield* afterInScope), nowMs, ({ snapshots }) => {
     // a fiber for each process: replicas that don't answer delay no other snapshots
-    const due = turns.withPermits(1)(snapshots?.cadence.due ?? Effect.void)
+    const due = turns.withPermits(1)(Effect.suspend(() => snapshots!.takeScheduled()))
     Effect.runForkWith(context)(Effect.forkIn(due, scope))
   })
 })

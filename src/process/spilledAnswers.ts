@@ -4,10 +4,10 @@
  */
 import { Effect } from "effect"
 import { expiringAt, isExpiring, MAX_PAGE_ENTRIES } from "../protocol/rules/collections.ts"
-import { scopedId } from "../protocol/rules/keyedAnswers.ts"
+import { momentOf, scopedId } from "../protocol/rules/keyedAnswers.ts"
 import { payloadFingerprint } from "../protocol/rules/payloadFingerprint.ts"
-import { idOfKeyed, momentOf, type SpilledAnswers } from "./keyedCalls.ts"
-import { type CollectingProcess, ProcessEntries } from "./processEntries.ts"
+import { idOfKeyed, type SpilledAnswers } from "./keyedCalls.ts"
+import { ProcessEntries } from "./processEntries.ts"
 import { decodeSpilled } from "./image/formats.ts"
 import type { ProcessBasics } from "./basics.ts"
 
@@ -26,7 +26,7 @@ const entryKeysOf = (id: string, caller: string | undefined): ReadonlyArray<stri
       : `${key.slice(0, MAX_KEY_LENGTH).toWellFormed()} ${payloadFingerprint(key)}`
   )
 
-export const spilledAnswersOf = (process: CollectingProcess & ProcessBasics): SpilledAnswers | undefined => {
+export const spilledAnswersOf = (process: ProcessBasics): SpilledAnswers | undefined => {
   const access = process.snapshots?.items
   if (access === undefined) return undefined
   const entries = new ProcessEntries(process)

@@ -21,7 +21,6 @@ import { mayHaveRow } from "../storage/snapshots/rowEnds.ts"
 import { type ProcessRef, Unavailable } from "../SwormError.ts"
 import { inGroups } from "../util/slices.ts"
 import { hasFinalStop } from "../process/image/formats.ts"
-import { agendaOf } from "../process/image/image.ts"
 import type { Waking } from "../storage/names/waking.ts"
 import { Deliver } from "../messaging/calls/sendMessages.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
@@ -47,9 +46,8 @@ const isAwaitedBy = (caller: CallingProcess | undefined, { name, sworm }: Proces
 
 /** Whether the registration of a process has ended or is about to, so that a caller may have been told. */
 const isAtEnd = (process: LocalProcess): boolean => {
-  const { existing, late, snapshots, spec: { restart }, status } = process
+  const { existing, image: { isStopping }, snapshots, spec: { restart }, status } = process
   if (status === "closed" || existing.ending?.isCommitting === true || snapshots?.row.mayHaveEnded === true) return true
-  const isStopping = (agendaOf(process) ?? late?.state?.agenda)?.isStopping === true
   return restart !== "permanent" && (isStopping || (restart === "temporary" && status === "restarting"))
 }
 

@@ -26,7 +26,6 @@ import type { Held } from "../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { bytesAbove, weigh } from "../protocol/wire/weigh.ts"
 import { encodeAttachments, encodeState } from "../process/image/formats.ts"
-import { answersOf, attachmentsOf, capture } from "../process/image/image.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import { encodeHandled, type Floors } from "../process/image/handled.ts"
@@ -118,7 +117,7 @@ export class ConflictResolver {
     if (process === undefined || process.snapshots !== undefined || !process.lifecycle.freezesAtOnce("merge")) {
       return false
     }
-    if (answersOf(process) !== undefined) return false
+    if ((process.image.parts.answers?.size ?? 0) > 0) return false
     if (this.#triedSinceMs(process) !== undefined) return false
     const roomBytes = this.#core.parts.options.deltaBytes / MAX_TOGETHER
     return !process.type.hasState || weigh(Ref.getUnsafe(process.state)) <= roomBytes
@@ -175,9 +174,9 @@ export class ConflictResolver {
   }
 
   /** Whether a copy has stored sends or senders, which the node of the surviving one would erase. */
-  #wouldLoseSends({ snapshots, sworm }: LocalProcess, survivor: SectionId): boolean {
+  #wouldLoseSends({ image, sworm }: LocalProcess, survivor: SectionId): boolean {
     const { directory, node } = this.#core.parts
-    return isInUse(snapshots?.lastImage?.ledger) && takesSends(directory, sworm, node.section) &&
+    return isInUse(image.stored?.image.ledger) && takesSends(directory, sworm, node.section) &&
       directory.offer(sworm, survivor) !== undefined && !takesSends(directory, sworm, survivor)
   }
 
@@ -267,7 +266,7 @@ export class ConflictResolver {
     // while the copy restarts or wakes, its state is not final
     if (process !== undefined && !process.lifecycle.isStopped) return undefined
     const encoded = process?.type.hasState === true && !isGivenUp
-      ? encodeState(process.type, capture(process))
+      ? encodeState(process.type, process.image.capture())
       : undefined
     const isRead = encoded?._tag === "Success"
     if (process !== undefined) this.#unfit[encoded?._tag === "Failure" ? "add" : "delete"](process)
@@ -288,7 +287,7 @@ export class ConflictResolver {
       handled,
       snapshot: process?.snapshots?.current,
       orders: process?.snapshots?.row.orders.length === 0 ? undefined : process?.snapshots?.row.orders,
-      attachments: hasAnswers ? encodeAttachments(attachmentsOf(process)) : undefined
+      attachments: hasAnswers ? encodeAttachments(process.image.capture()) : undefined
     }
   }
 

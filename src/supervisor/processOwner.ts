@@ -50,9 +50,6 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
 
   const claimOf = ({ name, sworm }: LocalProcess): Claim | undefined => names.entry(sworm, name)?.claim
 
-  const armTimers = (process: LocalProcess): void =>
-    timers.replace(process, process.timetable.alarmsOf(names.extras(process.sworm, process.name)?.timers ?? []))
-
   const isFinal = ({ epoch, name, sworm }: LocalProcess): Effect.Effect<boolean> =>
     Effect.match(storedEnds.finalEpoch(sworm, name, epoch), {
       onFailure: () => false,
@@ -149,11 +146,6 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
         ref,
         detail: `it has called stop, and is "permanent": it starts from its args`
       }),
-    timersOf: (process) => {
-      // a fiber may have outlived its process: the name belongs to another, or to nobody
-      if (process.status === "closed") return []
-      return names.extras(process.sworm, process.name)?.timers ?? (claimOf(process) === undefined ? undefined : [])
-    },
     listTimers: (process, timers, isStored) => {
       const { name, sworm } = process
       const before = names.extras(sworm, name)?.timers ?? []
@@ -163,20 +155,19 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
         if (movesRecord(process, before, timers)) durable.claimed(sworm, name, claimOf(process))
       } else names.attempt(sworm, name, { _tag: "Change", change: { _tag: "Timers", timers } })
     },
-    armTimers,
+    armTimers: (process, alarms) => timers.replace(process, alarms),
     probationOf: makeProbations(core, durable),
     timerFired: (process, { tag }) => directory.history.fired(process, tag),
     timerFailed: ({ ref }, timer, detail, isSpent) => reports.timerFailed(ref, ownId(timer), detail, isSpent),
     warn: (text, kind) => reports.warn(text, kind),
     serves: (process, isServing) => {
       if (!isServing) {
-        timers.clear(process)
+        timers.replace(process)
         snapshotQueue.forget(process)
         return residency.forget(process)
       }
       if (process.code.isResident) core.firstStarts.succeeded()
       if (names.extras(process.sworm, process.name) === undefined) return
-      armTimers(process)
       links.serves(process)
       sends.serves(process)
     },

@@ -13,7 +13,6 @@ import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { areEnded } from "../protocol/rules/lives.ts"
 import { registrationsOf } from "../protocol/rules/claims.ts"
-import { agendaOf } from "../process/image/image.ts"
 import type { DurableParts } from "../storage/names/parts.ts"
 import type { RegistrationParts } from "../registry/parts.ts"
 
@@ -149,7 +148,7 @@ export class Resetting {
     if (!isBegun || process === undefined) return "busy"
     this.#reportDrop(process.ref)
     const { snapshots } = process
-    const isAtEnd = agendaOf(process)?.isStopping === true
+    const isAtEnd = process.image.isStopping
     if (snapshots === undefined) return "restarts"
     // the order also drops a stored state that the process has yet to read
     snapshots.row.isReset = true

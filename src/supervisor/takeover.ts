@@ -43,6 +43,7 @@ import { hasLife, overlap } from "../protocol/rules/lives.ts"
 import { hasEndOf, withDetails } from "../protocol/rules/rows.ts"
 import { ofLastCopy, withTimersOf } from "../storage/commit/rowTimers.ts"
 import { hasFinalStop } from "../process/image/formats.ts"
+import { areSameTimers, type TimerList } from "../protocol/rules/timers.ts"
 
 const RETRY_MIN_MS = 200
 const RETRY_MAX_MS = 10_000
@@ -321,11 +322,8 @@ export class Takeovers {
         if (dropped !== undefined) process.snapshots?.ancestry.comesAfter(dropped.after, true)
         if (stored?.base !== undefined) process.snapshots?.row.advance(stored.base)
         // a reset doesn't undo a `stop`, which may have been answered
-        if (isAnew && stored?.row !== undefined && hasFinalStop(stored.row.state, spec)) process.timetable.noteStop()
-        // a reset keeps the timers. The claim of a lost node may have earlier ones, which would make the record overdue
-        const needsTimers = recalled === undefined || (recalled.agenda && extrasOf(latest.from).timers.length > 0)
-        const timed = needsTimers ? withTimersOf(stored?.row, latest.from) : latest.from
-        const from = stored?.details === undefined ? timed : withDetails(timed, stored.details, [])
+        if (isAnew && stored?.row !== undefined && hasFinalStop(stored.row.state, spec)) process.image.markStopping()
+        const from = stored?.details === undefined ? latest.from : withDetails(latest.from, stored.details, [])
         this.#taken(process, { ...latest, from, epoch: least }, recalled, { missing, isAnew })
         const isDropped = dropsState || (missing !== undefined && "undecodable" in missing)
         if (isDropped && latest.from.extras?.hasSends === true) {
@@ -334,7 +332,10 @@ export class Takeovers {
         return Effect.undefined
       }
       const { changes } = slot
-      const timers = (recalled === undefined ? withTimersOf(stored?.row, decided.from) : decided.from).extras?.timers
+      // A reset keeps the timers of the row. The claim of a lost node may have earlier ones, which would make the record overdue.
+      const timersOf = ({ from }: TakeOver): TimerList =>
+        extrasOf(recalled === undefined || from.extras?.timers.length ? withTimersOf(stored?.row, from) : from).timers
+      const timers = timersOf(decided)
       const begun = core.launcher.start(sworm, name, spec, epoch, recalled, timers, isAnew)
       // `init` was synchronous, so nothing can have changed
       if (isDone(begun) && slot.changes === changes) return taken(begun.value, decided)
@@ -348,8 +349,9 @@ export class Takeovers {
         },
         onSuccess: (process) => {
           const still = decideAgain()
-          // otherwise a live copy appeared, or the registration ended, during `init`
-          return still !== undefined ? taken(process, still) : Effect.as(core.launcher.abandon(process), undefined)
+          // During `init`, a live copy may have appeared, the registration may have ended, or a later claim may have arrived.
+          const holds = still !== undefined && areSameTimers(timers, timersOf(still))
+          return holds ? taken(process, still) : Effect.as(core.launcher.abandon(process), undefined)
         }
       })
     }

@@ -1,6 +1,6 @@
 import { MutableRef, Ref } from "effect"
 
-type OnWrite = (write: () => void) => void
+type OnWrite = (value: unknown) => void
 
 /** The `MutableRef` inside a `Ref`. Effect's functions write by assigning to its `current`. */
 class WatchedCell {
@@ -17,7 +17,7 @@ class WatchedCell {
   }
 
   set current(value: unknown) {
-    this.#onWrite(() => void (this.value = value))
+    this.#onWrite(value)
   }
 }
 Object.setPrototypeOf(WatchedCell.prototype, MutableRef.make(undefined))

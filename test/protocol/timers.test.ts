@@ -29,7 +29,7 @@ describe("a timer of init, at 100 ms,", () => {
     ["replaces a repeated one with another period", at(150, 300), at(500, 400), [500]]
   ])(
     "%s",
-    (_, before, set, after) => assert.deepStrictEqual(times(List.withTimerOfInit([before], set, 100, true)), after)
+    (_, before, set, after) => assert.deepStrictEqual(times(List.withTimerOfInit([before], set, 100)), after)
   )
 })
 

@@ -22,6 +22,8 @@ import { ownTimers } from "../../protocol/wire/suspicion.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 import { caught } from "../../util/done.ts"
 import { joined } from "../../protocol/wire/joined.ts"
+import { textOf } from "../../protocol/wire/failures.ts"
+import { describe } from "../../util/describe.ts"
 
 // ---- the state
 
@@ -124,6 +126,34 @@ export const decodeAttachments = (
 }
 
 // ---- snapshots
+
+/**
+ * An image that later turns can't change. Only the state is encoded at once, since a handler may change it in place. The attachments
+ * are encoded if the savepoint is written.
+ */
+export interface Savepoint {
+  readonly image: Image
+  readonly state: Uint8Array
+  readonly answers: KeyedAnswers["frozen"]
+}
+
+const NO_ANSWERS = new KeyedAnswers().frozen
+
+/** Returns a text if the state can't be encoded. `like` is the previous snapshot, by which the size is estimated. */
+export const savepointOf = (type: HostedType, image: Image, like: PackedState | undefined): Savepoint | string => {
+  const encoded = encodeState(type, image)
+  if (encoded._tag === "Failure") return `its state does not encode: ${describe(encoded)}`
+  // the unknown fields of a removed struct must not pass to the next struct in its place
+  if (image.form?.unknownFields !== undefined) image = { ...image, form: formOf(type.state, encoded.value) }
+  try {
+    return { image, state: pack(encoded.value, like), answers: image.answers?.frozen ?? NO_ANSWERS }
+  } catch (error) {
+    return `its state does not encode: ${textOf(error)}`
+  }
+}
+
+export const packSavepoint = ({ answers, image, state }: Savepoint): PackedState =>
+  withAttachments(state, attachedBytes(image, answers))
 
 /** Packs an encoded state with its attachments. */
 export const packImage = (encoded: unknown, attachments: Attachments): PackedState =>

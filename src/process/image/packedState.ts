@@ -102,6 +102,12 @@ export const equal = (a: PackedState, b: PackedState): boolean => {
     areSame(a.state, b.state)
 }
 
+const stateBytesOf = (packed: PackedState): Uint8Array =>
+  (packed instanceof Uint8Array ? packed : packed.state).subarray(1)
+
+/** Compares the states alone, whatever is attached to them. */
+export const haveSameState = (a: PackedState, b: PackedState): boolean => areSame(stateBytesOf(a), stateBytesOf(b))
+
 /** Returns how to make `after` of `before`; `undefined` if that takes more than `maxBytes`. */
 export const diffOf = (before: PackedState, after: PackedState, maxBytes: number): Patch | SplitPatch | undefined => {
   if (before instanceof Uint8Array && after instanceof Uint8Array) return diff(before, after, maxBytes)

@@ -5,34 +5,29 @@ import { SHORTEST_PERIOD_MS } from "../../protocol/rules/claimExtras.ts"
 import { weigh } from "../../protocol/wire/weigh.ts"
 import type { TimerOptions, Timers } from "../../Process.ts"
 import { InvalidInput } from "../../SwormError.ts"
-import type { HostedType, Message } from "../../model/hosted/hosted.ts"
+import type { Message } from "../../model/hosted/hosted.ts"
 import type { BusyTimers } from "../../model/hosted/ownCode.ts"
 import { describe } from "../../util/describe.ts"
 import { unfitPayload } from "../../model/schemas/misfits.ts"
-import { CurrentTurn, type Turn } from "../turn.ts"
+import { CurrentWriter, type Writer } from "../processImage.ts"
 import { encodeSchedule, nextInSchedule } from "./cron.ts"
 import * as Known from "../../util/knownOptions.ts"
 import { reportOptions } from "../../util/mistakes.ts"
 import { firstBytes } from "../../protocol/wire/text.ts"
+import type { ProcessBasics } from "../basics.ts"
+import type { Timetable } from "./timetable.ts"
 
 // Limits for each process: its claim contains the timers, and every node stores every claim.
 const MAX_TIMERS = 64
 const MAX_TIMER_BYTES = 32 * 1024
 const MAX_ID_BYTES = 1024
 
+export const OVERDUE_HOOK = "its stop hook has outlived shutdownTimeout, and its process has started again"
+
 /** The process to which the timers belong. */
-interface TimerOwner {
-  readonly name: string
-  readonly type: HostedType
-  wallMs(): number
-  readonly timetable: {
-    timersBeside(id: string): ReadonlyArray<Timer>
-    dueMs(id: string, isOfRead: boolean): number
-    setTimer(timer: Timer, isOfTurn: boolean): void
-    clearTimer(id: string): void
-    setBusy(isBusy: boolean): void
-  }
-  readonly handlers: { changeFor(turn: Turn | undefined, what: string, change: () => void): void }
+export interface TimerOwner extends ProcessBasics {
+  readonly existing: { readonly retired: number }
+  readonly timetable: Pick<Timetable<never>, "cancel" | "dueMs" | "set" | "setBusy" | "timersBeside">
 }
 
 type When = (wallMs: number) => Pick<Timer, "atMs" | "cron" | "everyMs">
@@ -41,10 +36,13 @@ type When = (wallMs: number) => Pick<Timer, "atMs" | "cron" | "everyMs">
 export class ProcessTimers implements Timers<never>, BusyTimers {
   readonly #process: TimerOwner
   readonly #isOfRead: boolean
+  /** Identifies the instance of the process that has got this object. */
+  readonly #instance: number
 
   constructor(process: TimerOwner, isOfRead = false) {
     this.#process = process
     this.#isOfRead = isOfRead
+    this.#instance = process.existing.retired
   }
 
   get after(): Timers<never>["after"] {
@@ -85,27 +83,28 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
   get dueAt(): Required<Timers<never>>["dueAt"] {
     // a read has a turn only if a timer has sent it
     return (id) =>
-      Effect.map(CurrentTurn, (turn) => DateTime.make(this.#process.timetable.dueMs(id, this.#isOfRead && !turn)))
+      Effect.map(CurrentWriter, (turn) => DateTime.make(this.#process.timetable.dueMs(id, this.#isOfRead && !turn)))
   }
 
   get cancel(): Timers<never>["cancel"] {
-    return (id) =>
-      Effect.map(
-        CurrentTurn,
-        (turn) => this.#process.handlers.changeFor(turn, `timer ${id}`, () => this.#process.timetable.clearTimer(id))
-      )
+    return (id) => this.#change((writer) => this.#process.timetable.cancel(writer, id))
   }
 
   markBusy(isBusy: boolean): Effect.Effect<void> {
-    return Effect.map(
-      CurrentTurn,
-      (turn) => this.#process.handlers.changeFor(turn, "busy", () => this.#process.timetable.setBusy(isBusy))
-    )
+    return this.#change((writer) => this.#process.timetable.setBusy(writer, isBusy))
+  }
+
+  #change(change: (writer: Writer | undefined) => void): Effect.Effect<void> {
+    return Effect.map(CurrentWriter, (writer) => {
+      const { existing, image } = this.#process
+      const counts = this.#instance === existing.retired || image.ifOpen(writer) !== undefined
+      return counts ? change(writer) : image.warnOfLoss(OVERDUE_HOOK)
+    })
   }
 
   /** Sets a timer. Dies with `InvalidInput` if that is impossible, since it is a bug in the program. */
   #set(tag: string, input: unknown, options: TimerOptions | undefined, when: When): Effect.Effect<void> {
-    return Effect.map(CurrentTurn, (turn) => {
+    return this.#change((writer) => {
       const process = this.#process
       const message = process.type.messages.get(tag)
       if (message === undefined) {
@@ -118,7 +117,7 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
       reportOptions("a timer", Known.timer, options)
       const timer: Timer = { id: checkedId(options?.id ?? tag), ...due, tag, payload: encoded.value }
       checkRoom(process, timer)
-      process.handlers.changeFor(turn, `timer ${timer.id}`, () => process.timetable.setTimer(timer, turn !== undefined))
+      process.timetable.set(writer, timer)
     })
   }
 }

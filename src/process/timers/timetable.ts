@@ -1,29 +1,26 @@
 /**
- * The timers of a process. They are kept in its claim and its image, so this part has no state of its own.
+ * Sets, fires and consumes the timers of a process. They are a field of its image, so this part has no state of its own. The claim
+ * and the alarms follow the committed timers; a claim is read only once, when the process starts.
  *
- * The claim lists the timers that may fire. An `"eachCall"` process changes its agenda instead, which is part of its image: the
- * claim follows once that is stored, for a life only on its own node (`storage/commit/rowTimers.ts`).
- * Other processes change the claim at once.
- *
- * A timer that fires stays in the list until its handler has ended, or with `"eachCall"` until its turn commits. So its
- * message is not forwarded by a move, and not kept over a restart: the timer fires again.
+ * A timer that fires stays in the image until its handler has ended. Its message is therefore not forwarded by a move, and not kept
+ * over a restart: the timer fires again.
  */
 import { Cause, Duration, Exit } from "effect"
 import { CallError, StoreUnavailable } from "../../SwormError.ts"
-import { agendaOf, setAgenda } from "../image/image.ts"
-import type { Change } from "../../protocol/rules/claimExtras.ts"
+import { agendaOfClaim } from "../image/image.ts"
 import type { Timer } from "../../protocol/rules/claims.ts"
-import { callerOfTimer } from "../../protocol/wire/callFrames.ts"
 import { describe } from "../../util/describe.ts"
 import type { Arrival } from "../arrival.ts"
 import type { Probation } from "../attempts.ts"
 import type { ProcessBasics } from "../basics.ts"
-import { type Envelope, NO_CHAIN } from "../envelope.ts"
+import { type Envelope, HALF_DONE, NO_CHAIN } from "../envelope.ts"
 import type { OwnerOf } from "../owner.ts"
 import * as List from "../../protocol/rules/timers.ts"
 import { nextRunMs } from "./cron.ts"
 import * as Retries from "./retries.ts"
 import { mailboxLimit } from "../capacity.ts"
+import { cannotForward } from "../ownTurns.ts"
+import type { Writer } from "../processImage.ts"
 
 /** Repeated timers of this period or longer can outlast a stay in memory, so the claim follows their ticks. */
 const LONG_PERIOD_MS = 30_000
@@ -41,20 +38,17 @@ const isOwnFault = (exit: Exit.Failure<unknown, unknown>): boolean => {
   return error.reason === "Encoding" || (error.reason === "Timeout" && !(error instanceof StoreUnavailable))
 }
 
-interface TimedProcess<P> extends ProcessBasics {
-  readonly owner: Pick<OwnerOf<P>, "armTimers" | "listTimers" | "timerFailed" | "timerFired" | "timersOf">
-  readonly queued: ReadonlyArray<Envelope>
-  readonly probation: Probation | undefined
-  readonly existing: { readonly arrival: Arrival | undefined; readonly early: ReadonlyArray<Change> | undefined }
-  changeEarly(change: Change): void
-  receive(envelope: Envelope): void
-  cancel(envelope: Envelope): boolean
-  nowMs(): number
-  wallMs(): number
-}
+const includes = (timers: List.TimerList, firing: Timer): boolean =>
+  timers.some((one) => List.isSameFiring(one, firing))
 
-/** The timers in the earlier claim of a process that starts, for `dueAt` in its `init`. */
-const inherited = new WeakMap<object, List.TimerList>()
+const isMessageOf = (envelope: Envelope | undefined, timer: Timer): boolean =>
+  envelope?.firing !== undefined && List.isSameFiring(envelope.firing, timer)
+
+interface TimedProcess<P> extends ProcessBasics {
+  readonly owner: Pick<OwnerOf<P>, "armTimers" | "listTimers" | "timerFailed" | "timerFired">
+  readonly probation: Probation | undefined
+  readonly existing: { readonly arrival: Arrival | undefined }
+}
 
 export class Timetable<P extends TimedProcess<P>> {
   readonly #process: P
@@ -63,46 +57,43 @@ export class Timetable<P extends TimedProcess<P>> {
     this.#process = process
   }
 
-  // ---- the claim
+  // ---- the claim and the alarms
 
-  /** The timers in its claim; `undefined` while it has no claim. */
-  get listedTimers(): List.TimerList | undefined {
-    return this.#process.status === "starting" ? undefined : this.#process.owner.timersOf(this.#process)
+  /** Gives a new copy the timers of the earlier claim, unless its image has its own. */
+  inherit(claimed: List.TimerList, isMoved: boolean): void {
+    const { image, isAtomic, snapshots } = this.#process
+    if (image.parts.agenda === undefined) {
+      if (List.withoutWake(claimed).length === 0) return
+      image.setAgenda(agendaOfClaim(claimed, this.#process.wallMs()))
+    } else if (isAtomic) snapshots!.mayBeDue(List.earliestMs([...claimed, ...image.timers]))
+    // The image of a move may have a turn that was never stored. Its source has listed the timers that were.
+    image.commitTimers(isMoved ? List.withoutWake(claimed) : image.timers)
+    for (const timer of image.timers) this.#warnIfAhead(timer)
   }
 
-  /** Writes timers into the claim, and arms them. */
-  listTimers(timers: List.TimerList, isStored = false): void {
-    this.#process.owner.listTimers(this.#process, timers, isStored)
+  /** Returns the timers for a new claim. Those of `init` need no commit, since the next copy would set them again. */
+  forNewClaim(): List.TimerList {
+    const { image, isAtomic, status } = this.#process
+    if (isAtomic && status === "starting") image.commitTimers(image.timers)
+    return image.committedTimers
+  }
+
+  /** Makes the claim, the record of the name and the alarms follow the committed timers. */
+  publish(): void {
+    const process = this.#process
+    if (process.image.parts.agenda === undefined && process.isAtomic) return
+    if (process.status === "starting" || process.status === "closed") return
+    process.owner.listTimers(process, process.image.committedTimers, process.isAtomic)
     this.#arm()
   }
 
   #arm(): void {
-    if (this.#process.isServing) this.#process.owner.armTimers(this.#process)
-  }
-
-  inherit(claimed: List.TimerList): void {
-    if (claimed.length > 0) inherited.set(this.#process, claimed)
-  }
-
-  /** Returns the timers for a new claim: those of the image or else of the earlier claim, with the changes of `init`. */
-  firstTimers(claimed: List.TimerList, early: ReadonlyArray<Change>): List.TimerList {
     const process = this.#process
-    inherited.delete(process)
-    const agenda = agendaOf(process)
-    for (const timer of agenda?.timers ?? claimed) this.#warnIfAhead(timer)
-    if (agenda === undefined) return this.#afterInit(List.withoutWake(claimed), early, false)
-    const timers = this.#afterInit(agenda.timers, early, true)
-    if (!process.isAtomic) {
-      // the type had `"eachCall"` in an earlier deployment
-      setAgenda(process, undefined)
-      return timers
-    }
-    if (timers !== agenda.timers) setAgenda(process, { ...agenda, timers })
-    // the store may have an older image, with the timers of the earlier claim
-    process.snapshots?.mayBeDue(List.earliestMs(claimed))
-    // the image of a move may have a turn that was never stored; its source has listed the timers that were
-    const committed = process.snapshots?.row.hasMovedHere === true ? undefined : process.snapshots?.lastAgenda?.timers
-    return committed ?? List.withoutWake(claimed)
+    if (!process.isServing) return
+    const timers = List.withoutBusy(process.image.committedTimers)
+    Retries.keepAttemptsOf(process, timers)
+    const alarms = timers.map((timer) => [timer.id, Retries.dueMs(process, timer)] as const)
+    process.owner.armTimers(process, new Map(alarms.filter(([, atMs]) => atMs < Infinity)))
   }
 
   /** A repeated timer that is ahead of its schedule keeps its time: if this clock is the wrong one, runs would be repeated. */
@@ -114,135 +105,93 @@ export class Timetable<P extends TimedProcess<P>> {
     this.#process.warn(`${text}. If this node's clock is right, cancel the timer and set it again`, "timer ahead")
   }
 
-  #afterInit(timers: List.TimerList, early: ReadonlyArray<Change>, isExact: boolean): List.TimerList {
-    for (const change of early) {
-      if (change._tag === "SetTimer") {
-        timers = List.withTimerOfInit(timers, change.timer, this.#process.wallMs(), isExact)
-      } else if (change._tag === "ClearTimer") timers = List.withoutTimer(timers, change.id)
-    }
-    return timers
-  }
-
   // ---- changes by the process's code
 
-  /** Its timers with the changes that are not stored yet. */
-  get #present(): List.TimerList {
-    const process = this.#process
-    const listed = this.listedTimers
-    if (listed === undefined) return this.#afterInit([], process.existing.early ?? [], false)
-    return process.isAtomic ? agendaOf(process)?.timers ?? List.madeExact(listed, process.wallMs()) : listed
+  /** The timers as they will be after the message that is being handled. */
+  get #upcoming(): List.TimerList {
+    const { atHand, image } = this.#process
+    return (atHand && this.#consumedBy(atHand)) ?? image.timers
   }
 
-  /** The timers of an `"eachCall"` process without those changes. */
-  get #stored(): List.TimerList {
-    return this.#process.snapshots!.lastAgenda?.timers ?? List.madeExact(this.listedTimers!, this.#process.wallMs())
-  }
-
-  /** The timers with which it would start if `init` ended now. */
-  get #starting(): List.TimerList {
-    const process = this.#process
-    const earlier = agendaOf(process)?.timers ?? List.madeExact(inherited.get(process) ?? [], process.wallMs())
-    return this.#afterInit(earlier, process.existing.early ?? [], true)
-  }
-
-  /** All timers of the process except the one with this id. */
+  /** The timers that count towards the limits when this id is set. A start must not fail because of those that it has inherited. */
   timersBeside(id: string): List.TimerList {
-    return List.withoutBusy(this.#present).filter((timer) => List.ownId(timer) !== id)
+    const { image, status } = this.#process
+    const inherited = status === "starting" ? image.inheritedTimers.map(List.ownId) : []
+    return this.#upcoming.filter((timer) => timer.tag !== "" && ![id, ...inherited].includes(List.ownId(timer)))
   }
 
-  /** When the timer with this id is due next, after the message that is being handled; `Infinity` if there is none. */
+  /** When the timer with this id is due next; `Infinity` if there is none. Code that only reads sees no unstored change. */
   dueMs(id: string, isOfRead: boolean): number {
-    const [{ atHand, isAtomic }, wallMs] = [this.#process, this.#process.wallMs()]
-    const all = this.listedTimers === undefined ? this.#starting : isOfRead && isAtomic ? this.#stored : this.#present
-    const timers = all.filter((timer) => List.ownId(timer) === id)
-    if (isAtomic) return List.earliestMs(timers)
-    const left = atHand?.firing && List.consumed(timers, atHand.firing, wallMs, nextRunMs)
-    return List.earliestMs(List.madeExact(left ?? timers, wallMs))
+    const timers = isOfRead ? this.#process.image.committedTimers : this.#upcoming
+    return List.earliestMs(timers.filter((timer) => List.ownId(timer) === id))
   }
 
   /** Whether its code has marked it as busy. */
   get isBusy(): boolean {
-    return List.isBusy(this.#present)
+    return List.isBusy(this.#process.image.timers)
   }
 
-  setBusy(isBusy: boolean): void {
-    if (!isBusy) this.clearTimer(List.BUSY_ID)
-    else if (!this.isBusy) this.setTimer(List.busySince(this.#process.wallMs()))
+  setBusy(writer: Writer | undefined, isBusy: boolean): void {
+    if (!isBusy) return this.cancel(writer, List.BUSY_ID)
+    const mark = List.busySince(this.#process.wallMs())
+    this.#write(writer, mark.id, (timers) => List.isBusy(timers) ? timers : [...timers, mark])
   }
 
-  setTimer(timer: Timer, isOfTurn = false): void {
+  set(writer: Writer | undefined, timer: Timer): void {
     const process = this.#process
-    if (this.listedTimers === undefined) return process.changeEarly({ _tag: "SetTimer", timer })
-    // an unchanged cron timer stays, since its replacement would skip a run that is due
-    if (timer.cron !== undefined && this.#present.some((other) => List.isSameSetting(other, timer))) return
-    // `run` starts before the timer that has woken its process, and would postpone it each time. It can still replace a message
-    // that waits behind a handler
+    const { atHand, image, isAtomic, status } = process
+    const [isOfInit, wallMs] = [
+      status === "starting" || status === "restarting" || status === "waking",
+      process.wallMs()
+    ]
+    // A timer keeps its pauses if its own handler sets it, which may yet die, or if it is set again, as by `run` after each crash.
+    const isSetAgain = (tried: Timer): boolean => (writer ? List.isSameSetting : List.isSameMessage)(tried, timer)
+    if (!isOfInit && atHand?.timer !== timer.id && !image.timers.some(isSetAgain)) Retries.forget(process, timer)
+    // `run` starts before the timer that has woken its process, and must not postpone it each time.
     const isAboutToFire = (other: Timer): boolean =>
-      other.id === timer.id && this.#isExact(other) && other.atMs <= process.wallMs() &&
-      (process.isFree || (process.isAtomic && !this.#hasMessageOf(other)))
-    const isOwed = (replaced: Timer): boolean => !process.isAtomic && this.#hasMessageOf(replaced)
-    const isOfInit = process.status === "restarting" || process.status === "waking"
-    // a timer keeps its pauses if its own handler sets it, which may yet die, or if it is set again, as by `run` after each crash
-    const isSetAgain = (tried: Timer): boolean => (isOfTurn ? List.isSameSetting : List.isSameMessage)(tried, timer)
-    if (!isOfInit && process.atHand?.timer !== timer.id && !this.#present.some(isSetAgain)) {
-      Retries.forget(process, timer)
+      List.ownId(other) === timer.id && other.atMs <= wallMs &&
+      (process.isFree || (isAtomic && !this.#hasMessageOf(other)))
+    const keepsOverdue = isOfInit || (writer === undefined && image.timers.some(isAboutToFire))
+    // A timer outlasts its own handler. Unless turns are stored, its waiting message is handled, too.
+    const isOwed = (replaced: Timer): boolean =>
+      isAtomic ? writer === atHand?.turn && isMessageOf(atHand, replaced) : this.#hasMessageOf(replaced)
+    this.#write(writer, timer.id, (timers) => {
+      // An unchanged cron timer stays, since its replacement would skip a run that is due.
+      if (timer.cron !== undefined && timers.some((other) => List.isSameSetting(other, timer))) return timers
+      return keepsOverdue ? List.withTimerOfInit(timers, timer, wallMs) : List.withTimer(timers, timer, isOwed)
+    })
+  }
+
+  cancel(writer: Writer | undefined, id: string): void {
+    // A node of version 0.2 forwards the ticks that wait during a move. All other messages find their timer gone.
+    for (const tick of this.#process.queued.filter(({ firing, timer }) => timer === id && !firing)) {
+      this.#process.cancel(tick)
     }
-    this.#change(
-      isOfInit || (!isOfTurn && this.#present.some(isAboutToFire))
-        ? List.withTimerOfInit(this.#present, timer, process.wallMs(), process.isAtomic)
-        : List.withTimer(this.#present, timer, isOwed)
-    )
+    this.#write(writer, id, (timers) => List.withoutTimer(timers, id))
   }
 
-  /** Also drops the timer's messages that wait in the mailbox. */
-  clearTimer(id: string): void {
+  #write(writer: Writer | undefined, id: string, change: (timers: List.TimerList) => List.TimerList): void {
     const process = this.#process
-    if (this.listedTimers === undefined) return process.changeEarly({ _tag: "ClearTimer", id })
-    for (const message of process.queued.filter(({ timer }) => timer === id)) {
-      if (process.cancel(message) && message.firing !== undefined && process.isAtomic) this.#answered(message.firing)
-    }
-    this.#change(List.withoutTimer(this.#present, id))
+    const { image } = process
+    // During a turn, a change without an effect is recorded all the same, since it may have one after a rollback.
+    if (process.isFree && List.areSameTimers(change(image.timers), image.timers)) return
+    image.write(writer, `timer ${id}`, () => this.#setTimers(change(image.timers)))
+    if (!process.isAtomic) this.publish()
+    // Outside a turn, no reply waits for the commit.
+    else if (process.isFree && process.isServing) process.snapshots!.schedule(0)
   }
 
-  #change(timers: List.TimerList): void {
-    const process = this.#process
-    if (process.status === "closed" || List.areSameTimers(timers, this.#present)) return
-    if (!process.isAtomic) return this.listTimers(timers)
-    const { hasState, implementation } = process.type
-    const isMerged = !hasState || implementation?.resolveConflict !== undefined
-    const ended = isMerged ? List.endedBy(agendaOf(process)?.ended ?? [], this.#present, timers) : []
-    setAgenda(process, { timers, ended, isStopping: agendaOf(process)?.isStopping === true })
-    // outside a turn no reply waits for the commit
-    if (process.isFree) process.snapshots?.schedule(0)
-  }
-
-  /** Puts a call of `stop` into the image, so that it takes effect even if this node is lost before the name has ended. */
-  noteStop(): void {
-    if (this.#process.isAtomic) setAgenda(this.#process, { timers: this.#present, ended: [], isStopping: true })
-  }
-
-  /** Called when a new image is stored. */
-  stored(): void {
-    const agenda = this.#process.isAtomic ? this.#process.snapshots!.lastAgenda : undefined
-    if (agenda !== undefined) this.listTimers(agenda.timers, true)
+  #setTimers(timers: List.TimerList): void {
+    const { image, isAtomic, type: { hasState, implementation } } = this.#process
+    if (List.areSameTimers(timers, image.timers)) return
+    const isMerged = isAtomic && (!hasState || implementation?.resolveConflict !== undefined)
+    image.setAgenda({
+      timers,
+      ended: isMerged ? List.endedBy(image.parts.agenda?.ended ?? [], image.timers, timers) : []
+    })
   }
 
   // ---- firing
-
-  /** Whether a timer's time is that of its next message, and stays so until that is handled. */
-  #isExact({ everyMs }: Timer): boolean {
-    return everyMs === undefined || (this.#process.isAtomic && this.#process.snapshots!.lastAgenda !== undefined)
-  }
-
-  /** The alarms for these timers of its claim: an exact timer rings once, and is armed again if it is not consumed. */
-  alarmsOf(timers: List.TimerList): List.TimerList {
-    Retries.keepAttemptsOf(this.#process, timers)
-    return List.withoutBusy(timers).flatMap((timer) => {
-      if (!this.#isExact(timer)) return [timer]
-      const atMs = Retries.dueMs(this.#process, timer)
-      return atMs === Infinity ? [] : [{ ...timer, atMs, everyMs: undefined }]
-    })
-  }
 
   /** Whether a timer may fire now; a full mailbox or a restart delays it. */
   takesTimer(): boolean {
@@ -253,46 +202,35 @@ export class Timetable<P extends TimedProcess<P>> {
   }
 
   #hasMessageOf(timer: Timer): boolean {
-    const isOfIt = (envelope: Envelope | undefined): boolean =>
-      envelope?.firing !== undefined && List.isSameFiring(envelope.firing, timer)
-    return isOfIt(this.#process.atHand) || this.#process.queued.some(isOfIt)
+    return isMessageOf(this.#process.atHand, timer) || this.#process.queued.some((one) => isMessageOf(one, timer))
   }
 
-  fire({ id }: Timer): void {
-    const process = this.#process
-    const timer = this.listedTimers?.find((listed) => listed.id === id)
-    if (timer === undefined) return
-    if (this.#isExact(timer)) return this.#hasMessageOf(timer) ? undefined : this.#attempt(timer, timer)
-    // a tick is skipped while the last one is still queued or handled: ticks would pile up behind a slow handler
-    if (process.atHand?.timer === id || process.queued.some((envelope) => envelope.timer === id)) return
-    if (process.isAtomic) return this.#beginAgenda(timer)
-    if (timer.everyMs! >= LONG_PERIOD_MS) this.listTimers(List.madeExact(this.#present, process.wallMs()))
-    this.#attempt(timer, undefined)
-  }
-
-  /** Turns the first tick of a repeated timer that only the claim has into a timer that is consumed like a single one. */
-  #beginAgenda(timer: Timer): void {
-    const nowMs = this.#process.wallMs()
-    const others = this.listedTimers!.filter((other) => other !== timer)
-    if (others.some((other) => List.ownId(other) === timer.id)) return
-    this.listTimers([...others, ...List.withMissedTicks([timer], nowMs - timer.everyMs! + 1, nowMs)])
-  }
-
-  #attempt(timer: Timer, firing: Timer | undefined): void {
-    if (this.#process.probation === undefined) return this.#send(timer, firing)
-    const isListed = (other: Timer): boolean =>
-      firing === undefined ? other.id === timer.id && other.tag === timer.tag : List.isSameFiring(other, firing)
-    this.#process.probation.attempt({
+  fire(id: string): void {
+    const { image, probation, snapshots } = this.#process
+    const timer = image.committedTimers.find((one) => one.id === id)
+    // A copy that can't commit would repeat the handler's side effects in vain. Its next commit sets the alarm again.
+    if (timer === undefined || snapshots?.isRefused === true || this.#hasMessageOf(timer)) return
+    if (List.halfDoneId(timer) !== undefined) return this.#reportHalfDone(timer)
+    if (probation === undefined) return this.#send(timer)
+    probation.attempt({
       label: `its ${timer.id === List.ownId(timer) ? "" : "overdue "}timer "${List.ownId(timer)}"`,
       begin: (ended) => {
-        if (this.listedTimers?.some(isListed) && !this.#hasMessageOf(timer)) return this.#send(timer, firing, ended)
+        if (this.#isCommitted(timer) && !this.#hasMessageOf(timer)) return this.#send(timer, ended)
         ended()
         this.#arm()
       }
     })
   }
 
-  #send(timer: Timer, firing: Timer | undefined, ended?: () => void): void {
+  /** Reports a timer whose handler has not reached its end, although some of its changes are stored. */
+  #reportHalfDone(mark: Timer): void {
+    const [{ atHand, image }, id] = [this.#process, List.halfDoneId(mark)!]
+    if (atHand?.timer === id || !includes(image.timers, mark)) return
+    this.#report({ ...mark, id }, `is not tried again: ${HALF_DONE}`, true)
+    this.cancel(undefined, mark.id)
+  }
+
+  #send(timer: Timer, ended?: () => void): void {
     const process = this.#process
     const { payload: encoded, tag } = timer
     const message = process.type.messages.get(tag)
@@ -305,44 +243,41 @@ export class Timetable<P extends TimedProcess<P>> {
       ended?.()
       return this.#arm()
     }
-    const id = List.ownId(timer)
     process.owner.timerFired?.(process, timer)
-    process.receive({
+    const envelope: Envelope = {
       message,
       payload: payload.value,
       from: undefined,
       chain: NO_CHAIN,
       answer: (exit) => {
-        if (exit._tag === "Failure" && firing !== undefined && this.#isListed(firing)) {
-          if (isOwnFault(exit)) this.#failed(firing, "has had its turn undone", describe(exit), true)
-        } else if (isRefusal(exit)) {
-          this.#report(timer, `was answered with an error, and is not tried again: ${describe(exit)}`, true)
-        }
-        if (firing !== undefined) this.#answered(firing)
+        this.#answered(envelope, exit)
         ended?.()
       },
-      forward: () => ({
-        caller: callerOfTimer(id),
-        seq: undefined,
-        type: message.type,
-        tag,
-        payload: encoded,
-        deadlineMs: 0
-      }),
-      timer: id,
+      forward: cannotForward,
+      timer: List.ownId(timer),
       firedMs: process.nowMs(),
-      firing
-    })
+      firing: timer
+    }
+    process.receive(envelope)
   }
 
-  #isListed(firing: Timer): boolean {
-    return this.listedTimers?.some((timer) => List.isSameFiring(timer, firing)) === true
+  #isCommitted(firing: Timer): boolean {
+    return includes(this.#process.image.committedTimers, firing)
   }
 
-  /** Arms a timer again whose message was refused, interrupted or not stored. */
-  #answered(firing: Timer): void {
-    if (this.#isListed(firing)) Retries.pause(this.#process, firing, this.#process.wallMs())
-    else if (!Retries.forget(this.#process, firing, this.listedTimers)) return
+  /** Pauses a timer whose message was refused, interrupted or not stored, and sets the alarms again. */
+  #answered({ firing, turn }: Envelope, exit: Exit.Exit<unknown, unknown>): void {
+    const [process, timer] = [this.#process, firing!]
+    if (this.#isCommitted(timer)) {
+      const hasFailed = exit._tag === "Failure" && (isOwnFault(exit) || turn?.error?.reason === "OutcomeUnknown")
+      if (hasFailed) this.#failed(timer, "has had its turn undone", describe(exit), true)
+      Retries.pause(process, timer, process.wallMs())
+    } else {
+      if (isRefusal(exit)) {
+        this.#report(timer, `was answered with an error, and is not tried again: ${describe(exit)}`, true)
+      }
+      Retries.forget(process, timer, process.image.committedTimers)
+    }
     this.#arm()
   }
 
@@ -359,20 +294,32 @@ export class Timetable<P extends TimedProcess<P>> {
     }
   }
 
-  /** Called when the turn of a timer begins; `false` if the timer has been cancelled or replaced meanwhile. */
-  beginsFiring(firing: Timer): boolean {
-    return !this.#process.isAtomic || this.#consume(firing)
+  /** Called before the handler of a timer. Returns `false` if the timer has been cancelled or replaced meanwhile. */
+  beginsFiring(envelope: Envelope): boolean {
+    if (!includes(this.#process.image.timers, envelope.firing!)) return false
+    if (!this.#process.isAtomic) return true
+    envelope.firingSinceMs = this.#process.wallMs()
+    envelope.turn!.whenHalfDone((hasOwnChanges) => {
+      const [timers, mark] = [this.#upcoming, List.halfDoneMark(envelope.firing!)]
+      if (hasOwnChanges && !includes(timers, mark)) this.#setTimers([...timers, mark])
+    })
+    return true
   }
 
-  /** Called when the handler of a timer has ended or died. */
-  hasFired(firing: Timer): void {
-    if (!this.#process.isAtomic) this.#consume(firing)
+  /** Consumes the timer of a message whose handler has ended. */
+  hasFired(envelope: Envelope): void {
+    const { image, isAtomic } = this.#process
+    const timers = this.#consumedBy(envelope) ?? image.timers
+    const mark = envelope.turn?.isHalfDone === true ? List.halfDoneMark(envelope.firing!) : undefined
+    // The claim needs only the phase of a short period.
+    const isShortTick = (envelope.firing!.everyMs ?? Infinity) < LONG_PERIOD_MS && timers.length === image.timers.length
+    this.#setTimers(mark === undefined ? timers : timers.filter((timer) => !List.isSameFiring(timer, mark)))
+    if (!isAtomic && !isShortTick) this.publish()
   }
 
-  #consume(firing: Timer): boolean {
-    const timers = List.consumed(this.#present, firing, this.#process.wallMs(), nextRunMs)
-    if (timers !== undefined) this.#change(timers)
-    return timers !== undefined
+  #consumedBy({ firing, firingSinceMs }: Envelope): List.TimerList | undefined {
+    return firing &&
+      List.consumed(this.#process.image.timers, firing, firingSinceMs ?? this.#process.wallMs(), nextRunMs)
   }
 
   /** Called when the handler of a timer has crashed the process; returns whether that counts towards its restart limit. */
@@ -380,7 +327,7 @@ export class Timetable<P extends TimedProcess<P>> {
     const process = this.#process
     if (!process.isAtomic) {
       const what = `has crashed its process, and ${
-        firing.cron ? "this run " : ""
+        List.isRepeated(firing) ? "this run " : ""
       }is dropped: only types with a state, and with durable: true or "eachCall", try again.`
       this.#report(firing, `${what} ${detail}`, true)
       return true
@@ -391,8 +338,10 @@ export class Timetable<P extends TimedProcess<P>> {
 
   #failed(firing: Timer, what: string, detail: string, persists: boolean): void {
     const nowMs = this.#process.wallMs()
-    // a first or overdue tick is listed as a single timer, but pauses like its repeated one
-    const repeated = this.listedTimers?.find((timer) => List.isRepeated(timer) && List.isSameMessage(timer, firing))
+    // An overdue tick is listed as a single timer, but pauses like its repeated one.
+    const repeated = this.#process.image.committedTimers.find((timer) =>
+      List.isRepeated(timer) && List.isSameMessage(timer, firing)
+    )
     const { failures, untilMs } = Retries.countFailure(this.#process, repeated ?? firing, nowMs, persists)
     if (failures < Retries.QUICK_TRIES) return
     const next = untilMs === Infinity

@@ -36,6 +36,11 @@ export interface Moment {
   readonly wallMs: number
 }
 
+export const momentOf = (clocks: { nowMs(): number; wallMs(): number }): Moment => ({
+  nowMs: clocks.nowMs(),
+  wallMs: clocks.wallMs()
+})
+
 /** An answer as frames carry it. */
 export type PlainAnswer = readonly [kind: number, value: unknown]
 

@@ -13,6 +13,7 @@ export type TimerList = ReadonlyArray<Timer>
 
 /** Ends the id of a due timer that another with its id has replaced. */
 const FIRED = "\nfired"
+const HALF_DONE = "\nhalf done"
 
 /** The id of an entry that only wakes a durable name. It has no message, so earlier releases drop it when it is due. */
 const WAKE_ID = "\nwake"
@@ -41,14 +42,19 @@ const fired = (timer: Timer, atMs: number = timer.atMs): Timer => ({
 
 const hasFired = (timers: TimerList, timer: Timer): boolean => timers.some(({ id }) => id === ownId(timer) + FIRED)
 
-/** Sets a timer. The one that it replaces is kept beside it if `isOwed` says that its message has yet to be handled. */
+/** Sets a timer. One timer with its id is kept beside it, if `isOwed` says that its message has yet to be handled. */
 export const withTimer = (timers: TimerList, timer: Timer, isOwed: (replaced: Timer) => boolean): TimerList => {
-  const before = timers.find(({ id }) => id === timer.id)
-  const others = timers.filter((other) => other !== before)
-  return before !== undefined && !hasFired(timers, before) && isOwed(before)
-    ? [...others, fired(before), timer]
-    : [...others, timer]
+  const owed = timers.filter((other) => ownId(other) === timer.id && isOwed(other))
+  const kept = owed.find(({ id }) => id.endsWith(FIRED)) ?? (owed[0] && fired(owed[0]))
+  return withoutTimer(timers, timer.id).concat(kept ?? [], timer)
 }
+
+/** The entry that replaces a timer once a part of its turn is committed. It has no message, and goes when that turn ends. */
+export const halfDoneMark = (timer: Timer): Timer => ({ ...wakeAt(timer.atMs), id: ownId(timer) + HALF_DONE })
+
+/** Returns the id of the timer if the entry is such a mark. */
+export const halfDoneId = ({ id }: Timer): string | undefined =>
+  id.endsWith(HALF_DONE) ? id.slice(0, -HALF_DONE.length) : undefined
 
 /** Whether two timers have the same id, tag and payload, whatever their times. */
 export const isSameMessage = (a: Timer, b: Timer): boolean =>
@@ -67,11 +73,13 @@ export const isSameSetting = (a: Timer, b: Timer): boolean =>
 
 /**
  * Sets a timer for `init`, which runs at each start and can't see the timers that there are. So it replaces no overdue one,
- * and one that it sets again stays as it is: a repeated one keeps its phase.
+ * and one that it sets again stays as it is: a repeated one keeps its phase. Only a new cron schedule drops the overdue run.
  */
-export const withTimerOfInit = (timers: TimerList, timer: Timer, wallMs: number, isExact: boolean): TimerList => {
+export const withTimerOfInit = (timers: TimerList, timer: Timer, wallMs: number): TimerList => {
   if (timers.some((other) => isSameSetting(other, timer)) || (timer.id === BUSY_ID && isBusy(timers))) return timers
-  return withTimer(timers, timer, (before) => before.atMs <= wallMs && (isExact || before.everyMs === undefined))
+  const isRescheduled = ({ cron }: Timer): boolean =>
+    cron !== undefined && cron.schedule !== (timer.cron ?? cron).schedule
+  return withTimer(timers, timer, (before) => before.atMs <= wallMs && !isRescheduled(before))
 }
 
 export const withoutTimer = (timers: TimerList, id: string): TimerList =>

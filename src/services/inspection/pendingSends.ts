@@ -1,5 +1,4 @@
 /** Pending sends as the page, the command and the metrics show them: without payloads, which are as private as states. */
-import { ledgerOf } from "../../process/image/image.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { sentMs, type StoredSend } from "../../protocol/rules/sends.ts"
 import type { SendsOfProcess, StoredSends } from "../../storage/sends/storedSends.ts"
@@ -44,7 +43,7 @@ export const sendsOf = (sends: StoredSends, process: LocalProcess): SeenSends | 
   const own = sends.of(process)
   if (own === undefined) return undefined
   // a sender has a record for each of its lives
-  const records = ledgerOf(process)?.senders ?? []
+  const records = process.image.parts.ledger?.senders ?? []
   const senders = [...new Map(records.map(({ name, sworm }) => [keyOf(sworm, name), { sworm, name }])).values()]
   return own.pending.length + senders.length === 0 ? undefined : {
     pending: own.pending.length,

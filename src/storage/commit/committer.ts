@@ -28,6 +28,7 @@ import { RecordWriter, type RefusedCopies } from "./recordWriter.ts"
 import { logPartsIn } from "./rowItems.ts"
 import { RowWriter } from "./rowWriter.ts"
 import * as Plain from "../../util/plain.ts"
+import type { MovedCall } from "../../protocol/rules/calls.ts"
 
 const NOTHING = new Uint8Array()
 
@@ -110,7 +111,12 @@ export class Committer implements StorageOwner<LocalProcess> {
     const { name, snapshots, sworm, type } = process
     const floors = floorsFor(core, process)
     const waiting = process.existing.ending?.waitingAnswer
-    const answered = waiting === undefined ? taken.answered : [...taken.answered, waiting]
+    const isOpen = (call: MovedCall) =>
+      !taken.answered.some(({ caller, seq }) => caller === call.caller && seq === call.seq)
+    const answered = taken.answered.concat(
+      waiting ?? [],
+      process.isFree ? [] : process.handlers.halfDone.filter(isOpen)
+    )
     return {
       epoch,
       seq: taken.seq,

@@ -38,8 +38,8 @@ const stored = Exit.succeed(STORED)
 const timersOf = (claim: Claim, { image }: Taken): TimerList => image.agenda?.timers ?? extrasOf(claim).timers
 
 /** Returns when an image with a changed agenda has to run, for a timer or for its end, and records that the store may have it. */
-const noteDue = ({ snapshots }: LocalProcess, { image: { agenda }, takenMs }: Taken): number => {
-  const dueMs = agenda === snapshots!.lastAgenda ? Infinity : dueMsOf(agenda, takenMs)
+const noteDue = ({ image, snapshots }: LocalProcess, { image: { agenda }, takenMs }: Taken): number => {
+  const dueMs = agenda === image.stored?.image.agenda ? Infinity : dueMsOf(agenda, takenMs)
   snapshots!.mayBeDue(dueMs)
   return dueMs
 }

@@ -201,7 +201,7 @@ export class DurableNames {
       claim: Rules.claimToStore(claim, wallMs(), snapshots?.dueMs),
       keepsMark: snapshots?.packed !== undefined && !snapshots.isStoredInEpoch,
       tombed: mayHaveRival ? directory.view(sworm, name).tombed : undefined,
-      livedMs: Math.max(stampMillis(claim.start), snapshots?.lastMs ?? 0),
+      livedMs: Math.max(stampMillis(claim.start), processes.get(sworm, name)?.image.stored?.takenMs ?? 0),
       renewedMs,
       ended: NONE,
       endedEpoch: 0

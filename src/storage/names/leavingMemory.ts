@@ -133,7 +133,7 @@ export class LeavingMemory {
       if (process.status !== "passive" || process.waiting > 0 || process.isFollowed) return
       // A process that has been awake during these writes may have changes that they lack.
       if (this.#passive.get(process) !== period) return
-      if (process.snapshots?.cadence.hasLooseChange === true || process.isEnding) return
+      if (process.image.hasUnstored || process.isEnding) return
       this.#passive.delete(process)
       this.#core.parts.processes.remove(process)
       this.#core.names.apply(sworm, name, { _tag: "Erase" })

@@ -12,7 +12,6 @@
  */
 import { Effect, Exit } from "effect"
 import { Deliver, type LedgerMessage, PinAlias, TakeBack } from "../../messaging/calls/sendMessages.ts"
-import { agendaOf } from "../../process/image/image.ts"
 import type { Reports } from "../../node/reports.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
 import { MAX_TRIES } from "./deaths.ts"
@@ -196,7 +195,7 @@ export class SendLane {
           : this.#unlessEndedWith(send, copy, () => gone(`"${send.pinned}" has become an alias`))
       case "Ending":
         // a sender that is ending can't wait for the next process of that name: each may be waiting for the other
-        return send.start === undefined || agendaOf(this.#outbox.process)?.isStopping === true
+        return send.start === undefined || this.#outbox.process.image.isStopping
           ? this.#unlessEndedWith(send, copy, () => gone("it has called stop"))
           : wait("its receiver is ending, and is started again after that")
     }

@@ -7,7 +7,6 @@
  */
 import { Effect, Exit } from "effect"
 import type { DurableNames } from "../names/durableNames.ts"
-import { ledgerOf } from "../../process/image/image.ts"
 import { ASK_TIMEOUT_MS } from "../../node/attempts.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -36,7 +35,7 @@ export class Marks {
    * end would count as forced then, and its senders would doubt their outcomes.
    */
   mayLinger(process: LocalProcess): boolean {
-    return ledgerOf(process) !== undefined && process.isServing && this.#durable.keeps(process.sworm) &&
+    return process.image.parts.ledger !== undefined && process.isServing && this.#durable.keeps(process.sworm) &&
       this.#removed.get(process) !== process.epoch
   }
 

@@ -4,11 +4,10 @@
  */
 import { Effect, Exit, Fiber, Ref } from "effect"
 import type { DoneQuery, Pin, Return } from "../../messaging/calls/sendMessages.ts"
-import { changeLedger, ledgerOf } from "../../process/image/image.ts"
 import { equal } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { decodeSpan } from "../../process/tracing.ts"
-import type { Turn } from "../../process/turn.ts"
+import type { Turn, Writer } from "../../process/processImage.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
 import { CallError, Overloaded } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
@@ -43,7 +42,7 @@ export class Outbox {
   /** Sends with a receipt, which the stored image still has. */
   readonly #handled = new Set<number | string>()
   /** The turns of `returned`. */
-  readonly #returning = new WeakSet<Turn>()
+  readonly #returning = new WeakSet<Writer>()
 
   constructor(process: LocalProcess, series: string) {
     this.process = process
@@ -61,19 +60,22 @@ export class Outbox {
   }
 
   /** Adds a send to the running turn; returns the error if there is no room for it. */
-  add(turn: Turn, made: UnnumberedSend, continuity: number | undefined): CallError | undefined {
+  add(turn: Writer, made: UnnumberedSend, continuity: number | undefined): CallError | undefined {
     const { process } = this
     this.applyReceipts()
-    const ledger = ledgerOf(process) ?? Rules.EMPTY_LEDGER
+    const ledger = process.image.parts.ledger ?? Rules.EMPTY_LEDGER
     const number = this.#lastNumber = Rules.nextNumber(Math.max(this.#lastNumber, ledger.lastNumber), process.wallMs())
     const send = { series: this.#series, number, ...made }
     const fits = (beside: Rules.Ledger): boolean => Rules.hasRoomFor(beside, send, this.#returning.has(turn))
     if (!fits(ledger)) {
-      const ofTurn = Rules.withoutSends(ledger, ({ number }) => number <= turn.lastSendBefore)
+      const ofTurn = Rules.withoutSends(
+        ledger,
+        ({ number }) => number <= (turn.checkpoint.image.ledger?.lastNumber ?? 0)
+      )
       return fits(ofTurn) ? overloaded(process.name, ledger) : tooMany(process.name)
     }
     this.#own.set(number, { epoch: process.epoch, continuity, isTried: false, mayHaveArrived: false })
-    changeLedger(process, () => Rules.withSend(ledger, send))
+    process.image.changeLedger(() => Rules.withSend(ledger, send))
     return undefined
   }
 
@@ -83,7 +85,7 @@ export class Outbox {
   }
 
   get #stored(): ReadonlyArray<Rules.StoredSend> {
-    return this.process.snapshots?.lastImage?.ledger?.pending ?? []
+    return this.process.image.stored?.image.ledger?.pending ?? []
   }
 
   /** The stored sends that have no receipt. */
@@ -130,14 +132,16 @@ export class Outbox {
   /** Removes the sends with a receipt from the present image. */
   applyReceipts(): void {
     if (!this.hasReceipts) return
-    changeLedger(this.process, (ledger) => Rules.withoutSends(ledger, (send) => this.#handled.has(this.#idOf(send))))
+    this.process.image.changeLedger((ledger) =>
+      Rules.withoutSends(ledger, (send) => this.#handled.has(this.#idOf(send)))
+    )
   }
 
   /** Forgets the sends that neither the stored nor the present image has. */
   tidy(): void {
     const left = new Set<number | string>()
     for (const send of this.#stored) left.add(this.#idOf(send))
-    for (const send of ledgerOf(this.process)?.pending ?? []) left.add(this.#idOf(send))
+    for (const send of this.process.image.parts.ledger?.pending ?? []) left.add(this.#idOf(send))
     for (const id of this.#handled) if (!left.has(id)) this.#handled.delete(id)
     for (const number of this.#own.keys()) if (!left.has(number)) this.#own.delete(number)
   }
@@ -147,16 +151,16 @@ export class Outbox {
   /** Answers a receiver that wants to forget this sender. */
   isDone(query: DoneQuery): boolean {
     this.applyReceipts()
-    const ledger = ledgerOf(this.process) ?? Rules.EMPTY_LEDGER
+    const ledger = this.process.image.parts.ledger ?? Rules.EMPTY_LEDGER
     if (!Rules.isDoneWith(ledger, query.to, query)) return false
     // otherwise this may be an outdated copy, whose image is from before the send
     const hasHadIt = query.series === this.#series && ledger.lastNumber >= query.number
-    if (!hasHadIt) changeLedger(this.process, Rules.touched)
+    if (!hasHadIt) this.process.image.changeLedger(Rules.touched)
     return true
   }
 
   pin({ pinned, ...alias }: Pin): undefined {
-    changeLedger(this.process, (ledger) => Rules.withPin(ledger, alias, pinned))
+    this.process.image.changeLedger((ledger) => Rules.withPin(ledger, alias, pinned))
   }
 
   /**
@@ -169,7 +173,7 @@ export class Outbox {
     onRefund: ((send: Rules.StoredSend) => void) | undefined
   ): Effect.Effect<string | undefined> {
     const { process } = this
-    const send = ledgerOf(process)?.pending.find((other) => Rules.isSameSend(other, id))
+    const send = process.image.parts.ledger?.pending.find((other) => Rules.isSameSend(other, id))
     if (send === undefined || copy !== this.copy) return Exit.succeed("another copy of the sender has it")
     const returned = process.type.implementation?.returned
     const decoded = returned === undefined
@@ -183,7 +187,7 @@ export class Outbox {
     const before = onRefund === undefined ? undefined : stateBytesOf(process)
     this.#returning.add(turn)
     return new TurnSteps(process, turn).run(() => {
-      changeLedger(process, (ledger) => Rules.withoutRefused(ledger, send))
+      process.image.changeLedger((ledger) => Rules.withoutRefused(ledger, send))
       const handled = keepingIndexes(process, returned!(decoded.value, process.self))
       const span = decodeSpan(send.span)
       return span === undefined ? handled : Effect.withParentSpan(handled, span)

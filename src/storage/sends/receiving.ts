@@ -1,7 +1,6 @@
 /** The receiver's turn of a delivery: handles each new send, and records the last one with the state. */
 import { Cause, Effect, type Exit } from "effect"
 import type { Message } from "../../model/hosted/hosted.ts"
-import { agendaOf, changeLedger, ledgerOf } from "../../process/image/image.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { decodeSpan, inOwnSpan } from "../../process/tracing.ts"
@@ -38,12 +37,12 @@ const obstacleOf = (
   { continuity, unfit }: ReceiverFacts,
   { series, name, proof, sends, to, type }: Rules.SendBatch
 ): Rules.SendObstacle | undefined => {
-  const ledger = ledgerOf(process) ?? Rules.EMPTY_LEDGER
+  const ledger = process.image.parts.ledger ?? Rules.EMPTY_LEDGER
   if (process.name !== name) return { _tag: "Alias", name: process.name }
   const isOtherType = process.type.name !== type
-  if (isOtherType || agendaOf(process)?.isStopping === true) {
+  if (isOtherType || process.image.isStopping) {
     // an outdated copy must not send it back: a later process of this name may have handled it
-    if (unfit === undefined) changeLedger(process, Rules.touched)
+    if (unfit === undefined) process.image.changeLedger(Rules.touched)
     const detail = `it is a "${process.type.name}", not a "${type}"`
     return isOtherType ? { _tag: "Refused", refusal: { reason: "NotRegistered", detail } } : { _tag: "Ending" }
   }
@@ -109,7 +108,7 @@ const handleOne = (
       process.warn(`${text}: ${obstacle.detail}`, `send died ${process.sworm}`)
     } else if (obstacle === undefined || obstacle._tag === "Refused") {
       const record = { sworm: from.sworm, name: from.name, series, number, to, refusal: obstacle?.refusal }
-      changeLedger(process, (ledger) => Rules.withRecord(ledger, record))
+      process.image.changeLedger((ledger) => Rules.withRecord(ledger, record))
     }
     return obstacle
   })
@@ -122,7 +121,7 @@ export const receive = Effect.fnUntraced(function* (
   delivery: Rules.SendBatch
 ): Effect.fn.Return<Rules.Receipt> {
   const { series, sends, to } = delivery
-  const record = Rules.recordOf(ledgerOf(process) ?? Rules.EMPTY_LEDGER, series, to)
+  const record = Rules.recordOf(process.image.parts.ledger ?? Rules.EMPTY_LEDGER, series, to)
   let handled = sends.filter(({ number }) => number <= (record?.number ?? -1)).length
   if (record?.refusal !== undefined && sends[handled - 1]?.number === record.number) {
     return { handled: handled - 1, obstacle: { _tag: "Refused", refusal: record.refusal } }

@@ -1,7 +1,6 @@
 /** Finds out which of its senders a receiver may forget: it asks each whose last send is some seconds old whether it is done. */
 import { Effect } from "effect"
 import { IsDone } from "../../messaging/calls/sendMessages.ts"
-import { changeLedger, ledgerOf } from "../../process/image/image.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { type KnownSender, withoutRecords } from "../../protocol/rules/sends.ts"
 import type { Post } from "./post.ts"
@@ -44,7 +43,7 @@ export class Senders {
   }
 
   get #records(): ReadonlyArray<KnownSender> {
-    return this.#process.snapshots?.lastImage?.ledger?.senders ?? []
+    return this.#process.image.stored?.image.ledger?.senders ?? []
   }
 
   get areFew(): boolean {
@@ -90,14 +89,14 @@ export class Senders {
   }
 
   get hasAnswers(): boolean {
-    return ledgerOf(this.#process)?.senders.some(this.#isDone) === true
+    return this.#process.image.parts.ledger?.senders.some(this.#isDone) === true
   }
 
   readonly #isDone = (record: KnownSender): boolean => this.#inquiries.get(idOf(record))?.state === "done"
 
   /** Removes the senders that are done from the present image. */
   applyAnswers(): void {
-    if (this.#hasNews) changeLedger(this.#process, (ledger) => withoutRecords(ledger, this.#isDone))
+    if (this.#hasNews) this.#process.image.changeLedger((ledger) => withoutRecords(ledger, this.#isDone))
     this.#hasNews = false
   }
 }

@@ -3,16 +3,15 @@
  * process: a send that comes back has changed nothing, and one that is repeated must not use up the restart limit.
  */
 import { Effect, Exit } from "effect"
-import { momentOf } from "../../process/keyedCalls.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import type { Turn } from "../../process/turn.ts"
+import type { Turn } from "../../process/processImage.ts"
 import { type CallError, Overloaded, StoreUnavailable } from "../../SwormError.ts"
-import { restore, type Savepoint } from "../../process/image/savepoint.ts"
+import type { Savepoint } from "../../process/image/formats.ts"
 
 type StepExit = Exit.Exit<unknown, unknown>
 
-const exitOf = (overload: CallError): StepExit =>
-  overload instanceof StoreUnavailable ? Exit.fail(overload) : Exit.die(overload.detail)
+const exitOf = (error: CallError): StepExit =>
+  error instanceof StoreUnavailable ? Exit.fail(error) : Exit.die(error.detail)
 
 export class TurnSteps {
   readonly #process: LocalProcess
@@ -34,26 +33,26 @@ export class TurnSteps {
     conclude: (exit: StepExit, isOverloaded: boolean) => A
   ): Effect.Effect<A> {
     return Effect.suspend(() => {
-      const before = this.#before ?? this.#process.snapshots!.save()
+      const before = this.#before ?? this.#process.image.save()
       if (typeof before === "string") return Effect.succeed(conclude(Exit.die(before), false))
       this.#turn.advance()
       return Effect.flatMap(Effect.exit(Effect.suspend(code)), (exit) => {
         if (this.#turn.isVoid) return Effect.interrupt
-        const overload = this.#turn.takeOverload()
-        const ended = this.#end(before, overload === undefined ? exit : exitOf(overload))
-        return Effect.succeed(conclude(ended, overload instanceof Overloaded))
+        const error = this.#turn.takeError()
+        const ended = this.#end(before, error === undefined ? exit : exitOf(error))
+        return Effect.succeed(conclude(ended, error instanceof Overloaded))
       })
     })
   }
 
   #end(before: Savepoint, exit: StepExit): StepExit {
-    const after = exit._tag === "Success" ? this.#process.snapshots!.save() : undefined
+    const after = exit._tag === "Success" ? this.#process.image.save() : undefined
     if (typeof after === "object") {
       this.#before = after
       return exit
     }
     this.#before = before
-    this.#turn.undo(() => restore(this.#process, before, momentOf(this.#process)))
+    this.#process.image.rollBackStep(this.#turn, before)
     return after === undefined ? exit : Exit.die(after)
   }
 }

@@ -17,12 +17,11 @@ import { Context, Effect, Exit, Tracer } from "effect"
 import { Deliver, type DoneQuery, IsDone, type Pin, PinAlias, type Return } from "../../messaging/calls/sendMessages.ts"
 import type { DurableNames } from "../names/durableNames.ts"
 import type { Hosted } from "../../model/hosted/hosted.ts"
-import { agendaOf, changeLedger, ledgerOf } from "../../process/image/image.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { SendArguments, SendsOwner } from "../../process/owner.ts"
 import { encodeSpan } from "../../process/tracing.ts"
-import { CurrentTurn } from "../../process/turn.ts"
+import { CurrentWriter } from "../../process/processImage.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
 import { InvalidInput } from "../../SwormError.ts"
 import { keyOf } from "../../util/keyOf.ts"
@@ -55,7 +54,7 @@ const SETTLE_MS = 2000
 const INSTANT_LOOKS = 100
 
 const beginLedger = (process: LocalProcess): void => {
-  if (ledgerOf(process) === undefined) changeLedger(process, () => Rules.firstLedger(process.wallMs()))
+  if (process.image.parts.ledger === undefined) process.image.changeLedger(() => Rules.firstLedger(process.wallMs()))
 }
 
 /** The parts that handle the sends of one process. */
@@ -88,7 +87,7 @@ class Office {
   /** The `depth` of the lane of each pending send. */
   get depths(): ReadonlyArray<number> {
     this.outbox.applyReceipts()
-    const { pending } = ledgerOf(this.outbox.process) ?? Rules.EMPTY_LEDGER
+    const { pending } = this.outbox.process.image.parts.ledger ?? Rules.EMPTY_LEDGER
     return pending.map(({ name, sworm }) => this.lanes.get(keyOf(sworm, name))?.depth ?? 0)
   }
 }
@@ -168,11 +167,12 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   send(process: LocalProcess, request: SendArguments): Effect.Effect<void> {
     return Effect.withFiber((fiber) => {
-      const turn = fiber.getRef(CurrentTurn)
+      if (fiber.getRef(CurrentWriter)?.isVoid === true) return Effect.void
+      const turn = process.image.ifOpen(fiber.getRef(CurrentWriter))
       const span = Context.getOrUndefined(fiber.context, Tracer.ParentSpan)
       const unfit = whyUnfit(process, this.#parts.isFenced)
       if (unfit !== undefined) throw invalidSend(unfit)
-      if (turn === undefined || !process.handlers.isInTurn(turn)) {
+      if (turn === undefined) {
         const why = "only a handler that may change the state can send, and only until it ends"
         // nobody may be watching the fiber that fails
         const text = `A send of "${process.name}" of "${process.sworm}" is refused: ${why}`
@@ -182,14 +182,14 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       const made = encodeSend(process.type, request)
       const at = this.#parts.core.parts.directory.find(made.sworm, made.name)
       const pinned = at?.name === made.name ? undefined : at?.name
-      const overload = turn.change(() => {
+      const overload = process.image.write(turn, "send", () => {
         beginLedger(process)
         const send = { pinned, span: span === undefined ? null : encodeSpan(span), ...made }
         const lineage = this.#post.lineageOf({ sworm: made.sworm, name: pinned ?? made.name })
         return this.#officeOf(process).outbox.add(turn, send, lineage)
       })
       if (overload === undefined) return Effect.void
-      turn.overload(overload)
+      turn.abort(overload)
       // a cast has no caller that would get the error
       const text = `A turn of "${process.name}" of "${process.sworm}" is undone: ${overload.detail}`
       process.warn(text, `full outbox ${process.sworm}`)
@@ -211,7 +211,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       return Effect.sync(() =>
         unfit === undefined
           ? this.#officeOf(process).outbox.isDone(query)
-          : Rules.isDoneWith(ledgerOf(process) ?? Rules.EMPTY_LEDGER, query.to, query)
+          : Rules.isDoneWith(process.image.parts.ledger ?? Rules.EMPTY_LEDGER, query.to, query)
       )
     }
     if (unfit !== undefined) return Exit.succeed(`the sender can't take part in sends: ${unfit}`)
@@ -238,7 +238,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   stored(process: LocalProcess): void {
     if (!this.#tended.has(process)) return
     const office = this.#officeOf(process)
-    const isUsed = Rules.isInUse(process.snapshots?.lastImage?.ledger)
+    const isUsed = Rules.isInUse(process.image.stored?.image.ledger)
     if (isUsed || office.wasInUse) office.storedMs = process.nowMs()
     office.wasInUse = isUsed
     if (office.senders.isCrowded) {
@@ -252,7 +252,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   /** Called when a process begins to handle messages. */
   serves(process: LocalProcess): void {
     // a merge may have replaced the image that had called `stop`
-    const isEnding = agendaOf(process)?.isStopping === true || (this.#offices.get(process)?.settling ?? 0) > 0
+    const isEnding = process.image.isStopping || (this.#offices.get(process)?.settling ?? 0) > 0
     if (process.isDraining && !isEnding && !process.isEnding) process.ending.drain(false)
     if (this.#hasWork(process)) this.#beginTending(process)
   }
@@ -263,7 +263,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   dropped(process: LocalProcess): void {
     this.#offices.get(process)?.outbox.applyReceipts()
-    this.#parts.core.reports.sendsReset(process.ref, ledgerOf(process)?.pending.length ?? 0)
+    this.#parts.core.reports.sendsReset(process.ref, process.image.parts.ledger?.pending.length ?? 0)
   }
 
   #deliver({ lanes, outbox }: Office): void {
@@ -283,7 +283,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   // ---- ends
 
   #hasWork(process: LocalProcess): boolean {
-    return this.#tended.has(process) || Rules.isInUse(ledgerOf(process)) || this.#marks.has(process)
+    return this.#tended.has(process) || Rules.isInUse(process.image.parts.ledger) || this.#marks.has(process)
   }
 
   /** Whether the end of a process has to wait. */
@@ -308,7 +308,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       this.#beginTending(process)
       const resume = Effect.sync(() => {
         office.settledMs = process.nowMs()
-        if (--office.settling === 0 && agendaOf(process)?.isStopping !== true) process.ending.drain(false)
+        if (--office.settling === 0 && !process.image.isStopping) process.ending.drain(false)
       })
       return Effect.map(Effect.ensuring(this.#hurry(process), resume), () => !this.#isBound(process))
     })
@@ -317,7 +317,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   /** A `stop` is final, so its loss is reported before the turn is stored. An `unregister` may yet fail. */
   #noteRefund(office: Office, send: Rules.StoredSend): void {
     office.refunds = { first: office.refunds?.first ?? send, count: (office.refunds?.count ?? 0) + 1 }
-    if (agendaOf(office.outbox.process)?.isStopping === true) this.#reportRefunds(office)
+    if (office.outbox.process.image.isStopping) this.#reportRefunds(office)
   }
 
   /** Reports the refunds of a process that ends for certain. */
@@ -355,7 +355,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const { core, isFenced } = this.#parts
     const office = this.#officeOf(process)
     const { outbox, senders } = office
-    const unfit = Rules.isInUse(ledgerOf(process)) ? whyUnfit(process, isFenced) : undefined
+    const unfit = Rules.isInUse(process.image.parts.ledger) ? whyUnfit(process, isFenced) : undefined
     if (unfit !== undefined) {
       const text =
         `"${process.name}" of "${process.sworm}" keeps its sends and senders, and can't go on with them: ${unfit}`
@@ -372,9 +372,9 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     if (quietMs + STEADY_MS < WRITE_AFTER_MS && senders.areFew) this.#tended.set(process, process.nowMs() + STEADY_MS)
     if (outbox.hasReceipts || senders.hasAnswers) {
       if (quietMs < WRITE_AFTER_MS) return
-      const before = ledgerOf(process)
+      const before = process.image.parts.ledger
       this.beforeCommit(process)
-      if (ledgerOf(process) !== before) process.snapshots?.schedule(0)
+      if (process.image.parts.ledger !== before) process.snapshots?.schedule(0)
     } else if (quietMs >= UNMARK_AFTER_MS && !office.isUnmarking && this.#isEmpty(process)) {
       this.#unmark(process, office)
     }
@@ -383,8 +383,9 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   /** Whether the store is known to have no ledger of the process that is in use. */
   #isEmpty(process: LocalProcess): boolean {
     const { snapshots } = process
-    if (Rules.isInUse(ledgerOf(process))) return false
-    return snapshots?.packed === undefined || (snapshots.isSettled && !Rules.isInUse(snapshots.lastImage?.ledger))
+    if (Rules.isInUse(process.image.parts.ledger)) return false
+    return snapshots?.packed === undefined ||
+      (snapshots.isSettled && !Rules.isInUse(process.image.stored?.image.ledger))
   }
 
   #unmark(process: LocalProcess, office: Office): void {
@@ -393,7 +394,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       office.isUnmarking = false
       if (!isRemoved || this.#marks.has(process) || !process.isFree || !process.isServing) return
       this.#tended.delete(process)
-      if (process.isDraining && agendaOf(process)?.isStopping === true) process.ending.stop()
+      if (process.isDraining && process.image.isStopping) process.ending.stop()
     }))
   }
 }

@@ -1,8 +1,7 @@
 /** Merges the image of another copy into a frozen process. Conflicts and restored snapshots both come this way. */
 import { type Claim, includesAll } from "../../protocol/rules/claims.ts"
-import { extrasOf } from "../../protocol/rules/claimExtras.ts"
-import { madeExact, type TimerList } from "../../protocol/rules/timers.ts"
-import { capture, install } from "../../process/image/image.ts"
+import type { TimerList } from "../../protocol/rules/timers.ts"
+import { agendaOfClaim } from "../../process/image/image.ts"
 import { mergeImages, type Side } from "../../process/image/merge.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -38,23 +37,20 @@ export const mergeInto = (
 ): "mine" | "theirs" | "both" => {
   const { node, wallMs } = core.parts
   const givesWay = isBlank(process, claim) && other.continuity > claim.continuity
-  const { claimed } = copy
   const isBehind = copy.isBehind || givesWay
   const { continuity } = givesWay ? other : claim
-  const own: Side = { section: node.section, epoch: claim.epoch, continuity, ...capture(process) }
-  const listed = extrasOf(claim).timers
-  const hasTimers = own.agenda !== undefined || other.agenda !== undefined || listed.length + (claimed?.length ?? 0) > 0
-  const agendaOf = (timers: TimerList) => ({ timers: madeExact(timers, wallMs()), ended: [], isStopping: false })
-  const isTimed = hasTimers && process.snapshots?.isEachCall === true
-  const mine = isTimed ? { ...own, agenda: own.agenda ?? agendaOf(listed) } : own
-  const theirs = isTimed ? { ...other, agenda: other.agenda ?? agendaOf(claimed ?? listed) } : other
+  const mine: Side = { section: node.section, epoch: claim.epoch, continuity, ...process.image.capture() }
+  const claimed = copy.claimed ?? process.image.committedTimers
+  const lacksAgenda = process.isAtomic && other.agenda === undefined &&
+    (mine.agenda !== undefined || claimed.length > 0)
+  const theirs = lacksAgenda ? { ...other, agenda: agendaOfClaim(claimed, wallMs()) } : other
   const merged = copy.isTaken === true
     ? theirs
     : mergeImages(process, mine, theirs, (text) => core.reports.warn(text), isBehind)
   // a copy that is behind has no changes of its own
   if (merged === mine || !isBehind) reportDropped(core, process, [mine, theirs], merged)
   if (merged === mine) return "mine"
-  install(process, merged)
+  process.image.replace(merged, merged === theirs)
   process.snapshots?.merged()
   return merged === theirs ? "theirs" : "both"
 }

@@ -8,7 +8,7 @@ import { sectionOf } from "../../membership/views.ts"
 import type { HostedType } from "../../model/hosted/hosted.ts"
 import { encodeState, packImage } from "../../process/image/formats.ts"
 import { encodeHandled } from "../../process/image/handled.ts"
-import { capture, type Image } from "../../process/image/image.ts"
+import type { Image } from "../../process/image/image.ts"
 import { bytesOf } from "../../process/image/packedState.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -81,7 +81,7 @@ export class ParkedStates {
     if (claim?.mode !== "live") return
     this.#parked.set(keyOf(sworm, name), {
       process,
-      image: capture(process),
+      image: process.image.capture(),
       continuity: claim.continuity
     })
     this.#poll(this.#core.parts.fork)

@@ -1,7 +1,6 @@
 /** Keeps the state of a process that ends on this node among the snapshots that the node keeps for others. */
 import { encodeHandled, type Floors } from "../../process/image/handled.ts"
 import { packImage } from "../../process/image/formats.ts"
-import { attachmentsOf } from "../../process/image/image.ts"
 import { bytesOf } from "../../process/image/packedState.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -37,7 +36,7 @@ export const retain = (
     continuity: claim.continuity,
     isComplete: snapshots?.isEachCall === true,
     type: type.name,
-    state: bytesOf(packImage(state, attachmentsOf(process))),
+    state: bytesOf(packImage(state, process.image.capture())),
     handled: encodeHandled(core.parts, sworm, name, process, { floors: floorsFor(core, process) })
   })
 }

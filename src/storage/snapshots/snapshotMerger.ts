@@ -14,7 +14,7 @@ import {
   type SnapshotTable
 } from "../../protocol/rules/snapshots.ts"
 import { replaces } from "../../process/image/merge.ts"
-import { momentOf } from "../../process/keyedCalls.ts"
+import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
 import { applyHandled, decodeHandled } from "../../process/image/handled.ts"

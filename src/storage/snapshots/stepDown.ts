@@ -4,7 +4,6 @@
  */
 import { Effect } from "effect"
 import { encodeState } from "../../process/image/formats.ts"
-import { capture } from "../../process/image/image.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { SnapshotTable } from "../../protocol/rules/snapshots.ts"
@@ -14,7 +13,7 @@ import { retain } from "./retaining.ts"
 export const stepDown = (core: Core, table: SnapshotTable, process: LocalProcess, why: string): Effect.Effect<void> => {
   const { name, sworm } = process
   const { names, parts: { node, processes } } = core
-  const encoded = encodeState(process.type, capture(process))
+  const encoded = encodeState(process.type, process.image.capture())
   // above the claim's epoch, and so above any snapshot of this copy
   const id = { holder: node.section, epoch: names.nextEpoch(sworm, name) }
   if (encoded._tag === "Success") retain(core, table, process, id, encoded.value)

@@ -16,7 +16,6 @@ import { ROW_STORE_KEY } from "../../protocol/wire/entries.ts"
 import type { RowStore } from "./rowStore.ts"
 import { collectionsOf } from "../../model/hosted/collections.ts"
 import * as Tickets from "./storeLog.ts"
-import { lastWriteOf } from "../../process/image/image.ts"
 import { isPending } from "../../protocol/rules/collections.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import type { Unstored } from "./storeRequests.ts"
@@ -170,7 +169,8 @@ export class StoreSharing {
   isCached(process: LocalProcess): boolean {
     const { snapshots, sworm, type } = process
     if (snapshots === undefined || !this.canCache(type)) return false
-    return this.caches(sworm, type) || (snapshots.row.collections?.size ?? 0) > 0 || isPending(lastWriteOf(process)) ||
+    return this.caches(sworm, type) || (snapshots.row.collections?.size ?? 0) > 0 ||
+      isPending(process.image.parts.lastWrite) ||
       snapshots.storage.hasLife(process)
   }
 

@@ -2,8 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { attemptOfSend } from "../../../src/process/attempts.ts"
 import type { Envelope } from "../../../src/process/envelope.ts"
-import { changeLedger } from "../../../src/process/image/image.ts"
-import { withRecord } from "../../../src/protocol/rules/sends.ts"
+import { EMPTY_LEDGER, withRecord } from "../../../src/protocol/rules/sends.ts"
 
 it.each([
   ["known", [7], false],
@@ -11,8 +10,9 @@ it.each([
   ["known", [8], true],
   ["other", [7], true]
 ])("after send 7, a delivery of the %s series with %j is an attempt: %s", (series, numbers, isAttempt) => {
-  const [process, from, to] = [{ name: "box" }, { sworm: "Boxes", name: "office" }, "box"]
-  changeLedger(process, (ledger) => withRecord(ledger, { ...from, to, series: "known", number: 7, refusal: undefined }))
+  const [from, to] = [{ sworm: "Boxes", name: "office" }, "box"]
+  const ledger = withRecord(EMPTY_LEDGER, { ...from, to, series: "known", number: 7, refusal: undefined })
+  const process = { name: to, image: { parts: { ledger } } }
   const payload = { from, to, series, sends: numbers.map((number) => ({ number })) }
   const envelope = { message: { tag: "Deliver" }, payload } as Envelope
   assert.strictEqual(attemptOfSend(process, envelope, () => {}) !== undefined, isAttempt)

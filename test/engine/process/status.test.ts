@@ -89,7 +89,6 @@ const live = (seed: number): Effect.Effect<Watched> =>
       maxAnswerBytes: 0,
       crashed: nothing,
       ended: (process) => fork(process.close("Ended")),
-      timersOf: () => [],
       listTimers: nothing,
       armTimers: nothing,
       timerFailed: nothing,

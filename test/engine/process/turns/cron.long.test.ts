@@ -152,7 +152,7 @@ describe("a cron timer", () => {
 
   it("fires an overdue run once if init changes its schedule", () => {
     const hourly = timerOf(Cron.parseUnsafe("0 * * * *"), 90_000)
-    same(consumed(withTimerOfInit([first], hourly, 90_000, true), first, 90_000, nextRunMs), [hourly])
+    same(withTimerOfInit([first], hourly, 90_000), [hourly])
   })
 
   it("stays cancelled in a merge with a copy that has run it, unless that has set it anew", () => {

@@ -2,7 +2,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { CurrentProcess } from "../../../../src/process/currentProcess.ts"
-import { changeLedger } from "../../../../src/process/image/image.ts"
 import { MAX_SENDERS, withRecord } from "../../../../src/protocol/rules/sends.ts"
 import { textOf } from "../../process/turns/accounts.ts"
 import { Account, ADA, backends, BO, CY, openAlone, Tellers, type TellersOptions } from "./tellers.ts"
@@ -118,7 +117,7 @@ describe("a receiver with 1,000 senders on record", () => {
     bank.code.set("crowd", () =>
       Effect.map(CurrentProcess, (process) => {
         for (let at = 0; at < MAX_SENDERS; at++) {
-          changeLedger(process!, (all) => withRecord(all, { ...record, series: `${at}` }))
+          process!.image.changeLedger((all) => withRecord(all, { ...record, series: `${at}` }))
         }
       }))
     await bank.done("a", BO, "code crowd")

@@ -1,0 +1,652 @@
+/**
+ * The data of a process, and the code that writes it. This is the only module that changes an image.
+ *
+ * - All code of the process shares one _working_ image, so a stream and a handler see each other's changes.
+ * - `seal` freezes the working image for a commit. `markStored` makes a sealed image the _stored_ one.
+ * - A _writer_ is the turn of a handler with its forks, or a stream. Changes by `run`, hooks and other fibers are _loose_.
+ *
+ * Each change and each seal gets the next version, and a journal says who has made the changes that are not stored yet. A rollback
+ * therefore knows what it removes: it fails the writers that have lost a change, repeats loose changes of timers and loose calls of
+ * `stop`, and logs a loose change of the state.
+ */
+import { Context, Effect, Exit, Fiber, Ref } from "effect"
+import type { HostedType } from "../model/hosted/hosted.ts"
+import type { PendingWrite } from "../protocol/rules/collections.ts"
+import { KeyedAnswers, momentOf } from "../protocol/rules/keyedAnswers.ts"
+import { EMPTY_LEDGER, type Ledger } from "../protocol/rules/sends.ts"
+import type { TimerList } from "../protocol/rules/timers.ts"
+import { CallError } from "../SwormError.ts"
+import { setUnwatched, watchedRef } from "../util/watchedRef.ts"
+import { packSavepoint, type Savepoint, savepointOf, unpackImage } from "./image/formats.ts"
+import { type Agenda, type Attachments, type GivenState, type Image, NO_AGENDA } from "./image/image.ts"
+import { bytesOf, haveSameState, type PackedState } from "./image/packedState.ts"
+import { endsName, type LifecycleFacts, type ProcessStatus } from "./status.ts"
+
+export interface ImageOwner {
+  readonly sworm: string
+  readonly name: string
+  readonly type: HostedType
+  readonly status: ProcessStatus
+  readonly lifecycle: LifecycleFacts
+  readonly isAtomic: boolean
+  readonly isDraining: boolean
+  readonly hasRun: boolean
+  readonly isResident: boolean
+  readonly snapshots: { scheduleLooseChange(): void } | undefined
+  /** Called when the process has answers, so that they expire without further messages. */
+  remembers(): void
+  nowMs(): number
+  wallMs(): number
+  /** Logs a warning, rate-limited by kind. */
+  warn(text: string, kind: string): void
+}
+
+/** An image to which the process can go back. Its objects may be changed in place, so it also has their bytes. */
+export interface Checkpoint {
+  readonly image: WorkingImage
+  readonly packed: PackedState | undefined
+  readonly version: number
+}
+
+export interface SealedImage extends Savepoint {
+  readonly version: number
+}
+
+export interface StoredImage extends Checkpoint {
+  readonly packed: PackedState
+  /** In ms since 1970. */
+  readonly takenMs: number
+}
+
+interface WorkingImage extends Image {
+  /** Whether the code has called `stop`, which takes effect after the current message. */
+  readonly isStopDue?: boolean | undefined
+}
+
+/** The unstored changes of one writer, or the loose changes of one subject. */
+interface JournalEntry {
+  readonly first: number
+  readonly last: number
+  /** Makes the last change again after a rollback. */
+  readonly repeat: (() => unknown) | undefined
+}
+
+/** What only processes with turns or snapshots need. */
+class ImageHistory {
+  version = 0
+  /** The version of the last sealed image. */
+  sealed = 0
+  /** Sealed images up to this version must not be stored, since the process has replaced its image. */
+  voided = 0
+  stored: StoredImage | undefined
+  /** The image before the running turn, as long as no image is stored. */
+  initial: Checkpoint | undefined
+  /** The bytes of the working state, unless that has been set since it was encoded. */
+  packed: PackedState | undefined
+  committedTimers: TimerList = NO_AGENDA.timers
+  journal: Map<Writer | string, JournalEntry> | undefined
+  /** The turns that have not ended, the outermost first. */
+  turns: ReadonlyArray<Turn> = []
+}
+
+const NO_HISTORY = new ImageHistory()
+const NO_PARTS: Omit<WorkingImage, "state"> = {}
+
+/** The subject of changes that can't be repeated, since they build on the state that they have read. */
+export const STATE = "state"
+
+export class ProcessImage {
+  readonly #process: ImageOwner
+  #ref: Ref.Ref<unknown> | undefined
+  /** The state until `ref` is first read. Many processes never get a message, and need no `Ref`. */
+  #firstState: unknown
+  /** The working image without its state. Each change replaces this object, but answers are added in place. */
+  #parts = NO_PARTS
+  #past = NO_HISTORY
+
+  constructor(process: ImageOwner) {
+    this.#process = process
+  }
+
+  get #history(): ImageHistory {
+    return this.#past === NO_HISTORY ? this.#past = new ImageHistory() : this.#past
+  }
+
+  // ---- the working image
+
+  /** The `Ref` of the state. Each start gets a new one, which the code of an earlier start can't change. */
+  get ref(): Ref.Ref<unknown> {
+    if (this.#ref !== undefined) return this.#ref
+    const { isAtomic, type } = this.#process
+    const ref: Ref.Ref<unknown> = type.hasState && (isAtomic || type.hasKeys === true)
+      ? watchedRef(this.#firstState, (state) => this.#writeState(ref, state))
+      : Ref.makeUnsafe(this.#firstState)
+    this.#firstState = undefined
+    return this.#ref = ref
+  }
+
+  get parts(): Omit<WorkingImage, "state"> {
+    return this.#parts
+  }
+
+  get timers(): TimerList {
+    return (this.#parts.agenda ?? NO_AGENDA).timers
+  }
+
+  /** Whether the image has a `stop`, so that the process ends wherever it starts next. */
+  get isStopping(): boolean {
+    return this.#parts.agenda?.isStopping === true
+  }
+
+  /** Returns the working image as a snapshot has it. Unless turns are stored, the claim has the timers instead. */
+  capture(): Image {
+    const { agenda, answers, form, lastWrite, ledger } = this.#parts
+    const state = Ref.getUnsafe(this.ref)
+    return { state, form, answers, agenda: this.#process.isAtomic ? agenda : undefined, ledger, lastWrite }
+  }
+
+  #set(parts: Omit<WorkingImage, "state">): void {
+    this.#parts = { ...this.#parts, ...parts }
+    if (parts.answers !== undefined && parts.answers.size > 0) this.#process.remembers()
+  }
+
+  /** Returns the answers to messages with a key, to which a turn adds its own. */
+  openAnswers(): KeyedAnswers {
+    if (this.#parts.answers === undefined) this.#set({ answers: new KeyedAnswers() })
+    return this.#parts.answers!
+  }
+
+  setAgenda(change: Partial<Agenda>): void {
+    this.#set({ agenda: { ...this.#parts.agenda ?? NO_AGENDA, ...change } })
+  }
+
+  changeLedger(change: (ledger: Ledger) => Ledger): void {
+    const ledger = change(this.#parts.ledger ?? EMPTY_LEDGER)
+    if (ledger !== EMPTY_LEDGER) this.#set({ ledger })
+  }
+
+  setLastWrite(lastWrite: PendingWrite): void {
+    this.#set({ lastWrite })
+  }
+
+  setStopDue(isStopDue: boolean): void {
+    this.#set({ isStopDue })
+  }
+
+  /** Makes a call of `stop` part of the next commit, so that it holds even if this node is lost before the name has ended. */
+  markStopping(): void {
+    if (this.#process.isAtomic) this.setAgenda({ ended: [], isStopping: true })
+  }
+
+  // ---- changes by the code of the process
+
+  /** Returns the writer if it is one of this process, and still running. */
+  ifOpen(writer: Writer | undefined): Writer | undefined {
+    return writer?.image === this && writer.isOpen ? writer : undefined
+  }
+
+  /** Makes a change for a writer, or else a loose change of the subject. Returns `undefined` if the change is ignored. */
+  write<A>(writer: Writer | undefined, subject: string, change: () => A): A | undefined {
+    const { isAtomic, snapshots, status } = this.#process
+    if (writer?.image === this && (writer.isOpen || writer.isVoid)) {
+      return writer.write(() => this.#record(writer, change, undefined))
+    }
+    if (isAtomic && status === "closed") this.#warnOfClose()
+    if (isAtomic) snapshots!.scheduleLooseChange()
+    // The changes of the first `init` belong to the image with which the process starts.
+    return status === "starting" ? change() : this.#record(subject, change, subject === STATE ? undefined : change)
+  }
+
+  #record<A>(author: Writer | string, change: () => A, repeat: JournalEntry["repeat"]): A {
+    if (!this.#process.isAtomic && this.turns.length === 0) return change()
+    const [journal, last] = [this.#history.journal ??= new Map(), ++this.#history.version]
+    journal.set(author, { first: journal.get(author)?.first ?? last, last, repeat })
+    return change()
+  }
+
+  #writeState(ref: Ref.Ref<unknown>, state: unknown): void {
+    const { isAtomic, isResident, status } = this.#process
+    const writer = Fiber.getCurrent()?.getRef(CurrentWriter)
+    // A writer may have changed the state in place before it sets it.
+    if (Object.is(state, Ref.getUnsafe(ref)) && this.ifOpen(writer) === undefined) return
+    const isReplaced = ref !== this.#ref || status === "restarting" || (status === "waking" && isResident)
+    const change = (): void => {
+      setUnwatched(ref, state)
+      if (!isReplaced) this.#past.packed = undefined
+    }
+    if (!isReplaced || writer?.kind === "stream") return this.write(writer, STATE, change)
+    change()
+    if (isAtomic && writer?.isVoid !== true) this.warnOfLoss("its process starts again from an earlier state")
+  }
+
+  /** Returns the writers, and the subjects of loose changes, that have unstored changes after a version. */
+  authorsSince(version: number): ReadonlyArray<Writer | string> {
+    return [...this.#past.journal ?? []].flatMap(([author, { last }]) => last > version ? [author] : [])
+  }
+
+  /** Whether the code has made a change that is not stored. A change in place goes unnoticed. */
+  get hasUnstored(): boolean {
+    return this.#past.journal !== undefined
+  }
+
+  get hasLooseChange(): boolean {
+    return this.hasUnstored && this.authorsSince(0).some((author) => typeof author === "string")
+  }
+
+  warnOfLoss(why: string): void {
+    const { name, sworm } = this.#process
+    const what = `A change that "${name}" of "${sworm}" has made outside a turn is not stored`
+    const advice = "Unless the next start repeats it, like a timer in init, make it in a handler or by Process.commit"
+    this.#process.warn(`${what}: ${why}. ${advice}`, `loose change ${sworm}`)
+  }
+
+  #warnOfClose(): void {
+    const { stopReason } = this.#process.lifecycle
+    // The end of a name deletes its data anyway.
+    if (!endsName(stopReason)) this.warnOfLoss(`its process was closed (${stopReason})`)
+  }
+
+  /** Called when the process is closed. */
+  closed(): void {
+    const losesStop = this.#parts.isStopDue === true && !this.isStopping && this.turns.length === 0
+    if (this.#process.isAtomic && (this.hasLooseChange || losesStop)) this.#warnOfClose()
+  }
+
+  /** Called when a move takes the working image along, with the changes that are not stored. */
+  handedOver(): void {
+    this.#forgetUpTo(Infinity)
+  }
+
+  #forgetUpTo(version: number): void {
+    const { journal } = this.#past
+    for (const [author, { last }] of journal ?? []) if (last <= version) journal!.delete(author)
+    if (journal?.size === 0) this.#past.journal = undefined
+  }
+
+  // ---- turns
+
+  get turns(): ReadonlyArray<Turn> {
+    return this.#past.turns
+  }
+
+  beginTurn(): Turn {
+    const history = this.#history
+    // The handler that waits for a nested call may have changed the state in place.
+    if (this.#process.isAtomic && (history.packed === undefined || history.turns.length > 0)) this.save()
+    const turn = new Turn(this, this.#process.name)
+    if (history.turns.length === 0) history.initial = history.stored === undefined ? turn.checkpoint : undefined
+    history.turns = [...history.turns, turn]
+    return turn
+  }
+
+  endTurn(turn: Turn): void {
+    turn.close()
+    this.#past.turns = this.turns.filter((other) => other !== turn)
+    if (!this.#process.isAtomic && this.turns.length === 0) this.#forgetUpTo(Infinity)
+  }
+
+  /**
+   * Called before the working image is committed for a nested call or a stream. The running turns can't go back beyond that commit,
+   * so those that have had an effect are recorded as half done. `inner` is the nested turn that has ended.
+   */
+  splitTurns(inner?: Turn): void {
+    if (this.turns.length === 0) return
+    let hasEffect = inner !== undefined && this.#hasChangesOf(inner)
+    for (const turn of this.turns.toReversed()) {
+      const hasOwnChanges = this.#hasChangesOf(turn)
+      hasEffect ||= hasOwnChanges
+      if (hasEffect) turn.markHalfDone(hasOwnChanges)
+    }
+    if (this.#process.isAtomic) this.save()
+    for (const turn of this.turns) turn.advance()
+  }
+
+  #hasChangesOf(turn: Turn): boolean {
+    return this.authorsSince(turn.checkpoint.version).includes(turn) || this.#isChangedInPlace(turn.checkpoint)
+  }
+
+  // ---- sealed and stored images
+
+  /** The image from which the process restarts after a crash: the last stored one, or else the one that it was given. */
+  get stored(): StoredImage | undefined {
+    return this.#past.stored
+  }
+
+  /** The timers that may fire, and that the claim lists. If turns are stored, a timer counts only once it is stored. */
+  get committedTimers(): TimerList {
+    return this.#process.isAtomic ? this.#past.committedTimers : this.timers
+  }
+
+  /** Called for timers that are safe in a claim, although this copy has not stored them. */
+  commitTimers(timers: TimerList): void {
+    if (timers !== this.#past.committedTimers) this.#history.committedTimers = timers
+  }
+
+  /** The timers of its predecessor, until the process has started. */
+  get inheritedTimers(): TimerList {
+    return this.#past.committedTimers
+  }
+
+  /** Encodes the working image, or returns why that fails. The process keeps only the unknown fields that the result has. */
+  save(): Savepoint | string {
+    const saved = savepointOf(this.#process.type, this.capture(), this.stored?.packed)
+    if (this.#process.isAtomic) this.#history.packed = typeof saved === "string" ? undefined : saved.state
+    if (typeof saved !== "string" && saved.image.form !== this.#parts.form) this.#set({ form: saved.image.form })
+    return saved
+  }
+
+  seal(): SealedImage | string {
+    const saved = this.save()
+    if (typeof saved === "string") return saved
+    const { answers, image, state } = saved
+    return { image, state, answers, version: this.#history.sealed = ++this.#history.version }
+  }
+
+  isSealedSince(version: number): boolean {
+    return this.#past.sealed > version
+  }
+
+  isVoid(version: number): boolean {
+    return version <= this.#past.voided
+  }
+
+  markStored(stored: StoredImage): void {
+    const history = this.#history
+    history.stored = stored
+    history.initial = undefined
+    if (!this.#process.isAtomic) return
+    // Both have the same state, and one buffer takes less memory.
+    if (stored.version === history.version) history.packed = stored.packed
+    history.committedTimers = (stored.image.agenda ?? NO_AGENDA).timers
+    this.#forgetUpTo(stored.version)
+  }
+
+  /** Voids the sealed images, and replaces the stored one. */
+  #rebase(stored: Omit<StoredImage, "version"> | undefined): void {
+    const history = this.#history
+    history.voided = history.version
+    history.stored = stored && { ...stored, version: ++history.version }
+    history.packed = this.#process.isAtomic ? stored?.packed : undefined
+  }
+
+  /** Makes the working image the one to restart from, although it has yet to be stored. */
+  rebase(takenMs: number): void {
+    const saved = this.save()
+    this.#rebase(
+      typeof saved === "string" ? this.stored : { image: saved.image, packed: packSavepoint(saved), takenMs }
+    )
+  }
+
+  // ---- rollback
+
+  checkpoint(): Checkpoint {
+    const { packed, version } = this.#past
+    return { image: { ...this.#parts, state: Ref.getUnsafe(this.ref) }, packed, version }
+  }
+
+  /** Returns new objects for the bytes of an image. */
+  decode(packed: PackedState | undefined): Image | undefined {
+    const decoded = packed && unpackImage(this.#process.type, bytesOf(packed), momentOf(this.#process))
+    return decoded?._tag === "Success" ? decoded.value : undefined
+  }
+
+  #isChangedInPlace({ image, packed }: Checkpoint): boolean {
+    const present = packed && savepointOf(this.#process.type, image, packed)
+    return present !== undefined && (typeof present === "string" || !haveSameState(present.state, packed!))
+  }
+
+  /** Undoes a writer's changes, and whatever has been changed since. Answers stay, since only a handler that has ended adds one. */
+  rollBack(writer: Writer): void {
+    const { checkpoint } = writer
+    // `run` may hold the objects of the state, which matters until the process is ending.
+    const mayDecode = writer.kind === "stream" || !this.#process.hasRun || this.#process.isDraining
+    const decoded = mayDecode && this.#isChangedInPlace(checkpoint) ? this.decode(checkpoint.packed) : undefined
+    this.#goBack(checkpoint, { ...decoded ?? checkpoint.image, answers: this.#parts.answers }, writer)
+    if (decoded === undefined) return
+    // The waiting handlers may hold the objects that have just been replaced.
+    const why = "a reentrant call was undone after it had changed the state in place. Replace the state instead"
+    for (const turn of this.turns) if (turn !== writer) turn.fail(why)
+  }
+
+  /** Undoes one step of a turn, with the answer that it may have added. */
+  rollBackStep(turn: Turn, before: Savepoint): void {
+    this.#goBack(turn.checkpoint, this.decode(packSavepoint(before)) ?? before.image, turn)
+  }
+
+  /** Undoes all changes that are not stored, after the store has refused them. */
+  rollBackUnstored(): void {
+    const checkpoint = this.stored ?? this.#past.initial!
+    for (const turn of this.turns) turn.annul()
+    this.#rebase(this.stored)
+    this.#goBack(checkpoint, this.decode(checkpoint.packed) ?? checkpoint.image)
+  }
+
+  /** Installs a checkpoint. The second argument replaces the objects that may have been changed in place. */
+  #goBack({ image, packed, version }: Checkpoint, { answers, form, state }: Image, cause?: Writer): void {
+    const { agenda, isStopDue, lastWrite, ledger } = image
+    const { stored } = this
+    setUnwatched(this.ref, state)
+    this.#set({ agenda, answers, form, isStopDue, lastWrite, ledger })
+    this.#history.packed = packed
+    // Reads get the objects of the stored image, so they need the restored ones.
+    if (state !== image.state && stored !== undefined && packed !== undefined && haveSameState(packed, stored.packed)) {
+      this.#history.stored = { ...stored, image: { ...stored.image, state, form } }
+    }
+    this.#reportRemoved(version, "it was undone with the turn that ran meanwhile", true, cause)
+  }
+
+  /** Tells the authors of the changes after a version that these are gone, except for the writer that has caused that. */
+  #reportRemoved(version: number, why: string, mayRepeat: boolean, cause?: Writer): void {
+    const { journal } = this.#past
+    for (const author of this.authorsSince(version)) {
+      const { first, repeat } = journal!.get(author)!
+      journal!.set(author, { first, last: first > version ? 0 : version, repeat })
+      if (typeof author !== "string") author === cause || author.undone(version)
+      else if (repeat !== undefined && mayRepeat) this.#record(author, repeat, repeat)
+      else this.warnOfLoss(why)
+    }
+    this.#forgetUpTo(this.#process.isAtomic ? this.stored?.version ?? 0 : 0)
+  }
+
+  // ---- starts and merges
+
+  /** Gives a new copy what its predecessor has left besides the state. */
+  inherit({ agenda, answers, ledger }: Attachments): void {
+    if ((agenda ?? answers ?? ledger) !== undefined) this.#set({ agenda, answers, ledger })
+  }
+
+  /** Sets the state of a start. */
+  start({ form, state }: Image): void {
+    this.#ref = undefined
+    this.#firstState = state
+    if (form !== this.#parts.form) this.#set({ form })
+  }
+
+  /** Goes back to the stored image after a crash, and returns that. The state stays until the restart, for the `stop` hook. */
+  recover(): GivenState | undefined {
+    const { isAtomic, type } = this.#process
+    const { committedTimers: timers, stored } = this
+    const kept = this.decode(stored?.packed)
+    this.#parts.answers?.running.clear()
+    // Without a state, a crash undoes nothing that an answer reports.
+    this.#set({
+      answers: type.hasState ? kept?.answers : this.#parts.answers,
+      ledger: kept?.ledger,
+      lastWrite: undefined
+    })
+    if (isAtomic) {
+      this.#set({ agenda: stored === undefined && timers.length > 0 ? { ...NO_AGENDA, timers } : stored?.image.agenda })
+      this.#rebase(stored && kept && { ...stored, image: { ...stored.image, state: kept.state } })
+      this.#reportRemoved(stored?.version ?? 0, "its process has crashed", true)
+    }
+    return kept && { ...kept, ageMs: Math.max(0, this.#process.wallMs() - stored!.takenMs) }
+  }
+
+  /** Drops the state and the answers before a start from the args. Timers and sends stay. */
+  reset(keepsStop: boolean): void {
+    this.#set({ answers: undefined, lastWrite: undefined })
+    if (this.isStopping && !keepsStop) this.setAgenda({ isStopping: false })
+    this.#forgetUpTo(Infinity)
+    this.#rebase(undefined)
+  }
+
+  /** Installs the result of a merge. `dropsOwn` says that it is the other copy's image, which lacks the changes of this one. */
+  replace({ agenda, answers, form, lastWrite, ledger, state }: Image, dropsOwn: boolean): void {
+    setUnwatched(this.ref, state)
+    this.#set({ answers, form, lastWrite, ledger, ...this.#process.isAtomic && { agenda } })
+    if (dropsOwn) this.#reportRemoved(this.stored?.version ?? 0, "it continues with the state of another copy", false)
+  }
+}
+
+// ---- writers
+
+/** The writer whose code runs on a fiber, or has forked it. */
+export const CurrentWriter: Context.Reference<Writer | undefined> = Context.Reference("sworm/CurrentWriter", {
+  defaultValue: (): Writer | undefined => undefined
+})
+
+/** Code whose changes take effect together. */
+export abstract class Writer {
+  abstract readonly kind: "turn" | "stream"
+  readonly image: ProcessImage
+  #checkpoint: Checkpoint
+  #error: CallError | undefined
+
+  constructor(image: ProcessImage) {
+    this.image = image
+    this.#checkpoint = image.checkpoint()
+  }
+
+  /** Whether its code is running. Later changes by its forks are loose. */
+  abstract readonly isOpen: boolean
+  /** Whether its changes are ignored. */
+  abstract readonly isVoid: boolean
+  /** Makes or ignores a change. */
+  abstract write<A>(change: () => A): A | undefined
+  /** Called when a rollback to a version has removed one of its changes. */
+  abstract undone(version: number): void
+
+  /** The image before its pending changes. */
+  get checkpoint(): Checkpoint {
+    return this.#checkpoint
+  }
+
+  /** Moves its checkpoint to the working image. */
+  advance(): void {
+    this.#checkpoint = this.image.checkpoint()
+  }
+
+  /** Makes the writer fail with an error, however its code continues. */
+  abort(error: CallError): void {
+    this.#error ??= error
+  }
+
+  get error(): CallError | undefined {
+    return this.#error
+  }
+
+  /** Returns and clears the error, for a turn whose steps fail one by one. */
+  takeError(): CallError | undefined {
+    const error = this.#error
+    this.#error = undefined
+    return error
+  }
+}
+
+export const isInterrupted = (exit: Exit.Exit<unknown, unknown>): boolean =>
+  exit._tag === "Failure" && !Exit.hasDies(exit) && !Exit.hasFails(exit)
+
+/**
+ * One handler, from its start to its end. Only messages to `"eachCall"` processes and messages with a key have a turn.
+ *
+ * | the handler | the turn |
+ * | --- | --- |
+ * | reaches its end, by success or an error | commits, even if its caller has left |
+ * | is interrupted, also by a middleware | is rolled back, and the process continues |
+ * | is aborted, as by a full outbox or a failed collection | is rolled back even if it dies, and its caller gets the error |
+ * | dies | commits nothing: the process restarts from its stored image |
+ * | outlives a restart, or a refusal by the store | is void: its changes are ignored, and its caller gets `OutcomeUnknown` |
+ */
+export class Turn extends Writer {
+  readonly kind = "turn"
+  readonly #name: string
+  #phase: "running" | "ended" | "answered" | "interrupted" = "running"
+  #isVoid = false
+  #isHalfDone = false
+  #recordHalfDone: ((hasOwnChanges: boolean) => void) | undefined
+
+  constructor(image: ProcessImage, name: string) {
+    super(image)
+    this.#name = name
+  }
+
+  get isOpen(): boolean {
+    return this.#phase === "running" && !this.#isVoid
+  }
+
+  get isVoid(): boolean {
+    return this.#isVoid
+  }
+
+  annul(): void {
+    this.#isVoid = true
+  }
+
+  write<A>(change: () => A): A | undefined {
+    return this.#isVoid ? undefined : change()
+  }
+
+  undone(): void {
+    this.fail("a reentrant call was undone, and with it what a fork of this handler had changed meanwhile")
+  }
+
+  /** Aborts a running turn that has lost changes. */
+  fail(detail: string): void {
+    if (this.isOpen) this.abort(new CallError({ name: this.#name, reason: "OutcomeUnknown", detail }))
+  }
+
+  /**
+   * Runs the handler as this turn, and records how it ends. The exit of its fiber doesn't tell: an uninterruptible handler whose
+   * caller has left exits as interrupted, and a middleware may turn an interruption into an error.
+   */
+  watch(handler: Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> {
+    const note = (exit: Exit.Exit<unknown, unknown>): Effect.Effect<void> => {
+      if (this.#phase !== "answered") this.#phase = isInterrupted(exit) ? "interrupted" : "ended"
+      return Exit.void
+    }
+    if (!Exit.isExit(handler)) return Effect.onExit(Effect.provideService(handler, CurrentWriter, this), note)
+    note(handler)
+    return handler
+  }
+
+  /** Called when its key has got an answer. An interruption can still follow, and must not undo what that answer reports. */
+  noteAnswered(): void {
+    this.#phase = "answered"
+  }
+
+  /** Called at its end, which a middleware may reach without the handler. */
+  close(): void {
+    if (this.#phase === "running") this.#phase = "ended"
+  }
+
+  /** Whether the turn has to be rolled back, given the exit of its fiber. */
+  isCutShort(exit: Exit.Exit<unknown, unknown>): boolean {
+    if (this.error !== undefined) return true
+    return this.#phase === "running" ? isInterrupted(exit) : this.#phase === "interrupted" && !Exit.hasDies(exit)
+  }
+
+  /** Whether a nested call has committed some of its effects, so that its message must not be repeated. */
+  get isHalfDone(): boolean {
+    return this.#isHalfDone
+  }
+
+  /** Sets the function that records its key or its timer as half done in the working image. */
+  whenHalfDone(record: (hasOwnChanges: boolean) => void): void {
+    this.#recordHalfDone = record
+  }
+
+  markHalfDone(hasOwnChanges: boolean): void {
+    if (!this.#isVoid) this.#recordHalfDone?.(hasOwnChanges)
+    this.#isHalfDone = true
+  }
+}

@@ -1,0 +1,176 @@
+/**
+ * The changes of a reply stream. The stream runs beside the handlers, and changes the same image. Before its next element or its end,
+ * an empty turn commits its pending changes. If a rollback has removed any of them, the stream fails instead.
+ */
+import { Effect, Exit, Fiber, type Ref } from "effect"
+import { CallError } from "../SwormError.ts"
+import { isUninterruptible } from "../util/effectInternals.ts"
+import type { ProcessBasics } from "./basics.ts"
+import { afterChange, callError, type Envelope } from "./envelope.ts"
+import { refuseIfUnindexable } from "./indexedTurn.ts"
+import type { OwnerOf } from "./owner.ts"
+import { commitOwnTurn } from "./ownTurns.ts"
+import { STATE, Writer } from "./processImage.ts"
+
+/** How long a stream waits for the commit of its changes. */
+const COMMIT_MS = 30_000
+
+export interface StreamingProcess extends ProcessBasics {
+  readonly owner: Pick<OwnerOf<this>, "deadlines">
+  readonly handlers: { beginNested(envelope: Envelope): void }
+  readonly mailbox: { addCommit(envelope: Envelope, isFirst: boolean): void }
+}
+
+/** A stream of a process that doesn't store each turn. Its changes count at once, so a keyed call can't go back beyond them. */
+export class ImmediateWriter extends Writer {
+  readonly kind = "stream"
+  readonly isOpen = true
+  readonly isVoid = false
+
+  write<A>(change: () => A): A {
+    const result = change()
+    this.image.splitTurns()
+    return result
+  }
+
+  undone(): void {}
+}
+
+export class StreamWriter extends Writer {
+  readonly kind = "stream"
+  readonly #process: StreamingProcess
+  /** The state at the stream's start. A restart of the process replaces it. */
+  readonly #state: Ref.Ref<unknown>
+  /** The message whose handler has called for this stream reentrantly, and may wait for its elements. */
+  readonly #reader: Envelope | undefined
+  /** What has become of its changes since its last commit. Once one is discarded, the following ones are ignored. */
+  #pending: "none" | "state" | "entries" | "discarded" = "none"
+  /** The version of the image before the first of its changes that still counts. */
+  #firstKept = Infinity
+  #hasStopped = false
+  #isOpen = true
+
+  constructor(process: StreamingProcess, envelope: Envelope) {
+    super(process.image)
+    this.#process = process
+    this.#reader = process.atHand === envelope ? undefined : process.atHand
+    this.#state = process.state
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen
+  }
+
+  get isVoid(): boolean {
+    return this.isOpen && (this.#isCutOff || this.#isDiscarded)
+  }
+
+  /** Whether it has pending writes to collections. Otherwise it reads only stored entries. */
+  get hasWrittenEntries(): boolean {
+    return this.#pending === "entries"
+  }
+
+  get hasStopped(): boolean {
+    return this.#hasStopped
+  }
+
+  /** Whether any of its changes is stored, or is still in the image. */
+  get hasEffect(): boolean {
+    return this.#firstKept < Infinity
+  }
+
+  /** Whether it has failed, so that its running code is ignored. Finalizers count if there is a change for them to clean up. */
+  get #isCutOff(): boolean {
+    return this.error !== undefined && !(this.hasEffect && isUninterruptible())
+  }
+
+  get #isDiscarded(): boolean {
+    return this.#pending === "discarded" || this.#process.status === "restarting" || this.#process.state !== this.#state
+  }
+
+  write<A>(change: () => A): A | undefined {
+    if (this.#isCutOff) return undefined
+    const { isFree, lifecycle, status } = this.#process
+    // A move may have taken a part of the image already.
+    const isTooLate = status === "frozen" && isFree && lifecycle.step !== "streams"
+    if (isTooLate || this.#isDiscarded) return void (this.#pending = "discarded")
+    if (this.#pending === "none") this.advance()
+    this.#firstKept = Math.min(this.#firstKept, this.checkpoint.version)
+    const { lastWrite } = this.image.parts
+    const result = change()
+    this.#pending = this.hasWrittenEntries || lastWrite !== this.image.parts.lastWrite ? "entries" : "state"
+    return result
+  }
+
+  undone(version: number): void {
+    if (this.#pending !== "none") this.#pending = "discarded"
+    if (this.#firstKept >= version) this.#firstKept = Infinity
+  }
+
+  /** Also rolls the pending changes back, unless other code has built on them, or has sealed some. */
+  override abort(error: CallError): void {
+    super.abort(error)
+    const { checkpoint: { version }, image } = this
+    if (this.#pending === "none" || this.#isDiscarded || !this.#process.isFree || image.isSealedSince(version)) return
+    if (image.authorsSince(version).some((author) => author !== this)) return
+    image.rollBack(this)
+    this.#pending = "none"
+    this.undone(version)
+  }
+
+  /** Called when it begins a commit, which may be stored even if it fails. */
+  noteCommit(): void {
+    this.#firstKept = -1
+  }
+
+  /** Commits the pending changes and a `stop`. An error fails the stream. */
+  #commit(stop?: Effect.Effect<void>): Effect.Effect<void, CallError> {
+    const [process, isStop] = [this.#process, stop !== undefined]
+    const turn = Effect.suspend(() => {
+      const isDiscarded = this.#isDiscarded
+      if (this.hasEffect || isStop) this.noteCommit()
+      this.#pending = "none"
+      return isDiscarded ? callError(process, "OutcomeUnknown", "its last changes were discarded") : stop ?? Effect.void
+    })
+    const committed = commitOwnTurn(process, turn, COMMIT_MS, (envelope) => {
+      if (this.#reader !== undefined && process.atHand === this.#reader) process.handlers.beginNested(envelope)
+      // A `stop` goes first, or it would delete what the waiting calls are told is stored.
+      else if (process.status === "running") process.mailbox.addCommit(envelope, isStop)
+      else process.receive(envelope)
+    })
+    return Effect.tapError(committed, (error) => Exit.succeed(super.abort(error)))
+  }
+
+  /** Commits a `stop` at once, since the stream may never have another element. The commit outlasts the reader. */
+  commitStop(stop: Effect.Effect<void>): Effect.Effect<void> {
+    if (this.#hasStopped || this.#isCutOff) return Effect.void
+    this.#hasStopped = true
+    return Effect.asVoid(Fiber.await(Effect.runForkWith(this.#process.type.context)(this.#commit(stop))))
+  }
+
+  /** Holds back the outcome of a step of the stream until its changes are stored. */
+  stored<A>(exit: Exit.Exit<A, unknown>): Effect.Effect<A, unknown> {
+    if (this.#pending !== "none") refuseIfUnindexable(this.#process, this)
+    const outcome: Effect.Effect<A, unknown> = this.error === undefined ? exit : Exit.fail(this.error)
+    return this.#pending === "none" ? outcome : Effect.andThen(this.#commit(), outcome)
+  }
+
+  /** Commits the last changes of a stream whose reader has left, without holding that reader up. */
+  end(): void {
+    const process = this.#process
+    this.#isOpen = false
+    if (this.#pending === "none") return
+    // A frozen process takes no turn, so the changes become loose ones, which the stop sequence commits.
+    if (process.lifecycle.step === "streams" && !this.#isDiscarded) return this.image.write(undefined, STATE, () => {})
+    const warn = ({ detail }: CallError): void =>
+      process.warn(`The last changes of a stream of "${process.name}" may be lost: ${detail}`, "stream")
+    Effect.runForkWith(process.type.context)(Effect.mapError(this.#commit(), warn))
+  }
+
+  /** Returns the error for the reader. Once the stream has changed something, no error may say that a repetition is safe. */
+  errorOf(error: unknown): unknown {
+    const isMisleading = error instanceof CallError && error.name === this.#process.name && error.reason !== "Crashed"
+    const isChanged = this.hasEffect || this.#pending !== "none"
+    return isMisleading && isChanged ? afterChange(error, "its stream") : error
+  }
+}
