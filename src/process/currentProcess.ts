@@ -13,3 +13,7 @@ export const CurrentProcess: Context.Reference<CallingProcess | undefined> = Con
   "sworm/CurrentProcess",
   { defaultValue: (): CallingProcess | undefined => undefined }
 )
+
+/** Whether code of the process runs while the process can't serve: in `acquire`, `init` or a hook. */
+export const isInHook = (process: CallingProcess | undefined): process is CallingProcess =>
+  process !== undefined && process.status !== "running" && process.status !== "frozen"

@@ -13,17 +13,24 @@ import { NO_CHAIN } from "../../process/envelope.ts"
 import { isOpen } from "../../process/status.ts"
 import type { RoutingParts } from "./parts.ts"
 import { type CallOrCast, encodePayload } from "./payloads.ts"
+import { type CallingProcess, CurrentProcess, isInHook } from "../../process/currentProcess.ts"
+import { keyOf } from "../../util/keyOf.ts"
 
 const SENT = Effect.succeed(true)
 const UNSENT = Effect.succeed(false)
+
+/** Limit of the casts of hooks that wait in the background. */
+const MAX_DEFERRED = 10_000
 
 /** A cast, as its sender makes it. */
 interface OutgoingCast extends CallOrCast {
   readonly sworm: string
   readonly name: string
+  readonly isDeferred?: true
 }
 
 export interface CasterParts extends RoutingParts {
+  readonly fork: (effect: Effect.Effect<void>) => void
   readonly drops: DroppedCasts
   readonly caller: Pick<Caller, "awaitChange">
   /** Receives this node's own numbered casts, if their process is here. */
@@ -33,6 +40,9 @@ export interface CasterParts extends RoutingParts {
 export class Caster {
   readonly #parts: CasterParts
   readonly numbers: CastNumbers = new CastNumbers()
+  /** The casts that wait in the background, by name and in order, with their encoded payloads. */
+  readonly #deferred = new Map<string, Map<OutgoingCast, unknown>>()
+  #deferredCount = 0
 
   constructor(parts: CasterParts) {
     this.#parts = parts
@@ -47,7 +57,7 @@ export class Caster {
       const known = this.#parts.directory.find(sent.sworm, sent.name)
       const isSent = timeoutMs <= 0 ? undefined : this.#send(known, sent, encoded.value, now)
       if (isSent !== undefined) return isSent ? SENT : UNSENT
-      return this.#await(sent, encoded.value, now + timeoutMs)
+      return Effect.flatMap(CurrentProcess, (from) => this.#await(sent, encoded.value, now + timeoutMs, from))
     })
   }
 
@@ -55,23 +65,25 @@ export class Caster {
   #send(at: Location | undefined, sent: OutgoingCast, encoded: unknown, now: number): boolean | undefined {
     const { name, sworm } = sent
     const process = this.#parts.processes.answering(sworm, at?.name ?? name)
-    if (process !== undefined && isOpen(process)) {
-      this.#here(process, sent, encoded, now)
-      return true
-    }
-    if (at === undefined) return undefined
-    if (at.isAdopted) return false
-    return at.section === this.#parts.node.section ? undefined : this.#there(sworm, at, sent, encoded, now)
+    const isHere = process !== undefined && isOpen(process)
+    if (!isHere && at?.isAdopted === true) return false
+    if (!isHere && (at === undefined || at.section === this.#parts.node.section)) return undefined
+    const earlier = this.#deferred.size === 0 ? undefined : this.#deferred.get(keyOf(sworm, name))
+    const send = (cast: OutgoingCast, payload: unknown): boolean =>
+      isHere ? (this.#here(process, cast, payload, now), true) : this.#there(sworm, at!, cast, payload, now)
+    for (const [cast, payload] of earlier ?? []) if (earlier!.delete(cast)) send(cast, payload)
+    return sent.isDeferred === true || send(sent, encoded)
   }
 
   readonly #await = Effect.fnUntraced({ self: this }, function* (
     this: Caster,
     sent: OutgoingCast,
     encoded: unknown,
-    deadline: number
+    deadline: number,
+    from?: CallingProcess
   ): Effect.fn.Return<boolean> {
     const { name, sworm } = sent
-    const { caller, directory, nowMs } = this.#parts
+    const { caller, directory, nowMs, processes } = this.#parts
     let looks = 0
     for (let now = nowMs(); now < deadline; now = nowMs()) {
       const known = directory.find(sworm, name)
@@ -81,12 +93,36 @@ export class Caster {
       if (at === undefined) return false
       const isFound = at === "moving" ? undefined : this.#send(at, sent, encoded, nowMs())
       if (isFound !== undefined) return isFound
+      // A process that is closed waits for all but closing ones, since its node may end right after its hooks.
+      const isClosing = name === from?.name || processes.get(sworm, known?.name ?? name)?.status === "closed"
+      if (isInHook(from) && (from.status !== "closed" || isClosing) && this.#deferredCount < MAX_DEFERRED) {
+        return this.#defer({ ...sent, isDeferred: true }, encoded, deadline + from.options.startTimeoutMs)
+      }
       yield* caller.awaitChange(sworm, name, looks++)
     }
-    const why = directory.trouble?.(sworm, name) ?? directory.whyNot?.(sworm, name) ?? "no node ran its process in time"
-    this.#parts.drops.add(sworm, name, sent.message.tag, why)
+    if (sent.isDeferred !== true) this.#drop(sent)
     return false
   })
+
+  /** Lets the cast of a hook wait in the background, since its receiver may be waiting for that hook. */
+  #defer(sent: OutgoingCast, encoded: unknown, deadline: number): true {
+    const key = keyOf(sent.sworm, sent.name)
+    this.#deferred.set(key, (this.#deferred.get(key) ?? new Map()).set(sent, encoded))
+    this.#deferredCount++
+    const settle = Effect.sync(() => {
+      this.#deferredCount--
+      if (this.#deferred.get(key)?.delete(sent) === true) this.#drop(sent)
+      if (this.#deferred.get(key)?.size === 0) this.#deferred.delete(key)
+    })
+    this.#parts.fork(Effect.ensuring(Effect.asVoid(this.#await(sent, encoded, deadline)), settle))
+    return true
+  }
+
+  #drop({ message, name, sworm }: OutgoingCast): void {
+    const { directory, drops } = this.#parts
+    const why = directory.trouble?.(sworm, name) ?? directory.whyNot?.(sworm, name) ?? "no node ran its process in time"
+    drops.add(sworm, name, message.tag, why)
+  }
 
   #here(process: LocalProcess, sent: OutgoingCast, encoded: unknown, now: number): void {
     const { headers, message, payload, span } = sent

@@ -80,7 +80,7 @@ export const make = Effect.fnUntraced(function* (
   const refuse = makeRefuse(nowMs, inScope)
   const receiver = new CallReceiver({ ...parts, drops, fork: inScope, caller, forkStream: fork, warn, refuse })
   const { delivery } = receiver
-  const caster = new Caster({ ...parts, caller, drops, receiver: delivery.casts })
+  const caster = new Caster({ ...parts, caller, drops, fork: inScope, receiver: delivery.casts })
 
   const rejectsStream = (name: string): CallError | undefined => workload.rejectsStream(name)
   const views = new FollowedViews({

@@ -9,10 +9,13 @@ import { steadyMs } from "../../util/clocks.ts"
 import { warn } from "../../util/log.ts"
 import { dropped } from "./droppedCasts.ts"
 import type { MulticallResult } from "../../SwormClient.ts"
+import { CurrentProcess, isInHook } from "../../process/currentProcess.ts"
 
 /** Members that can't be woken are tried again until none has been woken for this long. */
 const PATIENCE_MS = 30_000
 const RETRY_MS = 500
+/** Number of sleeping members that `init` or a hook looks up at once. */
+const HOOK_CASTS = 32
 /** Number of names in a log line. */
 const MAX_NAMED = 5
 
@@ -70,6 +73,10 @@ const publishToSleeping = <E>(
     const nowMs = steadyMs(yield* Clock.Clock)
     const interrupted = `Sleeping members of "${group}" of "${sworm}" get no message: publish was interrupted`
     const left = new Set(yield* Effect.onInterrupt(othersOf(to, stored, running), () => drop(1, interrupted)))
+    // The start of a member may be waiting for this hook. The casts of a hook wake their names without waiting for them.
+    if (isInHook(yield* CurrentProcess)) {
+      return yield* Effect.forEach(left, send, { concurrency: HOOK_CASTS, discard: true })
+    }
     /** Members that are not tried again, with the reason. */
     const hopeless = new Map<string, string>()
     let why = ""
@@ -77,7 +84,9 @@ const publishToSleeping = <E>(
     const onOutcome = (name: string, outcome: WakeOutcome): Effect.Effect<void, E> => {
       if (outcome._tag === "Failed") {
         why = outcome.why
-        if (outcome.isLasting && left.delete(name)) hopeless.set(name, why)
+        if (outcome.isLasting && left.delete(name)) {
+          hopeless.set(name, why)
+        }
         return Effect.void
       }
       wokenMs = nowMs()
