@@ -15,6 +15,7 @@ import { registrarOf } from "./registrarOf.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { inSlices, SLICE, withBreaks } from "../util/slices.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
+import { hasLife } from "../protocol/rules/lives.ts"
 
 /** Timeout of one round, after which it starts again with the current state. */
 const ROUND_MS = 60_000
@@ -29,6 +30,9 @@ const ROUND_TURNS = 2
  * there are, but never within one `tombAge`.
  */
 const DEAD_TOMB_AGES = 2
+
+/** The age at which the tombstone of a name that has a new life is dropped. It would keep that life from leaving memory. */
+const OUTLIVED_AGE_MS = 60_000
 
 /** Tombstones to drop once every node has what this node had at the start of the round. */
 interface Round {
@@ -60,6 +64,8 @@ export class GarbageCollector {
   /** Since when each section has been dead. */
   readonly #deadSinceMs = new Map<SectionId, number>()
   #round: Round | undefined
+  /** The keys of tombstones whose names have a new life. The store remembers these ends, so they need not wait for `tombAge`. */
+  readonly #outlived = new Set<string>()
   /** Whether many tombstones are being looked at or dropped, in the background. */
   #isCollecting = false
   readonly #orphaned = new WeakSet<object>()
@@ -167,8 +173,12 @@ export class GarbageCollector {
     fork(Effect.ensuring(withBreaks(look), end))
   }
 
-  /** Notes a change of a name that a search may have passed. */
+  /** Notes a change of a name that has a tombstone, or that a search may have passed. */
   nameChanged(slot: Slot): void {
+    const hasTombstone = this.#core.names.tombs.size > 0 &&
+      slot.entryOf(this.#core.parts.node.section)?.tombstone !== undefined
+    if (hasTombstone && hasLife(slot.top?.claim)) this.#outlived.add(keyOf(slot.sworm, slot.name))
+    else if (this.#outlived.size > 0) this.#outlived.delete(keyOf(slot.sworm, slot.name))
     if (this.#searches.size === 0 || this.#isLooking) return
     for (const [section, { changed }] of this.#searches) {
       if (slot.entryOf(section) !== undefined) changed.add(nameKey(slot.sworm, slot.name))
@@ -280,7 +290,7 @@ export class GarbageCollector {
     const { names, parts: { directory, nowMs, options, sections } } = this.#core
     if (names.tombs.size === 0) return
     const tombs: Array<readonly [Slot, number]> = []
-    const search = inSlices(this.#writtenUntil(nowMs() - options.tombAgeMs), ({ name, sworm }) => {
+    const search = inSlices(this.#aged(nowMs() - options.tombAgeMs, nowMs() - OUTLIVED_AGE_MS), ({ name, sworm }) => {
       const slot = directory.slot(sworm, name)
       // a strict backend has undone the tombstone
       if (names.entry(sworm, name)?.tombstone === undefined) names.tombs.delete(keyOf(sworm, name))
@@ -294,6 +304,14 @@ export class GarbageCollector {
   #collectInSlices(slices: Effect.Effect<void>): void {
     this.#isCollecting = true
     this.#core.parts.fork(Effect.ensuring(slices, Effect.sync(() => void (this.#isCollecting = false))))
+  }
+
+  *#aged(untilMs: number, outlivedUntilMs: number): Generator<Aging> {
+    yield* this.#writtenUntil(untilMs)
+    for (const key of this.#outlived) {
+      const tomb = this.#core.names.tombs.get(key)
+      if (tomb !== undefined && tomb.sinceMs > untilMs && tomb.sinceMs <= outlivedUntilMs) yield tomb
+    }
   }
 
   /** Tombstones of this node that were written until a time, oldest first. */
