@@ -128,6 +128,8 @@ export interface StoredNames {
     use: (name: string, outcome: WakeOutcome) => Effect.Effect<void, E>,
     isUrgent?: boolean
   ) => Effect.Effect<void, E>
+  /** Called when `whereisOrRegister` has returned a process. A cron job is then woken after a deploy, to set its new schedule. */
+  readonly found?: ((sworm: string, name: string) => void) | undefined
 }
 
 /** Which entries to return: those that match all given conditions. */

@@ -83,6 +83,7 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
       "unreadable timer": "run a program that has its message, with a payload that fits",
       "hanging timer": "give the handler a timeout, or move its work into run",
       "spent timer": "let its handler retry or handle the failure, since no caller gets it",
+      "skipping timer": "correct the clocks, and then let the process cancel the timer and set it again",
       "overdue name": "remove the cause; the name then wakes by itself, and its timers fire"
     }
   },

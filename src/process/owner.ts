@@ -71,6 +71,8 @@ export interface OwnerOf<P> {
   readonly listTimers: (process: P, timers: TimerList, isStored: boolean) => void
   /** Replaces its alarms: the times of its timers, by id. */
   readonly armTimers: (process: P, alarms: ReadonlyMap<string, number>) => void
+  /** Reports timers that a wrong clock has set. */
+  readonly checkTimers?: ((process: P) => void) | undefined
   /** Records in the history that a timer has sent its message. Absent: there is no history. */
   readonly timerFired?: ((process: P, timer: Timer) => void) | undefined
   /** Reports a timer whose message can't be handled. `isSpent`: that message is not tried again. */

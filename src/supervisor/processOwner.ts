@@ -23,6 +23,7 @@ import type { RegistrationParts } from "../registry/parts.ts"
 import { makeProbations } from "./probations.ts"
 import type { StorageOwner } from "../process/storage.ts"
 import { keepsTimersInRow, movesRecord } from "../storage/commit/rowTimers.ts"
+import { checkTimers } from "../process/timers/queue.ts"
 
 /** The parts that a process reaches through its owner. */
 export type OwnerParts =
@@ -156,6 +157,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
       } else names.attempt(sworm, name, { _tag: "Change", change: { _tag: "Timers", timers } })
     },
     armTimers: (process, alarms) => timers.replace(process, alarms),
+    checkTimers,
     probationOf: makeProbations(core, durable),
     timerFired: (process, { tag }) => directory.history.fired(process, tag),
     timerFailed: ({ ref }, timer, detail, isSpent) => reports.timerFailed(ref, ownId(timer), detail, isSpent),

@@ -322,7 +322,8 @@ export const makeClient = (parts: ClientParts): Erased & WithDispatch => {
     registerAll,
     ensureAll,
     unregisterAll,
-    whereisOrRegister,
+    whereisOrRegister: (...args: Parameters<typeof whereisOrRegister>) =>
+      Effect.tap(whereisOrRegister(...args), ({ name }) => Exit.succeed(registry.stored?.found?.(sworm, name))),
     unregister: (key: unknown) => Effect.suspend(() => registry.unregister(sworm, nameOf(key))),
     terminate: (key: unknown) => Effect.suspend(() => supervisor.terminate(sworm, nameOf(key))),
     adopt,

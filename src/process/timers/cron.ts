@@ -1,7 +1,7 @@
 /** The schedules of cron timers, stored as the JSON of the arguments of `Cron.make`. */
 import { Cron, DateTime, Option } from "effect"
 import type { Timer } from "../../protocol/rules/claims.ts"
-import { scheduleOf } from "../../protocol/rules/timers.ts"
+import { scheduleOf, type TimerList } from "../../protocol/rules/timers.ts"
 
 export const encodeSchedule = (cron: Cron.Cron): string => {
   const { days, hours, minutes, months, onDstOverlap, seconds, tz, weekdays } = cron
@@ -17,6 +17,8 @@ export const encodeSchedule = (cron: Cron.Cron): string => {
 export const nextInSchedule = (schedule: string, afterMs: number): number => {
   try {
     const { zone, ...fields } = JSON.parse(schedule)
+    // As in cron(8), a schedule that matches every hour keeps its period when the clocks go back. An empty field matches all values.
+    if (fields.hours.length % 24 === 0 && fields.onDstOverlap !== "later") fields.onDstOverlap = "both"
     return Cron.next(Cron.make({ ...fields, tz: Option.getOrThrow(DateTime.zoneFromString(zone)) }), afterMs).getTime()
   } catch {
     return Infinity
@@ -27,4 +29,25 @@ export const nextInSchedule = (schedule: string, afterMs: number): number => {
 export const nextRunMs = (timer: Timer, afterMs: number): number => {
   const schedule = scheduleOf(timer)
   return schedule === undefined ? Infinity : nextInSchedule(schedule, afterMs)
+}
+
+/** The clocks of nodes may differ this much before a timer counts as set by a wrong one. */
+export const MAX_SKEW_MS = 60_000
+
+/**
+ * Describes a repeated timer that is ahead of its schedule, if there is one. Such a timer keeps its time: if the present clock is the
+ * wrong one, runs would be repeated otherwise.
+ */
+export const describeSkipping = (
+  sworm: string,
+  name: string,
+  timers: TimerList,
+  wallMs: number
+): string | undefined => {
+  const fromMs = wallMs + MAX_SKEW_MS
+  const timer = timers.find((one) =>
+    one.atMs > (one.everyMs === undefined ? nextRunMs(one, fromMs) : fromMs + one.everyMs)
+  )
+  return timer && `The timer "${timer.id}" of "${name}" of "${sworm}" skips its runs, since a clock was set back. ` +
+      "If this node's clock is right, cancel the timer and set it again"
 }

@@ -4,6 +4,7 @@ import { afterInScope, type Alarm, Alarms } from "../../util/alarms.ts"
 import { isTestClock, wallMs } from "../../util/clocks.ts"
 import type { LocalProcess } from "../localProcess.ts"
 import { type Pacer, unpaced } from "../../util/pacer.ts"
+import { describeSkipping, MAX_SKEW_MS } from "./cron.ts"
 
 interface Armed extends Alarm {
   readonly process: LocalProcess
@@ -12,6 +13,22 @@ interface Armed extends Alarm {
 
 /** Delay before a timer is tried again if its process can't take the message. */
 const RETRY_MS = 100
+
+/** The processes that have had a timer ahead of its schedule. Computing that for all processes would slow each inspection. */
+const suspects = new WeakSet<LocalProcess>()
+
+/** Describes a timer of the process that waits because a clock was set back. */
+export const skippingTimerOf = (process: LocalProcess): string | undefined =>
+  suspects.has(process)
+    ? describeSkipping(process.sworm, process.name, process.image.timers, process.wallMs())
+    : undefined
+
+export const checkTimers = (process: LocalProcess): void => {
+  suspects.add(process)
+  const text = skippingTimerOf(process)
+  if (text === undefined) suspects.delete(process)
+  else process.warn(text, "timer ahead")
+}
 
 export class TimerQueue {
   readonly #alarms: Alarms
@@ -33,6 +50,11 @@ export class TimerQueue {
       this.#forget(armed)
     }
     for (const [id, atMs] of times ?? []) if (this.#of.get(process)?.has(id) !== true) this.#set(process, id, atMs)
+  }
+
+  /** Called when the wall clock has been set back. */
+  checkAll(): void {
+    for (const process of this.#of.keys()) this.#pacer.background.add({ run: () => checkTimers(process) })
   }
 
   #set(process: LocalProcess, id: string, atMs: number): void {
@@ -62,10 +84,19 @@ export class TimerQueue {
 }
 
 export const make = Effect.fnUntraced(function* (pacer?: Pacer): Effect.fn.Return<TimerQueue, never, Scope.Scope> {
-  const nowMs = wallMs(yield* Clock.Clock)
-  return new TimerQueue(
-    new Alarms(nowMs, yield* afterInScope, isTestClock(yield* Clock.Clock) ? Infinity : undefined),
+  const clock = yield* Clock.Clock
+  const read = wallMs(clock)
+  let lastMs = read()
+  // The alarms read the clock regularly, since it may be set.
+  const nowMs = (): number => {
+    const beforeMs = lastMs
+    if ((lastMs = read()) < beforeMs - MAX_SKEW_MS) queue.checkAll()
+    return lastMs
+  }
+  const queue: TimerQueue = new TimerQueue(
+    new Alarms(nowMs, yield* afterInScope, isTestClock(clock) ? Infinity : undefined),
     nowMs,
     pacer
   )
+  return queue
 })

@@ -24,8 +24,6 @@ import type { Writer } from "../processImage.ts"
 
 /** Repeated timers of this period or longer can outlast a stay in memory, so the claim follows their ticks. */
 const LONG_PERIOD_MS = 30_000
-/** The clocks of nodes may differ this much before a timer counts as set by a wrong one. */
-const MAX_SKEW_MS = 60_000
 
 /** Whether a handler or a middleware has failed with an error of the program, which no caller gets. */
 const isRefusal = (exit: Exit.Exit<unknown, unknown>): exit is Exit.Failure<unknown, unknown> =>
@@ -45,7 +43,7 @@ const isMessageOf = (envelope: Envelope | undefined, timer: Timer): boolean =>
   envelope?.firing !== undefined && List.isSameFiring(envelope.firing, timer)
 
 interface TimedProcess<P> extends ProcessBasics {
-  readonly owner: Pick<OwnerOf<P>, "armTimers" | "listTimers" | "timerFailed" | "timerFired">
+  readonly owner: Pick<OwnerOf<P>, "armTimers" | "checkTimers" | "listTimers" | "timerFailed" | "timerFired">
   readonly probation: Probation | undefined
   readonly existing: { readonly arrival: Arrival | undefined }
 }
@@ -68,7 +66,7 @@ export class Timetable<P extends TimedProcess<P>> {
     } else if (isAtomic) snapshots!.mayBeDue(List.earliestMs([...claimed, ...image.timers]))
     // The image of a move may have a turn that was never stored. Its source has listed the timers that were.
     image.commitTimers(isMoved ? List.withoutWake(claimed) : image.timers)
-    for (const timer of image.timers) this.#warnIfAhead(timer)
+    this.#process.owner.checkTimers?.(this.#process)
   }
 
   /** Returns the timers for a new claim. Those of `init` need no commit, since the next copy would set them again. */
@@ -94,15 +92,6 @@ export class Timetable<P extends TimedProcess<P>> {
     Retries.keepAttemptsOf(process, timers)
     const alarms = timers.map((timer) => [timer.id, Retries.dueMs(process, timer)] as const)
     process.owner.armTimers(process, new Map(alarms.filter(([, atMs]) => atMs < Infinity)))
-  }
-
-  /** A repeated timer that is ahead of its schedule keeps its time: if this clock is the wrong one, runs would be repeated. */
-  #warnIfAhead(timer: Timer): void {
-    const { name, sworm } = this.#process
-    const fromMs = this.#process.wallMs() + MAX_SKEW_MS
-    if (timer.atMs <= (timer.everyMs === undefined ? nextRunMs(timer, fromMs) : fromMs + timer.everyMs)) return
-    const text = `The timer "${timer.id}" of "${name}" of "${sworm}" skips its runs, since a clock was set back`
-    this.#process.warn(`${text}. If this node's clock is right, cancel the timer and set it again`, "timer ahead")
   }
 
   // ---- changes by the process's code

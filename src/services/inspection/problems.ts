@@ -9,6 +9,7 @@ import { longSends } from "./pendingSends.ts"
 import { currentMistakes } from "../../util/mistakes.ts"
 import { foldWarnings } from "./foldedWarnings.ts"
 import { awaitedMembers } from "./forgetting.ts"
+import { skippingTimerOf } from "../../process/timers/queue.ts"
 
 /** How long a warning of the log is shown. */
 const WARNINGS_MS = 10 * 60_000
@@ -27,6 +28,7 @@ export type ObstacleKind =
   | "unreadable timer"
   | "spent timer"
   | "hanging timer"
+  | "skipping timer"
   | "overdue name"
   | "waiting name"
   | "pause"
@@ -94,6 +96,7 @@ export const obstaclesOf = (
   // only hosts report these, since the names of a sworm that a deploy has removed wait for ever
   for (const sworm of processes.sworms()) {
     add("waiting name", reconciler.longWaits.describe(sworm.id))
+    add("skipping timer", names.due.skippingTimer(sworm.id))
     add("overdue name", names.due.overdue(sworm.id))
   }
   const hangingMs = nowMs() - HANGING_MINUTES * 60_000
@@ -103,6 +106,7 @@ export const obstaclesOf = (
     if (process.probation?.quarantine !== undefined) {
       add("quarantine", `"${name}" of "${sworm}" is in quarantine: ${process.probation?.quarantine}`)
     }
+    if (names.due.skippingTimer(sworm) === undefined) add("skipping timer", skippingTimerOf(process))
     if (process.isPaused) add("pause", `"${name}" of "${sworm}" has crashed too often, and pauses`)
     if (atHand !== undefined && (hangs(atHand) || process.queued.some(hangs))) {
       const timer = `A timer of "${name}" of "${sworm}" has fired over ${HANGING_MINUTES} minutes ago`

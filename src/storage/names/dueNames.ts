@@ -14,6 +14,7 @@ import type { DurableNames } from "./durableNames.ts"
 import type { PacedWaking } from "./pacedWaking.ts"
 import type { RowEnd } from "../../protocol/rules/rows.ts"
 import { repeatWhile } from "../../util/loops.ts"
+import { describeSkipping, MAX_SKEW_MS } from "../../process/timers/cron.ts"
 
 const LOOK_MS = 1000
 /** The longest time between two looks into a private store. */
@@ -33,6 +34,10 @@ const PAUSE_MAX_MS = 60_000
 const OVERDUE_MS = 60_000
 /** How often records of names that ended long ago are deleted. */
 const FORGET_EVERY_MS = 60 * 60 * 1000
+
+/** How many records of the future one look checks for timers that a wrong clock has set, and the pause after the last record. */
+const AHEAD_PAGE = 100
+const AHEAD_EVERY_MS = 60 * 60 * 1000
 
 interface Cursor {
   readonly dueMs: number
@@ -58,6 +63,8 @@ interface DueSearch {
   overflowMs: number
   /** When the cursor was last at the start. */
   rewoundMs: number
+  /** The search for timers that are ahead of their schedule. It stays at the first one until that is corrected. */
+  ahead?: { readonly after: Cursor | undefined; readonly resumeMs: number; readonly found?: string } | undefined
 }
 
 /** Erases the row of a name that has ended. */
@@ -81,6 +88,11 @@ export class DueNames {
   /** Describes one name of the sworm that keeps failing to wake, if any does. */
   overdue(sworm: string): string | undefined {
     return [...this.#searches.get(sworm)?.pending.values() ?? []].find(({ failure }) => failure !== undefined)?.failure
+  }
+
+  /** Describes one timer of the sworm that waits because a clock was set back, if any does. */
+  skippingTimer(sworm: string): string | undefined {
+    return this.#searches.get(sworm)?.ahead?.found
   }
 
   /** Looks for due names as long as this node hosts the sworm. */
@@ -120,11 +132,13 @@ export class DueNames {
   #look(sworm: string): Effect.Effect<void, string> {
     if (!this.#durable.isKeeper(sworm)) return Effect.sync(() => void this.#searches.delete(sworm))
     const nowMs = this.#core.parts.nowMs()
-    const search = this.#searches.get(sworm) ??
+    const search: DueSearch = this.#searches.get(sworm) ??
       { cursor: START, pending: new Map(), overflowMs: Infinity, rewoundMs: nowMs }
     this.#searches.set(sworm, search)
-    if (nowMs - search.rewoundMs >= REWIND_MS) [search.cursor, search.rewoundMs] = [START, nowMs]
     const untilMs = this.#core.parts.wallMs()
+    // A cursor in the future shows that the clock has been set back.
+    if (search.cursor.dueMs > untilMs) search.ahead = undefined
+    if (nowMs - search.rewoundMs >= REWIND_MS) [search.cursor, search.rewoundMs] = [START, nowMs]
     return Effect.gen({ self: this }, function* () {
       for (let after = search.cursor, isMore = true; isMore;) {
         const query = { after, untilMs, limit: PAGE }
@@ -148,6 +162,25 @@ export class DueNames {
       search.cursor = { dueMs: Math.min(untilMs - OVERLAP_MS, search.overflowMs), name: "" }
       search.overflowMs = Infinity
       yield* this.#forget(untilMs)
+      if (nowMs >= (search.ahead?.resumeMs ?? nowMs)) search.ahead = yield* this.#lookAhead(sworm, search)
+    })
+  }
+
+  #lookAhead(sworm: string, { ahead }: DueSearch): Effect.Effect<DueSearch["ahead"], string> {
+    const [{ nowMs, wallMs }, { access }] = [this.#core.parts, this.#durable]
+    let after = ahead?.after ?? { dueMs: wallMs() + MAX_SKEW_MS, name: "" }
+    return Effect.map(access.due(sworm, { after, untilMs: Number.MAX_SAFE_INTEGER, limit: AHEAD_PAGE }), (page) => {
+      for (const stored of page) {
+        const record = access.decode(stored)
+        const timers = typeof record === "object" ? record.claim?.extras?.timers : undefined
+        const found = describeSkipping(sworm, stored.name, timers ?? [], wallMs())
+        if (found !== undefined && found !== ahead?.found) this.#core.reports.warn(found, "timer ahead")
+        if (found !== undefined) return { after, resumeMs: nowMs() + REWIND_MS, found }
+        after = { dueMs: stored.dueMs!, name: stored.name }
+      }
+      return page.length === AHEAD_PAGE
+        ? { after, resumeMs: nowMs() }
+        : { after: undefined, resumeMs: nowMs() + AHEAD_EVERY_MS }
     })
   }
 

@@ -13,6 +13,7 @@ import { bootOf, compareText } from "../../protocol/rules/ids.ts"
 import { swormKey } from "../../protocol/wire/wire.ts"
 import type * as Registry from "../../Registry.ts"
 import { InvalidInput } from "../../SwormError.ts"
+import { CronJobs } from "./cronJobs.ts"
 
 const NO_STORE = "its names are durable, and this node has no store for them. Provide one to the backend, such as " +
   "Sql.layerSqlite({ file }) of @sworm/sworm/sql, or leave out the sworm's option names"
@@ -27,6 +28,7 @@ export class NamesInStore implements Registry.StoredNames {
   readonly #giveAway: MoveAway
   readonly #paced: PacedWaking
   readonly due: DueNames
+  readonly #jobs: CronJobs
   readonly #listing: Listing
   /** `undefined` on gossip. */
   readonly besideAuthority: BesideAuthority | undefined
@@ -38,6 +40,7 @@ export class NamesInStore implements Registry.StoredNames {
     this.#waking = waking
     this.#paced = new PacedWaking(core, waking)
     this.due = new DueNames(core, durable, this.#paced, eraseRow)
+    this.#jobs = new CronJobs(core, this.#paced)
     this.#listing = new Listing(core, durable)
     const onKept = (sworm: string): void => core.parts.fork(this.due.watch(sworm))
     this.besideAuthority = core.parts.authority && new BesideAuthority({ core, durable, paced: this.#paced, onKept })
@@ -46,6 +49,7 @@ export class NamesInStore implements Registry.StoredNames {
   clusterChanged(): void {
     this.besideAuthority?.clusterChanged()
     this.#compareStores()
+    this.#jobs.clusterChanged()
   }
 
   /**
@@ -97,6 +101,8 @@ export class NamesInStore implements Registry.StoredNames {
   }
 
   readonly declare = (sworm: string): Effect.Effect<void> => Effect.sync(() => this.#waking.declare(sworm))
+
+  readonly found = (sworm: string, name: string): void => this.#jobs.found(sworm, name)
 
   readonly page: Registry.StoredNames["page"] = (sworm, query) => Effect.suspend(() => this.#listing.page(sworm, query))
 

@@ -1,0 +1,73 @@
+/**
+ * Lets cron jobs follow a deploy. A job sets its schedule in `init`, but a new node may have woken it on an old node, where it then
+ * falls asleep with the old schedule. Nodes don't know the version of their program. So whenever a host leaves, each node wakes the
+ * jobs that its program has asked for, and after the last old host they can only start on new ones.
+ */
+import { Effect } from "effect"
+import type { Core } from "../../node/core.ts"
+import type { SectionId } from "../../protocol/rules/ids.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
+import { polling } from "../../util/loops.ts"
+import type { PacedWaking } from "./pacedWaking.ts"
+
+/** The number of jobs of a sworm that a node remembers. A program asks for its jobs at its start, so these come first. */
+export const MAX_CRON_JOBS = 1000
+/** The delay of the first attempt, in which the other nodes learn that the host has left, and of each retry. */
+const WAKE_AFTER_MS = 10_000
+
+interface SwormJobs {
+  readonly names: Set<string>
+  hosts: ReadonlyArray<SectionId>
+  toWake: Set<string>
+}
+
+export class CronJobs {
+  readonly #core: Core
+  readonly #waking: PacedWaking
+  readonly #sworms = new Map<string, SwormJobs>()
+
+  constructor(core: Core, waking: PacedWaking) {
+    this.#core = core
+    this.#waking = waking
+  }
+
+  /** Called when `whereisOrRegister` has found or registered a process. */
+  found(sworm: string, name: string): void {
+    const { directory } = this.#core.parts
+    if (!directory.isStored(sworm)) return
+    if (!directory.view(sworm, name).claims[0]?.claim.extras?.timers.some(({ cron }) => cron !== undefined)) return
+    const { names } = getOrInsert(
+      this.#sworms,
+      sworm,
+      () => ({ names: new Set<string>(), hosts: this.#hostsOf(sworm), toWake: new Set<string>() })
+    )
+    if (names.size < MAX_CRON_JOBS) names.add(name)
+  }
+
+  #hostsOf(sworm: string): ReadonlyArray<SectionId> {
+    return this.#core.hosts.of(sworm).map(({ section }) => section)
+  }
+
+  clusterChanged(): void {
+    for (const [sworm, jobs] of this.#sworms) {
+      const hosts = this.#hostsOf(sworm)
+      if (jobs.hosts.some((host) => !hosts.includes(host))) jobs.toWake = new Set(jobs.names)
+      jobs.hosts = hosts
+      if (jobs.toWake.size > 0) this.#poll(this.#core.parts.fork)
+    }
+  }
+
+  readonly #poll = polling(
+    WAKE_AFTER_MS,
+    () => [...this.#sworms.values()].some(({ toWake }) => toWake.size > 0),
+    () => Effect.forEach(this.#sworms, ([sworm, jobs]) => this.#wake(sworm, jobs), { discard: true })
+  )
+
+  #wake(sworm: string, { names, toWake }: SwormJobs): Effect.Effect<void> {
+    return this.#waking.each(sworm, [...toWake], (name, outcome) =>
+      Effect.sync(() => {
+        if (outcome._tag === "Absent") names.delete(name)
+        if (outcome._tag !== "Failed" || outcome.isLasting) toWake.delete(name)
+      }))
+  }
+}
