@@ -1,19 +1,18 @@
 /** Packing: freezes a process for its move, and encodes its state. */
 import { Effect, Exit, Ref } from "effect"
-import { textOf } from "../protocol/wire/failures.ts"
 import type { HandoffAnswer } from "../Handoff.ts"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
-import { describe } from "../util/describe.ts"
-import { encodeState } from "../process/image/formats.ts"
-import { inContext } from "../util/asyncContext.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
-import { HandoffError, type HandoffFailure } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
-import { bytesAbove, weigh } from "../protocol/wire/weigh.ts"
-import { askFirst, stillHolds } from "./askingFirst.ts"
+import { encodeState } from "../process/image/formats.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import type { FreezeCause } from "../process/status.ts"
-import { attempted, isDone } from "../util/done.ts"
 import { isPending } from "../protocol/rules/collections.ts"
+import { textOf } from "../protocol/wire/failures.ts"
+import { bytesAbove, weigh } from "../protocol/wire/weigh.ts"
+import { HandoffError, type HandoffFailure } from "../SwormError.ts"
+import { inContext } from "../util/asyncContext.ts"
+import { describe } from "../util/describe.ts"
+import { attempted, isDone } from "../util/done.ts"
 
 export interface Packed {
   readonly withState: boolean
@@ -76,7 +75,8 @@ const freezeAndEncode = (
     if (process.snapshots?.isStoreUnread === true) {
       return Exit.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was away"))
     }
-    if (first !== undefined && stillHolds(first, process)) return encode(core, process, target, first)
+    const stillHolds = first?._tag === "Resume" && Object.is(first.state, Ref.getUnsafe(process.state))
+    if (stillHolds) return encode(core, process, target, first)
     const answered = asked(process)?.(process.self) ?? Exit.succeed(usualAnswer(process))
     return Effect.flatMapEager(answered, (answer) => encode(core, process, target, answer))
   })
@@ -134,3 +134,47 @@ const usualAnswer = ({ late, options, state, type }: LocalProcess): HandoffAnswe
   type.hasState && options.handoff && (late === undefined || late.state !== undefined)
     ? { _tag: "Resume", state: Ref.getUnsafe(state) }
     : { _tag: "Restart" }
+
+// ---- the first answer of `beginHandoff`
+//
+// Asks `beginHandoff` while `run` is still active, so that a refused move doesn't interrupt it.
+//
+// A move carries the state as it is after `run` has ended. So this first answer is final in two cases only: it refuses the
+// move, or it resumes with the process's own state, and the end of `run` doesn't replace that. In all other cases it is
+// discarded, like the answer for a move that fails, and `beginHandoff` is asked again after `run` has ended.
+
+/** Time limit for the first answer, and its largest share of `handoffTimeout`: `beginHandoff` may wait for `run` to end. */
+const LIMIT_MS = 1000
+const LIMIT_SHARE = 1 / 4
+
+/** Returns the answer if it may be final. `beginHandoff` gets a `Ref` of its own, so a discarded answer changes no state. */
+const askFirst = (
+  process: LocalProcess,
+  beginHandoff: NonNullable<ErasedImplementation["beginHandoff"]>,
+  handoffTimeoutMs: number
+): Effect.Effect<HandoffAnswer<unknown> | undefined> =>
+  Effect.suspend(() => {
+    const before = Ref.getUnsafe(process.state)
+    const self = process.readingSelf(Ref.makeUnsafe(before))
+    const { state } = self
+    // an answer from another source, such as `held`, may equal the state by chance
+    let hasRead = false
+    Object.defineProperty(self, "state", {
+      get: () => {
+        hasRead = true
+        return state
+      }
+    })
+    return Effect.map(beginHandoff(self), (answer) => {
+      if (!Object.is(Ref.getUnsafe(state), before)) return undefined
+      const isOwnState = answer._tag === "Resume" && hasRead && Object.is(answer.state, before)
+      return answer._tag === "Ignore" || isOwnState ? answer : undefined
+    })
+  }).pipe(
+    Effect.timeoutOrElse({
+      duration: Math.min(LIMIT_MS, handoffTimeoutMs * LIMIT_SHARE),
+      orElse: () => Effect.undefined
+    }),
+    // the second call reports a defect
+    Effect.catchDefect(() => Effect.undefined)
+  )

@@ -147,7 +147,7 @@ export class Launcher {
     processes.add(process)
     this.#core.parts.listener.part.made(process)
     const { isBusy } = this.#core.parts.workload.pacer
-    const begun = move?.late === undefined ? process.code.startNow(handoff) : process.arrival.startLate(move.late)
+    const begun = move?.late === undefined ? process.code.start(handoff) : process.arrival.startLate(move.late)
     if (!isDone(begun)) {
       if (!isBusy) this.slow.add(hostedType)
       return this.#finish(process, Effect.flatMap(begun, () => this.#started(process, handoff)))

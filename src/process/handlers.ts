@@ -10,19 +10,19 @@
  * - A move or a crash interrupts the messages that only read, and they are sent again.
  */
 import { Cause, Effect, Exit, type Fiber, Ref } from "effect"
+import type { MovedCall } from "../protocol/rules/calls.ts"
 import { isOver } from "../util/done.ts"
+import { warn } from "../util/log.ts"
 import { UNMEASURED } from "../util/pacer.ts"
 import { callStack, isStackDeep } from "./callStack.ts"
+import { concurrencyLimit } from "./capacity.ts"
 import { afterChange, callError, type Envelope, type Failed, HALF_DONE, type WaitingProcess } from "./envelope.ts"
 import type { Followers } from "./followers.ts"
 import { invoke, type InvokedProcess } from "./invocation.ts"
 import type { OwnerOf } from "./owner.ts"
-import { answer, endTiming, type ReplyingProcess, replyOf } from "./replies.ts"
 import { isInterrupted } from "./processImage.ts"
+import { answer, endTiming, type ReplyingProcess, replyOf } from "./replies.ts"
 import type { RunningHandler } from "./waitGraph.ts"
-import { warn } from "../util/log.ts"
-import { concurrencyLimit } from "./capacity.ts"
-import type { MovedCall } from "../protocol/rules/calls.ts"
 
 type HandlerFiber = Fiber.Fiber<unknown, unknown>
 type HandlerEnd = Exit.Exit<unknown, unknown>

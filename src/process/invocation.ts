@@ -1,10 +1,13 @@
 /** Calls the handler of a message, within its span, its turn, its middleware and the check of its key, in this order. */
 import { Context, Effect, Exit, type Ref, Scope, Stream, Tracer } from "effect"
-import type { Self } from "../Process.ts"
 import { hasCollections } from "../model/hosted/collections.ts"
 import type { Message } from "../model/hosted/hosted.ts"
+import type { Self } from "../Process.ts"
+import { nestingOf } from "../protocol/wire/nesting.ts"
+import { hasTracer } from "../util/traceContext.ts"
 import { stateToRead } from "./codeMistakes.ts"
 import { callError, type Envelope, isRead, NO_CHAIN } from "./envelope.ts"
+import { keepingIndexes } from "./indexedTurn.ts"
 import { handleOnce, type Remembering } from "./keyedCalls.ts"
 import { protect } from "./middleware.ts"
 import type { OwnerOf } from "./owner.ts"
@@ -12,11 +15,8 @@ import { OwnTurn } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
 import { asReader } from "./readers.ts"
 import { type StreamingProcess, StreamWriter } from "./streamWriter.ts"
-import { hasTracer } from "../util/traceContext.ts"
-import { handling } from "./tracing.ts"
-import { keepingIndexes } from "./indexedTurn.ts"
-import { nestingOf } from "../protocol/wire/nesting.ts"
 import type { Timetable } from "./timers/timetable.ts"
+import { handling } from "./tracing.ts"
 
 type Invoked = Effect.Effect<unknown, unknown>
 

@@ -10,7 +10,7 @@
  */
 import { Cause, Duration, Effect, Exit, PrimaryKey } from "effect"
 import type { Message } from "../model/hosted/hosted.ts"
-import { CALL_ERROR, FAILURE, OTHER_PAYLOAD, SUCCESS } from "../protocol/wire/callFrames.ts"
+import { expiringAt, isExpiring, MAX_PAGE_ENTRIES } from "../protocol/rules/collections.ts"
 import {
   KeyedAnswers,
   momentOf,
@@ -19,19 +19,23 @@ import {
   REMEMBER_MS,
   scopedId
 } from "../protocol/rules/keyedAnswers.ts"
-import { textOf } from "../protocol/wire/failures.ts"
 import { payloadFingerprint } from "../protocol/rules/payloadFingerprint.ts"
+import { CALL_ERROR, FAILURE, OTHER_PAYLOAD, SUCCESS } from "../protocol/wire/callFrames.ts"
+import { textOf } from "../protocol/wire/failures.ts"
 import { weigh } from "../protocol/wire/weigh.ts"
 import { CallError, KeyReused, Overloaded } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
-import { callError, type Envelope, HALF_DONE } from "./envelope.ts"
-import { CurrentWriter } from "./processImage.ts"
+import { polling } from "../util/loops.ts"
 import type { ProcessBasics } from "./basics.ts"
+import { callError, type Envelope, HALF_DONE } from "./envelope.ts"
+import { decodeSpilled } from "./image/formats.ts"
+import { ProcessEntries } from "./processEntries.ts"
+import { CurrentWriter } from "./processImage.ts"
 
 type KeyedResult = Effect.Effect<unknown, unknown>
 
-/** The answers in the store (`spilledAnswers.ts`). */
-export interface SpilledAnswers {
+/** The answers in the store. */
+interface SpilledAnswers {
   readonly hasRoom: boolean
   /** Returns `undefined` if the store is known to have none with this id. */
   readonly find: (
@@ -45,7 +49,6 @@ export interface SpilledAnswers {
 export interface Remembering extends ProcessBasics {
   /** Its node limits the bytes of all answers, since they move in one request with the state. */
   readonly owner: { readonly maxAnswerBytes: number }
-  readonly spilledAnswers?: SpilledAnswers | undefined
 }
 
 /** Forgets expired answers; returns whether any are left. */
@@ -55,7 +58,7 @@ export const expireAnswers = (process: Remembering): boolean => {
   return known !== undefined && known.size > 0
 }
 
-export const idOfKeyed = ({ message, payload }: Envelope): string | undefined =>
+const idOfKeyed = ({ message, payload }: Envelope): string | undefined =>
   PrimaryKey.isPrimaryKey(payload) ? `${message.tag}\n${PrimaryKey.value(payload)}` : undefined
 
 /** Runs the handler of a message with a key, unless its answer is known. */
@@ -110,7 +113,7 @@ const handleFor = (
   const inMemory = repeated(process.image.parts.answers)
   if (inMemory !== undefined) return inMemory
   const first = (): KeyedResult => handleFirst(process, envelope, id, origin, handle)
-  const stored = process.spilledAnswers?.find(id, caller)
+  const stored = spilledAnswersOf(process)?.find(id, caller)
   return stored === undefined ? first() : Effect.flatMap(stored, (found) => repeated(found) ?? first())
 }
 
@@ -124,7 +127,7 @@ const handleFirst = (
   const [{ message }, caller, known] = [envelope, origin?.caller, process.image.openAnswers()]
   const scoped = scopedId(id, caller)
   const isFull = known.isFull(process.nowMs(), process.owner.maxAnswerBytes)
-  let spilled = isFull ? process.spilledAnswers : undefined
+  let spilled = isFull ? spilledAnswersOf(process) : undefined
   if (isFull && spilled?.hasRoom !== true) return refuse(process, envelope, overloaded(process, known))
   envelope.turn?.whenHalfDone(() => {
     if (envelope.turn!.isHalfDone || !known.running.has(scoped)) return
@@ -228,4 +231,74 @@ const read = (process: Remembering, message: Message, [kind, value]: PlainAnswer
   const decoded = (kind === SUCCESS ? message.success : message.error).decode(value)
   if (decoded._tag === "Failure") return callError(process, "Encoding", describe(decoded))
   return kind === SUCCESS ? decoded : Exit.fail(decoded.value)
+}
+
+// ---- expiry
+//
+// Forgets expired answers to messages with a key, also those of processes that get no further messages.
+
+const LOOK_MS = 60_000
+
+export const makeAnswerExpiry = (fork: (effect: Effect.Effect<void>) => void): (process: Remembering) => void => {
+  const processes = new Set<Remembering>()
+  const poll = polling(LOOK_MS, () => processes.size > 0, () => {
+    for (const process of processes) {
+      if (process.status === "closed" || !expireAnswers(process)) processes.delete(process)
+    }
+  })
+  return (process) => {
+    processes.add(process)
+    poll(fork)
+  }
+}
+
+// ---- answers in the store
+//
+// The answers for which a process has no room in memory, in a store with transactions. They are entries of collections that
+// expire: one for each period of `rememberKeys`. While there are any, a new key costs a read, which the queued messages share.
+
+/** Limit of the queued messages whose keys a read includes. */
+const READ_AHEAD = 128
+const MAX_KEY_LENGTH = 200
+
+/** The keys that the last read of a process has not found. */
+const absences = new WeakMap<object, { readonly epoch: number; readonly keys: Set<string> }>()
+
+/** An answer is also stored without its caller, for a repetition by a program that names none. */
+const entryKeysOf = (id: string, caller: string | undefined): ReadonlyArray<string> =>
+  (caller === undefined ? [id] : [id, scopedId(id, caller)]).map((key) =>
+    key.length <= MAX_KEY_LENGTH && key.isWellFormed()
+      ? key
+      : `${key.slice(0, MAX_KEY_LENGTH).toWellFormed()} ${payloadFingerprint(key)}`
+  )
+
+const spilledAnswersOf = (process: ProcessBasics): SpilledAnswers | undefined => {
+  const access = process.snapshots?.items
+  if (access === undefined) return undefined
+  const entries = new ProcessEntries(process)
+  const { rememberKeysMs } = process.type.options
+  return {
+    hasRoom: access.isShared && entries.generations !== undefined,
+    find: (id, caller) => {
+      const { epoch } = process
+      const { generations } = entries
+      const periods = [...generations?.keys() ?? []].filter(isExpiring).length
+      if (periods === 0) return undefined
+      const [own, known] = [entryKeysOf(id, caller), absences.get(process)]
+      if (known?.epoch === epoch && own.every((key) => known.keys.has(key))) return undefined
+      const next = process.queued.slice(0, READ_AHEAD).flatMap((envelope) => idOfKeyed(envelope) ?? [])
+      const keys = [...own, ...next.flatMap((one) => entryKeysOf(one, caller))].slice(0, MAX_PAGE_ENTRIES / periods)
+      return Effect.map(entries.getExpiring(keys), (found) => {
+        absences.set(process, { epoch, keys: new Set(keys.filter((_, at) => found[at]!.length === 0)) })
+        return decodeSpilled(found.slice(0, own.length).flat(), momentOf(process), rememberKeysMs)
+      })
+    },
+    add: (id, caller, answer) => {
+      const collection = expiringAt(Math.ceil((Math.floor(process.wallMs() / rememberKeysMs) + 2) * rememberKeysMs))
+      for (const key of entryKeysOf(id, caller)) {
+        absences.get(process)?.keys.delete(key)
+        entries.append(collection, key, answer.encode())
+      }
+    }
+  }
 }

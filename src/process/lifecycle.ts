@@ -25,7 +25,7 @@ import type { Followers } from "./followers.ts"
 import type { ProcessHandlers } from "./handlers.ts"
 import type { GivenState } from "./image/image.ts"
 import type { OwnerOf } from "./owner.ts"
-import { recallOwnTurns } from "./ownTurns.ts"
+import { OwnTurn, RECALLED } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
 import { RestartBudget } from "./restartBudget.ts"
 import * as Status from "./status.ts"
@@ -111,7 +111,6 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     return this.step === "handlers" || this.step === "streams" || this.step === "run"
   }
 
-  /** The reply to all messages while the process pauses after too many crashes. */
   get refusal(): Exit.Exit<never, CallError> | undefined {
     const why = this.#budget?.pausedBy
     if (why === undefined || this.#status !== "restarting") return undefined
@@ -267,8 +266,11 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     if (overtaken !== undefined) queueMicrotask(() => Deferred.doneUnsafe(overtaken, Exit.void))
     if (plan.messages === "wake") return stop
     process.snapshots?.settleAwaited(false)
-    if (process.queued.length > 0) process.timetable.recallTimerMessages()
-    if (process.queued.length > 0) recallOwnTurns(process)
+    for (
+      const envelope of process.queued.filter(({ firing, message }) => firing !== undefined || message === OwnTurn)
+    ) {
+      if (process.cancel(envelope) && envelope.message === OwnTurn) envelope.answer(Exit.succeed(RECALLED))
+    }
     process.owner.serves(process, false)
     process.probation?.ceased()
     if (plan.messages === "queue") return stop

@@ -3,34 +3,31 @@
  * messages, so an idle process is small.
  */
 import { Effect, Exit, type Fiber, type Ref } from "effect"
-import type { FencingToken, StopReason } from "../Process.ts"
-import type { ProcessRef } from "../SwormError.ts"
 import type { Hosted, HostedType, ResolvedProcessOptions } from "../model/hosted/hosted.ts"
+import type { FencingToken, StopReason } from "../Process.ts"
 import type { Change } from "../protocol/rules/claimExtras.ts"
 import type { Spec } from "../protocol/rules/claims.ts"
+import type { ProcessRef } from "../SwormError.ts"
 import { withContinuityOf } from "../util/continuityOf.ts"
-import { admit } from "./admission.ts"
 import { Arrival, type Late } from "./arrival.ts"
 import type { Probation } from "./attempts.ts"
 import { OwnEnd } from "./ending.ts"
 import type { Envelope, Failed } from "./envelope.ts"
 import { Followers } from "./followers.ts"
 import { ProcessHandlers } from "./handlers.ts"
-import type { SpilledAnswers } from "./keyedCalls.ts"
-import { Mailbox } from "./mailbox.ts"
+import { Lifecycle } from "./lifecycle.ts"
+import { admit, Mailbox } from "./mailbox.ts"
 import { optionsFor } from "./options.ts"
 import type { OwnerOf } from "./owner.ts"
 import { ProcessCode } from "./processCode.ts"
+import { ProcessImage } from "./processImage.ts"
 import { ProcessSnapshots } from "./processSnapshots.ts"
 import { ProcessSelf, ReadingSelf } from "./self.ts"
-import { spilledAnswersOf } from "./spilledAnswers.ts"
 import type { ProcessStatus } from "./status.ts"
 import { ProcessTimers } from "./timers/api.ts"
 import { Timetable } from "./timers/timetable.ts"
 import { WaitGraph } from "./waitGraph.ts"
 import type { Workload } from "./workload.ts"
-import { Lifecycle } from "./lifecycle.ts"
-import { ProcessImage } from "./processImage.ts"
 
 export type ProcessOwner = OwnerOf<LocalProcess>
 
@@ -140,10 +137,6 @@ export class LocalProcess {
 
   get timers(): ProcessTimers {
     return new ProcessTimers(this)
-  }
-
-  get spilledAnswers(): SpilledAnswers | undefined {
-    return spilledAnswersOf(this)
   }
 
   /** Set while it is watched after a takeover. */

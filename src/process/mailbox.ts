@@ -5,16 +5,23 @@
  * A full queue refuses messages: the call fails with `MailboxFull`. So does one that is too slow (`shedding.ts`).
  */
 import { Exit } from "effect"
+import { attemptOfSend, type Probation } from "./attempts.ts"
 import { isStackDeep } from "./callStack.ts"
 import { mailboxLimit } from "./capacity.ts"
-import { callError, type Envelope, isRead, NO_CHAIN, type WaitingProcess } from "./envelope.ts"
+import { callError, type Envelope, isRead, type WaitingProcess } from "./envelope.ts"
+import type { Followers } from "./followers.ts"
 import type { ProcessHandlers } from "./handlers.ts"
-import { OwnTurn } from "./ownTurns.ts"
-import { endTiming, refuse, type RefusingProcess } from "./replies.ts"
-import { Shedding } from "./shedding.ts"
+import { ownEnvelope, OwnTurn } from "./ownTurns.ts"
+import { beginTiming, endTiming, refuse } from "./replies.ts"
+import { Shedding, shedsForStore, type StoringProcess } from "./shedding.ts"
+import type { WaitGraph } from "./waitGraph.ts"
 
-interface QueueingProcess extends RefusingProcess, WaitingProcess {
-  readonly handlers: Pick<ProcessHandlers, "begin" | "mayBegin" | "mayRead" | "read">
+interface QueueingProcess extends StoringProcess, WaitingProcess {
+  readonly probation: Probation | undefined
+  readonly handlers: ProcessHandlers
+  readonly mailbox: Mailbox
+  readonly followers: Followers
+  readonly existing: { readonly waits: WaitGraph | undefined }
   readonly ending: { stop(): void }
 }
 
@@ -130,8 +137,7 @@ export class Mailbox {
     this.#queue.unshift(read)
     const answer: Envelope["answer"] = (exit) =>
       void (exit._tag === "Failure" && this.#process.cancel(read) && read.answer(exit))
-    const turn = { message: OwnTurn, payload: () => Exit.void, from: undefined, chain: NO_CHAIN }
-    this.#process.handlers.begin({ ...turn, answer, forward: read.forward })
+    this.#process.handlers.begin(ownEnvelope(() => Exit.void, answer))
   }
 
   /** Answers the queued messages that only read, and have waited for a first snapshot, beside the current message. */
@@ -142,4 +148,76 @@ export class Mailbox {
       if (process.cancel(envelope)) process.handlers.read(envelope)
     }
   }
+}
+
+// ---- admission
+//
+// Decides what becomes of a message that reaches a process. Its handler runs immediately if no message runs or waits;
+// otherwise it goes into the mailbox.
+//
+// Faults:
+// - A closed process, or one whose node has lost the quorum, fails calls with `Stopped`; one that pauses, with `Crashed`.
+// - A call to a process that waits for the caller, directly or through others, would be a deadlock: it fails with
+//   `Reentrant`. A process declared `reentrant` handles it while its own handler waits.
+
+/** The process whose messages `gather` is queueing. */
+let gathering: QueueingProcess | undefined
+
+export const admit = (process: QueueingProcess, envelope: Envelope): void => {
+  const { message } = envelope
+  if (message.isOfSends === true && holdsBack(process, envelope)) return
+  if (message.untimed! > 0) message.untimed!--
+  else beginTiming(process, envelope)
+  if (!process.mayHandle(envelope)) return refuse(process, envelope)
+  if (process.workload.store.isSlow && shedsForStore(process, envelope)) return
+  const { handlers, status, waiting } = process
+  if (message.view !== undefined) return process.followers.show(envelope, message.view)
+  if (gathering === process && process.isMovable) return process.mailbox.add(envelope)
+  if (isRead(envelope)) {
+    const isServing = status === "running" && !process.isStopDue
+    if (isServing && (handlers.mayRead || isCycle(process, envelope))) return handlers.read(envelope)
+  }
+  if (status === "running" && handlers.mayBegin(waiting === 0 ? envelope : process.mailbox.queued[0])) {
+    const isNext = !isStackDeep() && waiting === 0 && !isRead(envelope)
+    return isNext ? handlers.begin(envelope) : process.mailbox.addAndPump(envelope)
+  }
+  if (status === "closed") return envelope.answer(callError(process, "Stopped", ""))
+  const refusal = process.lifecycle.refusal
+  if (refusal !== undefined) return envelope.answer(refusal)
+  if (isCycle(process, envelope)) return reenter(process, envelope)
+  process.mailbox.add(envelope)
+  if (process.status === "passive" && process.waiting > 0) process.lifecycle.wake()
+}
+
+/** Receives several messages, and handles none before all are queued: one may clear the timer that sent another. */
+export const gather = (process: QueueingProcess, receive: () => void): void => {
+  gathering = process
+  try {
+    receive()
+  } finally {
+    gathering = undefined
+  }
+  if (process.status === "passive" && process.waiting > 0) process.lifecycle.wake()
+  else process.pump()
+}
+
+const isCycle = ({ existing }: QueueingProcess, envelope: Envelope): boolean =>
+  existing.waits?.isCycle(envelope) === true
+
+const reenter = (process: QueueingProcess, envelope: Envelope): void => {
+  // a reentrant call would commit half of a send
+  const isReentrant = process.options.reentrant && process.atHand?.message.isOfSends !== true
+  if (isReentrant && process.isResident) {
+    return process.handlers.beginNested(envelope, process.isAtomic ? process.existing.waits!.allWaiting : undefined)
+  }
+  const how = process.options.reentrant ? "or use cast" : "use cast, or declare its type `reentrant`"
+  envelope.answer(callError(process, "Reentrant", `it waits for its own caller: fork the call, ${how}`))
+}
+
+/** Whether a probation has taken this send, to deliver or answer it later. */
+const holdsBack = (process: QueueingProcess, envelope: Envelope): boolean => {
+  if (process.probation === undefined || envelope.isAdmitted === true || !process.isServing) return false
+  const attempt = attemptOfSend(process, envelope, (envelope) => admit(process, envelope))
+  if (attempt !== undefined) process.probation.attempt(attempt)
+  return attempt !== undefined
 }

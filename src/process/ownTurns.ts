@@ -33,7 +33,7 @@ export interface TurnTaker extends ProcessBasics {
 }
 
 /** The answer to a commit that has left the mailbox without a turn. */
-const RECALLED: unique symbol = Symbol("recalled")
+export const RECALLED: unique symbol = Symbol("recalled")
 
 export const cannotForward = (): never => {
   throw new Error("a commit or a timer can't be forwarded")
@@ -94,10 +94,3 @@ export const commitOwnTurn = <A, E, R>(
     const stored = attempt(process, () => provided, deliver)
     return within(deadlines, timeoutMs, stored, late) as Effect.Effect<A, E | CallError>
   })
-
-/** Removes the commits from the mailbox of a process that ceases to serve. They are tried again if it goes on. */
-export const recallOwnTurns = (process: TurnTaker): void => {
-  for (const envelope of process.queued.filter(({ message }) => message === OwnTurn)) {
-    if (process.cancel(envelope)) envelope.answer(Exit.succeed(RECALLED))
-  }
-}

@@ -10,21 +10,26 @@
  * - A handler that can't be interrupted is abandoned after `HANDLER_END_MS`.
  * - `stop` and finalizers that exceed `shutdownTimeout` continue in the background.
  */
-import { type Context, Deferred, Duration, Effect, Exit, Fiber, Scope, type Stream } from "effect"
+import { Cause, Context, Deferred, Duration, Effect, Exit, Fiber, Scope, Stream } from "effect"
+import { hasCollections } from "../model/hosted/collections.ts"
+import type { ErasedImplementation, HostedType } from "../model/hosted/hosted.ts"
 import type { StopReason, Timers } from "../Process.ts"
-import { StartFailed } from "../SwormError.ts"
-import type { ErasedImplementation } from "../model/hosted/hosted.ts"
-import type { GivenState } from "./image/image.ts"
+import { textOf } from "../protocol/wire/failures.ts"
+import { CallError, StartFailed } from "../SwormError.ts"
+import { afterSteps } from "../util/afterSteps.ts"
 import { inContext } from "../util/asyncContext.ts"
 import { describe } from "../util/describe.ts"
+import { repeatWhile } from "../util/loops.ts"
 import { reportMistake } from "../util/mistakes.ts"
+import { openStream } from "../util/openStream.ts"
 import { UNMEASURED } from "../util/pacer.ts"
 import { type Probation, type RunningProcess, runOnProbation } from "./attempts.ts"
-import type { CallingProcess } from "./currentProcess.ts"
-import { closedInTime, closeInTime, Resources } from "./resources.ts"
-import type { StreamWriter } from "./streamWriter.ts"
-import { repeatWhile } from "../util/loops.ts"
+import { type CallingProcess, CurrentProcess } from "./currentProcess.ts"
+import type { GivenState } from "./image/image.ts"
 import { LOOK_MS } from "./ownTurns.ts"
+import { CurrentWriter, isInterrupted } from "./processImage.ts"
+import { CurrentReader, type EntryReader } from "./readers.ts"
+import { ImmediateWriter, type StreamWriter } from "./streamWriter.ts"
 
 type Init = ErasedImplementation["init"]
 type Started = ReturnType<Init>
@@ -79,23 +84,12 @@ export class ProcessCode {
   // ---- start
 
   /**
-   * Runs `init`; `handoff` replaces the state that it returns. The process handles
-   * no messages until `serve`.
+   * Runs `init`; `handoff` replaces the state that it returns. It begins immediately, and returns an exit if `init` is synchronous,
+   * which saves a fiber for each process when a node receives thousands.
    */
   start(handoff: GivenState | undefined): Effect.Effect<void, StartFailed> {
-    return Effect.suspend(() => this.startNow(handoff))
-  }
-
-  /**
-   * Like `start`, but begins immediately and returns an exit if `init` is synchronous. That saves a fiber for each process
-   * when a node receives thousands.
-   */
-  startNow(handoff: GivenState | undefined): Effect.Effect<void, StartFailed> {
     const process = this.#process
-    const implementation = process.type.implementation
-    if (implementation === undefined) {
-      return Exit.fail(this.#startFailed(`"${process.type.name}" is not implemented here`))
-    }
+    const implementation = process.type.implementation!
     const args = process.type.args.decode(process.spec.args)
     if (args._tag === "Failure") return Exit.fail(this.#startFailed(`the args do not decode: ${describe(args)}`))
     const { pacer } = process.workload
@@ -224,7 +218,7 @@ export class ProcessCode {
 
   /** Whether `run` is active. */
   get hasRun(): boolean {
-    return this.#resources?.hasRun === true
+    return this.#resources?.runFiber !== undefined
   }
 
   /** Whether the running code is that of `init` or `run` itself, and not of a fiber that these have forked. */
@@ -247,11 +241,11 @@ export class ProcessCode {
   }
 
   get hasReadStreams(): boolean {
-    return this.#resources?.hasReadStreams === true
+    return (this.#resources?.readStreams ?? 0) > 0
   }
 
   get streamWriters(): ReadonlyArray<StreamWriter> {
-    return this.#resources?.streamWriters ?? []
+    return [...this.#resources?.streamWriters ?? []]
   }
 
   /** Ends the streams of a frozen process, and lets their finalizers change it. The caller must commit. */
@@ -267,7 +261,7 @@ export class ProcessCode {
 
   /** Whether `run`, a stream or a fiber in the process's scope may still change the state. */
   get isActive(): boolean {
-    return this.#resources !== undefined && (!this.#resources.isEmpty || this.#resources.hasStreamed)
+    return this.#resources !== undefined && (!this.#resources.isEmpty || this.#resources.streamsEnded !== undefined)
   }
 
   // ---- end
@@ -334,3 +328,136 @@ export class ProcessCode {
     this.#closing = undefined
   }
 }
+
+// ---- resources
+//
+// Resources of a resident process: its scope, the fiber of `run`, and the reply streams that are being read.
+
+/** How long a stream that has stopped its own process may go on, for its last elements. */
+const AFTER_STOP_MS = 1000
+
+type ReplyStream = Stream.Stream<unknown, unknown>
+
+/** Created when the process's code first needs a fiber: for most processes it never does. */
+class Resources {
+  readonly scope: Scope.Closeable = Scope.makeUnsafe()
+  /** Services for the process's code: those of its layer, its scope, and `CurrentProcess`. */
+  readonly context: Context.Context<never>
+  readonly inLayer: HostedType["inLayer"]
+  runFiber: Fiber.Fiber<unknown, unknown> | undefined
+  /** The fiber of `init`, and later that of `run`. */
+  mainFiber: Fiber.Fiber<unknown, unknown> | undefined
+  /** Exists once the process has answered with a stream, which may begin later. */
+  streamsEnded: Deferred.Deferred<never, CallError> | undefined
+  /** The number of reply streams that are being read. */
+  readStreams = 0
+  /** The writers of those streams, in an `"eachCall"` process. */
+  streamWriters: Set<StreamWriter> | undefined
+
+  constructor({ context: services, inLayer }: HostedType, process: CallingProcess) {
+    this.inLayer = inLayer
+    this.context = Context.add(Context.add(services, Scope.Scope, this.scope), CurrentProcess, process)
+  }
+
+  /** Whether there is nothing to interrupt or finalize. */
+  get isEmpty(): boolean {
+    return this.runFiber === undefined && this.scope.state._tag === "Empty"
+  }
+
+  /** Starts `run`, unless it is active. `failed` is called if it ends with a failure by itself. */
+  run(run: Effect.Effect<unknown, unknown>, failed: (exit: Exit.Failure<unknown, unknown>) => void): void {
+    if (this.runFiber !== undefined) return
+    const fiber = this.runFiber = this.inLayer(() => Effect.runForkWith(this.context)(this.asMain(run)))
+    fiber.addObserver((exit) => {
+      if (this.runFiber !== fiber) return
+      this.runFiber = undefined
+      if (exit._tag === "Failure") failed(exit)
+    })
+  }
+
+  asMain<A, E>(code: Effect.Effect<A, E>): Effect.Effect<A, E> {
+    return Effect.withFiber((fiber) => {
+      this.mainFiber = fiber
+      return code
+    })
+  }
+
+  stopRun(): Effect.Effect<void> {
+    return Effect.suspend(() => {
+      const fiber = this.runFiber
+      this.runFiber = undefined
+      return fiber === undefined ? Effect.void : Fiber.interrupt(fiber)
+    })
+  }
+
+  /** Ties a reply stream to the resources: it fails with `Stopped` when they are closed. */
+  open({ image, isAtomic, name, type }: CallingProcess, stream: ReplyStream, writer?: StreamWriter): ReplyStream {
+    const immediate = !isAtomic && type.hasKeys === true ? new ImmediateWriter(image) : undefined
+    const context = Context.add(this.context, CurrentWriter, writer ?? immediate)
+    const closed = this.streamsEnded ??= Deferred.makeUnsafe()
+    return openStream((onEnd) => {
+      const reader: EntryReader | undefined = hasCollections(type) ? Deferred.makeUnsafe() : undefined
+      this.readStreams++
+      if (writer !== undefined) (this.streamWriters ??= new Set()).add(writer)
+      onEnd(() => {
+        this.readStreams--
+        if (writer !== undefined) this.streamWriters!.delete(writer)
+        if (reader !== undefined) Deferred.doneUnsafe(reader, Exit.void)
+        writer?.end()
+      })
+      const fail = (cause: Cause.Cause<unknown>): Effect.Effect<never, unknown> => {
+        // An interruption inside the stream must not interrupt its reader.
+        if (isInterrupted(Exit.failCause(cause))) {
+          cause = Cause.fail(new CallError({ name, reason: "Stopped", detail: "the stream was interrupted" }))
+        }
+        const reason = cause.reasons[0]
+        // a stream that dies fails for its reader; the process continues
+        return reason?._tag === "Die"
+          ? Exit.fail(new CallError({ name, reason: "Crashed", detail: textOf(reason.defect) }))
+          : Exit.failCause(writer === undefined ? cause : Cause.map(cause, (error) => writer.errorOf(error)))
+      }
+      const elements = afterSteps(stream, (exit) => {
+        // a fallback after a failed read can be faster than `interruptWhen`
+        if (reader !== undefined && Deferred.isDoneUnsafe(reader)) return Effect.never
+        const outcome = writer?.stored(exit) ?? exit
+        return outcome === exit && exit._tag === "Success" ? exit : Effect.catchCause(outcome, fail)
+      })
+      const grace = () => writer?.hasStopped === true ? Effect.sleep(AFTER_STOP_MS) : Effect.void
+      const ended = Effect.tapError(Deferred.await(closed), grace)
+      const cut = reader === undefined ? ended : Effect.raceFirst(ended, Deferred.await(reader))
+      return elements.pipe(
+        Stream.provideContext(reader === undefined ? context : Context.add(context, CurrentReader, reader)),
+        Stream.interruptWhen(Effect.catchCause(cut, fail))
+      )
+    })
+  }
+
+  endStreams(name: string, reason: StopReason): void {
+    if (this.streamsEnded === undefined) return
+    const detail = `the stream's process was closed (${reason}): call again`
+    Deferred.doneUnsafe(this.streamsEnded, Exit.fail(new CallError({ name, reason: "Stopped", detail })))
+    // the process serves again if its move fails
+    this.streamsEnded = Deferred.makeUnsafe()
+  }
+}
+
+/**
+ * Runs the hook, then closes the scope. Completes when that is done, or after the timeout. A fiber in the background does
+ * the work, so that slow finalizers can continue after the timeout; it completes `closed` at the end.
+ */
+const closeInTime = (
+  { context, inLayer, scope }: Resources,
+  hook: Effect.Effect<unknown, unknown>,
+  timeoutMs: number,
+  closed: Deferred.Deferred<void>,
+  exit: Exit.Exit<unknown, unknown> = Exit.void
+): Effect.Effect<void> => {
+  const closing = Effect.andThen(Effect.ignoreCause(hook), Effect.ignoreCause(Scope.close(scope, exit)))
+  inLayer(() => Effect.runForkWith(context)(Effect.ensuring(closing, Deferred.succeed(closed, undefined))))
+  return closedInTime(closed, timeoutMs)
+}
+
+const closedInTime = (closed: Deferred.Deferred<void>, timeoutMs: number): Effect.Effect<void> =>
+  Deferred.isDoneUnsafe(closed)
+    ? Effect.void
+    : Effect.timeoutOrElse(Deferred.await(closed), { duration: timeoutMs, orElse: () => Effect.void })

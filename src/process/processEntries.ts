@@ -6,8 +6,9 @@
  * Other code, such as `run`, has no caller to tell: it waits for the store, and dies of any other error.
  */
 import { Deferred, Effect, Exit } from "effect"
-import { CallError, StoreUnavailable } from "../SwormError.ts"
 import { collectionsOf, type EntryAccess, type EntryScan } from "../model/hosted/collections.ts"
+import { bytesIn, queryAfter } from "../model/rows/pages.ts"
+import type { FoundItems, ItemQuery, RangeEntry } from "../model/rows/transactions.ts"
 import {
   entryPrefix,
   findEmptied,
@@ -23,13 +24,12 @@ import {
   withWrite
 } from "../protocol/rules/collections.ts"
 import { isAmong, isBefore } from "../protocol/rules/rows.ts"
-import { bytesIn, queryAfter } from "../model/rows/pages.ts"
-import type { FoundItems, ItemQuery, RangeEntry } from "../model/rows/transactions.ts"
+import { CallError, StoreUnavailable } from "../SwormError.ts"
 import { compareUtf8 } from "../util/compareUtf8.ts"
-import type { ItemAccess } from "./storage.ts"
-import { CurrentReader, type EntryReader } from "./readers.ts"
-import { CurrentWriter, type Writer } from "./processImage.ts"
 import type { ProcessBasics } from "./basics.ts"
+import { CurrentWriter, type Writer } from "./processImage.ts"
+import { CurrentReader, type EntryReader } from "./readers.ts"
+import type { ItemAccess } from "./storage.ts"
 import { StreamWriter } from "./streamWriter.ts"
 
 /** The collections as some code sees them. */

@@ -1,16 +1,16 @@
 /** The `self` of a process: all that its code may use. The process itself is out of that code's reach. */
 import { Effect, Exit, type Ref } from "effect"
-import type { FencingToken, Self, Timers } from "../Process.ts"
-import { type CallError, InvalidInput } from "../SwormError.ts"
-import type { Declared, SendOptions } from "../Sends.ts"
-import { INTERNALS } from "../model/hosted/ownCode.ts"
 import type { CollectingInternals } from "../model/hosted/collections.ts"
+import { INTERNALS } from "../model/hosted/ownCode.ts"
+import type { FencingToken, Self, Timers } from "../Process.ts"
+import type { Declared, SendOptions } from "../Sends.ts"
+import { type CallError, InvalidInput } from "../SwormError.ts"
+import { callError } from "./envelope.ts"
 import type { OwnerOf } from "./owner.ts"
 import { commitOwnTurn } from "./ownTurns.ts"
 import { ProcessEntries } from "./processEntries.ts"
-import { StreamWriter } from "./streamWriter.ts"
 import { CurrentWriter } from "./processImage.ts"
-import { callError } from "./envelope.ts"
+import { StreamWriter } from "./streamWriter.ts"
 import { OVERDUE_HOOK, ProcessTimers, type TimerOwner } from "./timers/api.ts"
 
 interface OwnProcess extends TimerOwner, Pick<Self<unknown, never>, "node" | "token"> {

@@ -16,6 +16,7 @@
  * | `restarting`                             | `frozen`            | it is moved during a pause                                 |
  * | any                                      | `closed`            | it ends here, for good                                     |
  */
+import type { Exit } from "effect"
 import type { StopReason } from "../Process.ts"
 
 export type ProcessStatus =
@@ -114,6 +115,8 @@ export interface LifecycleFacts {
   readonly stopReason: StopReason | undefined
   /** The step that the stop sequence of a frozen process has reached. */
   readonly step: StopStep | undefined
+  /** The reply to all messages while the process pauses after too many crashes. */
+  readonly refusal: Exit.Exit<never, unknown> | undefined
   /** Called when the last running handler has been answered. */
   handlersEnded(): void
   /** Starts a passive or moved process with the image that it has. */

@@ -299,7 +299,7 @@ export class ConflictResolver {
   #sendsAnswers(process: LocalProcess): boolean {
     const { nowMs, options } = this.#core.parts
     const sinceMs = this.#triedSinceMs(process) ?? nowMs()
-    return process.snapshots?.isEachCall === true || nowMs() - sinceMs < options.settleTimeoutMs * ANSWERS_SHARE
+    return process.isAtomic || nowMs() - sinceMs < options.settleTimeoutMs * ANSWERS_SHARE
   }
 
   /** The other node can't read this copy's image. This copy becomes the surviving one: it may be able to read the other's. */

@@ -119,7 +119,7 @@ export class Merging {
           ? this.#mergeImages(process, claim, theirs, state, attachments)
           : "mine"
         // the timers of an `"eachCall"` copy are in its image, and were merged with it
-        const isInImage = process?.snapshots?.isEachCall === true && (hasImage || this.#hasSnapshotOf(process, theirs))
+        const isInImage = process?.isAtomic === true && (hasImage || this.#hasSnapshotOf(process, theirs))
         if (process !== undefined && !isInImage) reportClaimedTimers(core, process, claim, theirs)
         const isRecalled = process !== undefined && !withState && this.#hasSnapshotOf(process, theirs)
         if (isRecalled) this.#recalled.get(process)?.set(id, true)

@@ -191,7 +191,7 @@ export class OutdatedCopies {
   #isOtherQuiet(copy: Outdated): Effect.Effect<boolean> {
     const { name, quiet, sworm } = copy
     const { node, nowMs, processes } = this.#core.parts
-    const isSafe = this.#rows?.isFenced === true && processes.get(sworm, name)?.snapshots?.isEachCall === true
+    const isSafe = this.#rows?.isFenced === true && processes.get(sworm, name)?.isAtomic === true
     if (!isSafe || (quiet !== undefined && nowMs() - quiet.sinceMs < QUIET_MS)) return Effect.succeed(false)
     return Effect.match(this.#rows!.read(copy), {
       onFailure: () => false,
@@ -217,7 +217,7 @@ export class OutdatedCopies {
       return void this.#copies.delete(keyOf(sworm, name))
     }
     const process = this.#core.parts.processes.get(sworm, name)
-    if (other !== undefined && process !== undefined && process.snapshots?.isEachCall !== true) {
+    if (other !== undefined && process !== undefined && !process.isAtomic) {
       reportClaimedTimers(this.#core, process, claim, { claim: other, section: holder })
     }
     names.attempt(sworm, name, {

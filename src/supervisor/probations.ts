@@ -33,7 +33,7 @@ export const countTakeover = (core: Core, process: LocalProcess, claim: Claim): 
     return withExtras(claim, { suspicion: { ...suspicion, atMs: process.wallMs(), mark: undefined } })
   }
   const { quarantine, run } = process.type.implementation ?? {}
-  const takesSends = process.hosted.names === "durable" && process.snapshots?.isEachCall === true
+  const takesSends = process.hosted.names === "durable" && process.isAtomic
   return suspicion !== undefined || timers.length > 0 || takesSends || run !== undefined
     ? withExtras(claim, { suspicion: Rules.afterTakeover(suspicion, process.wallMs(), quarantine?.retriesEarly) })
     : claim

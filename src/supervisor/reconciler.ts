@@ -288,7 +288,7 @@ export class Reconciler {
       case "Renew": {
         const { epoch, isStale, registrations } = decision
         // a copy that takes its row stays in its lineage: a new one would lose against an older snapshot
-        const takesRow = core.parts.hasSnapshotStore && process?.snapshots?.isEachCall === true &&
+        const takesRow = core.parts.hasSnapshotStore && process?.isAtomic === true &&
           process.type.implementation?.resolveConflict === undefined
         const isAnew = isStale === true && !takesRow
         const continuity = isAnew ? core.parts.stamps.next(core.parts.wallMs()) : mine!.continuity

@@ -420,7 +420,7 @@ export class Takeovers {
     if (recalled?.isAheadOfStore === true) process.snapshots?.countAsChanged()
     // with a snapshot after each call, nothing was acknowledged before the first one; a reset begins a new lineage
     const isUnbroken = recalled?.isComplete ??
-      (!isAnew && process.snapshots?.isEachCall === true && extrasOf(from).replicas === undefined)
+      (!isAnew && process.isAtomic && extrasOf(from).replicas === undefined)
     const claim: Claim = {
       epoch,
       start,

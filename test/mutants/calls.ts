@@ -129,7 +129,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "mailbox-overtaken",
     what: "a caller that a reply resumes overtakes the mailbox",
     rule: "order of messages",
-    edits: edit("src/process/admission.ts", "!isStackDeep() && waiting === 0", "!isStackDeep()"),
+    edits: edit("src/process/mailbox.ts", "!isStackDeep() && waiting === 0", "!isStackDeep()"),
     test: ["test/engine/process/fairness.long.test.ts", "take turns"]
   },
   {

@@ -258,7 +258,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "order-drops-answer",
     what: "an order stores the image again without the answer that waits for it",
     rule: "lives",
-    edits: edit("src/process/commits.ts", "this.#lastAnswers?.includes(answer)", "answer === undefined"),
+    edits: edit("src/process/processSnapshots.ts", "this.#lastAnswers?.includes(answer)", "answer === undefined"),
     test: ["test/engine/storage/lives/waitingAnswers.test.ts", "while a join was stored"]
   },
   {

@@ -6,7 +6,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "store-sheds-nothing",
     what: "calls are admitted however long the queue of the store is",
     rule: "pacing",
-    edits: edit("src/process/admission.ts", "process.workload.store.isSlow &&", "false &&"),
+    edits: edit("src/process/mailbox.ts", "process.workload.store.isSlow &&", "false &&"),
     test: ["test/engine/load/busyStore.test.ts", "running names"]
   },
   {

@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const restarts = "src/process/restarts.ts"
-const commits = "src/process/commits.ts"
+const commits = "src/process/processSnapshots.ts"
 const listsOtherClaim = edit(
   "src/supervisor/outdatedCopies.ts",
   "merged: claim.merged",
@@ -191,7 +191,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "refused-first-turn-stays",
     what: "a change in place stays if the store refuses the first turn",
     rule: "rule 2",
-    edits: edit("src/process/commits.ts", "if (saved !== undefined) this.#snapshots.restoreState(saved)", ""),
+    edits: edit("src/process/processSnapshots.ts", "if (saved !== undefined) this.#snapshots.restoreState(saved)", ""),
     test: [undone, "if the store refuses it"]
   },
   {

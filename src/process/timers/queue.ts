@@ -2,8 +2,8 @@
 import { Clock, Effect, type Scope } from "effect"
 import { afterInScope, type Alarm, Alarms } from "../../util/alarms.ts"
 import { isTestClock, wallMs } from "../../util/clocks.ts"
-import type { LocalProcess } from "../localProcess.ts"
 import { type Pacer, unpaced } from "../../util/pacer.ts"
+import type { LocalProcess } from "../localProcess.ts"
 import { describeSkipping, MAX_SKEW_MS } from "./cron.ts"
 
 interface Armed extends Alarm {

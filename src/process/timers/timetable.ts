@@ -6,21 +6,21 @@
  * over a restart: the timer fires again.
  */
 import { Cause, Duration, Exit } from "effect"
-import { CallError, StoreUnavailable } from "../../SwormError.ts"
-import { agendaOfClaim } from "../image/image.ts"
 import type { Timer } from "../../protocol/rules/claims.ts"
+import * as List from "../../protocol/rules/timers.ts"
+import { CallError, StoreUnavailable } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import type { Arrival } from "../arrival.ts"
 import type { Probation } from "../attempts.ts"
 import type { ProcessBasics } from "../basics.ts"
-import { type Envelope, HALF_DONE, NO_CHAIN } from "../envelope.ts"
-import type { OwnerOf } from "../owner.ts"
-import * as List from "../../protocol/rules/timers.ts"
-import { nextRunMs } from "./cron.ts"
-import * as Retries from "./retries.ts"
 import { mailboxLimit } from "../capacity.ts"
+import { type Envelope, HALF_DONE, NO_CHAIN } from "../envelope.ts"
+import { agendaOfClaim } from "../image/image.ts"
+import type { OwnerOf } from "../owner.ts"
 import { cannotForward } from "../ownTurns.ts"
 import type { Writer } from "../processImage.ts"
+import { nextRunMs } from "./cron.ts"
+import * as Retries from "./retries.ts"
 
 /** Repeated timers of this period or longer can outlast a stay in memory, so the claim follows their ticks. */
 const LONG_PERIOD_MS = 30_000
@@ -274,13 +274,6 @@ export class Timetable<P extends TimedProcess<P>> {
   retryTimers(): void {
     if (Retries.forgetAll(this.#process)) this.#arm()
     this.#process.probation?.release()
-  }
-
-  /** Removes the messages of unconsumed timers from the mailbox, when the process ceases to serve. */
-  recallTimerMessages(): void {
-    for (const message of this.#process.queued.filter(({ firing }) => firing !== undefined)) {
-      this.#process.cancel(message)
-    }
   }
 
   /** Called before the handler of a timer. Returns `false` if the timer has been cancelled or replaced meanwhile. */

@@ -68,10 +68,8 @@ export class Outbox {
     const send = { series: this.#series, number, ...made }
     const fits = (beside: Rules.Ledger): boolean => Rules.hasRoomFor(beside, send, this.#returning.has(turn))
     if (!fits(ledger)) {
-      const ofTurn = Rules.withoutSends(
-        ledger,
-        ({ number }) => number <= (turn.checkpoint.image.ledger?.lastNumber ?? 0)
-      )
+      const before = turn.checkpoint.image.ledger?.lastNumber ?? 0
+      const ofTurn = Rules.withoutSends(ledger, ({ number }) => number <= before)
       return fits(ofTurn) ? overloaded(process.name, ledger) : tooMany(process.name)
     }
     this.#own.set(number, { epoch: process.epoch, continuity, isTried: false, mayHaveArrived: false })

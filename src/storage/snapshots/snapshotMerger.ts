@@ -67,7 +67,7 @@ export class SnapshotMerger {
     const process = processes.get(sworm, name)
     const top = view.claims[0]!
     if (process?.snapshots === undefined || top.section !== node.section || top.claim.mode !== "live") return []
-    if (process.status !== "running" && process.status !== "passive") return []
+    if (!process.isMovable) return []
     const after = [...process.snapshots.ancestry.after, ...top.claim.merged]
     return view.claims.filter(({ claim, section }) =>
       section !== node.section && claim.mode === "live" && claim.extras?.replicas !== undefined &&
@@ -82,7 +82,7 @@ export class SnapshotMerger {
     const process = processes.get(sworm, name)
     const claim = this.#core.names.entry(sworm, name)?.claim
     if (slot === undefined || process?.snapshots === undefined || claim?.mode !== "live") return Effect.succeed(false)
-    if (process.status !== "running" && process.status !== "passive") return Effect.succeed(false)
+    if (!process.isMovable) return Effect.succeed(false)
     if (isIn([...process.snapshots.ancestry.after, ...claim.merged], unmergedStates)) return Effect.succeed(true)
     const merged = this.#core.operations.run(sworm, name, () => this.merge(slot, []))
     return merged === undefined ? Effect.succeed(false) : Effect.as(merged, true)
@@ -121,8 +121,8 @@ export class SnapshotMerger {
 
   /** Takes or merges the row that has refused a commit of the process, unless that has got another epoch meanwhile. */
   reload(process: LocalProcess, refusing: ProcessRow, resolution: "take" | "merge"): Effect.Effect<void> {
-    const { epoch, name, snapshots, status, sworm } = process
-    if (snapshots === undefined || (status !== "running" && status !== "passive")) return Effect.void
+    const { epoch, name, snapshots, sworm } = process
+    if (snapshots === undefined || !process.isMovable) return Effect.void
     const load = Effect.orElseSucceed(this.#rows!.load(process), () => undefined)
     const merge = () =>
       this.#whileFrozen(process, load, (row, claim) => {
