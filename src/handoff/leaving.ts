@@ -4,9 +4,9 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import { partWith, warnOfUnfit } from "./unreadableStates.ts"
-import { dependsOnLastCommit, endsHere, reportFailedLastCommits, reportLastLosses, reportStaying } from "./losses.ts"
+import { endsHere, isLost, reportLastLosses, reportLosses, reportStaying } from "./losses.ts"
 import type { Mover } from "./source.ts"
-import { closeInOrder, SETTLE_MS } from "./stopping.ts"
+import { closeInOrder, needsLastCommit, SETTLE_MS } from "./stopping.ts"
 import type { Moving } from "./pacing.ts"
 import { passOn } from "../storage/snapshots/passOn.ts"
 import type { SnapshotTable } from "../protocol/rules/snapshots.ts"
@@ -112,16 +112,21 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
     const moves = inTime((limitMs) => Effect.raceFirst(rounds(limitMs), standstill), MOVES_OVERTIME_MS)
     yield* Effect.ensuring(moves, Effect.sync(() => sworm !== undefined && givenAway.delete(sworm)))
     const left = rest()
-    const lost = left.filter((process) => !core.staying.has(process))
-    const unstored = left.filter((process) => dependsOnLastCommit(core, process))
-    if (stayingMembers(core).length > 0) {
-      reportStaying(core, left)
+    // Only its last commit decides whether a process that has no snapshot yet loses its state.
+    const unstored = new Set(
+      left.filter((process) => needsLastCommit(process) && isLost(core, process) && core.parts.hasSnapshotStore)
+    )
+    const others = left.filter((process) => !unstored.has(process))
+    const lost = others.filter((process) => !core.staying.has(process))
+    const isLast = stayingMembers(core).length === 0
+    if (!isLast) {
+      reportStaying(core, others)
       yield* partWith(core, mover.refusals, lost, hopeless, inTime)
-    } else if (left.length > 0) yield* Effect.andThen(warnOfUnfit(lost), reportLastLosses(core, left))
+    } else if (left.length > 0) yield* Effect.andThen(warnOfUnfit(lost), reportLastLosses(core, others))
     // processes without a time limit for closing are not waited for beyond the time that the node has
     const closed = Effect.andThen(closeInOrder(core, left), core.closings.over(sworm))
     yield* inTime(() => Effect.timeoutOption(closed, options.standstillMs))
-    yield* reportFailedLastCommits(core, unstored)
+    yield* (isLast ? reportLastLosses : reportLosses)(core, [...unstored])
   })
 }
 

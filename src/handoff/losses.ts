@@ -7,7 +7,6 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { mayReturn } from "../storage/snapshots/formerHolders.ts"
 import { warn } from "../util/log.ts"
-import { needsLastCommit } from "./stopping.ts"
 
 /** Maximum number of events in one go: a subscriber that is 4,096 behind misses the oldest. */
 const BATCH = 1000
@@ -31,49 +30,18 @@ const replicasOf = ({ names, parts }: Core, { name, sworm }: LocalProcess): Read
 export const isLost = (core: Core, process: LocalProcess): boolean =>
   endsHere(core, process) && !replicasOf(core, process).some((section) => mayReturn(core.parts.members, section))
 
-/** Whether the first snapshot of a process is yet to be stored by its last commit. Only its end shows whether its state is lost. */
-export const dependsOnLastCommit = (core: Core, process: LocalProcess): boolean =>
-  isLost(core, process) && core.parts.hasSnapshotStore && needsLastCommit(process)
-
-/** Counts lost states, and publishes an event for each. */
-const recordLost = Effect.fnUntraced(function* (core: Core, lost: ReadonlyArray<LocalProcess>, detail: string) {
+/** Counts processes that end with this node, and publishes an event for each lost state. Returns the processes with such a state. */
+const recordEnded = Effect.fnUntraced(function* (core: Core, processes: ReadonlyArray<LocalProcess>, detail: string) {
+  const lost = processes.filter((process) => isLost(core, process))
+  core.ended.processes += processes.length
   core.ended.states += lost.length
   yield* Metric.update(statesLost, lost.length)
-  for (const [at, { epoch, name, node, sworm }] of lost.entries()) {
-    core.parts.events.publish({ _tag: "StateLost", ref: { sworm, name, node, epoch }, detail })
+  for (const [at, { ref }] of lost.entries()) {
+    core.parts.events.publish({ _tag: "StateLost", ref, detail })
     if (at % BATCH === BATCH - 1) yield* Effect.yieldNow
   }
   return lost
 })
-
-/** Counts processes that end with this node, and records their lost states. Returns the processes with such a state. */
-const recordEnded = (
-  core: Core,
-  processes: ReadonlyArray<LocalProcess>,
-  detail: string
-): Effect.Effect<ReadonlyArray<LocalProcess>> =>
-  Effect.suspend(() => {
-    core.ended.processes += processes.length
-    return recordLost(
-      core,
-      processes.filter((process) => isLost(core, process) && !dependsOnLastCommit(core, process)),
-      detail
-    )
-  })
-
-/** Reports those processes that have depended on their last commit in vain. */
-export const reportFailedLastCommits = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
-  const lost = processes.filter((process) => isLost(core, process))
-  if (lost.length === 0) return Effect.void
-  return Effect.andThen(
-    recordLost(core, lost, "its node has left before the store had its first snapshot"),
-    warn(
-      `This node leaves before the store has its last snapshots, and ${
-        lostStates(lost)
-      }. Stop nodes only while the store works`
-    )
-  )
-}
 
 /** Reports the states that are lost although other nodes start these processes again. */
 export const reportLosses = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
@@ -87,10 +55,11 @@ export const reportLastLosses = (core: Core, processes: ReadonlyArray<LocalProce
   Effect.flatMap(recordEnded(core, processes, "the last node of its cluster has left, and no store has it"), (lost) => {
     const unexpected = lost.filter(({ hosted }) => hosted.durable !== false)
     if (unexpected.length === 0 || core.parts.isOneProgram) return Effect.void
-    return warn(
-      `The last node of this cluster leaves, and ${lostStates(unexpected)}. If other nodes run, they are in another ` +
-        "cluster. Declare the sworm with durable: true to keep its states, or with durable: false if this loss is expected"
-    )
+    const advice = unexpected.every(({ hosted }) => hosted.durable === true)
+      ? "The store has not got their first snapshots: stop nodes only while the store works"
+      : "If other nodes run, they are in another cluster. Declare the sworm with durable: true to keep its states, " +
+        "or with durable: false if this loss is expected"
+    return warn(`The last node of this cluster leaves, and ${lostStates(unexpected)}. ${advice}`)
   })
 
 /** Reports the states that end with this node because their type has refused to move them. */

@@ -85,16 +85,15 @@ export class ProcessHandlers {
 
   /** The current handler and the reentrant ones, the outermost first. */
   get running(): ReadonlyArray<RunningHandler> {
-    const current = this.#current === undefined ? [] : [{ envelope: this.#current, run: this.#run, fiber: this.#fiber }]
+    const envelope = this.#current
+    const current = envelope === undefined ? [] : [{ envelope, run: this.#run, fiber: this.#fiber, hasBegun: true }]
     return this.#concurrent?.nested === undefined ? current : [...current, ...this.#concurrent.nested.values()]
   }
 
   /** The fibers of all running handlers. */
   fibers(): Array<HandlerFiber> {
     const { nested, reads } = this.#concurrent ?? {}
-    const fibers = nested === undefined ? [] : Array.from(nested.values(), ({ fiber }) => fiber!)
-    if (this.#fiber !== undefined) fibers.push(this.#fiber)
-    return reads === undefined ? fibers : [...fibers, ...reads.values()]
+    return [...nested?.values() ?? []].map(({ fiber }) => fiber!).concat(this.#fiber ?? [], [...reads?.values() ?? []])
   }
 
   /** Interrupts the handler of a message, which still sends a reply; `false` if it has no fiber. */
@@ -126,8 +125,7 @@ export class ProcessHandlers {
   /** Postpones a rollback while a reentrant call within that turn is running, since the call builds on the turn's changes. */
   #postpones(envelope: Envelope, exit: HandlerEnd, ended: AfterHandler): boolean {
     if (this.#concurrent?.nested === undefined || envelope.turn?.isCutShort(exit) !== true) return false
-    const { image, isAtomic } = this.#process
-    if (isAtomic ? image.turns.at(-1) === envelope.turn : this.running.at(-1)!.envelope === envelope) return false
+    if (this.running.findLast(({ hasBegun }) => hasBegun)!.envelope === envelope) return false
     return this.#concurrent.postponed.push(() => ended.call(this, envelope, exit)) > 0
   }
 
@@ -289,18 +287,16 @@ export class ProcessHandlers {
     if (process.image.turns.some((turn) => turn.error !== undefined)) {
       return envelope.answer(callError(process, "Reentrant", "the handler that waits for this call will be undone"))
     }
-    if (isStackDeep()) {
-      return queueMicrotask(() =>
-        !process.isResident ? envelope.answer(callError(process, "Stopped", "")) : this.beginNested(envelope, ready)
-      )
-    }
+    if (!process.isResident) return envelope.answer(callError(process, "Stopped", ""))
+    if (isStackDeep()) return queueMicrotask(() => this.beginNested(envelope, ready))
     callStack.depth++
     if (envelope.timing !== undefined) envelope.timing.beganMs = process.owner.timings.nowMs
     try {
       const fiber = process.type.inLayer(() =>
         this.#fork(Effect.withFiber((own) => {
-          nested.set(envelope, { envelope, run: ++lastRun, fiber: own })
-          return Effect.flatMap(ready, () => invoke(process, envelope))
+          const handler = { envelope, run: ++lastRun, fiber: own, hasBegun: false }
+          nested.set(envelope, handler)
+          return Effect.flatMap(ready, () => (handler.hasBegun = true, invoke(process, envelope)))
         }))
       )
       const exit = fiber.pollUnsafe()

@@ -61,12 +61,10 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): Invoked => {
     return message.isUninterruptible === true && !Exit.isExit(result) ? Effect.uninterruptible(result) : result
   }
   const writer = process.isAtomic && message.isRead !== true ? new StreamWriter(process, envelope) : undefined
-  const open = (stream: Stream.Stream<unknown, unknown>) =>
-    process.code.openStream(
-      span === undefined ? stream : Stream.provideService(stream, Tracer.ParentSpan, span),
-      writer
-    )
-  return Effect.mapEager(result as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>, open)
+  return Effect.mapEager(result as Effect.Effect<Stream.Stream<unknown, unknown>, unknown>, (stream) => {
+    const traced = span === undefined ? stream : Stream.provideService(stream, Tracer.ParentSpan, span)
+    return process.code.openStream(traced, writer)
+  })
 }
 
 /** Calls a handler within the middleware of its message. */

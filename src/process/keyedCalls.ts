@@ -104,11 +104,8 @@ const handleFor = (
     return answer && read(process, message, answer)
   }
   if (process.image.parts.answers?.running.has(scopedId(id, caller)) === true) {
-    return callError(
-      process,
-      "Reentrant",
-      `"${message.tag}" is being handled, and waits for this call with the same key`
-    )
+    const detail = `"${message.tag}" is being handled, and waits for this call with the same key`
+    return callError(process, "Reentrant", detail)
   }
   const inMemory = repeated(process.image.parts.answers)
   if (inMemory !== undefined) return inMemory

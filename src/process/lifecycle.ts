@@ -266,9 +266,8 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     if (overtaken !== undefined) queueMicrotask(() => Deferred.doneUnsafe(overtaken, Exit.void))
     if (plan.messages === "wake") return stop
     process.snapshots?.settleAwaited(false)
-    for (
-      const envelope of process.queued.filter(({ firing, message }) => firing !== undefined || message === OwnTurn)
-    ) {
+    const repeated = process.queued.filter(({ firing, message }) => firing !== undefined || message === OwnTurn)
+    for (const envelope of repeated) {
       if (process.cancel(envelope) && envelope.message === OwnTurn) envelope.answer(Exit.succeed(RECALLED))
     }
     process.owner.serves(process, false)
@@ -323,14 +322,13 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     process.image.setStopDue(false)
     process.handlers.takeCrash()
     const written = stop.plan.image === "reset at once" ? undefined : snapshots?.awaitWrites()
-    return Effect.mapEager(
-      written === undefined ? Effect.succeedNone : Effect.timeoutOption(written, COMMIT_MS),
-      () => {
-        if (stop.plan.image === "roll back") stop.restartsFrom = process.image.recover()
-        else if (stop.plan.image !== "keep") this.#resetImage()
-        snapshots?.abandonWrites()
-      }
-    )
+    const waited = written === undefined ? Effect.succeedNone : Effect.timeoutOption(written, COMMIT_MS)
+    return Effect.mapEager(waited, () => {
+      if (this.#stop !== stop) return
+      if (stop.plan.image === "roll back") stop.restartsFrom = process.image.recover()
+      else if (stop.plan.image !== "keep") this.#resetImage()
+      snapshots?.abandonWrites()
+    })
   }
 
   #resetImage(): void {
@@ -376,29 +374,21 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   }
 
   #needsCommit({ image }: Status.StopPlan): boolean {
-    const { isAtomic, snapshots } = this.#process
+    const { image: { hasUnstored }, isAtomic, snapshots } = this.#process
     if (snapshots === undefined) return false
-    if (image === "commit with retries") {
-      return this.#process.image.hasUnstored || !isAtomic || snapshots.current === undefined
-    }
+    if (image === "commit with retries") return hasUnstored || !isAtomic || snapshots.current === undefined
     if (image !== "commit if needed") return image === "commit"
     // Until its first commit, its claim doesn't list its predecessors, and the target would take their row for that of a rival.
-    return this.#process.image.hasUnstored || snapshots.isStoreUnread ||
-      (isAtomic && snapshots.isFirstDue && snapshots.storage.hasStore)
+    return hasUnstored || snapshots.isStoreUnread || (isAtomic && snapshots.isFirstDue && snapshots.storage.hasStore)
   }
 
   #commit(stop: Stop): Effect.Effect<unknown> {
-    const { commit } = this.#process.snapshots!
+    const [{ commit }, { image }] = [this.#process.snapshots!, stop.plan]
     // A move continues even if the store is unavailable, since it takes the image along.
-    if (stop.plan.image === "commit if needed") return commit
-    if (stop.plan.image === "commit") {
-      return Effect.map(commit, (outcome) => outcome === STORED || (stop.step = "cancelled"))
-    }
-    const retried = Effect.repeat(commit, {
-      while: (outcome) => outcome === FAILED,
-      schedule: Schedule.spaced(RETRY_MS)
-    })
-    return Effect.timeoutOption(retried, COMMIT_MS)
+    if (image === "commit if needed") return commit
+    if (image === "commit") return Effect.map(commit, (outcome) => outcome === STORED || (stop.step = "cancelled"))
+    const retries = { while: (outcome: unknown) => outcome === FAILED, schedule: Schedule.spaced(RETRY_MS) }
+    return Effect.timeoutOption(Effect.repeat(commit, retries), COMMIT_MS)
   }
 
   // ---- later starts
@@ -497,11 +487,8 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   /** Interrupts a restart or wake-up, and waits for an uninterruptible `acquire`, so that its result is released. */
   #interruptStart(limitMs = Infinity): Effect.Effect<unknown> {
     this.#starting?.interruptUnsafe()
-    if (!this.#isAcquiring) return Exit.void
-    return Effect.timeoutOption(
-      Fiber.await(this.#starting!),
-      Math.min(limitMs, this.#process.options.shutdownTimeoutMs)
-    )
+    const waitMs = Math.min(limitMs, this.#process.options.shutdownTimeoutMs)
+    return this.#isAcquiring ? Effect.timeoutOption(Fiber.await(this.#starting!), waitMs) : Exit.void
   }
 
   /** Whether a restart or wake-up is in `acquire` or `init`. */

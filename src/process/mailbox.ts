@@ -208,7 +208,7 @@ const reenter = (process: QueueingProcess, envelope: Envelope): void => {
   // a reentrant call would commit half of a send
   const isReentrant = process.options.reentrant && process.atHand?.message.isOfSends !== true
   if (isReentrant && process.isResident) {
-    return process.handlers.beginNested(envelope, process.isAtomic ? process.existing.waits!.allWaiting : undefined)
+    return process.handlers.beginNested(envelope, process.existing.waits!.allWaiting)
   }
   const how = process.options.reentrant ? "or use cast" : "use cast, or declare its type `reentrant`"
   envelope.answer(callError(process, "Reentrant", `it waits for its own caller: fork the call, ${how}`))

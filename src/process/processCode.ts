@@ -184,10 +184,16 @@ export class ProcessCode {
     return Effect.suspend(() => {
       const resources = this.#release()
       this.#held = undefined
-      if (resources === undefined) return Effect.void
-      const closed = this.#closing = Deferred.makeUnsafe<void>()
-      return closeInTime(resources, Effect.void, this.#process.options.shutdownTimeoutMs, closed, exit)
+      if (resources !== undefined) this.#beginClosing(resources, Effect.void, exit)
+      return closedInTime(this.#closing, this.#process.options.shutdownTimeoutMs)
     })
+  }
+
+  /** Runs the hook, and then closes the scope. Both run in the background, so that they can continue beyond their time limit. */
+  #beginClosing(resources: Resources, hook: Effect.Effect<unknown>, exit: Exit.Exit<unknown, unknown>): void {
+    const closed = this.#closing = Deferred.makeUnsafe<void>()
+    const closing = Effect.andThen(Effect.ignoreCause(hook), Effect.ignoreCause(Scope.close(resources.scope, exit)))
+    resources.fork(Effect.ensuring(closing, Deferred.succeed(closed, undefined)))
   }
 
   /** Detaches the resources from the process and returns them: the caller must close them. */
@@ -252,11 +258,11 @@ export class ProcessCode {
   finishStreams(reason: StopReason): Effect.Effect<unknown> {
     const writers = this.streamWriters
     this.#resources!.endStreams(this.#process.name, reason)
-    const waitMs = Math.min(HANDLER_END_MS, this.#process.options.shutdownTimeoutMs)
-    return Effect.timeoutOption(
-      repeatWhile(() => writers.some((writer) => writer.isOpen), () => Effect.sleep(LOOK_MS)),
-      waitMs
-    )
+    return this.#briefly(repeatWhile(() => writers.some((writer) => writer.isOpen), () => Effect.sleep(LOOK_MS)))
+  }
+
+  #briefly(wait: Effect.Effect<unknown>): Effect.Effect<unknown> {
+    return Effect.timeoutOption(wait, Math.min(HANDLER_END_MS, this.#process.options.shutdownTimeoutMs))
   }
 
   /** Whether `run`, a stream or a fiber in the process's scope may still change the state. */
@@ -270,17 +276,15 @@ export class ProcessCode {
   get endsAtOnce(): boolean {
     if (this.#process.options.shutdownTimeoutMs === 0) return true
     if (this.#process.handlerFibers.length > 0) return false
-    if (!this.#isResident) return this.#closing === undefined || Deferred.isDoneUnsafe(this.#closing)
+    if (!this.#isResident) return isClosed(this.#closing)
     return this.#process.type.implementation?.stop === undefined && this.#resources?.isEmpty !== false
   }
 
   /** Interrupts the handlers and waits for them, so that their resources are released before those of the process. */
-  interruptHandlers(): Effect.Effect<void> {
+  interruptHandlers(): Effect.Effect<unknown> {
     const fibers = this.#process.handlerFibers
-    if (fibers.length === 0) return Effect.void
     for (const fiber of fibers) fiber.interruptUnsafe()
-    const wait = Math.min(HANDLER_END_MS, this.#process.options.shutdownTimeoutMs)
-    return Effect.timeoutOrElse(Effect.asVoid(Fiber.awaitAll(fibers)), { duration: wait, orElse: () => Effect.void })
+    return fibers.length === 0 ? Effect.void : this.#briefly(Fiber.awaitAll(fibers))
   }
 
   /** Begins to release all resources. The result waits for that up to `shutdownTimeout`, and is an exit if it is done. */
@@ -293,10 +297,8 @@ export class ProcessCode {
     const resources = stop === undefined ? this.#resources : this.#opened
     this.#release()
     resources?.endStreams(process.name, reason)
-    if (!wasResident) {
-      // an earlier call may still be releasing them
-      return this.#closing === undefined ? Effect.void : closedInTime(this.#closing, waitMs)
-    }
+    // An earlier call may still be releasing the resources.
+    if (!wasResident) return closedInTime(this.#closing, waitMs)
     if (resources === undefined) return Effect.void
     if (stop === undefined && resources.isEmpty) {
       Scope.closeUnsafe(resources.scope, Exit.void)
@@ -311,20 +313,19 @@ export class ProcessCode {
       const { name, sworm } = process
       process.warn(`The stop hook of "${name}" of "${sworm}" has failed: ${describe(exit)}`, `stop hook ${sworm}`)
     })
-    const closed = this.#closing = Deferred.makeUnsafe<void>()
-    const inTurn = Effect.andThen(process.workload.pacer.lifecycleTurn, hook)
-    return closeInTime(resources, Effect.andThen(resources.stopRun(), inTurn), waitMs, closed)
+    const paced = Effect.andThen(process.workload.pacer.lifecycleTurn, hook)
+    this.#beginClosing(resources, Effect.andThen(resources.stopRun(), paced), Exit.void)
+    return closedInTime(this.#closing, waitMs)
   }
 
   /** Waits for the resources that were closed last, and abandons them after `shutdownTimeout`. */
   awaitClosed(): Effect.Effect<void> {
-    if (this.#closing === undefined) return Exit.void
     return Effect.map(closedInTime(this.#closing, this.#process.options.shutdownTimeoutMs), () => this.abandonClosing())
   }
 
   /** Gives up finalizers that are beyond their time limit: they are not awaited again, and can change nothing. */
   abandonClosing(): void {
-    if (this.#closing !== undefined && !Deferred.isDoneUnsafe(this.#closing)) this.#process.retireInstance()
+    if (!isClosed(this.#closing)) this.#process.retireInstance()
     this.#closing = undefined
   }
 }
@@ -343,7 +344,7 @@ class Resources {
   readonly scope: Scope.Closeable = Scope.makeUnsafe()
   /** Services for the process's code: those of its layer, its scope, and `CurrentProcess`. */
   readonly context: Context.Context<never>
-  readonly inLayer: HostedType["inLayer"]
+  readonly fork: <A, E>(code: Effect.Effect<A, E>) => Fiber.Fiber<A, E>
   runFiber: Fiber.Fiber<unknown, unknown> | undefined
   /** The fiber of `init`, and later that of `run`. */
   mainFiber: Fiber.Fiber<unknown, unknown> | undefined
@@ -355,7 +356,7 @@ class Resources {
   streamWriters: Set<StreamWriter> | undefined
 
   constructor({ context: services, inLayer }: HostedType, process: CallingProcess) {
-    this.inLayer = inLayer
+    this.fork = (code) => inLayer(() => Effect.runForkWith(this.context)(code))
     this.context = Context.add(Context.add(services, Scope.Scope, this.scope), CurrentProcess, process)
   }
 
@@ -367,7 +368,7 @@ class Resources {
   /** Starts `run`, unless it is active. `failed` is called if it ends with a failure by itself. */
   run(run: Effect.Effect<unknown, unknown>, failed: (exit: Exit.Failure<unknown, unknown>) => void): void {
     if (this.runFiber !== undefined) return
-    const fiber = this.runFiber = this.inLayer(() => Effect.runForkWith(this.context)(this.asMain(run)))
+    const fiber = this.runFiber = this.fork(this.asMain(run))
     fiber.addObserver((exit) => {
       if (this.runFiber !== fiber) return
       this.runFiber = undefined
@@ -441,23 +442,7 @@ class Resources {
   }
 }
 
-/**
- * Runs the hook, then closes the scope. Completes when that is done, or after the timeout. A fiber in the background does
- * the work, so that slow finalizers can continue after the timeout; it completes `closed` at the end.
- */
-const closeInTime = (
-  { context, inLayer, scope }: Resources,
-  hook: Effect.Effect<unknown, unknown>,
-  timeoutMs: number,
-  closed: Deferred.Deferred<void>,
-  exit: Exit.Exit<unknown, unknown> = Exit.void
-): Effect.Effect<void> => {
-  const closing = Effect.andThen(Effect.ignoreCause(hook), Effect.ignoreCause(Scope.close(scope, exit)))
-  inLayer(() => Effect.runForkWith(context)(Effect.ensuring(closing, Deferred.succeed(closed, undefined))))
-  return closedInTime(closed, timeoutMs)
-}
+const closedInTime = (closing: Deferred.Deferred<void> | undefined, timeoutMs: number): Effect.Effect<void> =>
+  isClosed(closing) ? Effect.void : Effect.asVoid(Effect.timeoutOption(Deferred.await(closing!), timeoutMs))
 
-const closedInTime = (closed: Deferred.Deferred<void>, timeoutMs: number): Effect.Effect<void> =>
-  Deferred.isDoneUnsafe(closed)
-    ? Effect.void
-    : Effect.timeoutOrElse(Deferred.await(closed), { duration: timeoutMs, orElse: () => Effect.void })
+const isClosed = (closing: Deferred.Deferred<void> | undefined): boolean => !closing || Deferred.isDoneUnsafe(closing)

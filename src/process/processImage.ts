@@ -372,9 +372,8 @@ export class ProcessImage {
   /** Makes the working image the one to restart from, although it has yet to be stored. */
   rebase(takenMs: number): void {
     const saved = this.save()
-    this.#rebase(
-      typeof saved === "string" ? this.stored : { image: saved.image, packed: packSavepoint(saved), takenMs }
-    )
+    if (typeof saved === "string") this.#rebase(this.stored)
+    else this.#rebase({ image: saved.image, packed: packSavepoint(saved), takenMs })
   }
 
   // ---- rollback

@@ -433,10 +433,8 @@ export class ProcessSnapshots {
       const { hasRun, image, name, sworm } = this.#process
       // Asking the store of names begins the merge with a copy that only the store knows.
       if (outcome === SUPERSEDED) {
-        return Effect.map(
-          this.storage.isOutdated(this.#process),
-          (is) => this.schedule(is ? REFUSED_RETRY_MS : RETRY_MS)
-        )
+        const isOutdated = this.storage.isOutdated(this.#process)
+        return Effect.map(isOutdated, (is) => this.schedule(is ? REFUSED_RETRY_MS : RETRY_MS))
       }
       const unfit = outcome._tag === "Unfit" ? outcome.detail : undefined
       const isNew = unfit !== undefined && !this.#isUnfit

@@ -18,6 +18,8 @@ export interface RunningHandler {
   readonly envelope: Envelope
   /** Unique on this node. Chains contain it, to tell a waiting handler from earlier ones. */
   readonly run: number
+  /** `false` while a reentrant call waits for the other handlers to be suspended. */
+  hasBegun: boolean
   readonly fiber: Fiber.Fiber<unknown, unknown> | undefined
 }
 
@@ -27,8 +29,8 @@ interface ChainedProcess {
   readonly handlers: { readonly running: ReadonlyArray<RunningHandler> }
 }
 
-const isInTurn = ({ envelope, fiber }: RunningHandler): boolean =>
-  envelope.turn !== undefined && fiber !== undefined && fiber.pollUnsafe() === undefined
+const isAtWork = ({ fiber, hasBegun }: RunningHandler): boolean =>
+  hasBegun && fiber !== undefined && fiber.pollUnsafe() === undefined
 
 const waitWhile = (holds: () => boolean): Effect.Effect<void> => repeatWhile(holds, () => Effect.sleep(LOOK_MS))
 
@@ -70,11 +72,11 @@ export class WaitGraph {
     })
   }
 
-  /** A reentrant turn can outlast a call that times out. The caller waits for it, since its undoing would erase later changes. */
+  /** A reentrant call can outlast its timeout. The caller waits for it, so that the two handlers never run at once. */
   #withNested<A, E>(link: string, call: Effect.Effect<A, E>): Effect.Effect<A, E> {
     const { handlers } = this.#process
-    const outer = handlers.running.filter(isInTurn).map(({ run }) => run)
-    const hasNested = (): boolean => handlers.running.some((one) => isInTurn(one) && !outer.includes(one.run))
+    const outer = handlers.running.filter(isAtWork).map(({ run }) => run)
+    const hasNested = (): boolean => handlers.running.some((one) => isAtWork(one) && !outer.includes(one.run))
     return Effect.flatMap(Effect.exit(call), (exit) => {
       if (!hasNested()) return exit
       const cancelling = Effect.forever(Effect.delay(Effect.sync(() => this.#cancelAfter(link)), CANCEL_WITHIN_MS))
@@ -89,9 +91,9 @@ export class WaitGraph {
     }
   }
 
-  /** Completes when each running turn waits for a call. One whose caller has left may still be at work, or in a finalizer. */
+  /** Completes when each running handler waits for a call. One whose caller has left may still be at work, or in a finalizer. */
   get allWaiting(): Effect.Effect<void> {
-    return waitWhile(() => this.#process.handlers.running.filter(isInTurn).length > this.#outgoing)
+    return waitWhile(() => this.#process.handlers.running.filter(isAtWork).length > this.#outgoing)
   }
 
   /** Whether this process waits, directly or through others, for the process that calls it. */

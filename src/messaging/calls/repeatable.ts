@@ -1,5 +1,6 @@
 /** Errors of calls whose message has a key: they say that the call can be repeated, if its outcome is unknown. */
 import { CallError, Repeatable, StoreUnavailable } from "../../SwormError.ts"
+import { HALF_DONE } from "../../process/envelope.ts"
 
 /** A `StoreUnavailable` that is also an instance of `Repeatable`. */
 class KeyedStoreUnavailable extends StoreUnavailable {
@@ -13,7 +14,8 @@ class KeyedStoreUnavailable extends StoreUnavailable {
 }
 
 export const asRepeatable = (error: unknown): unknown => {
-  if (!(error instanceof CallError)) return error
+  // Each repetition of a half-done call would get the same answer.
+  if (!(error instanceof CallError) || error.detail === HALF_DONE) return error
   const { detail, name, reason } = error
   if (error instanceof StoreUnavailable) return new KeyedStoreUnavailable({ name, reason, detail })
   if (error.constructor !== CallError) return error

@@ -93,10 +93,7 @@ export const make = Effect.fnUntraced(function* (pacer?: Pacer): Effect.fn.Retur
     if ((lastMs = read()) < beforeMs - MAX_SKEW_MS) queue.checkAll()
     return lastMs
   }
-  const queue: TimerQueue = new TimerQueue(
-    new Alarms(nowMs, yield* afterInScope, isTestClock(clock) ? Infinity : undefined),
-    nowMs,
-    pacer
-  )
+  const alarms = new Alarms(nowMs, yield* afterInScope, isTestClock(clock) ? Infinity : undefined)
+  const queue: TimerQueue = new TimerQueue(alarms, nowMs, pacer)
   return queue
 })

@@ -113,10 +113,8 @@ export class Committer implements StorageOwner<LocalProcess> {
     const waiting = process.existing.ending?.waitingAnswer
     const isOpen = (call: MovedCall) =>
       !taken.answered.some(({ caller, seq }) => caller === call.caller && seq === call.seq)
-    const answered = taken.answered.concat(
-      waiting ?? [],
-      process.isFree ? [] : process.handlers.halfDone.filter(isOpen)
-    )
+    const halfDone = process.isFree ? [] : process.handlers.halfDone.filter(isOpen)
+    const answered = taken.answered.concat(waiting ?? [], halfDone)
     return {
       epoch,
       seq: taken.seq,

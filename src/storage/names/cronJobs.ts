@@ -36,11 +36,8 @@ export class CronJobs {
     const { directory } = this.#core.parts
     if (!directory.isStored(sworm)) return
     if (!directory.view(sworm, name).claims[0]?.claim.extras?.timers.some(({ cron }) => cron !== undefined)) return
-    const { names } = getOrInsert(
-      this.#sworms,
-      sworm,
-      () => ({ names: new Set<string>(), hosts: this.#hostsOf(sworm), toWake: new Set<string>() })
-    )
+    const first = (): SwormJobs => ({ names: new Set(), hosts: this.#hostsOf(sworm), toWake: new Set() })
+    const { names } = getOrInsert(this.#sworms, sworm, first)
     if (names.size < MAX_CRON_JOBS) names.add(name)
   }
 

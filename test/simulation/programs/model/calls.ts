@@ -89,7 +89,8 @@ const isOwnError = (facts: Facts, request: Step): boolean => {
       return isSlow || hasCrashed || waitsForLastSend(facts, request)
     case "OutcomeUnknown":
       return facts.dropsOnMove || mayEnd || hasCrashed || isCutOff ||
-        (isSlow && (is(request, "commit") || facts.isNear(request, STOPPING))) || detail.includes("in place") ||
+        (isSlow && (is(request, "commit") || facts.isNear(request, STOPPING))) ||
+        request.runs.some((run) => facts.mayFailWithNested(run)) || facts.repeatsHalfDone(request) ||
         waitsForOwnStream
     default:
       return false
@@ -239,7 +240,7 @@ export const callRules: ReadonlyArray<Rule> = [{
 }, {
   id: "hook-waits",
   cites: [
-    "internals/programs",
+    "guarantees",
     "No cast or publish from init or a hook waits for its own process, or for another one that is starting."
   ],
   needs: "intact database",

@@ -158,6 +158,28 @@ export class Facts {
       (this.nestedIn(turn).length > 0 || this.steps(...P.CALLS, "stream").some(comesBack))
   }
 
+  /** Whether the rollback of a nested call may have failed a turn: by a change in place, or by removing the change of a fork. */
+  mayFailWithNested(turn: Run): boolean {
+    const changes = turn.steps.filter((step) =>
+      is(step, ...P.MARKS, ...P.ENTRY_WRITES, ...P.TIMER_CHANGES, "send", "stop")
+    )
+    return this.nestedIn(turn).some((nested) =>
+      (!isComplete(nested) || this.mayFailWithNested(nested)) &&
+      (nested.steps.some((step) => is(step, "mutate")) || changes.some((change) => overlap(change, nested)))
+    )
+  }
+
+  /** Whether an earlier call with the key of this request was cut short after a nested call or a stream could commit a part of it. */
+  repeatsHalfDone(request: Step): boolean {
+    const meetsStream = (turn: Run): boolean =>
+      this.runs.some((run) => run.place === "stream" && run.name === turn.name && overlap(run, turn))
+    return is(request, "keyedCall") &&
+      this.turns.some((turn) =>
+        turn.name === request.target && turn.id < request.end && turn.cause!.operation.key === request.operation.key &&
+        turn.cause!.outcome !== "ok" && (this.mayBeSplit(turn) || meetsStream(turn))
+      )
+  }
+
   // ---- reports
 
   /** Whether an event or a warning about a name has come since a time. A warning that stands for several counts for all names. */

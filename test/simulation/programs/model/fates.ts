@@ -69,7 +69,7 @@ export class Fates {
     if (this.acknowledgedAt(change) < Infinity) return true
     if (change.isLoose) return this.#promiseOutsideTurns(change)
     const isSafe = facts.survives(run) && !facts.isNear(run, ROUGH) && !facts.isNearCrash(run) &&
-      !this.#mayFailInPlace(run)
+      !facts.mayFailWithNested(run)
     if (run.place === "stream") {
       return (isSafe && run.outcome === "ok" && run.cause!.outcome === "ok" && !this.#isWarnedOf(change)) || undefined
     }
@@ -127,13 +127,6 @@ export class Fates {
   /** "Sworm can't undo a change in place while `run` is active." */
   cannotBeUndone(change: Step): boolean {
     return is(change, "mutate") && this.#facts.program.hooks.some(({ place }) => place === "run")
-  }
-
-  /** "Undoing its changes in place fails that handler." */
-  #mayFailInPlace(turn: Run): boolean {
-    return this.#facts.nestedIn(turn).some((nested) =>
-      !isComplete(nested) && nested.steps.some((step) => is(step, "mutate"))
-    )
   }
 
   /** What the final state, the final entries, or the runs that a change has caused say. */

@@ -13,7 +13,7 @@ const SENTENCES: Readonly<Record<Expectation, Rule["cites"]>> = {
   monitor: ["names", "starts with the process's present status, and reports when it is up, has moved or is down."],
   expiry: ["names", "ends if nobody calls renew(name) for that long."],
   schedule: [
-    "internals/programs",
+    "timers",
     "A cron job follows a deployed schedule within a minute after the last old node has left."
   ],
   cleanup: [

@@ -54,8 +54,8 @@ export const timerRules: ReadonlyArray<Rule> = [{
 }, {
   id: "timer-half-done",
   cites: [
-    "internals/programs",
-    "A timer whose handler is cut short after a nested call fires again, or is reported by TimerFailed."
+    "guarantees",
+    "A timer whose handler is cut short after a reentrant call fires again, or is reported by TimerFailed."
   ],
   needs: "stored turns",
   check: each(["after"], (set, facts) => {
@@ -78,8 +78,8 @@ export const timerRules: ReadonlyArray<Rule> = [{
 }, {
   id: "timer-reruns",
   cites: [
-    "internals/programs",
-    "The side of a partition that can't commit runs a timer's handler once at most for one due time."
+    "guarantees",
+    "The side of a split that can't commit runs a timer's handler once at most for one due time."
   ],
   needs: "stored turns",
   check: each(["after"], ({ runs }, facts) => {
