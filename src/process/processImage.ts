@@ -64,7 +64,7 @@ interface WorkingImage extends Image {
 }
 
 /** The unstored changes of one writer, or the loose changes of one subject. */
-interface JournalEntry {
+interface UnstoredChanges {
   readonly first: number
   readonly last: number
   /** Makes the last change again after a rollback. */
@@ -84,7 +84,7 @@ class ImageHistory {
   /** The bytes of the working state, unless that has been set since it was encoded. */
   packed: PackedState | undefined
   committedTimers: TimerList = NO_AGENDA.timers
-  journal: Map<Writer | string, JournalEntry> | undefined
+  journal: Map<Writer | string, UnstoredChanges> | undefined
   /** The turns that have not ended, the outermost first. */
   turns: ReadonlyArray<Turn> = []
 }
@@ -197,7 +197,7 @@ export class ProcessImage {
     return status === "starting" ? change() : this.#record(subject, change, subject === STATE ? undefined : change)
   }
 
-  #record<A>(author: Writer | string, change: () => A, repeat: JournalEntry["repeat"]): A {
+  #record<A>(author: Writer | string, change: () => A, repeat: UnstoredChanges["repeat"]): A {
     if (!this.#process.isAtomic && this.turns.length === 0) return change()
     const [journal, last] = [this.#history.journal ??= new Map(), ++this.#history.version]
     journal.set(author, { first: journal.get(author)?.first ?? last, last, repeat })

@@ -44,8 +44,9 @@ it.each([["every", MONTH_MS, 1], ["cron", MONTH_MS, 1], ["every", 30_000, 0], ["
     await pass(21_000)
     world.leave("a")
     await pass(5000)
+    assert.lengthOf(first.warnings.filter((line) => line.includes("clock was set back by")), expected)
     for (const { warnings } of [first, await start("b", 0)]) {
-      assert.lengthOf(warnings.filter((line) => line.includes("set back")), expected)
+      assert.lengthOf(warnings.filter((line) => line.includes("skips its runs")), expected)
     }
   }
 )

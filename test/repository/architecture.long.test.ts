@@ -236,11 +236,14 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
     "only src/process/image captures"
   ],
   [
-    "states are replaced in one room",
+    "one file replaces a state",
     "src/handoff/a.ts",
     "Ref.set(process.state, a)",
-    "only src/process/image replaces"
+    "only src/process/processImage.ts changes the image"
   ],
+  ["no map keeps a part of an image", "src/process/a.ts", "new WeakMap<object, Agenda>()", "changes the image"],
+  ["one file changes a status", "src/handoff/a.ts", `process.become("frozen")`, "changes the status"],
+  ["one file runs the stop sequence", "src/process/a.ts", "STOP_PLANS[cause]", "changes the status"],
   ["one file counts a fiber's steps", "src/handoff/a.ts", "fiber.currentOpCount++", "may use the steps"],
   ["one file reads a fiber's cache", "src/handoff/a.ts", "Fiber.getCurrent()?.cache.span", "the cache of a fiber"],
   ["services are read by their keys", "src/handoff/a.ts", "context.mapUnsafe.get(key)", "by string keys"],

@@ -76,7 +76,7 @@ export class Store {
   }
 
   /** Groups writes into one revision; none is created if nothing changes. */
-  write<A>(act: (writer: Writer) => A): A {
+  write<A>(act: (writer: KeyWriter) => A): A {
     const revision = this.#revision + 1
     const change = (key: string, entry: StoredKey | undefined): StoredKey | undefined => {
       const before = this.#now.get(key)
@@ -137,7 +137,7 @@ export class Store {
 }
 
 /** Writes within one revision; each returns the previous entry. */
-export interface Writer {
+export interface KeyWriter {
   readonly put: (key: string, value: string, lease: string) => StoredKey | undefined
   readonly remove: (key: string) => StoredKey | undefined
 }

@@ -4,7 +4,7 @@
 import { Effect, Schema } from "effect"
 import { fromBase64, toBase64 } from "../keys.ts"
 import type { GatewayFailure } from "../gateway.ts"
-import { isIn, type KeyChange, type KeyRange, type Store, type StoredKey, type Writer } from "./Store.ts"
+import { isIn, type KeyChange, type KeyRange, type KeyWriter, type Store, type StoredKey } from "./Store.ts"
 
 const count = Schema.NumberFromString.check(Schema.isInt()).pipe(Schema.withDecodingDefaultKey(Effect.succeed("0")))
 const text = Schema.String.pipe(Schema.withDecodingDefaultKey(Effect.succeed("")))
@@ -141,7 +141,7 @@ const checkPut = (store: Store, request: typeof PutRequest.Type): void => {
   if (request.lease !== "0" && !store.leases.has(request.lease)) throw noLease()
 }
 
-const put = (store: Store, writer: Writer, request: typeof PutRequest.Type) => {
+const put = (store: Store, writer: KeyWriter, request: typeof PutRequest.Type) => {
   checkPut(store, request)
   const before = writer.put(toKey(request.key), request.value, request.lease)
   return {
@@ -150,7 +150,7 @@ const put = (store: Store, writer: Writer, request: typeof PutRequest.Type) => {
   }
 }
 
-const remove = (store: Store, writer: Writer, request: typeof DeleteRequest.Type) => {
+const remove = (store: Store, writer: KeyWriter, request: typeof DeleteRequest.Type) => {
   const found = store.range(toSpan(request))
   for (const { key } of found) writer.remove(key)
   return {

@@ -18,8 +18,11 @@ export const nextInSchedule = (schedule: string, afterMs: number): number => {
   try {
     const { zone, ...fields } = JSON.parse(schedule)
     // As in cron(8), a schedule that matches every hour keeps its period when the clocks go back. An empty field matches all values.
-    if (fields.hours.length % 24 === 0 && fields.onDstOverlap !== "later") fields.onDstOverlap = "both"
-    return Cron.next(Cron.make({ ...fields, tz: Option.getOrThrow(DateTime.zoneFromString(zone)) }), afterMs).getTime()
+    const onDstOverlap = fields.hours.length % 24 === 0 && fields.onDstOverlap !== "later"
+      ? "both"
+      : fields.onDstOverlap
+    const tz = Option.getOrThrow(DateTime.zoneFromString(zone))
+    return Cron.next(Cron.make({ ...fields, onDstOverlap, tz }), afterMs).getTime()
   } catch {
     return Infinity
   }

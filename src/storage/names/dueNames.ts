@@ -167,14 +167,17 @@ export class DueNames {
   }
 
   #lookAhead(sworm: string, { ahead }: DueSearch): Effect.Effect<DueSearch["ahead"], string> {
-    const [{ nowMs, wallMs }, { access }] = [this.#core.parts, this.#durable]
+    const [{ parts: { directory, nowMs, wallMs }, reports }, { access }] = [this.#core, this.#durable]
     let after = ahead?.after ?? { dueMs: wallMs() + MAX_SKEW_MS, name: "" }
     return Effect.map(access.due(sworm, { after, untilMs: Number.MAX_SAFE_INTEGER, limit: AHEAD_PAGE }), (page) => {
       for (const stored of page) {
         const record = access.decode(stored)
         const timers = typeof record === "object" ? record.claim?.extras?.timers : undefined
         const found = describeSkipping(sworm, stored.name, timers ?? [], wallMs())
-        if (found !== undefined && found !== ahead?.found) this.#core.reports.warn(found, "timer ahead")
+        // A process in memory logs this itself.
+        if (found && found !== ahead?.found && !directory.isClaimed(sworm, stored.name)) {
+          reports.warn(found, "timer ahead")
+        }
         if (found !== undefined) return { after, resumeMs: nowMs() + REWIND_MS, found }
         after = { dueMs: stored.dueMs!, name: stored.name }
       }
