@@ -43,7 +43,7 @@ const ofNames = (): ReadonlyArray<Limit> => [
   ["cron jobs of a sworm that a node wakes after a deploy", count("src/storage/names/cronJobs.ts", "MAX_CRON_JOBS")],
   [
     "casts of `init` and hooks that wait in the background",
-    `${count("src/messaging/calls/caster.ts", "MAX_DEFERRED")} per node`
+    `${count("src/messaging/calls/caster.ts", "MAX_DEFERRED")} per receiver`
   ],
   ["the id of a timer", bytes("src/process/timers/api.ts", "MAX_ID_BYTES")],
   ["the period of a timer", `at least ${time("src/protocol/rules/claimExtras.ts", "SHORTEST_PERIOD_MS")}`],

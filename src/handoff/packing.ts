@@ -17,6 +17,8 @@ import { attempted, isDone } from "../util/done.ts"
 export interface Packed {
   readonly withState: boolean
   readonly state: unknown
+  /** The version of the image that it has. */
+  readonly version: number
 }
 
 export const failed = (
@@ -97,8 +99,8 @@ const encode = (
   if (answer._tag === "Resume" && isPending(process.image.parts.lastWrite)) {
     return Exit.fail(failed(process, target, "Busy", "a stream has unstored writes"))
   }
-  process.image.handedOver()
-  if (answer._tag === "Restart") return Exit.succeed({ withState: false, state: undefined })
+  const { version } = process.image
+  if (answer._tag === "Restart") return Exit.succeed({ withState: false, state: undefined, version })
   const encoded = encodeState(process.type, { ...process.image.capture(), state: answer.state })
   if (encoded._tag === "Failure") {
     const detail = `its state does not encode: ${describe(encoded)}`
@@ -109,7 +111,7 @@ const encode = (
     const detail = `its state takes ${bytes} bytes, more than maxStateBytes (${maxStateBytes})`
     return Exit.fail(failed(process, target, "StateTooLarge", detail))
   }
-  return Exit.succeed({ withState: true, state: encoded.value })
+  return Exit.succeed({ withState: true, state: encoded.value, version })
 }
 
 /** Whether the process can move in a batch: a message being handled, or a slow `init`, would delay the others. */

@@ -131,8 +131,9 @@ export class ProcessHandlers {
 
   /** Ends the turn of a message, and consumes its timer. Returns the reply if there is nothing to commit. */
   #endTurn(envelope: Envelope, own: HandlerEnd): HandlerEnd | undefined {
-    const [process, { firing, turn }] = [this.#process, envelope]
+    const { firing, turn } = envelope
     if (turn === undefined && firing === undefined) return undefined
+    const process = this.#process
     const { image, isAtomic, status } = process
     // If a nested call has died, its partial changes are in the state, so the outer turn must not commit.
     const crash = this.#concurrent?.crashAfter

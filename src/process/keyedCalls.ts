@@ -127,7 +127,7 @@ const handleFirst = (
   let spilled = isFull ? spilledAnswersOf(process) : undefined
   if (isFull && spilled?.hasRoom !== true) return refuse(process, envelope, overloaded(process, known))
   envelope.turn?.whenHalfDone(() => {
-    if (envelope.turn!.isHalfDone || !known.running.has(scoped)) return
+    if (!known.running.has(scoped)) return
     remember(process, known, id, [CALL_ERROR, HALF_DONE], origin)
     // The real answer has to replace this one, so it stays in memory, too.
     spilled = undefined

@@ -379,12 +379,14 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     if (image === "commit with retries") return hasUnstored || !isAtomic || snapshots.current === undefined
     if (image !== "commit if needed") return image === "commit"
     // Until its first commit, its claim doesn't list its predecessors, and the target would take their row for that of a rival.
-    return hasUnstored || snapshots.isStoreUnread || (isAtomic && snapshots.isFirstDue && snapshots.storage.hasStore)
+    if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstDue && snapshots.storage.hasStore)) return true
+    // Loose changes travel with the image, but the entries that a stream has written don't.
+    return hasUnstored && this.#process.image.authorsSince(0).some((author) => typeof author !== "string")
   }
 
   #commit(stop: Stop): Effect.Effect<unknown> {
     const [{ commit }, { image }] = [this.#process.snapshots!, stop.plan]
-    // A move continues even if the store is unavailable, since it takes the image along.
+    // A move continues even if the commit fails, since it takes the image along.
     if (image === "commit if needed") return commit
     if (image === "commit") return Effect.map(commit, (outcome) => outcome === STORED || (stop.step = "cancelled"))
     const retries = { while: (outcome: unknown) => outcome === FAILED, schedule: Schedule.spaced(RETRY_MS) }

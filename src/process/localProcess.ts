@@ -22,7 +22,7 @@ import type { OwnerOf } from "./owner.ts"
 import { ProcessCode } from "./processCode.ts"
 import { ProcessImage } from "./processImage.ts"
 import { ProcessSnapshots } from "./processSnapshots.ts"
-import { ProcessSelf, ReadingSelf } from "./self.ts"
+import { ProcessSelf } from "./self.ts"
 import type { ProcessStatus } from "./status.ts"
 import { ProcessTimers } from "./timers/api.ts"
 import { Timetable } from "./timers/timetable.ts"
@@ -131,8 +131,8 @@ export class LocalProcess {
     this.#rare.retired++
   }
 
-  readingSelf(state: Ref.Ref<unknown>): ReadingSelf {
-    return new ReadingSelf(this, state, new ProcessTimers(this, true))
+  readingSelf(state: Ref.Ref<unknown>): ProcessSelf {
+    return new ProcessSelf(this, state)
   }
 
   get timers(): ProcessTimers {

@@ -91,6 +91,7 @@ class ImageHistory {
 
 const NO_HISTORY = new ImageHistory()
 const NO_PARTS: Omit<WorkingImage, "state"> = {}
+const WRITTEN_PARTS = ["agenda", "ledger", "lastWrite", "isStopDue"] as const
 
 /** The subject of changes that can't be repeated, since they build on the state that they have read. */
 export const STATE = "state"
@@ -127,6 +128,10 @@ export class ProcessImage {
 
   get parts(): Omit<WorkingImage, "state"> {
     return this.#parts
+  }
+
+  get version(): number {
+    return this.#past.version
   }
 
   get timers(): TimerList {
@@ -199,7 +204,8 @@ export class ProcessImage {
 
   #record<A>(author: Writer | string, change: () => A, repeat: UnstoredChanges["repeat"]): A {
     if (!this.#process.isAtomic && this.turns.length === 0) return change()
-    const [journal, last] = [this.#history.journal ??= new Map(), ++this.#history.version]
+    const journal = this.#history.journal ??= new Map()
+    const last = ++this.#history.version
     journal.set(author, { first: journal.get(author)?.first ?? last, last, repeat })
     return change()
   }
@@ -252,13 +258,10 @@ export class ProcessImage {
     if (this.#process.isAtomic && (this.hasLooseChange || losesStop)) this.#warnOfClose()
   }
 
-  /** Called when a move takes the working image along, with the changes that are not stored. */
-  handedOver(): void {
-    this.#forgetUpTo(Infinity)
-  }
-
-  #forgetUpTo(version: number): void {
+  /** Called when the changes up to a version are safe: they are stored, or a move has taken them along. */
+  forgetUpTo(version: number): void {
     const { journal } = this.#past
+    if (version >= this.version) return void (this.#past.journal &&= undefined)
     for (const [author, { last }] of journal ?? []) if (last <= version) journal!.delete(author)
     if (journal?.size === 0) this.#past.journal = undefined
   }
@@ -275,34 +278,37 @@ export class ProcessImage {
     if (this.#process.isAtomic && (history.packed === undefined || history.turns.length > 0)) this.save()
     const turn = new Turn(this, this.#process.name)
     if (history.turns.length === 0) history.initial = history.stored === undefined ? turn.checkpoint : undefined
-    history.turns = [...history.turns, turn]
+    history.turns = history.turns.length === 0 ? [turn] : [...history.turns, turn]
     return turn
   }
 
   endTurn(turn: Turn): void {
     turn.close()
-    this.#past.turns = this.turns.filter((other) => other !== turn)
-    if (!this.#process.isAtomic && this.turns.length === 0) this.#forgetUpTo(Infinity)
+    this.#past.turns = this.turns.length === 1 ? NO_HISTORY.turns : this.turns.filter((other) => other !== turn)
+    if (!this.#process.isAtomic && this.turns.length === 0) this.forgetUpTo(Infinity)
   }
 
   /**
    * Called before the working image is committed for a nested call or a stream. The running turns can't go back beyond that commit,
-   * so those that have had an effect are recorded as half done. `inner` is the nested turn that has ended.
+   * so those that have changed something, or whose nested calls have, are
+   * recorded as half done. `inner` is the nested turn that has ended.
    */
   splitTurns(inner?: Turn): void {
     if (this.turns.length === 0) return
-    let hasEffect = inner !== undefined && this.#hasChangesOf(inner)
-    for (const turn of this.turns.toReversed()) {
-      const hasOwnChanges = this.#hasChangesOf(turn)
-      hasEffect ||= hasOwnChanges
-      if (hasEffect) turn.markHalfDone(hasOwnChanges)
-    }
     if (this.#process.isAtomic) this.save()
+    const innermost = this.turns.concat(inner ?? []).findLastIndex((turn) => this.#hasChangesOf(turn))
+    for (const turn of this.turns.slice(0, innermost + 1)) turn.markHalfDone()
     for (const turn of this.turns) turn.advance()
   }
 
   #hasChangesOf(turn: Turn): boolean {
-    return this.authorsSince(turn.checkpoint.version).includes(turn) || this.#isChangedInPlace(turn.checkpoint)
+    const [before, now] = [turn.checkpoint, this.checkpoint()]
+    const isSame =
+      (before.packed && now.packed
+        ? haveSameState(before.packed, now.packed)
+        : before.image.state === now.image.state) &&
+      WRITTEN_PARTS.every((part) => before.image[part] === now.image[part])
+    return !isSame && (this.authorsSince(before.version).includes(turn) || this.#isChangedInPlace(before))
   }
 
   // ---- sealed and stored images
@@ -358,7 +364,7 @@ export class ProcessImage {
     // Both have the same state, and one buffer takes less memory.
     if (stored.version === history.version) history.packed = stored.packed
     history.committedTimers = (stored.image.agenda ?? NO_AGENDA).timers
-    this.#forgetUpTo(stored.version)
+    this.forgetUpTo(stored.version)
   }
 
   /** Voids the sealed images, and replaces the stored one. */
@@ -380,7 +386,8 @@ export class ProcessImage {
 
   checkpoint(): Checkpoint {
     const { packed, version } = this.#past
-    return { image: { ...this.#parts, state: Ref.getUnsafe(this.ref) }, packed, version }
+    const { agenda, form, isStopDue, lastWrite, ledger } = this.#parts
+    return { image: { state: Ref.getUnsafe(this.ref), form, agenda, ledger, lastWrite, isStopDue }, packed, version }
   }
 
   /** Returns new objects for the bytes of an image. */
@@ -444,7 +451,7 @@ export class ProcessImage {
       else if (repeat !== undefined && mayRepeat) this.#record(author, repeat, repeat)
       else this.warnOfLoss(why)
     }
-    this.#forgetUpTo(this.#process.isAtomic ? this.stored?.version ?? 0 : 0)
+    this.forgetUpTo(this.#process.isAtomic ? this.stored?.version ?? 0 : 0)
   }
 
   // ---- starts and merges
@@ -476,7 +483,7 @@ export class ProcessImage {
     if (isAtomic) {
       this.#set({ agenda: stored === undefined && timers.length > 0 ? { ...NO_AGENDA, timers } : stored?.image.agenda })
       this.#rebase(stored && kept && { ...stored, image: { ...stored.image, state: kept.state } })
-      this.#reportRemoved(stored?.version ?? 0, "its process has crashed", true)
+      this.#reportRemoved(stored?.version ?? 0, "its process has crashed", false)
     }
     return kept && { ...kept, ageMs: Math.max(0, this.#process.wallMs() - stored!.takenMs) }
   }
@@ -485,7 +492,7 @@ export class ProcessImage {
   reset(keepsStop: boolean): void {
     this.#set({ answers: undefined, lastWrite: undefined })
     if (this.isStopping && !keepsStop) this.setAgenda({ isStopping: false })
-    this.#forgetUpTo(Infinity)
+    this.forgetUpTo(Infinity)
     this.#rebase(undefined)
   }
 
@@ -572,7 +579,7 @@ export class Turn extends Writer {
   #phase: "running" | "ended" | "answered" | "interrupted" = "running"
   #isVoid = false
   #isHalfDone = false
-  #recordHalfDone: ((hasOwnChanges: boolean) => void) | undefined
+  #recordHalfDone: (() => void) | undefined
 
   constructor(image: ProcessImage, name: string) {
     super(image)
@@ -640,12 +647,12 @@ export class Turn extends Writer {
   }
 
   /** Sets the function that records its key or its timer as half done in the working image. */
-  whenHalfDone(record: (hasOwnChanges: boolean) => void): void {
+  whenHalfDone(record: () => void): void {
     this.#recordHalfDone = record
   }
 
-  markHalfDone(hasOwnChanges: boolean): void {
-    if (!this.#isVoid) this.#recordHalfDone?.(hasOwnChanges)
+  markHalfDone(): void {
+    if (!this.#isVoid && !this.#isHalfDone) this.#recordHalfDone?.()
     this.#isHalfDone = true
   }
 }

@@ -308,7 +308,8 @@ export class ProcessSnapshots {
 
   /** `answered` are the replies that wait for the image. */
   commitSealed(sealed: SealedImage, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome> {
-    const [{ image, version }, takenMs] = [sealed, this.#process.wallMs()]
+    const { image, version } = sealed
+    const takenMs = this.#process.wallMs()
     if (this.#seq < CHECKED_SNAPSHOTS) checkFields(this.#process.type, image.state)
     return this.lock.write(() => this.#write({ image, packed: packSavepoint(sealed), version, takenMs }, answered))
   }

@@ -26,11 +26,14 @@ export class ProcessSelf implements Self<unknown, never> {
   /** The name is an own property, so that logs and copies of `self` have it. */
   readonly name: string
   readonly #process: OwnProcess
+  /** Set for code that only reads: it has a state of its own, and commits nothing. */
+  readonly #stateToRead: Ref.Ref<unknown> | undefined
   #args: unknown
   /** Set once the process has started again without waiting for the hooks that have this `self`. */
   #retired: Pick<Self<unknown, never>, "state" | "timers"> & { readonly held: unknown } | undefined
 
-  constructor(process: OwnProcess) {
+  constructor(process: OwnProcess, stateToRead?: Ref.Ref<unknown>) {
+    this.#stateToRead = stateToRead
     this.name = process.name
     this.#process = process
   }
@@ -61,16 +64,16 @@ export class ProcessSelf implements Self<unknown, never> {
   }
 
   get state(): Ref.Ref<unknown> {
-    return (this.#retired ?? this.#process).state
+    return this.#stateToRead ?? (this.#retired ?? this.#process).state
   }
 
   get timers(): Timers<never> {
-    return this.#retired?.timers ?? new ProcessTimers(this.#process)
+    return this.#retired?.timers ?? new ProcessTimers(this.#process, this.#stateToRead !== undefined)
   }
 
   get args(): unknown {
     const { self, spec, type } = this.#process
-    // a `ReadingSelf` shares the decoded args
+    // Code that only reads shares the decoded args.
     if (self !== this) return self.args
     if (this.#args === undefined) {
       const decoded = type.args.decode(spec.args)
@@ -98,8 +101,8 @@ export class ProcessSelf implements Self<unknown, never> {
     return {
       entries: new ProcessEntries(process),
       logParts: process.snapshots?.storage.logParts,
-      storedParts: process.snapshots?.row.base?.parts,
-      commit: (change, timeoutMs) => this.#commit(change, timeoutMs)
+      storedParts: this.#stateToRead ? undefined : process.snapshots?.row.base?.parts,
+      commit: this.#stateToRead ? refuseCommit : (change, timeoutMs) => this.#commit(change, timeoutMs)
     }
   }
 
@@ -119,30 +122,6 @@ export class ProcessSelf implements Self<unknown, never> {
       }
       return commitOwnTurn(process, turn, timeoutMs)
     })
-  }
-}
-
-/** The `self` of code that only reads: it has a state of its own, and commits nothing. */
-export class ReadingSelf extends ProcessSelf {
-  readonly #state: Ref.Ref<unknown>
-  readonly #timers: Timers<never>
-
-  constructor(process: OwnProcess, state: Ref.Ref<unknown>, timers: Timers<never>) {
-    super(process)
-    this.#state = state
-    this.#timers = timers
-  }
-
-  override get timers(): Timers<never> {
-    return this.#timers
-  }
-
-  override get state(): Ref.Ref<unknown> {
-    return this.#state
-  }
-
-  override [INTERNALS](): CollectingInternals {
-    return { ...super[INTERNALS](), storedParts: undefined, commit: refuseCommit }
   }
 }
 

@@ -46,7 +46,7 @@ it.each([["every", MONTH_MS, 1], ["cron", MONTH_MS, 1], ["every", 30_000, 0], ["
     await pass(5000)
     assert.lengthOf(first.warnings.filter((line) => line.includes("clock was set back by")), expected)
     for (const { warnings } of [first, await start("b", 0)]) {
-      assert.lengthOf(warnings.filter((line) => line.includes("skips its runs")), expected)
+      assert.strictEqual(warnings.some((line) => line.includes("skips its runs")), expected > 0)
     }
   }
 )

@@ -19,13 +19,16 @@ import { keyOf } from "../../util/keyOf.ts"
 const SENT = Effect.succeed(true)
 const UNSENT = Effect.succeed(false)
 
-/** Limit of the casts of hooks that wait in the background. */
-const MAX_DEFERRED = 10_000
+/** Limit of the casts of hooks that wait in the background for one name. */
+const MAX_DEFERRED = 1000
+/** How long a hook waits for a receiver to start. This node can't tell whether a receiver on another node waits for that hook. */
+const HOOK_WAIT_MS = 250
 
 /** A cast, as its sender makes it. */
 interface OutgoingCast extends CallOrCast {
   readonly sworm: string
   readonly name: string
+  /** Set if it only stands for the casts that wait in the background. */
   readonly isDeferred?: true
 }
 
@@ -42,7 +45,8 @@ export class Caster {
   readonly numbers: CastNumbers = new CastNumbers()
   /** The casts that wait in the background, by name and in order, with their encoded payloads. */
   readonly #deferred = new Map<string, Map<OutgoingCast, unknown>>()
-  #deferredCount = 0
+  /** The processes whose hooks have had to wait in a cast. */
+  readonly #castingHooks = new WeakSet<object>()
 
   constructor(parts: CasterParts) {
     this.#parts = parts
@@ -72,6 +76,7 @@ export class Caster {
     const send = (cast: OutgoingCast, payload: unknown): boolean =>
       isHere ? (this.#here(process, cast, payload, now), true) : this.#there(sworm, at!, cast, payload, now)
     for (const [cast, payload] of earlier ?? []) if (earlier!.delete(cast)) send(cast, payload)
+    if (earlier !== undefined) this.#deferred.delete(keyOf(sworm, name))
     return sent.isDeferred === true || send(sent, encoded)
   }
 
@@ -85,7 +90,8 @@ export class Caster {
     const { name, sworm } = sent
     const { caller, directory, nowMs, processes } = this.#parts
     let looks = 0
-    for (let now = nowMs(); now < deadline; now = nowMs()) {
+    if (isInHook(from)) this.#castingHooks.add(from)
+    for (let now = nowMs(), sinceMs = now; now < deadline; now = nowMs()) {
       const known = directory.find(sworm, name)
       const isSent = this.#send(known, sent, encoded, now)
       if (isSent !== undefined) return isSent
@@ -93,35 +99,38 @@ export class Caster {
       if (at === undefined) return false
       const isFound = at === "moving" ? undefined : this.#send(at, sent, encoded, nowMs())
       if (isFound !== undefined) return isFound
-      // A process that is closed waits for all but closing ones, since its node may end right after its hooks.
-      const isClosing = name === from?.name || processes.get(sworm, known?.name ?? name)?.status === "closed"
-      if (isInHook(from) && (from.status !== "closed" || isClosing) && this.#deferredCount < MAX_DEFERRED) {
-        return this.#defer({ ...sent, isDeferred: true }, encoded, deadline + from.options.startTimeoutMs)
-      }
+      // A closed process keeps no other from starting, and its node may end right after its hooks.
+      const to = processes.get(sworm, known?.name ?? name)
+      const isLate = from?.status !== "closed" && nowMs() - sinceMs >= HOOK_WAIT_MS
+      const mayDeadlock = to === undefined ? isLate || name === from?.name : this.#castingHooks.has(to)
+      if (isInHook(from) && mayDeadlock) return this.#defer(sent, encoded, deadline + from.options.startTimeoutMs)
       yield* caller.awaitChange(sworm, name, looks++)
     }
-    if (sent.isDeferred !== true) this.#drop(sent)
-    return false
+    return sent.isDeferred !== true && this.#drop(sent)
   })
 
   /** Lets the cast of a hook wait in the background, since its receiver may be waiting for that hook. */
-  #defer(sent: OutgoingCast, encoded: unknown, deadline: number): true {
+  #defer(sent: OutgoingCast, encoded: unknown, deadline: number): boolean {
     const key = keyOf(sent.sworm, sent.name)
-    this.#deferred.set(key, (this.#deferred.get(key) ?? new Map()).set(sent, encoded))
-    this.#deferredCount++
+    const waiting = this.#deferred.get(key) ?? new Map<OutgoingCast, unknown>()
+    if (waiting.size >= MAX_DEFERRED) return this.#drop(sent)
+    this.#deferred.set(key, waiting.set(sent, encoded))
+    if (waiting.size > 1) return true
     const settle = Effect.sync(() => {
-      this.#deferredCount--
-      if (this.#deferred.get(key)?.delete(sent) === true) this.#drop(sent)
-      if (this.#deferred.get(key)?.size === 0) this.#deferred.delete(key)
+      if (this.#deferred.get(key) === waiting) this.#deferred.delete(key)
+      for (const cast of waiting.keys()) this.#drop(cast)
     })
-    this.#parts.fork(Effect.ensuring(Effect.asVoid(this.#await(sent, encoded, deadline)), settle))
+    this.#parts.fork(
+      Effect.ensuring(Effect.asVoid(this.#await({ ...sent, isDeferred: true }, encoded, deadline)), settle)
+    )
     return true
   }
 
-  #drop({ message, name, sworm }: OutgoingCast): void {
+  #drop({ message, name, sworm }: OutgoingCast): false {
     const { directory, drops } = this.#parts
     const why = directory.trouble?.(sworm, name) ?? directory.whyNot?.(sworm, name) ?? "no node ran its process in time"
     drops.add(sworm, name, message.tag, why)
+    return false
   }
 
   #here(process: LocalProcess, sent: OutgoingCast, encoded: unknown, now: number): void {

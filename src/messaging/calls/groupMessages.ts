@@ -73,7 +73,7 @@ const publishToSleeping = <E>(
     const nowMs = steadyMs(yield* Clock.Clock)
     const interrupted = `Sleeping members of "${group}" of "${sworm}" get no message: publish was interrupted`
     const left = new Set(yield* Effect.onInterrupt(othersOf(to, stored, running), () => drop(1, interrupted)))
-    // The start of a member may be waiting for this hook. The casts of a hook wake their names without waiting for them.
+    // The start of a member may be waiting for this hook. A cast wakes its name, too, and avoids that deadlock.
     if (isInHook(yield* CurrentProcess)) {
       return yield* Effect.forEach(left, send, { concurrency: HOOK_CASTS, discard: true })
     }

@@ -37,16 +37,18 @@ export const nextRunMs = (timer: Timer, afterMs: number): number => {
 /** The clocks of nodes may differ this much before a timer counts as set by a wrong one. */
 export const MAX_SKEW_MS = 60_000
 
+/** Lets a new schedule begin with the run that has just woken its process, if both schedules have that run. */
+export const withSharedRun = (timers: TimerList, timer: Timer): Timer => {
+  const { atMs = 0, cron } = timers.find(({ id }) => id === timer.id) ?? {}
+  const lateMs = cron && timer.cron && cron.schedule !== timer.cron.schedule ? timer.cron.sinceMs - atMs : -1
+  return lateMs >= 0 && lateMs < MAX_SKEW_MS && nextRunMs(timer, atMs - 1) === atMs ? { ...timer, atMs } : timer
+}
+
 /**
  * Describes a repeated timer that is ahead of its schedule, if there is one. Such a timer keeps its time: if the present clock is the
  * wrong one, runs would be repeated otherwise.
  */
-export const describeSkipping = (
-  sworm: string,
-  name: string,
-  timers: TimerList,
-  wallMs: number
-): string | undefined => {
+export const whySkipping = (sworm: string, name: string, timers: TimerList, wallMs: number): string | undefined => {
   const fromMs = wallMs + MAX_SKEW_MS
   const timer = timers.find((one) =>
     one.atMs > (one.everyMs === undefined ? nextRunMs(one, fromMs) : fromMs + one.everyMs)

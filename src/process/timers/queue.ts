@@ -4,7 +4,7 @@ import { afterInScope, type Alarm, Alarms } from "../../util/alarms.ts"
 import { isTestClock, wallMs } from "../../util/clocks.ts"
 import { type Pacer, unpaced } from "../../util/pacer.ts"
 import type { LocalProcess } from "../localProcess.ts"
-import { describeSkipping, MAX_SKEW_MS } from "./cron.ts"
+import { MAX_SKEW_MS, whySkipping } from "./cron.ts"
 
 interface Armed extends Alarm {
   readonly process: LocalProcess
@@ -19,9 +19,7 @@ const suspects = new WeakSet<LocalProcess>()
 
 /** Describes a timer of the process that waits because a clock was set back. */
 export const skippingTimerOf = (process: LocalProcess): string | undefined =>
-  suspects.has(process)
-    ? describeSkipping(process.sworm, process.name, process.image.timers, process.wallMs())
-    : undefined
+  suspects.has(process) ? whySkipping(process.sworm, process.name, process.image.timers, process.wallMs()) : undefined
 
 export const checkTimers = (process: LocalProcess): void => {
   suspects.add(process)

@@ -19,7 +19,7 @@ import { agendaOfClaim } from "../image/image.ts"
 import type { OwnerOf } from "../owner.ts"
 import { cannotForward } from "../ownTurns.ts"
 import type { Writer } from "../processImage.ts"
-import { nextRunMs } from "./cron.ts"
+import { nextRunMs, withSharedRun } from "./cron.ts"
 import * as Retries from "./retries.ts"
 
 /** Repeated timers of this period or longer can outlast a stay in memory, so the claim follows their ticks. */
@@ -129,10 +129,8 @@ export class Timetable<P extends TimedProcess<P>> {
   set(writer: Writer | undefined, timer: Timer): void {
     const process = this.#process
     const { atHand, image, isAtomic, status } = process
-    const [isOfInit, wallMs] = [
-      status === "starting" || status === "restarting" || status === "waking",
-      process.wallMs()
-    ]
+    const isOfInit = status === "starting" || status === "restarting" || status === "waking"
+    const wallMs = process.wallMs()
     // A timer keeps its pauses if its own handler sets it, which may yet die, or if it is set again, as by `run` after each crash.
     const isSetAgain = (tried: Timer): boolean => (writer ? List.isSameSetting : List.isSameMessage)(tried, timer)
     if (!isOfInit && atHand?.timer !== timer.id && !image.timers.some(isSetAgain)) Retries.forget(process, timer)
@@ -147,7 +145,9 @@ export class Timetable<P extends TimedProcess<P>> {
     this.#write(writer, timer.id, (timers) => {
       // An unchanged cron timer stays, since its replacement would skip a run that is due.
       if (timer.cron !== undefined && timers.some((other) => List.isSameSetting(other, timer))) return timers
-      return keepsOverdue ? List.withTimerOfInit(timers, timer, wallMs) : List.withTimer(timers, timer, isOwed)
+      return keepsOverdue
+        ? List.withTimerOfInit(timers, withSharedRun(timers, timer), wallMs)
+        : List.withTimer(timers, timer, isOwed)
     })
   }
 
@@ -281,10 +281,7 @@ export class Timetable<P extends TimedProcess<P>> {
     if (!includes(this.#process.image.timers, envelope.firing!)) return false
     if (!this.#process.isAtomic) return true
     envelope.firingSinceMs = this.#process.wallMs()
-    envelope.turn!.whenHalfDone((hasOwnChanges) => {
-      const [timers, mark] = [this.#upcoming, List.halfDoneMark(envelope.firing!)]
-      if (hasOwnChanges && !includes(timers, mark)) this.#setTimers([...timers, mark])
-    })
+    envelope.turn!.whenHalfDone(() => this.#setTimers([...this.#upcoming, List.halfDoneMark(envelope.firing!)]))
     return true
   }
 

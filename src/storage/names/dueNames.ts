@@ -14,7 +14,7 @@ import type { DurableNames } from "./durableNames.ts"
 import type { PacedWaking } from "./pacedWaking.ts"
 import type { RowEnd } from "../../protocol/rules/rows.ts"
 import { repeatWhile } from "../../util/loops.ts"
-import { describeSkipping, MAX_SKEW_MS } from "../../process/timers/cron.ts"
+import { MAX_SKEW_MS, whySkipping } from "../../process/timers/cron.ts"
 
 const LOOK_MS = 1000
 /** The longest time between two looks into a private store. */
@@ -37,7 +37,7 @@ const FORGET_EVERY_MS = 60 * 60 * 1000
 
 /** How many records of the future one look checks for timers that a wrong clock has set, and the pause after the last record. */
 const AHEAD_PAGE = 100
-const AHEAD_EVERY_MS = 60 * 60 * 1000
+const AHEAD_EVERY_MS = 24 * 60 * 60 * 1000
 
 interface Cursor {
   readonly dueMs: number
@@ -173,7 +173,7 @@ export class DueNames {
       for (const stored of page) {
         const record = access.decode(stored)
         const timers = typeof record === "object" ? record.claim?.extras?.timers : undefined
-        const found = describeSkipping(sworm, stored.name, timers ?? [], wallMs())
+        const found = whySkipping(sworm, stored.name, timers ?? [], wallMs())
         // A process in memory logs this itself.
         if (found && found !== ahead?.found && !directory.isClaimed(sworm, stored.name)) {
           reports.warn(found, "timer ahead")

@@ -29,7 +29,8 @@ describe("an overloaded store with names that sleep", { timeout: TIMEOUT_MS }, (
     assert.isAbove(answered, 30)
     assert.isBelow(failed, 10)
     assert.isBelow(rows.reads, 1.1 * (answered + failed))
-    assert.isBelow(rows.writes, 1.25 * (answered + failed))
+    // Each wake writes twice until the overload is noticed, which takes up to half of the calls.
+    assert.isBelow(rows.writes, 1.5 * (answered + failed))
     assert.notMatch(plant.log, /fail|lease/)
   })
 
