@@ -64,7 +64,9 @@ export class LinkedFailures {
   }
 
   #givenUpAt(sworm: string, name: string): number | undefined {
-    if (this.#directory.view(sworm, name).claims.length > 0) return undefined
+    if (this.#directory.view(sworm, name).claims.length > 0 || this.#directory.mayContinue(sworm, name)) {
+      return undefined
+    }
     let latest: number | undefined
     for (const { stamp } of this.#directory.givenUp.of(sworm, name).values()) latest = Math.max(latest ?? 0, stamp)
     return latest

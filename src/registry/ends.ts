@@ -28,6 +28,8 @@ export interface EndedClaim {
   readonly claim: Claim | undefined
   /** Whether a transaction has ended its life. */
   readonly isStored: boolean
+  /** Whether only this copy has failed, so that others may continue. */
+  readonly isFailure?: boolean | undefined
 }
 
 export class Ends {
@@ -121,9 +123,11 @@ export class Ends {
     const view = directory.view(sworm, name)
     const known = only?.registrations ?? union(...view.claims.map(({ claim }) => claim.registrations))
     const epoch = only === undefined ? view.highestEpoch : Math.max(view.endedEpoch, only.epoch)
-    // without an external store, another copy may exist behind a partition, and its lease may have been renewed
-    const isLapse = reason === "LeaseExpired" && authority === undefined && isStored !== true
-    const registrations = isLapse ? known.map(lapseOf) : known
+    // On gossip, another copy may run behind a partition. It may be healthy, and its lease may have been renewed.
+    const isLapse = (reason === "LeaseExpired" || ended?.isFailure === true) && authority === undefined &&
+      isStored !== true
+    // An `unregister` also holds for a copy of an earlier registration that has yet to learn of its lapse.
+    const registrations = isLapse ? known.map(lapseOf) : only === undefined ? union(view.lapsed, known) : known
     return this.#core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason, isStored })
   }
 

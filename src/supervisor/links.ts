@@ -6,11 +6,13 @@ import type { Link } from "../protocol/rules/claims.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
+import { keyOf } from "../util/keyOf.ts"
 
 export class Links {
   readonly #core: Core
   /** Names of processes to look at, by sworm, once all changes that arrived together are known. */
   readonly #changed = new Map<string, Set<string>>()
+  readonly #undecided = new Map<string, Pick<Slot, "name" | "sworm">>()
 
   constructor(core: Core) {
     this.#core = core
@@ -29,8 +31,20 @@ export class Links {
 
   /** A process has exceeded its restart limit, on whatever node: those linked to it end, too. */
   givenUp(sworm: string, name: string): void {
+    if (this.#core.parts.directory.mayContinue(sworm, name)) {
+      return void this.#undecided.set(keyOf(sworm, name), { sworm, name })
+    }
+    this.#undecided.delete(keyOf(sworm, name))
     for (const process of [...this.#core.parts.processes.of(sworm)]) {
       if (this.#linkOf(process)?.names.includes(name) === true) this.#lookAt(sworm, [process.name])
+    }
+  }
+
+  /** Looks again at a name that was given up while another copy could continue, or without an argument at all such names. */
+  lookAtUndecided(changed?: Pick<Slot, "name" | "sworm">): void {
+    if (this.#undecided.size === 0 || (changed && !this.#undecided.has(keyOf(changed.sworm, changed.name)))) return
+    for (const { name, sworm } of changed ? [changed] : [...this.#undecided.values()]) {
+      queueMicrotask(() => this.givenUp(sworm, name))
     }
   }
 

@@ -24,11 +24,13 @@ import { countProcess } from "../util/effectInternals.ts"
 import type { SupervisionParts } from "./parts.ts"
 import { makeProbations } from "./probations.ts"
 import { overtake } from "./soleCopies.ts"
+import type { SnapshotParts } from "../storage/snapshots/parts.ts"
 
 /** The parts that a process reaches through its owner. */
 export type OwnerParts =
   & { readonly core: Core; readonly sends: StoredSends; readonly committer: StorageOwner<LocalProcess> }
   & Pick<DurableParts, "durable" | "lives" | "storedEnds">
+  & Pick<SnapshotParts, "sharing">
   & Pick<RegistrationParts, "ends">
   & Pick<HandoffParts, "mover" | "redistribution">
   & Pick<SupervisionParts, "givenUps" | "links" | "residency" | "snapshotQueue" | "timers">
@@ -105,10 +107,13 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
       if (accepted !== undefined) acceptedEnds.set(process, accepted)
       // a lost lease may take the claim while the process closes
       const own = claimOf(process)
+      // A cached temporary process has committed its end, which has erased the row that any other copy depends on.
+      const isFailure = process.hosted.names !== "durable" &&
+        (how === "GivenUp" || (how === "Crashed" && !parts.sharing.isCached(process)))
       const end = (): void => {
         const claim = claimOf(process)
         closings.mark(process)
-        const version = ends.writeTombstone(sworm, name, how, { claim: claim ?? own, isStored })
+        const version = ends.writeTombstone(sworm, name, how, { claim: claim ?? own, isStored, isFailure })
         if (accepted !== undefined) {
           fork(
             Deferred.complete(

@@ -7,10 +7,10 @@
  * living node has, and need no decision.
  */
 import { Effect } from "effect"
-import { asEnded, type Claim } from "../protocol/rules/claims.ts"
+import { asEnded, type Claim, union } from "../protocol/rules/claims.ts"
 import { decide, type Decision, type LocalState } from "../protocol/rules/decide.ts"
 import { textOf } from "../protocol/wire/failures.ts"
-import { registrationId } from "../protocol/rules/ids.ts"
+import { continuationOf, originOf } from "../protocol/rules/ids.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
 import { isDone } from "../util/done.ts"
@@ -270,12 +270,27 @@ export class Reconciler {
         core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason, isStored: hasLife(mine) })
         // the adopted name was thought dead together with this node, or yields: an `unregister` would have come here
         const isLost = mine!.mode === "adopted"
+        // The state of a life is its row, which no other copy can have ended unseen.
+        if (mine!.mode === "live" && process?.type.hasState === true && !hasLife(mine)) {
+          const detail = `its name has ended on another node (${reason}), as on the other side of a split`
+          core.reports.emit({ _tag: "StateDropped", ref: process.ref, detail })
+        }
         return this.#close(slot, process, "Unregistered", isLost ? { before: mine } : undefined)
+      }
+      case "EndDescendants": {
+        const tombstone = {
+          registrations: decision.registrations,
+          epoch: slot.view.endedEpoch,
+          reason: "Unregistered"
+        } as const
+        return void core.names.apply(sworm, name, { _tag: "Inherit", tombstone })
       }
       case "Reregister": {
         const { epoch } = decision
-        // numbered by a stamp, far above the registrations that callers on this node make
-        const registrations = [registrationId(core.parts.stamps.next(core.parts.wallMs()), node.section)]
+        // A cached process recognizes its row by the old registrations. Any other process would risk a late erasure by them.
+        const isCached = process !== undefined && this.#parts.sharing.isCached(process)
+        const origins = mine!.registrations.filter((id) => slot.view.lapsed.includes(id)).map(originOf)
+        const registrations = union(isCached ? origins : [], origins.map((id) => continuationOf(id, epoch)))
         return void core.names.apply(sworm, name, { _tag: "Rise", epoch, registrations })
       }
       case "Bury":

@@ -7,8 +7,8 @@
  * all names that it knew, whatever `onReturn` says.
  */
 import { Effect } from "effect"
-import { asEnded, type Claim, type Held, registrationsOf, union } from "../protocol/rules/claims.ts"
-import { isLapse, lapsedIn, registrationId, type SectionId } from "../protocol/rules/ids.ts"
+import { asEnded, type Claim, type EndReason, type Held, registrationsOf, union } from "../protocol/rules/claims.ts"
+import { isLapse, lapsedIn, originOf, registrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { areApart, hasLife } from "../protocol/rules/lives.ts"
 import { parseKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -34,6 +34,7 @@ interface Known {
   readonly top: Held | undefined
   /** Registrations that have ended. */
   readonly ended: ReadonlyArray<string>
+  readonly reason: EndReason
 }
 
 /**
@@ -118,8 +119,8 @@ const knownOf = (core: Core, convergence: Convergence): ReadonlyArray<Known> => 
   const { directory } = core.parts
   const known: Array<Known> = []
   for (const { name, sworm, view } of directory.slots()) {
-    const { claims, highestEpoch: epoch, tombed } = view
-    known.push({ sworm, name, epoch, top: claims[0], ended: asEnded(view, tombed) })
+    const { claims, endReason: reason = "Unregistered", highestEpoch: epoch, tombed } = view
+    known.push({ sworm, name, epoch, top: claims[0], ended: asEnded(view, tombed), reason })
     convergence.raiseFloor(epoch)
   }
   return known
@@ -130,16 +131,15 @@ const knownOf = (core: Core, convergence: Convergence): ReadonlyArray<Known> => 
  * empty tombstone makes the holder continue above them (H5).
  */
 const pass = (core: Core, known: ReadonlyArray<Known>): void => {
-  for (const { ended, epoch, name, sworm, top: before } of known) {
+  for (const { ended, epoch, name, reason, sworm, top: before } of known) {
     const { claims } = core.parts.directory.view(sworm, name)
     const [top] = claims
     if (top === undefined) continue
-    const registrations = ended.filter((id) =>
-      claims.some(({ claim }) => claim.registrations.includes(isLapse(id) ? lapsedIn(id) : id))
-    )
+    const origins = registrationsOf(claims).map(originOf)
+    const registrations = ended.filter((id) => origins.includes(originOf(isLapse(id) ? lapsedIn(id) : id)))
     const isAbove = top.claim.epoch > epoch || (top.claim.epoch === epoch && top.section === before?.section)
     if (registrations.length > 0 || !isAbove) {
-      core.names.apply(sworm, name, { _tag: "Inherit", tombstone: { registrations, epoch, reason: "Unregistered" } })
+      core.names.apply(sworm, name, { _tag: "Inherit", tombstone: { registrations, epoch, reason } })
     }
   }
 }

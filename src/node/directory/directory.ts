@@ -295,18 +295,14 @@ export class Directory {
 
   /** Whether the name is registered, as a name or an alias, in whatever mode. */
   isClaimed(sworm: string, name: string): boolean {
-    return this.view(sworm, name).claims.length > 0 || this.#mayGoOn(sworm, name) ||
+    return this.view(sworm, name).claims.length > 0 || this.mayContinue(sworm, name) ||
       this.bestOf(sworm, name) !== undefined
   }
 
-  /** Whether a lease that expired elsewhere may have been renewed by its holder, which is about to confirm or end it. */
-  #mayGoOn(sworm: string, name: string): boolean {
-    const slot = this.#read(sworm, name)
-    if (slot === undefined || slot.view.lapsed.length === 0) return false
-    const hasLapsed = (id: string): boolean => slot.view.lapsed.includes(id)
-    return slot.entries.some(([section, { claim }]) =>
-      claim?.registrations.some(hasLapsed) === true && !this.#options.isGone(section)
-    )
+  /** Whether a copy may outlive the failure or the lease of another. Its node is about to continue or end it. */
+  mayContinue(sworm: string, name: string): boolean {
+    const { suspended } = this.view(sworm, name)
+    return suspended?.some(({ claim, section }) => claim.mode !== "released" && !this.#options.isGone(section)) === true
   }
 
   /** The reason why nobody answers for a registered name, if it is known. */

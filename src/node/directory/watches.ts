@@ -5,10 +5,11 @@
 import { Effect, Equal, Stream } from "effect"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
-import { claimId, type SectionId, sectionOfClaim } from "../../protocol/rules/ids.ts"
+import { claimId, originOf, type SectionId, sectionOfClaim } from "../../protocol/rules/ids.ts"
 import type { DownReason, Entry, MonitorEvent, WatchEvent, WatchTarget } from "../../Registry.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 import { entryOf, type Slot } from "./nameEntries.ts"
+import { overlap } from "../../protocol/rules/lives.ts"
 
 /** The index that is watched. */
 export interface NameIndex {
@@ -17,6 +18,7 @@ export interface NameIndex {
   /** Whether a store keeps the sworm's names: then a name without a claim has only left memory. */
   readonly isStored: (sworm: string) => boolean
   readonly isGone: (section: SectionId) => boolean
+  readonly mayContinue: (sworm: string, name: string) => boolean
 }
 
 /** The process of a monitored name, until that has ended. The end of a sleeping one shows under none of its aliases. */
@@ -73,7 +75,7 @@ export class Watches {
   /** Checks all watchers: the holder of a name may have died or come back. */
   membersChanged(): void {
     for (const watchers of this.#watchers.values()) {
-      for (const watcher of watchers) if (watcher.process !== undefined) watcher.resume?.()
+      for (const watcher of watchers) if (watcher.process !== undefined || watcher.pending.size > 0) watcher.resume?.()
     }
   }
 
@@ -117,12 +119,17 @@ export class Watches {
         slot.top !== undefined && matches(target, slot, slot.top) ? [entryOf(slot, slot.top)] : []
       )
       const next = (): ReadonlyArray<WatchEvent> => {
-        const changes = [...watcher.pending]
-        watcher.pending.clear()
+        const changes = [...watcher.pending].filter(([slot]) => !this.#isUndecided(slot))
+        for (const [slot] of changes) watcher.pending.delete(slot)
         return changes.flatMap(([slot, before]) => this.#isAsleep(slot) ? [] : changeOf(slot, before))
       }
       return { first: { _tag: "Present", entries }, next }
     })
+  }
+
+  /** Whether a name has no holder just now, but its next change tells whether it has ended. */
+  #isUndecided({ name, sworm, top }: Slot): boolean {
+    return top === undefined && this.#names.mayContinue(sworm, name)
   }
 
   /** Whether nobody runs the process though its registration has not ended. */
@@ -140,6 +147,7 @@ export class Watches {
         process.isFoundAsleep = false
         const now = this.#stateOf(sworm, name, last, process.name)
         if (now.up !== undefined || (now.isFinal && now.reason !== "NotRegistered")) process.name = now.up?.ref.name
+        if (now === last) return []
         const events = transitions(last, now)
         last = now.up !== undefined ? now : { ...now, was: last.up ?? last.was }
         return events
@@ -159,6 +167,7 @@ export class Watches {
       const reason = before === undefined ? "NotRegistered" : this.#whyElsewhere(before, top, slot)
       return { up: { ref: slot.ref!, held: top }, reason, isFinal: false }
     }
+    if (this.#names.mayContinue(sworm, known ?? name)) return last ?? down("Stopped", false)
     if (slot?.view.claims[0] !== undefined) return down("Stopped", false)
     const ended = slot?.view.endReason
     if (ended !== undefined) return down(ended, true)
@@ -200,7 +209,7 @@ const mergedOthers = ({ claim: { merged }, section }: Held): number =>
 
 /** Whether two claims have a registration in common. */
 const isSameRegistration = (a: Held, b: Held): boolean =>
-  a.claim.registrations.some((id) => b.claim.registrations.includes(id))
+  overlap(a.claim.registrations.map(originOf), b.claim.registrations.map(originOf))
 
 interface Up {
   readonly ref: ProcessRef

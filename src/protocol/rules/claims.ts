@@ -10,6 +10,7 @@ import {
   lapsedIn,
   lapseOf,
   nodeOf,
+  originOf,
   type RegistrationId,
   type SectionId
 } from "./ids.ts"
@@ -177,8 +178,10 @@ export interface NameView {
   readonly claims: ReadonlyArray<Held>
   /** Registrations that have ended. */
   readonly tombed: ReadonlyArray<RegistrationId>
-  /** Ended registrations whose lease expired on one node: a copy elsewhere may have been renewed. */
+  /** Registrations that have ended only for one copy, by its failure or its lease. */
   readonly lapsed: ReadonlyArray<RegistrationId>
+  /** The claims that such a lapse covers. Each of their nodes is about to continue or end its copy. */
+  readonly suspended?: ReadonlyArray<Held> | undefined
   /** The highest epoch of any tombstone or ended claim; 0 without one. */
   readonly endedEpoch: number
   /** Why the last registration ended, if one did. */
@@ -199,7 +202,7 @@ const inOrder = (claims: Array<Held>): Array<Held> => {
 export const viewOf = (entries: Iterable<readonly [SectionId, NameEntry]>): NameView => {
   let named: ReadonlyArray<string> = NONE
   let endedEpoch = 0
-  let endReason: EndReason | undefined
+  let lastEnd: Tombstone | undefined
   let highestEpoch = 0
   const claims: Array<Held> = []
   for (const [section, { claim, tombstone }] of entries) {
@@ -207,7 +210,7 @@ export const viewOf = (entries: Iterable<readonly [SectionId, NameEntry]>): Name
       named = named.length === 0 ? tombstone.registrations : union(named, tombstone.registrations)
       // a tombstone without registrations only reserves its epoch
       const isEnd = tombstone.registrations.length > 0
-      if (isEnd && (endReason === undefined || tombstone.epoch > endedEpoch)) endReason = tombstone.reason
+      if (isEnd && tombstone.epoch > (lastEnd?.epoch ?? -1)) lastEnd = tombstone
       endedEpoch = Math.max(endedEpoch, tombstone.epoch)
     }
     if (claim !== undefined) {
@@ -216,6 +219,7 @@ export const viewOf = (entries: Iterable<readonly [SectionId, NameEntry]>): Name
     }
   }
   highestEpoch = Math.max(highestEpoch, endedEpoch)
+  const endReason = lastEnd?.reason
   if (claims.length + named.length > 1) named = withOutlived(named, claims)
   if (named.length === 0) {
     return { claims: inOrder(claims), tombed: NONE, lapsed: NONE, endedEpoch, endReason, highestEpoch }
@@ -226,7 +230,23 @@ export const viewOf = (entries: Iterable<readonly [SectionId, NameEntry]>): Name
     if (includesAll(tombed, held.claim.registrations)) endedEpoch = Math.max(endedEpoch, held.claim.epoch)
     else uncovered.push(held)
   }
-  return { claims: inOrder(uncovered), tombed, lapsed, endedEpoch, endReason, highestEpoch }
+  const view = { claims: inOrder(uncovered), tombed, lapsed, endedEpoch, endReason, highestEpoch }
+  const suspended = lapsed.length === 0
+    ? NONE
+    : claims.filter((held) => !uncovered.includes(held) && overlap(held.claim.registrations, lapsed))
+  return suspended.length === 0 ? view : { ...view, suspended }
+}
+
+/** The registrations that have the origin of one which has ended for all copies, although no tombstone says that of them yet. */
+export const endedByOrigin = (
+  { claims, lapsed, suspended = NONE, tombed }: NameView
+): ReadonlyArray<RegistrationId> => {
+  if (tombed.length === lapsed.length || claims.length + suspended.length === 0) return NONE
+  const ended = tombed.filter((id) => !lapsed.includes(id))
+  const origins = ended.map(originOf)
+  return registrationsOf([...claims, ...suspended]).filter((id) =>
+    !ended.includes(id) && origins.includes(originOf(id))
+  )
 }
 
 /**

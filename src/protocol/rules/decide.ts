@@ -20,6 +20,7 @@
 import { claimId, epochOfClaim, type SectionId, sectionOfClaim } from "./ids.ts"
 import {
   type Claim,
+  endedByOrigin,
   type Held,
   includesAll,
   type NameEntry,
@@ -41,7 +42,7 @@ export interface LocalState {
   readonly preparedFrom: SectionId | undefined
   /** For `prepared`: the epoch of the claim that was offered. */
   readonly preparedAbove?: number | undefined
-  /** Whether the process has a lease that has not expired here. */
+  /** Whether the process has a lease that has not expired here, and may outlive the expiry of another copy's. */
   readonly isRenewed?: () => boolean
   /** Whether the claim of this node is that of an `adopt` with `replace`. */
   readonly replaces?: boolean | undefined
@@ -51,10 +52,9 @@ export interface LocalState {
 export type Decision =
   /** R3: another node has ended this registration. Stop the process at once, and write a tombstone. */
   | { readonly _tag: "Stop" }
-  /**
-   * R3: the lease expired on another node, but was renewed here. Keep the process, at this epoch, under a new
-   * registration.
-   */
+  /** R3: a caller has ended a registration with the same origin as these. Write a tombstone for them, too. */
+  | { readonly _tag: "EndDescendants"; readonly registrations: ReadonlyArray<string> }
+  /** R3: the registration has lapsed for another copy. Keep this one, at this epoch, under a continuation of that registration. */
   | { readonly _tag: "Reregister"; readonly epoch: number }
   /** R4, failover: no living node runs the process. Start it here from `from`, at this epoch at least. */
   | {
@@ -106,9 +106,10 @@ const serves = ({ claim }: Held): boolean => claim.mode === "live" || claim.mode
 export const decide = (view: NameView, own: NameEntry | undefined, local: LocalState): Decision | undefined => {
   const { self, running } = local
   const mine = own?.claim
+  const descendants = endedByOrigin(view)
+  if (descendants.length > 0) return { _tag: "EndDescendants", registrations: descendants }
   if (mine !== undefined && view.tombed.length > 0 && includesAll(view.tombed, mine.registrations)) {
-    const isKept = mine.registrations.some((id) => view.lapsed.includes(id)) && local.isRenewed?.() === true
-    return isKept ? { _tag: "Reregister", epoch: view.highestEpoch + 1 } : { _tag: "Stop" }
+    return decideEnded(view, mine, local)
   }
   if (mine?.mode === "adopted" && meetsProcess(view, mine)) return { _tag: "Stop" }
   const top = view.claims[0]
@@ -123,6 +124,21 @@ export const decide = (view: NameView, own: NameEntry | undefined, local: LocalS
   const released = top.claim.mode === "released"
   if (released ? isOrphan(top, local, mine) : local.isGone(top.section)) return decideGone(view, top, local)
   return mine === undefined ? undefined : decideBelow(view, top, mine, local)
+}
+
+/** Tombstones cover the claim of this node. A running copy continues if they are only those of a failure or a lease elsewhere. */
+const decideEnded = (view: NameView, mine: Claim, local: LocalState): Decision | undefined => {
+  const hasFailed = view.endReason === "GivenUp" || view.endReason === "Crashed"
+  const isSpared = mine.registrations.some((id) => view.lapsed.includes(id)) &&
+    (hasFailed || local.isRenewed?.() === true)
+  if (!isSpared || local.running === "no" || mine.mode === "released") return { _tag: "Stop" }
+  if (local.running === "prepared") {
+    // The running copy is in the middle of a move, and continues wherever that leaves it.
+    const source = view.suspended?.find(({ section }) => section === local.preparedFrom)
+    if (source?.claim.mode === "live" && !local.isGone(source.section)) return undefined
+    if (source?.claim.successor !== local.self) return { _tag: "Stop" }
+  }
+  return { _tag: "Reregister", epoch: view.highestEpoch + 1 }
 }
 
 /** Whether a process has the name of an adopted claim, too. If they were merged, it would end with the adopter's scope. */

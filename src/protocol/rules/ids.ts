@@ -40,7 +40,7 @@ export const registrationId = (seq: number, section: SectionId): RegistrationId 
 const LAPSED = "~"
 
 /**
- * Marks a registration in a tombstone as lapsed: its lease expired on one node, but another copy may have been renewed.
+ * Marks a registration in a tombstone as lapsed: one copy has failed, or its lease has expired. Another copy may continue.
  */
 export const lapseOf = (id: RegistrationId): string => `${LAPSED}${id}`
 
@@ -48,6 +48,16 @@ export const isLapse = (named: string): boolean => named.startsWith(LAPSED)
 
 /** The registration that has lapsed. */
 export const lapsedIn = (lapse: string): RegistrationId => lapse.slice(LAPSED.length)
+
+const CONTINUED = "^"
+
+/** The registration that a caller has made, and from which this one descends. */
+export const originOf = (id: RegistrationId): RegistrationId =>
+  id[0] === CONTINUED ? id.slice(id.indexOf(CONTINUED, 1) + 1) : id
+
+/** The registration of a copy that continues after a lapse. It names its origin, so that a late `unregister` still ends it. */
+export const continuationOf = (id: RegistrationId, epoch: number): RegistrationId =>
+  `${CONTINUED}${epoch}${CONTINUED}${originOf(id)}`
 
 /** The fencing token of a process: epoch, boot and node. Epochs alone are not unique (H8). */
 export type ClaimId = string

@@ -220,7 +220,8 @@ export const transition = (entry: NameEntry = NOTHING, event: Transition): NameE
     }
     case "Inherit": {
       const epoch = Math.max(event.tombstone.epoch, tombstone?.epoch ?? 0)
-      const reason = tombstone?.reason ?? event.tombstone.reason
+      const isLater = event.tombstone.registrations.length > 0 && event.tombstone.epoch > (tombstone?.epoch ?? 0)
+      const { reason } = isLater ? event.tombstone : tombstone ?? event.tombstone
       return { claim, tombstone: { registrations: endsOf(tombstone, event.tombstone.registrations), epoch, reason } }
     }
     case "Drop": {

@@ -60,6 +60,9 @@ type RowOutcome = CommitOutcome | "without the record"
 const outcomeOf = ({ refused }: Unstored): Effect.Effect<CommitOutcome> =>
   Exit.succeed(refused === undefined ? FAILED : { _tag: "Refused", detail: refused })
 
+const mayLapse = ({ hosted, spec }: LocalProcess, claim: Claim): boolean =>
+  extrasOf(claim).leaseMs !== undefined || (spec.restart === "temporary" && hosted.names !== "durable")
+
 export class RowWriter {
   readonly #parts: RowWriterParts
 
@@ -226,8 +229,8 @@ export class RowWriter {
       if (refused !== undefined) return { _tag: "Refused", detail: refused }
       outdated.refusedByRow(process, row)
     } else if (taken === undefined) return STORED
-    // the other side of a split can't see the renewals of a process that is not cached, which is registered again when they meet
-    else if (sharing.isCached(process) || extrasOf(claim).leaseMs === undefined) outdated.endedElsewhere(process)
+    // The end may be a lapse, which a process that is not cached outlives once the sides of the split meet.
+    else if (sharing.isCached(process) || !mayLapse(process, claim)) outdated.endedElsewhere(process)
     if (verdict !== "end" && cursor.orders.length > 0) yield* this.#amend(process, claim, row)
     return SUPERSEDED
   })
