@@ -38,6 +38,8 @@ export interface Redistribution {
   readonly look: () => void
   /** Called when a process begins to serve here: its placement may have changed while it could not be moved. */
   readonly arrived: (process: LocalProcess, how: "started" | "moved") => void
+  /** Called whenever a process begins to serve. A move that had to be postponed is due now. */
+  readonly serves: (process: LocalProcess) => void
   readonly giveAway: GiveAway
   /** The node to which a process is about to move, if any. */
   readonly target: (process: LocalProcess) => string | undefined
@@ -117,7 +119,7 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
     process.isMovable && !givenAway.has(process.sworm) &&
     process.hosted.redistribution === "active" && !core.staying.has(process)
 
-  /** Misplaced processes that the last round has skipped, since they did not serve yet. */
+  /** Misplaced processes that the last round has skipped, since they were starting, restarting or frozen. */
   const passedOver = new WeakSet<LocalProcess>()
 
   const balanced = new BalancedSworms(core)
@@ -126,7 +128,7 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
     if (process.hosted.redistribution !== "active" || target(process) === undefined) return false
     // also if it can't move now: a later round has to find it
     balanced.delete(process.sworm)
-    if (process.status === "starting" || process.status === "prepared") passedOver.add(process)
+    if (!process.isMovable) passedOver.add(process)
     return mayMove(process)
   }
 
@@ -140,13 +142,14 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
    */
   const arrived: Redistribution["arrived"] = (process, how) => {
     if (isOnlyHost(process.sworm) || process.hosted.redistribution !== "active") return
-    const isLookedAt = passedOver.has(process) || how === "started"
-    const to = isLookedAt ? target(process) : undefined
-    if (to !== undefined || !isLookedAt) balanced.delete(process.sworm)
+    const to = how === "started" ? target(process) : undefined
+    if (to !== undefined || how === "moved") balanced.delete(process.sworm)
     if (to === undefined || !mayMove(process)) return
     if (isFull(process, to)) awaitRoom()
     else wanted.openUnsafe()
   }
+
+  const serves = (process: LocalProcess): void => void (passedOver.delete(process) && wanted.openUnsafe())
 
   let isAwaitingRoom = false
   /** Schedules a round for processes whose home is full. */
@@ -177,6 +180,7 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
       const movable: Array<LocalProcess> = []
       yield* inSlices(processes.of(hosted.id), (process) => {
         if (mayMove(process)) movable.push(process)
+        else if (!process.isMovable) passedOver.add(process)
       })
       all = all.concat(movable.slice(-count))
     }
@@ -277,5 +281,5 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
 
   const drive = Effect.forEach([round, minority], keepRunning, { discard: true })
   const giveAway = givingAway(core, mover, inTime, { givenAway, moveAll, next })
-  return { drive, clusterChanged, look, arrived, giveAway, target }
+  return { drive, clusterChanged, look, arrived, serves, giveAway, target }
 }

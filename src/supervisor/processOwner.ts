@@ -173,6 +173,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
         snapshotQueue.forget(process)
         return residency.forget(process)
       }
+      redistribution.serves(process)
       if (process.code.isResident) core.firstStarts.succeeded()
       if (names.extras(process.sworm, process.name) === undefined) return
       links.serves(process)
