@@ -11,6 +11,7 @@ import type { Moving } from "./pacing.ts"
 import { passOn } from "../storage/snapshots/passOn.ts"
 import type { SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { type InTime, MIN_STEP_MS } from "./leaveBudget.ts"
+import type { ParkedStates } from "../storage/snapshots/parkedStates.ts"
 
 /** Concurrent moves. More would freeze each process for longer, and hardly finish sooner. */
 const LEAVING_MOVES = 64
@@ -131,7 +132,13 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
 }
 
 /** Leaves the cluster, once: hands off the processes, waits until another node has this one's last writes, and announces it. */
-export const makeLeave = (core: Core, giveAway: GiveAway, inTime: InTime, kept: SnapshotTable): Effect.Effect<void> => {
+export const makeLeave = (
+  core: Core,
+  giveAway: GiveAway,
+  inTime: InTime,
+  kept: SnapshotTable,
+  parked: ParkedStates
+): Effect.Effect<void> => {
   const { members, sections } = core.parts
   const stored = () => Effect.ignore(sections.stored(sections.replica.version(sections.replica.own), "leave"))
   let leaving = false
@@ -140,6 +147,7 @@ export const makeLeave = (core: Core, giveAway: GiveAway, inTime: InTime, kept: 
     leaving = true
     members.announce({ status: "leaving" })
     yield* inTime(() => giveAway().pipe(Effect.andThen(passOn(core, kept)), Effect.andThen(stored)))
+    parked.abandonAll()
     members.announce({ status: "left" })
   })
 }

@@ -18,7 +18,7 @@ export interface HandoffParts {
   readonly leave: Effect.Effect<void>
 }
 
-export const makeHandoff = (core: Core, { keeper }: Pick<SnapshotParts, "keeper">): HandoffParts => {
+export const makeHandoff = (core: Core, { keeper, recall }: Pick<SnapshotParts, "keeper" | "recall">): HandoffParts => {
   const mover = new Mover(core, keeper.table)
   // only answers requests
   new MoveTarget(core, mover.refusals)
@@ -30,6 +30,6 @@ export const makeHandoff = (core: Core, { keeper }: Pick<SnapshotParts, "keeper"
     budget,
     redistribution,
     draining: new Draining(core, mover),
-    leave: makeLeave(core, redistribution.giveAway, inTime, keeper.table)
+    leave: makeLeave(core, redistribution.giveAway, inTime, keeper.table, recall.parked)
   }
 }

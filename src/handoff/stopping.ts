@@ -4,6 +4,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import { forkInSlices } from "../util/slices.ts"
+import { reportAbandoned } from "../storage/snapshots/droppedStates.ts"
 
 /** Retry delay. */
 export const SETTLE_MS = 50
@@ -44,11 +45,18 @@ export const minorityOf = (core: Core): Minority => {
 
   /** Processes that are closing. Running operations on their names are not waited for: other nodes are about to start them. */
   const ending = new WeakSet<LocalProcess>()
+  const beginEnding = (process: LocalProcess): boolean => {
+    if (ending.has(process)) return false
+    ending.add(process)
+    // A node that has lost its lease parks its states for their next holders.
+    const isLoss = (process.isServing || process.isFrozen) && core.parts.authority?.holds() !== false
+    if (isLoss) reportAbandoned(core, process, "its sworm has lost its quorum")
+    return true
+  }
   /** Has no breaks: when the store accepts this node again, none of them may answer. */
   const endAway = (): void => {
     for (const process of outvoted().flatMap((hosted) => [...startedOf(hosted)])) {
-      if (ending.has(process)) continue
-      ending.add(process)
+      if (!beginEnding(process)) continue
       core.parts.fork(Effect.andThen(process.close("Shutdown"), closeHere(core, process)))
     }
   }
@@ -56,7 +64,11 @@ export const minorityOf = (core: Core): Minority => {
   /** If the quorum returns meanwhile, it counts only once all processes are closing: other nodes may have started them. */
   const stop = (hosted: Hosted): Effect.Effect<void> =>
     Effect.suspend(() =>
-      forkInSlices(startedOf(hosted), (process) => closeHere(core, process), core.quorum.withhold(hosted))
+      forkInSlices(
+        startedOf(hosted),
+        (process) => (beginEnding(process), closeHere(core, process)),
+        core.quorum.withhold(hosted)
+      )
     )
 
   const stopMinority = Effect.suspend(() =>

@@ -5,6 +5,7 @@ import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { droppedBy, ownId, type TimerList } from "../../protocol/rules/timers.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
 
 type Copy = Pick<Side, "section" | "continuity">
 
@@ -55,4 +56,13 @@ export const reportClaimedTimers = (core: Core, process: Merged, mine: Claim, { 
 export const reportUndecoded = (core: Core, process: Merged, { continuity, epoch }: Claim, dropped: Copy): void => {
   const kept = { section: core.parts.node.section, continuity, epoch }
   if (!isAllStored(core, process, kept, dropped)) report(core, process, kept, dropped)
+}
+
+/** Reports the state of a process that has had to stop without a handoff. If it stores each turn, its next start reports any loss. */
+export const reportAbandoned = ({ reports }: Core, process: LocalProcess, why: string): void => {
+  const { isAtomic, ref, snapshots, type } = process
+  if (!type.hasState || isAtomic || snapshots?.current !== undefined) return
+  if (snapshots?.packed === undefined) {
+    reports.emit({ _tag: "StateLost", ref, detail: `${why}, so it starts from its args` })
+  } else reports.emit({ _tag: "StateDropped", ref, detail: `${why}, so it continues from its last snapshot` })
 }

@@ -4,22 +4,25 @@
  * nobody has taken over.
  */
 import { Effect } from "effect"
+import { whileAnswered } from "../../membership/strict/whileAnswered.ts"
 import { sectionOf } from "../../membership/views.ts"
+import { type BodyOf, Method } from "../../messaging/requests/table.ts"
 import type { HostedType } from "../../model/hosted/hosted.ts"
+import type { Core } from "../../node/core.ts"
+import type { Slot } from "../../node/directory/nameEntries.ts"
 import { encodeState, packImage } from "../../process/image/formats.ts"
 import { encodeHandled } from "../../process/image/handled.ts"
 import type { Image } from "../../process/image/image.ts"
 import { bytesOf } from "../../process/image/packedState.ts"
-import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import type { Held } from "../../protocol/rules/claims.ts"
+import { extrasOf } from "../../protocol/rules/claimExtras.ts"
+import { type Held, union } from "../../protocol/rules/claims.ts"
 import { type ClaimId, claimId, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
-import type { Slot } from "../../node/directory/nameEntries.ts"
-import { Method } from "../../messaging/requests/table.ts"
-import { whileAnswered } from "../../membership/strict/whileAnswered.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { polling } from "../../util/loops.ts"
+import { reportAbandoned } from "./droppedStates.ts"
+import { floorsFor } from "./retaining.ts"
 
 /** A former holder that answers nothing for this long is taken for dead, and is not asked again for a while. */
 const SILENT_MS = 500
@@ -34,13 +37,14 @@ const LAST_SEQ = 2 ** 40
 
 interface Parked {
   readonly process: LocalProcess
-  readonly image: Image
+  /** The working image, unless each turn is stored. */
+  readonly image: Image | undefined
   readonly continuity: number
 }
 
-/** Whether a process may have a state that no snapshot has. */
-const isParkable = ({ hasState, options }: HostedType): boolean =>
-  hasState && options.handoff && options.snapshot?.everyMs !== 0
+/** Whether a process may have a state that no store has. Its replicas are no substitute, since they may have lost their leases, too. */
+const isParkable = ({ parts }: Core, { hasState, options }: HostedType): boolean =>
+  hasState && (options.snapshot?.everyMs === 0 ? !parts.hasSnapshotStore : options.handoff)
 
 /** The claim of a parked state. The next claim lists it as merged, which tells its node that the state has gone on. */
 export const parkedBy = ({ epoch, holder, seq }: Snapshot): ReadonlyArray<ClaimId> =>
@@ -73,15 +77,15 @@ export class ParkedStates {
   }
 
   #park(process: LocalProcess): void {
-    const { late, name, options, sworm, type } = process
-    const hasState = (process.isServing || process.isFrozen) && (late === undefined || late.state !== undefined)
-    const claim = hasState && isParkable(type) && options.handoff
-      ? this.#core.names.entry(sworm, name)?.claim
-      : undefined
+    const { image, isAtomic, late, name, options, status, sworm, type } = process
+    const hasState = isAtomic
+      ? image.stored !== undefined && status !== "closed"
+      : options.handoff && (process.isServing || process.isFrozen) && (late === undefined || late.state !== undefined)
+    const claim = hasState && isParkable(this.#core, type) ? this.#core.names.entry(sworm, name)?.claim : undefined
     if (claim?.mode !== "live") return
     this.#parked.set(keyOf(sworm, name), {
       process,
-      image: process.image.capture(),
+      image: isAtomic ? undefined : image.capture(),
       continuity: claim.continuity
     })
     this.#poll(this.#core.parts.fork)
@@ -96,8 +100,11 @@ export class ParkedStates {
     const parked = this.#parked.get(keyOf(sworm, name))
     if (parked === undefined || parked.process.epoch < epoch) return []
     const { continuity, image, process } = parked
-    const encoded = encodeState(process.type, image)
-    if (encoded._tag === "Failure") return []
+    const encoded = image && encodeState(process.type, image)
+    const packed = encoded === undefined
+      ? process.image.stored?.packed
+      : encoded._tag === "Success" && packImage(encoded.value, image!)
+    if (!packed) return []
     return [{
       epoch: process.epoch,
       seq: LAST_SEQ,
@@ -105,67 +112,99 @@ export class ParkedStates {
       after: process.snapshots?.ancestry.after ?? [],
       takenMs: parts.wallMs(),
       continuity,
-      // a handler may have been interrupted halfway
-      isComplete: false,
+      // The working image may have half the changes of an interrupted handler.
+      isComplete: image === undefined,
       type: process.type.name,
-      state: bytesOf(packImage(encoded.value, image)),
-      handled: encodeHandled(parts, sworm, name, process, { floors: [] })
+      state: bytesOf(packed),
+      handled: encodeHandled(parts, sworm, name, process, { floors: floorsFor(this.#core, process), isForLoss: true })
     }]
   }
 
   /** The last claim of a name, if its node may have parked the state. */
   holderOf({ name, sworm, view }: Slot): Held | undefined {
-    const { authority, members, node, nowMs, processes } = this.#core.parts
+    const { authority, node, processes } = this.#core.parts
     const last = authority === undefined ? undefined : view.claims.find(({ claim }) => claim.mode !== "prepared")
     const type = last && processes.hosted(sworm)?.types.get(last.claim.spec?.type ?? "")
-    if (last === undefined || type === undefined || !isParkable(type)) return undefined
+    if (last === undefined || type === undefined || !isParkable(this.#core, type)) return undefined
     if (last.section === node.section) return this.#parked.has(keyOf(sworm, name)) ? last : undefined
-    const member = members.member(nodeOf(last.section))
-    const mayRun = member !== undefined && sectionOf(member) === last.section && member.status !== "left"
-    return mayRun && nowMs() >= (this.#skippedUntilMs.get(last.section) ?? 0) ? last : undefined
+    return this.#mayAnswer(last.section) ? last : undefined
   }
 
-  /** Gets the parked state of a name, if there is one. */
-  fetch(slot: Slot): Effect.Effect<ReadonlyArray<Snapshot>> {
-    const { node, nowMs, requests } = this.#core.parts
-    const last = this.holderOf(slot)
-    if (last === undefined) return Effect.succeed([])
-    const body = { sworm: slot.sworm, name: slot.name, epoch: last.claim.epoch }
-    if (last.section === node.section) return Effect.sync(() => this.#take(body.sworm, body.name, body.epoch))
+  #mayAnswer(section: SectionId): boolean {
+    const { members, nowMs } = this.#core.parts
+    const member = members.member(nodeOf(section))
+    const mayRun = member !== undefined && sectionOf(member) === section && member.status !== "left"
+    return mayRun && nowMs() >= (this.#skippedUntilMs.get(section) ?? 0)
+  }
+
+  /** Gets the parked state of a name. Without one, it asks the replicas that have no lease, and so count as gone. */
+  fetch(slot: Slot, nextEpoch: number): Effect.Effect<ReadonlyArray<Snapshot>> {
+    const { authority, hasSnapshotStore, members, node } = this.#core.parts
+    const [last, { name, sworm }] = [this.holderOf(slot), slot]
+    const parked = last === undefined
+      ? Effect.succeed([])
+      : last.section === node.section
+      ? Effect.sync(() => this.#take(sworm, name, last.claim.epoch))
+      : this.#ask(last.section, Method.parked, { sworm, name, epoch: last.claim.epoch })
+    return Effect.flatMapEager(parked, (found) => {
+      const own = found.filter(({ holder }) => holder === last!.section)
+      if (own.length > 0 || authority === undefined || hasSnapshotStore) return Effect.succeed(own)
+      const replicas = union(...slot.view.claims.map(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
+      const absent = replicas.filter((section) => members.isGone(section) && this.#mayAnswer(section))
+      const ask = (section: SectionId) => this.#ask(section, Method.recall, { sworm, name, epoch: nextEpoch })
+      return Effect.map(Effect.forEach(absent, ask, { concurrency: "unbounded" }), (all) => all.flat())
+    })
+  }
+
+  #ask(
+    section: SectionId,
+    method: typeof Method.parked,
+    body: BodyOf<typeof method>
+  ): Effect.Effect<ReadonlyArray<Snapshot>> {
+    const { nowMs, requests } = this.#core.parts
     const isTogether = (): boolean => nowMs() - this.#lapsedMs < TOGETHER_MS
     const ask: Effect.Effect<ReadonlyArray<Snapshot>, unknown> = Effect.catchIf(
-      Effect.suspend(() => requests.ask(nodeOf(last.section), Method.parked, body, ASK_MS)),
+      Effect.suspend(() => requests.ask(nodeOf(section), method, body, ASK_MS)),
       isTogether,
       () => Effect.delay(ask, RETRY_MS)
     )
     const limitMs = isTogether() ? TOGETHER_MS : SILENT_MS
     return Effect.match(whileAnswered(ask, { answered: () => this.#answers, limitMs, orElse: () => "silent" }), {
       onFailure: () => {
-        for (const [section, untilMs] of this.#skippedUntilMs) {
-          if (untilMs < nowMs()) this.#skippedUntilMs.delete(section)
+        for (const [other, untilMs] of this.#skippedUntilMs) {
+          if (untilMs < nowMs()) this.#skippedUntilMs.delete(other)
         }
-        this.#skippedUntilMs.set(last.section, nowMs() + SKIP_MS)
+        this.#skippedUntilMs.set(section, nowMs() + SKIP_MS)
         return []
       },
       onSuccess: (found) => {
         this.#answers++
-        return found.filter(({ holder }) => holder === last.section)
+        return found
       }
     })
   }
 
   /** Drops the states whose names have gone on, and reports those that are lost by that. */
-  readonly #poll = polling(LOOK_MS, () => this.#parked.size > 0, () => {
-    const { parts: { authority, directory, node }, reports } = this.#core
-    if (!authority!.holds()) return
+  #dropOutdated(): void {
+    const { authority, directory, node } = this.#core.parts
+    if (authority?.holds() !== true) return
     for (const [key, { process }] of this.#parked) {
       const [top] = directory.view(process.sworm, process.name).claims
       if (top !== undefined && top.claim.epoch <= process.epoch) continue
       this.#parked.delete(key)
       const isTaken = top?.claim.merged.includes(claimId(process.epoch, node.section))
-      if (top === undefined || isTaken || process.snapshots !== undefined) continue
-      const detail = "another node has started it from its args, while this one was stalled or cut off"
-      reports.emit({ _tag: "StateLost", ref: process.ref, detail })
+      if (top !== undefined && !isTaken) reportAbandoned(this.#core, process, "its node was stalled or cut off")
     }
-  })
+  }
+
+  readonly #poll = polling(LOOK_MS, () => this.#parked.size > 0, () => this.#dropOutdated())
+
+  /** Called when this node leaves. No other node can fetch a state from it any more. */
+  abandonAll(): void {
+    this.#dropOutdated()
+    for (const { process } of this.#parked.values()) {
+      reportAbandoned(this.#core, process, "its node has left without a lease")
+    }
+    this.#parked.clear()
+  }
 }

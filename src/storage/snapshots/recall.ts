@@ -202,11 +202,13 @@ export class Recall {
       : Effect.flatMap(ahead, (row) => hasState(row) ? Exit.succeed(row) : this.#rows!.load(slot))
     const isReplicated = isCached ? this.keepers(slot).length > 0 : this.#mayBeAnywhere(slot, spec)
     const snapshots = this.#mayHaveSnapshot(slot, spec)
-      ? this.#gathering.gather(slot, epoch, isReplicated ? this.#gathering.others() : this.#leftBy(slot), load)
+      ? Effect.suspend(() =>
+        this.#gathering.gather(slot, epoch, isReplicated ? this.#gathering.others() : this.#leftBy(slot), load)
+      )
       : Effect.succeed<Gathered>({ found: [] })
     const withParked = (parked: Snapshots) =>
       Effect.map(snapshots, (kept) => ({ ...kept, found: ofLife([...kept.found, ...parked], kept.stored, held) }))
-    const all = Effect.flatMapEager(this.parked.fetch(slot), withParked)
+    const all = Effect.flatMapEager(this.parked.fetch(slot, epoch), withParked)
     const recovered = Effect.map(all, (gathered): Recovery => {
       const { failure, stored: row } = gathered
       // the replicas of a cached process only stand in for a row that is missing or damaged
