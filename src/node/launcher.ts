@@ -35,7 +35,7 @@ export interface Adopted {
   readonly since: number
   readonly options: { readonly replace?: boolean | undefined }
   /** Ends it at once. The result waits until other nodes know. */
-  readonly end: () => Effect.Effect<void>
+  readonly end: (isReplaced?: boolean) => Effect.Effect<void>
   /** Called just before its claim is written. Returns `false` for a registration that it does not wait for. */
   readonly accept: (reg: RegistrationId) => boolean
   /** Called when a registration of its name has ended here. */

@@ -6,7 +6,7 @@
  * A node has one adoption of a name at a time, and an adopted claim only while it has that adoption. So an adoption accepts
  * only the registration that it waits for, and ends by a local write, which needs neither a store nor another node.
  */
-import { Duration, Effect, Exit, Latch, Scope } from "effect"
+import { Duration, Effect, Exit, Fiber, Latch, Scope } from "effect"
 import type { AdoptOptions, ReplaceOptions } from "../Registry.ts"
 import type { Answering } from "../model/hosted/hosted.ts"
 import { type AGAIN, again, retrying } from "../node/attempts.ts"
@@ -36,6 +36,18 @@ const RETRY_MS = 1000
 
 const logged = Effect.catchDefect((defect) => warn(`The onLost of an adopted name died: ${String(defect)}`))
 
+/** The default `shutdownTimeout`, for an adoption without a type. */
+const ON_LOST_MS = 5000
+
+/** Runs `onLost` outside the scope of its adoption, which it may close itself. Once that scope closes, it has a limited time left. */
+const outlasting = (onLost: Effect.Effect<unknown>, limitMs: number): Effect.Effect<unknown> =>
+  Effect.acquireUseRelease(
+    Effect.forkDetach(logged(onLost)),
+    Fiber.await,
+    (fiber) =>
+      Effect.forkDetach(Effect.andThen(Effect.timeoutOption(Fiber.await(fiber), limitMs), Fiber.interrupt(fiber)))
+  )
+
 export const adopt = (
   parts: AdoptingParts,
   sworm: string,
@@ -51,7 +63,10 @@ export const adopt = (
     yield* Scope.addFinalizer(scope, withClosingClock(Effect.suspend(() => adoption.end())))
     const ref = yield* Effect.onError(interruptible(adoption.begin()), () => Scope.close(scope, Exit.void))
     // a scope that closes interrupts this before it ends the adoption
-    if (options.onLost) yield* Effect.forkIn(Effect.andThen(adoption.over.await, logged(options.onLost)), scope)
+    const limitMs = answering?.type.options.shutdownTimeoutMs ?? ON_LOST_MS
+    if (options.onLost) {
+      yield* Effect.forkIn(Effect.andThen(adoption.over.await, outlasting(options.onLost, limitMs)), scope)
+    }
     return ref
   }))
 
@@ -106,7 +121,7 @@ class Adoption implements Adopted {
         if (this.#status === "over") return yield* new Unregistered({ sworm, name })
         const first = adopted.get(this.#key) ?? this
         adopted.set(this.#key, first)
-        if (first !== this && this.options.replace) fork(first.end())
+        if (first !== this && this.options.replace) fork(first.end(true))
         else if (first !== this) {
           yield* first.settled.await
           if (adopted.get(this.#key) === first) return yield* new NameTaken({ ref: first.ref })
@@ -174,7 +189,7 @@ class Adoption implements Adopted {
   // ---- ending
 
   /** Ends its own claim, and no other: the name may have another holder by now. */
-  end(): Effect.Effect<void> {
+  end(isReplaced = false): Effect.Effect<void> {
     if (this.#status === "over") return Effect.void
     const { core: { adopted, parts: { processes } }, ends } = this.#parts
     const { name, sworm } = this.#registration
@@ -183,10 +198,11 @@ class Adoption implements Adopted {
     this.#isClaimed = false
     if (adopted.get(this.#key) === this) adopted.delete(this.#key)
     if (this.#process !== undefined) processes.dismiss(this.#process)
-    const version = claim && ends.writeTombstone(sworm, name, "Unregistered", { claim, isStored: false })
+    const version = claim && ends.writeTombstone(sworm, name, "Unregistered", { claim, isStored: false, isReplaced })
     this.settled.openUnsafe()
     this.over.openUnsafe()
-    const closed = this.#process?.close("Unregistered") ?? Effect.void
+    // Callers repeat the waiting calls of a superseded process at its successor.
+    const closed = this.#process?.close(isReplaced ? "Superseded" : "Unregistered") ?? Effect.void
     // an `adopt` that has timed out must not wait for the store once more
     return version !== undefined && hasBegun ? Effect.ensuring(ends.published(name, version), closed) : closed
   }

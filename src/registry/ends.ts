@@ -4,7 +4,7 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import { type Claim, type EndReason, union } from "../protocol/rules/claims.ts"
-import { lapseOf } from "../protocol/rules/ids.ts"
+import { lapseOf, replacementAt, REPLACING } from "../protocol/rules/ids.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 import type { Authority } from "../membership/backend.ts"
 import type { Core } from "../node/core.ts"
@@ -19,6 +19,7 @@ import type { ExpiredLease } from "./leases.ts"
 import { notifyRegistrars } from "./notifyRegistrars.ts"
 import type { Waking } from "../storage/names/waking.ts"
 import type { Lives } from "../storage/names/lives.ts"
+import { keyOf } from "../util/keyOf.ts"
 
 /** How long the end of a name waits for its process to close. */
 const CLOSE_MS = 2000
@@ -30,6 +31,8 @@ export interface EndedClaim {
   readonly isStored: boolean
   /** Whether only this copy has failed, so that others may continue. */
   readonly isFailure?: boolean | undefined
+  /** Whether it is an adoption that another one is about to replace. */
+  readonly isReplaced?: boolean | undefined
 }
 
 export class Ends {
@@ -127,7 +130,8 @@ export class Ends {
     const isLapse = (reason === "LeaseExpired" || ended?.isFailure === true) && authority === undefined &&
       isStored !== true
     // An `unregister` also holds for a copy of an earlier registration that has yet to learn of its lapse.
-    const registrations = isLapse ? known.map(lapseOf) : only === undefined ? union(view.lapsed, known) : known
+    const named = isLapse ? known.map(lapseOf) : only === undefined ? union(view.lapsed, known) : known
+    const registrations = ended?.isReplaced === true ? [replacementAt(epoch), ...named] : named
     return this.#core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason, isStored })
   }
 
@@ -149,6 +153,10 @@ export class Ends {
     if (authority?.holds() === false && processes.hosted(sworm)?.names === "durable") return Exit.succeed(null)
     const held = this.#held(sworm, name)
     if (!held.some((id) => registrations.includes(id))) return Exit.succeed(held.length === 0 ? null : held)
+    if (registrations.includes(REPLACING) && this.#core.names.entry(sworm, name)?.claim?.mode === "adopted") {
+      const replaced = this.#core.adopted.get(keyOf(sworm, name))?.end(true)
+      if (replaced !== undefined) return Effect.as(replaced, null)
+    }
     const settled = this.#settleSends(sworm, name)
     if (settled !== undefined) {
       return Effect.flatMap(settled, (is) => is ? this.endIfHeld({ sworm, name, registrations }) : Exit.succeed(null))

@@ -62,11 +62,12 @@ export class Lookups {
   /** While nobody can tell whether the name exists, it counts as moving: the caller looks again until its deadline. */
   #wake<E = never>(sworm: string, name: string, call?: RefusableCall<E>): Effect.Effect<Located, E> {
     // a node without its lease, as after a freeze, may have missed the registration
-    if (this.#core.parts.authority?.holds() === false) return Effect.succeed("moving")
+    const { authority, directory } = this.#core.parts
+    if (authority?.holds() === false || directory.awaitsSuccessor(sworm, name)) return Effect.succeed("moving")
     return Effect.flatMap(this.#waking.wake(sworm, name, call?.timeoutMs), (woken) => {
       if (call !== undefined && typeof woken === "object" && woken.isRefused) return call.refuse(woken.trouble)
       // it may run already: no change would wake the caller any more
-      return Effect.succeed(woken === "absent" ? undefined : this.#core.parts.directory.find(sworm, name) ?? "moving")
+      return Effect.succeed(directory.find(sworm, name) ?? (woken === "absent" ? undefined : "moving"))
     })
   }
 
@@ -90,7 +91,7 @@ export class Lookups {
     const at = directory.find(sworm, name)
     if (at !== undefined) return Effect.succeed(at)
     if (directory.isClaimed(sworm, name)) return Effect.succeed(this.#awaited(sworm, name))
-    return canWake ? Effect.undefined : this.#wake(sworm, name)
+    return canWake && !directory.awaitsSuccessor(sworm, name) ? Effect.undefined : this.#wake(sworm, name)
   }
 
   /** Finds the process with a name, and confirms with its node that it runs there. */

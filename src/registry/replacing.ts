@@ -3,8 +3,11 @@ import { Effect } from "effect"
 import { Method } from "../messaging/requests/table.ts"
 import { AGAIN, again, tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import { nodeOf } from "../protocol/rules/ids.ts"
+import { nodeOf, replacementAt, REPLACING } from "../protocol/rules/ids.ts"
 import { NameTaken } from "../SwormError.ts"
+import type { Slot } from "../node/directory/nameEntries.ts"
+import { later } from "../util/alarms.ts"
+import { keyOf } from "../util/keyOf.ts"
 
 /** Asks the holder to end its adoption. The refusal stands for an alias, a process, and an adoption that is later than `since`. */
 export const endEarlierAdoption = (
@@ -23,5 +26,22 @@ export const endEarlierAdoption = (
   // the name may have changed hands since the refusal
   const taken = node === ref.node && epoch === ref.epoch ? refusal : new NameTaken({ ref: { ...ref, node, epoch } })
   if (mode !== "adopted" || continuity > since) return Effect.fail(taken)
-  return Effect.as(tryAsk(core, node, Method.unregister, { sworm: ref.sworm, name, registrations }), AGAIN)
+  const request = { sworm: ref.sworm, name, registrations: [...registrations, REPLACING] }
+  return Effect.as(tryAsk(core, node, Method.unregister, request), AGAIN)
+}
+
+/** How long a node expects the successor of a replaced adoption. Then it takes the new adoption for failed, and the name for ended. */
+const SUCCESSOR_MS = 5000
+
+/** Called for each change of a name. Lets callers, watches and monitors wait for the successor of an adoption that was replaced. */
+export const expectSuccessor = ({ parts: { directory, fork } }: Core, slot: Slot): void => {
+  if (slot.isEmpty || slot.first !== undefined) return
+  const [key, { highestEpoch, tombed }] = [keyOf(slot.sworm, slot.name), slot.view]
+  if (!tombed.includes(replacementAt(highestEpoch)) || directory.replacements.get(key) === highestEpoch) return
+  directory.replacements.set(key, highestEpoch)
+  fork(later(SUCCESSOR_MS, () => {
+    const hasFailed = directory.awaitsSuccessor(slot.sworm, slot.name)
+    if (directory.replacements.get(key) === highestEpoch) directory.replacements.delete(key)
+    if (hasFailed) directory.watches.membersChanged()
+  }))
 }

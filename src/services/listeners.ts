@@ -29,6 +29,7 @@ import type { Committer } from "../storage/commit/committer.ts"
 import type { Erasure } from "../storage/commit/erasure.ts"
 import { mayHaveRow } from "../storage/snapshots/rowEnds.ts"
 import type { Indexing } from "../storage/indexes/indexing.ts"
+import { expectSuccessor } from "../registry/replacing.ts"
 
 /** The parts of all rooms that listen. */
 export interface RoomParts extends DurableParts, SnapshotParts, RegistrationParts, HandoffParts, SupervisionParts {
@@ -134,6 +135,7 @@ const directoryListener = (
   { core, garbageCollector, givenUps, keeper, links, reconciler, waking }: RoomParts
 ): DirectoryListener => ({
   onName: (slot) => {
+    expectSuccessor(core, slot)
     waking.nameChanged(slot)
     reconciler.look(slot)
     if (slot.first?.extras !== undefined) links.look(slot)

@@ -24,6 +24,7 @@ import { RestingHolder } from "./recentHolders.ts"
 import { OWN_SHARE, RestingNames, type RestingOptions } from "./restingNames.ts"
 import { aliasesOf, SwormNames } from "./swormNames.ts"
 import { Watches } from "./watches.ts"
+import { keyOf } from "../../util/keyOf.ts"
 
 const NOTHING: NameView = { claims: [], tombed: [], lapsed: [], endedEpoch: 0, endReason: undefined, highestEpoch: 0 }
 
@@ -73,6 +74,8 @@ export class Directory {
   readonly givenUp: Records<GivenUpEntry> = new Records()
   /** Names whose former process is still closing after the end of its registration. */
   readonly closing: Records<unknown> = new Records()
+  /** The epochs of adoptions that have just been replaced, by the key of their name (`registry/replacing.ts`). */
+  readonly replacements: Map<string, number> = new Map()
 
   constructor(options: DirectoryOptions, changes: Topic<RegistryChange>) {
     this.#options = options
@@ -297,6 +300,12 @@ export class Directory {
   isClaimed(sworm: string, name: string): boolean {
     return this.view(sworm, name).claims.length > 0 || this.mayContinue(sworm, name) ||
       this.bestOf(sworm, name) !== undefined
+  }
+
+  /** Whether an adoption has been replaced, and the claim of its successor is still expected. */
+  awaitsSuccessor(sworm: string, name: string): boolean {
+    return this.replacements.size > 0 &&
+      this.replacements.get(keyOf(sworm, name)) === this.view(sworm, name).highestEpoch
   }
 
   /** Whether a copy may outlive the failure or the lease of another. Its node is about to continue or end it. */

@@ -5,7 +5,7 @@
 import { Effect, Equal, Stream } from "effect"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
-import { claimId, originOf, type SectionId, sectionOfClaim } from "../../protocol/rules/ids.ts"
+import { claimId, originOf, replacementAt, type SectionId, sectionOfClaim } from "../../protocol/rules/ids.ts"
 import type { DownReason, Entry, MonitorEvent, WatchEvent, WatchTarget } from "../../Registry.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 import { entryOf, type Slot } from "./nameEntries.ts"
@@ -19,6 +19,7 @@ export interface NameIndex {
   readonly isStored: (sworm: string) => boolean
   readonly isGone: (section: SectionId) => boolean
   readonly mayContinue: (sworm: string, name: string) => boolean
+  readonly awaitsSuccessor: (sworm: string, name: string) => boolean
 }
 
 /** The process of a monitored name, until that has ended. The end of a sleeping one shows under none of its aliases. */
@@ -129,7 +130,7 @@ export class Watches {
 
   /** Whether a name has no holder just now, but its next change tells whether it has ended. */
   #isUndecided({ name, sworm, top }: Slot): boolean {
-    return top === undefined && this.#names.mayContinue(sworm, name)
+    return top === undefined && (this.#names.mayContinue(sworm, name) || this.#names.awaitsSuccessor(sworm, name))
   }
 
   /** Whether nobody runs the process though its registration has not ended. */
@@ -169,6 +170,7 @@ export class Watches {
     }
     if (this.#names.mayContinue(sworm, known ?? name)) return last ?? down("Stopped", false)
     if (slot?.view.claims[0] !== undefined) return down("Stopped", false)
+    if (last?.isFinal !== true && this.#names.awaitsSuccessor(sworm, name)) return down("Superseded", false)
     const ended = slot?.view.endReason
     if (ended !== undefined) return down(ended, true)
     const ownName = known ?? before?.ref.name
@@ -196,6 +198,10 @@ export class Watches {
     if (section !== top.section && (isConflict || top.claim.merged.includes(claimId(claim.epoch, section)))) {
       return "Superseded"
     }
+    // The claim of a successor may arrive before the tombstone of the adoption that it replaces.
+    const isReplaced = slot.view.tombed.includes(replacementAt(claim.epoch)) ||
+      (section !== top.section && own?.mode === "adopted")
+    if (isReplaced && top.claim.mode === "adopted") return "Superseded"
     if (!isSameRegistration(before.held, top)) return slot.view.endReason ?? "Unregistered"
     return "Moved"
   }

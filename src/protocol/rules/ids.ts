@@ -49,6 +49,12 @@ export const isLapse = (named: string): boolean => named.startsWith(LAPSED)
 /** The registration that has lapsed. */
 export const lapsedIn = (lapse: string): RegistrationId => lapse.slice(LAPSED.length)
 
+/** Among the registrations of a request to end an adoption, this says that another adoption is about to take the name. */
+export const REPLACING = ">"
+
+/** Says the same in the tombstone with this epoch. Earlier releases take it for a registration of nobody. */
+export const replacementAt = (epoch: number): string => `${REPLACING}${epoch}`
+
 const CONTINUED = "^"
 
 /** The registration that a caller has made, and from which this one descends. */
