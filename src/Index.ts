@@ -29,12 +29,13 @@
 import { Effect, Stream } from "effect"
 import { declaredIndexes } from "./model/hosted/indexes.ts"
 import type * as Process from "./Process.ts"
-import { type IndexEntry, type IndexField, indexRange, whyNoKey } from "./protocol/rules/indexes.ts"
+import { encodeIndexEntry, type IndexEntry, type IndexField, indexRange, whyNoKey } from "./protocol/rules/indexes.ts"
 import { hostedIndexes } from "./storage/indexes/indexing.ts"
 import { type IndexUnavailable, InvalidInput } from "./SwormError.ts"
 import * as Known from "./util/knownOptions.ts"
 import { refusalOf } from "./util/mistakes.ts"
 import { mistakesIn } from "./util/optionMistakes.ts"
+import { rangeBehind } from "./storage/indexes/hostedIndex.ts"
 
 export type { IndexEntry, IndexField }
 
@@ -55,6 +56,12 @@ export interface FindOptions<Prefix extends IndexKey = IndexKey, Next = IndexFie
   readonly after?: Next | undefined
   /** Only keys whose next field is below this value. Default: all. */
   readonly before?: Next | undefined
+  /** Begins with the highest key. Default `false`. */
+  readonly reverse?: boolean | undefined
+  /** The most names to return. Default: all. */
+  readonly limit?: number | undefined
+  /** The last entry of the previous page. The query continues behind it, also among equal keys. Default: none. */
+  readonly cursor?: IndexEntry | undefined
 }
 
 /** Any number of the leading fields of a key. */
@@ -82,6 +89,12 @@ export const of = <T extends Process.Any, const Key extends IndexKey>(
   return index
 }
 
+const whyNoPage = (limit: number, cursor: IndexEntry | undefined): string | undefined => {
+  if (limit !== Infinity && !(Number.isInteger(limit) && limit > 0)) return "its limit must be a positive integer"
+  const isEntry = cursor === undefined || (typeof cursor?.name === "string" && whyNoKey(cursor.key) === undefined)
+  return isEntry ? undefined : "its cursor must be an entry that a query has returned, with its name and its key"
+}
+
 /**
  * Streams names with their keys, in the order of the keys, and then of the names. It needs a node that hosts the sworm. A name whose
  * key changes during a query of more than 500 names may be missed, or appear twice.
@@ -100,11 +113,14 @@ export const find = <Service, Key extends IndexKey, const Prefix extends IndexKe
       return yield* new InvalidInput({ what, detail })
     }
     yield* refusalOf(mistakesIn(what, Known.find, options)) ?? Effect.void
-    const { after, before, prefix = [] } = options
-    const detail = whyNoKey(prefix) ?? whyNoKey([after ?? 0]) ?? whyNoKey([before ?? 0])
+    const { after, before, cursor, limit = Infinity, prefix = [], reverse: isReversed } = options
+    const detail = whyNoKey(prefix) ?? whyNoKey([after ?? 0]) ?? whyNoKey([before ?? 0]) ?? whyNoPage(limit, cursor)
     if (detail !== undefined) return yield* new InvalidInput({ what, detail })
-    const { from, to } = indexRange(hosted.index.prefix, prefix, after ?? undefined, before ?? undefined)
-    return hosted.find(from, to) as Stream.Stream<IndexEntry<Key>, IndexUnavailable>
+    const all = indexRange(hosted.index.prefix, prefix, after ?? undefined, before ?? undefined)
+    const range = cursor
+      ? rangeBehind(all, encodeIndexEntry(hosted.index.prefix, cursor.key, cursor.name), isReversed)
+      : all
+    return hosted.find({ ...range, isReversed, limit }) as Stream.Stream<IndexEntry<Key>, IndexUnavailable>
   }))
 
 /** Counts the names that `find` would return. It reads their entries, 500 at a time. */

@@ -214,23 +214,32 @@ export interface ReplaceOptions {
  */
 export interface Registry {
   /**
-   * Returns who has a name, as this node knows it: a look-up in a map, without a message. Includes this node's own
-   * registrations.
+   * Returns who runs a name, as this node knows it, and so misses a sleeping name. It is a look-up in a map, without a message, and
+   * includes this node's own registrations.
    */
   readonly whereis: (sworm: string, name: string) => Effect.Effect<Option.Option<ProcessRef>>
-  /** Returns who has a name, with the given guarantee. */
+  /** Whether a name or an alias is registered: awake, asleep or adopted. It wakes nothing. */
+  readonly exists?: ((sworm: string, name: string) => Effect.Effect<boolean, Unavailable>) | undefined
+  /** All registered names that match, awake, asleep or adopted, in the order of their UTF-8. It wakes none. */
+  readonly list?:
+    | ((
+      sworm: string,
+      query?: Pick<DurableQuery, "after" | "group" | "prefix">
+    ) => Stream.Stream<DurableEntry, Unavailable>)
+    | undefined
+  /** Returns who has a name, with the given guarantee, of which the weakest misses a sleeping name. */
   readonly lookup: (
     sworm: string,
     name: string,
     guarantee: Guarantee
   ) => Effect.Effect<Lookup, Unavailable>
-  /** Every name of the sworm except those that sleep, in order of name. */
+  /** Every name of the sworm except sleeping ones, in order of name. */
   readonly registered: (sworm: string) => Effect.Effect<ReadonlyArray<ProcessRef>>
-  /** The entries that match a query, in order of name. */
+  /** The entries that match a query, except sleeping names, in order of name. */
   readonly select: (sworm: string, query?: Query) => Effect.Effect<ReadonlyArray<Entry>>
-  /** Returns everything that is registered with a name, or with an alias of it. */
+  /** Returns everything that is registered with a name, or with an alias of it, but misses a sleeping name. */
   readonly entry: (sworm: string, name: string) => Effect.Effect<Option.Option<Entry>>
-  /** The number of names, on one node or on all. Kept up to date, so asking is free. */
+  /** The number of names except sleeping ones, on one node or on all. Kept up to date, so asking is free. */
   readonly count: (sworm: string, node?: string) => Effect.Effect<number>
   /**
    * Gives a name to something that already runs on this node. It is never moved or restarted, and ends with the scope.
@@ -290,9 +299,9 @@ export interface Registry {
   ) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
   /** Removes a name from a group. Does nothing if it is no member. */
   readonly leave: (sworm: string, group: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** The members of a group, in order of name. */
+  /** The members of a group except sleeping ones, in order of name. */
   readonly members: (sworm: string, group: string) => Effect.Effect<ReadonlyArray<ProcessRef>>
-  /** Every group that has a member, in order of name. */
+  /** Every group that has a member, not counting sleeping ones, in order of name. */
   readonly groups: (sworm: string) => Effect.Effect<ReadonlyArray<string>>
   /** Changes from now on. A subscriber that falls 4,096 changes behind misses the oldest; a watch misses none. */
   readonly changes: Stream.Stream<RegistryChange>

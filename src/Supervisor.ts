@@ -231,9 +231,9 @@ export interface Supervisor {
   ) => Effect.Effect<ReadonlyArray<Exit.Exit<ProcessRef, RegisterError>>>
   /** Stops a process on any node, and ends its registration. */
   readonly terminate: (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** The processes of a sworm, on one node or on all. */
+  /** The processes of a sworm except sleeping ones, on one node or on all. */
   readonly which: (sworm: string, node?: string) => Effect.Effect<ReadonlyArray<Child>>
-  /** How many processes each node runs. */
+  /** How many processes each node runs, not counting sleeping ones. */
   readonly countChildren: (sworm: string) => Effect.Effect<ReadonlyMap<string, number>>
   /** Ties processes together, and replaces earlier links between them. */
   readonly link: (

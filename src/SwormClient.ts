@@ -162,19 +162,29 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
 
   // ---- look-ups
 
+  /** Whether a name or an alias is registered: awake, asleep or adopted, on any backend. It wakes nothing. */
+  readonly exists: (name: Key) => Effect.Effect<boolean, Unavailable>
   /**
-   * Returns who has the name, as this node knows it. If you ask for a guarantee, the answer says which one it has.
+   * All registered names that match a prefix, group, process type or predicate: awake, asleep or adopted, on any backend. It reads
+   * them page by page, in the order of their UTF-8, and wakes none.
+   */
+  readonly list: (
+    query?: DurableQuery<Metadata | undefined>
+  ) => Stream.Stream<DurableEntry<Metadata | undefined>, Unavailable>
+  /**
+   * Returns who runs the name, as this node knows it, and so misses a sleeping name: see `exists`. With the guarantee `"owner"`, it
+   * wakes such a name. If you ask for a guarantee, the answer says which one it has.
    * `"linearizable"` asks PostgreSQL or etcd; on gossip it fails with `Unavailable`.
    */
   readonly whereis: {
     (name: Key): Effect.Effect<Option.Option<ProcessRef>>
     (name: Key, guarantee: Guarantee): Effect.Effect<Lookup, Unavailable>
   }
-  /** All names except those that sleep, in order. */
+  /** All names except sleeping ones, in order: see `list`. */
   readonly registered: Effect.Effect<ReadonlyArray<ProcessRef>>
-  /** Returns everything that is registered with a name. */
+  /** Returns everything that is registered with a name, but misses a sleeping name: see `list`. */
   readonly entry: (name: Key) => Effect.Effect<Option.Option<Entry<Metadata | undefined>>>
-  /** Entries that match a prefix, node, process type, group or predicate, in order of name. */
+  /** Entries that match a prefix, node, process type, group or predicate, except sleeping names, in order of name: see `list`. */
   readonly select: (
     query?: Query<Metadata | undefined>
   ) => Effect.Effect<ReadonlyArray<Entry<Metadata | undefined>>>
@@ -187,13 +197,13 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   ) => Stream.Stream<DurableEntry<Metadata | undefined>, Unavailable>
   /** The number of names that `stored` lists. It reads them all: a prefix or a group makes it faster. */
   readonly countStored: (query?: DurableQuery<Metadata | undefined>) => Effect.Effect<number, Unavailable>
-  /** All names of a process. The first is the one that it was registered under. */
+  /** All names of a process, or none if it is sleeping. The first is the one that it was registered under. */
   readonly keys: (ref: ProcessRef) => Effect.Effect<ReadonlyArray<string>>
   /** The key that the name of a ref encodes. */
   readonly keyOf: (ref: Pick<ProcessRef, "name">) => Effect.Effect<Key, InvalidInput>
-  /** The number of names, on one node or on all. */
+  /** The number of names except sleeping ones, on one node or on all. */
   readonly count: (node?: string) => Effect.Effect<number>
-  /** Reports what is there, then every change, without a gap. */
+  /** Reports what is there, except sleeping names, and then every change, without a gap. */
   readonly watch: (what: Watched<Key>) => Stream.Stream<WatchEvent<Metadata | undefined>>
   /** Reports whether a process is up: its present state, then each change with its reason. */
   readonly monitor: (name: Key) => Stream.Stream<MonitorEvent>
@@ -265,9 +275,9 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   readonly join: (group: string, name: Key) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
   /** Removes a process from a group. */
   readonly leave: (group: string, name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** The members of a group, in order of name. */
+  /** The members of a group except sleeping ones, in order of name: see `list`. */
   readonly members: (group: string) => Effect.Effect<ReadonlyArray<ProcessRef>>
-  /** All groups that have members, in order. */
+  /** All groups that have members, not counting sleeping ones, in order. */
   readonly groups: Effect.Effect<ReadonlyArray<string>>
   /**
    * Casts a message to all members of a group. Returns how many it was sent to. Durable members that sleep are woken in
@@ -310,9 +320,9 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
 
   // ---- supervision
 
-  /** The processes of one node, or of all nodes. */
+  /** The processes of one node or of all nodes, without sleeping ones. */
   readonly which: (node?: string) => Effect.Effect<ReadonlyArray<Child>>
-  /** How many processes each node runs. */
+  /** How many processes each node runs, not counting sleeping ones. */
   readonly countChildren: Effect.Effect<ReadonlyMap<string, number>>
   /** Ties processes together, so that they restart, and are given up, together. */
   readonly link: (

@@ -15,6 +15,8 @@ import type { View } from "../membership/backend.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { Waking } from "../storage/names/waking.ts"
 
+const EXISTS_MS = 10_000
+
 export class Lookups {
   readonly #core: Core
   readonly #waking: Waking
@@ -52,6 +54,20 @@ export class Lookups {
     }
     return yield* this.#wake(sworm, name, call)
   })
+
+  /** Whether a name is in memory, as far as this node and the registrar know. It wakes nothing. */
+  isInMemory(sworm: string, name: string): Effect.Effect<boolean, Unavailable> {
+    const { directory, members, node, requests } = this.#core.parts
+    const isKnown = (): boolean => directory.isClaimed(sworm, name) || directory.awaitsSuccessor(sworm, name)
+    return retrying(this.#core, `look for "${name}"`, EXISTS_MS, (): Effect.Effect<boolean | typeof AGAIN> => {
+      const registrar = registrarOf(members, name, members.view().active)
+      if (isKnown() || registrar === undefined || registrar === node.id) return Effect.succeed(isKnown())
+      return Effect.match(requests.ask(registrar, Method.locate, { sworm, name, canWake: true }, ASK_TIMEOUT_MS), {
+        onFailure: () => AGAIN,
+        onSuccess: (at) => at !== undefined
+      })
+    })
+  }
 
   /** Notes that a caller waits for a registered name that no node runs. */
   #awaited(sworm: string, name: string): "moving" {

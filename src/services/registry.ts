@@ -28,6 +28,8 @@ export const registryOf = (engine: Engine): Registry => {
         : guarantee === "linearizable"
         ? linearizable(engine, sworm, name)
         : warming.known(() => ({ ref: Option.fromUndefinedOr(directory.ref(sworm, name)), guarantee })),
+    exists: (sworm, name) => exists(engine, sworm, name),
+    list: (sworm, query) => Stream.suspend(() => engine.names.listing.all(sworm, query, "registered")),
     registered: (sworm) => warming.known(() => presentRefs(directory, sworm)),
     select: (sworm, query) => warming.known(() => select(core, sworm, query)),
     entry: (sworm, name) => warming.known(() => Option.fromUndefinedOr(directory.entry(sworm, name))),
@@ -71,22 +73,45 @@ export const registryOf = (engine: Engine): Registry => {
   }
 }
 
+/** How often a monitor asks a store that is unavailable. */
+const ASK_AGAIN_MS = 2000
+
 const find = ({ warming, parts: { directory } }: Core, sworm: string, name: string) =>
   warming.isHere ? Exit.succeed(directory.found(sworm, name)) : warming.known(() => directory.found(sworm, name))
+
+/** The registry is asked before the store, so that a name which falls asleep in between is not missed. */
+const exists = Effect.fnUntraced(function* (engine: Engine, sworm: string, name: string) {
+  yield* engine.core.warming.awaited
+  const trouble = engine.names.listing.whyIncomplete(sworm, "registered")
+  if (trouble === undefined && (yield* engine.lookups.isInMemory(sworm, name))) return true
+  const found = trouble ??
+    (engine.core.parts.directory.isStored(sworm) ? yield* askAsleep(engine, sworm, name) : undefined)
+  return typeof found === "string"
+    ? yield* new Unavailable({ operation: `look for "${name}"`, detail: found })
+    : found !== undefined
+})
 
 /** Reports a sleeping name as stopped: memory alone takes it for one that is not registered. */
 const monitor = (engine: Engine, sworm: string, name: string): Stream.Stream<MonitorEvent> =>
   Stream.suspend(() => {
     const process: MonitoredProcess = {}
-    return Stream.mapEffect(engine.core.parts.directory.watches.monitor(sworm, name, process), (event) => {
-      if (event._tag !== "Down" || event.reason !== "NotRegistered") return Effect.succeed(event)
-      return Effect.map(askAsleep(engine, sworm, name), (found): MonitorEvent => {
-        if (typeof found === "object") {
-          process.name = found.name
-          process.isFoundAsleep = true
-        }
-        return found === undefined ? event : { ...event, reason: "Stopped", isFinal: false }
-      })
+    const { directory } = engine.core.parts
+    const events = directory.watches.monitor(sworm, name, process)
+    return Stream.flatMap(events, (event): Stream.Stream<MonitorEvent> => {
+      if (event._tag !== "Down" || event.reason !== "NotRegistered") return Stream.succeed(event)
+      const stopped: MonitorEvent = { ...event, reason: "Stopped", isFinal: false }
+      // While the store can't be read, the name may be asleep. The monitor asks again until it knows, or the name runs.
+      return Stream.paginate(
+        false as boolean,
+        Effect.fnUntraced(function* (isRetry) {
+          if (isRetry) yield* Effect.timeoutOption(directory.changed(sworm, name), ASK_AGAIN_MS)
+          if (isRetry && directory.isClaimed(sworm, name)) return [[], Option.none()]
+          const found = yield* askAsleep(engine, sworm, name)
+          if (typeof found === "object") Object.assign(process, { name: found.name, isFoundAsleep: true })
+          const told = found === undefined ? [event] : isRetry ? [] : [stopped]
+          return [told, typeof found === "string" ? Option.some(true) : Option.none()]
+        })
+      )
     })
   })
 
@@ -152,7 +177,11 @@ const giveAlias = Effect.fnUntraced(
     if (invalid !== undefined) return yield* invalid
     if (!aliases.includes(alias)) yield* changes.refuseOwn(sworm, primary, `alias "${primary}"`) ?? Exit.void
     const unavailable = ({ message }: Error) => Effect.fail(new Unavailable({ operation: "alias", detail: message }))
-    return yield* registering.register({ sworm, name: alias, spec: undefined, metadata: undefined, aliasOf: primary })
+    const mayBeAsleep = directory.isStored(sworm) && !directory.isClaimed(sworm, primary)
+    const found = mayBeAsleep
+      ? Option.getOrUndefined((yield* lookups.lookup(sworm, primary)).ref)
+      : directory.ref(sworm, primary)
+    return yield* registering.registerAlias(sworm, alias, primary, found?.epoch ?? 0)
       .pipe(
         Effect.map((ref) => ({ ...ref, name: primary })),
         Effect.catchTags({

@@ -5,7 +5,7 @@ import type { OptionShape } from "./optionMistakes.ts"
 export const collection: OptionShape = {keys: {}, versions: {}}
 export const keyRange: OptionShape = {prefix: {}, after: {}, before: {}}
 export const list: OptionShape = {reverse: {words: [false, true]}, limit: {}, prefix: {}, after: {}, before: {}}
-export const find: OptionShape = {prefix: {}, after: {}, before: {}}
+export const find: OptionShape = {prefix: {}, after: {}, before: {}, reverse: {words: [false, true]}, limit: {}, cursor: {}}
 export const states: OptionShape = {prefix: {}}
 export const processType: OptionShape = {args: {}, state: {}, versions: {}, protocol: {}, rememberKeys: {}, restart: {words: ["permanent", "temporary", "transient"]}, restartLimit: {fields: {max: {}, within: {}}}, backoff: {}, startTimeout: {}, mailboxCapacity: {}, handoff: {words: [false, true]}, shutdownTimeout: {}, idleTimeout: {}, reentrant: {words: [false, true]}, snapshot: {words: ["eachCall"], fields: {every: {}, replicas: {}, groupCommit: {words: [false, true]}}}}
 export const implementation: OptionShape = {init: {}, handlers: {}, run: {}, beginHandoff: {}, resolveConflict: {}, stop: {}, quarantine: {}, returned: {}}

@@ -21,7 +21,7 @@ import { specOptions } from "../../process/options.ts"
 import { foundBy, manyAtOnce, untilLivingIn } from "./manyAtOnce.ts"
 import { decodeEntry, type SwormKeys, type SwormMetadata } from "./keys.ts"
 import * as GroupMessages from "./groupMessages.ts"
-import { storedNames } from "./storedNames.ts"
+import { matchingNames, unsupported } from "./storedNames.ts"
 import { withClientMiddleware } from "./clientMiddleware.ts"
 import * as Known from "../../util/knownOptions.ts"
 import { reportOptions } from "../../util/mistakes.ts"
@@ -297,7 +297,18 @@ export const makeClient = (parts: ClientParts): Erased & WithDispatch => {
   }
 
   const stored = (query: DurableQuery = {}) =>
-    storedNames(registry, sworm, metadata, reportOptions("stored", Known.stored, query))
+    matchingNames(
+      (range) => registry.stored?.all(sworm, range) ?? Stream.fail(unsupported(sworm, "store of names")),
+      metadata,
+      reportOptions("stored", Known.stored, query)
+    )
+
+  const list = (query: DurableQuery = {}) =>
+    matchingNames(
+      (range) => registry.list?.(sworm, range) ?? Stream.fail(unsupported(sworm, "list")),
+      metadata,
+      reportOptions("list", Known.stored, query)
+    )
 
   const groupOf = (group: string): GroupMessages.AddressedGroup => ({
     registry,
@@ -335,6 +346,9 @@ export const makeClient = (parts: ClientParts): Erased & WithDispatch => {
       Effect.suspend(() =>
         Effect.map(registry.entry(sworm, nameOf(key)), Option.map((entry) => decodeEntry(metadata, entry)))
       ),
+    exists: (key: unknown) =>
+      Effect.suspend(() => registry.exists?.(sworm, nameOf(key)) ?? unsupported(sworm, "exists")),
+    list,
     select,
     stored,
     countStored: (query?: DurableQuery) => Stream.runCount(stored(query)),

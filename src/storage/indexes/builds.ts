@@ -38,9 +38,10 @@ export const readItems = (
   { requests, transactions }: RowStore,
   from: string,
   to: string | undefined,
-  limit: number
+  limit: number,
+  isReversed?: boolean
 ): Effect.Effect<ReadonlyArray<RangeEntry>, Unstored> =>
-  requests.run("read an index", () => transactions!.range({ sworm: ITEMS, from, to, limit }))
+  requests.run("read an index", () => transactions!.range({ sworm: ITEMS, from, to, limit, isReversed }))
 
 /** The builds of a sworm, by the prefix of their index. */
 export const readBuilds = (rows: RowStore, sworm: string): Effect.Effect<ReadonlyMap<string, Build>, Unstored> => {

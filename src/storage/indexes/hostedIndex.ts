@@ -6,13 +6,14 @@
  * - 0.1.3 draws a ticket without a mark from the store (`storeLog.ts`).
  * - The hosts with the index do so when they see it, since it may have started before there was a build.
  */
-import { Effect, Equal, Exit, Latch, Semaphore, Stream } from "effect"
+import { Effect, Equal, Exit, Latch, Option, Semaphore, Stream } from "effect"
 import { sectionOf } from "../../membership/views.ts"
 import type { Core } from "../../node/core.ts"
-import { endOfPrefix } from "../../protocol/rules/collections.ts"
+import { endOfPrefix, type ItemRange, justAfter } from "../../protocol/rules/collections.ts"
 import { decodeIndexEntry, type IndexEntry, invalidFrom } from "../../protocol/rules/indexes.ts"
 import { INDEXES_KEY } from "../../protocol/wire/entries.ts"
 import { IndexUnavailable } from "../../SwormError.ts"
+import { compareUtf8 } from "../../util/compareUtf8.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
 import { areMarkedAfter, readStoreLog } from "../snapshots/storeLog.ts"
 import type { Unstored } from "../snapshots/storeRequests.ts"
@@ -34,6 +35,17 @@ const FIRST_STEPS = 5
 const REPAIR = "Correct that state, reset it or end its name, or deploy a program that can read it"
 
 const isAtStart = ({ failure, from }: Build): boolean => from === "" && failure === null
+
+interface IndexScan extends ItemRange {
+  readonly isReversed: boolean | undefined
+  readonly limit: number
+}
+
+/** The part of a range that a query has yet to read once it has returned an entry. That entry may be outside the range. */
+export const rangeBehind = ({ from, to }: ItemRange, entry: string, isReversed = false): ItemRange => {
+  const [, bound] = [from, isReversed ? entry : justAfter(entry), to].sort(compareUtf8)
+  return compareUtf8(from, to) >= 0 ? { from, to } : isReversed ? { from, to: bound! } : { from: bound!, to }
+}
 
 export class HostedIndex {
   readonly index: BuiltIndex
@@ -173,17 +185,27 @@ export class HostedIndex {
   })
 
   /** A page counts only if one generation was whole before and after it. */
-  find(first: string, to: string): Stream.Stream<IndexEntry, IndexUnavailable> {
+  find(first: IndexScan): Stream.Stream<IndexEntry, IndexUnavailable> {
     const { prefix, rows } = this.index
-    const pageOf = (generation: number, from: string) =>
+    const pageOf = (generation: number, scan: IndexScan) =>
       Effect.gen({ self: this }, function* () {
-        const page = yield* readItems(rows, from, to, PAGE)
+        const { from, isReversed, limit, to } = scan
+        const page = yield* readItems(rows, from, to, Math.min(PAGE, limit), isReversed)
         if ((yield* this.#generation) !== generation) return yield* this.#whyNotWhole(NO_BUILD)
-        return [page.map(([entry]) => decodeIndexEntry(prefix, entry)), nextFrom(page, PAGE)] as const
+        const hasMore = page.length < limit && Option.isSome(nextFrom(page, PAGE))
+        const next = () => ({
+          ...rangeBehind(scan, page.at(-1)![0], isReversed),
+          isReversed,
+          limit: limit - page.length
+        })
+        return [
+          page.map(([entry]) => decodeIndexEntry(prefix, entry)),
+          hasMore ? Option.some(next()) : Option.none()
+        ] as const
       })
     return this.#core.warming.knowing(Stream.make(first)).pipe(
       Stream.mapEffect(() => this.#generation),
-      Stream.flatMap((generation) => Stream.paginate(first, (from) => pageOf(generation, from))),
+      Stream.flatMap((generation) => Stream.paginate(first, (scan) => pageOf(generation, scan))),
       Stream.mapError((error) => error instanceof IndexUnavailable ? error : this.#error("Store", error.detail))
     )
   }

@@ -3,6 +3,7 @@
  *
  * On gossip the store has all names. On a strict backend the registry has those in memory, and a store the others, if a host
  * keeps one: the two are merged. The registry is read before the store, so a name that falls asleep in between is not missed.
+ * A list of all registered names always merges the two, since no store has adopted names.
  */
 import { Effect, Option, Schedule, Stream } from "effect"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
@@ -17,6 +18,7 @@ import { Unavailable } from "../../SwormError.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { MAX_WINDOW, RegistryCursor } from "./registryCursor.ts"
+import type { Waking } from "./waking.ts"
 
 /** Names in one answer, each with its metadata. */
 const MAX_PAGE = 200
@@ -32,13 +34,18 @@ interface ListPart {
   readonly last: string | undefined
 }
 
+/** Which names a list has. */
+export type ListedNames = "stored" | "registered"
+
 type ReadPart = (after: string | undefined) => Effect.Effect<ListPart, string>
 
 export class Listing {
   readonly #core: Core
   readonly #durable: DurableNames
+  readonly #waking: Waking
 
-  constructor(core: Core, durable: DurableNames) {
+  constructor(core: Core, durable: DurableNames, waking: Waking) {
+    this.#waking = waking
     this.#core = core
     this.#durable = durable
     core.parts.requests.answer(
@@ -60,7 +67,7 @@ export class Listing {
   #merged(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<Listed>, string> {
     const limit = Math.min(query.limit ?? MAX_PAGE, MAX_PAGE)
     // the window has room for names that turn out to have ended
-    const read = this.#merging(sworm, { ...query, limit }, 2 * MAX_PAGE)
+    const read = this.#merging(sworm, { ...query, limit }, 2 * MAX_PAGE, "stored")
     return Effect.gen(function* () {
       const page: Array<Listed> = []
       for (let { after } = query; page.length < limit;) {
@@ -74,9 +81,13 @@ export class Listing {
   }
 
   /** All names after `query.after`. One that exists from the beginning to the end is listed once. */
-  all(sworm: string, { after, group, prefix }: StoredQuery = {}): Stream.Stream<DurableEntry, Unavailable> {
-    const read: ReadPart = this.#core.parts.authority !== undefined
-      ? this.#merging(sworm, { group, prefix }, MAX_WINDOW)
+  all(
+    sworm: string,
+    { after, group, prefix }: StoredQuery = {},
+    which: ListedNames = "stored"
+  ): Stream.Stream<DurableEntry, Unavailable> {
+    const read: ReadPart = this.#core.parts.authority !== undefined || which === "registered"
+      ? this.#merging(sworm, { group, prefix }, MAX_WINDOW, which)
       : (after) =>
         Effect.map(this.#inStore(sworm, { after, group, prefix }), (listed) => ({ listed, last: listed.at(-1)?.name }))
     return Stream.paginate(after, (after) =>
@@ -116,27 +127,28 @@ export class Listing {
     return all.map((one) => ({ ...one, isAsleep: directory.find(sworm, one.name) === undefined }))
   }
 
-  // ---- the registry of a strict backend
+  // ---- the registry
 
   /** Returns the reader of one list, which merges the registry and the store. */
-  #merging(sworm: string, query: StoredQuery, window: number): ReadPart {
+  #merging(sworm: string, query: StoredQuery, window: number, which: ListedNames): ReadPart {
     const { parts: { directory }, warming } = this.#core
     const { group, limit = MAX_PAGE } = query
     const cursor = new RegistryCursor(directory, sworm, query, window)
     const claimed = (name: string): Listed | "adopted" | undefined => {
       const claim = directory.firstClaim(sworm, name)
       if (claim === undefined) return undefined
-      return claim.mode === "adopted" ? "adopted" : listedOf(name, claim, claim.groups)
+      return claim.mode === "adopted" && which === "stored" ? "adopted" : listedOf(name, claim, claim.groups)
     }
     return Effect.fnUntraced(function* (this: Listing, after: string | undefined) {
       yield* warming.awaited
       // a long list must not keep the node from renewing its lease
       if (after !== query.after) yield* Effect.yieldNow
-      const trouble = this.#whyIncomplete(sworm)
+      const trouble = this.whyIncomplete(sworm, which)
       if (trouble !== undefined) return yield* Effect.fail(trouble)
       const names = cursor.next(after, limit)
       const known = new Map(names.map((name) => [name, claimed(name)]))
-      const stored = yield* this.#inStore(sworm, { ...query, after })
+      const mayBeAsleep = which === "stored" || this.#durable.keeps(sworm) || this.#durable.keepers(sworm).length > 0
+      const stored = mayBeAsleep ? yield* this.#inStore(sworm, { ...query, after }) : []
       for (const one of stored) known.set(one.name, one)
       // beyond the last name of either source, that one may have more
       const [last] = [names.at(-1), stored.at(-1)?.name].filter((name) => name !== undefined).sort(compareUtf8)
@@ -149,10 +161,14 @@ export class Listing {
     }).bind(this)
   }
 
-  /** Why this node's registry may lack names of a sworm. */
-  #whyIncomplete(sworm: string): string | undefined {
+  /** Why this node can't know all names of a sworm. */
+  whyIncomplete(sworm: string, which: ListedNames): string | undefined {
     const { hosts, parts: { authority, directory }, warming } = this.#core
-    if (!warming.isHere || !authority!.holds()) return `this node has no lease in ${authority!.store}`
+    if (authority !== undefined && (!warming.isHere || !authority.holds())) {
+      return `this node has no lease in ${authority.store}`
+    }
+    if (!warming.isHere) return "this node has not caught up with its cluster"
+    if (which === "registered") return this.#waking.lacksHost(sworm) ? noKeeper(sworm) : undefined
     const isUnknown = hosts.of(sworm).length === 0 && !directory.sworms().includes(sworm)
     return isUnknown ? noKeeper(sworm) : undefined
   }
@@ -209,7 +225,7 @@ export class Listing {
   }
 }
 
-const NOT_DURABLE = 'its hosts keep no names in a store: give it the option names: "durable", or use select'
+const NOT_DURABLE = 'its hosts keep no names in a store: give it the option names: "durable", or use list'
 
 const noKeeper = (sworm: string): string => `no node that keeps the names of "${sworm}" is there`
 

@@ -29,7 +29,7 @@ export class NamesInStore implements Registry.StoredNames {
   readonly #paced: PacedWaking
   readonly due: DueNames
   readonly #jobs: CronJobs
-  readonly #listing: Listing
+  readonly listing: Listing
   /** `undefined` on gossip. */
   readonly besideAuthority: BesideAuthority | undefined
 
@@ -41,7 +41,7 @@ export class NamesInStore implements Registry.StoredNames {
     this.#paced = new PacedWaking(core, waking)
     this.due = new DueNames(core, durable, this.#paced, eraseRow)
     this.#jobs = new CronJobs(core, this.#paced)
-    this.#listing = new Listing(core, durable)
+    this.listing = new Listing(core, durable, waking)
     const onKept = (sworm: string): void => core.parts.fork(this.due.watch(sworm))
     this.besideAuthority = core.parts.authority && new BesideAuthority({ core, durable, paced: this.#paced, onKept })
   }
@@ -104,11 +104,11 @@ export class NamesInStore implements Registry.StoredNames {
 
   readonly found = (sworm: string, name: string): void => this.#jobs.found(sworm, name)
 
-  readonly page: Registry.StoredNames["page"] = (sworm, query) => Effect.suspend(() => this.#listing.page(sworm, query))
+  readonly page: Registry.StoredNames["page"] = (sworm, query) => Effect.suspend(() => this.listing.page(sworm, query))
 
-  readonly all: Registry.StoredNames["all"] = (sworm, query) => Stream.suspend(() => this.#listing.all(sworm, query))
+  readonly all: Registry.StoredNames["all"] = (sworm, query) => Stream.suspend(() => this.listing.all(sworm, query))
 
-  readonly members: Registry.StoredNames["members"] = (sworm, group) => this.#listing.members(sworm, group)
+  readonly members: Registry.StoredNames["members"] = (sworm, group) => this.listing.members(sworm, group)
 
   readonly wakeEach: Registry.StoredNames["wakeEach"] = (...args) => this.#paced.each(...args)
 }

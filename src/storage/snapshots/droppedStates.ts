@@ -58,11 +58,20 @@ export const reportUndecoded = (core: Core, process: Merged, { continuity, epoch
   if (!isAllStored(core, process, kept, dropped)) report(core, process, kept, dropped)
 }
 
-/** Reports the state of a process that has had to stop without a handoff. If it stores each turn, its next start reports any loss. */
-export const reportAbandoned = ({ reports }: Core, process: LocalProcess, why: string): void => {
+/** Reports the state of a process that has had to stop without a handoff. */
+export const reportAbandoned = ({ parts, reports }: Core, process: LocalProcess, why: string): void => {
   const { isAtomic, ref, snapshots, type } = process
-  if (!type.hasState || isAtomic || snapshots?.current !== undefined) return
-  if (snapshots?.packed === undefined) {
-    reports.emit({ _tag: "StateLost", ref, detail: `${why}, so it starts from its args` })
-  } else reports.emit({ _tag: "StateDropped", ref, detail: `${why}, so it continues from its last snapshot` })
+  if (!type.hasState) return
+  if (isAtomic || snapshots?.current !== undefined) {
+    const text =
+      `The state of "${ref.name}" of "${ref.sworm}" is lost unless its next node reaches one of its replicas: ${why}`
+    return parts.hasSnapshotStore || snapshots!.packed === undefined
+      ? undefined
+      : reports.warn(text, `replicas of ${ref.sworm}`)
+  }
+  reports.emit(
+    snapshots?.packed === undefined
+      ? { _tag: "StateLost", ref, detail: `${why}, so it starts from its args` }
+      : { _tag: "StateDropped", ref, detail: `${why}, so it continues from its last snapshot` }
+  )
 }

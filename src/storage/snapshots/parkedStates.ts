@@ -193,7 +193,9 @@ export class ParkedStates {
       if (top !== undefined && top.claim.epoch <= process.epoch) continue
       this.#parked.delete(key)
       const isTaken = top?.claim.merged.includes(claimId(process.epoch, node.section))
-      if (top !== undefined && !isTaken) reportAbandoned(this.#core, process, "its node was stalled or cut off")
+      if (top !== undefined && !isTaken && !process.isAtomic) {
+        reportAbandoned(this.#core, process, "its node was stalled or cut off")
+      }
     }
   }
 

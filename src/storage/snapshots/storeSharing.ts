@@ -83,7 +83,10 @@ export class StoreSharing {
     const others = this.#divided.get(sworm)
     if (others === undefined) return false
     for (const [section, text] of others) {
-      if (this.#log!.tickets.includes(Tickets.parseStoreLog(text).tickets[0]!)) others.delete(section)
+      const { id, tickets: [ticket] } = Tickets.parseStoreLog(text)
+      // A dead node can't replace a ticket that the store has lost. Its own names are still compared by their claims.
+      const isLost = id === this.#log!.id && this.#core.parts.members.isGone(section)
+      if (isLost || this.#log!.tickets.includes(ticket!)) others.delete(section)
       else this.#noteOther(others, section)
     }
     return others.size > 0

@@ -16,6 +16,7 @@ import { makeRequests } from "../../../../src/messaging/requests/requests.ts"
 import { Timings } from "../../../../src/process/callLatency.ts"
 import { idleWorkload } from "../../idleWorkload.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
+import type { Waking } from "../../../../src/storage/names/waking.ts"
 
 const claimOf = (metadata: string, groups: ReadonlyArray<string>): Claim => ({
   epoch: 1,
@@ -71,7 +72,10 @@ const makeCluster = () => {
         authority: { holds: () => true, letsSleep: true },
         requests: makeRequests(exchange, { member: () => undefined, letsSleep: true })
       }
-    } as unknown as Core, { keeps: () => keeps, access } as unknown as DurableNames)
+    } as unknown as Core, {
+      keeps: () => keeps,
+      access
+    } as unknown as DurableNames, {} as Waking)
   const write = (name: string, claim: Claim) =>
     Effect.asVoid(Effect.orDie(store.write([{
       ...{ sworm: "Rooms", name, revision: 1, aliases: [], groups: claim.groups, dueMs: undefined, endedMs: undefined },

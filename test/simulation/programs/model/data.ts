@@ -275,7 +275,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
       .map((at) => ({ at, text: "the change is lost, although no fault allows that" }))
 }, {
   id: "silent-loss",
-  cites: ["internals/programs", "Whenever a running process loses its state, an event or a log line says so."],
+  cites: ["other-setups", "Whenever a running process loses its state, an event and a log line say so"],
   needs: "always",
   *check(facts) {
     // A killed node can't report its losses.
