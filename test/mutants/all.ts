@@ -10,6 +10,7 @@ import { etcdMutants } from "./etcd.ts"
 import { extraMutants } from "./extras.ts"
 import { indexMutants } from "./indexes.ts"
 import { keyMutants } from "./keys.ts"
+import { lifecycleMutants } from "./lifecycle.ts"
 import { listingMutants } from "./listing.ts"
 import { lifeMutants } from "./lives.ts"
 import { looseChangeMutants } from "./looseChanges.ts"
@@ -56,6 +57,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...indexMutants,
   ...lifeMutants,
   ...looseChangeMutants,
+  ...lifecycleMutants,
   ...extraMutants,
   ...pacingMutants,
   ...sheddingMutants,

@@ -11,8 +11,8 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     rule: "links",
     edits: edit(
       "src/supervisor/links.ts",
-      "linkedFailures.isDue(process, link) && process.restarts.follow()",
-      "process.restarts.isFollowing && process.restarts.follow()"
+      "linkedFailures.isDue(process, link) && process.lifecycle.follow()",
+      "false"
     ),
     seeds: [1],
     test: ["test/engine/supervisor/links.test.ts", "declared again"]

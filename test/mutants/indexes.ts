@@ -52,7 +52,11 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     id: "refused-change-stays",
     what: "a change in place is not undone while an earlier snapshot is being written",
     rule,
-    edits: edit("src/process/turn.ts", "process.snapshots?.isAheadOfLast === true", "false"),
+    edits: edit(
+      "src/process/processImage.ts",
+      "mayDecode && ",
+      "mayDecode && !this.isSealedSince(this.stored?.version ?? 0) && "
+    ),
     test: [TESTS, "a change in place"]
   },
   {

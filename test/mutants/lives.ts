@@ -17,21 +17,21 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "own-change-waits-for-move",
     what: "a handler's change of its name waits for the move that waits for the handler",
     rule: "H28",
-    edits: edit("src/registry/changes.ts", "process.handlers.isAwaited", "false"),
+    edits: edit("src/process/lifecycle.ts", 'this.step === "handlers" || ', ""),
     test: ["test/engine/handoff/ownChanges.long.test.ts", "waits for it"]
   },
   {
     id: "finalizer-waits-for-move",
     what: "a change by a finalizer of run waits for the move that waits for the finalizer",
     rule: "H28",
-    edits: edit("src/registry/changes.ts", "process.code.awaited !== undefined", "false"),
+    edits: edit("src/process/lifecycle.ts", ' || this.step === "run"', ""),
     test: ["test/engine/handoff/ownChanges.long.test.ts", "waits for it"]
   },
   {
     id: "own-end-waits-for-move",
     what: "a handler's unregister waits for the move that waits for the handler",
     rule: "H28",
-    edits: edit("src/registry/ends.ts", "abortMove.get(process)?.()", "void 0"),
+    edits: edit("src/registry/ends.ts", "process?.lifecycle.cancelFreeze()", ""),
     test: ["test/engine/handoff/ownChanges.long.test.ts", "ends"]
   },
   {
@@ -209,7 +209,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "reset-undoes-stop",
     what: "`reset` revives a process whose `stop` waits for its sends",
     rule: "lives: 5",
-    edits: edit("src/process/restarts.ts", "{ ...agenda, isStopping }", "{ ...agenda, isStopping: false }"),
+    edits: edit("src/process/processImage.ts", " && !keepsStop", ""),
     test: [rules, "reset doesn't undo a stop"]
   },
   {
@@ -300,14 +300,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "failed-end-drops-answer",
     what: "after a failed end, the image is stored again without the reply that waits for that end",
     rule: "lives",
-    edits: edit("src/storage/commit/committer.ts", "[...taken.answered, waiting]", "taken.answered"),
+    edits: edit("src/storage/commit/committer.ts", "waiting ?? [], ", ""),
     test: ["test/engine/storage/lives/waitingAnswers.test.ts", "for a failed end"]
   },
   {
     id: "reset-stores-outdated-end",
     what: "a reset stores the end that an outdated copy has decided",
     rule: "lives",
-    edits: edit("src/process/restarts.ts", "process.ending.isUnconfirmed", "process.ending.isCommitting"),
+    edits: edit("src/process/lifecycle.ts", "process.ending.isUnconfirmed", "process.ending.isCommitting"),
     test: [lateEnds, "the stop of an outdated copy"]
   },
   {

@@ -9,7 +9,7 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     id: "loose-change-waits",
     what: "a change of a forked fiber waits for the next turn",
     rule,
-    edits: edit("src/process/snapshotCadence.ts", "if (this.#process.isServing)", "if (false)"),
+    edits: edit("src/process/processSnapshots.ts", "if (this.#process.isServing)", "if (false)"),
     test: [tests, "is stored within a second"]
   },
   {
@@ -23,7 +23,7 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     id: "shutdown-stores-cleanup",
     what: "a clean stop stores a state that the stop hook has emptied",
     rule,
-    edits: edit("src/handoff/lastCommit.ts", "code.awaitClosed() ?? Effect.void", 'code.close("Shutdown")'),
+    edits: edit("src/process/lifecycle.ts", "code.finishRun(options.shutdownTimeoutMs)", "code.closeNow(reason)"),
     test: [tests, "empties the state"]
   },
   {
@@ -37,7 +37,7 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     id: "loose-change-unreported",
     what: "a process is closed with an unstored change, and nothing is logged",
     rule,
-    edits: edit("src/process/looseChanges.ts", "process.snapshots!.cadence.hasLooseChange", "false"),
+    edits: edit("src/process/processImage.ts", "this.hasLooseChange || losesStop", "losesStop"),
     test: [tests, "during an outage"]
   }
 ]

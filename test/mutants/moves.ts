@@ -172,11 +172,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "moved-and-kept",
     what: "the source of a move doesn't close its copy when it releases its claim",
     rule: "R6, H7",
-    edits: edit(
-      mover,
-      `Effect.flatMapEager(process.closeNow("Moved", options.handoffTimeoutMs), `,
-      "Effect.flatMapEager(Exit.void, "
-    ),
+    edits: edit("src/handoff/source.ts", 'process.lifecycle.close("Moved", options.handoffTimeoutMs)', "Exit.void"),
     seeds: [1]
   },
   {
@@ -215,18 +211,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "group-waits-for-slow",
     what: "a process with a slow init delays those that move with it",
     rule: "R6",
-    edits: edit("src/handoff/packing.ts", " && !core.launcher.slow.has(type)", ""),
+    edits: edit("src/handoff/packing.ts", "!core.launcher.slow.has(process.type)", "true"),
     test: ["test/engine/handoff/together.test.ts", "isn't delayed by a process whose init never ends on the target"]
   },
   {
     id: "settled-at-work",
     what: "a superseded copy sends its state while it handles a message",
     rule: "R7",
-    edits: edit(
-      "src/supervisor/conflict.ts",
-      "process?.freeze() ?? Effect.void",
-      "Effect.sync(() => process?.freezeNow())"
-    ),
+    edits: edit("src/supervisor/conflict.ts", 'lifecycle.freeze("merge")', 'lifecycle.freeze("end")'),
     test: [
       "test/engine/supervisor/settledTogether.long.test.ts",
       "are merged after their current messages, with the changes that these make"
@@ -236,7 +228,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "settle-waits-for-busy",
     what: "a superseded copy that handles a message delays those that are sent with it",
     rule: "R7",
-    edits: edit("src/supervisor/conflict.ts", " || !process.freezesAtOnce", ""),
+    edits: edit("src/supervisor/conflict.ts", ' || !process.lifecycle.freezesAtOnce("merge")', ""),
     test: ["test/engine/supervisor/settledTogether.long.test.ts", "are merged without waiting for one that is busy"]
   },
   {

@@ -84,7 +84,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     id: "cast-dropped-silently",
     what: "a cast whose process is not found in time is neither logged nor counted",
     rule: "H22",
-    edits: edit("src/messaging/calls/caster.ts", "this.#parts.drops.add(sworm, name, sent.message.tag, why)", ""),
+    edits: edit("src/messaging/calls/caster.ts", "drops.add(sworm, name, message.tag, why)", ""),
     test: ["test/engine/storage/names/groups.test.ts", "is logged and counted if the name can't be woken in time"]
   },
   {

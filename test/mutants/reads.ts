@@ -39,9 +39,9 @@ export const readMutants: ReadonlyArray<Mutant> = [
     what: "a handler that dies of a failed read crashes its process",
     rule,
     edits: edit(
-      "src/process/turn.ts",
-      "if (this.#overload !== undefined) return true",
-      'if (this.#overload !== undefined) return exit._tag === "Success" || !Cause.hasDies(exit.cause)'
+      "src/process/processImage.ts",
+      "if (this.error !== undefined) return true",
+      "if (this.error !== undefined) return !Exit.hasDies(exit)"
     ),
     test: [TESTS, "whatever its code does"]
   },

@@ -6,14 +6,14 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "refusal-interrupts-run",
     what: "`run` is interrupted before `beginHandoff` refuses",
     rule: "R6",
-    edits: edit("src/handoff/packing.ts", "process.handlers.idle()", "process.freeze()"),
+    edits: edit("src/handoff/packing.ts", 'freeze("consult")', 'freeze("move")'),
     test: ["test/engine/handoff/refusedMoves.test.ts", "is not interrupted by a move that it refuses"]
   },
   {
     id: "first-answer-final",
     what: "a move carries the state from before the end of `run`",
     rule: "R6",
-    edits: edit("src/handoff/packing.ts", " && stillHolds(first, process)", ""),
+    edits: edit("src/handoff/packing.ts", " && Object.is(first.state, Ref.getUnsafe(process.state))", ""),
     test: ["test/engine/handoff/refusedMoves.test.ts", "the state that the end of run has left"]
   },
   {

@@ -5,7 +5,6 @@ const lane = "src/storage/sends/lane.ts"
 const outbox = "src/storage/sends/outbox.ts"
 const receiving = "src/storage/sends/receiving.ts"
 const requirements = "src/storage/sends/requirements.ts"
-const steps = "src/storage/sends/steps.ts"
 const storedSends = "src/storage/sends/storedSends.ts"
 const rules = "src/protocol/rules/sends.ts"
 const names = "src/protocol/rules/durableNames.ts"
@@ -21,14 +20,18 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-before-commit",
     what: "a send leaves before its turn is stored",
     rule: "sends: turn",
-    edits: edit(outbox, "this.process.snapshots?.lastImage?.ledger?.pending", "ledgerOf(this.process)?.pending"),
+    edits: edit("src/storage/sends/outbox.ts", "image.stored?.image.ledger?.pending", "image.parts.ledger?.pending"),
     test: [sends, "is gone with a turn that dies"]
   },
   {
     id: "send-after-turn",
     what: "a fiber sends after the end of its handler",
     rule: "sends: turn",
-    edits: edit(storedSends, "turn === undefined || !process.handlers.isInTurn(turn)", "turn === undefined"),
+    edits: edit(
+      "src/storage/sends/storedSends.ts",
+      "process.image.ifOpen(fiber.getRef(CurrentWriter))",
+      "fiber.getRef(CurrentWriter)"
+    ),
     test: [sends, "has outlived its handler"]
   },
   {
@@ -138,22 +141,14 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-half-handled",
     what: "a send that comes back keeps its changes",
     rule: "sends: return",
-    edits: edit(
-      steps,
-      "this.#turn.undo(() => restore(this.#process, before, momentOf(this.#process)))",
-      ""
-    ),
+    edits: edit("src/storage/sends/steps.ts", "this.#process.image.rollBackStep(this.#turn, before)", ""),
     test: [sends, "leaves no change in place"]
   },
   {
     id: "send-changed-in-place",
     what: "a send that comes back keeps its changes in place",
     rule: "sends: return",
-    edits: edit(
-      steps,
-      "this.#turn.undo(() => restore(this.#process, before, momentOf(this.#process)))",
-      "this.#turn.undo()"
-    ),
+    edits: edit("src/process/processImage.ts", "this.decode(packSavepoint(before)) ?? ", ""),
     test: [sends, "leaves no change in place"]
   },
   {
@@ -209,14 +204,18 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-done-unfenced",
     what: "an outdated copy says that it is done with a send",
     rule: "sends: fencing",
-    edits: edit(outbox, "if (!hasHadIt) changeLedger(this.process, Rules.touched)", ""),
+    edits: edit("src/storage/sends/outbox.ts", "if (!hasHadIt)", "if (false)"),
     test: [repeated, "vouches for a send of another copy"]
   },
   {
     id: "send-refused-unfenced",
     what: "an outdated copy of a receiver sends a send back",
     rule: "sends: fencing",
-    edits: edit(receiving, "if (unfit === undefined) changeLedger(process, Rules.touched)", ""),
+    edits: edit(
+      "src/storage/sends/receiving.ts",
+      "if (unfit === undefined) process.image.changeLedger(Rules.touched)",
+      ""
+    ),
     test: [repeated, "of another type refuses"]
   },
   {
@@ -307,7 +306,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-overload-answered",
     what: "a keyed call whose turn had no room is remembered as answered",
     rule: "sends: bounds",
-    edits: edit("src/process/keyedCalls.ts", " || turn?.isOverloaded === true", ""),
+    edits: edit("src/process/keyedCalls.ts", " || turn?.error !== undefined", ""),
     test: [bounds, "leaves no answer of a keyed call"]
   },
   {

@@ -122,7 +122,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "overloaded-wake-writes-twice",
     what: "a wake writes its unchanged row to an overloaded store",
     rule: "pacing",
-    edits: edit("src/process/snapshotCadence.ts", "mayWait &&", "false &&"),
+    edits: edit("src/process/processSnapshots.ts", "mayWait ?", "false ?"),
     test: ["test/engine/load/busySleepers.test.ts", "calls that wake"]
   },
   {

@@ -20,7 +20,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "removed-fields-return",
     what: "the undeclared fields of a removed struct pass to the next one in its place",
     rule: "commits",
-    edits: edit("src/process/processSnapshots.ts", "saved.image !== image", "false"),
+    edits: edit("src/process/processImage.ts", "saved.image.form !== this.#parts.form", "false"),
     test: ["test/engine/storage/data/deploys.test.ts", "pass to the next one"]
   },
   {
@@ -158,7 +158,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "moved-on-before-stored",
     what: "a copy moves on before its first snapshot, and its target takes an earlier state for a later one",
     rule: "H23",
-    edits: edit("src/handoff/packing.ts", "process.snapshots.isFirstDue", "false"),
+    edits: edit("src/process/lifecycle.ts", "snapshots.isFirstDue", "false"),
     test: [catchUp, "however quickly it moves on"]
   },
   {

@@ -14,11 +14,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "row-timers-lost-by-reset",
     what: "a reset takes the timers of a lost node's claim",
     rule: "timers",
-    edits: edit(
-      "src/supervisor/takeover.ts",
-      "needsTimers ? withTimersOf(stored?.row, latest.from) : latest.from",
-      "latest.from"
-    ),
+    edits: edit("src/supervisor/takeover.ts", "withTimersOf(stored?.row, from)", "from"),
     test: ["test/engine/storage/lives/timers.test.ts", "the reset of an unreadable state"]
   },
   {
@@ -123,7 +119,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "slow-conflict-divides-image",
     what: "after a long conflict, a state arrives without its answers, timers and sends",
     rule: "rule 1",
-    edits: edit("src/supervisor/conflict.ts", "return process.snapshots?.isEachCall === true ||", "return"),
+    edits: edit("src/supervisor/conflict.ts", "return process.isAtomic ||", "return"),
     test: ["test/engine/process/turns/slowConflict.test.ts", "takes most of settleTimeout"]
   },
   {

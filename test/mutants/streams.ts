@@ -1,7 +1,6 @@
 /** Faults in storing the changes of streams. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const streamTurn = "src/process/streamTurn.ts"
 const streams = "test/engine/process/turns/streams.long.test.ts"
 
 export const streamMutants: ReadonlyArray<Mutant> = [
@@ -9,21 +8,21 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "stream-shows-unstored",
     what: "a stream shows an element before its change is stored",
     rule: "changes of a stream",
-    edits: edit(streamTurn, "Effect.andThen(this.#commit(), outcome)", "outcome"),
+    edits: edit("src/process/streamWriter.ts", "Effect.andThen(this.#commit(), outcome)", "outcome"),
     test: [streams, "are stored before each element"]
   },
   {
     id: "stream-misses-undo",
     what: "a stream goes on after its change was undone with a turn",
     rule: "changes of a stream",
-    edits: edit(streamTurn, "streamedOf(process)?.get(this) !== this.#pending", "false"),
+    edits: edit("src/process/streamWriter.ts", 'if (this.#pending !== "none") this.#pending = "discarded"', ""),
     test: [streams, "discards its changes"]
   },
   {
     id: "stream-denies-change",
     what: "the error of a stream says that it has changed nothing, after a stored change",
     rule: "changes of a stream",
-    edits: edit(streamTurn, "!this.#hasCommitted && this.#pending === undefined", "true"),
+    edits: edit("src/process/streamWriter.ts", "isMisleading && isChanged", "false"),
     test: [streams, "without saying that it has changed nothing"]
   },
   {
@@ -44,21 +43,25 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "failed-stream-skips-cleanup",
     what: "the finalizers of a stream that has failed are ignored",
     rule: "changes of a stream",
-    edits: edit(streamTurn, "this.hasEffect && isUninterruptible()", "false"),
+    edits: edit("src/process/streamWriter.ts", "this.hasEffect && isUninterruptible()", "false"),
     test: [streams, "its finalizer cleans up"]
   },
   {
     id: "undo-drops-earlier-stream",
     what: "an undo discards what a stream has changed before the turn",
     rule: "changes of a stream",
-    edits: edit("src/process/turn.ts", "streamedOf(process) !== undefined", "false"),
+    edits: edit(
+      "src/process/processImage.ts",
+      "const { checkpoint } = writer",
+      "const checkpoint = this.stored ?? writer.checkpoint"
+    ),
     test: [streams, "outlast the undoing of a later turn"]
   },
   {
     id: "move-drops-streamed-entries",
     what: "a move takes a stream's change of the state along, without its entries",
     rule: "changes of a stream",
-    edits: edit("src/process/image/image.ts", "streamed.has(process) && isPending(lastWriteOf(process))", "false"),
+    edits: edit("src/handoff/packing.ts", "isPending(process.image.parts.lastWrite)", "false"),
     test: [streams, "don't move without its entries"]
   }
 ]

@@ -1,7 +1,6 @@
 /** Faults in the rules of stored data: docs/guarantees.md numbers them. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const restarts = "src/process/restarts.ts"
 const commits = "src/process/processSnapshots.ts"
 const listsOtherClaim = edit(
   "src/supervisor/outdatedCopies.ts",
@@ -43,14 +42,18 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "init-misses-timers",
     what: "`dueAt` in `init` misses the timers of the earlier claim",
     rule: "rule 4",
-    edits: edit(timed, "claimed.length > 0", "false"),
+    edits: edit(
+      "src/process/timers/timetable.ts",
+      "const timers = isOfRead ?",
+      'const timers = this.#process.status === "starting" ? [] : isOfRead ?'
+    ),
     test: ["test/engine/process/turns/cron.long.test.ts", "is known to init"]
   },
   {
     id: "read-shows-unstored-timer",
     what: "`dueAt` in a read shows the changes of a running turn",
     rule: "rule 3",
-    edits: edit(timed, "isOfRead && isAtomic", "false"),
+    edits: edit("src/process/timers/timetable.ts", "isOfRead ?", "false ?"),
     test: ["test/engine/process/turns/readTimers.test.ts", "sees the stored timers"]
   },
   {
@@ -85,11 +88,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "durable-given-up",
     what: "a durable name ends when its process exceeds the restart limit",
     rule: "rule 1",
-    edits: edit(
-      restarts,
-      'if (process.hosted.names !== "durable") return',
-      "if (process.hosted.names !== null) return"
-    ),
+    edits: edit("src/process/lifecycle.ts", 'process.hosted.names !== "durable"', "true"),
     test: [orders, "refuses calls for a pause"]
   },
   {
@@ -114,7 +113,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "interrupted-kept",
     what: "an interrupted turn keeps its changes",
     rule: "rule 2",
-    edits: edit("src/process/turnBounds.ts", "  if (isCut) undo(process, envelope, turn)\n", ""),
+    edits: edit("src/process/handlers.ts", "process.image.rollBack(turn!)", ""),
     test: [atomic, "with a key is undone"]
   },
   {
@@ -163,7 +162,11 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "undo-detaches-answers",
     what: "the first answer of a process is lost if a reentrant call is undone",
     rule: "rule 2",
-    edits: edit("src/process/image/image.ts", " && given.answers.running.size === 0", ""),
+    edits: edit(
+      "src/process/processImage.ts",
+      "answers: this.#parts.answers }, writer)",
+      "answers: this.#parts.answers?.size ? this.#parts.answers : undefined }, writer)"
+    ),
     test: [undone, "leaves the first key"]
   },
   {
@@ -184,14 +187,18 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "first-turn-stays",
     what: "a change in place by the first turn is not undone",
     rule: "rule 2",
-    edits: edit("src/process/processSnapshots.ts", "(this.#last === undefined || this.#taken !==", "(this.#taken !=="),
+    edits: edit("src/process/processImage.ts", "history.packed === undefined || ", ""),
     test: [undone, "if it is interrupted"]
   },
   {
     id: "refused-first-turn-stays",
     what: "a change in place stays if the store refuses the first turn",
     rule: "rule 2",
-    edits: edit("src/process/processSnapshots.ts", "if (saved !== undefined) this.#snapshots.restoreState(saved)", ""),
+    edits: edit(
+      "src/process/processImage.ts",
+      "this.decode(checkpoint.packed) ?? checkpoint.image",
+      "this.decode(this.stored?.packed) ?? checkpoint.image"
+    ),
     test: [undone, "if the store refuses it"]
   },
   {
@@ -205,21 +212,32 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "finished-undone",
     what: "an uninterruptible handler is undone when its caller has left",
     rule: "rule 2",
-    edits: edit("src/process/turn.ts", '(this.#handler === "not begun" && isInterrupted(exit))', "isInterrupted(exit)"),
+    edits: edit(
+      "src/process/processImage.ts",
+      'this.#phase === "running" ? isInterrupted(exit)',
+      'this.#phase !== "interrupted" ? isInterrupted(exit)'
+    ),
     test: [atomic, "commits if it is uninterruptible"]
   },
   {
     id: "timers-before-commit",
     what: "a timer is set before its turn commits",
     rule: "rule 2",
-    edits: edit(timed, "if (!process.isAtomic) return this.listTimers(timers)", "this.listTimers(timers)"),
+    edits: [
+      ...edit(
+        "src/process/processImage.ts",
+        "this.#process.isAtomic ? this.#past.committedTimers : this.timers",
+        "this.timers"
+      ),
+      ...edit("src/process/processImage.ts", "stored === undefined && timers.length > 0", "timers.length > 0")
+    ],
     test: [atomic, "that dies takes back the timers"]
   },
   {
     id: "stop-not-stored",
     what: "a turn's state is stored without its stop",
     rule: "rule 2",
-    edits: edit(timed, "isStopping: true", "isStopping: false"),
+    edits: edit("src/process/processImage.ts", "isStopping: true", "isStopping: false"),
     test: [atomic, "is whole or absent"]
   },
   {
@@ -247,7 +265,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "unstored-read",
     what: "a message reads a state that is not stored",
     rule: "rule 3",
-    edits: edit("src/process/handlers.ts", "return isStored && (", "return ("),
+    edits: edit("src/process/handlers.ts", "return process.snapshots!.isStored && (", "return ("),
     test: [atomic, "waits while the state that its process has started from"]
   },
   {
@@ -266,9 +284,9 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a timer leaves the claim before its handler has ended",
     rule: "rule 4",
     edits: edit(
-      timed,
-      "    const id = List.ownId(timer)\n",
-      "    const id = List.ownId(timer)\n    this.hasFired(timer)\n"
+      "src/process/timers/timetable.ts",
+      "if (!this.#process.isAtomic) return true",
+      "this.hasFired(envelope)\n    if (!this.#process.isAtomic) return true"
     ),
     test: [timers, "fires again if its node is lost"]
   },
@@ -315,7 +333,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "init-replaces-overdue",
     what: "init replaces a timer that is overdue",
     rule: "rule 4",
-    edits: edit("src/protocol/rules/timers.ts", "before.atMs <= wallMs && (", "before.atMs < 0 && ("),
+    edits: edit("src/protocol/rules/timers.ts", "before.atMs <= wallMs &&", "false &&"),
     test: [timers, "gets an overdue message once"]
   },
   {
@@ -334,14 +352,10 @@ export const turnMutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "half-turn-stored",
-    what: "a merge stores the changes of a handler that is still running",
+    what: "a merge or a scheduled snapshot stores the changes of a handler that is still running",
     rule: "rule 2",
-    edits: edit(
-      "src/process/processSnapshots.ts",
-      "this.#process.isFree ? this.commitPresent : this.#commitLast",
-      "this.commitPresent"
-    ),
-    test: ["test/engine/process/turns/mergeDuringTurn.test.ts", "stores nothing of it"]
+    edits: edit("src/process/processSnapshots.ts", "process.isFree && process.status", "process.status"),
+    test: ["test/engine/process/lifecycle/hooks.test.ts", "stores nothing of a running handler"]
   },
   {
     id: "sleeper-not-merged",
@@ -390,12 +404,8 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a copy that continues from a state without timers keeps those of its unstored turn",
     rule: "rule 2",
     edits: [
-      ...edit(
-        "src/storage/snapshots/mergeInto.ts",
-        "agendaOf(claimed ?? listed)",
-        "mine.agenda"
-      ),
-      ...withoutUndo
+      ...edit("src/storage/snapshots/mergeInto.ts", "agendaOfClaim(claimed, wallMs())", "mine.agenda"),
+      ...edit("src/process/processSnapshots.ts", "isUndone: storage.hasStore", "isUndone: false")
     ],
     test: [outdated, "without the turn's timer"]
   },
@@ -404,8 +414,8 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move lists the timers of an unstored turn in its claim",
     rule: "rule 2",
     edits: [
-      ...edit("src/process/timers/timetable.ts", "process.snapshots?.row.hasMovedHere === true ? undefined : ", ""),
-      ...withoutUndo
+      ...edit("src/process/timers/timetable.ts", "isMoved ? List.withoutWake(claimed) : ", ""),
+      ...edit("src/process/processSnapshots.ts", "isUndone: storage.hasStore", "isUndone: false")
     ],
     test: [outdated, "if it moves first"]
   },
@@ -445,8 +455,8 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "restart-keeps-unstored",
     what: "a process that has restarted gets the timers of an image that it lacks",
     rule: "timers",
-    edits: edit("src/process/restarts.ts", "process.snapshots?.voidUnstored()", ""),
-    test: ["test/engine/process/turns/abandonedCommits.test.ts", "a crash during"]
+    edits: edit("src/process/processImage.ts", ": stored?.image.agenda })", ": this.#parts.agenda })"),
+    test: ["test/engine/process/lifecycle/hooks.test.ts", "keeps a stored timer of run"]
   },
   {
     id: "merges-unacknowledged",
@@ -473,14 +483,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "run-postpones-timer",
     what: "`run` replaces the timer that has woken its process",
     rule: "timers",
-    edits: edit("src/process/timers/timetable.ts", "this.#present.some(isAboutToFire)", "false"),
+    edits: edit("src/process/timers/timetable.ts", "image.timers.some(isAboutToFire)", "false"),
     test: ["test/engine/process/turns/replacedTimers.test.ts", "whenever it wakes"]
   },
   {
     id: "finalizer-too-late",
     what: "a clean stop drops the changes of a stream's finalizer",
     rule: "rule 2",
-    edits: edit("src/process/streamTurn.ts", " && !this.#isAwaited", ""),
+    edits: edit("src/process/streamWriter.ts", ' && lifecycle.step !== "streams"', ""),
     test: ["test/engine/process/turns/streamFinalizers.long.test.ts", "its finalizer counts at a leave"]
   },
   {
@@ -494,7 +504,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "reentrant-change-in-place-stays",
     what: "the waiting handler commits what an interrupted reentrant call has changed in place",
     rule: "commits",
-    edits: edit("src/process/turn.ts", "isNested || ", ""),
+    edits: edit("src/process/processImage.ts", "mayDecode && ", "mayDecode && this.turns.length < 2 && "),
     test: ["test/engine/process/turns/undone.test.ts", "commits nothing if"]
   }
 ]

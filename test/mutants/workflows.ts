@@ -53,7 +53,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "commit-in-handler",
     what: "a handler waits for a commit behind itself",
     rule: "commits",
-    edits: edit("src/process/ownTurns.ts", "turn !== undefined && process.handlers.isInTurn(turn)", "false"),
+    edits: edit("src/process/self.ts", "process.image.ifOpen(writer) !== undefined", "false"),
     test: [ownTurns, "is refused within it"]
   },
   {

@@ -1,0 +1,172 @@
+// What hooks can do while their process starts or stops, and what a stop keeps.
+import { describe, expect, it } from "@effect/vitest"
+import { Effect, Stream } from "effect"
+import { type Code, die, type Init, inOrder, MINUTE_MS, NAME, note, onlyAt, openDiaries, sleep } from "./diaries.ts"
+
+const cast = (word: string): Code<unknown> => (_, tools) => tools.cast(word)
+const join: Init = ({ name }, { sworm }) => sworm.join("room", name)
+const publish: Code<unknown> = (_, { Diary, sworm }) => sworm.publish(Diary, "room", "Note", { word: "hello" })
+
+describe.each(["strict", "gossip"] as const)("on %s,", (backend) => {
+  const sleepy = { backend, idleTimeout: 2000 }
+
+  describe.each([["cast", cast("hello")], ["publish", publish]])("a %s to the process itself", (_, greet) => {
+    it("doesn't hold up the init that wakes it", async () => {
+      const { cluster, words } = await openDiaries({ ...sleepy, init: inOrder(join, onlyAt(2, greet)) })
+      await cluster.until("it sleeps", () => cluster.names("a").length === 0)
+      const sinceMs = cluster.nowMs
+      await words()
+      expect(cluster.nowMs - sinceMs).toBeLessThan(1000)
+      await cluster.pass(500)
+      expect(await words()).toBe("hello")
+    })
+
+    it("wakes it from its stop hook, and it sleeps again", async () => {
+      const { cluster, words } = await openDiaries({ ...sleepy, init: join, stop: onlyAt(1, greet) })
+      await cluster.until("it sleeps", () => cluster.names("a").length === 0)
+      expect(await words()).toBe("hello")
+    })
+
+    it("arrives from the stop hook of a move", async () => {
+      const { cluster, words } = await openDiaries({ backend, nodes: ["a", "b"], init: join, stop: onlyAt(1, greet) })
+      cluster.moving(NAME, "b", "a")
+      await cluster.pass(1000)
+      expect(cluster.running()).toEqual([`${NAME} on b`])
+      expect(await words()).toBe("hello")
+    })
+  })
+
+  it("the casts of init arrive before later casts", async () => {
+    const init = onlyAt(2, inOrder(cast("one"), cast("two")))
+    const { ask, cluster, words } = await openDiaries({
+      ...sleepy,
+      init,
+      work: cast("four"),
+      run: onlyAt(2, cast("three"))
+    })
+    await cluster.until("it sleeps", () => cluster.names("a").length === 0)
+    await ask(({ client }) => client.Work())
+    await cluster.pass(500)
+    expect(await words()).toBe("one two three four")
+  })
+
+  it.each(["other@a", "other@b"])("two starting processes can cast to each other: %s", async (other) => {
+    let greets = false
+    const init: Init = ({ name }, tools) => greets ? tools.cast("hello", name === NAME ? other : NAME) : Effect.void
+    const { begin, cluster, words } = await openDiaries({ ...sleepy, init, nodes: ["a", "b"], names: [NAME, other] })
+    await cluster.until("they sleep", () => cluster.names("a").length === 0)
+    greets = true
+    begin(({ client }) => client.Get())
+    await cluster.pass(1500)
+    expect(cluster.running()).toHaveLength(2)
+    expect([await words(), await words(other)]).toEqual(["hello", "hello"])
+  })
+})
+
+describe.each(["sleep", "crash"])("a stop hook that outlives shutdownTimeout after a %s", (cause) => {
+  const outlive = async (late: Code) => {
+    let phase = "serving"
+    const enter = (next: string): Code => () => Effect.sync(() => phase = next)
+    const hook = inOrder(enter("stopping"), sleep(2000), late, enter("done"))
+    const stop = onlyAt(1, (self, tools) => Effect.uninterruptible(hook(self, tools)))
+    const { ask, cluster, words } = await openDiaries({ idleTimeout: 5000, shutdownTimeout: 500, stop, work: die })
+    if (cause === "crash") await ask(({ client }) => client.Work())
+    await cluster.until("the hook runs", () => phase === "stopping")
+    await ask(({ client }) => client.Note({ word: "next" }))
+    expect(phase).toBe("stopping")
+    await cluster.until("the hook has ended", () => phase === "done")
+    await cluster.pass(1500)
+    return words()
+  }
+
+  it.each<[string, Code]>([
+    ["state", note("late")],
+    ["timers", (self) => self.timers.after("Note", 10, { word: "late" })],
+    ["stop", (self) => self.stop]
+  ])("can't reach the next instance through self.%s", async (_, late) => {
+    expect(await outlive(late)).toBe("next")
+  })
+
+  it("keeps the resource of its own instance", async () => {
+    let held: unknown
+    await outlive((self) => Effect.sync(() => held = self.held))
+    expect(held).toBe(1)
+  })
+})
+
+it("the early change of an overdue idle hook is stored, although the call that wakes its process is undone", async () => {
+  let isStopping = false
+  const stop = onlyAt(1, inOrder(note("early"), () => Effect.sync(() => isStopping = true), sleep(5000)))
+  const { ask, cluster, words } = await openDiaries({
+    nodes: ["a", "b"],
+    idleTimeout: 5000,
+    shutdownTimeout: 2000,
+    stop,
+    work: sleep(MINUTE_MS)
+  })
+  await cluster.until("the hook runs", () => isStopping)
+  await ask(({ client }) => Effect.timeoutOption(client.Work(), 4000))
+  await cluster.pass(1500)
+  cluster.world.crash("a")
+  expect(await words()).toBe("early")
+})
+
+it("the snapshot for a change of run stores nothing of a running handler", async () => {
+  const run = onlyAt(1, inOrder(sleep(500), note("loose")))
+  const { begin, cluster, words } = await openDiaries({
+    nodes: ["a", "b"],
+    run,
+    work: inOrder(note("half"), sleep(5000))
+  })
+  begin(({ client }) => client.Work(), "a")
+  await cluster.pass(3000)
+  cluster.world.crash("a")
+  expect(await words()).toBe("")
+})
+
+describe("a restart", () => {
+  it("waits for a commit that is under way", async () => {
+    const { ask, cluster, words } = await openDiaries({ run: onlyAt(1, inOrder(sleep(3500), die)), work: note("kept") })
+    await cluster.pass(3000)
+    cluster.world.stores.change({ delay: { minMs: 800, maxMs: 800 } })
+    expect(await ask(({ client }) => client.Work())).toBe("kept")
+    expect(await words()).toBe("kept")
+  })
+
+  it("keeps a stored timer of run, and logs the loss of one that was set during the turn that dies", async () => {
+    const ring = (word: string): Code => (self) => self.timers.after("Note", 3000, { word }, { id: word })
+    const run = onlyAt(1, inOrder(ring("stored"), sleep(1000), ring("unstored")))
+    const { ask, cluster, warnings, words } = await openDiaries({ run, work: inOrder(sleep(1000), die) })
+    await cluster.pass(500)
+    expect(await ask(({ client }) => client.Work())).toBe("Crashed")
+    await cluster.pass(4000)
+    expect(await words()).toBe("stored")
+    expect(warnings()).toContain("is not stored: its process has crashed")
+  })
+})
+
+it("a process with periodic snapshots finishes its handler when the last node stops", async () => {
+  const work = inOrder(note("first"), sleep(2000), note("second"))
+  const { ask, cluster, words } = await openDiaries({ snapshot: { every: MINUTE_MS }, work })
+  await ask(({ Diary, sworm }) => sworm.cast(Diary, NAME, "Work"))
+  await cluster.leave("a")
+  await cluster.form("b")
+  expect(await words()).toBe("first second")
+})
+
+it.each([["strict", ["a"]], ["gossip", ["a", "b"]], ["strict", ["a", "b"]]] as const)(
+  "a name that is registered again sleeps, and its monitor sees no end: %s %j",
+  async (backend, nodes) => {
+    const { ask, begin, cluster, words } = await openDiaries({ backend, nodes, idleTimeout: 2000 })
+    await ask(({ client }) => client.Note({ word: "old" }))
+    await ask(({ sworm }) => sworm.unregister(NAME))
+    await ask(({ Diary, sworm }) => sworm.ensure(Diary, NAME, {}).Note({ word: "new" }))
+    const events: Array<unknown> = []
+    begin(({ sworm }) => Stream.runForEach(sworm.monitor(NAME), (event) => Effect.sync(() => events.push(event))))
+    await cluster.pass(2 * MINUTE_MS)
+    expect(cluster.names("a")).toEqual([])
+    expect(await words()).toBe("new")
+    expect(events).toContainEqual(expect.objectContaining({ _tag: "Down", isFinal: false }))
+    expect(events).not.toContainEqual(expect.objectContaining({ isFinal: true }))
+  }
+)

@@ -1,0 +1,91 @@
+/** Faults in half-done handlers, hooks, restarts and repeated timers. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const rule = "life cycle"
+const halfDone = "test/engine/process/lifecycle/halfDone.test.ts"
+const hooks = "test/engine/process/lifecycle/hooks.test.ts"
+const schedules = "test/engine/process/lifecycle/schedules.test.ts"
+
+export const lifecycleMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "half-done-call-repeated",
+    what: "a snapshot lacks the reply for the retry of a half-done call",
+    rule,
+    edits: edit("src/storage/commit/committer.ts", "process.handlers.halfDone.filter(isOpen)", "[]"),
+    test: [halfDone, "is not repeated after the loss"]
+  },
+  {
+    id: "half-done-key-repeated",
+    what: "the key of a half-done call gets no answer",
+    rule,
+    edits: edit("src/process/keyedCalls.ts", "remember(process, known, id, [CALL_ERROR, HALF_DONE], origin)", ""),
+    test: [halfDone, "refuses a retry"]
+  },
+  {
+    id: "half-done-timer-unreported",
+    what: "a half-done timer is consumed without a report",
+    rule,
+    edits: edit("src/process/timers/timetable.ts", "this.#report({ ...mark, id },", "void ({ ...mark, id },"),
+    test: [halfDone, "is reported once"]
+  },
+  {
+    id: "undone-fork-answered",
+    what: "a handler answers although a rollback has removed the change of its fork",
+    rule,
+    edits: edit("src/process/processImage.ts", "author === cause || author.undone(version)", "void 0"),
+    test: [halfDone, "the change of its fork"]
+  },
+  {
+    id: "hook-cast-waits",
+    what: "a cast from init waits for its own process",
+    rule,
+    edits: edit("src/messaging/calls/caster.ts", "isInHook(from) && mayDeadlock", "false"),
+    test: [hooks, "hold up the init"]
+  },
+  {
+    id: "overdue-hook-writes",
+    what: "an overdue stop hook changes the next instance",
+    rule,
+    edits: edit("src/process/processCode.ts", "this.#process.retireInstance()", "void 0"),
+    test: [hooks, "reach the next instance"]
+  },
+  {
+    id: "restart-abandons-commit",
+    what: "a restart doesn't wait for the commit that is under way",
+    rule,
+    edits: edit("src/process/lifecycle.ts", "snapshots?.awaitWrites()", "undefined"),
+    test: [hooks, "waits for a commit"]
+  },
+  {
+    id: "crash-drops-timer-silently",
+    what: "a crash removes a timer that `run` has set, and logs nothing",
+    rule,
+    edits: edit(
+      "src/process/processImage.ts",
+      'this.#reportRemoved(stored?.version ?? 0, "its process has crashed", false)',
+      ""
+    ),
+    test: [hooks, "logs the loss"]
+  },
+  {
+    id: "deploy-leaves-job-asleep",
+    what: "no cron job is woken when a host leaves",
+    rule,
+    edits: edit("src/storage/names/cronJobs.ts", "jobs.toWake = new Set(jobs.names)", "void 0"),
+    test: [schedules, "wakes no other name"]
+  },
+  {
+    id: "refused-timer-repeats",
+    what: "a copy that can't commit repeats the handler of a timer",
+    rule,
+    edits: edit("src/process/timers/timetable.ts", " || snapshots?.isRefused === true", ""),
+    test: [schedules, "each side of a split"]
+  },
+  {
+    id: "short-tick-writes-claim",
+    what: "each tick of a short period writes the claim",
+    rule,
+    edits: edit("src/process/timers/timetable.ts", " && !isShortTick", ""),
+    test: [schedules, "writes no claim"]
+  }
+]
