@@ -255,11 +255,13 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
     const [excess, excessRestMs] = yield* ripe(all.length > 0 ? [] : yield* surplus)
     const moved = (yield* moveInTurn(moving, { mayGo: turn })) +
       (yield* moveInTurn(excess, { mayGo: turn, isExcess: true }))
-    const retryMs = moved >= moving.length
+    const retryMs = moved >= moving.length + excess.length
       ? Infinity
       : Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** Math.min(failures++, 8))
     const waitMs = Math.min(retryMs, restMs, excessRestMs)
-    if (waitMs === Infinity) return
+    // The surplus has had to wait for the misplaced processes.
+    const isSurplusDue = all.length > 0 && [...processes.sworms()].some((hosted) => excessOf(hosted) > 0)
+    if (waitMs === Infinity) return void (isSurplusDue && wanted.openUnsafe())
     yield* Effect.raceFirst(Effect.sleep(waitMs), wanted.await)
     yield* wanted.open
   })

@@ -19,7 +19,7 @@ import type { Registration } from "../messaging/requests/messages/registration.t
 import { NameTaken, type ProcessRef, type RegisterError, Unavailable, Unregistered } from "../SwormError.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { warn } from "../util/log.ts"
-import { registerMillis } from "./limits.ts"
+import { checkData, registerMillis } from "./limits.ts"
 import type { Registering } from "./register.ts"
 import { endEarlierAdoption } from "./replacing.ts"
 import type { Ends } from "./ends.ts"
@@ -57,7 +57,10 @@ export const adopt = (
 ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope> =>
   Effect.uninterruptibleMask(Effect.fnUntraced(function* (interruptible) {
     const leaseMs = lease === undefined ? undefined : Duration.toMillis(Duration.fromInputUnsafe(lease))
-    const adoption = new Adoption(parts, { sworm, name, spec: undefined, metadata, leaseMs }, options, answering)
+    const registration = { sworm, name, spec: undefined, metadata, leaseMs }
+    // An invalid adoption must not end the one that it would replace.
+    yield* checkData(registration, parts.core.parts.options.deltaBytes) ?? Effect.void
+    const adoption = new Adoption(parts, registration, options, answering)
     // a child scope, so that a failed adoption leaves no finalizer in the caller's
     const scope = yield* Scope.fork(yield* Effect.scope)
     yield* Scope.addFinalizer(scope, withClosingClock(Effect.suspend(() => adoption.end())))

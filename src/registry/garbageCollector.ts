@@ -173,6 +173,11 @@ export class GarbageCollector {
     fork(Effect.ensuring(withBreaks(look), end))
   }
 
+  /** Whether a tombstone keeps the next life of its name from sleeping. */
+  get hasOutlived(): boolean {
+    return this.#outlived.size > 0
+  }
+
   /** Notes a change of a name that has a tombstone, or that a search may have passed. */
   nameChanged(slot: Slot): void {
     const hasTombstone = this.#core.names.tombs.size > 0 &&

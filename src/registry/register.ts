@@ -92,9 +92,10 @@ export class Registering {
   }
 
   registerAlias(sworm: string, name: string, aliasOf: string, foundEpoch: number): RegisterResult {
-    return Effect.suspend(() =>
-      this.#begin({ ...this.#want({ sworm, name, spec: undefined, metadata: undefined, aliasOf }), foundEpoch })
-    )
+    return Effect.suspend(() => {
+      const wanted = this.#want({ sworm, name, spec: undefined, metadata: undefined, aliasOf })
+      return this.#begin("reg" in wanted ? { ...wanted, foundEpoch } : wanted)
+    })
   }
 
   /** Like `register`, but begins immediately: the calling fiber must run the result. */

@@ -8,6 +8,7 @@ import { NameTaken } from "../SwormError.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 import { later } from "../util/alarms.ts"
 import { keyOf } from "../util/keyOf.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
 
 /** Asks the holder to end its adoption. The refusal stands for an alias, a process, and an adoption that is later than `since`. */
 export const endEarlierAdoption = (
@@ -33,15 +34,18 @@ export const endEarlierAdoption = (
 /** How long a node expects the successor of a replaced adoption. Then it takes the new adoption for failed, and the name for ended. */
 const SUCCESSOR_MS = 5000
 
-/** Called for each change of a name. Lets callers, watches and monitors wait for the successor of an adoption that was replaced. */
-export const expectSuccessor = ({ parts: { directory, fork } }: Core, slot: Slot): void => {
-  if (slot.isEmpty || slot.first !== undefined) return
-  const [key, { highestEpoch, tombed }] = [keyOf(slot.sworm, slot.name), slot.view]
-  if (!tombed.includes(replacementAt(highestEpoch)) || directory.replacements.get(key) === highestEpoch) return
-  directory.replacements.set(key, highestEpoch)
+/** Lets callers, watches and monitors wait for the successor of an adoption that this node has seen being replaced. */
+export const expectSuccessor = ({ parts: { directory, fork } }: Core, slot: Slot, last: Claim | undefined): void => {
+  const { highestEpoch: epoch, tombed } = slot.view
+  if (!tombed.includes(replacementAt(epoch))) return
+  const key = keyOf(slot.sworm, slot.name)
+  const earlier = directory.replacements.get(key)
+  const claim = last ?? earlier?.claim
+  if (claim === undefined || earlier?.epoch === epoch) return
+  directory.replacements.set(key, { epoch, claim })
   fork(later(SUCCESSOR_MS, () => {
     const hasFailed = directory.awaitsSuccessor(slot.sworm, slot.name)
-    if (directory.replacements.get(key) === highestEpoch) directory.replacements.delete(key)
+    if (directory.replacements.get(key)?.epoch === epoch) directory.replacements.delete(key)
     if (hasFailed) directory.watches.membersChanged()
   }))
 }

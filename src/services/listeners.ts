@@ -110,7 +110,7 @@ const backendListener = (
     },
     isBusy: (sworm, name) => operations.isUnderWay(sworm, name),
     isNeeded: () => quorum.isNeeded,
-    isTending: () => directory.isCooling || reconciler.longWaits.isAny,
+    isTending: () => directory.isCooling || reconciler.longWaits.isAny || garbageCollector.hasOutlived,
     tend: () => {
       reconciler.lookAtReleased()
       reconciler.longWaits.look()
@@ -134,8 +134,8 @@ const haveSameLabels = (a: MemberRecord, b: MemberRecord): boolean => {
 const directoryListener = (
   { core, garbageCollector, givenUps, keeper, links, reconciler, waking }: RoomParts
 ): DirectoryListener => ({
+  onVacant: (slot, last) => expectSuccessor(core, slot, last),
   onName: (slot) => {
-    expectSuccessor(core, slot)
     waking.nameChanged(slot)
     reconciler.look(slot)
     if (slot.first?.extras !== undefined) links.look(slot)

@@ -287,10 +287,12 @@ export class Reconciler {
       }
       case "Reregister": {
         const { epoch } = decision
-        // A cached process recognizes its row by the old registrations. Any other process would risk a late erasure by them.
-        const isCached = process !== undefined && this.#parts.sharing.isCached(process)
+        // The claim keeps its old registrations: a cached process recognizes its row by them, and 0.2.0 ends only those that it
+        // knows. But the end of the other copy erases snapshots in a store by them, unless that copy was given up.
+        const risksErasure = core.parts.hasSnapshotStore && process?.snapshots !== undefined &&
+          !this.#parts.sharing.isCached(process) && slot.view.endReason !== "GivenUp"
         const origins = mine!.registrations.filter((id) => slot.view.lapsed.includes(id)).map(originOf)
-        const registrations = union(isCached ? origins : [], origins.map((id) => continuationOf(id, epoch)))
+        const registrations = union(risksErasure ? [] : origins, origins.map((id) => continuationOf(id, epoch)))
         return void core.names.apply(sworm, name, { _tag: "Rise", epoch, registrations })
       }
       case "Bury":

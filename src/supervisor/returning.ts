@@ -217,6 +217,10 @@ const write = (core: Core, { claim: anew, name, process, sworm }: OwnName): void
 }
 
 const stop = (core: Core, { claim: before, name, process, sworm }: OwnName, isLost: boolean): Effect.Effect<void> => {
+  if (before.mode === "live" && process?.type.hasState === true && !hasLife(before)) {
+    const detail = "its node has returned after the cluster had forgotten it"
+    core.reports.emit({ _tag: "StateDropped", ref: process.ref, detail })
+  }
   core.launcher.letGo(sworm, name, process, isLost ? { before } : undefined)
   return process?.close("Superseded") ?? Effect.void
 }

@@ -34,6 +34,8 @@ export interface DirectoryListener {
   readonly isInUse: (slot: Slot) => boolean
   /** Called after every change of a name, for the reconciler. */
   readonly onName: (slot: Slot) => void
+  /** Called when the last claim of a name has ended, before any caller or watcher learns that. */
+  readonly onVacant: (slot: Slot, last: Claim | undefined) => void
   /** Tells which names of other nodes concern something that this node keeps; `undefined` if none can. */
   readonly isAwaited: (sworm: string) => ((name: string) => boolean) | undefined
   /** Called when a node starts or stops hosting a sworm. */
@@ -74,8 +76,8 @@ export class Directory {
   readonly givenUp: Records<GivenUpEntry> = new Records()
   /** Names whose former process is still closing after the end of its registration. */
   readonly closing: Records<unknown> = new Records()
-  /** The epochs of adoptions that have just been replaced, by the key of their name (`registry/replacing.ts`). */
-  readonly replacements: Map<string, number> = new Map()
+  /** Adoptions that have just been replaced, with the epoch of their tombstone, by the key of their name (`registry/replacing.ts`). */
+  readonly replacements: Map<string, { readonly epoch: number; readonly claim: Claim }> = new Map()
 
   constructor(options: DirectoryOptions, changes: Topic<RegistryChange>) {
     this.#options = options
@@ -139,6 +141,7 @@ export class Directory {
     const slot = sworm.slots.get(name) ?? this.#thaw(sworm, name) ??
       this.#add(sworm, new Slot(sworm.id, name))
     const before = slot.top
+    const firstBefore = slot.first
     const aliasesBefore = aliasesOf(slot)
     slot.set(section, entry)
     const after = slot.top
@@ -146,7 +149,7 @@ export class Directory {
     if (slot.isEmpty) {
       sworm.slots.delete(name)
       this.#lastName = undefined
-    }
+    } else if (slot.first === undefined) this.#listener?.onVacant(slot, firstBefore)
     this.#notify(slot, before, after)
     this.watches.changed(slot, before)
     this.history.note(slot, before, after)
@@ -284,6 +287,13 @@ export class Directory {
     return this.#read(sworm, name)?.first
   }
 
+  /** The claim that describes a registered name: its first, or the last one while its continuation or its successor is expected. */
+  registeredClaim(sworm: string, name: string): Claim | undefined {
+    const slot = this.#read(sworm, name)
+    return slot?.first ?? this.#continuing(slot) ??
+      (this.awaitsSuccessor(sworm, name) ? this.replacements.get(keyOf(sworm, name))!.claim : undefined)
+  }
+
   /** Whether no node has an entry of the name, and no process has it as an alias. */
   isUnknown(sworm: string, name: string): boolean {
     if (this.warmSlot(sworm, name) !== undefined || this.hasAliases(sworm)) return false
@@ -305,13 +315,19 @@ export class Directory {
   /** Whether an adoption has been replaced, and the claim of its successor is still expected. */
   awaitsSuccessor(sworm: string, name: string): boolean {
     return this.replacements.size > 0 &&
-      this.replacements.get(keyOf(sworm, name)) === this.view(sworm, name).highestEpoch
+      this.replacements.get(keyOf(sworm, name))?.epoch === this.view(sworm, name).highestEpoch
   }
 
   /** Whether a copy may outlive the failure or the lease of another. Its node is about to continue or end it. */
   mayContinue(sworm: string, name: string): boolean {
-    const { suspended } = this.view(sworm, name)
-    return suspended?.some(({ claim, section }) => claim.mode !== "released" && !this.#options.isGone(section)) === true
+    if (this.#continuing(this.#read(sworm, name)) !== undefined) return true
+    const aliased = this.#known(sworm)?.aliases.get(name)
+    return aliased !== undefined && [...aliased].some((slot) => this.#continuing(slot) !== undefined)
+  }
+
+  #continuing(slot: Slot | undefined): Claim | undefined {
+    const runs = ({ claim, section }: Held): boolean => claim.mode !== "released" && !this.#options.isGone(section)
+    return slot?.view.suspended?.find(runs)?.claim
   }
 
   /** The reason why nobody answers for a registered name, if it is known. */
@@ -336,7 +352,7 @@ export class Directory {
 
   /** All processes with this alias. */
   allOf(sworm: string, alias: string): ReadonlyArray<Slot> {
-    return [...this.#known(sworm)?.aliases.get(alias) ?? []]
+    return [...this.#known(sworm)?.aliases.get(alias) ?? []].filter((slot) => slot.first !== undefined)
   }
 
   /** Of the processes with this alias, the one whose claim stands first. */
@@ -418,7 +434,9 @@ export class Directory {
   *claimedIn(sworm: string, group: string): Generator<string> {
     const names = this.#known(sworm)
     yield* names?.groups.get(group) ?? []
-    for (const { first, name } of names?.releasedMembers ?? []) if (first?.groups.includes(group) === true) yield name
+    for (const slot of names?.releasedMembers ?? []) {
+      if ((slot.first ?? this.#continuing(slot))?.groups.includes(group) === true) yield slot.name
+    }
   }
 
   groups(sworm: string): Array<string> {

@@ -1,5 +1,5 @@
 /** The index of one sworm: its names, aliases, groups and hosts, and how many names each node has. */
-import type { Held } from "../../protocol/rules/claims.ts"
+import type { Claim, Held } from "../../protocol/rules/claims.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Arrivals } from "../../protocol/rules/arrivals.ts"
 import { LargeMap } from "../../protocol/table/largeMap.ts"
@@ -27,7 +27,7 @@ export class SwormNames {
   #arrived = 0
   readonly aliases = new Map<string, Set<Slot>>()
   readonly groups = new Map<string, Set<string>>()
-  /** Names with groups whose first claim is released. `groups` does not have them. */
+  /** Names with groups whose first claim is released or suspended. `groups` does not have them. */
   readonly releasedMembers = new Set<Slot>()
   /** Number of names, by section. */
   readonly counts = new Map<SectionId, number>()
@@ -49,7 +49,7 @@ export class SwormNames {
       if (after !== undefined) this.#count(after, 1)
     }
     reindex(this.groups, before?.claim.groups ?? NONE, after?.claim.groups ?? NONE, slot.name)
-    if (after === undefined && (slot.first?.groups.length ?? 0) > 0) this.releasedMembers.add(slot)
+    if (after === undefined && (indexedClaim(slot)?.groups.length ?? 0) > 0) this.releasedMembers.add(slot)
     else if (this.releasedMembers.size > 0) this.releasedMembers.delete(slot)
     reindex(this.aliases, aliasesBefore, aliasesOf(slot), slot)
   }
@@ -100,8 +100,11 @@ export class SwormNames {
   }
 }
 
-/** Aliases of the first claim, even a released one: a process keeps its names while it moves. */
-export const aliasesOf = (slot: Slot): ReadonlyArray<string> => slot.first?.extras?.aliases ?? NONE
+/** The first claim, even a released or suspended one: a process keeps its names while it moves, or outlives another copy. */
+const indexedClaim = (slot: Slot): Claim | undefined =>
+  slot.first ?? (slot.isEmpty ? undefined : slot.view.suspended?.[0]?.claim)
+
+export const aliasesOf = (slot: Slot): ReadonlyArray<string> => indexedClaim(slot)?.extras?.aliases ?? NONE
 
 const reindex = <A>(
   index: Map<string, Set<A>>,

@@ -128,7 +128,10 @@ export const decide = (view: NameView, own: NameEntry | undefined, local: LocalS
 
 /** Tombstones cover the claim of this node. A running copy continues if they are only those of a failure or a lease elsewhere. */
 const decideEnded = (view: NameView, mine: Claim, local: LocalState): Decision | undefined => {
-  const hasFailed = view.endReason === "GivenUp" || view.endReason === "Crashed"
+  // The reason is that of the latest tombstone, which may belong to a later adoption or lease of the name.
+  const hasFailed = view.endReason === "LeaseExpired"
+    ? mine.extras?.leaseMs === undefined
+    : view.endReason !== "Unregistered" && view.endReason !== "Ended"
   const isSpared = mine.registrations.some((id) => view.lapsed.includes(id)) &&
     (hasFailed || local.isRenewed?.() === true)
   if (!isSpared || local.running === "no" || mine.mode === "released") return { _tag: "Stop" }

@@ -135,7 +135,7 @@ export class Listing {
     const { group, limit = MAX_PAGE } = query
     const cursor = new RegistryCursor(directory, sworm, query, window)
     const claimed = (name: string): Listed | "adopted" | undefined => {
-      const claim = directory.firstClaim(sworm, name)
+      const claim = directory.registeredClaim(sworm, name)
       if (claim === undefined) return undefined
       return claim.mode === "adopted" && which === "stored" ? "adopted" : listedOf(name, claim, claim.groups)
     }

@@ -68,7 +68,11 @@ export class ParkedStates {
 
   /** Called when the lease has run out, before the processes close. */
   parkAll(): void {
-    for (const process of this.#core.parts.processes.all()) this.#park(process)
+    for (const process of this.#core.parts.processes.all()) {
+      this.#park(process)
+      const isLoss = process.isServing && !process.isAtomic && !process.options.handoff
+      if (isLoss) reportAbandoned(this.#core, process, "its node has lost its lease")
+    }
   }
 
   leaseRegained(): void {

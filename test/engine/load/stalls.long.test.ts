@@ -44,7 +44,7 @@ describe("a state without snapshots on a strict backend", { timeout: TIMEOUT_MS 
     assert.sameMembers([...new Set(counts)], [1, 4])
     await plant.pass(15_000)
     assert.deepStrictEqual(await plant.get(addToAll), counts.map((n) => n + 1))
-    assert.include(plant.log, "while this one was stalled")
+    assert.include(plant.log, "its node was stalled or cut off")
   })
 })
 

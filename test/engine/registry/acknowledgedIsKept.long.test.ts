@@ -396,16 +396,18 @@ describe("[H26] a process that ends for good", () => {
   }, TIMEOUT_MS)
 
   it.each(endings)(
-    "[H26] %s, on one side of a split: the copy that the other side has started ends, too",
-    async (_, restart, end) => {
+    "[H26] %s, on one side of a split: the copy on the other side ends, too, unless it was a failure",
+    async (what, restart, end) => {
       const cluster = await settle(restart)
       await cluster.part(["a"], ["b", "c"])
       await cluster.until("it runs on the other side", () => cluster.running("b", "c").length === 1)
       await end(cluster)
       await cluster.until("it has ended here", () => cluster.running("a").length === 0)
       await cluster.heal()
-      await cluster.until("it has ended there", () => isGone(cluster)() && cluster.isAgreed())
-      await cluster.always("it stays ended", isGone(cluster), 5000)
+      const continues = (): boolean => cluster.running().length > 0
+      const isRight = what.includes("crashes") ? continues : isGone(cluster)
+      await cluster.until("all agree", () => isRight() && cluster.isAgreed())
+      await cluster.always("it stays so", isRight, 5000)
     },
     TIMEOUT_MS
   )

@@ -154,7 +154,7 @@ it("a process with periodic snapshots finishes its handler when the last node st
   expect(await words()).toBe("first second")
 })
 
-it.each([["strict", ["a"]], ["gossip", ["a", "b"]], ["strict", ["a", "b"]]] as const)(
+it.each([["gossip", ["a"]], ["strict", ["a"]], ["gossip", ["a", "b"]], ["strict", ["a", "b"]]] as const)(
   "a name that is registered again sleeps, and its monitor sees no end: %s %j",
   async (backend, nodes) => {
     const { ask, begin, cluster, words } = await openDiaries({ backend, nodes, idleTimeout: 2000 })
