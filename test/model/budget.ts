@@ -5,6 +5,7 @@ export const budgetNames = [
   "retry", // its caller asks again
   "duplicate", // a request arrives again, late
   "unregister",
+  "fail", // a copy is given up
   "increment",
   "move",
   "lose", // a message

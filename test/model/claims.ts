@@ -2,9 +2,12 @@
 import {
   bootOf,
   type Claim,
+  endedIn,
   isAlive,
   isGone,
   isSynced,
+  lapsedIn,
+  lapsesOf,
   type Node,
   nodeOf,
   NODES,
@@ -33,6 +36,10 @@ export interface NameView {
   /** Uncovered claims, top first. */
   readonly claims: ReadonlyArray<Held>
   readonly tombed: number
+  /** The registrations among `tombed` that have ended only for a copy that has failed. */
+  readonly lapsed: number
+  /** The claims that such a lapse covers. */
+  readonly suspended: ReadonlyArray<Held>
   /** The highest epoch of any tombstone or covered claim. */
   readonly endedEpoch: number
   /** E */
@@ -46,25 +53,36 @@ export const nameView = (rules: Rules, node: Node): NameView =>
   (node.cache.name ??= makeNameView(rules, node)) as NameView
 
 const makeNameView = (rules: Rules, node: Node): NameView => {
-  let tombed = 0
+  let named = 0
   let tombEpoch = 0
   let highest = rules.floor ? node.floor : 0
   for (const section of node.sections.values()) {
-    tombed |= section.tombed
+    named |= section.tombed
     tombEpoch = Math.max(tombEpoch, section.tombEpoch)
     if (section.claim !== undefined) highest = Math.max(highest, section.claim.epoch)
   }
   highest = Math.max(highest, tombEpoch)
+  const lapsed = lapsedIn(named) & ~named
+  const tombed = endedIn(named) | lapsed
+  const suspended: Array<Held> = []
   let endedEpoch = tombEpoch
   const claims: Array<Held> = []
   for (const [section, { claim }] of node.sections) {
     if (claim === undefined) continue
     if (!isCovered(rules, claim, tombed, tombEpoch)) claims.push({ section, claim })
     else if (rules.mask) endedEpoch = Math.max(endedEpoch, claim.epoch)
+    if ((claim.regs & lapsed) !== 0 && within(claim.regs, tombed)) suspended.push({ section, claim })
   }
   claims.sort((a, b) => compare(rules, a, b))
-  return { claims, tombed, endedEpoch, highest }
+  return { claims, tombed, lapsed, suspended, endedEpoch, highest }
 }
+
+/** Ended registrations in the form that a tombstone lists them. */
+export const asEnded = (rules: Rules, { lapsed }: NameView, regs: number): number =>
+  rules.stillLapsed ? (regs & ~lapsed) | lapsesOf(regs & lapsed) : regs
+
+export const isSuspended = (node: Node, { suspended }: NameView): boolean =>
+  suspended.some(({ section }) => section === node.section)
 
 export const regsOf = (claims: ReadonlyArray<Held>): number => claims.reduce((all, { claim }) => all | claim.regs, 0)
 

@@ -12,6 +12,7 @@ import {
   type Node,
   nodeOf,
   note,
+  originsOf,
   type ProcessState,
   type SectionId,
   type State,
@@ -105,7 +106,7 @@ export const giveBack = (s: State, id: number): void => {
 const close = (s: State, id: number): Copy | undefined => {
   const { copy, own } = s.nodes[id]!
   edit(s, id).copy = undefined
-  if (own.claim !== undefined && !within(own.claim.regs, s.ghost.ending)) return copy
+  if (own.claim !== undefined && !within(originsOf(s, own.claim.regs), s.ghost.ending)) return copy
   excuse(s)
   return undefined
 }

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { type Claim as ProductClaim, type NameEntry, viewOf } from "../../src/protocol/rules/claims.ts"
 import { decide } from "../../src/protocol/rules/decide.ts"
-import { claimId as productId } from "../../src/protocol/rules/ids.ts"
+import { claimId as productId, continuationOf, lapseOf } from "../../src/protocol/rules/ids.ts"
 import { homeOf } from "./claims.ts"
 import { actionsOf, apply } from "./environment.ts"
 import { randomOf } from "./explore.ts"
@@ -13,6 +13,8 @@ import {
   epochOfClaim,
   initial,
   isGone,
+  lapsedIn,
+  MAX_ORIGINS,
   type Node,
   nodeOf,
   NODES,
@@ -30,13 +32,15 @@ const STEPS = 60
 
 const nameOf = (section: SectionId): string => `${bootOf(section)}/${nodeOf(section)}`
 const sectionOf = (name: string): SectionId => sectionId(Number(name.split("/")[1]), Number(name.split("/")[0]))
-const registrations = (bits: number): Array<string> =>
-  Array.from({ length: 8 }, (_, at) => at).filter((at) => (bits & (1 << at)) !== 0).map((at) => `1/${at}/x`)
+const ORIGINS = Array.from({ length: MAX_ORIGINS }, (_, at) => `1/${at}/x`)
+const registrations = ({ continuations }: State, bits: number): Array<string> =>
+  [...ORIGINS, ...continuations.map(([origin, epoch]) => continuationOf(ORIGINS[Math.log2(origin)]!, epoch))]
+    .filter((_, at) => (bits & (1 << at)) !== 0)
 
-const claimOf = ({ epoch, life, merged, mode, regs, start, successor }: Claim): ProductClaim => ({
+const claimOf = (s: State, { epoch, life, merged, mode, regs, start, successor }: Claim): ProductClaim => ({
   epoch,
   start,
-  registrations: registrations(regs),
+  registrations: registrations(s, regs),
   mode,
   merged: merged.map((id) => productId(epochOfClaim(id), nameOf(sectionOfClaim(id)))),
   continuity: life,
@@ -46,16 +50,19 @@ const claimOf = ({ epoch, life, merged, mode, regs, start, successor }: Claim): 
   successor: successor === 0 ? undefined : nameOf(successor)
 })
 
-const entryOf = ({ claim, tombed, tombEpoch }: Section): NameEntry => ({
-  claim: claim === undefined ? undefined : claimOf(claim),
-  tombstone: tombed === 0
-    ? undefined
-    : { registrations: registrations(tombed), epoch: tombEpoch, reason: "Unregistered" }
+/** The model has no leases, so each of its lapses is that of a failure. */
+const entryOf = (s: State, { claim, tombed, tombEpoch }: Section): NameEntry => ({
+  claim: claim === undefined ? undefined : claimOf(s, claim),
+  tombstone: tombed === 0 ? undefined : {
+    registrations: [...registrations(s, tombed), ...registrations(s, lapsedIn(tombed)).map(lapseOf)],
+    epoch: tombEpoch,
+    reason: s.ghost.failed.length > 0 ? "GivenUp" : "Unregistered"
+  }
 })
 
-const decided = (node: Node): string => {
+const decided = (s: State, node: Node): string => {
   const entries = [...node.sections].filter(([, { claim, tombed }]) => claim !== undefined || tombed !== 0)
-    .map(([id, section]) => [nameOf(id), entryOf(section)] as const)
+    .map(([id, section]) => [nameOf(id), entryOf(s, section)] as const)
   const status = node.copy?.status ?? "no"
   const decision = decide(viewOf(entries), entries.find(([id]) => id === nameOf(node.section))?.[1], {
     self: nameOf(node.section),
@@ -69,6 +76,9 @@ const decided = (node: Node): string => {
 
 /** The product's decision for each step of the model. */
 const TAGS: ReadonlyArray<readonly [label: RegExp, tag: string]> = [
+  [/^R3 end descendants/, "EndDescendants"],
+  [/^R3 continue/, "Reregister"],
+  [/^R3 stop/, "Stop"],
   [/^R4 renew|^R5|^R6 serve what|^R6 go live above/, "Renew"],
   [/^R4 take over/, "TakeOver"],
   [/^R6 resume/, "Resume"],
@@ -101,7 +111,7 @@ describe("the model and the product", () => {
           const node = s.nodes[id]!
           // `decide` isn't called while a move is in progress
           if (!node.up || node.copy?.move !== undefined) continue
-          const [product, model] = [decided(node), ruled(s, id)]
+          const [product, model] = [decided(s, node), ruled(s, id)]
           count++
           // the model has one more condition: every member has seen the claim, or the surviving copy can be reached
           if (model === "nothing" && (product === "Erase" || product === "Settle")) continue

@@ -6,6 +6,7 @@ import type { BudgetName } from "./budget.ts"
 import { excuse, increment, notePast, serves } from "./copies.ts"
 import { arrive, declareDead, merge, tell } from "./knowledge.ts"
 import { checkStep } from "./invariants.ts"
+import { failCopy } from "./lapses.ts"
 import { canMove, move, moveSteps } from "./moves.ts"
 import { excuseLost, givenUp } from "./promises.ts"
 import { ask, askNew, canRegister, endsAt, lost, register, reservationStep, unregister } from "./registrar.ts"
@@ -201,6 +202,7 @@ const asks = (s: State, id: number, add: Add): void => {
   }
   const at = endsAt(s, id)
   if (at >= 0) add("unregister", `R2 unregister ${id}@${at}`, (s) => unregister(s, id, at))
+  if (serves(node)) add("fail", `fail ${id}`, (s) => failCopy(s, id, nameView(s.world.rules, node).endedEpoch))
   if (serves(node)) add("increment", `increment ${id}`, (s) => increment(s, id))
 }
 

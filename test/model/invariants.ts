@@ -1,7 +1,7 @@
 /** Invariants that hold after each step, and once everything has come to rest. */
 import { type Held, nameView } from "./claims.ts"
 import { serves } from "./copies.ts"
-import { edit, fail, isGone, type Node, NODES, reaches, type State, within } from "./state.ts"
+import { edit, fail, isGone, type Node, NODES, originsOf, reaches, type State, within } from "./state.ts"
 
 const up = (s: State): ReadonlyArray<Node> => s.nodes.filter(({ up }) => up)
 
@@ -40,6 +40,8 @@ const epochsGrow = (s: State, id: number): void => {
 
 export interface Rest {
   readonly s: State
+  /** The state that has come to rest. */
+  readonly from: State
   /** Whether the network has no cut. */
   readonly isWhole: boolean
   /** The node that must keep the name, if copies were in conflict when all nodes knew everything. */
@@ -87,6 +89,25 @@ const endedStays: Invariant = ({ isWhole, s }) =>
     ? "an unregistered name runs again"
     : undefined
 
+const descendsFrom = (s: State, { own }: Node, origins: number): boolean =>
+  within(originsOf(s, own.claim?.regs ?? 0), origins)
+
+/** Nothing fails while a state comes to rest, so a copy that ran or was being moved before must have a successor. */
+const survivorRuns: Invariant = ({ from, isWhole, s }) => {
+  if (!isWhole || s.ghost.failed.length === 0 || up(s).some(serves)) return undefined
+  // If the target of a move has served and failed already, its source is no other copy.
+  const isMoving = ({ copy }: Node): boolean => copy?.move !== undefined && !s.ghost.failed.includes(copy.life)
+  const survivor = up(from).find((node) =>
+    (serves(node) || isMoving(node)) && !descendsFrom(from, node, from.ghost.unregistering)
+  )
+  return survivor && `the copy on node ${survivor.id} has ended`
+}
+
+const noEndedOrigin: Invariant = ({ isWhole, s }) => {
+  const node = isWhole ? up(s).find((node) => serves(node) && descendsFrom(s, node, s.ghost.ended)) : undefined
+  return node && `node ${node.id} runs it`
+}
+
 const viewsAgree: Invariant = ({ isWhole, s }) => {
   if (!isWhole) return undefined
   const views = new Set(
@@ -126,6 +147,8 @@ export const atRest: Readonly<Record<string, Invariant>> = {
   "an only copy is never frozen": neverFrozen,
   "an acknowledged registration runs": promisedRuns,
   "an unregistered name never runs again": endedStays,
+  "a failure ends no other running copy": survivorRuns,
+  "what a caller has unregistered never runs again once the nodes have met": noEndedOrigin,
   "views agree": viewsAgree,
   "the documented winner stays": documentedWinner,
   "acknowledged increments are kept": incrementsKept,

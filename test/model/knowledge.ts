@@ -1,5 +1,5 @@
 /** Messages between nodes, and the immediate reactions to them: R3, R9's marks, R11, R12, R13, R14. */
-import { isCovered, nameView, registrarOf } from "./claims.ts"
+import { isCovered, isSuspended, nameView, registrarOf } from "./claims.ts"
 import { end, write } from "./copies.ts"
 import { excuseLost } from "./promises.ts"
 import {
@@ -168,6 +168,7 @@ export const stopCovered = (s: State, id: number): void => {
   const { endedEpoch, tombed: all } = nameView(rules, node)
   if (!rules.mask) editForeign(s, id, all, endedEpoch)
   if (claim === undefined || !isCovered(rules, claim, all, endedEpoch)) return
+  if (isSuspended(node, nameView(rules, node))) return
   end(s, id)
   const carries = rules.carry && rules.registrations
   write(edit(s, id), {

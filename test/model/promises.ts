@@ -1,5 +1,5 @@
 /** The promises to callers, and when too many crashes at once make them void. */
-import { type Bits, NODES, note, type State } from "./state.ts"
+import { type Bits, NODES, note, originsOf, type State } from "./state.ts"
 
 const bitsOf = (s: State): Array<Bits> => Array.from({ length: s.ghost.nextReg }, (_, at) => 1 << at)
 
@@ -52,7 +52,7 @@ export const excuseLost = (s: State): void => {
       note(s, { acked: acked & ~reg, open: open | reg })
     }
     const isEnded = NODES.some((id) =>
-      s.nodes[id]!.up && [...s.nodes[id]!.sections.values()].some(({ tombed }) => (tombed & reg) !== 0)
+      s.nodes[id]!.up && [...s.nodes[id]!.sections.values()].some(({ tombed }) => (originsOf(s, tombed) & reg) !== 0)
     )
     if ((ended & reg) !== 0 && !isEnded && isVoid(s, at, s.ghost.keptEnded)) {
       note(s, { ended: ended & ~reg, acked: s.ghost.acked & ~reg, open: s.ghost.open | reg })

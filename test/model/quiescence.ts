@@ -46,7 +46,7 @@ export const quiesce = (from: State, heals: boolean, known?: Known): Quiet => {
     if (keyOf(s, false) !== before) continue
     const isWhole = s.cut === 0
     for (const [name, check] of Object.entries(atRest)) {
-      const violation = check({ s, isWhole, winner })
+      const violation = check({ s, from, isWhole, winner })
       if (violation !== undefined) return { s, violation: `${name}: ${violation}` }
     }
     if (mark !== undefined && known !== undefined) {
@@ -101,6 +101,8 @@ const winnerOf = (s: State): number | undefined => {
     if (node.copy.move !== undefined || node.copy.status === "prepared" || node.own.claim === undefined) {
       return undefined
     }
+    // A copy that continues after a lapse changes its place in the order, and a continuation may have yet to end.
+    if (stepsOf(s, node.id).some(({ label }) => label.startsWith("R3"))) return undefined
     copies.push({ section: node.section, claim: node.own.claim })
   }
   if (copies.length < 2 || !agree(s)) return undefined

@@ -13,6 +13,8 @@ import {
   type Node,
   nodeOf,
   NODES,
+  note,
+  originsOf,
   passes,
   type Section,
   type SectionId,
@@ -300,14 +302,16 @@ export const endsAt = (s: State, id: number): number => {
 
 export const unregister = (s: State, id: number, at: number): void => {
   const { rules } = s.world
-  const { claims, highest } = nameView(rules, s.nodes[at]!)
-  const regs = regsOf(claims)
+  const { claims, highest, lapsed } = nameView(rules, s.nodes[at]!)
+  const regs = regsOf(claims) | (rules.endLapsed ? lapsed : 0)
+  const origins = originsOf(s, regsOf(claims) | lapsed)
+  note(s, { unregistering: s.ghost.unregistering | origins })
   end(s, at)
   const node = edit(s, at)
   const epoch = rules.registrations ? highest : claims[0]!.claim.epoch + 1
   write(node, { claim: undefined, tombstone: [node.own.tombed | regs, Math.max(node.own.tombEpoch, epoch)] })
   const copies = at === id ? storeElsewhere(s, at) : 2
   if (at !== id) store(s, id, s.nodes[at]!.section, s.nodes[at]!.own)
-  if (copies > 0) ended(s, regs, copies)
-  else maybeEnded(s, regs)
+  if (copies > 0) ended(s, origins, copies)
+  else maybeEnded(s, origins)
 }

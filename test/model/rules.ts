@@ -1,6 +1,19 @@
 /** R4 to R10: what a node does about the name, from its own knowledge. Each rule is a function. */
-import { bestLive, compare, type Held, homeOf, isAwaited, isCovered, nameView, regsOf, supersedes } from "./claims.ts"
+import {
+  asEnded,
+  bestLive,
+  compare,
+  type Held,
+  homeOf,
+  isAwaited,
+  isCovered,
+  isSuspended,
+  nameView,
+  regsOf,
+  supersedes
+} from "./claims.ts"
 import { give, rewrite, setCopy, start, takeIn, write } from "./copies.ts"
+import { r3Descendants, r3Lapsed } from "./lapses.ts"
 import { isTopGone, type Look, release, renew, type Step, step } from "./look.ts"
 import { r6Kept, r6Prepared } from "./prepared.ts"
 import {
@@ -32,6 +45,11 @@ export const stepsOf = (s: State, id: number): Array<Step> => {
   const look: Look = { s, rules, node, view, top: view.claims[0], out }
   const { copy } = node
   const isBusy = copy?.move !== undefined
+  if (r3Descendants(look)) return out
+  if (isSuspended(node, view)) {
+    if (!isBusy) r3Lapsed(look)
+    return out
+  }
   if (!isBusy && look.top !== undefined) {
     if (copy?.status === "prepared") r6Prepared(look)
     else if (isTopGone(look)) r4GoneTop(look)
@@ -227,7 +245,9 @@ const r9DeadSections = (look: Look): void => {
       step(look, `R9 copy tombs of ${id}`, (node) => {
         const { tombEpoch, tombed } = node.own
         const epoch = Math.max(tombEpoch, dead.tombEpoch, view.endedEpoch)
-        write(node, { tombstone: [tombed | dead.tombed | (isEnded ? dead.claim!.regs : 0), epoch] })
+        write(node, {
+          tombstone: [tombed | dead.tombed | (isEnded ? asEnded(rules, view, dead.claim!.regs) : 0), epoch]
+        })
       })
     }
     const mayGo = dead.claim === undefined || isEnded ||

@@ -18,6 +18,20 @@ export const bootOf = (section: SectionId): number => section & 15
 export type Bits = number
 export const within = (some: Bits, all: Bits): boolean => (some & ~all) === 0
 
+/** The lowest bits are the registrations of callers. Their continuations follow, and then, in tombstones, the lapses of both. */
+export const MAX_ORIGINS = 3
+export const MAX_REGS = 15
+export const lapsesOf = (regs: Bits): Bits => regs << MAX_REGS
+export const lapsedIn = (named: Bits): Bits => named >> MAX_REGS
+export const endedIn = (named: Bits): Bits => named & ((1 << MAX_REGS) - 1)
+
+/** The registrations of callers from which these descend. */
+export const originsOf = ({ continuations }: State, regs: Bits): Bits =>
+  continuations.reduce(
+    (all, [origin], at) => (regs & (1 << (MAX_ORIGINS + at))) === 0 ? all : all | origin,
+    regs & ((1 << MAX_ORIGINS) - 1)
+  )
+
 export type Mode = "live" | "prepared" | "released"
 
 export interface Claim {
@@ -198,7 +212,11 @@ export interface Ghost {
   readonly acked: Bits
   readonly ended: Bits
   /** Registrations that a client has tried to end. */
+  readonly unregistering: Bits
+  /** Those, and the registrations of copies that have failed. */
   readonly ending: Bits
+  /** The lineages of the copies that have failed. */
+  readonly failed: ReadonlyArray<number>
   /** Neither promised nor denied: may run, need not. */
   readonly open: Bits
   /** For each promise, on how many nodes it was stored, and after how many crashes. */
@@ -220,7 +238,9 @@ const nothing: Ghost = {
   nextIncrement: 0,
   acked: 0,
   ended: 0,
+  unregistering: 0,
   ending: 0,
+  failed: [],
   open: 0,
   keptAcked: [],
   keptEnded: [],
@@ -251,6 +271,8 @@ export interface State {
   budget: Budget
   /** The last stamp given out. */
   stamp: number
+  /** What the bits above `MAX_ORIGINS` stand for. */
+  continuations: ReadonlyArray<readonly [origin: Bits, epoch: number]>
   violation: string | undefined
 }
 
@@ -313,6 +335,7 @@ export const initial = (world: World): State => {
     ghost: nothing,
     budget: world.budget,
     stamp: 0,
+    continuations: [],
     violation: undefined
   }
 }
@@ -377,11 +400,11 @@ export const note = (s: State, change: Partial<Ghost>): void => {
 
 const keyOfGhost = (g: Ghost): string =>
   `${g.nextReg},${g.nextIncrement},${g.acked},${g.ended},${g.ending},${g.open},${g.keptAcked},${g.keptEnded},` +
-  `${g.crashes},${g.faults},${g.due},${g.past},${g.asked}`
+  `${g.crashes},${g.faults},${g.due},${g.past},${g.unregistering},[${g.failed}],${g.asked}`
 
 /** Key of a state: equal keys allow the same steps. Without the budget, the same properties hold in both. */
 export const keyOf = (s: State, withBudget: boolean): string => {
-  let key = `${s.cut}#${s.stamp}#${keyOfGhost(s.ghost)}#${s.violation ?? ""}`
+  let key = `${s.cut}#${s.stamp}#${s.continuations}#${keyOfGhost(s.ghost)}#${s.violation ?? ""}`
   for (const node of s.nodes) key += `#${node.key()}`
   for (const { from, key: body, to } of s.mail) key += `~${from}>${to}${body}`
   if (withBudget) { for (const name of budgetNames) key += `,${s.budget[name]}` }

@@ -14,6 +14,11 @@ export const switches = {
   buriedByAll: "R10: a section that this node has dropped is dropped by all nodes that stored it",
   frameAge: "R10: a tombstone outlives the requests that were in flight",
   forget: "R11: an evicted node returns with a new boot and an empty store (H24)",
+  // failures
+  lapse: "R3: a failure only lapses its registrations, and other running copies continue",
+  stillLapsed: "R3 R9: a lapse that is copied into another tombstone stays a lapse",
+  origin: "R3: the end of a registration also ends all others with its origin",
+  endLapsed: "R2: an unregister also ends the registrations that have lapsed",
   // conflicts and failover
   floor: "R1: epochs start above all earlier ones (H5)",
   retries: "R1: a retry is recognised by its registration id (H12)",

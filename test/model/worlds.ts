@@ -84,7 +84,13 @@ export const strains = {
   /** Dead nodes are evicted, and return. */
   forgetting: {
     budget: { register: 2, unregister: 2, crash: 1, restart: 1, cut: 3, forget: 2, wrong: 1, part: 2, increment: 1 }
-  }
+  },
+  /** Copies fail while others run. */
+  failing: {
+    budget: { register: 2, unregister: 1, fail: 2, wrong: 3, cut: 4, crash: 1, restart: 1, part: 3, late: 1 }
+  },
+  /** A copy fails while another is being moved. */
+  failingInMoves: { budget: { register: 1, fail: 1, move: 3, wrong: 3, cut: 2, lose: 1, part: 2 } }
 } satisfies Record<string, Strain>
 
 const small = (budget: Partial<Budget>) => (rules: Rules): World => ({ rules, budget: budgetOf(budget), merges: false })
