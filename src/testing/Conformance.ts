@@ -9,6 +9,7 @@ import { cases as crowds } from "./conformance/crowds.ts"
 import { cases as daemons } from "./conformance/daemons.ts"
 import { cases as durableNames } from "./conformance/durableNames.ts"
 import { cases as ends } from "./conformance/ends.ts"
+import { cases as existingNames } from "./conformance/existingNames.ts"
 import { cases as failures } from "./conformance/failures.ts"
 import { cases as groups } from "./conformance/groups.ts"
 import type { ConformanceCase } from "./conformance/Harness.ts"
@@ -90,5 +91,6 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ...views,
   ...durableNames,
   ...idleNames,
-  ...storedNames
+  ...storedNames,
+  ...existingNames
 ]

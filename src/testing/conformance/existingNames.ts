@@ -1,0 +1,85 @@
+/** Cases about `exists` and `list`. Both are optional: without one, the client of a sworm must fail with `Unavailable`. */
+import { Effect, Stream } from "effect"
+import type { DurableQuery } from "../../Registry.ts"
+import { equal, eventuallyEqual, fails } from "./check.ts"
+import { group, type TestNode } from "./cluster.ts"
+import type { ConformanceCase } from "./Harness.ts"
+import { Journal, journals } from "./journals.ts"
+import { groupWithJournals } from "./journalStage.ts"
+import { Counter, Echo } from "./sworms.ts"
+
+const GROUP = "existing names"
+const define = group(GROUP)
+const defineDurable = groupWithJournals(GROUP, journals("Existing", { names: "durable" }), { needsStores: true })
+
+const UNAVAILABLE = { _tag: "Unavailable" }
+
+const namesIn = <E>(list: Stream.Stream<{ readonly name: string }, E>): Effect.Effect<ReadonlyArray<string>, E> =>
+  Stream.runCollect(Stream.map(list, ({ name }) => name))
+
+const registerAll = Effect.fnUntraced(function* ({ workers }: TestNode) {
+  yield* workers.register("y/counter@b", Counter, { start: 1 }, { metadata: "about" })
+  for (const name of ["y/ended@b", "x/echo@a"]) yield* workers.register(name, Echo, {})
+  yield* workers.adopt("y/adopted")
+  yield* workers.alias("alias", "y/counter@b")
+  yield* workers.alias("ended alias", "y/ended@b")
+  for (const name of ["x/echo@a", "y/counter@b", "y/ended@b"]) yield* workers.join("some", name)
+  yield* workers.unregister("y/ended@b")
+  yield* Effect.scoped(workers.adopt("y/closed"))
+})
+
+export const cases: ReadonlyArray<ConformanceCase> = [
+  define(
+    2,
+    "exists is true for processes, adopted names and aliases until they end, on every node",
+    function* ([a, b]) {
+      if (a.registry.exists === undefined) return void (yield* fails(a.workers.exists("any"), UNAVAILABLE, "exists"))
+      yield* registerAll(a)
+      const present = ["x/echo@a", "y/counter@b", "y/adopted", "alias"]
+      const asked = [...present, "y/ended@b", "ended alias", "y/closed", "nobody"]
+      for (const { id, workers } of [a, b]) {
+        yield* eventuallyEqual(Effect.filter(asked, (name) => workers.exists(name)), present, `the names on "${id}"`)
+      }
+    }
+  ),
+
+  define(2, "list returns processes and adopted names in order, and filters them, on every node", function* ([a, b]) {
+    if (a.registry.list === undefined) return void (yield* fails(namesIn(a.workers.list()), UNAVAILABLE, "list"))
+    yield* registerAll(a)
+    const queries: ReadonlyArray<readonly [DurableQuery, ReadonlyArray<string>]> = [
+      [{}, ["x/echo@a", "y/adopted", "y/counter@b"]],
+      [{ prefix: "y/" }, ["y/adopted", "y/counter@b"]],
+      [{ after: "y/adopted" }, ["y/counter@b"]],
+      [{ group: "some" }, ["x/echo@a", "y/counter@b"]],
+      [{ type: "Echo" }, ["x/echo@a"]],
+      [{ where: ({ metadata }) => metadata === "about" }, ["y/counter@b"]]
+    ]
+    for (const { id, workers } of [a, b]) {
+      for (const [query, expected] of queries) {
+        yield* eventuallyEqual(namesIn(workers.list(query)), expected, `the list by [${Object.keys(query)}] on "${id}"`)
+      }
+      const [entry] = yield* Stream.runCollect(workers.list({ prefix: "y/", group: "some" }))
+      yield* equal<unknown>(
+        [entry?.type, entry?.metadata, entry?.groups, entry?.names, entry?.isAsleep],
+        ["Counter", "about", ["some"], ["y/counter@b", "alias"], false],
+        "the entry of the counter"
+      )
+    }
+  }),
+
+  defineDurable(2, "exists and list see an idle durable name, and don't start its process", function* ([a, b], stage) {
+    yield* stage.on(a).register("idle", Journal, { title: "" }, { idleTimeout: "50 millis" })
+    yield* stage.on(a).adopt("adopted")
+    yield* stage.register(a, "running")
+    yield* stage.awaitIdle("idle")
+    const before = [...stage.diary.of("idle")]
+    for (const node of [a, b]) {
+      const { exists, list } = stage.on(node)
+      if (node.registry.exists) yield* eventuallyEqual(exists("idle"), true, `exists on "${node.id}"`)
+      if (node.registry.list) {
+        yield* eventuallyEqual(namesIn(list()), ["adopted", "idle", "running"], `list on "${node.id}"`)
+      }
+    }
+    yield* equal([...stage.diary.of("idle")], before, "the starts and ends of the idle process")
+  })
+]
