@@ -1,8 +1,9 @@
 /** The operations that observe the registry. Monitors and watches keep running until their node stops. */
-import { Effect, Option, Stream } from "effect"
-import { Placement } from "@sworm/sworm"
-import type { ActorsClient } from "./declarations.ts"
+import { Effect, Equal, Option, Stream } from "effect"
+import { Index, Placement } from "@sworm/sworm"
+import type { ActorsClient, Declarations } from "./declarations.ts"
 import type { History, Step } from "./history.ts"
+import { ADOPTED } from "./program.ts"
 
 export const monitor = (history: History, step: Step, client: ActorsClient): Effect.Effect<unknown> => {
   const events: Step["monitored"] = step.monitored = []
@@ -40,6 +41,46 @@ export const describeRegistry = Effect.fnUntraced(function* (client: ActorsClien
     members: (yield* Effect.forEach(groups, client.members)).map(sorted),
     meta: yield* client.meta("meta0")
   }
+})
+
+/** Returns the problems that a node's queries have while things are quiet. */
+export type QueryCheck = (
+  client: ActorsClient,
+  declarations: Declarations,
+  history: History
+) => Effect.Effect<ReadonlyArray<string>, unknown>
+
+const differences = (what: string, actual: unknown, expected: unknown): ReadonlyArray<string> =>
+  Equal.equals(actual, expected) ? [] : [`${what} returns ${JSON.stringify(actual)}, not ${JSON.stringify(expected)}`]
+
+/** `list` and `exists` must see exactly the names that are awake or stored. */
+export const findWrongLists: QueryCheck = Effect.fnUntraced(function* (client, _, { program }) {
+  const stored = program.durable ? yield* Stream.runCollect(client.stored()) : []
+  const expected = [...new Set([...yield* client.registered, ...stored].map(({ name }) => name))].sort()
+  const listed = yield* Stream.runCollect(client.list())
+  const withAliases = listed.flatMap(({ names }) => names)
+  const asked = [...new Set([...withAliases, ...program.names, ADOPTED])]
+  return [
+    ...differences("list", listed.map(({ name }) => name), expected),
+    ...differences("exists", yield* Effect.filter(asked, (name) => client.exists(name)), withAliases)
+  ]
+})
+
+/** Pages of one entry must add up to the whole index, in both directions. */
+export const findWrongPages: QueryCheck = Effect.fnUntraced(function* (client, { Actors, index }) {
+  if (index === undefined) return []
+  const find = (reverse: boolean, limit?: number, cursor?: Index.FindOptions["cursor"]) =>
+    Effect.provideService(Stream.runCollect(Index.find(Actors, index, { cursor, limit, reverse })), Actors, client)
+  const all = yield* find(false)
+  const problems: Array<string> = []
+  for (const [reverse, entries] of [[false, all], [true, all.toReversed()]] as const) {
+    for (const [at, cursor] of [undefined, ...entries].entries()) {
+      problems.push(
+        ...differences(`page ${at} of the index`, yield* find(reverse, 1, cursor), entries.slice(at, at + 1))
+      )
+    }
+  }
+  return problems
 })
 
 /** Uses the look-ups at an arbitrary moment, at which none of them may die or hang. */

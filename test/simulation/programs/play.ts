@@ -6,7 +6,7 @@ import { Cause, Effect, Stream } from "effect"
 import { Cluster } from "./cluster.ts"
 import { type ActorsClient, JOBS } from "./declarations.ts"
 import type { Expectation, History, Step } from "./history.ts"
-import { describeRegistry } from "./observers.ts"
+import { describeRegistry, findWrongLists, findWrongPages, type QueryCheck } from "./observers.ts"
 import {
   ADOPTED,
   hasFault,
@@ -190,6 +190,7 @@ const settle = async (cluster: Cluster, { options }: Program): Promise<void> => 
     faults.some(({ kind }) => kind === "move")
   if (!staysPut) await eventually(cluster, "balance", () => findMisplaced(cluster))
   await eventually(cluster, "agreement", () => findDisagreements(cluster))
+  await eventually(cluster, "agreement", () => findWrongQueries(cluster, findWrongLists))
   await eventually(cluster, "watch", () => findStaleWatches(cluster))
   await eventually(cluster, "monitor", () => findStaleMonitors(cluster))
 }
@@ -220,6 +221,16 @@ const entriesOf = (cluster: Cluster): Promise<History["finalEntries"]> =>
         : Effect.map(client.select(), (entries) => entries.map((entry) => ({ ...entry, name: entry.ref.name })))
   )
 
+/** Runs a check of queries on every node. */
+const findWrongQueries = async (cluster: Cluster, find: QueryCheck): Promise<ReadonlyArray<string>> => {
+  const problems: Array<string> = []
+  for (const node of nodesOf(cluster)) {
+    const { declarations } = cluster.interpreters.get(node)!
+    problems.push(...await ask(cluster, (client) => find(client, declarations, cluster.history), node))
+  }
+  return problems
+}
+
 const cleanUp = (cluster: Cluster, { durable, names }: Program): Promise<void> =>
   eventually(cluster, "cleanup", async () => {
     const { history } = cluster
@@ -233,6 +244,8 @@ const cleanUp = (cluster: Cluster, { durable, names }: Program): Promise<void> =
       Effect.all({
         names: client.count(),
         stored: durable ? client.countStored() : Effect.succeed(0),
+        listed: Stream.runCount(client.list()),
+        existing: Effect.map(Effect.filter(names, (name) => client.exists(name)), (all) => all.length),
         processes: Effect.map(client.which(), (all) => all.length),
         groups: Effect.map(client.groups, (all) => all.length)
       }))
@@ -263,6 +276,7 @@ export const play = async (program: Program): Promise<History> => {
     if (operationsOf(program).some(({ kind }) => kind === "link")) await cluster.pass(30_000)
   }
   await callAll(cluster, "call")
+  await eventually(cluster, "agreement", () => findWrongQueries(cluster, findWrongPages), 0)
   await cleanUp(cluster, program)
   return history
 }
