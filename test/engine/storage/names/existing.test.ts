@@ -1,0 +1,102 @@
+// `exists`, `list` and `monitor` see sleeping names without waking them, and don't guess while the store is away.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Stream } from "effect"
+import { Device, type DevicesClient, socketOf, startGateways, who } from "../../registry/devices.ts"
+import { failureOf } from "../../testCluster.ts"
+
+const same = assert.deepStrictEqual
+
+/** The most names that one request to the store returns. */
+const MAX_PAGE = 200
+
+const listed = (query?: Parameters<DevicesClient["list"]>[0]) => (devices: DevicesClient) =>
+  Stream.runCollect(Stream.map(devices.list(query), ({ isAsleep, name }) => isAsleep ? `${name} asleep` : name))
+
+describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "abc"]] as const)(
+  "sleeping names (%s, nodes %s)",
+  (backend, ids) => {
+    const asker = ids.at(-1)!
+
+    /** The first name has an alias, and is in a group. */
+    const withSleeping = async (...names: ReadonlyArray<string>) => {
+      const cluster = await startGateways({ backend, ids: [...ids] })
+      await cluster.get("a", (devices) =>
+        Effect.all([
+          Effect.forEach(names, (name) => devices.register(name, Device, {}), { concurrency: 100 }),
+          devices.alias("alias", names[0]!),
+          devices.join("group", names[0]!)
+        ]))
+      await cluster.pass(90_000)
+      same(cluster.names(asker), [])
+      return cluster
+    }
+
+    it("exist and are listed among the awake and the adopted ones, and stay asleep", async () => {
+      const cluster = await withSleeping("d1", "d2", "d4", "ended")
+      await cluster.get("a", who("d2"))
+      await cluster.get("a", socketOf("d3", "adopted").open)
+      await cluster.get("a", (devices) => devices.unregister("ended"))
+      await cluster.pass(1000)
+      const present = ["d1", "d2", "d3", "d4", "alias"]
+      same(
+        await cluster.get(
+          asker,
+          ({ exists }) => Effect.filter([...present, "ended", "nobody"], (name) => exists(name))
+        ),
+        present
+      )
+      same(await cluster.get(asker, listed()), ["d1 asleep", "d2", "d3", "d4 asleep"])
+      same(await cluster.get(asker, listed({ group: "group" })), ["d1 asleep"])
+      same(await cluster.get(asker, listed({ prefix: "d", after: "d2" })), ["d3", "d4 asleep"])
+      await cluster.pass(1000)
+      same(cluster.names(asker), ["d2", "d3"])
+    })
+
+    it("are listed once each over several pages", async () => {
+      const names = Array.from({ length: MAX_PAGE + 10 }, (_, at) => `d${at}`).sort()
+      const cluster = await withSleeping(...names)
+      const adopted = [0, MAX_PAGE - 1, MAX_PAGE + 9].map((at) => `${names[at]}+`)
+      for (const name of adopted) await cluster.get(asker, socketOf(name, "adopted").open)
+      same(await cluster.get(asker, listed()), [...names.map((name) => `${name} asleep`), ...adopted].sort())
+    })
+
+    it("make exists and list fail with Unavailable while the store is away", async () => {
+      const cluster = await withSleeping("d")
+      cluster.world.stores.change({ away: "refusing" })
+      for (const name of ["d", "nobody"]) {
+        same(
+          failureOf(await cluster.ask(asker, ({ exists }) => exists(name))),
+          "Unavailable"
+        )
+      }
+      same(failureOf(await cluster.ask(asker, listed())), "Unavailable")
+      cluster.world.stores.heal()
+      await cluster.pass(20_000)
+      same(await cluster.get(asker, listed()), ["d asleep"])
+    })
+
+    it("are told from unknown ones, after an outage, by a monitor that has begun during it", async () => {
+      const cluster = await withSleeping("d")
+      cluster.world.stores.change({ away: "refusing" })
+      const seen = { d: [] as Array<string>, nobody: [] as Array<string> }
+      for (const [name, events] of Object.entries(seen)) {
+        cluster.begin(
+          asker,
+          ({ monitor }) =>
+            Stream.runForEach(
+              monitor(name),
+              (event) => Effect.sync(() => events.push(event._tag === "Down" ? event.reason : event._tag))
+            )
+        )
+      }
+      await cluster.pass(20_000)
+      same(seen, { d: ["Stopped"], nobody: ["Stopped"] })
+      cluster.world.stores.heal()
+      await cluster.pass(20_000)
+      same(seen, { d: ["Stopped"], nobody: ["Stopped", "NotRegistered"] })
+      await cluster.get("a", who("d"))
+      await cluster.pass(1000)
+      same(seen.d, ["Stopped", "Up"])
+    })
+  }
+)
