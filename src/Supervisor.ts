@@ -121,8 +121,8 @@ export type SupervisorEvent =
   | { readonly _tag: "StateLost"; readonly ref: ProcessRef; readonly detail: string }
   /**
    * A state was dropped on purpose: by `reset` with `dropState`, by a conflict without `resolveConflict`, by a registration
-   * with another process type, or because its node leaves and `beginHandoff` refuses. Or a state that can't move was dropped for
-   * its last snapshot.
+   * with another process type, or because its node leaves and `beginHandoff` refuses. Or its name has ended on the other side of
+   * a split. Or a state that can't move, as after the loss of a quorum, was dropped for its last snapshot.
    */
   | { readonly _tag: "StateDropped"; readonly ref: ProcessRef; readonly detail: string }
   /**

@@ -465,6 +465,8 @@ export class ProcessImage {
   start({ form, state }: Image): void {
     this.#ref = undefined
     this.#firstState = state
+    // The previous state may have been encoded since the rollback. No later turn must go back to those bytes.
+    if (this.#past.packed !== this.stored?.packed) this.#past.packed = undefined
     if (form !== this.#parts.form) this.#set({ form })
   }
 

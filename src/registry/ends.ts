@@ -4,7 +4,7 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import { type Claim, type EndReason, union } from "../protocol/rules/claims.ts"
-import { lapseOf, replacementAt, REPLACING } from "../protocol/rules/ids.ts"
+import { ADOPTION_ENDED, lapseOf, replacementAt, REPLACING } from "../protocol/rules/ids.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 import type { Authority } from "../membership/backend.ts"
 import type { Core } from "../node/core.ts"
@@ -131,7 +131,11 @@ export class Ends {
       isStored !== true
     // An `unregister` also holds for a copy of an earlier registration that has yet to learn of its lapse.
     const named = isLapse ? known.map(lapseOf) : only === undefined ? union(view.lapsed, known) : known
-    const registrations = ended?.isReplaced === true ? [replacementAt(epoch), ...named] : named
+    const registrations = [
+      ...ended?.isReplaced === true ? [replacementAt(epoch)] : [],
+      ...only?.mode === "adopted" && !isLapse && view.lapsed.length > 0 ? [ADOPTION_ENDED] : [],
+      ...named
+    ]
     return this.#core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason, isStored })
   }
 

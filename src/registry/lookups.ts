@@ -83,7 +83,9 @@ export class Lookups {
     return Effect.flatMap(this.#waking.wake(sworm, name, call?.timeoutMs), (woken) => {
       if (call !== undefined && typeof woken === "object" && woken.isRefused) return call.refuse(woken.trouble)
       // it may run already: no change would wake the caller any more
-      return Effect.succeed(directory.find(sworm, name) ?? (woken === "absent" ? undefined : "moving"))
+      const isAbsent = woken === "absent" && !directory.isClaimed(sworm, name) &&
+        !directory.awaitsSuccessor(sworm, name)
+      return Effect.succeed(directory.find(sworm, name) ?? (isAbsent ? undefined : "moving"))
     })
   }
 

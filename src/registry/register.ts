@@ -46,8 +46,6 @@ interface Wanted {
   /** When a single registration began to wait: its retries have what is left of the timeout. */
   sinceMs: number | undefined
   attempts: number
-  /** For an alias: the epoch at which its caller has found the process. A sleeping process has none in the registry. */
-  readonly foundEpoch?: number
 }
 
 type FirstResponse = Responded<RegisterRequest, AttemptOutcome>
@@ -89,13 +87,6 @@ export class Registering {
 
   register(registration: Registration): RegisterResult {
     return Effect.suspend(() => this.registerNow(registration))
-  }
-
-  registerAlias(sworm: string, name: string, aliasOf: string, foundEpoch: number): RegisterResult {
-    return Effect.suspend(() => {
-      const wanted = this.#want({ sworm, name, spec: undefined, metadata: undefined, aliasOf })
-      return this.#begin("reg" in wanted ? { ...wanted, foundEpoch } : wanted)
-    })
   }
 
   /** Like `register`, but begins immediately: the calling fiber must run the result. */
@@ -347,9 +338,7 @@ export class Registering {
     const { aliasOf, name, spec, sworm } = registration
     this.#lostAnswers(wanted)
     const { directory, node: { section: caller } } = this.#core.parts
-    const maxLife = aliasOf === undefined
-      ? undefined
-      : Math.max(directory.view(sworm, aliasOf).highestEpoch, wanted.foundEpoch ?? 0)
+    const maxLife = aliasOf === undefined ? undefined : directory.view(sworm, aliasOf).highestEpoch
     return {
       node: registrar,
       body: { view, reg, registration, caller, seen: this.#seen(sworm, name), maxLife },

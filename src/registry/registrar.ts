@@ -162,7 +162,9 @@ export class Registrar {
     const { reg, registration: { name, sworm } } = asked
     return Effect.flatMap(givenTo(reserved), (outcome): StartAttempt => {
       if (outcome._tag === "Failure") return this.serve(asked)
-      return reserved.reg === reg ? outcome : takenBy(sworm, name, outcome.value)
+      if (reserved.reg === reg) return outcome
+      // The other caller may have given the same alias to the same process.
+      return asked.registration.aliasOf === undefined ? takenBy(sworm, name, outcome.value) : this.serve(asked)
     })
   }
 

@@ -177,11 +177,7 @@ const giveAlias = Effect.fnUntraced(
     if (invalid !== undefined) return yield* invalid
     if (!aliases.includes(alias)) yield* changes.refuseOwn(sworm, primary, `alias "${primary}"`) ?? Exit.void
     const unavailable = ({ message }: Error) => Effect.fail(new Unavailable({ operation: "alias", detail: message }))
-    const mayBeAsleep = directory.isStored(sworm) && !directory.isClaimed(sworm, primary)
-    const found = mayBeAsleep
-      ? Option.getOrUndefined((yield* lookups.lookup(sworm, primary)).ref)
-      : directory.ref(sworm, primary)
-    return yield* registering.registerAlias(sworm, alias, primary, found?.epoch ?? 0)
+    return yield* registering.register({ sworm, name: alias, spec: undefined, metadata: undefined, aliasOf: primary })
       .pipe(
         Effect.map((ref) => ({ ...ref, name: primary })),
         Effect.catchTags({

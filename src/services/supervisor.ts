@@ -52,6 +52,9 @@ export const supervisorOf = (engine: Engine): Supervisor => {
   }
 }
 
+/** The members of a link are woken together, or the first would be asleep again before the last is awake. */
+const AT_ONCE = { concurrency: "unbounded" } as const
+
 const host = Effect.fnUntraced(function* (engine: Engine, hosted: Hosted) {
   const { core: { parts }, indexing, lives, names, readiness, rows, sends, sharing, sweeper, unmet } = engine
   yield* unmet.require(hosted)
@@ -127,7 +130,7 @@ const link = Effect.fnUntraced(
   function* ({ changes, core, lookups }: Engine, sworm: string, { names, strategy }: LinkOptions) {
     const { directory } = core.parts
     // resolves aliases to registered names
-    const primaries = yield* Effect.forEach(names.slice(0, MAX_LINKED), (name) => lookups.resolve(sworm, name))
+    const primaries = yield* Effect.forEach(names.slice(0, MAX_LINKED), (name) => lookups.resolve(sworm, name), AT_ONCE)
     if (names.length > MAX_LINKED || new Set(primaries).size !== names.length) {
       const detail = `${names.length} names: give each process once, and at most ${MAX_LINKED}`
       return yield* new InvalidInput({ what: "link", detail })
@@ -135,10 +138,9 @@ const link = Effect.fnUntraced(
     // failures before the link are ignored
     const declared = { strategy, names: primaries, failed: 0, answered: core.names.stampAfter(sworm, primaries) }
     // all names must exist before the first is linked
-    let absent: string | undefined
-    for (const name of primaries) {
-      if ((directory.find(sworm, name) ?? (yield* lookups.locate(sworm, name))) === undefined) absent ??= name
-    }
+    const unknown = primaries.filter((name) => directory.find(sworm, name) === undefined)
+    const located = yield* Effect.forEach(unknown, (name) => lookups.locate(sworm, name), AT_ONCE)
+    const absent = unknown.find((_, at) => located[at] === undefined)
     if (absent !== undefined) return yield* new NotRegistered({ sworm, name: absent })
     for (const name of primaries) yield* changes.change(sworm, name, { _tag: "Link", link: declared })
   }

@@ -82,8 +82,8 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "R3",
     edits: edit(
       decide,
-      `: { _tag: "Stop" }`,
-      `: undefined`
+      `mine.mode === "released") return { _tag: "Stop" }`,
+      `mine.mode === "released") return undefined`
     ),
     seeds: [15],
     test: ["test/protocol/claims.test.ts", "decide R3"]

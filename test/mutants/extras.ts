@@ -92,8 +92,8 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     rule: "R3, leases",
     edits: edit(
       "src/registry/ends.ts",
-      `const isLapse = reason === "LeaseExpired" && authority === undefined`,
-      `const isLapse = reason === "LeaseExpired" && authority !== undefined`
+      `reason === "LeaseExpired" || ended?.isFailure === true`,
+      `ended?.isFailure === true`
     ),
     test: [
       "test/engine/registry/leases.test.ts",

@@ -448,7 +448,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "denies-without-lease",
     what: "a node without its lease answers that a name is not registered",
     rule: "rule 1",
-    edits: edit("src/registry/lookups.ts", "this.#core.parts.authority?.holds() === false", "false"),
+    edits: edit("src/registry/lookups.ts", "authority?.holds() === false", "false"),
     test: ["test/etcd/outage.test.ts", "doesn't deny a name"]
   },
   {

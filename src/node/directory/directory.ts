@@ -151,7 +151,10 @@ export class Directory {
       this.#lastName = undefined
     } else if (slot.first === undefined) this.#listener?.onVacant(slot, firstBefore)
     this.#notify(slot, before, after)
-    this.watches.changed(slot, before)
+    // A watch reports no sleep, so it has to report the end of a name that was fetched from the store but never ran.
+    const endsAsleep = firstBefore?.mode === "released" && slot.first === undefined && entry?.tombstone !== undefined &&
+      this.isStored(sworm.id)
+    this.watches.changed(slot, endsAsleep ? { section, claim: firstBefore } : before)
     this.history.note(slot, before, after)
     this.#listener?.onName(slot)
     if (slot.only !== undefined) this.#resting.changed(slot)

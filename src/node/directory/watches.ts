@@ -52,7 +52,8 @@ export class Watches {
     for (const watcher of watchers) {
       const { process, target } = watcher
       if (process?.name !== slot.name && !matches(target, slot, before) && !matches(target, slot, slot.top)) continue
-      if (!watcher.pending.has(slot)) watcher.pending.set(slot, before)
+      const endsAsleep = before?.claim.mode === "released" && watcher.pending.get(slot) === undefined
+      if (endsAsleep || !watcher.pending.has(slot)) watcher.pending.set(slot, before)
       watcher.resume?.()
     }
   }

@@ -17,7 +17,7 @@
  * | a name was released to a node that has no copy of it | that node: `Decline`                                                |
  * | another claim has replaced a released one            | `Erase`                                                             |
  */
-import { claimId, epochOfClaim, type SectionId, sectionOfClaim } from "./ids.ts"
+import { ADOPTION_ENDED, claimId, epochOfClaim, type SectionId, sectionOfClaim } from "./ids.ts"
 import {
   type Claim,
   endedByOrigin,
@@ -128,12 +128,8 @@ export const decide = (view: NameView, own: NameEntry | undefined, local: LocalS
 
 /** Tombstones cover the claim of this node. A running copy continues if they are only those of a failure or a lease elsewhere. */
 const decideEnded = (view: NameView, mine: Claim, local: LocalState): Decision | undefined => {
-  // The reason is that of the latest tombstone, which may belong to a later adoption or lease of the name.
-  const hasFailed = view.endReason === "LeaseExpired"
-    ? mine.extras?.leaseMs === undefined
-    : view.endReason !== "Unregistered" && view.endReason !== "Ended"
   const isSpared = mine.registrations.some((id) => view.lapsed.includes(id)) &&
-    (hasFailed || local.isRenewed?.() === true)
+    (isFailure(view, mine) || local.isRenewed?.() === true)
   if (!isSpared || local.running === "no" || mine.mode === "released") return { _tag: "Stop" }
   if (local.running === "prepared") {
     // The running copy is in the middle of a move, and continues wherever that leaves it.
@@ -142,6 +138,13 @@ const decideEnded = (view: NameView, mine: Claim, local: LocalState): Decision |
     if (source?.claim.successor !== local.self) return { _tag: "Stop" }
   }
   return { _tag: "Reregister", epoch: view.highestEpoch + 1 }
+}
+
+/** Whether a lapse is a failure. Only the latest tombstone has a reason, which may be that of a later adoption or lease of the name. */
+const isFailure = ({ endReason, tombed }: NameView, mine: Claim): boolean => {
+  if (endReason === "GivenUp" || endReason === "Crashed") return true
+  const isOrdered = endReason === "Ended" || (endReason === "Unregistered" && !tombed.includes(ADOPTION_ENDED))
+  return !isOrdered && mine.extras?.leaseMs === undefined
 }
 
 /** Whether a process has the name of an adopted claim, too. If they were merged, it would end with the adopter's scope. */

@@ -55,6 +55,9 @@ export const REPLACING = ">"
 /** Says the same in the tombstone with this epoch. Earlier releases take it for a registration of nobody. */
 export const replacementAt = (epoch: number): string => `${REPLACING}${epoch}`
 
+/** Says in a tombstone that its reason `Unregistered` is only the end of an adoption, which leaves earlier lapses as they are. */
+export const ADOPTION_ENDED = "="
+
 const CONTINUED = "^"
 
 /** The registration that a caller has made, and from which this one descends. */

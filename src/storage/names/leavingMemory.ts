@@ -12,6 +12,7 @@
  * - if it has a link or a lease, or a timer that is due soon;
  * - while its state is followed, since its followers would wake it again;
  * - while its `stop` hook and its finalizers run, which may change the state;
+ * - until it has been idle for a second, so that a node which has woken it still finds it;
  * - if its state is in no store.
  */
 import { Effect } from "effect"
@@ -28,6 +29,7 @@ import type { StoreSharing } from "../snapshots/storeSharing.ts"
 import { polling } from "../../util/loops.ts"
 
 const LOOK_MS = 250
+const MIN_IDLE_MS = 1000
 /** How many processes leave at a time. */
 const MAX_LEAVING = 500
 /** The same while the store is overloaded: each writes its row, and calls would wait behind all of them. */
@@ -82,7 +84,8 @@ export class LeavingMemory {
       if (leaving.length === (workload.store.isOverloaded ? MAX_LEAVING_OVERLOADED : MAX_LEAVING)) break
       const isSafe = away.length === 0 || this.#sharing.isCached(process)
       const hasClosed = process.code.endsAtOnce || nowMs() - sinceMs >= process.options.shutdownTimeoutMs
-      if (sinceMs <= latestMs && isSafe && hasClosed && this.#mayLeave(process)) leaving.push(process)
+      const isDue = sinceMs <= latestMs && nowMs() - sinceMs + (process.options.idleTimeoutMs ?? 0) >= MIN_IDLE_MS
+      if (isDue && isSafe && hasClosed && this.#mayLeave(process)) leaving.push(process)
     }
     if (leaving.length === 0) return Effect.void
     const leave = Effect.forEach(leaving, (process) => this.#leave(process), {

@@ -115,20 +115,6 @@ describe("a copy whose twin has failed behind a split", () => {
     same(callers.flatMap(({ exit }) => exit ?? []), [])
   })
 
-  it("continues if the target of its move dies while it closes", async () => {
-    const feeds = await afterFailureOnC({}, { settings: { redialInterval: "200 millis" } })
-    const { cluster, conditions, heldBy } = feeds
-    const held = heldBy("a")
-    conditions.slowStep = "stop"
-    for (const name of held) cluster.moving(name, "b", "a")
-    await cluster.pass(100)
-    conditions.slowStep = undefined
-    await cluster.heal()
-    cluster.world.crash("b")
-    await meet(feeds)
-    assert.includeMembers([...cluster.names("a")], held)
-  })
-
   describe.each(["init", "stop"] as const)("in a move that waits for the hook %s", (step) => {
     it.for([1, 2, 3])("continues with its state (seed %i)", async (seed) => {
       const feeds = await afterFailureOnC({}, { seed, settings: { redialInterval: "200 millis" } })

@@ -26,6 +26,8 @@ export class Cluster implements Environment {
   readonly #program: Program
   readonly #counts = new Map<object, Map<string, number>>()
   readonly #failOver: ((lagMs: number) => void) | undefined
+  /** When the first node has given the store its id. */
+  #storeIdMs: number | undefined
   /** The faults that have not ended yet. */
   readonly #active = new Set<Fault>()
   #latest: Release = []
@@ -41,6 +43,9 @@ export class Cluster implements Environment {
       node: (id, seeds, _, stores) => this.#layerOf(id, seeds, stores)
     })
     this.#failOver = hasFault(program, "lostWrites") ? this.world.stores.addStandby() : undefined
+    this.world.stores.observe(({ args, method }) => {
+      if (method === "fenced.put" && args[1] === "store id") this.#storeIdMs ??= this.nowMs
+    })
     this.#applyConditions()
     this.#add(program.nodes)
   }
@@ -251,7 +256,8 @@ export class Cluster implements Environment {
         this.kill(node)
         return startLater([node])
       case "lostWrites":
-        this.#failOver!(forMs / 10)
+        // A standby that lacks even the id of the store would be another store.
+        this.#failOver!(Math.min(forMs / 10, this.nowMs - (this.#storeIdMs ?? 0)))
         return end()
       case "deploySchedule":
       case "deployIndex":

@@ -41,7 +41,7 @@ it("a process keeps the changes of a short wake while it leaves memory", async (
     clients: [{
       node: 0,
       atMs: 0,
-      body: [300, 340, 380, 420, 460, 500].flatMap((
+      body: [1300, 1340, 1380, 1420, 1460, 1500].flatMap((
         ms
       ) => [{ kind: "call", body: [{ kind: "mark" }] }, { kind: "sleep", ms }])
     }]
@@ -98,3 +98,98 @@ it("the last node reports no loss of a process that stores each turn and has had
   const program: Program = { ...ONE_NODE, clients: [{ node: 0, atMs: 0, body: [OUTAGE, { ...RESTART_ALL, ms: 5 }] }] }
   expect((await play(program)).reports.map(({ tag }) => tag)).not.toContain("StateLost")
 })
+
+it("a handler that outlives a restart doesn't bring the earlier state back", async () => {
+  const program: Program = {
+    seed: 100790,
+    backend: "strict",
+    durable: true,
+    nodes: 3,
+    storeMs: 100,
+    names: ["v", "w"],
+    options: { shutdownTimeout: 50, reentrant: true, ensure: true },
+    hooks: [],
+    clients: [
+      {
+        node: 1,
+        atMs: 900,
+        body: [{ kind: "fault", target: "self", fault: { kind: "restartNode", forMs: 500 } }, {
+          kind: "uninterruptibleCall",
+          target: "w",
+          body: [{
+            kind: "call",
+            target: "w",
+            body: [{ kind: "mark" }, { kind: "call", target: "v", body: [] }, { kind: "sleep", ms: 50 }]
+          }, { kind: "call", target: "v", body: [] }]
+        }]
+      },
+      { node: 1, atMs: 0, body: [{ kind: "watch" }] },
+      {
+        node: 0,
+        atMs: 0,
+        body: [{
+          kind: "call",
+          target: "v",
+          body: [{
+            kind: "call",
+            target: "self",
+            body: [{ kind: "call", target: "self", body: [{ kind: "link", key: 0 }] }, {
+              kind: "call",
+              target: "self",
+              body: [{ kind: "die", count: 1 }]
+            }]
+          }]
+        }]
+      },
+      { node: 1, atMs: 0, body: [{ kind: "alias", target: "v", key: 0 }] },
+      { node: 1, atMs: 50, body: [{ kind: "call", target: "w", body: [] }] }
+    ]
+  }
+  for (const seed of [3, 6, 10, 16, 19, 20]) expect(await violationsOf({ ...program, seed })).toEqual([])
+}, 60_000)
+
+it("alias and unregister reach a process that keeps falling asleep", async () => {
+  const program: Program = {
+    seed: 2042,
+    backend: "strict",
+    durable: true,
+    nodes: 2,
+    storeMs: 100,
+    names: ["w", "x"],
+    options: { idleTimeout: 30, snapshot: { every: 500 } },
+    hooks: [],
+    clients: [{ node: 0, atMs: 1500, body: [{ kind: "alias", target: "w", key: 0 }] }, {
+      node: 0,
+      atMs: 0,
+      body: [{ kind: "call", target: "x", ms: 21, body: [{ kind: "call", target: "w", body: [] }] }, {
+        kind: "call",
+        target: "x",
+        body: [{ kind: "alias", target: "x", key: 1 }]
+      }, {
+        kind: "both",
+        body: [{ kind: "sleep", ms: 0 }, { kind: "alias", target: "w", key: 0 }],
+        also: [{ kind: "alias", target: "w", key: 1 }]
+      }]
+    }, { node: 1, atMs: 60, body: [{ kind: "call", target: "x", body: [] }, { kind: "renew", target: "w" }] }]
+  }
+  for (const seed of [14, 24, 33, 38, 39]) expect(await violationsOf({ ...program, seed })).toEqual([])
+}, 60_000)
+
+it("a watch reports the end of a sleeping name", async () => {
+  const program: Program = {
+    seed: 104490,
+    backend: "alone",
+    durable: true,
+    nodes: 1,
+    storeMs: 2,
+    names: ["t"],
+    options: { idleTimeout: 1000 },
+    hooks: [],
+    clients: [{ node: 1, atMs: 1500, body: [{ kind: "unregister", target: "t" }] }, {
+      node: 2,
+      atMs: 0,
+      body: [{ kind: "watch" }]
+    }]
+  }
+  for (const seed of [104490]) expect(await violationsOf({ ...program, seed })).toEqual([])
+}, 60_000)

@@ -99,10 +99,15 @@ describe("a sender whose lease has expired", () => {
   it("ends although calls that send go on", async () => {
     const bank = await new Tellers("gossip").open(["a"], BO)
     await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { lease: 300 }))
-    const call = (names: Bank["Service"]) => Effect.exit(names.client(Account, ADA).Do({ steps: [`>${BO} +1`] }))
+    let acknowledged = 0
+    const call = (names: Bank["Service"]) =>
+      Effect.exit(Effect.map(names.client(Account, ADA).Do({ steps: [`>${BO} +1`] }), () => acknowledged++))
     bank.cluster.begin("a", (names) => Effect.forever(Effect.andThen(Effect.forkChild(call(names)), Effect.sleep(20))))
     await bank.until("it has ended", () => !bank.cluster.isRegistered("a", ADA), 2000)
-    assert.strictEqual(bank.count("+1"), bank.count(`>${BO} +1`))
+    await bank.cluster.pass(1000)
+    // A turn that begins while the end is being stored fails, and sends nothing.
+    assert.isAbove(acknowledged, 10)
+    assert.strictEqual(bank.count("+1"), acknowledged)
   })
 })
 

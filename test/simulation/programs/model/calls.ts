@@ -76,7 +76,9 @@ const isOwnError = (facts: Facts, request: Step): boolean => {
     case "Reentrant":
       return run.place !== "client"
     case "MailboxFull":
-      return mailboxCapacity !== undefined || isSlow
+      // A process estimates the wait in its mailbox from its earlier turns.
+      return mailboxCapacity !== undefined || isSlow ||
+        busyMs(facts.turns.filter((turn) => turn.name === target && turn.end < end)) > 10_000
     case "StartFailed":
       return hasCrashed || mayEnd || startTimeout !== undefined
     case "Crashed":
@@ -241,7 +243,7 @@ export const callRules: ReadonlyArray<Rule> = [{
   id: "hook-waits",
   cites: [
     "guarantees",
-    "No cast or publish from init or a hook waits for its own process, or for another one that is starting."
+    "No cast or publish from init or a hook waits for its own process, or for another one that is starting"
   ],
   needs: "intact database",
   check: each(

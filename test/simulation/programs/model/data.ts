@@ -155,7 +155,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   check: changesWhere("the change has taken effect", (change, facts) => change.isLoose && isWronglyKept(change, facts))
 }, {
   id: "late-hook",
-  cites: ["guarantees", "A stop hook that outlives shutdownTimeout can't change the next instance."],
+  cites: ["guarantees", "A stop hook that outlives shutdownTimeout can't change the next"],
   needs: "intact database",
   check: changesWhere("the next instance has this change", (change, { fates, runs }) => {
     const { id, name, node, place } = change.run

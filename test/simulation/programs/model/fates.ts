@@ -47,8 +47,8 @@ export class Fates {
     if (change.isLoose) return Infinity
     if (run.place !== "stream") {
       const later = this.#facts.nestedIn(run)
-        .filter(({ end, place, state }) =>
-          place === "call" && end > change.end && end < run.end && state.life === run.state.life
+        .filter(({ end, node, place, state }) =>
+          place === "call" && node === run.node && end > change.end && end < run.end && state.life === run.state.life
         )
       const ids = [run, ...later].map(({ id }) => id)
       return Math.min(
@@ -121,7 +121,8 @@ export class Fates {
     const precedesCleanStop = faults.length === 1 && STOPPING.includes(faults[0]!.kind) &&
       startMs < faults[0]!.startMs &&
       this.#facts.crashesOf(run.name).length === 0 && run.place !== "stop"
-    return !precedesCleanStop && this.#facts.isReported(run.name, startMs, /outside a turn|may be lost/)
+    const excuse = precedesCleanStop ? /undone with the turn/ : /outside a turn|may be lost/
+    return this.#facts.isReported(run.name, startMs, excuse)
   }
 
   /** "Sworm can't undo a change in place while `run` is active." */

@@ -14,7 +14,7 @@ const SENTENCES: Readonly<Record<Expectation, Rule["cites"]>> = {
   expiry: ["names", "ends if nobody calls renew(name) for that long."],
   schedule: [
     "timers",
-    "A cron job follows a deployed schedule within a minute after the last old node has left."
+    "A cron job follows a deployed schedule within a minute after the last old node has left"
   ],
   cleanup: [
     "guarantees",
