@@ -14,6 +14,8 @@ const CONNECT_MS_MAX = 5000
 /** The server's own limit of a message. The driver's default of 16 MiB applies only to reading, not to writing. */
 const MESSAGE_BYTES_MAX = 2 ** 30
 const LOOK_MS = 100
+/** While a login has no answer, another attempt begins this often, and has twice this time. */
+const OVERLAP_MS = 750
 /** After this many looks a slot's login fails. The spare connection is replaced as often, since the primary may have changed. */
 const LOOKS_MAX = 10
 
@@ -48,6 +50,10 @@ export class Logins {
   backendRefusedMs: number = -Infinity
   /** Emitted when the server has too many connections to accept even one of the stores. */
   readonly storesRefused: Signal = new Signal()
+  /** When the backend sent the last statement that a connection has lost, by `performance.now()`. */
+  lostSinceMs: number = -Infinity
+  /** Emitted when the backend has replaced that connection. Others that have had no answer since are probably dead, too. */
+  readonly replaced: Signal = new Signal()
   readonly #pg: PgModule
   readonly #servers: ReadonlyArray<PgServer>
   readonly #scope: Scope.Scope
@@ -84,7 +90,28 @@ export class Logins {
     })
   }
 
+  /**
+   * Overlaps up to three attempts. One that begins during a failover may hang although the new primary is there, while a slow one
+   * needs all its time. Only the first attempt can fail the login.
+   */
   #open(servers: ReadonlyArray<PgServer>, tag: string): PendingLogin {
+    return Effect.suspend(() => {
+      const opened: Array<Login> = []
+      const attempt = Effect.tap(this.#attempt(servers, tag), (login) => Effect.sync(() => opened.push(login)))
+      const further = Effect.eventually(Effect.timeout(Effect.catch(attempt, () => Effect.never), 2 * OVERLAP_MS))
+      const won = Effect.raceAllFirst([
+        attempt,
+        Effect.delay(further, OVERLAP_MS),
+        Effect.delay(further, 2 * OVERLAP_MS)
+      ])
+      return Effect.onExit(won, (exit) => {
+        const surplus = opened.filter((login) => exit._tag === "Failure" || login !== exit.value)
+        return Effect.forEach(surplus, ({ close }) => close, { discard: true })
+      })
+    })
+  }
+
+  #attempt(servers: ReadonlyArray<PgServer>, tag: string): PendingLogin {
     return Effect.flatMap(Scope.fork(this.#scope), (scope) => {
       const close = Scope.close(scope, Exit.void)
       const opened = Scope.provide(openReadCommitted(this.#pg, servers, settled, tag), scope)

@@ -11,6 +11,8 @@ export class SessionSlot {
   readonly #tag = newTag()
   /** When a login has last failed, by `performance.now()`. */
   failedMs: number = -Infinity
+  /** When its session has last answered, by the same clock. */
+  answeredMs: number = -Infinity
   #wasUsed = false
   #current: TaggedSession | undefined
   #opening: Fiber.Fiber<TaggedSession, PostgresError> | undefined
@@ -47,8 +49,16 @@ export class SessionSlot {
     return login.pipe(
       Effect.tapError(() => Effect.sync(() => this.failedMs = performance.now())),
       Effect.flatMap((one) => TaggedSession.of(one, this.#tag, this.#mayListen)),
-      Effect.map((session) => this.#current = session)
+      Effect.map((session) => {
+        this.answeredMs = performance.now()
+        return this.#current = session
+      })
     )
+  }
+
+  /** Closes a connection that has not answered since the backend lost one of its own. */
+  giveUpIfSilent(): Effect.Effect<void> {
+    return this.answeredMs < this.#logins.lostSinceMs ? this.giveUp(this.#current) : Effect.void
   }
 
   /** Closes the connection, unless another has replaced it. The server may go on with its statement. */

@@ -28,6 +28,9 @@ const SHRINK_EVERY_MS = 1000
 /** How long the pool stays at one session after the server has refused the backend. The backend tries again sooner. */
 const YIELD_MS = 10_000
 
+/** The time in which a session that is in use can still show that it works. */
+const GRACE_MS = 200
+
 const endsSession = (error: SqlError.SqlError): boolean =>
   [undefined, READ_ONLY].includes(codeOf(error)) || isConnectionLost(failureOf(error)) ||
   Object(error.reason.cause).severityUnlocalized === "FATAL"
@@ -59,6 +62,7 @@ class Loan implements StoreConnection {
       this.askedMs ??= performance.now()
       return Effect.flatMap(Effect.result(run), (result) => {
         this.askedMs = undefined
+        this.slot.answeredMs = performance.now()
         this.isBroken ||= result._tag === "Failure" && endsSession(result.failure)
         this.hasMetLock ||= result._tag === "Failure" && result.failure.reason._tag === "LockTimeoutError"
         return Effect.fromResult(result)
@@ -95,6 +99,7 @@ export class StorePool {
       // Connections are idle in real time, whichever clock the program has.
       const timer = setInterval(() => fork(pool.#shrink()), SHRINK_EVERY_MS).unref()
       yield* Effect.addFinalizer(() => Effect.sync(() => clearInterval(timer)))
+      logins.replaced.listen(() => void fork(pool.#replaceSilent()))
       return pool
     })
   }
@@ -121,6 +126,13 @@ export class StorePool {
     const usedBeforeMs = performance.now() - (this.#yieldsToBackend ? 0 : IDLE_MS)
     const surplus = this.#open.slice(1).find((slot) => (this.#free.get(slot) ?? Infinity) <= usedBeforeMs)
     return surplus?.giveUp(surplus.current) ?? Effect.void
+  }
+
+  /** After a silent failover, a statement would wait on its dead connection until its own, much longer limit. */
+  #replaceSilent(): Effect.Effect<void> {
+    const replace = (slot: SessionSlot): Effect.Effect<void> =>
+      this.#free.has(slot) ? slot.giveUpIfSilent() : Effect.flatMap(Effect.sleep(GRACE_MS), () => slot.giveUpIfSilent())
+    return Effect.forEach(this.#open, replace, { concurrency: "unbounded", discard: true })
   }
 
   #take(): Reserve {
@@ -173,7 +185,7 @@ export class StorePool {
       this.#free.set(slot, performance.now())
       this.#returned.openUnsafe()
     })
-    if (releases !== this.#releases) return Effect.andThen(slot.giveUp(session), free)
+    if (releases !== this.#releases || session !== slot.current) return Effect.andThen(slot.giveUp(session), free)
     // the other sessions lead to the same server
     return isBroken || askedMs !== undefined ? Effect.all([this.release, slot.giveUp(session), free]) : free
   }

@@ -72,13 +72,22 @@ const repeating = (runOnce: ServerConnection["run"]): ServerConnection["run"] =>
 class OwnConnection implements ServerConnection {
   /** When this connection last had to do without a login, by `performance.now()`. */
   sharesSinceMs = -Infinity
+  /** Called with the time of the lost statement, when a new session has answered in place of one that was silent. */
+  readonly #onReplaced: ((lostSinceMs: number) => void) | undefined
+  #lostSinceMs: number | undefined
   readonly #slot: SessionSlot
   readonly #nowMs: () => number
   readonly #congestion: Congestion
   #answeredMs = -Infinity
   #requests = 0
 
-  constructor(slot: SessionSlot, nowMs: () => number, congestion: Congestion) {
+  constructor(
+    slot: SessionSlot,
+    nowMs: () => number,
+    congestion: Congestion,
+    onReplaced?: (lostSinceMs: number) => void
+  ) {
+    this.#onReplaced = onReplaced
     this.#congestion = congestion
     this.#slot = slot
     this.#nowMs = nowMs
@@ -111,18 +120,33 @@ class OwnConnection implements ServerConnection {
     return this.use(statement, (session) => session.query(statement.sql, statement.params))
   }
 
+  #answered(): void {
+    const lostSinceMs = this.#lostSinceMs
+    this.#lostSinceMs = undefined
+    this.#answeredMs = this.#nowMs()
+    this.#slot.answeredMs = performance.now()
+    if (lostSinceMs !== undefined) this.#onReplaced?.(lostSinceMs)
+  }
+
   use<A, R>(
     request: Pick<PgStatement, "limitMs" | "operation">,
     send: (session: TaggedSession) => Effect.Effect<A, SqlError.SqlError, R>
   ): Effect.Effect<A, PostgresError, R> {
     let used: TaggedSession | undefined
+    let askedMs: number | undefined
     return this.#slot.session.pipe(
       Effect.flatMap((session) => {
         used = session
+        askedMs = performance.now()
         return Effect.mapError(send(session), (error) => toError(request.operation, error))
       }),
       (sent) => this.#congestion.limit(sent, request.limitMs, () => timedOut(request)),
-      Effect.tap(() => Effect.sync(() => void (this.#answeredMs = this.#nowMs()))),
+      Effect.tap(() => Effect.sync(() => this.#answered())),
+      Effect.tapError(({ reason }) =>
+        Effect.sync(() => {
+          if (reason === "Timeout" || reason === "Unreachable") this.#lostSinceMs ??= askedMs
+        })
+      ),
       Effect.tapError((error) =>
         ["Timeout", "Unreachable", "ReadOnly"].includes(error.reason) || isOfIsolation(error)
           ? this.#slot.giveUp(used)
@@ -160,10 +184,22 @@ const own = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scop
   Effect.gen(function* () {
     const nowMs = steadyMs(yield* Clock.Clock)
     const congestion = new Congestion(nowMs)
-    const renewals = new OwnConnection(yield* SessionSlot.make(logins, { mayListen: true }), nowMs, congestion)
+    // A change that is late says nothing about other connections, since it may have waited for a lock.
+    const onReplaced = (lostSinceMs: number): void => {
+      logins.lostSinceMs = Math.max(logins.lostSinceMs, lostSinceMs)
+      logins.replaced.emit()
+      if (changes.isIdle) fork(slotOfChanges.giveUpIfSilent())
+    }
+    const renewals = new OwnConnection(
+      yield* SessionSlot.make(logins, { mayListen: true }),
+      nowMs,
+      congestion,
+      onReplaced
+    )
     const listening = { operation: "listen to notifications", limitMs: LISTEN_MS_MAX }
-    const changes = new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion)
-    const reads = new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion)
+    const slotOfChanges = yield* SessionSlot.make(logins)
+    const changes = new OwnConnection(slotOfChanges, nowMs, congestion)
+    const reads = new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion, onReplaced)
     const fork = Effect.runForkWith(yield* Effect.context<never>())
     logins.storesRefused.listen(() => {
       const all = [reads, changes, renewals]
