@@ -79,6 +79,20 @@ export interface Transport {
   readonly versionWith?: ((node: string) => number | undefined) | undefined
   /** Returns the node that relays the messages to a peer without a direct connection. Absent if the transport has no relays. */
   readonly relayOf?: ((node: string) => string | undefined) | undefined
+  /** Lets a strict backend end the lease of a dead node early. Without it, the other nodes wait for the lease. */
+  readonly deathProofs?: DeathProofs | undefined
+}
+
+/** What a transport can prove about the death of a node's program. A wrong proof lets two nodes hold a name. */
+export interface DeathProofs {
+  /** Describes this node's port for `isAbandoned` on other nodes; `undefined` if they can't examine it. */
+  readonly describePort: () => string | undefined
+  /** Whether the program that had the described port has certainly ended. */
+  readonly isAbandoned: (port: string) => Effect.Effect<boolean>
+  /** Removes what a dead program has left behind for that proof. */
+  readonly forget: (port: string) => void
+  /** Calls the listener while the program exits, and tries to deliver the frames that it sends. The returned function ends that. */
+  readonly onExit: (listener: () => void) => () => void
 }
 
 /** The service that connects a node to others. `WebSocketTransport.layer` provides it. */

@@ -84,5 +84,6 @@ export const config: Config.Config<SetupOptions> = Config.all({
   maxMemoryBytes: valueOf("SWORM_MAX_MEMORY_BYTES", Values.bytes),
   callTimeout: valueOf("SWORM_CALL_TIMEOUT", Values.duration),
   leaseTtl: valueOf("SWORM_LEASE_TTL", Values.duration),
+  evictOnSuspicion: valueOf("SWORM_EVICT_ON_SUSPICION", Values.flag),
   shutdownTimeout: valueOf("SWORM_SHUTDOWN_TIMEOUT", Values.duration)
 })

@@ -9,11 +9,13 @@ import type { PostgresBackendOptions } from "../postgres/mod.ts"
 import type { WebSocketOptions } from "../websocket/mod.ts"
 
 /** The setup's own options, and those that it passes on to the transport and the backend. */
-export interface SetupOptions
-  extends
-    GossipOptions,
-    Omit<WebSocketOptions, "discovery" | "visitor">,
-    Pick<PostgresBackendOptions, "maxKeptBytes" | "notify" | "pollInterval" | "requestTimeout" | "ssl"> {
+export interface SetupOptions extends
+  GossipOptions,
+  Omit<WebSocketOptions, "discovery" | "visitor">,
+  Pick<
+    PostgresBackendOptions,
+    "evictOnSuspicion" | "maxKeptBytes" | "notify" | "pollInterval" | "requestTimeout" | "ssl"
+  > {
   /**
    * A SQLite file (`app.db`, `file:./app.db`, `sqlite:app.db`), an address like `postgres://user:password@host/database`, or
    * `":memory:"` for tests. Anything else is an error, also `undefined`.

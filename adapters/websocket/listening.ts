@@ -18,15 +18,31 @@ const listen = (server: Server, { host, port }: Address): Promise<void> =>
     })
   })
 
-/**
- * Checks that the port is free. Bun shares the ports of HTTP servers among workers even so, but not those of other
- * servers.
- */
+/** Bun shares the ports of HTTP servers among workers even so, but not those of other servers. */
+export const sharesPorts = (): boolean => "Bun" in globalThis && cluster.isWorker
+
+/** Binds a port and releases it at once. */
 const checkFree = async (address: Address): Promise<void> => {
-  if (!("Bun" in globalThis) || !cluster.isWorker || address.port === 0) return
-  const server = createServer()
+  const server = createServer((socket) => socket.destroy())
   await listen(server, address)
   await new Promise((closed) => server.close(closed))
+}
+
+export const canBind = (address: Address): Effect.Effect<boolean> =>
+  Effect.isSuccess(Effect.tryPromise(() => checkFree(address)))
+
+/** Another node may have the port for a moment, to find out whether its last owner is dead. */
+const BUSY_PAUSES_MS = [20, 50, 150]
+
+const listenPatiently = async (server: Server, address: Address, attempt = 0): Promise<void> => {
+  try {
+    if (sharesPorts() && address.port !== 0) await checkFree(address)
+    await listen(server, address)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE" || attempt === BUSY_PAUSES_MS.length) throw error
+    await new Promise((resume) => setTimeout(resume, BUSY_PAUSES_MS[attempt]))
+    await listenPatiently(server, address, attempt + 1)
+  }
 }
 
 const hasNoIPv6 = (error: unknown): boolean =>
@@ -36,12 +52,11 @@ const hasNoIPv6 = (error: unknown): boolean =>
 export const openPort = (server: Server, address: Address): Effect.Effect<void, TransportError> =>
   Effect.tryPromise({
     try: async () => {
-      await checkFree(address)
       try {
-        await listen(server, address)
+        await listenPatiently(server, address)
       } catch (error) {
         if (address.host !== "::" || !hasNoIPv6(error)) throw error
-        await listen(server, { ...address, host: "0.0.0.0" })
+        await listenPatiently(server, { ...address, host: "0.0.0.0" })
       }
     },
     catch: (error) =>

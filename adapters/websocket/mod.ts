@@ -26,6 +26,7 @@ import { WebSockets } from "./WebSockets.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 import { withClosingClock } from "../../src/util/closingClock.ts"
+import { makeDeathProofs } from "./deathProofs.ts"
 
 export type { Secret } from "./secrets.ts"
 export { type Tls, type TlsFiles, tlsFiles } from "./tls.ts"
@@ -156,7 +157,8 @@ const make = Effect.fnUntraced(function* (
     yield* Effect.context<never>()
   )
   yield* Effect.addFinalizer(() => withClosingClock(sockets.close))
-  const transport = yield* Relaying.make(node.id, sockets)
+  const deathProofs = yield* makeDeathProofs(server?.bound, sockets.flush)
+  const transport = { ...yield* Relaying.make(node.id, sockets), deathProofs }
   const { discovery = Discovery.seeds(peersOfEnvironment() ?? []) } = options
   const self: Discovery.Self = {
     cluster: node.cluster,

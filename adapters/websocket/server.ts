@@ -15,6 +15,8 @@ import { withClosingClock } from "../../src/util/closingClock.ts"
 export interface Server {
   /** The listening address, with the actual port. */
   readonly address: Address
+  /** The same with the IP address that the socket has, where `address` may have a name. */
+  readonly bound: Address
   /**
    * Sets the handler for new sockets. `from`: the remote address; `distrust`: why TLS could not authenticate the peer.
    */
@@ -54,8 +56,10 @@ export const listen = (
           perMessageDeflate: false,
           clientTracking: false
         })
+        const actual = server.address() as AddressInfo
         return {
-          address: { host, port: (server.address() as AddressInfo).port },
+          address: { host, port: actual.port },
+          bound: { host: actual.address, port: actual.port },
           accept: (take) => {
             web.on("upgrade", (request, socket, head) => {
               upgrading(request.socket)

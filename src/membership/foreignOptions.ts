@@ -26,6 +26,7 @@ const ofGossip: ForeignOptions = {
 
 const ofStrict: ForeignOptions = {
   leaseTtl: "nodes have no leases, and the preset decides when one counts as dead",
+  evictOnSuspicion: "nodes have no leases, and one whose port refuses is declared dead anyway",
   maxKeptBytes: "no store keeps a state while it moves, and maxStateBytes limits it",
   prefix: "the option cluster of the node keeps clusters apart",
   sleepingNames: "idle durable names always leave memory"

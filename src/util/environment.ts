@@ -2,7 +2,7 @@
 import { orUndefined } from "./orUndefined.ts"
 
 interface DenoPermissions {
-  readonly querySync: (of: { readonly name: "env"; readonly variable: string }) => { readonly state: string }
+  readonly querySync: (of: { readonly name: string; readonly variable?: string }) => { readonly state: string }
 }
 
 interface Program {
@@ -23,11 +23,16 @@ export const usage = (): { readonly cpuMs: number; readonly memoryBytes: number 
   return { cpuMs: Math.round((system + user) / 1000), memoryBytes: residentBytes() }
 }
 
-/** Whether Deno allows reading a variable; without permission it would prompt, and block the program. */
-const isReadable = (variable: string): boolean => {
+/** Whether Deno allows something; without permission it would prompt, and block the program. */
+const isGranted = (permission: Parameters<DenoPermissions["querySync"]>[0]): boolean => {
   const { Deno } = globalThis as { readonly Deno?: { readonly permissions: DenoPermissions } }
-  return Deno === undefined || Deno.permissions.querySync({ name: "env", variable }).state === "granted"
+  return Deno === undefined || Deno.permissions.querySync(permission).state === "granted"
 }
+
+const isReadable = (variable: string): boolean => isGranted({ name: "env", variable })
+
+export const hasAllPermissions = (): boolean =>
+  ["read", "write", "net", "env", "sys", "run", "ffi"].every((name) => isGranted({ name }))
 
 /** Whether a variable has a value; true if this program may not read it. */
 export const mayBeSet = (name: string): boolean => !isReadable(name) || (process?.env[name] ?? "") !== ""

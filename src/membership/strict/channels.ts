@@ -16,5 +16,6 @@ export const ownChannels = (transport: Transport): Transport => ({
   disconnect: (node, detail) => transport.disconnect(node, detail),
   peers: () => transport.peers(),
   versionWith: transport.versionWith,
-  relayOf: transport.relayOf
+  relayOf: transport.relayOf,
+  deathProofs: transport.deathProofs
 })

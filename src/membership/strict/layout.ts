@@ -3,6 +3,7 @@
  *
  * - `m/<section>`: a member, bound to its lease. When the lease ends the key disappears, and the member is gone.
  * - `n/<name>`: the owner of a name and its epoch, or the name that this one is an alias of.
+ * - `p/<section>`: the presence of a member, by which others can evict it before its lease ends. It has the same lease.
  * - `s/<section> <key>`: an entry that a node has written: a claim, a hosted sworm. `v/<section>`: the version of the
  *   section.
  * - `x/<name>`: the state of a process during a handoff; `y/<name>`: its answers to messages with a key. Both are not watched.
@@ -20,6 +21,7 @@ import { orUndefined } from "../../util/orUndefined.ts"
 /** A parsed key of the store. */
 export type StoreKey =
   | { readonly _tag: "Member"; readonly section: SectionId }
+  | { readonly _tag: "Presence"; readonly section: SectionId }
   | { readonly _tag: "Name"; readonly name: string }
   | { readonly _tag: "Entry"; readonly section: SectionId; readonly key: string }
   | { readonly _tag: "Version"; readonly section: SectionId }
@@ -38,6 +40,10 @@ export class Layout {
 
   member(section: SectionId): string {
     return `${this.prefix}m/${section}`
+  }
+
+  presence(section: SectionId): string {
+    return `${this.prefix}p/${section}`
   }
 
   name(name: string): string {
@@ -83,6 +89,8 @@ export class Layout {
         return isSection(rest) ? { _tag: "Member", section: rest } : undefined
       case "n":
         return { _tag: "Name", name: rest }
+      case "p":
+        return isSection(rest) ? { _tag: "Presence", section: rest } : undefined
       case "v":
         return isSection(rest) ? { _tag: "Version", section: rest } : undefined
       case "s": {
@@ -125,6 +133,30 @@ export const decodeMember = (section: SectionId, value: Uint8Array): MemberRecor
         })
       ),
       hash: hash32(id)
+    }
+  })
+
+/** What other members need to evict a node (`eviction.ts`). */
+export interface Presence {
+  readonly lease: string
+  /** The transport's description of the node's port; empty without one. */
+  readonly port: string
+  readonly evictsOnSuspicion: boolean
+  /** Set by another member. The node shows that it lives by writing its presence again. */
+  readonly isSuspected: boolean
+}
+
+export const encodePresence = ({ evictsOnSuspicion, isSuspected, lease, port }: Presence): Uint8Array =>
+  msgpack.encode([lease, port, evictsOnSuspicion, isSuspected])
+
+export const decodePresence = (value: Uint8Array): Presence | undefined =>
+  orUndefined(() => {
+    const [lease, port, evicts, suspected] = asArray(msgpack.decode(value))
+    return {
+      lease: asText(lease),
+      port: asText(port),
+      evictsOnSuspicion: asFlag(evicts),
+      isSuspected: asFlag(suspected)
     }
   })
 

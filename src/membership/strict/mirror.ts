@@ -4,7 +4,16 @@ import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Replica } from "../../protocol/rules/replica.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 import type { KeyValue, RangeResult, WatchBatch } from "./sharedStore.ts"
-import { decodeEntry, decodeMember, decodeName, decodeVersion, type Layout, type NameRecord } from "./layout.ts"
+import {
+  decodeEntry,
+  decodeMember,
+  decodeName,
+  decodePresence,
+  decodeVersion,
+  type Layout,
+  type NameRecord,
+  type Presence
+} from "./layout.ts"
 import type { KnownName } from "./nameRules.ts"
 import { Waiters } from "./waiters.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
@@ -12,10 +21,17 @@ import { getOrInsert } from "../../util/getOrInsert.ts"
 export interface MirrorHooks {
   /** A member has joined, changed or left. */
   readonly onMember: (section: SectionId, member: MemberRecord | undefined) => void
+  /** The presence of a member was written, or is gone. */
+  readonly onPresence?: ((section: SectionId) => void) | undefined
   /** The owner of a name has changed. */
   readonly onName: (name: string) => void
   /** All changes of a revision were applied. */
   readonly onArrived: () => void
+}
+
+export interface StoredPresence extends Presence {
+  readonly revision: number
+  readonly createRevision: number
 }
 
 type VersionedEntries = Array<readonly [key: string, version: number, value: unknown]>
@@ -32,6 +48,7 @@ export class Mirror {
   readonly #replica: Replica
   readonly #hooks: MirrorHooks
   readonly members = new Map<SectionId, MemberRecord>()
+  readonly presences = new Map<SectionId, StoredPresence>()
   readonly names = new Map<string, KnownName>()
   /** Open when other nodes have seen a revision that the watch hasn't delivered in time: the watch is to be restarted. */
   readonly stalled: Latch.Latch = Latch.makeUnsafe()
@@ -132,6 +149,17 @@ export class Mirror {
     switch (place?._tag) {
       case "Member":
         return this.#member(place.section, decodeMember(place.section, kv.value))
+      case "Presence": {
+        const presence = decodePresence(kv.value)
+        if (presence !== undefined) {
+          this.presences.set(place.section, {
+            ...presence,
+            revision: kv.modRevision,
+            createRevision: kv.createRevision
+          })
+        }
+        return this.#hooks.onPresence?.(place.section)
+      }
       case "Name":
         return this.learn(place.name, decodeName(kv.value), kv.modRevision, readAt)
       case "Entry": {
@@ -149,6 +177,9 @@ export class Mirror {
     switch (place?._tag) {
       case "Member":
         return this.#member(place.section, undefined)
+      case "Presence":
+        this.presences.delete(place.section)
+        return this.#hooks.onPresence?.(place.section)
       case "Name":
         return this.learn(place.name, undefined, revision)
       case "Entry":
@@ -186,6 +217,7 @@ export class Mirror {
   /** Replaces the copy by a listing, at the beginning or after events were lost. What is not listed is gone. */
   reset({ kvs, revision }: RangeResult): void {
     const changes = new Map<SectionId, SectionChanges>()
+    this.presences.clear()
     const names = new Set(this.names.keys())
     const members = new Set(this.members.keys())
     const sections = new Set(this.#replica.sections())
@@ -206,7 +238,10 @@ export class Mirror {
     for (const section of setBack.keys()) this.#dropSection(section)
     this.#applyChanges(setBack)
     for (const name of names) this.learn(name, undefined, revision)
-    for (const section of members) this.#member(section, undefined)
+    for (const section of members) {
+      this.#member(section, undefined)
+      this.#hooks.onPresence?.(section)
+    }
     for (const section of sections) this.#dropSection(section)
     this.#arrived(revision)
   }

@@ -20,6 +20,13 @@ export interface StoreOptions extends Omit<EngineOptions, "maxTombs" | "onReturn
    */
   readonly leaseTtl?: Duration.Input | undefined
   /**
+   * Also ends the lease of a member that is only suspected to be dead: its connection has ended, its port refuses, and it has given the
+   * store no sign of life for half a second. If it lives behind a firewall that rejects, its reads, side effects and `run` can overlap with
+   * those of its successor until its lease would have ended. Durable writes stay fenced.
+   * Takes effect while all members have it. Default `false`.
+   */
+  readonly evictOnSuspicion?: boolean | undefined
+  /**
    * The largest state that can move, encoded, in bytes, because the store keeps it during the move. With a larger one the
    * move fails with `HandoffError`, and the process carries on where it is. Default 1 MiB.
    */
@@ -34,6 +41,7 @@ export interface StoreOptions extends Omit<EngineOptions, "maxTombs" | "onReturn
 export interface ResolvedStoreOptions {
   readonly prefix: string
   readonly ttlSeconds: number
+  readonly evictOnSuspicion: boolean
   readonly maxKeptBytes: number
   readonly sleepingNames: boolean
 }
@@ -58,6 +66,7 @@ export const ttlSeconds = ({ leaseTtl }: StoreOptions): number =>
 export const resolveStoreOptions = (options: StoreOptions, cluster: string): ResolvedStoreOptions => ({
   prefix: options.prefix ?? `sworm/${cluster}/`,
   ttlSeconds: ttlSeconds(options),
+  evictOnSuspicion: options.evictOnSuspicion === true,
   maxKeptBytes: options.maxKeptBytes ?? 1024 * 1024,
   sleepingNames: options.sleepingNames ?? false
 })

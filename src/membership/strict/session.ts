@@ -24,6 +24,7 @@ import type { StoreAuthority } from "./authority.ts"
 import type { StoreSections } from "./sections.ts"
 import type { LeaseClock } from "./leaseClock.ts"
 import type { SharedStore, StoreError } from "./sharedStore.ts"
+import type { Eviction } from "./eviction.ts"
 
 export interface SessionParts {
   readonly store: SharedStore
@@ -35,6 +36,7 @@ export interface SessionParts {
   readonly members: StoreMembers
   readonly leaseClock: LeaseClock
   readonly admission: Admission
+  readonly eviction: Eviction
   readonly self: SectionId
   readonly ttlSeconds: number
   readonly onTrouble: (error: StoreError) => void
@@ -138,10 +140,13 @@ export class StoreSession {
     const member = layout.member(self)
     return Effect.gen({ self: this }, function* () {
       // a key that an earlier session has left would end with that session's lease
-      yield* store.txn({ then: [{ deleteRange: { key: member } }] })
+      yield* store.txn({ then: [{ deleteRange: { key: member } }, { deleteRange: { key: layout.presence(self) } }] })
       const put = yield* store.txn({
         when: [{ key: member, createRevision: 0 }],
-        then: [{ put: member, value: encodeMember(members.self()), options: { lease } }]
+        then: [
+          { put: member, value: encodeMember(members.self()), options: { lease } },
+          this.#parts.eviction.presenceUnder(lease)
+        ]
       })
       if (!put.succeeded) return
       // a node that returns after an outage of the store must not wait for members that are still cut off
@@ -159,6 +164,7 @@ export class StoreSession {
       onCaughtUp()
       onChange()
       this.#setHeld(true)
+      this.#parts.eviction.look()
       yield* Effect.raceAllFirst([this.#watch, commits.drive, this.#writeAnnouncements(lease), leaseClock.over])
     })
   }

@@ -13,7 +13,7 @@
  * and all other nodes learn it by the watch (`mirror.ts`). If a node can't renew its lease, it stops its processes before
  * the lease ends by its own clock (`leaseClock.ts`). Then the store deletes its member key, and other nodes acquire its
  * names. When the node has a lease again, it joins with a new session (`session.ts`), and writes again what is still its
- * own (`sections.ts`).
+ * own (`sections.ts`). The lease of a node that is known to be dead ends early (`eviction.ts`).
  */
 import { Clock, Effect, PubSub, type Scope } from "effect"
 import type { MemberChange } from "../../Membership.ts"
@@ -39,6 +39,7 @@ import { LeaseClock } from "./leaseClock.ts"
 import type { ResolvedStoreOptions } from "./options.ts"
 import type { SharedStore, StoreError } from "./sharedStore.ts"
 import { repeatWhile } from "../../util/loops.ts"
+import { Eviction } from "./eviction.ts"
 
 /**
  * After this long a node doesn't wait for a revision any more, since the store decides in any case. The watch may be dead,
@@ -88,6 +89,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
         if (member !== undefined && member.address !== "") transport.learn(member.id, member.address)
         members.update(of, member)
       },
+      onPresence: (of) => eviction.presenceChanged(of),
       onName: (name) => authority.changed(name),
       onArrived: () => sections.wake()
     })
@@ -132,6 +134,15 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
         if (parsed?._tag === "Name") events.declines(parsed.sworm, parsed.name, left, epoch)
       }
     })
+    const eviction: Eviction = new Eviction({
+      ...shared,
+      store,
+      transport,
+      self: section,
+      evictsOnSuspicion: given.evictOnSuspicion,
+      fork: events.fork,
+      onLost: () => session.lose()
+    })
     const session: StoreSession = new StoreSession({
       ...shared,
       store,
@@ -139,6 +150,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       authority,
       members,
       admission,
+      eviction,
       self: section,
       onTrouble: trouble,
       onChange: events.lookAgain,
@@ -151,7 +163,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
         if (isHeld) events.fork(info(`This node has a lease in ${store.name} again`))
       }
     })
-    const dial = makeDial(transport, members, nowMs)
+    const dial = Effect.map(makeDial(transport, members, nowMs), () => eviction.look())
     const sweep = Effect.sync(() => {
       sections.sweep()
       authority.sweep()
@@ -179,6 +191,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       },
       begin: Effect.gen(function* () {
         yield* Effect.addFinalizer(() => session.leave)
+        yield* eviction.listen
         yield* Effect.forkScoped(session.drive)
         yield* Effect.forkScoped(Effect.forever(Effect.andThen(dial, Effect.sleep(REDIAL_MS))))
         yield* Effect.forkScoped(Effect.forever(Effect.delay(sweep, options.syncIntervalMs)))
