@@ -42,6 +42,8 @@ export interface Following {
   readonly values: Stream.Stream<unknown, CallError>
   /** The same, encoded, for readers on another connection: first the whole value, then what has changed. */
   readonly frames: Stream.Stream<ViewFrame, CallError>
+  /** Like `frames`, but fails with `Timeout` when the process becomes unreachable, instead of waiting for it. */
+  readonly framesWhileReachable?: Stream.Stream<ViewFrame, CallError> | undefined
 }
 
 /** Delivers calls, casts and streams to processes on any node. Programs use it through a sworm's client. */

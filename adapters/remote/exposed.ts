@@ -148,7 +148,11 @@ export const expose = <
 const viewMessage = ({ middleware = [], name }: AnyView): Rpc.Any =>
   middleware.reduce<Rpc.AnyWithProps>(
     (rpc, service) => (rpc as unknown as Rpc.Rpc<string>).middleware(service) as unknown as Rpc.AnyWithProps,
-    Rpc.make(name, { payload: { everyMs: Schema.optionalKey(Schema.Number) }, success: Schema.Any, stream: true })
+    Rpc.make(name, {
+      payload: { everyMs: Schema.optionalKey(Schema.Number), whileReachable: Schema.optionalKey(Schema.Boolean) },
+      success: Schema.Any,
+      stream: true
+    })
       .annotate(Process.Reads, true) as unknown as Rpc.AnyWithProps
   )
 

@@ -54,7 +54,7 @@ export const followView = (
         for (const frame of frames) value = applyFrame(value, frame as ViewFrame)
         return onValue(value!)
       }
-      const error = yield* Effect.match(send(name, { everyMs }, take), {
+      const error = yield* Effect.match(send(name, { everyMs, ...onBreak && { whileReachable: true } }, take), {
         onFailure: (error) => error,
         onSuccess: () => new Unreachable({ name, mayHaveRun: true, detail: "the server has ended the stream" })
       })

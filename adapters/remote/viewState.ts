@@ -9,7 +9,7 @@ export interface ViewSnapshot<out A, out E> {
   /**
    * - `"connecting"`: there is no value yet.
    * - `"live"`: the value follows the process's state.
-   * - `"reconnecting"`: the value may be out of date. The store goes on by itself.
+   * - `"reconnecting"`: the value may be out of date, since the server or the process is unreachable. The store goes on by itself.
    * - `"ended"`: by an error that is no matter of time, or since the client was closed. `retry` begins again.
    */
   readonly connection: "connecting" | "live" | "reconnecting" | "ended"

@@ -169,9 +169,12 @@ export const makeHandlers = (
       yield* turn.wait
       if (isCreate) return createProcess(callee, exposed.type, key, { name, input: decoded.value, headers }, rules)
       if (stream === undefined) return callee.call(exposed.type, key, tag, decoded.value, options)
-      return view === undefined
-        ? callee.client(exposed.type, key, options)[tag]!(decoded.value)
-        : framesOf(callee.follow(view, key, { atMost: (decoded.value as { readonly everyMs?: number }).everyMs ?? 0 }))
+      if (view === undefined) return callee.client(exposed.type, key, options)[tag]!(decoded.value)
+      const { everyMs = 0, whileReachable } = decoded.value as {
+        readonly everyMs?: number
+        readonly whileReachable?: boolean
+      }
+      return framesOf(callee.follow(view, key, { atMost: everyMs }), whileReachable)
     })
 
     /** Ends the turn once the call is under way. Calls after a `create` wait for its end, so that they find the process. */

@@ -112,13 +112,13 @@ interface WithDispatch {
 export const rejectsConnection = (client: object): CallError | undefined =>
   (client as WithDispatch)[DISPATCH]?.rejectsStream?.("")
 
-const framesOfValues = new WeakMap<object, Following["frames"]>()
+const framesOfValues = new WeakMap<object, Omit<Following, "values">>()
 
 /** Returns what `follow` has returned as encoded frames, which a server can pass on. */
-export const framesOf = (values: object): Following["frames"] => {
+export const framesOf = (values: object, whileReachable = false): Following["frames"] => {
   const frames = framesOfValues.get(values)
   if (frames === undefined) throw new Error("follow of the client of this sworm returns values that it has not made")
-  return frames
+  return (whileReachable && frames.framesWhileReachable) || frames.frames
 }
 
 export const makeClient = (parts: ClientParts): Erased & WithDispatch => {
@@ -231,7 +231,7 @@ export const makeClient = (parts: ClientParts): Erased & WithDispatch => {
 
   const follow = (view: AnyView, key: unknown, options: FollowOptions = {}): Stream.Stream<unknown, CallError> => {
     const callee = calleeOf(sworm, nameOf(key), reportOptions("follow", Known.follow, options), dispatch.timeoutMs)
-    const { frames, values } = dispatch.follow(callee, view, delayOf(options.atMost ?? 0))
+    const { values, ...frames } = dispatch.follow(callee, view, delayOf(options.atMost ?? 0))
     framesOfValues.set(values, frames)
     return values
   }

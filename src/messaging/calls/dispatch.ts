@@ -88,6 +88,10 @@ export const make = Effect.fnUntraced(function* (
     rejectsStream,
     fork,
     resolve: (sworm, name) => directory.find(sworm, name)?.name,
+    holderOf: (sworm, name) => {
+      const at = directory.find(sworm, name)
+      return at && nodeOf(at.section)
+    },
     open: (callee, message, everyMs) =>
       Effect.suspend(() => {
         const here = processes.answering(callee.sworm, callee.name)
@@ -112,6 +116,7 @@ export const make = Effect.fnUntraced(function* (
     },
     down: (peer) => {
       caller.lose(peer.id, { _tag: "Lost" })
+      views.disconnected(peer.id)
       if (caller.streams.size + delivery.streams.size === 0) return
       lost.set(peer.id, peer)
       after(RECONNECT_MS, () => {

@@ -27,18 +27,23 @@ import { LatestValue } from "./latestValue.ts"
 import { codecOf } from "./viewCodecs.ts"
 import { MIN_EVERY_MS, viewMessage } from "./viewMessages.ts"
 import { shared } from "../../model/schemas/structuralSharing.ts"
+import { later } from "../../util/alarms.ts"
 
 /** How many followers one node may have. */
 const MAX_FOLLOWERS = 65_536
 /** Delay before a stream is opened again; it doubles with each failure. */
 const RETRY_MS = 50
 const RETRY_MS_MAX = 1000
+/** A process counts as unreachable if its stream isn't open again after this long. A move takes less. */
+const GAP_MS = 2000
 
 export interface FollowingParts {
   readonly nowMs: () => number
   readonly fork: (run: Effect.Effect<void>) => Fiber.Fiber<void>
   /** The registered name for a name or alias, if this node knows where it runs. */
   readonly resolve: (sworm: string, name: string) => string | undefined
+  /** The node that runs a name, if this node knows one. */
+  readonly holderOf: (sworm: string, name: string) => string | undefined
   /** Returns the error for a new follower if this node is short of memory. */
   readonly rejectsStream: (name: string) => CallError | undefined
   /** Calls the process for a stream of frames. */
@@ -76,7 +81,8 @@ export class FollowedViews {
       })
     return {
       values: read((followed) => followed.values(pace)),
-      frames: read((followed) => followed.latest.frames(pace))
+      frames: read((followed) => followed.latest.frames(pace)),
+      framesWhileReachable: read((followed) => followed.latest.frames(pace, true))
     }
   }
 
@@ -108,13 +114,20 @@ export class FollowedViews {
     if (processes?.size === 0) this.#views.delete(view)
   }
 
+  *#all(): Generator<FollowedView> {
+    yield* this.#unshared
+    for (const processes of this.#views.values()) yield* processes.values()
+  }
+
+  /** Called when the connection to a node has ended. It may have been silent for many seconds before. */
+  disconnected(node: string): void {
+    for (const followed of this.#all()) if (followed.holder === node) followed.noteGap()
+  }
+
   /** Called when the node leaves. */
   close(): void {
     this.#isClosed = true
-    for (const followed of this.#unshared) followed.end(leaving(followed.callee.name))
-    for (const processes of this.#views.values()) {
-      for (const followed of processes.values()) followed.end(leaving(followed.callee.name))
-    }
+    for (const followed of this.#all()) followed.end(leaving(followed.callee.name))
   }
 }
 
@@ -127,6 +140,10 @@ class FollowedView {
   readonly view: AnyView
   readonly #parts: FollowingParts
   readonly latest: LatestValue
+  /** The node from which the open stream comes. */
+  holder: string | undefined
+  /** Runs from the end of a stream to the first frame of the next. */
+  #gapTimer: Fiber.Fiber<void> | undefined
   #followers = 0
   /** The pace of the fastest follower. */
   #everyMs = Infinity
@@ -178,7 +195,20 @@ class FollowedView {
     return opening
   }
 
+  noteGap(): void {
+    this.latest.noteGap(
+      new CallError({ name: this.callee.name, reason: "Timeout", detail: "its process is unreachable" })
+    )
+  }
+
+  /** Called when the open stream ends, or is replaced. */
+  #expectStream(): void {
+    this.holder = undefined
+    if (this.latest.value !== undefined) this.#gapTimer ??= this.#parts.fork(later(GAP_MS, () => this.noteGap()))
+  }
+
   #begin(): void {
+    this.#expectStream()
     this.#fiber?.interruptUnsafe()
     this.#fiber = this.#parts.fork(this.#run)
   }
@@ -248,6 +278,9 @@ class FollowedView {
           if (this.#hasEnded) return
           failures = 0
           this.#lastError = undefined
+          this.#gapTimer?.interruptUnsafe()
+          this.#gapTimer = undefined
+          this.holder ??= this.#parts.holderOf(callee.sworm, callee.name)
           this.#take(frame)
           if (this.#opening !== undefined) this.#opened(this.#opening)
         })
@@ -261,6 +294,7 @@ class FollowedView {
         return this.end(isGone ? this.#lastError! : error)
       }
       this.#lastError = error
+      this.#expectStream()
       if (failures > 0) yield* Effect.sleep(Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** (failures - 1)))
       failures++
     }

@@ -33,6 +33,7 @@ export class LatestValue {
   /** Frames that lead to the value, by what their readers have. */
   readonly #frames = new Map<Schema.Json | undefined, ViewFrame>()
   #end: Exit.Exit<never, CallError> | undefined
+  #lastGap: Exit.Exit<never, CallError> | undefined
   #isOutdated = false
   /** When `refresh` may be called again. */
   #restsUntilMs = 0
@@ -81,6 +82,12 @@ export class LatestValue {
     this.#wake()
   }
 
+  /** Called when changes may be missing for a while. The present readers that end at a gap get this error. */
+  noteGap(error: CallError): void {
+    this.#lastGap = Exit.fail(error)
+    this.#wake()
+  }
+
   /** Later, since readers must not run within the message that has changed the state. */
   #wake(): void {
     if (this.#isWaking) return
@@ -105,26 +112,30 @@ export class LatestValue {
   }
 
   /** First the whole value, then what has changed since the last frame of this reader. */
-  frames(everyMs: number): Stream.Stream<ViewFrame, CallError> {
+  frames(everyMs: number, endsAtGap = false): Stream.Stream<ViewFrame, CallError> {
     return this.read(everyMs, (value, before) => {
       const known = this.#frames.get(before)
       const frame = known ?? this.#frameBetween(before, value) ?? UNCHANGED
       if (known === undefined) this.#frames.set(before, frame)
       return Exit.succeed(frame)
-    })
+    }, endsAtGap)
   }
 
   /** The latest value, then the latest one whenever it has changed and the reader is due. */
-  read<A>(everyMs: number, convert: Convert<A>): Stream.Stream<A, CallError> {
+  read<A>(everyMs: number, convert: Convert<A>, endsAtGap = false): Stream.Stream<A, CallError> {
     return Stream.suspend(() => {
       let had: Schema.Json | undefined
       let dueMs = -Infinity
+      const earlierGap = this.#lastGap
+      const isAtGap = (): boolean => endsAtGap && this.#lastGap !== earlierGap
       const isNew = (): boolean =>
+        isAtGap() ||
         this.#isOutdated || (this.#value !== undefined && this.#value !== had) || this.#end !== undefined
       const change = this.#change(isNew)
       const later = (millis: number): Effect.Effect<A, CallError> => Effect.flatMap(Effect.sleep(millis), () => next)
       const next: Effect.Effect<A, CallError> = Effect.suspend(() => {
         if (!isNew()) return Effect.flatMap(change, () => next)
+        if (isAtGap()) return this.#lastGap!
         const nowMs = this.#parts.nowMs()
         const isLast = this.#end !== undefined
         if (dueMs > nowMs && !isLast) return later(Math.min(dueMs - nowMs, LOOK_MS))

@@ -1,9 +1,10 @@
 // Followers stay with a process that moves, restarts or is taken over, and see nothing before it is stored.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Stream } from "effect"
 import { SnapshotStore, SwormError } from "@sworm/sworm"
 import { TIMEOUT_MS } from "../../support.ts"
-import { clusterOf, follow, type Follower, Game, isRising, Kept, KeptClock, streamsOn, turn } from "./games.ts"
+import { clusterOf, follow, type Follower, Game, isRising, Kept, KeptClock, streamsOn, turn, views } from "./games.ts"
+import { framesOf } from "../../../../src/messaging/calls/client.ts"
 
 describe("a follower", { timeout: TIMEOUT_MS }, () => {
   it("stays with a process that moves ten times while it changes, and never goes back", async () => {
@@ -25,6 +26,24 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(cluster.running(), ["one@a on b"])
     await cluster.until("all see the last", () => followers.every(({ turns }) => turns.at(-1) === to))
     for (const { turns } of followers) assert.isTrue(isRising(turns), turns.join())
+  })
+
+  it("that wants to know about gaps learns of a lost connection, but not of a move", async () => {
+    const cluster = clusterOf()
+    await cluster.form("a", "b", "c")
+    await cluster.get("a", (games) => games.register("one@a", Kept, {}))
+    const [patient, impatient] = [false, true].map((whileReachable) =>
+      cluster.begin("c", (games) => Stream.runDrain(framesOf(games.follow(views.Kept, "one@a"), whileReachable)))
+    )
+    await cluster.pass(1000)
+    await cluster.ended(cluster.moving("one@a", "b", "a"))
+    await cluster.pass(5000)
+    assert.isUndefined(impatient!.exit)
+    cluster.world.crash("b")
+    await cluster.pass(100)
+    assert.include(String(impatient!.exit), "its process is unreachable")
+    await cluster.pass(5000)
+    assert.isUndefined(patient!.exit)
   })
 
   it("gets nothing new from a move alone", async () => {

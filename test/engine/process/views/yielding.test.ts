@@ -70,6 +70,7 @@ describe("a follower that yields", () => {
           fork: Effect.runFork,
           rejectsStream: () => undefined,
           resolve: (_, name) => name,
+          holderOf: () => undefined,
           open: () => Effect.succeed(frames)
         })
         const stream = views.follow({ sworm: "games", name: "one", timeoutMs: 1000 }, Turn, 20).values

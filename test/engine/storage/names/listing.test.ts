@@ -41,6 +41,7 @@ const makeCluster = () => {
     claimedIn: (_: string, group: string) =>
       [...registry].flatMap(([name, claim]) => claim?.groups.includes(group) === true ? [name] : []),
     firstClaim: (_: string, name: string) => registry.get(name),
+    registeredClaim: (_: string, name: string) => registry.get(name),
     find: (_: string, name: string) => registry.get(name),
     view: (_: string, name: string) => ({ tombed: registry.has(name) && !registry.get(name) ? ["r"] : [] }),
     sworms: () => ["Rooms"],
