@@ -9,6 +9,7 @@
 //   --bank      simulates a bank with stores instead
 //   --lives     simulates names that begin and end all the time instead; it chooses its own nodes, and has 130 steps
 //   --load      simulates work that takes processor time instead; it has no script, and chooses its own nodes
+//   --evictions simulates deaths and firewalls on a strict backend instead; it chooses its own nodes and steps
 //   --programs  generates a program for each seed instead (docs/internals/programs.md); --kind also takes a known failure
 //   --without A,B  of the bank or the lives, switches these features off (`features` in their plan.ts)
 //   --brief     doesn't shorten the scripts of failures, which takes up to 200 runs each
@@ -25,6 +26,9 @@ import { safeCheckers } from "../test/simulation/bank/safes/checkers.ts"
 import { simulate as simulateBank } from "../test/simulation/bank/simulate.ts"
 import { transferCheckers } from "../test/simulation/bank/transferCheckers.ts"
 import { checkers } from "../test/simulation/checkers/all.ts"
+import { checkers as evictionCheckers } from "../test/simulation/evictions/checkers.ts"
+import { planOf as evictionPlanOf } from "../test/simulation/evictions/plan.ts"
+import { simulate as simulateEvictions } from "../test/simulation/evictions/simulate.ts"
 import { checkers as livesCheckers } from "../test/simulation/lives/checkers.ts"
 import { features as livesFeatures, planOf as livesPlanOf, STEPS } from "../test/simulation/lives/plan.ts"
 import { play } from "../test/simulation/lives/play.ts"
@@ -59,6 +63,7 @@ const { values } = parseArgs({
     bank: { type: "boolean", default: false },
     lives: { type: "boolean", default: false },
     load: { type: "boolean", default: false },
+    evictions: { type: "boolean", default: false },
     programs: { type: "boolean", default: false },
     without: { type: "string" },
     brief: { type: "boolean", default: false },
@@ -107,6 +112,7 @@ const flags = [
   ...["--steps", steps],
   ...values.bank ? ["--bank"] : [],
   ...values.load ? ["--load"] : [],
+  ...values.evictions ? ["--evictions"] : [],
   ...values.programs ? ["--programs"] : [],
   ...without === undefined ? [] : ["--without", without.join()],
   ...values.kind === undefined ? [] : ["--kind", values.kind]
@@ -166,6 +172,8 @@ const runSeeds = <P extends Scripted>(
 const runHere = (): Promise<Part> =>
   values.programs
     ? runEach((seed) => simulateProgram(seed, values))
+    : values.evictions
+    ? runSeeds(evictionPlanOf, simulateEvictions)
     : values.load
     ? runSeeds((seed: number) => ({ ...loadPlanOf(seed), script: [] }), simulateLoad)
     : values.lives
@@ -207,7 +215,9 @@ const total = (key: "passed" | "failed"): number => parts.reduce((sum, part) => 
 if (values.job) {
   console.log(JSON.stringify(parts[0]))
 } else {
-  const used = values.load
+  const used = values.evictions
+    ? evictionCheckers
+    : values.load
     ? loadCheckers
     : values.lives
     ? livesCheckers

@@ -7,6 +7,7 @@ import { claimMutants } from "./claims.ts"
 import { commitMutants } from "./commits.ts"
 import { databaseMutants } from "./databases.ts"
 import { etcdMutants } from "./etcd.ts"
+import { evictionMutants } from "./evictions.ts"
 import { extraMutants } from "./extras.ts"
 import { indexMutants } from "./indexes.ts"
 import { keyMutants } from "./keys.ts"
@@ -68,6 +69,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...originMutants,
   ...databaseMutants,
   ...etcdMutants,
+  ...evictionMutants,
   ...webMutants,
   ...workflowMutants
 ]

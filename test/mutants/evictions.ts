@@ -1,0 +1,218 @@
+/** A fault for each rule of early eviction. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const source = "src/membership/strict/eviction.ts"
+const rules = "test/simulation/evictions/rules.test.ts"
+
+export const evictionMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "evict-ignores-port",
+    what: "a free port proves nothing",
+    rule: "eviction",
+    edits: edit(source, "(yield* deathProofs.isAbandoned(presence.port))", "false"),
+    test: [rules, "a free port evicts"]
+  },
+  {
+    id: "evict-without-proof",
+    what: "a lost connection counts as a death",
+    rule: "eviction",
+    edits: edit(source, "(yield* deathProofs.isAbandoned(presence.port))", "true"),
+    test: [rules, "a refusing port is no proof"]
+  },
+  {
+    id: "evict-looks-once",
+    what: "a port that closes after its connections waits for the next dials",
+    rule: "eviction",
+    edits: edit(source, "Effect.delay(examined, SECOND_LOOK_MS)", "Effect.void"),
+    test: [rules, "a free port evicts"]
+  },
+  {
+    id: "evict-looks-late",
+    what: "a lost connection starts no examination",
+    rule: "eviction",
+    edits: edit(source, "    this.look()\n", ""),
+    test: [rules, "a free port evicts"]
+  },
+  {
+    id: "evict-never-repeats",
+    what: "a member is examined only once",
+    rule: "eviction",
+    edits: edit(source, "this.#examined.delete(section)", "{}"),
+    test: [rules, "an eviction is repeated"]
+  },
+  {
+    id: "evict-keeps-marker",
+    what: "the marker of a dead node stays",
+    rule: "eviction",
+    edits: edit(source, "deathProofs?.forget(presence.port)", "return"),
+    test: [rules, "a free port evicts"]
+  },
+  {
+    id: "evict-no-last-frame",
+    what: "an exiting node sends no last frame",
+    rule: "eviction",
+    edits: edit(source, "() => this.#sendLastFrame()", "() => {}"),
+    test: [rules, "a last frame evicts once"]
+  },
+  {
+    id: "evict-while-connected",
+    what: "a last frame evicts a node that is still connected",
+    rule: "eviction",
+    edits: edit(source, "this.#parts.transport.peers().map(({ boot, id }) => sectionId(id, boot))", ""),
+    test: [rules, "a last frame evicts once"]
+  },
+  {
+    id: "evict-by-visitor",
+    what: "a visitor's last frame counts",
+    rule: "eviction",
+    edits: edit(source, "if (visitor === undefined) ", ""),
+    test: [rules, "of a visitor"]
+  },
+  {
+    id: "evict-exit-keeps-lease",
+    what: "a node begins messages after its last frame",
+    rule: "eviction",
+    edits: edit(source, "    leaseClock.end()\n", ""),
+    test: [rules, "begins no message"]
+  },
+  {
+    id: "evict-exit-keeps-session",
+    what: "a prevented exit doesn't end the session",
+    rule: "eviction",
+    edits: edit(source, "fork(later(1, onLost))", ""),
+    test: [rules, "a prevented exit"]
+  },
+  {
+    id: "evict-stale-frame",
+    what: "a last frame also ends later leases",
+    rule: "eviction",
+    edits: edit(source, "this.#exited.get(section) === presence.lease", "this.#exited.has(section)"),
+    test: [rules, "a prevented exit"]
+  },
+  {
+    id: "evict-among-older",
+    what: "a member without a presence doesn't prevent evictions",
+    rule: "eviction",
+    edits: edit(source, " || all.includes(undefined)", ""),
+    test: [rules, "without a presence"]
+  },
+  {
+    id: "evict-without-lease",
+    what: "a node without a lease evicts others",
+    rule: "eviction",
+    edits: edit(source, "!leaseClock.holds() || ", ""),
+    test: [rules, "without a lease"]
+  },
+  {
+    id: "evict-revokes-once",
+    what: "a failed revocation is not repeated",
+    rule: "eviction",
+    edits: edit(source, "{ times: 3 }", "{ times: 0 }"),
+    test: [rules, "the lease is revoked"]
+  },
+  {
+    id: "evict-no-grace",
+    what: "a suspect has no time to answer",
+    rule: "eviction",
+    edits: edit(source, "yield* Effect.sleep(ANSWER_MS)", ""),
+    test: [rules, "a killed node is evicted"]
+  },
+  {
+    id: "evict-ignores-next-run",
+    what: "a later run at the address clears a suspect",
+    rule: "eviction",
+    edits: edit(source, "boot > bootOf(section)", "false"),
+    test: [rules, "a later run"]
+  },
+  {
+    id: "evict-partial-option",
+    what: "one member's option suffices",
+    rule: "eviction",
+    edits: edit(source, "all.every(", "all.some("),
+    test: [rules, "without the option"]
+  },
+  {
+    id: "evict-silent-port",
+    what: "a dial that times out counts as refused",
+    rule: "eviction",
+    edits: edit(source, "orElse: () => Effect.succeed(false)", "orElse: () => Effect.succeed(true)"),
+    test: [rules, "a silent port"]
+  },
+  {
+    id: "evict-any-failure",
+    what: "any failed dial counts as refused",
+    rule: "eviction",
+    edits: edit(source, 'reason === "Refused"', "true"),
+    test: [rules, "a failed handshake"]
+  },
+  {
+    id: "evict-never-connected",
+    what: "a member is suspected without a lost connection",
+    rule: "eviction",
+    edits: edit(source, " && this.#disconnected.has(section)", ""),
+    test: [rules, "never connected"]
+  },
+  {
+    id: "evict-no-answer",
+    what: "a suspect doesn't answer its mark",
+    rule: "eviction",
+    edits: edit(source, "else if (own.isSuspected) this.#renewPresence()", ""),
+    test: [rules, "a suspect that reaches"]
+  },
+  {
+    id: "evict-ignores-answer",
+    what: "an eviction doesn't require an unchanged presence",
+    rule: "eviction",
+    edits: edit(source, "when: [{ key, modRevision: revision }],", ""),
+    test: [rules, "a suspect that reaches"]
+  },
+  {
+    id: "evict-answers-once",
+    what: "a failed answer is not repeated",
+    rule: "eviction",
+    edits: edit(source, "{ times: 1 }", "{ times: 0 }"),
+    test: [rules, "repeats an answer"]
+  },
+  {
+    id: "evict-waits-for-mark",
+    what: "a node that loses a peer renews only once",
+    rule: "eviction",
+    edits: edit(source, "fork(later(ANSWER_MS / 2, () => this.#renewPresence()))", ""),
+    test: [rules, "renews its presence twice"]
+  },
+  {
+    id: "evict-reconnected",
+    what: "a suspect that has reconnected is evicted",
+    rule: "eviction",
+    edits: edit(source, "    if (this.#connected().has(section)) return\n", ""),
+    test: [rules, "that reconnects"]
+  },
+  {
+    id: "evict-marks-again",
+    what: "each accuser replaces the mark",
+    rule: "eviction",
+    edits: edit(source, "= presence.isSuspected ?", "= false ?"),
+    test: [rules, "a second accuser"]
+  },
+  {
+    id: "evict-late-renewal",
+    what: "a late renewal brings back a presence",
+    rule: "eviction",
+    edits: edit(source, "store.txn({ when, then:", "store.txn({ then:"),
+    test: [rules, "a late write"]
+  },
+  {
+    id: "evict-late-mark",
+    what: "a late mark brings back a presence",
+    rule: "eviction",
+    edits: edit(source, "when: [{ key, modRevision: presence.revision }],", ""),
+    test: [rules, "a late write"]
+  },
+  {
+    id: "evict-unnoticed",
+    what: "a node ignores the loss of its presence",
+    rule: "eviction",
+    edits: edit(source, "if (own === undefined) onLost()", "if (own === undefined) return"),
+    test: [rules, "learns of its eviction"]
+  }
+]
