@@ -3,7 +3,7 @@
  * one that the network has lost. So before a slot gets another session, one spare connection looks for that *orphan*. A server that
  * has replaced a vanished one has none.
  */
-import { Deferred, Effect, Exit, Latch, Scope } from "effect"
+import { Deferred, Effect, Exit, Latch, Scope, Semaphore } from "effect"
 import { Signal } from "../../src/util/signal.ts"
 import { loadPg, openReadCommitted, type PgConfig, type PgModule, type PgServer } from "./dialling.ts"
 import { endAbandoned, findOrphans, retag } from "./orphans.ts"
@@ -57,6 +57,8 @@ export class Logins {
   readonly #pg: PgModule
   readonly #servers: ReadonlyArray<PgServer>
   readonly #scope: Scope.Scope
+  /** Limits the further attempts of all slots together. */
+  readonly #overlaps = Semaphore.makeUnsafe(2)
   readonly #spareTag = newTag()
   /** By their tags. */
   readonly #waiting = new Map<string, WaitingSlot>()
@@ -97,8 +99,15 @@ export class Logins {
   #open(servers: ReadonlyArray<PgServer>, tag: string): PendingLogin {
     return Effect.suspend(() => {
       const opened: Array<Login> = []
-      const attempt = Effect.tap(this.#attempt(servers, tag), (login) => Effect.sync(() => opened.push(login)))
-      const further = Effect.eventually(Effect.timeout(Effect.catch(attempt, () => Effect.never), 2 * OVERLAP_MS))
+      let attempts = 0
+      // Each attempt begins with the next server, since the first one may be the silent one.
+      const attempt = Effect.suspend(() => {
+        const at = attempts++ % servers.length
+        const login = this.#attempt([...servers.slice(at), ...servers.slice(0, at)], tag)
+        return Effect.tap(login, (one) => Effect.sync(() => opened.push(one)))
+      })
+      const limited = Effect.timeout(Effect.catch(attempt, () => Effect.never), 2 * OVERLAP_MS)
+      const further = Effect.eventually(Effect.andThen(Effect.yieldNow, this.#overlaps.withPermit(limited)))
       const won = Effect.raceAllFirst([
         attempt,
         Effect.delay(further, OVERLAP_MS),

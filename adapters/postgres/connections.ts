@@ -190,16 +190,15 @@ const own = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scop
       logins.replaced.emit()
       if (changes.isIdle) fork(slotOfChanges.giveUpIfSilent())
     }
-    const renewals = new OwnConnection(
-      yield* SessionSlot.make(logins, { mayListen: true }),
-      nowMs,
-      congestion,
-      onReplaced
-    )
+    const slotOfRenewals = yield* SessionSlot.make(logins, { mayListen: true })
+    const renewals = new OwnConnection(slotOfRenewals, nowMs, congestion, onReplaced)
     const listening = { operation: "listen to notifications", limitMs: LISTEN_MS_MAX }
     const slotOfChanges = yield* SessionSlot.make(logins)
     const changes = new OwnConnection(slotOfChanges, nowMs, congestion)
-    const reads = new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion, onReplaced)
+    const reads = new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion, (lostSinceMs) => {
+      // If a renewal has been answered meanwhile, the read was only slow.
+      if (slotOfRenewals.answeredMs < lostSinceMs) onReplaced(lostSinceMs)
+    })
     const fork = Effect.runForkWith(yield* Effect.context<never>())
     logins.storesRefused.listen(() => {
       const all = [reads, changes, renewals]

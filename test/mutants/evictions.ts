@@ -44,7 +44,7 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     id: "evict-keeps-marker",
     what: "the marker of a dead node stays",
     rule: "eviction",
-    edits: edit(source, "deathProofs?.forget(presence.port)", "return"),
+    edits: edit(source, "deathProofs.forget(port)", "undefined"),
     test: [rules, "a free port evicts"]
   },
   {
@@ -170,7 +170,7 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     id: "evict-answers-once",
     what: "a failed answer is not repeated",
     rule: "eviction",
-    edits: edit(source, "{ times: 1 }", "{ times: 0 }"),
+    edits: edit(source, "times: 5", "times: 0"),
     test: [rules, "repeats an answer"]
   },
   {

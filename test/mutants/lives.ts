@@ -237,7 +237,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "cached-copy-reregisters",
     what: "a cached copy registers itself again after another has stored its expiry",
     rule: "R3",
-    edits: edit("src/supervisor/reconciler.ts", "!this.#parts.sharing.isCached(process)", "true"),
+    edits: edit("src/supervisor/reconciler.ts", "|| !this.#parts.sharing.isCached(process)", "|| true"),
     test: [lateEnds, "whose lease has started over"]
   },
   {

@@ -10,7 +10,7 @@
  * Each member has a _presence_ in the store. An eviction requires that the presence is unchanged, so it can hit neither a later session of
  * the member, nor a suspect that has answered. While all members are connected, this module sends nothing.
  */
-import { Effect, type Scope } from "effect"
+import { Effect, Schedule, type Scope } from "effect"
 import { bootOf, nodeOf, type SectionId, sectionId } from "../../protocol/rules/ids.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
 import type { Peer, Transport } from "../../Transport.ts"
@@ -26,6 +26,7 @@ import type { SharedStore, Step, StoreError } from "./sharedStore.ts"
 const ANSWER_MS = 500
 /** A dying program closes its connections and its port one after the other, so the first look may be too early. */
 const SECOND_LOOK_MS = 50
+const ANSWER_RETRIES = { times: 5, schedule: Schedule.spaced(ANSWER_MS / 6) }
 const DIAL_MS = 500
 
 export interface EvictionParts {
@@ -43,7 +44,7 @@ export interface EvictionParts {
 
 export class Eviction {
   readonly #parts: EvictionParts
-  /** The members whose connection to this node has ended. */
+  /** The members whose connection to this node has ended, and that have given no sign of life since. */
   readonly #disconnected = new Set<SectionId>()
   /** The lease that each member has named in its last frame. */
   readonly #exited = new Map<SectionId, string>()
@@ -88,9 +89,9 @@ export class Eviction {
     return { put: layout.presence(self), value, options: { lease } }
   }
 
-  presenceChanged(section: SectionId): void {
+  presenceChanged(section: SectionId, removed: StoredPresence | undefined): void {
     const { mirror, onLost, self } = this.#parts
-    if (section !== self) return
+    if (section !== self) return removed && this.#cleanUp(removed)
     const own = mirror.presences.get(self)
     if (own === undefined) onLost()
     else if (own.isSuspected) this.#renewPresence()
@@ -102,7 +103,7 @@ export class Eviction {
     if (own === undefined) return
     // A late renewal must not bring back the presence of an evicted node.
     const when = [{ key: layout.presence(self), createRevision: own.createRevision }]
-    fork(Effect.ignore(Effect.retry(store.txn({ when, then: [this.presenceUnder(own.lease)] }), { times: 1 })))
+    fork(Effect.ignore(Effect.retry(store.txn({ when, then: [this.presenceUnder(own.lease)] }), ANSWER_RETRIES)))
   }
 
   #sendLastFrame(): void {
@@ -137,6 +138,13 @@ export class Eviction {
     }
   }
 
+  /** Removes what a dead member has left on this machine, however its lease has ended. */
+  #cleanUp({ port }: StoredPresence): void {
+    const { fork, transport: { deathProofs } } = this.#parts
+    if (deathProofs === undefined) return
+    fork(Effect.map(deathProofs.isAbandoned(port), (isDead) => isDead ? deathProofs.forget(port) : undefined))
+  }
+
   #connected(): ReadonlySet<SectionId> {
     return new Set(this.#parts.transport.peers().map(({ boot, id }) => sectionId(id, boot)))
   }
@@ -150,7 +158,7 @@ export class Eviction {
     const hasExited = this.#exited.get(section) === presence.lease
     if (hasExited || (deathProofs !== undefined && (yield* deathProofs.isAbandoned(presence.port)))) {
       const why = hasExited ? "its program has exited" : "its program has ended, since its port is free"
-      if (yield* this.#evict(section, presence, why)) deathProofs?.forget(presence.port)
+      yield* this.#evict(section, presence, why)
     } else if (all.every((one) => one!.evictsOnSuspicion) && this.#disconnected.has(section)) {
       if (yield* this.#refuses(section)) yield* this.#suspect(section)
     }
@@ -186,9 +194,10 @@ export class Eviction {
     yield* Effect.sleep(ANSWER_MS)
     if (this.#connected().has(section)) return
     yield* this.#evict(section, { ...presence, revision }, "its port refuses, and it has given no sign of life")
+    this.#disconnected.delete(section)
   })
 
-  #evict(section: SectionId, { lease, revision }: StoredPresence, why: string): Effect.Effect<boolean, StoreError> {
+  #evict(section: SectionId, { lease, revision }: StoredPresence, why: string): Effect.Effect<void, StoreError> {
     const { layout, store } = this.#parts
     const key = layout.presence(section)
     return Effect.gen(function* () {
@@ -196,11 +205,10 @@ export class Eviction {
         when: [{ key, modRevision: revision }],
         then: [{ deleteRange: { key: layout.member(section) } }, { deleteRange: { key } }]
       })
-      if (!succeeded) return false
+      if (!succeeded) return
       yield* info(`The lease of "${nodeOf(section)}" is ended early: ${why}`)
       // A suspect that lives learns of its eviction by its watch, its next write or its next renewal.
       yield* Effect.ignore(Effect.retry(Effect.tapError(store.revoke(lease), () => backOff(2)), { times: 3 }))
-      return true
     })
   }
 }

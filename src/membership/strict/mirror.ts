@@ -22,7 +22,7 @@ export interface MirrorHooks {
   /** A member has joined, changed or left. */
   readonly onMember: (section: SectionId, member: MemberRecord | undefined) => void
   /** The presence of a member was written, or is gone. */
-  readonly onPresence?: ((section: SectionId) => void) | undefined
+  readonly onPresence?: ((section: SectionId, removed?: StoredPresence) => void) | undefined
   /** The owner of a name has changed. */
   readonly onName: (name: string) => void
   /** All changes of a revision were applied. */
@@ -177,9 +177,11 @@ export class Mirror {
     switch (place?._tag) {
       case "Member":
         return this.#member(place.section, undefined)
-      case "Presence":
+      case "Presence": {
+        const removed = this.presences.get(place.section)
         this.presences.delete(place.section)
-        return this.#hooks.onPresence?.(place.section)
+        return this.#hooks.onPresence?.(place.section, removed)
+      }
       case "Name":
         return this.learn(place.name, undefined, revision)
       case "Entry":

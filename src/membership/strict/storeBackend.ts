@@ -89,7 +89,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
         if (member !== undefined && member.address !== "") transport.learn(member.id, member.address)
         members.update(of, member)
       },
-      onPresence: (of) => eviction.presenceChanged(of),
+      onPresence: (of, removed) => eviction.presenceChanged(of, removed),
       onName: (name) => authority.changed(name),
       onArrived: () => sections.wake()
     })
