@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url"
 import { type RuntimeName, runtimeNames } from "../scripts/runtimes.ts"
 import { figureOf, headlines } from "./families.ts"
 import { workloads } from "./goals.ts"
+import { cellsOfRounds, COLUMNS, loadAverages, loadResults } from "./incidents/results.ts"
 import type { Line } from "./measure.ts"
 import { quotedRuns, readmeRows, type Row } from "./quoted.ts"
 import { loadRun, type Run, RUN_NAMES, type RunName } from "./results.ts"
@@ -90,7 +91,8 @@ const workloadTable = (): string =>
     ])
   )
 
-const runText = ({ command, machine }: Run): string => `Measured by \`${command}\`, on ${machine}`
+const runText = ({ command, machine }: Pick<Run, "command" | "machine">): string =>
+  `Measured by \`${command}\`, on ${machine}`
 
 const runDetails = (run: Run): string => {
   const runtimes = runtimesOf(run).map((name) => `${titleOf(name)} ${run.versions[name]}`)
@@ -103,12 +105,20 @@ const section = (name: RunName): string => {
   return [`### ${heading}`, runDetails(run), figureTable(run, rows)].join("\n\n")
 }
 
+const incidentTable = (): string => {
+  const results = loadResults()
+  const rows = Object.entries(results.incidents).map(([id, rounds]) => cellsOfRounds(id, rounds))
+  const about = `${runText(results)}, at a load average of ${loadAverages(results)}; ${results.versions}.`
+  return `${table(COLUMNS, rows)}\n\n${about}`
+}
+
 /** The pages that quote figures, and the text between their marks. */
 export const readQuotes = (): Readonly<Record<string, string>> => {
   const reference = loadRun("reference")
   return {
     "README.md": `${readmeTable(reference)}\n\n${runText(reference)}.`,
     "docs/performance.md": RUN_NAMES.map(section).join("\n\n"),
+    "docs/backends.md": incidentTable(),
     "bench/README.md": workloadTable()
   }
 }

@@ -26,7 +26,7 @@ export interface Run extends About {
 
 const fileOf = (name: RunName, extension: string): URL => new URL(`results/${name}.${extension}`, import.meta.url)
 
-const machine = (): string => {
+export const machine = (): string => {
   const isVirtual = existsSync("/proc/cpuinfo") && /\bhypervisor\b/.test(readFileSync("/proc/cpuinfo", "utf8"))
   const model = cpus()[0]?.model.replaceAll(/\((R|TM)\)/g, "").trim() ?? "unknown"
   const memory = Math.round(totalmem() / 2 ** 30)

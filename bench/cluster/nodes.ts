@@ -52,6 +52,8 @@ export interface ChildOptions {
   readonly args: ReadonlyArray<string>
   /** The program may call for a garbage collection, where its runtime has it. */
   readonly exposesGc?: boolean | undefined
+  /** A command that replaces itself with the runtime, like `ip netns exec NAME`. */
+  readonly via?: ReadonlyArray<string> | undefined
 }
 
 interface Waiter {
@@ -80,8 +82,8 @@ export class Child<C extends Commands<C>> {
   #isOver = false
 
   constructor(options: ChildOptions) {
-    const [command, args] = commandLine(options)
-    this.#process = spawn(command, args, { stdio: ["pipe", "pipe", "inherit"] })
+    const [command, ...args] = [...options.via ?? [], ...commandLine(options).flat()]
+    this.#process = spawn(command!, args, { stdio: ["pipe", "pipe", "inherit"] })
     this.#process.stdin!.on("error", () => {})
     createInterface({ input: this.#process.stdout! }).on("line", (line) => this.#take(line))
     this.#process.once("exit", () => {
@@ -89,6 +91,10 @@ export class Child<C extends Commands<C>> {
       for (const { reject } of this.#waiters.values()) reject(new Error("a node ended before it answered"))
       this.#waiters.clear()
     })
+  }
+
+  get isOver(): boolean {
+    return this.#isOver
   }
 
   #take(line: string): void {
@@ -133,17 +139,24 @@ export class Child<C extends Commands<C>> {
     process.kill(this.#process.pid!, "SIGTERM")
   }
 
+  /** Stops it by SIGSTOP, and lets it continue later. */
+  async stall(millis: number): Promise<void> {
+    process.kill(this.#process.pid!, "SIGSTOP")
+    await pause(millis)
+    process.kill(this.#process.pid!, "SIGCONT")
+  }
+
   /** SIGKILL: no goodbye. */
   kill(): void {
     this.#process.kill("SIGKILL")
   }
 
   /** Lets it end by itself, and kills it if it doesn't; done when it has ended. */
-  async end(): Promise<void> {
+  async end(limitMs = END_LIMIT_MS): Promise<void> {
     if (this.#isOver) return
     const ended = once(this.#process, "exit")
     this.#process.stdin!.end()
-    const timer = setTimeout(() => this.kill(), END_LIMIT_MS)
+    const timer = setTimeout(() => this.kill(), limitMs)
     await ended
     clearTimeout(timer)
   }
