@@ -54,7 +54,6 @@ const referenceRows: ReadonlyArray<Row> = [
   ...rows("deployed.p99", "… p99 of its calls", ["", UNSHARED]),
   ...rows("deployed.many", "… 1,000 other names meanwhile, 100 callers"),
   ...rows("deployed.many.p99", "… p99 of their calls"),
-  ...rows("deployed.failover", "… one node is killed: until all names answer"),
   ...KINDS.flatMap(storedOn),
   ...rows("stored.http", "SQLite behind HTTP, one caller", ["", OBJECTS]),
   ...rows("stored.http.100", "SQLite behind HTTP, 100 callers", ["", OBJECTS]),
@@ -87,8 +86,7 @@ export const readmeRows: ReadonlyArray<Row> = [
   { id: "stored.postgres.call.100.entity", what: "one node on PostgreSQL: stored calls, 100 callers", beside: ENTITY },
   { id: "stored.postgres.call.entity", what: "… one caller", beside: ENTITY },
   { id: "stored.http.100", what: "one node on SQLite behind HTTP: stored calls, 100 callers", beside: OBJECTS },
-  { id: "deployed.failover", what: "three nodes on PostgreSQL, one is killed: until 1,000 names answer" },
-  { id: "failover.1k", what: "… on gossip, without a database" }
+  { id: "failover.1k", what: "three nodes on gossip, one is killed: until 1,000 names answer" }
 ]
 
 /** Temporal's development server stores in SQLite only. */
