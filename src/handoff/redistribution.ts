@@ -138,26 +138,27 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
 
   /**
    * A registrar may have placed a started process with an old list of hosts, so it is looked at again. The source of a
-   * move may know more than this node: the process stays, unless a round has skipped it before.
+   * move may know more than this node: the process stays until a later round, in case the cluster has changed during the move.
    */
   const arrived: Redistribution["arrived"] = (process, how) => {
     if (isOnlyHost(process.sworm) || process.hosted.redistribution !== "active") return
-    const to = how === "started" ? target(process) : undefined
+    const to = target(process)
     if (to !== undefined || how === "moved") balanced.delete(process.sworm)
+    if (to !== undefined && how === "moved") return lookLater()
     if (to === undefined || !mayMove(process)) return
-    if (isFull(process, to)) awaitRoom()
+    if (isFull(process, to)) lookLater()
     else wanted.openUnsafe()
   }
 
   const serves = (process: LocalProcess): void => void (passedOver.delete(process) && wanted.openUnsafe())
 
-  let isAwaitingRoom = false
-  /** Schedules a round for processes whose home is full. */
-  const awaitRoom = (): void => {
-    if (isAwaitingRoom) return
-    isAwaitingRoom = true
+  let isLookDue = false
+  /** Schedules a round for processes whose home is full, or that have just arrived away from it. */
+  const lookLater = (): void => {
+    if (isLookDue) return
+    isLookDue = true
     const wake = Effect.sync(() => {
-      isAwaitingRoom = false
+      isLookDue = false
       wanted.openUnsafe()
     })
     core.parts.fork(Effect.delay(wake, RETRY_MAX_MS))

@@ -426,10 +426,17 @@ class Resources {
       const grace = () => writer?.hasStopped === true ? Effect.sleep(AFTER_STOP_MS) : Effect.void
       const ended = Effect.tapError(Deferred.await(closed), grace)
       const cut = reader === undefined ? ended : Effect.raceFirst(ended, Deferred.await(reader))
-      return elements.pipe(
+      const limited = elements.pipe(
         Stream.provideContext(reader === undefined ? context : Context.add(context, CurrentReader, reader)),
         Stream.interruptWhen(Effect.catchCause(cut, fail))
       )
+      // A finalizer may make the stream's first change after it has been cut off.
+      return writer === undefined
+        ? limited
+        : Stream.catch(limited, (error) =>
+          Stream.failSync(() =>
+            error instanceof CallError && error.reason === "Stopped" ? writer.errorOf(error) : error
+          ))
     })
   }
 

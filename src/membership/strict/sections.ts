@@ -308,9 +308,12 @@ export class StoreSections implements Contract {
     // the database has had these ends. If it has lost them, it has their processes again
     if (hasLife(tombstone) || tombstone === (this.#accepted.get(key) as NameEntry | undefined)?.tombstone) return true
     // an end that the store never got must not drop the sends of a copy that has run since, or end its renewed lease
-    const { reason } = tombstone
+    const { epoch, reason } = tombstone
+    // A failure ends only the copy that has failed.
+    const isFailure = reason === "GivenUp" || reason === "Crashed"
     return this.claimsOf(key).some(({ claim, section }) =>
-      section !== this.replica.own && (reason === "LeaseExpired" || claim.extras?.hasSends === true)
+      section !== this.replica.own && (reason === "LeaseExpired" || claim.extras?.hasSends === true ||
+        (isFailure && claim.mode === "live" && claim.epoch > epoch))
     )
   }
 

@@ -44,7 +44,7 @@ export class Cluster implements Environment {
     })
     this.#failOver = hasFault(program, "lostWrites") ? this.world.stores.addStandby() : undefined
     this.world.stores.observe(({ args, method }) => {
-      if (method === "fenced.put" && args[1] === "store id") this.#storeIdMs ??= this.nowMs
+      if (method === "fenced.put" && args[1] === "store id") this.#storeIdMs ??= Math.ceil(this.nowMs) + 1
     })
     this.#applyConditions()
     this.#add(program.nodes)

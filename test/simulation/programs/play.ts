@@ -197,6 +197,10 @@ const settle = async (cluster: Cluster, { options }: Program): Promise<void> => 
 
 // ---- the evidence
 
+/** Such a process pauses after each `stop`, and again on its next node if the pause was cut short. */
+const pausesAfterStop = ({ options }: Program): boolean =>
+  options.restart === "permanent" && options.restartLimit?.max === 0
+
 /** Every name must respond at once. Only the request by which a process notices lost writes may fail, and is repeated. */
 const callAll = (cluster: Cluster, kind: "read" | "call"): Promise<void> =>
   eventually(cluster, "response", async () => {
@@ -210,7 +214,7 @@ const callAll = (cluster: Cluster, kind: "read" | "call"): Promise<void> =>
     if (running?.exit === undefined) return ["the final client has not ended"]
     const { steps } = history.runs.findLast(({ place }) => place === "client")!
     return steps.filter(({ outcome }) => outcome !== "ok").map(({ detail, outcome }) => detail ?? outcome)
-  }, hasFault(cluster.history.program, "lostWrites") ? 30_000 : 0)
+  }, hasFault(cluster.history.program, "lostWrites") || pausesAfterStop(cluster.history.program) ? 30_000 : 0)
 
 const entriesOf = (cluster: Cluster): Promise<History["finalEntries"]> =>
   ask(

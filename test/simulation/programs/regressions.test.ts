@@ -193,3 +193,106 @@ it("a watch reports the end of a sleeping name", async () => {
   }
   for (const seed of [104490]) expect(await violationsOf({ ...program, seed })).toEqual([])
 }, 60_000)
+
+it("a failure on an offline node of a strict backend doesn't end its successor", async () => {
+  const program: Program = {
+    seed: 112469,
+    backend: "strict",
+    durable: false,
+    nodes: 3,
+    storeMs: 2,
+    names: ["q", "r"],
+    options: {},
+    hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }],
+    clients: [{
+      node: 1,
+      atMs: 0,
+      body: [{
+        kind: "call",
+        target: "r",
+        body: [{
+          kind: "call",
+          target: "q",
+          body: [{ kind: "fault", target: "self", fault: { kind: "offline", forMs: 15000 } }]
+        }]
+      }]
+    }]
+  }
+  expect(await violationsOf(program)).toEqual([])
+}, 60_000)
+
+it("a process moves on if its home has changed during its move", async () => {
+  const program: Program = {
+    seed: 113047,
+    backend: "gossip",
+    durable: false,
+    nodes: 2,
+    storeMs: 2,
+    names: ["t", "u", "v"],
+    options: {},
+    hooks: [],
+    clients: [{
+      node: 0,
+      atMs: 1500,
+      body: [{ kind: "guardedCall", target: "v", body: [], also: [{ kind: "sleep", ms: 6000 }] }]
+    }, {
+      node: 0,
+      atMs: 0,
+      body: [{
+        kind: "call",
+        target: "t",
+        body: [{
+          kind: "call",
+          target: "u",
+          body: [{
+            kind: "guardedCall",
+            target: "v",
+            body: [],
+            also: [{ kind: "fault", target: "v", fault: { kind: "restartNode", forMs: 3000 } }, {
+              kind: "fault",
+              target: "self",
+              ms: 1500,
+              fault: { kind: "addNode", forMs: 500 }
+            }]
+          }]
+        }]
+      }]
+    }]
+  }
+  expect(await violationsOf(program)).toEqual([])
+}, 60_000)
+
+it("a stream whose finalizer changes the state is not reported as safe to repeat", async () => {
+  const program: Program = {
+    seed: 110295,
+    backend: "alone",
+    durable: true,
+    nodes: 1,
+    storeMs: 2,
+    names: ["x"],
+    options: {},
+    hooks: [],
+    clients: [{
+      node: 0,
+      atMs: 300,
+      body: [{
+        kind: "stream",
+        target: "x",
+        variant: "pull",
+        count: 1,
+        ms: 0,
+        body: [{
+          kind: "stream",
+          target: "self",
+          variant: "push",
+          count: 1,
+          ms: 0,
+          body: [],
+          also: [{ kind: "fault", target: "self", fault: { kind: "restartAll", forMs: 500 } }]
+        }],
+        also: [{ kind: "sleep", ms: 100 }, { kind: "mark" }]
+      }]
+    }]
+  }
+  expect(await violationsOf(program)).toEqual([])
+}, 60_000)

@@ -69,7 +69,9 @@ export class Fates {
     if (this.acknowledgedAt(change) < Infinity) return true
     if (change.isLoose) return this.#promiseOutsideTurns(change)
     const isSafe = facts.survives(run) && !facts.isNear(run, ROUGH) && !facts.isNearCrash(run) &&
-      !facts.mayFailWithNested(run)
+      !facts.mayFailWithNested(run) &&
+      // A node that leaves can take the quorum along, and the others then stop at once.
+      !(P.hasQuorum(facts.program) && facts.isNear(run, STOPPING))
     if (run.place === "stream") {
       return (isSafe && run.outcome === "ok" && run.cause!.outcome === "ok" && !this.#isWarnedOf(change)) || undefined
     }
