@@ -125,9 +125,13 @@ const isOfFollowedProcess = ({ run, startMs }: Step, { history }: Facts): boolea
 const isAnnouncement = (step: Step): boolean =>
   is(step, "cast", "publish") && P.isOneOf(step.run.place, ["acquire", "init", "stop"])
 
+/** A read that unregisters its own name is repeated on each next life, and a change of that name finds none that lasts. */
+const meetsShortLives = ({ runs }: Facts, step: Step): boolean =>
+  runs.filter((run) => run.name === step.target && run.reason === "Unregistered" && overlap(run, step)).length >= 5
+
 const stalls = (step: Step, facts: Facts): boolean =>
   step.endMs - step.startMs > STALL_MS && step.outcome !== "killed" && !isDisturbed(facts, step) &&
-  !meetsSlowHook(facts, step) && !changesOwnNameInStop(step) &&
+  !meetsSlowHook(facts, step) && !changesOwnNameInStop(step) && !meetsShortLives(facts, step) &&
   // The changes of a stream wait for the handler that is running.
   !(step.run.place === "stream" && busyMs(occupantsOf(facts, step).filter(isTurn)) > 3000)
 
