@@ -151,7 +151,8 @@ const twoNodes: Effect.Effect<
 })
 
 describe.concurrent("a node that runs processes", () => {
-  const channels = Object.entries(Channel)
+  // These nodes are on gossip, and only a strict backend receives last frames.
+  const channels = Object.entries(Channel).filter(([name]) => name !== "exit")
 
   for (const [name, channel] of channels) {
     it.live(
