@@ -6,9 +6,10 @@
 import { Deferred, Effect, Exit, Latch, Scope, Semaphore } from "effect"
 import { Signal } from "../../src/util/signal.ts"
 import { loadPg, openReadCommitted, type PgConfig, type PgModule, type PgServer } from "./dialling.ts"
-import { endAbandoned, findOrphans, retag } from "./orphans.ts"
+import { ask, endAbandoned, findOrphans, retag } from "./orphans.ts"
 import { PostgresError } from "./PostgresError.ts"
 import { type Login, newTag } from "./TaggedSession.ts"
+import { CONFIGURE_IF_DIRECT, PREPARED_STATEMENTS_MAX } from "./plans.ts"
 
 const CONNECT_MS_MAX = 5000
 /** The server's own limit of a message. The driver's default of 16 MiB applies only to reading, not to writing. */
@@ -19,14 +20,15 @@ const OVERLAP_MS = 750
 /** After this many looks a slot's login fails. The spare connection is replaced as often, since the primary may have changed. */
 const LOOKS_MAX = 10
 
-const settled = (config: PgConfig): PgConfig => ({
+const settled = (config: PgConfig, hasMetPooler: boolean): PgConfig => ({
   applicationName: "sworm",
   connectTimeout: CONNECT_MS_MAX,
   keepAlive: "5 seconds",
   ...config,
-  // an interrupted statement is then left alone, and poolers know no prepared ones
+  // an interrupted statement is then left alone
   multiplex: true,
-  prepare: false,
+  // The driver prepares `LISTEN` whenever it has a cache, which would leave statements in a pooler's sessions.
+  preparedStatementCacheSize: hasMetPooler ? 0 : PREPARED_STATEMENTS_MAX,
   maxMessageSize: MESSAGE_BYTES_MAX,
   types: undefined
 })
@@ -63,6 +65,8 @@ export class Logins {
   /** By their tags. */
   readonly #waiting = new Map<string, WaitingSlot>()
   readonly #hasWaiting = Latch.makeUnsafe(false)
+  /** Whether the last login has led to a pooler. The session that listens is never the first one. */
+  #hasMetPooler = false
 
   private constructor(pg: PgModule, servers: ReadonlyArray<PgServer>, scope: Scope.Scope) {
     this.#pg = pg
@@ -123,8 +127,13 @@ export class Logins {
   #attempt(servers: ReadonlyArray<PgServer>, tag: string): PendingLogin {
     return Effect.flatMap(Scope.fork(this.#scope), (scope) => {
       const close = Scope.close(scope, Exit.void)
-      const opened = Scope.provide(openReadCommitted(this.#pg, servers, settled, tag), scope)
-      return Effect.map(Effect.onError(opened, () => close), (driver) => ({ driver, close }))
+      const login = Effect.gen({ self: this }, function* () {
+        const driver = yield* openReadCommitted(this.#pg, servers, (config) => settled(config, this.#hasMetPooler), tag)
+        const direct = yield* ask(driver, tag + CONFIGURE_IF_DIRECT, [String(driver.processId)], "connect")
+        this.#hasMetPooler = direct.length === 0
+        return { driver, close, isDirect: direct.length > 0 }
+      })
+      return Effect.onError(Scope.provide(login, scope), () => close)
     })
   }
 

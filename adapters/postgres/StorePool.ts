@@ -6,8 +6,9 @@ import { Effect, Latch, type Scope, Semaphore } from "effect"
 import type { SqlError } from "effect/sql"
 import { clearInterval, setInterval } from "node:timers"
 import { RateLimit } from "../../src/util/rateLimit.ts"
+import { RESPONSE_MS_MAX } from "../sql/client.ts"
 import { failureOf, isConnectionLost } from "../sql/errors.ts"
-import type { Reserve, StoreConnection } from "../sql/reserving.ts"
+import type { Reserve, StoreConnection, StoreConnections } from "../sql/reserving.ts"
 import type { Logins } from "./Logins.ts"
 import { END_ABANDONED } from "./orphans.ts"
 import { codeOf } from "./PostgresError.ts"
@@ -24,7 +25,8 @@ const UNLOCK_EVERY_MS = 2000
 
 /** A session that has been unused for this long is closed, unless it is the last one. */
 const IDLE_MS = 10_000
-const SHRINK_EVERY_MS = 1000
+/** How often the pool looks for idle sessions and for overdue answers. */
+const SWEEP_EVERY_MS = 1000
 /** How long the pool stays at one session after the server has refused the backend. The backend tries again sooner. */
 const YIELD_MS = 10_000
 
@@ -43,17 +45,19 @@ class Loan implements StoreConnection {
   askedMs: number | undefined
   isBroken = false
   hasMetLock = false
+  /** Whether the pool has closed the session because it has not answered in time. */
+  isOverdue = false
 
   constructor(slot: SessionSlot, session: TaggedSession) {
     this.slot = slot
     this.session = session
   }
 
-  executeUnprepared(sql: string, params: ReadonlyArray<unknown>): ReturnType<TaggedSession["query"]> {
+  query(sql: string, params: ReadonlyArray<unknown>): ReturnType<TaggedSession["query"]> {
     return this.#observed(this.session.query(sql, params))
   }
 
-  executeBatch(statements: Parameters<TaggedSession["batch"]>[0]): ReturnType<TaggedSession["batch"]> {
+  batch(statements: Parameters<TaggedSession["batch"]>[0]): ReturnType<TaggedSession["batch"]> {
     return this.#observed(this.session.batch(statements))
   }
 
@@ -80,6 +84,10 @@ export class StorePool {
   readonly #returned = Latch.makeUnsafe(false)
   /** Only the first of the waiting requests looks for a session. */
   readonly #line = Semaphore.makeUnsafe(1)
+  /** The loans of `queryIfFree`, whose time limit the pool enforces. */
+  readonly #timed = new Set<Loan>()
+  /** The number of requests in the line, which `queryIfFree` must not overtake. */
+  #queued = 0
   readonly #unlocks = new RateLimit(UNLOCK_EVERY_MS, () => performance.now())
   /** Counts the calls of `release`, which also close the sessions that were in use. */
   #releases = 0
@@ -97,14 +105,32 @@ export class StorePool {
       const pool = new StorePool(logins, slots, yield* Effect.scope)
       const fork = Effect.runForkWith(yield* Effect.context<never>())
       // Connections are idle in real time, whichever clock the program has.
-      const timer = setInterval(() => fork(pool.#shrink()), SHRINK_EVERY_MS).unref()
+      const timer = setInterval(() => fork(Effect.andThen(pool.#closeOverdue(), () => pool.#shrink())), SWEEP_EVERY_MS)
+        .unref()
       yield* Effect.addFinalizer(() => Effect.sync(() => clearInterval(timer)))
       logins.replaced.listen(() => void fork(pool.#replaceSilent()))
       return pool
     })
   }
 
-  readonly reserve: Reserve = this.#line.withPermit(Effect.suspend(() => this.#take()))
+  readonly reserve: Reserve = Effect.acquireUseRelease(
+    Effect.sync(() => this.#queued++),
+    () => this.#line.withPermit(Effect.suspend(() => this.#take())),
+    () => Effect.sync(() => this.#queued--)
+  )
+
+  readonly queryIfFree: StoreConnections["queryIfFree"] = (sql, params) =>
+    Effect.uninterruptibleMask((restore) => {
+      const loan = this.#queued === 0 ? this.#lend() : undefined
+      if (loan === undefined) return Effect.undefined
+      const releases = this.#releases
+      this.#timed.add(loan)
+      const rows = Effect.mapError(loan.query(sql, params), (error) => loan.isOverdue ? "no response" as const : error)
+      return Effect.onExit(restore(rows), () => {
+        this.#timed.delete(loan)
+        return this.#end(loan, releases)
+      })
+    })
 
   /** Closes the connections, once they are free. */
   readonly release: Effect.Effect<void> = Effect.suspend(() => {
@@ -135,16 +161,29 @@ export class StorePool {
     return Effect.forEach(this.#open, replace, { concurrency: "unbounded", discard: true })
   }
 
+  /** Closes the sessions whose answers are overdue, which fails their statements. */
+  #closeOverdue(): Effect.Effect<void> {
+    const overdue = [...this.#timed].filter(({ askedMs = Infinity }) => performance.now() - askedMs >= RESPONSE_MS_MAX)
+    for (const loan of overdue) loan.isOverdue = true
+    return Effect.forEach(overdue, ({ session, slot }) => slot.giveUp(session), { discard: true })
+  }
+
+  /** Lends an open session, if one is free. Requests prefer the first sessions, so that the others become idle. */
+  #lend(): Loan | undefined {
+    const slot = this.#open.slice(0, this.#yieldsToBackend ? 1 : SLOTS).find((slot) => this.#free.has(slot))
+    if (slot === undefined) return undefined
+    this.#free.delete(slot)
+    return new Loan(slot, slot.current!)
+  }
+
   #take(): Reserve {
     return Effect.uninterruptibleMask((restore) => {
-      // Requests prefer the first sessions, so that the others become idle.
-      const slot = this.#open.slice(0, this.#yieldsToBackend ? 1 : SLOTS).find((slot) => this.#free.has(slot))
-      if (slot === undefined) {
+      const loan = this.#lend()
+      if (loan === undefined) {
         this.#returned.closeUnsafe()
         return restore(Effect.andThen(Effect.raceFirst(this.#returned.await, this.#openOne()), () => this.#take()))
       }
-      this.#free.delete(slot)
-      const [loan, releases] = [new Loan(slot, slot.current!), this.#releases]
+      const releases = this.#releases
       return Effect.as(Effect.addFinalizer(() => this.#end(loan, releases)), loan)
     })
   }
@@ -176,7 +215,7 @@ export class StorePool {
 
   #putBackAfter(sql: string, loan: Loan, releases: number): Effect.Effect<unknown> {
     const nowMs = performance.now()
-    const answered = Effect.timeout(loan.executeUnprepared(sql, []), (loan.askedMs ?? nowMs) + SILENT_MS - nowMs)
+    const answered = Effect.timeout(loan.query(sql, []), (loan.askedMs ?? nowMs) + SILENT_MS - nowMs)
     return Effect.forkIn(Effect.andThen(Effect.ignore(answered), () => this.#putBack(loan, releases)), this.#scope)
   }
 

@@ -5,15 +5,18 @@
 import { Effect, Exit, Fiber, type Queue, Scope } from "effect"
 import type { SqlError } from "effect/sql"
 import type { DriverSession } from "./dialling.ts"
+import { PLAN_LIFETIME_MS } from "./plans.ts"
 
 export type PgRow = Readonly<Record<string, unknown>>
 
 /** Notifications of a channel. It fails, or is interrupted, when the session ends. */
-export type Notifications = Queue.Dequeue<{ readonly payload: string }, SqlError.SqlError>
+export type Notifications = Queue.Dequeue<{ readonly payload: string; readonly processId: number }, SqlError.SqlError>
 
 /** An open connection, until `close`. */
 export interface Login {
   readonly driver: DriverSession
+  /** Whether the connection leads to the server without a pooler, and has the settings of `plans.ts`. */
+  readonly isDirect: boolean
   readonly close: Effect.Effect<void>
 }
 
@@ -30,12 +33,16 @@ export class TaggedSession {
   readonly #driver: DriverSession
   readonly #tag: string
   readonly #isPinned: boolean
+  readonly #isDirect: boolean
+  /** The total time of the statements since the plans were last discarded. */
+  #plannedForMs = 0
   readonly close: Effect.Effect<void>
 
-  private constructor({ close, driver }: Login, tag: string, isPinned: boolean) {
+  private constructor({ close, driver, isDirect }: Login, tag: string, isPinned: boolean) {
     this.#driver = driver
     this.#tag = tag
     this.#isPinned = isPinned
+    this.#isDirect = isDirect
     this.close = close
   }
 
@@ -45,13 +52,34 @@ export class TaggedSession {
     return Effect.map(driver, (driver) => new TaggedSession({ ...login, driver }, tag, mayListen))
   }
 
+  /** The id of the session's process on the server, as its notifications carry it. */
+  get processId(): number {
+    return this.#driver.processId
+  }
+
+  /** Statements with parameters are prepared, if the session is direct. */
   query(sql: string, params: ReadonlyArray<unknown> = []): Effect.Effect<ReadonlyArray<PgRow>, SqlError.SqlError> {
-    const rows = Effect.map(this.#driver.query(this.#tag + sql, params), ({ rows }) => rows)
+    const rows = this.#isDirect && params.length > 0
+      ? Effect.suspend(() => this.#queryPrepared(sql, params))
+      : Effect.map(this.#driver.query(this.#tag + sql, params, false), ({ rows }) => rows)
     // the driver cancels an interrupted statement only on a pinned connection
     return this.#isPinned ? detached(rows) : rows
   }
 
-  /** Takes one round trip, except with drivers before effect 4.2. */
+  #queryPrepared(sql: string, params: ReadonlyArray<unknown>): ReturnType<TaggedSession["query"]> {
+    const hasExpired = this.#plannedForMs >= PLAN_LIFETIME_MS
+    if (hasExpired) this.#plannedForMs = 0
+    const answered = hasExpired
+      ? Effect.map(this.batch([["discard plans", []], [sql, params]]), ([, rows]) => ({ rows: rows! }))
+      : this.#driver.query(this.#tag + sql, params)
+    const sinceMs = performance.now()
+    return Effect.map(answered, ({ rows }) => {
+      this.#plannedForMs += performance.now() - sinceMs
+      return rows
+    })
+  }
+
+  /** Is not prepared, and takes one round trip, except with drivers before effect 4.2. */
   batch(
     statements: ReadonlyArray<readonly [sql: string, params: ReadonlyArray<unknown>]>
   ): Effect.Effect<ReadonlyArray<ReadonlyArray<PgRow>>, SqlError.SqlError> {

@@ -155,7 +155,7 @@ const openIfPrimary = (
   Effect.gen(function* () {
     const session = yield* pg.connect(config)
     const isolation = yield* requirePrimary(
-      (sql) => Effect.map(session.query(tag + sql), ({ rows }) => rows),
+      (sql) => Effect.map(session.query(tag + sql, [], false), ({ rows }) => rows),
       hasOthers
     )
     return { session, config, isolation }

@@ -5,7 +5,6 @@ import type { DriverSession } from "./dialling.ts"
 import { PostgresError, toError } from "./PostgresError.ts"
 import { type PgRow, TAG_START } from "./TaggedSession.ts"
 
-const operation = "look for sessions that were given up"
 const ANSWER_MS_MAX = 5000
 
 /** Behind a pooler, which makes up the process id of a login, an idle session belongs to the pool. */
@@ -23,12 +22,14 @@ export const END_ABANDONED: string = `select pg_terminate_backend(a.pid) from pg
   where starts_with(a.query, '${TAG_START}') and a.datname = current_database() and a.usename = current_user
     and a.backend_xid is not null and ${WAITS_FOR_CLIENT} and a.state_change < now() - interval '${RESPONSE_MS_MAX} ms'`
 
-const ask = (
+/** Runs a statement on a connection that no slot has yet. */
+export const ask = (
   driver: DriverSession,
   sql: string,
-  params: ReadonlyArray<string> = []
+  params: ReadonlyArray<string> = [],
+  operation: string = "look for sessions that were given up"
 ): Effect.Effect<ReadonlyArray<PgRow>, PostgresError> =>
-  driver.query(sql, params).pipe(
+  driver.query(sql, params, false).pipe(
     Effect.mapBoth({ onFailure: (error) => toError(operation, error), onSuccess: ({ rows }) => rows }),
     Effect.timeoutOrElse({
       duration: ANSWER_MS_MAX,

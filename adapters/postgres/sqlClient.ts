@@ -58,7 +58,9 @@ export const makeSqlClient = (
         (error: SqlError.SqlError) => isUsed && isCrowded(error),
         () => Effect.andThen(share, shared)
       )
-      return Effect.suspend(() => performance.now() < sharesUntilMs ? shared : own)
+      // While the stores share the program's pool, their own has no open session.
+      const reserve = Effect.suspend(() => performance.now() < sharesUntilMs ? shared : own)
+      return { reserve, queryIfFree: ofStores.queryIfFree }
     })
     return client
   })

@@ -4,7 +4,7 @@
  * that row fails alone. If the row is locked, that happens beside the queue, so that it holds up no other. The rows of a
  * transaction that times out are repeated in smaller ones.
  */
-import { Cause, Effect, Latch, type Scope, Semaphore } from "effect"
+import { Cause, Effect, type Scope, Semaphore } from "effect"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import { BatchSize } from "./BatchSize.ts"
 import { type Database, SHARED_LOCK_MS, type SqlRows, type Statement } from "./database.ts"
@@ -43,6 +43,9 @@ const POSTGRES_WRITERS = 3
 const LOCKED_RETRIES = 10
 const LOCKED_PLACES_MAX = 10_000
 
+/** One of this many lone writes yields all the same, or a synchronous driver would starve the event loop. */
+const LONE_WRITES_PER_TURN = 16
+
 interface Write {
   readonly kind: WriteKind<unknown, unknown>
   readonly row: unknown
@@ -65,7 +68,12 @@ interface PendingCall {
 
 export class GroupCommit {
   readonly #database: Database
-  readonly #hasWork = Latch.makeUnsafe(false)
+  /** Resumes the writers that have no transaction. */
+  readonly #idle: Array<(pause: Effect.Effect<void>) => void> = []
+  /** Whether a writer is about to take the waiting writes. */
+  #isWaking = false
+  /** How many of the latest transactions have had one write each. */
+  #loneWrites = 0
   readonly #size = new BatchSize()
   readonly #nowMs: () => number
   #waiting: Array<Write> = []
@@ -101,7 +109,7 @@ export class GroupCommit {
         const place = kind.placeOf(row)
         this.#waiting.push({ kind: kind as WriteKind<unknown, unknown>, row, place, bytes, call, at })
       }
-      this.#hasWork.openUnsafe()
+      this.#wakeWriter()
       return Effect.sync(() => void (call.isOver = true))
     }) as Effect.Effect<ReadonlyArray<Out>, SnapshotStoreError>
   }
@@ -120,23 +128,43 @@ export class GroupCommit {
 
   /** Writes until the scope closes. */
   get run(): Effect.Effect<void, never, Scope.Scope> {
-    const loop = Effect.forever(Effect.suspend(() => {
-      const batch = this.#take()
-      if (batch.length > 0) {
-        const sinceMs = this.#nowMs()
-        const committed = Effect.onInterrupt(this.#commit(batch), () => Effect.sync(() => fail(batch, closed())))
-        return Effect.map(committed, () => {
-          for (const { place } of batch) this.#writing.delete(place)
-          this.#size.took(batch.length, bytesOf(batch), this.#nowMs() - sinceMs)
-        })
-      }
-      this.#hasWork.closeUnsafe()
-      return this.#hasWork.await
-    }))
+    const woken = Effect.callback<void>((resume) => {
+      this.#idle.push(resume)
+      this.#wakeWriter()
+    })
+    const loop = Effect.forever(Effect.flatMap(woken, () => this.#writeBatch()), { disableYield: true })
     const loops = Effect.replicateEffect(loop, this.#database.dialect === "pg" ? POSTGRES_WRITERS : 1, {
       concurrency: "unbounded"
     })
     return Effect.asVoid(Effect.forkScoped(Effect.ensuring(loops, Effect.sync(() => this.#close()))))
+  }
+
+  /** A writer waits one turn of the event loop for further writes, unless writes have been arriving one at a time. */
+  #wakeWriter(): void {
+    if (this.#isWaking || this.#idle.length === 0 || !this.#waiting.some(({ place }) => this.#isFree(place))) return
+    this.#isWaking = true
+    queueMicrotask(() => {
+      const isLone = this.#waiting.length === 1 && this.#writing.size === 0
+      this.#idle.pop()!(isLone && this.#loneWrites % LONE_WRITES_PER_TURN > 0 ? Effect.void : Effect.yieldNow)
+    })
+  }
+
+  #isFree(place: string): boolean {
+    return !this.#writing.has(place) && !this.#aside.has(place)
+  }
+
+  #writeBatch(): Effect.Effect<void, never, Scope.Scope> {
+    const batch = this.#take()
+    this.#isWaking = false
+    if (batch.length === 0) return Effect.void
+    this.#loneWrites = this.#writing.size === 1 ? this.#loneWrites + 1 : 0
+    this.#wakeWriter()
+    const sinceMs = this.#nowMs()
+    const committed = Effect.onInterrupt(this.#commit(batch), () => Effect.sync(() => fail(batch, closed())))
+    return Effect.map(committed, () => {
+      for (const { place } of batch) this.#writing.delete(place)
+      this.#size.took(batch.length, bytesOf(batch), this.#nowMs() - sinceMs)
+    })
   }
 
   #close(): void {
@@ -149,17 +177,16 @@ export class GroupCommit {
   #take(): ReadonlyArray<Write> {
     const batch: Array<Write> = []
     const later: Array<Write> = []
-    const places = this.#writing
     let bytes = 0
     let at = 0
     while (at < this.#waiting.length && batch.length < ROWS_MAX && bytes < this.#size.maxBytes) {
       const write = this.#waiting[at++]!
       if (write.call.isOver) {
         this.#waitingBytes -= write.bytes
-      } else if (places.has(write.place) || this.#aside.has(write.place)) {
+      } else if (!this.#isFree(write.place)) {
         later.push(write)
       } else {
-        places.add(write.place)
+        this.#writing.add(write.place)
         batch.push(write)
         bytes += write.bytes
       }
@@ -177,7 +204,7 @@ export class GroupCommit {
     }
     if (batch.length === 0) return Effect.void
     // PostgreSQL commits transactions side by side; and each locks its rows in order only if it has one kind
-    const transactions = this.#database.dialect === "sqlite" ? [batch] : byKind(batch)
+    const transactions = this.#database.dialect === "sqlite" || batch.length === 1 ? [batch] : byKind(batch)
     if (transactions.length === 1) return this.#send(batch)
     return Effect.forEach(transactions, (writes) => this.#send(writes), { concurrency: "unbounded", discard: true })
   }
@@ -232,7 +259,7 @@ export class GroupCommit {
         this.#aside.delete(place)
         this.#locked[error !== undefined && isLocked(error) ? "add" : "delete"](place)
       }
-      this.#hasWork.openUnsafe()
+      this.#wakeWriter()
       if (error !== undefined) fail(writes, error)
     }
     return Effect.matchEffect(this.#asideTurn.withPermits(1)(this.#attempt(writes, 1)), {

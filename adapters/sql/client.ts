@@ -4,8 +4,15 @@ import type { SqlClient, SqlError } from "effect/sql"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import type { Database, Dialect, SqlRows, Statement } from "./database.ts"
 import { failureOf, noResponse, SQLITE_BUSY, storeError } from "./errors.ts"
-import { readInPostgres, sendToPostgres, writeInPostgres } from "./postgresSessions.ts"
-import { reserveOf } from "./reserving.ts"
+import {
+  hasLostConnection,
+  hasPage,
+  numbered,
+  readInPostgres,
+  sendToPostgres,
+  writeInPostgres
+} from "./postgresSessions.ts"
+import { type StoreConnections, storeConnectionsOf } from "./reserving.ts"
 
 export const RESPONSE_MS_MAX = 15_000
 const LIMITS = { lockMs: 2000, statementMs: RESPONSE_MS_MAX, idleMs: 5000 }
@@ -46,15 +53,19 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
     )
 
   if (dialect === "pg") {
-    return Effect.map(reserveOf(client), (reserve): Database => ({
+    return Effect.map(storeConnectionsOf(client), ({ queryIfFree, reserve }): Database => ({
       dialect,
-      read: (statement) => alone(readInPostgres(reserve, statement)),
+      read: (statement) => {
+        const reserving = () => alone(readInPostgres(reserve, statement))
+        const isRepeatable = (error: SqlError.SqlError): boolean => hasLostConnection(error) || isConflict(error)
+        return hasPage(statement) ? reserving() : atOnceOr(queryIfFree, statement, reserving, isRepeatable)
+      },
       write: (statements, _, lockMs, isConditional) =>
         alone(
           writeInPostgres(reserve, statements, { ...LIMITS, lockMs: lockMs ?? LIMITS.lockMs }, isConditional),
           lockMs === undefined
         ),
-      send: (statement) => inTime(sendToPostgres(reserve, statement))
+      send: (statement) => atOnceOr(queryIfFree, statement, () => inTime(sendToPostgres(reserve, statement)))
     }))
   }
   // as in thread.ts: drivers on Node 22 make NULL of empty bytes
@@ -73,8 +84,25 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
   })
 }
 
+/** Runs a statement on a free connection. `reserving` runs it if there is none, or after an error that `isRepeatable`. */
+const atOnceOr = (
+  queryIfFree: StoreConnections["queryIfFree"],
+  { params, sql }: Statement,
+  reserving: () => Effect.Effect<SqlRows, SnapshotStoreError>,
+  isRepeatable?: (error: SqlError.SqlError) => boolean
+): Effect.Effect<SqlRows, SnapshotStoreError> =>
+  Effect.matchEffect(queryIfFree(numbered(sql), params), {
+    onSuccess: (rows) => rows === undefined ? reserving() : Effect.succeed(rows),
+    onFailure: (error) => {
+      if (error === "no response") return Effect.fail(noResponse(RESPONSE_MS_MAX))
+      return isRepeatable?.(error) === true ? reserving() : Effect.fail(toStoreError(error))
+    }
+  })
+
+const toStoreError = (error: SqlError.SqlError): SnapshotStoreError => storeError("the database", failureOf(error))
+
 const inTime = <A>(effect: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SnapshotStoreError> =>
-  Effect.timeoutOrElse(Effect.mapError(effect, (error) => storeError("the database", failureOf(error))), {
+  Effect.timeoutOrElse(Effect.mapError(effect, toStoreError), {
     duration: RESPONSE_MS_MAX,
     orElse: () => Effect.fail(noResponse(RESPONSE_MS_MAX))
   })

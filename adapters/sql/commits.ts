@@ -1,6 +1,4 @@
 /** The commit of a row in SQL: the row, its items and its name's record in one transaction. */
-import { Effect } from "effect"
-import type { RowCommit } from "../../src/model/rows/transactions.ts"
 import type { PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import {
   BYTES,
@@ -8,7 +6,6 @@ import {
   type Dialect,
   filledUp,
   partsOf,
-  SHARED_LOCK_MS,
   type Statement,
   type Value,
   valuesOf
@@ -16,22 +13,9 @@ import {
 import { planNames } from "./names.ts"
 import type { Tables } from "./tables.ts"
 import { areWritten, PLACE, sortedByPlace, toBytes } from "./text.ts"
-import { type PackedCell, packedValues } from "./packedValues.ts"
-
-export interface EncodedCommit {
-  readonly sworm: Uint8Array
-  readonly name: Uint8Array
-  readonly key: string
-  readonly id: Uint8Array
-  readonly commit: RowCommit
-}
-
-/** The column `copy` has the id of the last commit. With a join, SQLite would search the whole table instead. */
-const idOfRow = ({ snapshots }: Tables): string =>
-  `(SELECT o.copy FROM ${snapshots} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
-
-/** Limits the wait for a locked row in a statement that commits by itself. */
-const BRIEFLY = `set_config('lock_timeout', '${SHARED_LOCK_MS}', true) <> ''`
+import { type PackedCell, packedParams, packedTable } from "./packedValues.ts"
+import { type EncodedCommit, idOfRow, IS_LATER, newWriter } from "./encodedRows.ts"
+import { commitStatements, shortcutOf } from "./singleStatements.ts"
 
 /** For fewer rows, `VALUES` is the shorter statement. */
 const PACKED_FROM = 8
@@ -40,8 +24,7 @@ const PACKED_FROM = 8
 const upsertRows = (
   tables: Tables,
   dialect: Dialect,
-  rows: ReadonlyArray<EncodedCommit>,
-  isAlone = false
+  rows: ReadonlyArray<EncodedCommit>
 ): Statement => {
   const bytes = BYTES[dialect]
   const hasRecords = rows.some(({ commit }) => commit.record !== undefined)
@@ -56,7 +39,7 @@ const upsertRows = (
   }
   const types = [bytes, bytes, bytes, "BIGINT", bytes, bytes, ...hasRecords ? ["BIGINT"] : []]
   const { params, sql: values } = dialect === "pg" && rows.length >= PACKED_FROM
-    ? packedValues(types, cells)
+    ? { sql: packedTable(types), params: packedParams(types.length, cells) }
     : { sql: valuesOf(types, rows.length), params: cells }
   return {
     sql: `INSERT INTO ${tables.snapshots} AS s (sworm, name, data, epoch, copy)
@@ -67,27 +50,13 @@ const upsertRows = (
       hasRecords
         ? `AND (v.column7 IS NULL OR v.column7 = coalesce(${revision}, 0) OR ${idOfRow(tables)} = v.column5)`
         : ""
-    } ${isAlone ? `AND ${BRIEFLY}` : ""}
+    }
       ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data, epoch = excluded.epoch, copy = excluded.copy
       WHERE ${IS_LATER}
       RETURNING ${PLACE[dialect]}`,
     params
   }
 }
-
-/** The condition of `FencedSnapshots.put`. */
-export const IS_LATER =
-  "s.epoch IS NULL OR excluded.epoch > s.epoch OR (excluded.epoch = s.epoch AND (s.copy IS NULL OR s.copy = excluded.copy))"
-
-/** PostgreSQL plans this faster than the upsert. */
-const updateRow = (
-  { snapshots }: Tables,
-  { commit: { data, over, version }, id, name, sworm }: EncodedCommit
-): Statement => ({
-  sql:
-    `UPDATE ${snapshots} SET data = ?, epoch = ?, copy = ? WHERE sworm = ? AND name = ? AND copy IN (?, ?) AND ${BRIEFLY} RETURNING 1`,
-  params: [data, version, id, sworm, name, toBytes(over!), id]
-})
 
 interface EncodedItem {
   readonly row: EncodedCommit
@@ -180,19 +149,14 @@ export const commits = (tables: Tables, { canRepeat, dialect, send }: Database):
   placeOf: ({ key }) => key,
   bytesOf: ({ commit: { data, items }, name }) =>
     items.reduce((sum, [key, value]) => sum + 100 + key.length + (value?.length ?? 0), 200 + name.length + data.length),
-  shortcut: send && ((rows) => {
-    if (rows.some(({ commit }) => commit.items.length > 0 || commit.record !== undefined)) return undefined
-    const isLone = rows.length === 1 && rows[0]!.commit.over !== undefined
-    const statement = isLone ? updateRow(tables, rows[0]!) : upsertRows(tables, dialect, sortedByPlace(rows), true)
-    return Effect.map(send(statement), (written) => areWritten(rows, written))
-  }),
+  shortcut: shortcutOf(send, commitStatements(tables)),
   plan: (rows) => {
     if (canRepeat === true && rows.every(isUpdate)) return planUpdates(tables, rows)
     const upserts = (dialect === "pg" ? [sortedByPlace(rows)] : partsOf(rows)).map((part) =>
       upsertRows(tables, dialect, part)
     )
     const records = rows.flatMap(({ commit: { record }, id, name, sworm }) =>
-      record === undefined ? [] : [{ sworm, name, record, id }]
+      record === undefined ? [] : [{ sworm, name, record, id, writer: newWriter() }]
     )
     const recording = records.length === 0 ? [] : planNames(tables, dialect, records, idOfRow(tables)).statements
     const [locks, unlocks] = lockMissing(tables, dialect, rows)

@@ -41,7 +41,7 @@ export interface Database {
     isConditional?: boolean
   ) => Effect.Effect<ReadonlyArray<SqlRows>, SnapshotStoreError>
   /**
-   * Runs a statement that ends with `RETURNING` as a durable transaction, in one round trip. If this fails, the statement may
+   * Runs a statement of `singleStatements.ts` as a transaction of its own, in one round trip. If this fails, the statement may
    * still be executed, even after later writes. Only in PostgreSQL.
    */
   readonly send?: (statement: Statement) => Effect.Effect<SqlRows, SnapshotStoreError>

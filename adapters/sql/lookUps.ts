@@ -19,6 +19,9 @@ interface WantedName {
 
 const COLUMNS = ["asked", "part", "name", "revision", "keys", "due", "ended"]
 
+/** Pads a batch, and is no valid UTF-8. With `null`, the driver would prepare a statement for each number of names. */
+const NO_NAME = Uint8Array.of(0xff)
+
 export const makeLookUp = (database: Database, tables: Tables): LookUp => {
   const readAll = (
     wanted: ReadonlyArray<WantedName>
@@ -26,7 +29,7 @@ export const makeLookUp = (database: Database, tables: Tables): LookUp => {
     const params = filledUp(wanted).flatMap(({ name, sworm, withRow }, at) =>
       at < wanted.length
         ? [at, toBytes(sworm), toBytes(name), toBytes(ALIAS + name), Number(withRow)]
-        : [at, null, null, null, 0]
+        : [at, NO_NAME, NO_NAME, NO_NAME, 0]
     )
     const from = partsOfNames(tables, database.dialect, filledUp(wanted).length)
     return selectWithData(database, { columns: COLUMNS, from, params }).pipe(
@@ -53,9 +56,12 @@ const partsOfNames = ({ keys, names, snapshots }: Tables, dialect: Dialect, coun
     dialect === "pg"
       ? `v, LATERAL (SELECT * FROM ${table} WHERE sworm = v.column2 AND name = ${name} OFFSET 0) n`
       : `v CROSS JOIN ${table} n ON n.sworm = v.column2 AND n.name = ${name}`
-  const owners = `SELECT k.name FROM ${keys} k WHERE k.sworm = v.column2 AND k.key = v.column4 ORDER BY k.name`
-  // SQLite takes the first row by itself. With `LIMIT`, PostgreSQL would need a transaction (see `readInPostgres`)
-  const owner = dialect === "pg" ? `(${owners} FETCH FIRST ROW ONLY)` : `(${owners})`
+  // PostgreSQL seeks the first key from the alias on. With `=` and the statistics of a small table, it would search the index by name.
+  // With `LIMIT`, it would need a transaction (see `readInPostgres`). SQLite takes the first row by itself.
+  const owner = dialect === "pg"
+    ? `(SELECT CASE WHEN (k.sworm, k.key) = (v.column2, v.column4) THEN k.name END FROM ${keys} k
+      WHERE (k.sworm, k.key) >= (v.column2, v.column4) ORDER BY k.sworm, k.key, k.name FETCH FIRST ROW ONLY)`
+    : `(SELECT k.name FROM ${keys} k WHERE k.sworm = v.column2 AND k.key = v.column4 ORDER BY k.name)`
   const record = "n.name, n.revision, n.keys, n.due, n.ended, n.data"
   const share = Math.min(SLICE_BYTES, MAX_REQUEST_BYTES / count)
   return `(WITH v AS (${rowsOf(["BIGINT", bytes, bytes, bytes, "BIGINT"], count)})

@@ -16,9 +16,11 @@ import {
 import { boundedPage } from "./boundedPage.ts"
 import { selectWithData } from "./largeRows.ts"
 import type { Tables } from "./tables.ts"
-import { afterPrefix, areWritten, PLACE, sortedByPlace, toAsciiJson, toBytes, toText } from "./text.ts"
+import { afterPrefix, areWritten, PLACE, sortedByPlace, toBytes, toText } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
+import { type EncodedName, integer, integerOrNull, keysOf, newWriter } from "./encodedRows.ts"
+import { recordStatements, shortcutOf } from "./singleStatements.ts"
 
 const COLUMNS = ["n.name", "n.revision", "n.keys", "n.due", "n.ended"]
 const READ_AT_ONCE = 256
@@ -28,7 +30,7 @@ const FORGOTTEN_AT_ONCE = 1_000
 
 export const makeNames = (database: Database, queue: GroupCommit, tables: Tables, id: string): NameStore => {
   const { keys, names } = tables
-  const writing = writeNames(tables, database.dialect)
+  const writing = writeNames(tables, database)
   const select = (sworm: string, rest: string, ...params: Statement["params"]) =>
     Effect.map(
       selectWithData(database, { columns: COLUMNS, from: rest, params }),
@@ -137,30 +139,13 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
 export const ALIAS = "a"
 const GROUP = "g"
 
-interface EncodedName {
-  readonly sworm: Uint8Array
-  readonly name: Uint8Array
-  readonly record: WrittenName
-  /** The commit that must have written the name's row. */
-  readonly id?: Uint8Array
-}
-
 // the caller may change its buffer meanwhile, which may also be part of a much larger one
 const encoded = (record: WrittenName): EncodedName => ({
   sworm: toBytes(record.sworm),
   name: toBytes(record.name),
-  record: { ...record, data: new Uint8Array(record.data) }
+  record: { ...record, data: new Uint8Array(record.data) },
+  writer: newWriter()
 })
-
-/** Fractions and infinity have no place in a column of integers. */
-const integer = (ms: number): number =>
-  Math.min(Number.MAX_SAFE_INTEGER, Math.max(Number.MIN_SAFE_INTEGER, Math.floor(ms)))
-
-const integerOrNull = (ms: number | undefined): number | null => ms === undefined ? null : integer(ms)
-
-/** Aliases and groups as JSON, which writes NUL as an escape; most names have none. */
-const keysOf = ({ aliases, groups }: StoredName): string | null =>
-  aliases.length + groups.length === 0 ? null : toAsciiJson([aliases, groups])
 
 export const recordOf = (sworm: string, row: SqlRow): StoredName => {
   const [aliases, groups] = row["keys"] === null
@@ -181,10 +166,11 @@ export const recordOf = (sworm: string, row: SqlRow): StoredName => {
 
 // ---- writing
 
-const writeNames = (tables: Tables, dialect: Dialect): WriteKind<EncodedName, boolean> => ({
+const writeNames = (tables: Tables, { dialect, send }: Database): WriteKind<EncodedName, boolean> => ({
   placeOf: ({ record: { name, sworm } }) => `name ${sworm.length}/${sworm}${name}`,
   bytesOf: ({ name, record: { data } }) => 200 + name.length + data.length,
   isConditional: true,
+  shortcut: shortcutOf(send, recordStatements(tables)),
   plan: (rows) => planNames(tables, dialect, rows)
 })
 
@@ -195,19 +181,15 @@ export const planNames = (
   rows: ReadonlyArray<EncodedName>,
   idOfRow?: string
 ): PlannedWrites<boolean> => {
-  // marks the rows that this transaction has written
-  const writer = Math.floor(Math.random() * Number.MAX_SAFE_INTEGER)
   const sorted = sortedByPlace(rows)
-  // PostgreSQL gets no prepared statements
-  const upserts = (dialect === "pg" ? [sorted] : partsOf(sorted)).map((part) =>
-    upsert(tables, dialect, part, writer, idOfRow)
-  )
+  // The statements of a transaction are not prepared in PostgreSQL, so they can have any number of rows.
+  const upserts = (dialect === "pg" ? [sorted] : partsOf(sorted)).map((part) => upsert(tables, dialect, part, idOfRow))
   const rekeyed = sorted.filter(({ record }) => record.hasSameKeys !== true)
   // the first record of a name has no keys to replace
   const replacing = rekeyed.filter(({ record }) => record.revision > 1)
-  const removals = partsOf(replacing).map((part) => removeKeys(tables, dialect, part, writer))
+  const removals = partsOf(replacing).map((part) => removeKeys(tables, dialect, part))
   const added = rekeyed.flatMap((row) => row.record.endedMs === undefined ? keyRows(row) : [])
-  const additions = partsOf(added).map((part) => addKeys(tables, dialect, part, writer))
+  const additions = partsOf(added).map((part) => addKeys(tables, dialect, part))
   return {
     statements: [...upserts, ...removals, ...additions],
     results: (returned) => areWritten(rows, returned.slice(0, upserts.length).flat())
@@ -222,7 +204,6 @@ const upsert = (
   { names }: Tables,
   dialect: Dialect,
   rows: ReadonlyArray<EncodedName>,
-  writer: number,
   idOfRow: string | undefined
 ): Statement => {
   const bytes = BYTES[dialect]
@@ -239,7 +220,7 @@ const upsert = (
       ON CONFLICT (sworm, name) DO UPDATE SET ${columns.map((column) => `${column} = excluded.${column}`).join(", ")}
       WHERE n.revision = excluded.revision - 1 OR n.writer = excluded.writer
       RETURNING ${PLACE[dialect]}`,
-    params: rows.flatMap(({ id, name, record, sworm }) => {
+    params: rows.flatMap(({ id, name, record, sworm, writer }) => {
       const { data, dueMs, endedMs, revision } = record
       return [
         sworm,
@@ -256,39 +237,38 @@ const upsert = (
   }
 }
 
-/** Whether a writer, the next parameter, has written a name. With a join, SQLite would search the whole table instead. */
-const isWritten = (names: string, column: string): string =>
-  `(SELECT n.writer FROM ${names} n WHERE n.sworm = v.column1 AND n.name = v.${column}) = ?`
+/** Whether the writer in `column3` has written the name. With a join, SQLite would search the whole table instead. */
+const isWritten = (names: string): string =>
+  `(SELECT n.writer FROM ${names} n WHERE n.sworm = v.column1 AND n.name = v.column2) = v.column3`
 
 const removeKeys = (
   { keys, names }: Tables,
   dialect: Dialect,
-  rows: ReadonlyArray<EncodedName>,
-  writer: number
+  rows: ReadonlyArray<EncodedName>
 ): Statement => ({
   sql: `DELETE FROM ${keys} WHERE (sworm, name) IN (
-      SELECT * FROM ${valuesOf([BYTES[dialect], BYTES[dialect]], rows.length)}
-      WHERE ${isWritten(names, "column2")})`,
-  params: [...rows.flatMap(({ name, sworm }) => [sworm, name]), writer]
+      SELECT v.column1, v.column2 FROM ${valuesOf([BYTES[dialect], BYTES[dialect], "BIGINT"], rows.length)}
+      WHERE ${isWritten(names)})`,
+  params: rows.flatMap(({ name, sworm, writer }) => [sworm, name, writer])
 })
 
-type KeyRow = readonly [sworm: Uint8Array, key: Uint8Array, name: Uint8Array]
+type KeyRow = readonly [sworm: Uint8Array, name: Uint8Array, writer: number, key: Uint8Array]
 
-const keyRows = ({ name, record: { aliases, groups }, sworm }: EncodedName): ReadonlyArray<KeyRow> =>
+const keyRows = ({ name, record: { aliases, groups }, sworm, writer }: EncodedName): ReadonlyArray<KeyRow> =>
   [...new Set([...aliases.map((alias) => ALIAS + alias), ...groups.map((group) => GROUP + group)])]
-    .map((key) => [sworm, toBytes(key), name])
+    .map((key) => [sworm, name, writer, toBytes(key)])
 
 const addKeys = (
   { keys, names }: Tables,
   dialect: Dialect,
-  rows: ReadonlyArray<KeyRow>,
-  writer: number
+  rows: ReadonlyArray<KeyRow>
 ): Statement => {
   const bytes = BYTES[dialect]
   return {
-    sql: `INSERT INTO ${keys} (sworm, key, name)
-      SELECT * FROM ${valuesOf([bytes, bytes, bytes], rows.length)} WHERE ${isWritten(names, "column3")}
+    sql: `INSERT INTO ${keys} (sworm, name, key)
+      SELECT v.column1, v.column2, v.column4 FROM ${valuesOf([bytes, bytes, "BIGINT", bytes], rows.length)}
+      WHERE ${isWritten(names)}
       ON CONFLICT DO NOTHING`,
-    params: [...rows.flat(), writer]
+    params: rows.flat()
   }
 }

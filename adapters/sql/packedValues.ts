@@ -1,6 +1,6 @@
 /**
  * A table of parameters for PostgreSQL, as one buffer and one array of numbers. With `VALUES`, the driver binds each cell, and the
- * server parses and plans it, since no statement is prepared.
+ * text of the statement depends on the number of rows.
  */
 import type { Statement } from "./database.ts"
 
@@ -9,8 +9,8 @@ export type PackedCell = Uint8Array | number | null
 
 const NULL = -1
 
-/** Like `valuesOf`, for columns of the types `BYTEA` and `BIGINT`. The rows keep their order. */
-export const packedValues = (types: ReadonlyArray<string>, cells: ReadonlyArray<PackedCell>): Statement => {
+/** Returns the two parameters of a `packedTable` whose rows have `width` cells. */
+export const packedParams = (width: number, cells: ReadonlyArray<PackedCell>): Statement["params"] => {
   const bytes = new Uint8Array(
     cells.reduce<number>((sum, cell) => sum + (cell instanceof Uint8Array ? cell.length : 0), 0)
   )
@@ -18,12 +18,17 @@ export const packedValues = (types: ReadonlyArray<string>, cells: ReadonlyArray<
   const numbers: Array<number> = []
   let position = 0
   cells.forEach((cell, at) => {
-    if (at % types.length === 0) numbers.push(position + 1)
+    if (at % width === 0) numbers.push(position + 1)
     if (!(cell instanceof Uint8Array)) return void numbers.push(cell ?? NULL)
     bytes.set(cell, position)
     position += cell.length
     numbers.push(cell.length)
   })
+  return [bytes, `{${numbers.join()}}`]
+}
+
+/** Like `valuesOf`, for columns of the types `BYTEA` and `BIGINT`. The rows keep their order. */
+export const packedTable = (types: ReadonlyArray<string>): string => {
   let start = "p.n[i]"
   const columns = types.map((type, at) => {
     const number = `nullif(p.n[i + ${at + 1}], ${NULL})`
@@ -32,11 +37,8 @@ export const packedValues = (types: ReadonlyArray<string>, cells: ReadonlyArray<
     start += ` + greatest(p.n[i + ${at + 1}], 0)`
     return column
   })
-  return {
-    // `OFFSET 0` keeps the planner from copying an expression to each of its uses
-    sql: `(SELECT ${columns.join(", ")}
-      FROM (SELECT CAST(? AS BYTEA) AS bytes, CAST(CAST(? AS TEXT) AS BIGINT[]) AS n OFFSET 0) p,
-        generate_series(1, cardinality(p.n), ${types.length + 1}) i OFFSET 0) AS v`,
-    params: [bytes, `{${numbers.join()}}`]
-  }
+  // `OFFSET 0` keeps the planner from copying an expression to each of its uses
+  return `(SELECT ${columns.join(", ")}
+    FROM (SELECT CAST(? AS BYTEA) AS bytes, CAST(CAST(? AS TEXT) AS BIGINT[]) AS n OFFSET 0) p,
+      generate_series(1, cardinality(p.n), ${types.length + 1}) i OFFSET 0) AS v`
 }

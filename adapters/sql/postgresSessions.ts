@@ -1,9 +1,4 @@
-/**
- * Reads and transactions on the connections of a PostgreSQL client.
- *
- * No statement is prepared, not even `BEGIN` and `COMMIT`: a pooler in transaction mode gives each transaction another
- * session, which lacks the prepared statements of the last one.
- */
+/** Reads and transactions on the connections of a PostgreSQL client. */
 import { Effect } from "effect"
 import type { SqlError } from "effect/sql"
 import type { SqlRows, Statement } from "./database.ts"
@@ -19,7 +14,8 @@ const BEGIN: Statement = { sql: "BEGIN ISOLATION LEVEL READ COMMITTED", params: 
 const COMMIT: Statement = { sql: "COMMIT", params: [] }
 
 /** A database may be set to answer before a change is durable. */
-const WAIT_FOR_DISK = `CASE WHEN current_setting('synchronous_commit') IN ('off', 'local', 'remote_write')
+export const WAIT_FOR_DISK: string =
+  `CASE WHEN current_setting('synchronous_commit') IN ('off', 'local', 'remote_write')
   THEN set_config('synchronous_commit', 'on', true) END`
 
 export interface TransactionLimits {
@@ -55,7 +51,8 @@ const BY_INDEX: Statement = {
   params: []
 }
 
-const hasPage = ({ sql }: Statement): boolean => sql.includes("LIMIT ")
+/** Whether a statement reads a page, which takes a transaction with the settings `BY_INDEX`. */
+export const hasPage = ({ sql }: Statement): boolean => sql.includes("LIMIT ")
 
 export const readInPostgres = (
   reserve: Reserve,
@@ -67,14 +64,9 @@ export const readInPostgres = (
     return Effect.map(Effect.onError(read, () => rollBack(connection)), (returned) => returned[2]!)
   })
 
-/** Runs a statement that ends with `RETURNING`, and commits by itself. It is never repeated. */
-export const sendToPostgres = (
-  reserve: Reserve,
-  { params, sql }: Statement
-): Effect.Effect<SqlRows, SqlError.SqlError> =>
-  Effect.scoped(
-    Effect.flatMap(reserve, (connection) => run(connection, { sql: `${sql}, ${WAIT_FOR_DISK}`, params }))
-  )
+/** Runs a statement that commits by itself. It is never repeated. */
+export const sendToPostgres = (reserve: Reserve, statement: Statement): Effect.Effect<SqlRows, SqlError.SqlError> =>
+  Effect.scoped(Effect.flatMap(reserve, (connection) => run(connection, statement)))
 
 /**
  * Unless `isConditional`, `COMMIT` takes a round trip of its own. So the rows are locked before anything can be committed,
@@ -102,6 +94,9 @@ export const writeInPostgres = (
 const rollBack = (connection: StoreConnection): Effect.Effect<void> =>
   Effect.ignore(Effect.timeout(Effect.interruptible(run(connection, { sql: "ROLLBACK", params: [] })), ROLLBACK_MS_MAX))
 
+export const hasLostConnection = (error: SqlError.SqlError): boolean =>
+  error.reason._tag === "ConnectionError" || isConnectionLost(failureOf(error))
+
 /**
  * Repeats `use` on another connection if its own turns out to be lost. That ends with `committing`: afterwards the outcome is
  * unknown.
@@ -121,7 +116,7 @@ const onLiveConnection = <A>(
       }))
     })
     return Effect.retry(attempt, {
-      while: (error) => isRepeatable && (error.reason._tag === "ConnectionError" || isConnectionLost(failureOf(error))),
+      while: (error) => isRepeatable && hasLostConnection(error),
       times: LOST_CONNECTIONS_MAX
     })
   })
@@ -129,19 +124,16 @@ const onLiveConnection = <A>(
 const run = (
   connection: StoreConnection,
   { params, sql }: Statement
-): Effect.Effect<SqlRows, SqlError.SqlError> => connection.executeUnprepared(numbered(sql), params, undefined)
+): Effect.Effect<SqlRows, SqlError.SqlError> => connection.query(numbered(sql), params)
 
-/** A batch takes one round trip, and is not prepared. Drivers before effect 4.2 have none. */
 const runAll = (
   connection: StoreConnection,
   statements: ReadonlyArray<Statement>
 ): Effect.Effect<ReadonlyArray<SqlRows>, SqlError.SqlError> =>
-  "executeBatch" in connection && typeof connection.executeBatch === "function"
-    ? connection.executeBatch(statements.map(({ params, sql }) => [numbered(sql), params] as const))
-    : Effect.forEach(statements, (statement) => run(connection, statement))
+  connection.batch(statements.map(({ params, sql }) => [numbered(sql), params]))
 
 /** PostgreSQL numbers its parameters. */
-const numbered = (text: string): string => {
+export const numbered = (text: string): string => {
   let last = 0
   return text.replaceAll("?", () => `$${++last}`)
 }

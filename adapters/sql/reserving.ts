@@ -3,14 +3,47 @@ import { Effect, type Scope } from "effect"
 import type { SqlClient, SqlConnection, SqlError } from "effect/sql"
 import { warn } from "../../src/util/log.ts"
 import { RateLimit } from "../../src/util/rateLimit.ts"
+import type { SqlRows } from "./database.ts"
+
+type Params = ReadonlyArray<unknown>
 
 /** What the stores use of a connection. */
-export type StoreConnection = Pick<SqlConnection.Connection, "executeUnprepared">
+export interface StoreConnection {
+  readonly query: (sql: string, params: Params) => Effect.Effect<SqlRows, SqlError.SqlError>
+  readonly batch: (
+    statements: ReadonlyArray<readonly [sql: string, params: Params]>
+  ) => Effect.Effect<ReadonlyArray<SqlRows>, SqlError.SqlError>
+}
 
 export type Reserve = Effect.Effect<StoreConnection, SqlError.SqlError, Scope.Scope>
 
+export interface StoreConnections {
+  readonly reserve: Reserve
+  /**
+   * Runs a statement on a connection that is open and free, which takes no scope, fiber or timer. Returns `undefined`, without
+   * sending anything, if there is no such connection. Fails with `"no response"` after `RESPONSE_MS_MAX`.
+   */
+  readonly queryIfFree: (
+    sql: string,
+    params: Params
+  ) => Effect.Effect<SqlRows | undefined, SqlError.SqlError | "no response">
+}
+
 /** Connections that a client keeps apart from the program's. They fall back on `shared` if the server refuses them. */
-export const ownConnections: WeakMap<SqlClient.SqlClient, (shared: Reserve) => Reserve> = new WeakMap()
+export const ownConnections: WeakMap<SqlClient.SqlClient, (shared: Reserve) => StoreConnections> = new WeakMap()
+
+/** Nothing is prepared on the program's connections, since their settings and their plans belong to the program. */
+const ofProgram = (connection: SqlConnection.Connection): StoreConnection => {
+  const query: StoreConnection["query"] = (sql, params) => connection.executeUnprepared(sql, params, undefined)
+  return {
+    query,
+    // A batch takes one round trip, but drivers before effect 4.2 have none.
+    batch: (statements) =>
+      "executeBatch" in connection && typeof connection.executeBatch === "function"
+        ? connection.executeBatch(statements)
+        : Effect.forEach(statements, (statement) => query(...statement))
+  }
+}
 
 const LONG_WAIT_MS = 1000
 const WARN_EVERY_MS = 10_000
@@ -18,7 +51,7 @@ const WARN_EVERY_MS = 10_000
 const WAITS = "The store waits for a connection of the pool that it shares with the program. If the server can be " +
   "reached, the program's own statements hold all of them"
 
-export const reserveOf = (client: SqlClient.SqlClient): Effect.Effect<Reserve> =>
+export const storeConnectionsOf = (client: SqlClient.SqlClient): Effect.Effect<StoreConnections> =>
   Effect.map(Effect.context<never>(), (context) => {
     const own = ownConnections.get(client)
     const advice = own === undefined
@@ -28,7 +61,7 @@ export const reserveOf = (client: SqlClient.SqlClient): Effect.Effect<Reserve> =
     const report = (): void => void (limit.take("") && Effect.runForkWith(context)(warn(`${WAITS}: ${advice}`)))
     const shared = Effect.suspend(() => {
       const timer = setTimeout(report, LONG_WAIT_MS)
-      return Effect.ensuring(client.reserve, Effect.sync(() => clearTimeout(timer)))
+      return Effect.ensuring(Effect.map(client.reserve, ofProgram), Effect.sync(() => clearTimeout(timer)))
     })
-    return own?.(shared) ?? shared
+    return own?.(shared) ?? { reserve: shared, queryIfFree: () => Effect.undefined }
   })

@@ -31,7 +31,8 @@ import {
 } from "../../src/model/rows/transactions.ts"
 import { MAX_REQUEST_BYTES } from "../../src/model/rows/pages.ts"
 import { boundedPage } from "./boundedPage.ts"
-import { commits, IS_LATER } from "./commits.ts"
+import { commits } from "./commits.ts"
+import { IS_LATER } from "./encodedRows.ts"
 import * as Plain from "../../src/util/plain.ts"
 
 interface Place {

@@ -13,7 +13,7 @@ export const clientOver = ({ stream }: Wire) =>
 
 /** Creates the harness of the conformance cases. */
 export const harnessOn = (
-  { port }: Server,
+  { port }: Pick<Server, "port">,
   options: Postgres.ClientBackendOptions
 ): Effect.Effect<Conformance.Harness, unknown, Scope.Scope> =>
   Effect.gen(function* () {

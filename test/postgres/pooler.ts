@@ -38,6 +38,7 @@ listen_port = ${port}
 unix_socket_dir =
 auth_type = any
 pool_mode = transaction
+max_client_conn = 400
 `,
       { mode: 0o644 }
     )

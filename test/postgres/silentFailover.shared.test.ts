@@ -40,7 +40,7 @@ const startGate = Effect.fnUntraced(function* ({ server, url }: TestDatabase, ad
 const connectNode = Effect.fnUntraced(function* (url: string) {
   const client = Context.get(yield* Layer.build(ownClient({ url })), SqlClient.SqlClient)
   const pool = yield* StorePool.make(loginsOfClients.get(client)!)
-  const askPool = Effect.scoped(Effect.flatMap(pool.reserve, (loan) => loan.executeUnprepared(PID.sql, [], undefined)))
+  const askPool = Effect.scoped(Effect.flatMap(pool.reserve, (loan) => loan.query(PID.sql, [])))
   return { ...yield* connectionsOf(client), pool, askPool }
 })
 
@@ -82,7 +82,7 @@ needing(withPostgres).describe("without an answer from PostgreSQL", () => {
       const busy = yield* pool.reserve
       yield* Effect.all([askPool, changes.run(PID), renewals.run(PID)])
       relay.lose(server.port)
-      const waiting = yield* Effect.forkScoped(Effect.flip(busy.executeUnprepared(PID.sql, [], undefined)))
+      const waiting = yield* Effect.forkScoped(Effect.flip(busy.query(PID.sql, [])))
       assert.strictEqual((yield* Effect.flip(renewals.run({ ...PID, limitMs: 100 }))).reason, "Timeout")
       yield* waitUntil("the backend has a new connection", Effect.isSuccess(renewals.run(PID)))
       yield* waitUntil("the waiting statement fails", Effect.as(Fiber.join(waiting), true))

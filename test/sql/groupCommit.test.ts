@@ -66,6 +66,17 @@ describe("group commit", () => {
       assert.isTrue(numbers[0]! < numbers[2]! && numbers[2]! < numbers[3]!, numbers.join())
     }))
 
+  it.effect("does not wait for the event loop with lone writes, but never starves it", () =>
+    Effect.gen(function* () {
+      const answer = Effect.succeed([[]])
+      const commits = new GroupCommit({ dialect: "pg", read: () => Effect.succeed([]), write: () => answer })
+      yield* commits.run
+      let turns = 0
+      yield* Effect.forkScoped(Effect.forever(Effect.sync(() => turns++)))
+      yield* Effect.replicateEffect(commits.write(put, [{ key: "a", bytes: 1 }]), 160)
+      assert.closeTo(turns, 10, 3)
+    }))
+
   it.effect("writes no more than some megabytes at a time, and refuses more than it can hold", () =>
     Effect.gen(function* () {
       const { transactions, write } = yield* start()

@@ -16,6 +16,7 @@ import { ALL, logging, onOneServer, PATIENT, storesOn, type TestDatabase } from 
 import { withPostgres } from "../postgres/servers.ts"
 import { needing } from "../support/needs.ts"
 import { nameOf } from "./suite.ts"
+import { CONFIGURE_IF_DIRECT } from "../../adapters/postgres/plans.ts"
 
 const ONE = Uint8Array.of(1)
 
@@ -95,10 +96,12 @@ const costsIn = Effect.fnUntraced(function* (store: Store, first: number, count:
 needing(withPostgres).describe("the costs of the stores in PostgreSQL", () => {
   const aDatabase = onOneServer({ settings: ["autovacuum=off"] })
 
-  for (const statistics of ["none", "those of another sworm", "fresh ones"]) {
-    logging(`don't grow with the tables; statistics: ${statistics}`, () =>
+  const cases = Array.cartesian(["none", "those of another sworm", "fresh ones"], ["custom", "generic"])
+  for (const [statistics, plans] of cases) {
+    logging(`don't grow with the tables; statistics: ${statistics}; ${plans} plans`, () =>
       Effect.gen(function* () {
         const store = yield* open(yield* aDatabase())
+        if (plans === "generic") yield* store.sql.unsafe(CONFIGURE_IF_DIRECT.replace("$1", "pg_backend_pid()"))
         if (statistics === "those of another sworm") yield* Effect.andThen(store.fill(1, 500, "T"), store.sql`analyze`)
         const costsWith = Effect.fnUntraced(function* (from: number, to: number) {
           yield* store.fill(from, to)

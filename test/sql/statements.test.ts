@@ -65,6 +65,8 @@ const start = (names: ReadonlyArray<string>, sqlite = new DatabaseSync(":memory:
     const counters = Context.get(services, Counters)
     const add = (name: string, amount = 1) => counters.ensure(Counter, name, {}).Add({ amount })
     yield* Effect.forEach(names, (name) => add(name), { concurrency: "unbounded" })
+    // The node reads the store in the background during its first turns.
+    yield* Effect.replicateEffect(Effect.yieldNow, 20)
     const countsOf = <A, E>(work: Effect.Effect<A, E>) =>
       Effect.suspend(() => {
         counts = { reads: 0, transactions: 0, statements: 0 }
