@@ -46,6 +46,8 @@ export interface ServerConnections {
   readonly renewals: ServerConnection
   /** Completes when the server has confirmed. `undefined` if the client can't. */
   readonly listen: ((channel: string) => Effect.Effect<Notifications, PostgresError, Scope.Scope>) | undefined
+  /** Whether a notification comes from the session of `changes`. */
+  readonly isOwn?: ((processId: number) => boolean) | undefined
 }
 
 /** `LISTEN` may wait behind a renewal, which must not fail because of it. */
@@ -211,7 +213,8 @@ const own = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scop
       changes: orShared(logins, changes, [reads, renewals]),
       reads: orShared(logins, reads, [changes, renewals]),
       renewals: orShared(logins, renewals, [reads, changes]),
-      listen: (channel) => renewals.use(listening, (session) => session.listen(channel))
+      listen: (channel) => renewals.use(listening, (session) => session.listen(channel)),
+      isOwn: (processId) => slotOfChanges.current?.processId === processId
     }
   })
 

@@ -21,7 +21,8 @@ const hex = (bytes: Uint8Array): string =>
 /** A key as `bytea`: `text` can't hold NUL, which names may contain, and depends on the database's encoding. */
 export const keyParam = (key: string): string => hex(encoder.encode(key))
 
-const bytesOf = (value: string | Uint8Array): Uint8Array => typeof value === "string" ? encoder.encode(value) : value
+export const bytesOf = (value: string | Uint8Array): Uint8Array =>
+  typeof value === "string" ? encoder.encode(value) : value
 
 /** The first key after all that begin with a prefix; `null` if there is none. */
 const afterPrefix = (prefix: string): Uint8Array | null => {
@@ -69,14 +70,14 @@ const writes = (step: Step, key: string): boolean => {
   return "key" in step.deleteRange ? step.deleteRange.key === key : key.startsWith(step.deleteRange.prefix)
 }
 
-const encodeStep = (step: Step, before: ReadonlyArray<Step>): EncodedStep => {
+const encodeStep = (step: Step, at: number, branch: ReadonlyArray<Step>): EncodedStep => {
   if ("put" in step) {
     const lease = step.options?.lease ?? null
     return { kind: STEP.put, key: encoder.encode(step.put), value: bytesOf(step.value), lease }
   }
   if ("range" in step) {
     const { key } = step.range
-    const kind = before.some((one) => writes(one, key)) ? STEP.readAfter : STEP.readBefore
+    const kind = branch.slice(0, at).some((one) => writes(one, key)) ? STEP.readAfter : STEP.readBefore
     return { kind, key: encoder.encode(key), value: null, lease: null }
   }
   const { deleteRange } = step
@@ -90,7 +91,7 @@ const encodeStep = (step: Step, before: ReadonlyArray<Step>): EncodedStep => {
 /** The arguments of `transact` from the conditions on. */
 export const encodeTransaction = ({ otherwise = [], then, when = [] }: Transaction): ReadonlyArray<string> => {
   const conditions = when.map(conditionOf)
-  const steps = [then, otherwise].flatMap((branch) => branch.map((step, at) => encodeStep(step, branch.slice(0, at))))
+  const steps = [then, otherwise].flatMap((branch) => branch.map(encodeStep))
   return [
     array(conditions.map(({ kind }) => kind)),
     keysParam(when.map(({ key }) => key)),

@@ -144,7 +144,9 @@ class Attendant {
       if (!(yield* this.#echoes(notifications))) return
       this.#hasNotifications = true
       while (true) {
-        for (const { payload } of yield* Queue.takeAll(notifications)) this.#store.heard(Number(payload))
+        for (const { payload, processId } of yield* Queue.takeAll(notifications)) {
+          this.#store.heard(Number(payload), this.#connections.isOwn?.(processId))
+        }
       }
     }))
     const again = (times: number): Effect.Effect<never> =>

@@ -9,6 +9,7 @@ import { PostgresError } from "./PostgresError.ts"
 import { LatestRevision } from "./LatestRevision.ts"
 import { prepare } from "./preparing.ts"
 import { single, type StoreTables } from "./tables.ts"
+import { OwnChanges } from "./OwnChanges.ts"
 
 export interface StoreSettings {
   readonly tables: StoreTables
@@ -37,6 +38,10 @@ export class PostgresStore implements SharedStore {
   readonly #connections: ServerConnections
   readonly #settings: StoreSettings
   readonly #latest = new LatestRevision()
+  readonly #own = new OwnChanges()
+  /** The number of transactions whose answers are pending, and the last revision that their session has announced. */
+  #writing = 0
+  #announced = 0
   /** Leases that this node has, and those that count as ended, since the server has lost changes. */
   readonly #granted = new Set<string>()
   readonly #void = new Set<string>()
@@ -131,14 +136,23 @@ export class PostgresStore implements SharedStore {
         $3::text::int[], $4::text::bytea[], $5::text::bigint[], $6::text::bytea[],
         $7::text::int[], $8::text::int[], $9::text::bytea[], $10::text::bytea[], $11::text::bigint[])`
       const params = [String(seen), String(notifies), ...encodeTransaction(transaction)]
+      this.#writing++
       return this.#run(this.#connections.changes, "write", sql, params).pipe(
         // this node's lease has ended with them
         Effect.catchIf(
           ({ reason }) => reason === "ChangesLost",
           () => Effect.andThen(this.#lost(seen), ended("write"))
         ),
-        Effect.map((rows) => decodeTransaction(transaction, rows)),
-        Effect.tap(({ revision }) => Effect.sync(() => this.#latest.heard(revision)))
+        Effect.map((rows) => {
+          const result = decodeTransaction(transaction, rows)
+          if (result.succeeded && transaction.mayEcho === true) this.#own.add(transaction.then, result.revision)
+          this.#latest.heard(result.revision)
+          return result
+        }),
+        Effect.ensuring(Effect.sync(() => {
+          this.#writing--
+          this.#latest.heard(this.#announced)
+        }))
       )
     })
   }
@@ -181,9 +195,10 @@ export class PostgresStore implements SharedStore {
     ))
   }
 
-  /** A notification has named this revision. */
-  heard(revision: number): void {
-    this.#latest.heard(revision)
+  /** A notification has named this revision. One that overtakes the answer to this node's own transaction waits for that answer. */
+  heard(revision: number, isOwn: boolean = false): void {
+    if (isOwn && this.#writing > 0) this.#announced = revision
+    else this.#latest.heard(revision)
   }
 
   /** Fails a read if the server has lost changes that this node had seen before. */
@@ -212,6 +227,7 @@ export class PostgresStore implements SharedStore {
       const isNew = this.#granted.size > 0
       for (const id of this.#granted) this.#void.add(id)
       this.#granted.clear()
+      this.#own.clear()
       this.#pruned = 0
       const { entries, leases, restore, revision } = this.#settings.tables
       const sql = `with behind as (select from ${revision} where revision < $1::text::bigint for no key update),
@@ -246,7 +262,10 @@ export class PostgresStore implements SharedStore {
   watch(keys: Keys, { from }: { readonly from: number }): Stream.Stream<WatchBatch, PostgresError> {
     return Stream.paginate(from - 1, (after) =>
       Effect.map(
-        Effect.andThen(this.#latest.beyond(after), this.#changes(keys, after, CHANGES)),
+        Effect.flatMap(this.#latest.beyond(after), () => {
+          const own = this.#own.next(keys, after)
+          return own === undefined ? this.#changes(keys, after, CHANGES) : Effect.succeed(own)
+        }),
         (batch) => [[batch], Option.some(batch.revision)]
       ))
   }

@@ -151,6 +151,8 @@ export type Holder = ProcessRef | { readonly waitsAt: number } | undefined
 export interface Acquired {
   /** At least the requested epoch. */
   readonly epoch: number
+  /** Whether the name had no owner, and was not registered. */
+  readonly wasFree?: boolean
   /** The encoded state of an interrupted move that neither node has survived. */
   readonly state: { readonly encoded: unknown; readonly answers?: Uint8Array | undefined } | undefined
 }
@@ -186,6 +188,11 @@ export interface Authority {
     epoch: number,
     use: Effect.Effect<A, E>
   ) => Effect.Effect<A, E | Unowned>
+  /**
+   * Returns a test for use within a later `owning`: whether it is certain that the name has had no owner between this call and
+   * that acquisition. What was read of the name meanwhile is then still current.
+   */
+  readonly watchVacancy?: (sworm: string, name: string) => () => boolean
   /** Releases an acquired name whose process did not start. */
   readonly release: (sworm: string, name: string) => void
   /** Whether this node owns the name. If not, the process serves, or is closed, once that is decided. */

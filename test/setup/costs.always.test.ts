@@ -14,10 +14,10 @@ import { type Counts, startLockstep } from "./lockstep.ts"
  * `test/engine/costs/trips.long.test.ts` has the round trips that a caller waits for.
  */
 const COSTS = {
-  "a call": { fibers: 4, statements: 1, trips: 1 },
-  "a wake": { fibers: 41, statements: 11, trips: 7 },
-  "a new name": { fibers: 40, statements: 19, trips: 9 },
-  "a send": { fibers: 8, statements: 2, trips: 2 }
+  "a call": { fibers: 2, statements: 1, trips: 1 },
+  "a wake": { fibers: 21, statements: 4, trips: 4 },
+  "a new name": { fibers: 23, statements: 6, trips: 6 },
+  "a send": { fibers: 4, statements: 2, trips: 2 }
 } satisfies Record<string, Counts>
 
 const SAMPLES = 10

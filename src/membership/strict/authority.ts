@@ -22,6 +22,7 @@ import type { Mirror } from "./mirror.ts"
 import { whileAnswered } from "./whileAnswered.ts"
 import type { StoreSections } from "./sections.ts"
 import type { LeaseClock } from "./leaseClock.ts"
+import type { SectionId } from "../../protocol/rules/ids.ts"
 
 const ACQUIRE_TIMEOUT_MS = 5000
 const CATCH_UP_TIMEOUT_MS = 2000
@@ -52,6 +53,8 @@ export class StoreAuthority implements Authority {
   readonly #acquired = new Set<string>()
   /** Names for which `owning` runs. */
   readonly #owned = new Map<string, Acquired>()
+  /** The names that `sweep` has to look at. All others have a process here, or a living owner elsewhere. */
+  readonly #unsettled = new Set<string>()
   readonly #pending = new PendingChanges()
   readonly #moving: MovingStates
   /** Processes that serve as soon as the store assigns their name to this node. */
@@ -95,7 +98,7 @@ export class StoreAuthority implements Authority {
       const kept = state === undefined ? undefined : decodeState(state)
       // a state from an epoch above the owner's: the handoff never finished, and no node has served from it
       const isLost = kept !== undefined && before?._tag === "Held" && kept.epoch > before.epoch
-      if (!isLost) return Effect.succeed({ epoch, state: undefined })
+      if (!isLost) return Effect.succeed({ epoch, state: undefined, wasFree: before === undefined })
       const answers = this.#moving.answersOf(nameKey(sworm, name), kept.epoch)
       return Effect.map(answers, (answers) => ({ epoch, state: { encoded: kept.state, answers } }))
     })
@@ -123,11 +126,21 @@ export class StoreAuthority implements Authority {
     )
   }
 
+  watchVacancy(sworm: string, name: string): () => boolean {
+    const { mirror } = this.#parts
+    const since = mirror.applied
+    return () => {
+      const key = nameKey(sworm, name)
+      return this.#owned.get(key)?.wasFree === true && !mirror.mayBeFreedAfter(key, since)
+    }
+  }
+
   /** Waits until the watch has delivered all that was written before this node got the name. */
   #caughtUp(sworm: string, name: string, limitMs: number): Effect.Effect<void, Unavailable> {
     const { mirror, store } = this.#parts
-    const detail = `${store} has not delivered its changes within ${limitMs} ms`
     const revision = Math.max(mirror.known, mirror.names.get(nameKey(sworm, name))?.revision ?? 0)
+    if (mirror.applied >= revision) return Effect.void
+    const detail = `${store} has not delivered its changes within ${limitMs} ms`
     const orElse = () => Effect.andThen(mirror.stalled.open, Effect.fail(unstarted(name, detail)))
     return Effect.timeoutOrElse(mirror.reached(revision), { duration: limitMs, orElse })
   }
@@ -226,23 +239,45 @@ export class StoreAuthority implements Authority {
 
   /** Whether nothing on this node can run the name's process. */
   #isUnused(name: string): boolean {
-    if (this.#acquired.has(name)) return false
+    return !this.#acquired.has(name) && !this.#isClaimedHere(name)
+  }
+
+  #isClaimedHere(name: string): boolean {
     const { replica } = this.#parts.sections
     const claim = (replica.get(replica.own, name) as NameEntry | undefined)?.claim
-    return claim === undefined || claim.mode === "released"
+    return claim !== undefined && claim.mode !== "released"
+  }
+
+  /** Called when this node's entry of a name has changed. */
+  entryChanged(name: string): void {
+    this.#unsettled.add(name)
+  }
+
+  /** Called when a member is gone. Its names may be left without an owner. */
+  memberGone(section: SectionId): void {
+    for (const [name, { record }] of this.#parts.mirror.names) {
+      if (record._tag === "Held" && record.holder === section) this.#unsettled.add(name)
+    }
   }
 
   /** Frees names that were assigned to this node, or acquired by it, and are not in use; and orphans. Called periodically. */
   sweep(): void {
-    const { commits, isBusy, mirror, sections: { replica } } = this.#parts
+    const { commits, isBusy } = this.#parts
     // an interrupted operation may have left the name acquired
     for (const name of this.#acquired) if (!isBusy(name)) this.#acquired.delete(name)
-    for (const [name, { record }] of mirror.names) {
-      if (record._tag === "Held" && record.holder === replica.own) this.#freeUnused(name)
+    for (const name of this.#unsettled) {
+      if (this.#isSettled(name)) this.#unsettled.delete(name)
+      else if (this.#isMine(name)) this.#freeUnused(name)
       else if (this.#isOrphan(name)) {
         commits.add({ requests: [[name, { _tag: "Free" }]], writes: [], isWanted: () => this.#isOrphan(name) })
       }
     }
+  }
+
+  #isSettled(name: string): boolean {
+    const { members, names } = this.#parts.mirror
+    const record = names.get(name)?.record
+    return record?._tag !== "Held" || (this.#isMine(name) ? this.#isClaimedHere(name) : members.has(record.holder))
   }
 
   /**
@@ -279,6 +314,7 @@ export class StoreAuthority implements Authority {
 
   /** The owner of a name has changed. */
   changed(name: string): void {
+    this.#unsettled.add(name)
     const waiting = this.#waiting.get(name)
     if (waiting === undefined || !this.#isMine(name) || !this.holds()) return
     this.#waiting.delete(name)

@@ -262,7 +262,8 @@ export class Commits {
         const own = memberKey()
         if (own === undefined) continue
         const when = [{ key: member, createRevision: own.revision }, ...prepared.flatMap(({ when }) => when)]
-        const response = yield* Effect.result(store.txn({ when, then, otherwise: [{ range: { key: member } }] }))
+        const otherwise = [{ range: { key: member } }]
+        const response = yield* Effect.result(store.txn({ when, then, otherwise, mayEcho: true }))
         if (response._tag === "Failure") {
           const error = response.failure
           onTrouble(error)

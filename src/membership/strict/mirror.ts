@@ -17,6 +17,7 @@ import {
 import type { KnownName } from "./nameRules.ts"
 import { Waiters } from "./waiters.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
+import { hash32 } from "../../protocol/rules/hash.ts"
 
 export interface MirrorHooks {
   /** A member has joined, changed or left. */
@@ -43,6 +44,9 @@ interface SectionChanges {
   readonly erased: Array<string>
 }
 
+/** The number of hash buckets by which the deletions of names are remembered. */
+const FREED_BUCKETS = 1024
+
 export class Mirror {
   readonly #layout: Layout
   readonly #replica: Replica
@@ -61,6 +65,8 @@ export class Mirror {
   /** The last revision that a listing or the watch has delivered. The watch continues after it. */
   delivered = 0
   #written = 0
+  /** For each bucket, the last revision that may have deleted the record of one of its names. */
+  readonly #freed = new Float64Array(FREED_BUCKETS)
   readonly #waiters = new Waiters()
 
   constructor(layout: Layout, replica: Replica, hooks: MirrorHooks) {
@@ -101,6 +107,11 @@ export class Mirror {
   }
 
   // ---- names
+
+  /** Whether an applied change after this revision may have deleted the record of a name. */
+  mayBeFreedAfter(name: string, revision: number): boolean {
+    return this.#freed[hash32(name) % FREED_BUCKETS]! > revision
+  }
 
   /**
    * Records the owner of a name. `revision` wrote the record; `readAt` is the later revision at which it was read, if it
@@ -183,6 +194,7 @@ export class Mirror {
         return this.#hooks.onPresence?.(place.section, removed)
       }
       case "Name":
+        this.#freed[hash32(place.name) % FREED_BUCKETS] = revision
         return this.learn(place.name, undefined, revision)
       case "Entry":
         return void changesOf(changes, place.section).erased.push(place.key)
@@ -220,6 +232,7 @@ export class Mirror {
   reset({ kvs, revision }: RangeResult): void {
     const changes = new Map<SectionId, SectionChanges>()
     this.presences.clear()
+    this.#freed.fill(revision)
     const names = new Set(this.names.keys())
     const members = new Set(this.members.keys())
     const sections = new Set(this.#replica.sections())

@@ -60,6 +60,11 @@ export interface Transaction {
   /** Up to 120 steps, like `when` and `otherwise`. Each key is changed once at most. */
   readonly then: ReadonlyArray<Step>
   readonly otherwise?: ReadonlyArray<Step>
+  /**
+   * Allows the store to give this node's watch the steps of `then` as events, instead of reading the changes back. Such events may
+   * delete a key that did not exist, and their `createRevision` may be that of the change. A store can ignore this field.
+   */
+  readonly mayEcho?: boolean
 }
 
 /** A condition on a key. A missing key has revision 0 and no value. */

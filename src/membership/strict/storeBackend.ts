@@ -70,7 +70,10 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
     const nowMs = steadyMs(clock)
     const layout = new Layout(given.prefix)
     const leaseClock = new LeaseClock(nowMs, wallMs(clock))
-    const replica = new Replica(section, (of, key, _before, after) => events.onEntry(of, key, after))
+    const replica = new Replica(section, (of, key, _before, after) => {
+      if (of === section) authority.entryChanged(key)
+      events.onEntry(of, key, after)
+    })
     const { address } = transport
     const warnRarely = rareWarnings(nowMs, events.fork)
     const trouble = (error: StoreError): void => warnRarely("trouble", error.message)
@@ -87,6 +90,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
     const mirror = new Mirror(layout, replica, {
       onMember: (of, member) => {
         if (member !== undefined && member.address !== "") transport.learn(member.id, member.address)
+        if (member === undefined) authority.memberGone(of)
         members.update(of, member)
       },
       onPresence: (of, removed) => eviction.presenceChanged(of, removed),

@@ -3,7 +3,7 @@
  * while they were idle. A node that hosts the sworm reads the record and writes its claim, released without a successor,
  * into its own section. From there it is a failover: the home of the name starts the process from its stored state.
  *
- * On a strict backend the node owns the name while it reads the record: there the epoch of a start is above all earlier ones,
+ * On a strict backend the node owns the name before it trusts the record: there the epoch of a start is above all earlier ones,
  * so the store would not refuse a copy that began from an outdated record. Each change of the owner takes a transaction, so the
  * node that is to run the process does all this itself: it releases the claim to itself, and starts the process at once.
  *
@@ -62,6 +62,8 @@ type Earlier = "woken" | RowEnd | undefined
 interface LookedUp extends Pick<StoredParts, "row"> {
   /** The record under the name itself, which may have ended. */
   readonly record: DurableName | undefined
+  /** On a strict backend, whether the name has had no owner since the look-up began. */
+  readonly wasVacant: (() => boolean) | undefined
   /** The process with that name or alias. */
   readonly found: Sleeping | undefined
 }
@@ -227,11 +229,12 @@ export class Waking {
     lookUp?: LookUp,
     withRow: boolean = false
   ): Effect.fn.Return<LookedUp, string> {
+    const wasVacant = this.#core.parts.authority?.watchVacancy?.(sworm, name)
     const { aliased, own, row } = yield* this.#durable.find(sworm, name, lookUp, withRow)
     const record = yield* this.#durable.decode(own)
     const found = this.#living(sworm, name, record) ??
       (aliased && this.#living(sworm, aliased.name, yield* this.#durable.decode(aliased)))
-    return { record, found, row }
+    return { record, wasVacant, found, row }
   })
 
   /** The name if its process still exists, by the store and by the tombstones that this node has. */
@@ -265,7 +268,8 @@ export class Waking {
   #beginOwned(authority: Authority, sworm: string, name: string, successor?: SectionId): Effect.Effect<Woken> {
     const { names, operations, parts: { directory, fork } } = this.#core
     const answer = Deferred.makeUnsafe<Woken>()
-    const restored = Effect.matchEffect(Effect.suspend(() => this.#restoreIfStored(sworm, name, successor)), {
+    const record = Effect.suspend(() => this.#readOwned(sworm, name))
+    const restored = Effect.matchEffect(Effect.suspend(() => this.#restoreIfStored(sworm, name, successor, record)), {
       onFailure: troubled,
       onSuccess: (found) => {
         if (found !== "woken") return directory.isClaimed(sworm, name) ? coming : absent
@@ -280,6 +284,16 @@ export class Waking {
       )
     fork(Deferred.into(operations.run(sworm, name, owned) ?? coming, answer))
     return Deferred.await(answer)
+  }
+
+  /** Returns the record of a name that this node owns. The result of a look-up still holds if the name has had no owner since. */
+  #readOwned(sworm: string, name: string): Effect.Effect<DurableName | undefined, string> {
+    const ahead = this.#ahead.take(sworm, name)
+    const readNow = () => this.#durable.read(sworm, name)
+    return ahead === undefined ? readNow() : Effect.matchEffect(ahead, {
+      onFailure: readNow,
+      onSuccess: ({ record, wasVacant }) => wasVacant?.() === true ? Exit.succeed(record) : readNow()
+    })
   }
 
   /** Whether the last holder still has a claim of the name, which has not arrived here yet. */
@@ -327,7 +341,7 @@ export class Waking {
     sworm: string,
     name: string,
     successor: SectionId | undefined,
-    read = this.#durable.read(sworm, name)
+    read: Effect.Effect<DurableName | undefined, string>
   ): Effect.Effect<Earlier, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
     return Effect.flatMap(read, (record): Effect.Effect<Earlier> => {

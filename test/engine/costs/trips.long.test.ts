@@ -21,7 +21,7 @@ const COSTS = {
   "a call that sets a timer": { gossip: [1, 1], strict: [1, 1] },
   "a call that postpones it": { gossip: [1, 1], strict: [1, 1] },
   "a new name and its first call": { gossip: [3, 2], strict: [6, 5] },
-  "a call that wakes a name": { gossip: [3, 2], strict: [6, 3] },
+  "a call that wakes a name": { gossip: [3, 2], strict: [5, 3] },
   "a send after a pause": { gossip: [2, 2], strict: [4, 6] },
   "a workflow of three steps": { gossip: [8, 7], strict: [11, 11] }
 } satisfies Record<string, Record<typeof backends[number], Cost>>

@@ -1,5 +1,5 @@
 // Tests what a node with a new lease writes about names that it no longer has, so that another node starts them.
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import { Commits } from "../../../../src/membership/strict/commits.ts"
@@ -53,10 +53,14 @@ interface Told {
 }
 
 const make = ({ ttlSeconds = 1 } = {}) => {
-  const replica = new Replica(SELF, () => {})
+  const replica = new Replica(SELF, (_, key) => names.entryChanged(key))
   const nothing = () => {}
   const busy = new Set<string>()
-  const mirror = new Mirror(layout, replica, { onMember: nothing, onName: nothing, onArrived: nothing })
+  const mirror = new Mirror(layout, replica, {
+    onMember: nothing,
+    onName: (key) => names.changed(key),
+    onArrived: nothing
+  })
   const commits = new Commits({
     // not called by the tested code
     store: {} as SharedStore,
@@ -76,7 +80,7 @@ const make = ({ ttlSeconds = 1 } = {}) => {
     onClaimed: nothing,
     onRefused: nothing
   })
-  const names = new StoreAuthority({
+  const names: StoreAuthority = new StoreAuthority({
     store: "store",
     raiseLimit: "",
     onRefused: () => {},
@@ -339,4 +343,44 @@ describe("a section that is deleted after its node was lost", () => {
     })
     assert.deepStrictEqual(replica.get(OTHER, KEY), entry(released(10, ["r1"])))
   })
+})
+
+describe("the periodic sweep", () => {
+  it.each([100, 1000])("looks only at the name that has changed, among %i", (count) => {
+    const { commits, mirror, names, replica } = make()
+    mirror.reset({ kvs: [], count: 0, revision: 9 })
+    for (const key of [KEY, ...Array.from({ length: count }, (_, at) => KEY + at)]) {
+      replica.write(key, mine)
+      mirror.learn(key, held(SELF), 9)
+    }
+    names.sweep()
+    replica.write(KEY, undefined)
+    const reads = vi.spyOn(replica, "get")
+    names.sweep()
+    assert.deepStrictEqual([...new Set(reads.mock.calls.map(([, key]) => key))], [KEY])
+    assert.deepStrictEqual(commits.clear().flatMap(({ requests }) => requests), [[KEY, { _tag: "Free" }]])
+  })
+})
+
+describe("what was read of a name before this node acquired it", () => {
+  const freed = (key: string) => (mirror: Mirror) =>
+    mirror.apply({ revision: 11, events: [{ type: "delete", key: layout.name(key), revision: 11 }] })
+  const cases: ReadonlyArray<[string, boolean, (mirror: Mirror) => void, NameRecord?]> = [
+    ["holds if only other names have had owners", true, freed(nameKey("S", "other"))],
+    ["is outdated if another node has freed the name", false, freed(nameKey("S", "lamp"))],
+    ["is outdated if changes were missed", false, (mirror) => mirror.reset({ kvs: [], count: 0, revision: 11 })],
+    ["is outdated if the name was taken from a lost node", false, () => {}, held(OTHER)]
+  ]
+  for (const [title, holds, meanwhile, before] of cases) {
+    it.effect(title, () =>
+      Effect.gen(function* () {
+        const { commits, mirror, names } = make()
+        mirror.reset({ kvs: [], count: 0, revision: 9 })
+        const owning = names.owning("S", "lamp", 1, Effect.sync(names.watchVacancy("S", "lamp")))
+        const fiber = yield* Effect.forkChild(owning, { startImmediately: true })
+        meanwhile(mirror)
+        commits.clear()[0]!.onDone!(new Map([[nameKey("S", "lamp"), { epoch: 1, before, state: undefined }]]), [])
+        assert.strictEqual(yield* Fiber.join(fiber), holds)
+      }))
+  }
 })

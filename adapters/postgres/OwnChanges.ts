@@ -1,0 +1,46 @@
+/** Remembers the changes that this node has just written, so that its watch does not have to read them back. */
+import type { Keys, Step, WatchBatch, WatchEvent } from "../../src/membership/strict/sharedStore.ts"
+import { compareUtf8 } from "../../src/util/compareUtf8.ts"
+import { bytesOf } from "./encoding.ts"
+
+/** A watch that is further behind reads the changes from the server. */
+const REVISIONS_MAX = 16
+
+const keyOf = (event: WatchEvent): string => event.type === "put" ? event.kv.key : event.key
+
+/** Returns the events of a transaction, or `undefined` if only the server knows them. */
+const eventsOf = (steps: ReadonlyArray<Step>, revision: number): ReadonlyArray<WatchEvent> | undefined => {
+  const events: Array<WatchEvent> = []
+  for (const step of steps) {
+    if ("range" in step) continue
+    if ("put" in step) {
+      const kv = { key: step.put, value: bytesOf(step.value), createRevision: revision, modRevision: revision }
+      events.push({ type: "put", kv })
+    } else if ("key" in step.deleteRange) events.push({ type: "delete", key: step.deleteRange.key, revision })
+    else return undefined
+  }
+  // Deletions alone may have changed nothing, and the revision then belongs to another transaction.
+  return events.some(({ type }) => type === "put") ? events : undefined
+}
+
+export class OwnChanges {
+  #recent: Array<WatchBatch> = []
+
+  /** Records the steps that a successful transaction has executed. */
+  add(steps: ReadonlyArray<Step>, revision: number): void {
+    const events = eventsOf(steps, revision)
+    if (events !== undefined && this.#recent.push({ revision, events }) > REVISIONS_MAX) this.#recent.shift()
+  }
+
+  /** Returns the changes of these keys in the revision that follows `after`, if this node has written that revision. */
+  next({ from, to }: Keys, after: number): WatchBatch | undefined {
+    const batch = this.#recent.find(({ revision }) => revision === after + 1)
+    this.#recent = this.#recent.filter(({ revision }) => revision > after + 1)
+    const isWatched = (key: string): boolean => compareUtf8(key, from) >= 0 && compareUtf8(key, to) < 0
+    return batch && { revision: batch.revision, events: batch.events.filter((event) => isWatched(keyOf(event))) }
+  }
+
+  clear(): void {
+    this.#recent = []
+  }
+}
