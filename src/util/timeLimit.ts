@@ -3,6 +3,32 @@ import { Effect, Fiber } from "effect"
 import { type Alarms, later } from "./alarms.ts"
 
 /**
+ * Runs an effect until `watch` calls `giveUp`. The effect is then interrupted, and the given one runs instead. `watch` begins only
+ * if the effect has to wait, and returns the function that ends it. This takes one fiber, where a race takes two.
+ */
+export const watched = <A, E, L>(
+  effect: Effect.Effect<A, E>,
+  watch: (giveUp: (instead: Effect.Effect<A, L>) => void) => () => void
+): Effect.Effect<A, E | L> =>
+  Effect.withFiber(({ context }) =>
+    Effect.callback<A, E | L>((resume) => {
+      const fiber = Effect.runForkWith(context)(effect)
+      const early = fiber.pollUnsafe()
+      if (early !== undefined) return resume(early)
+      let replacement: Effect.Effect<A, L> | undefined
+      const unwatch = watch((instead) => {
+        replacement = instead
+        fiber.interruptUnsafe()
+      })
+      fiber.addObserver((exit) => {
+        unwatch()
+        resume(replacement ?? exit)
+      })
+      return Fiber.interrupt(fiber)
+    })
+  )
+
+/**
  * Runs an effect. If it takes longer than `limitMs`, it is interrupted, and `late` runs instead. Frequent operations share one
  * runtime timer this way: `Effect.timeout` starts and interrupts a sleeping fiber for each.
  */
@@ -12,23 +38,10 @@ export const within = <A, E, L>(
   effect: Effect.Effect<A, E>,
   late: Effect.Effect<A, L>
 ): Effect.Effect<A, E | L> =>
-  Effect.withFiber(({ context }) =>
-    Effect.callback<A, E | L>((resume) => {
-      const fiber = Effect.runForkWith(context)(effect)
-      const early = fiber.pollUnsafe()
-      if (early !== undefined) return resume(early)
-      let isLate = false
-      const alarm = alarms.in(limitMs, () => {
-        isLate = true
-        fiber.interruptUnsafe()
-      })
-      fiber.addObserver((exit) => {
-        alarms.cancel(alarm)
-        resume(isLate ? late : exit)
-      })
-      return Fiber.interrupt(fiber)
-    })
-  )
+  watched(effect, (giveUp: (instead: Effect.Effect<A, L>) => void) => {
+    const alarm = alarms.in(limitMs, () => giveUp(late))
+    return () => alarms.cancel(alarm)
+  })
 
 /** Keeps alarms running after the scope of their timer has closed. */
 export const outlive = (alarms: Alarms): Effect.Effect<void> =>

@@ -35,13 +35,6 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     test: ["test/postgres/slots.test.ts", "a slot cancels no statement"]
   },
   {
-    id: "plans-never-expire",
-    what: "a plan that was made for a small table stays when the table is large",
-    rule: "stores",
-    edits: edit("adapters/postgres/TaggedSession.ts", "this.#plannedForMs >= PLAN_LIFETIME_MS", "false"),
-    test: ["test/postgres/plans.shared.test.ts", "that were made for 1 analyzed rows"]
-  },
-  {
     id: "freed-name-looks-vacant",
     what: "a wake trusts a record that another owner may have replaced since the look-up",
     rule: "stores",

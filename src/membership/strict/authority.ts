@@ -23,6 +23,8 @@ import { whileAnswered } from "./whileAnswered.ts"
 import type { StoreSections } from "./sections.ts"
 import type { LeaseClock } from "./leaseClock.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
+import { watched } from "../../util/timeLimit.ts"
+import type { Alarm } from "../../util/alarms.ts"
 
 const ACQUIRE_TIMEOUT_MS = 5000
 const CATCH_UP_TIMEOUT_MS = 2000
@@ -76,14 +78,20 @@ export class StoreAuthority implements Authority {
   }
 
   unlessAway<A, E>(operation: string, effect: Effect.Effect<A, E>): Effect.Effect<A, E | Unavailable> {
-    const { leaseClock, ttlSeconds } = this.#parts
-    const lost: Effect.Effect<never, Unavailable> = Effect.flatMap(leaseClock.over, () => {
-      const { renewals } = leaseClock
-      const detail = `this node has had no lease in ${this.store} for ${ttlSeconds} seconds; its log says why`
-      const unlessRenewed = () => leaseClock.renewals > renewals ? lost : new Unavailable({ operation, detail })
-      return Effect.flatMap(Effect.sleep(ttlSeconds * 1000), unlessRenewed)
+    const { deadlines, leaseClock, ttlSeconds } = this.#parts
+    return watched<A, E, Unavailable>(effect, (giveUp) => {
+      const next = (): Alarm => {
+        if (leaseClock.holds()) return deadlines.in(Math.max(1, leaseClock.leftMs), () => alarm = next())
+        const { renewals } = leaseClock
+        return deadlines.in(ttlSeconds * 1000, () => {
+          const detail = `this node has had no lease in ${this.store} for ${ttlSeconds} seconds; its log says why`
+          if (leaseClock.renewals > renewals) alarm = next()
+          else giveUp(Effect.fail(new Unavailable({ operation, detail })))
+        })
+      }
+      let alarm = next()
+      return () => deadlines.cancel(alarm)
     })
-    return Effect.raceFirst(effect, lost)
   }
 
   #isMine(name: string): boolean {
@@ -187,6 +195,7 @@ export class StoreAuthority implements Authority {
       }
     )
     return whileAnswered(acquired, {
+      deadlines: this.#parts.deadlines,
       answered: () => this.#parts.commits.answered,
       limitMs,
       orElse: (ms) => unstarted(name, `${this.store} did not assign the name to this node within ${ms} ms`)

@@ -10,6 +10,7 @@ import type { KeyLookups } from "./lookups.ts"
 import { leaseLost, type PendingChanges } from "./pendingChanges.ts"
 import type { Step } from "./sharedStore.ts"
 import { whileAnswered } from "./whileAnswered.ts"
+import type { Alarms } from "../../util/alarms.ts"
 
 const KEEP_TIMEOUT_MS = 5000
 
@@ -21,6 +22,7 @@ export interface MovingStatesParts {
   readonly lookups: KeyLookups
   readonly layout: Layout
   readonly commits: Commits
+  readonly deadlines: Alarms
   readonly maxKeptBytes: number
 }
 
@@ -69,6 +71,7 @@ export class MovingStates {
       return () => void (isWanted = false)
     })
     return whileAnswered(kept, {
+      deadlines: this.#parts.deadlines,
       answered: () => commits.answered,
       limitMs: KEEP_TIMEOUT_MS,
       orElse: (ms) => notKept("Unreachable", `${store} did not store its state within ${ms} ms`)

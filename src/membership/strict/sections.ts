@@ -29,6 +29,7 @@ import type { NameRequest } from "./nameRules.ts"
 import { Waiters } from "./waiters.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import { firstEpochOf } from "./epochs.ts"
+import type { Alarms } from "../../util/alarms.ts"
 
 const STORED_TIMEOUT_MS = 5000
 
@@ -41,6 +42,7 @@ export interface SectionsParts {
   readonly layout: Layout
   readonly mirror: Mirror
   readonly commits: Commits
+  readonly deadlines: Alarms
   /** A claim was refused, because another node owns the name. The entry is what it was before. */
   readonly onRefused: (key: string) => void
 }
@@ -239,6 +241,7 @@ export class StoreSections implements Contract {
     return Effect.suspend(() => {
       if (ready()) return Effect.void
       return whileAnswered(this.#waiters.until(ready), {
+        deadlines: this.#parts.deadlines,
         answered,
         limitMs: STORED_TIMEOUT_MS,
         orElse: (ms) => new Unavailable({ operation, detail: `${detail} within ${ms} ms` })

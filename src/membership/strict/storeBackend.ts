@@ -40,6 +40,8 @@ import type { ResolvedStoreOptions } from "./options.ts"
 import type { SharedStore, StoreError } from "./sharedStore.ts"
 import { repeatWhile } from "../../util/loops.ts"
 import { Eviction } from "./eviction.ts"
+import { afterForDeadlines, Alarms } from "../../util/alarms.ts"
+import { outlive } from "../../util/timeLimit.ts"
 
 /**
  * After this long a node doesn't wait for a revision any more, since the store decides in any case. The watch may be dead,
@@ -68,6 +70,9 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
     const transport = yield* Transport
     const clock = yield* Clock.Clock
     const nowMs = steadyMs(clock)
+    // A registration has several time limits, which share one timer. Callers may still wait when the node has ended.
+    const deadlines = new Alarms(nowMs, yield* afterForDeadlines)
+    yield* Effect.addFinalizer(() => outlive(deadlines))
     const layout = new Layout(given.prefix)
     const leaseClock = new LeaseClock(nowMs, wallMs(clock))
     const replica = new Replica(section, (of, key, _before, after) => {
@@ -114,7 +119,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       const parsed = parseKey(name)
       if (parsed?._tag === "Name") events.nameLost(parsed.sworm, parsed.name)
     }
-    const shared = { layout, mirror, commits, leaseClock, onRefused, ttlSeconds: given.ttlSeconds }
+    const shared = { layout, mirror, commits, deadlines, leaseClock, onRefused, ttlSeconds: given.ttlSeconds }
     const sections: StoreSections = new StoreSections({
       ...shared,
       store: store.name,

@@ -3,6 +3,8 @@
  * none, it may never come.
  */
 import { Effect } from "effect"
+import type { Alarms } from "../../util/alarms.ts"
+import { watched } from "../../util/timeLimit.ts"
 
 /** Upper limit of the whole wait, as a multiple of the timeout. */
 const TIMES = 6
@@ -15,16 +17,22 @@ const PARTS = 10
 /** Fails if `answered` has not risen for `limitMs`. */
 export const whileAnswered = <A, E, E2>(
   effect: Effect.Effect<A, E>,
-  { answered, limitMs, orElse }: {
+  { answered, deadlines, limitMs, orElse }: {
+    readonly deadlines: Alarms
     readonly answered: () => number
     readonly limitMs: number
     readonly orElse: (waitedMs: number) => E2
   }
-): Effect.Effect<A, E | E2> => {
-  const stuck = (parts: number, silent: number, before: number): Effect.Effect<never, E2> =>
-    silent === PARTS || parts === TIMES * PARTS ? Effect.fail(orElse(parts * limitMs / PARTS)) : Effect.flatMap(
-      Effect.sleep(limitMs / PARTS),
-      () => stuck(parts + 1, answered() > before ? 0 : silent + 1, answered())
-    )
-  return Effect.raceFirst(effect, Effect.suspend(() => stuck(0, 0, answered())))
-}
+): Effect.Effect<A, E | E2> =>
+  watched<A, E, E2>(effect, (giveUp) => {
+    let [parts, silent, before] = [0, 0, answered()]
+    const look = (): void => {
+      parts++
+      silent = answered() > before ? 0 : silent + 1
+      before = answered()
+      if (silent === PARTS || parts === TIMES * PARTS) giveUp(Effect.fail(orElse(parts * limitMs / PARTS)))
+      else alarm = deadlines.in(limitMs / PARTS, look)
+    }
+    let alarm = deadlines.in(limitMs / PARTS, look)
+    return () => deadlines.cancel(alarm)
+  })

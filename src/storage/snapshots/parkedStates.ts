@@ -23,6 +23,7 @@ import { keyOf } from "../../util/keyOf.ts"
 import { polling } from "../../util/loops.ts"
 import { reportAbandoned } from "./droppedStates.ts"
 import { floorsFor } from "./retaining.ts"
+import { Alarms, later } from "../../util/alarms.ts"
 
 /** A former holder that answers nothing for this long is taken for dead, and is not asked again for a while. */
 const SILENT_MS = 500
@@ -52,6 +53,7 @@ export const parkedBy = ({ epoch, holder, seq }: Snapshot): ReadonlyArray<ClaimI
 
 export class ParkedStates {
   readonly #core: Core
+  readonly #deadlines: Alarms
   readonly #parked = new Map<string, Parked>()
   readonly #skippedUntilMs = new Map<SectionId, number>()
   #answers = 0
@@ -60,6 +62,7 @@ export class ParkedStates {
 
   constructor(core: Core) {
     this.#core = core
+    this.#deadlines = new Alarms(core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
     core.parts.requests.answer(
       Method.parked,
       ({ epoch, name, sworm }) => Effect.sync(() => this.#take(sworm, name, epoch))
@@ -173,7 +176,8 @@ export class ParkedStates {
       () => Effect.delay(ask, RETRY_MS)
     )
     const limitMs = isTogether() ? TOGETHER_MS : SILENT_MS
-    return Effect.match(whileAnswered(ask, { answered: () => this.#answers, limitMs, orElse: () => "silent" }), {
+    const limit = { deadlines: this.#deadlines, answered: () => this.#answers, limitMs, orElse: () => "silent" }
+    return Effect.match(whileAnswered(ask, limit), {
       onFailure: () => {
         for (const [other, untilMs] of this.#skippedUntilMs) {
           if (untilMs < nowMs()) this.#skippedUntilMs.delete(other)

@@ -24,6 +24,7 @@ import { KeyLookups } from "../../../../src/membership/strict/lookups.ts"
 import { Mirror } from "../../../../src/membership/strict/mirror.ts"
 import { StoreSections } from "../../../../src/membership/strict/sections.ts"
 import { claim, entry, tombstone } from "../../../protocol/support.ts"
+import { makeDeadlines } from "./deadlines.ts"
 
 const layout = new Layout("test/")
 const SELF = sectionId("a", 1)
@@ -72,6 +73,7 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
       onTrouble: nothing
     })
     const sections = new StoreSections({
+      deadlines: yield* makeDeadlines,
       store: "store",
       replica,
       layout,
@@ -81,6 +83,7 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
       onRefused: nothing
     })
     const authority = new StoreAuthority({
+      deadlines: yield* makeDeadlines,
       store: "store",
       raiseLimit: "",
       onRefused: () => {},

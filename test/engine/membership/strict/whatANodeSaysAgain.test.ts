@@ -26,6 +26,8 @@ import { sectionId } from "../../../../src/protocol/rules/ids.ts"
 import { Replica } from "../../../../src/protocol/rules/replica.ts"
 import { transition } from "../../../../src/protocol/rules/transitions.ts"
 import { claim, entry, prepared, released, tombstone } from "../../../protocol/support.ts"
+import { makeDeadlines } from "./deadlines.ts"
+import { Alarms } from "../../../../src/util/alarms.ts"
 
 const layout = new Layout("test/")
 const SELF = sectionId("a", 1)
@@ -52,7 +54,7 @@ interface Told {
   readonly said?: NameEntry | undefined
 }
 
-const make = ({ ttlSeconds = 1 } = {}) => {
+const make = ({ deadlines = new Alarms(() => 0, () => {}), ttlSeconds = 1 } = {}) => {
   const replica = new Replica(SELF, (_, key) => names.entryChanged(key))
   const nothing = () => {}
   const busy = new Set<string>()
@@ -72,6 +74,7 @@ const make = ({ ttlSeconds = 1 } = {}) => {
     onTrouble: nothing
   })
   const sections = new StoreSections({
+    deadlines,
     store: "store",
     replica,
     layout,
@@ -81,6 +84,7 @@ const make = ({ ttlSeconds = 1 } = {}) => {
     onRefused: nothing
   })
   const names: StoreAuthority = new StoreAuthority({
+    deadlines,
     store: "store",
     raiseLimit: "",
     onRefused: () => {},
@@ -258,7 +262,7 @@ describe("a name that has come to this node", () => {
 
   it.effect("is kept for the duration of a lease, since etcd may be unavailable for as long", () =>
     Effect.gen(function* () {
-      const { names } = make({ ttlSeconds: 30 })
+      const { names } = make({ deadlines: yield* makeDeadlines, ttlSeconds: 30 })
       const taken = yield* Effect.forkChild(Effect.flip(names.acquire("Bells", "bell", 1)), { startImmediately: true })
       yield* TestClock.adjust("29 seconds")
       assert.isUndefined(taken.pollUnsafe())

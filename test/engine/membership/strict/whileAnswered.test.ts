@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { TestClock } from "effect/testing"
 import { whileAnswered } from "../../../../src/membership/strict/whileAnswered.ts"
+import { makeDeadlines } from "./deadlines.ts"
 
 const limitMs = 5000
 
@@ -17,7 +18,12 @@ describe("a wait for etcd", () => {
       Effect.gen(function* () {
         let answered = 0
         const waiting = yield* Effect.forkChild(
-          whileAnswered(Effect.never, { answered: () => answered, limitMs, orElse: (ms) => ms }),
+          whileAnswered(Effect.never, {
+            answered: () => answered,
+            deadlines: yield* makeDeadlines,
+            limitMs,
+            orElse: (ms) => ms
+          }),
           { startImmediately: true }
         )
         for (let atMs = 0; atMs < endsAfterMs; atMs += 500) {
