@@ -10,9 +10,10 @@ import { BadFrame, nameKey, parseKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { fault } from "../util/log.ts"
-import { OrderedMap } from "../util/orderedMap.ts"
+import { OrderedMap } from "../protocol/table/orderedMap.ts"
 import type { CoreParts } from "./parts.ts"
 import { areSameTimers } from "../protocol/rules/timers.ts"
+import { HASH_SEED } from "../util/hashSeed.ts"
 
 /** The age of a tombstone of this node. */
 export interface Aging {
@@ -28,7 +29,7 @@ const NO_FAILURES = { answered: 0, failed: 0 }
 export class Names {
   readonly #parts: CoreParts
   /** Names with a tombstone in this node's section, oldest first. */
-  readonly tombs: OrderedMap<Aging> = new OrderedMap()
+  readonly tombs: OrderedMap<string, Aging> = OrderedMap.large(HASH_SEED)
   /** Entries with timers that the section lacks, by sworm and name. They stand in for `written` until the next event writes them. */
   readonly #deferred = new Map<string, Map<string, { readonly written: NameEntry; readonly entry: NameEntry }>>()
   #latestEpoch = 0
@@ -145,7 +146,7 @@ export class Names {
       const key = keyOf(sworm, name)
       if (tombstone === undefined) this.tombs.delete(key)
       else if (!this.tombs.has(key)) {
-        this.tombs.add(key, { sworm, name, sinceMs: this.#parts.nowMs(), last: tombstone.registrations.at(-1) })
+        this.tombs.set(key, { sworm, name, sinceMs: this.#parts.nowMs(), last: tombstone.registrations.at(-1) })
       }
     }
     this.#parts.listener.part.claimed(sworm, name, claim, before?.claim)

@@ -3,19 +3,67 @@
  * resident processes on this node, the least recently used ones do so earlier.
  */
 import { Effect, type Scope } from "effect"
+import { OrderedMap } from "../protocol/table/orderedMap.ts"
 import { Ticker } from "../util/ticking.ts"
 import type { LocalProcess } from "./localProcess.ts"
 
 const LOOK_EVERY_MS = 100
+/** A sweep of a sworm stops checking overdue processes once this many are still busy. The next sweep continues with the others. */
+const MAX_STILL_BUSY = 256
 
-/** When processes with the same timeout were last used. Invariant: the least recently used process is first. */
-type Used = Map<LocalProcess, number>
+/** Processes with the time of their last use. */
+type LastUses = OrderedMap<LocalProcess, number>
+
+const timeoutOf = (process: LocalProcess): number => process.options.idleTimeoutMs ?? Infinity
+
+/** A passive process is listed again after it has been frozen. */
+const maySleep = (process: LocalProcess): boolean => process.isIdle || process.status === "passive"
+
+/** The resident processes of one sworm. Invariant: each process is in exactly one list. */
+class Residents {
+  /** Invariant: no list is empty, and each begins with its least recently used process. */
+  readonly byTimeout = new Map<number, LastUses>()
+  /** Processes that were busy at their timeout, for example with an open stream. */
+  readonly overdue: LastUses = new OrderedMap()
+
+  get size(): number {
+    return [...this.byTimeout.values()].reduce((sum, { size }) => sum + size, this.overdue.size)
+  }
+
+  /** The number of processes above the sworm's `maxResident`. */
+  get excess(): number {
+    const [list = this.overdue] = this.byTimeout.values()
+    return this.size - (list.oldest?.[0].hosted.maxResident ?? Infinity)
+  }
+
+  /** Returns whether the process is new. */
+  use(process: LocalProcess, nowMs: number): boolean {
+    let list = this.byTimeout.get(timeoutOf(process))
+    if (list === undefined) this.byTimeout.set(timeoutOf(process), list = new OrderedMap())
+    return list.set(process, nowMs) && !this.overdue.delete(process)
+  }
+
+  delete(process: LocalProcess): void {
+    const list = this.byTimeout.get(timeoutOf(process))
+    if (list?.delete(process) !== true) this.overdue.delete(process)
+    else if (list.size === 0) this.byTimeout.delete(timeoutOf(process))
+  }
+
+  /** Returns up to `count` processes that may sleep, the least recently used first. */
+  leastRecent(count: number): ReadonlyArray<LocalProcess> {
+    const candidates: Array<readonly [LocalProcess, number]> = []
+    for (const list of [this.overdue, ...this.byTimeout.values()]) {
+      const limit = candidates.length + count
+      for (const entry of list) if (maySleep(entry[0]) && candidates.push(entry) >= limit) break
+    }
+    return candidates.sort((a, b) => a[1] - b[1]).slice(0, count).map(([process]) => process)
+  }
+}
 
 export class Residency {
   readonly #nowMs: () => number
   readonly #onPassive: (process: LocalProcess) => void
-  /** Resident processes by sworm and timeout. */
-  readonly #sworms = new Map<string, Map<number, Used>>()
+  readonly #sworms = new Map<string, Residents>()
   readonly #ticker = new Ticker()
 
   constructor(nowMs: () => number, onPassive: (process: LocalProcess) => void) {
@@ -25,39 +73,28 @@ export class Residency {
 
   /** Records that a process is used now. */
   used(process: LocalProcess): void {
-    const timeout = process.options.idleTimeoutMs ?? Infinity
-    let sworm = this.#sworms.get(process.sworm)
-    if (sworm === undefined) this.#sworms.set(process.sworm, sworm = new Map())
-    let used = sworm.get(timeout)
-    if (used === undefined) sworm.set(timeout, used = new Map())
-    const isNew = !used.delete(process)
-    used.set(process, this.#nowMs())
-    if (isNew) this.#ticker.wake()
+    let residents = this.#sworms.get(process.sworm)
+    if (residents === undefined) this.#sworms.set(process.sworm, residents = new Residents())
+    if (residents.use(process, this.#nowMs())) this.#ticker.wake()
   }
 
   forget(process: LocalProcess): void {
-    const sworm = this.#sworms.get(process.sworm)
-    const timeout = process.options.idleTimeoutMs ?? Infinity
-    const used = sworm?.get(timeout)
-    if (sworm === undefined || used?.delete(process) !== true || used.size > 0) return
-    sworm.delete(timeout)
-    if (sworm.size === 0) this.#sworms.delete(process.sworm)
+    const residents = this.#sworms.get(process.sworm)
+    residents?.delete(process)
+    if (residents?.byTimeout.size === 0 && residents.overdue.size === 0) this.#sworms.delete(process.sworm)
   }
 
   /** Number of a sworm's resident processes. Processes without `idleTimeout` count only if the sworm has `maxResident`. */
   count(sworm: string): number {
-    return [...this.#sworms.get(sworm)?.values() ?? []].reduce((sum, used) => sum + used.size, 0)
+    return this.#sworms.get(sworm)?.size ?? 0
   }
 
   /** Time until the next process becomes passive unless it is used; `Infinity` if there is none. */
   get nextInMs(): number {
     let nextMs = Infinity
-    for (const [sworm, timeouts] of this.#sworms) {
-      if (this.#excess(sworm) > 0) return 0
-      for (const [timeout, used] of timeouts) {
-        const [oldestMs] = used.values()
-        nextMs = Math.min(nextMs, oldestMs! + timeout)
-      }
+    for (const { byTimeout, excess, overdue } of this.#sworms.values()) {
+      if (excess > 0 || overdue.size > 0) return 0
+      for (const [timeout, list] of byTimeout) nextMs = Math.min(nextMs, list.oldest![1] + timeout)
     }
     return nextMs - this.#nowMs()
   }
@@ -73,37 +110,32 @@ export class Residency {
 
   sweep(): void {
     const now = this.#nowMs()
-    for (const [sworm, timeouts] of [...this.#sworms]) {
-      for (const [timeout, used] of [...timeouts]) {
-        const due: Array<LocalProcess> = []
-        for (const [process, usedAtMs] of used) {
-          if (now - usedAtMs < timeout) break
-          due.push(process)
-        }
-        // Busy processes go to the end of the order, or each sweep would go through all of them.
-        for (const process of due) if (!this.#passivate(process) && process.timetable.isBusy) this.used(process)
-      }
-      this.#shrink(sworm)
+    for (const residents of [...this.#sworms.values()]) {
+      this.#expire(residents, residents.overdue, Infinity, MAX_STILL_BUSY)
+      for (const [timeout, list] of [...residents.byTimeout]) this.#expire(residents, list, now - timeout, Infinity)
+      const { excess } = residents
+      if (excess > 0) { for (const process of residents.leastRecent(excess)) this.#passivate(process) }
     }
   }
 
-  /** Number of resident processes above the sworm's `maxResident`. */
-  #excess(sworm: string): number {
-    const [used] = this.#sworms.get(sworm)?.values() ?? []
-    return this.count(sworm) - (used?.keys().next().value?.hosted.maxResident ?? Infinity)
-  }
-
-  #shrink(sworm: string): void {
-    let excess = this.#excess(sworm)
-    if (excess <= 0) return
-    const oldest = [...this.#sworms.get(sworm)?.values() ?? []]
-    const inOrder = oldest.flatMap((used) => [...used]).sort((a, b) => a[1] - b[1])
-    for (const [process] of inOrder) if (excess > 0 && this.#passivate(process)) excess--
+  /** Passivates the processes of a list that were last used by `untilMs`, and takes the busy ones out of the next sweep's way. */
+  #expire(residents: Residents, list: LastUses, untilMs: number, maxBusy: number): void {
+    // The size limits the loop, since a process may return to the end of the list.
+    for (let left = list.size, busy = 0; left > 0 && list.size > 0 && busy < maxBusy; left--) {
+      const [process, usedAtMs] = list.oldest!
+      if (usedAtMs > untilMs) return
+      if (this.#passivate(process)) continue
+      busy++
+      if (process.timetable.isBusy) this.used(process)
+      else {
+        if (list !== residents.overdue) residents.delete(process)
+        residents.overdue.set(process, usedAtMs)
+      }
+    }
   }
 
   #passivate(process: LocalProcess): boolean {
-    // A passive process is listed again after it has been frozen.
-    if (!process.isIdle && process.status !== "passive") return false
+    if (!maySleep(process)) return false
     // The process is forgotten first, since its `stop` hook may wake it.
     this.forget(process)
     if (process.isIdle) process.lifecycle.sleep()

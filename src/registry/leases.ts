@@ -11,6 +11,7 @@ import { keyOf } from "../util/keyOf.ts"
 import { Ticker } from "../util/ticking.ts"
 import type { SharedLease, SharedRenewals } from "./sharedRenewals.ts"
 import { areSameItems } from "../util/areSameItems.ts"
+import { type Alarm, Alarms } from "../util/alarms.ts"
 
 const LOOK_EVERY_MS = 100
 /** A check that is this late shows that the node was suspended. */
@@ -18,7 +19,8 @@ const HELD_UP_MS = 1000
 /** Grace period after a suspension: by then this node has heard of any takeover. */
 const HEARS_WITHIN_MS = 2000
 
-interface RegistrationLease extends SharedLease {
+/** A renewal does not move the alarm of a lease: the alarm is set again when it rings too early. */
+interface RegistrationLease extends SharedLease, Alarm {
   /** Whether the store is being asked for other renewals, or has had none. */
   asked?: "now" | "in vain" | undefined
   /** Whether the store had none the time before. */
@@ -41,6 +43,10 @@ const leaseMsOf = (claim: Claim | undefined): number | undefined =>
 export class Leases {
   readonly #nowMs: () => number
   readonly #leases = new Map<string, RegistrationLease>()
+  /** Invariant: each lease either has its alarm set, at or before its end, or is in `#due`. */
+  readonly #alarms: Alarms
+  readonly #due = new Set<RegistrationLease>()
+  readonly #ring = (lease: RegistrationLease): void => void this.#due.add(lease)
   readonly #shared: SharedRenewals | undefined
   #lookedAtMs: number
   readonly #ticker = new Ticker()
@@ -48,6 +54,8 @@ export class Leases {
   constructor(nowMs: () => number, shared?: SharedRenewals) {
     this.#shared = shared
     this.#nowMs = nowMs
+    // `expired` rings the alarms, so they need no timer.
+    this.#alarms = new Alarms(nowMs, () => {})
     this.#lookedAtMs = nowMs()
   }
 
@@ -56,14 +64,26 @@ export class Leases {
     const leaseMs = leaseMsOf(claim)
     if (leaseMs === undefined && this.#leases.size === 0) return
     const key = keyOf(sworm, name)
-    if (leaseMs === undefined) return void this.#leases.delete(key)
+    if (leaseMs === undefined) return this.#delete(key)
     const before = this.#leases.get(key)
     const { merged, registrations } = claim!
     if (leaseMsOf(former) === undefined || areApart(former!.registrations, registrations)) this.prolong(sworm, name)
     // by value: a claim that is decoded again has a new array
     if (before?.leaseMs === leaseMs && areSameItems(before.merged, merged)) return
-    this.#leases.set(key, { sworm, name, leaseMs, merged, endsAtMs: this.#nowMs() + leaseMs })
+    const endsAtMs = this.#nowMs() + leaseMs
+    const lease = { sworm, name, leaseMs, merged, endsAtMs, atMs: endsAtMs, isCancelled: false, ring: this.#ring }
+    this.#delete(key)
+    this.#leases.set(key, lease)
+    this.#alarms.set(lease)
     this.#ticker.wake()
+  }
+
+  #delete(key: string): void {
+    const lease = this.#leases.get(key)
+    if (lease === undefined) return
+    this.#leases.delete(key)
+    this.#due.delete(lease)
+    this.#alarms.cancel(lease)
   }
 
   get size(): number {
@@ -120,7 +140,16 @@ export class Leases {
         lease.endsAtMs = Math.max(lease.endsAtMs + sinceMs, now + Math.min(lease.leaseMs, HEARS_WITHIN_MS))
       }
     }
-    for (const lease of this.#leases.values()) if (lease.endsAtMs <= now) yield lease
+    this.#alarms.ringDue()
+    for (const lease of this.#due) {
+      if (lease.endsAtMs <= now) yield lease
+      else {
+        this.#due.delete(lease)
+        // After a suspension, the next renewal can make the end earlier.
+        lease.atMs = Math.min(lease.endsAtMs, now + lease.leaseMs)
+        this.#alarms.set(lease)
+      }
+    }
   }
 
   /** Ends expired leases periodically. */
@@ -141,7 +170,7 @@ export class Leases {
           const isHeld = () => leaseMsOf(names.entry(sworm, name)?.claim) !== undefined
           const isExpired = () => isHeld() && (this.#leases.get(key)?.endsAtMs ?? Infinity) <= this.#nowMs()
           if (isHeld()) parts.fork(expire(sworm, name, { leaseMs, isExpired, startOver: () => this.#extend(lease) }))
-          else this.#leases.delete(key)
+          else this.#delete(key)
         }
       },
       isIdle: () => this.size === 0 && parts.members.everyone().length <= 1,

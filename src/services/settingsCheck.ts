@@ -19,7 +19,7 @@ import {
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import { info, logWarning, warn } from "../util/log.ts"
-import { setRecent } from "../util/setRecent.ts"
+import { OrderedMap } from "../protocol/table/orderedMap.ts"
 import { settingsOf } from "../process/settings.ts"
 import type { Core } from "../node/core.ts"
 import { Quorum } from "../node/placement/quorum.ts"
@@ -63,7 +63,7 @@ export class Comparing {
   readonly #maxFrameBytes: number
   readonly #isOn: boolean
   readonly #answered = new Map<SectionId, Answered>()
-  readonly #known = new Map<string, Settings>()
+  readonly #known = new OrderedMap<string, Settings>(MAX_KNOWN)
   #own: OwnSettings | undefined
   /** Current differences to living nodes. */
   #found: ReadonlyMap<string, Difference> = new Map()
@@ -149,7 +149,7 @@ export class Comparing {
   ): Settings | undefined {
     if (known.has(print) || settings === undefined) return known.get(print)
     const theirs = { print, settings }
-    setRecent(this.#known, print, theirs, MAX_KNOWN)
+    this.#known.set(print, theirs)
     return theirs
   }
 

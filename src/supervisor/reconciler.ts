@@ -6,7 +6,7 @@
  * Names that changed are collected and decided together at the end of the turn. Most changes are of names that another
  * living node has, and need no decision.
  */
-import { Effect } from "effect"
+import { Effect, Iterable } from "effect"
 import { asEnded, type Claim, union } from "../protocol/rules/claims.ts"
 import { decide, type Decision, type LocalState } from "../protocol/rules/decide.ts"
 import { textOf } from "../protocol/wire/failures.ts"
@@ -134,7 +134,7 @@ export class Reconciler {
     const { hosts, parts: { processes } } = this.#core
     const isLeaving = (sworm: string): boolean =>
       processes.hosted(sworm) !== undefined && hosts.own(sworm) === undefined
-    const due = [...this.#toErase].slice(0, MAX_ERASED).filter(({ sworm }) => !isLeaving(sworm))
+    const due = [...Iterable.take(this.#toErase, MAX_ERASED)].filter(({ sworm }) => !isLeaving(sworm))
     for (const slot of due) this.#toErase.delete(slot)
     this.#decideEach(due, (slot, decision) => {
       if (decision?._tag === "Erase") this.#erase(slot, decision)

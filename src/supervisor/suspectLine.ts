@@ -2,6 +2,7 @@
  * Decides which suspects of a node run together. Those with the most deaths go first, an eighth of them at a time, so each
  * further death narrows the search, and no suspect waits for more than eight trials of its own rank.
  */
+import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
 const GROUPS = 8
 
@@ -11,7 +12,7 @@ export interface Suspect {
 }
 
 interface Rank {
-  readonly waiting: Set<Suspect>
+  readonly waiting: OrderedMap<Suspect, void>
   /** The most that have waited at a time. */
   peak: number
 }
@@ -24,9 +25,10 @@ export class SuspectLine {
 
   /** `rank`: its number of deaths, or `Infinity` if it has to run apart. Returns whether it begins at once. */
   join(suspect: Suspect, rank: number): boolean {
-    const peers = this.#ranks.get(rank) ?? { waiting: new Set(), peak: 0 }
+    const peers = this.#ranks.get(rank) ?? { waiting: new OrderedMap<Suspect, void>(), peak: 0 }
     this.#ranks.set(rank, peers)
-    peers.peak = Math.max(peers.peak, peers.waiting.add(suspect).size)
+    peers.waiting.set(suspect)
+    peers.peak = Math.max(peers.peak, peers.waiting.size)
     this.#advance()
     return this.#running.has(suspect)
   }
@@ -45,12 +47,11 @@ export class SuspectLine {
       const { peak, waiting } = this.#ranks.get(rank)!
       const places = rank === Infinity ? 1 : Math.ceil(peak / GROUPS)
       if (this.#running.size >= (rank === this.#runningRank ? places : 1)) return
-      const [first] = waiting
-      waiting.delete(first!)
+      const [first] = waiting.shift()!
       if (waiting.size === 0) this.#ranks.delete(rank)
-      this.#running.add(first!)
+      this.#running.add(first)
       this.#runningRank = places === 1 ? undefined : rank
-      first!.begin(places === 1)
+      first.begin(places === 1)
     }
   }
 }

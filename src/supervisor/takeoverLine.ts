@@ -9,6 +9,7 @@ import { Effect } from "effect"
 import type { CoreParts } from "../node/parts.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { polling } from "../util/loops.ts"
+import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
 const PLACES = 64
 const PLACES_WITH_WANTED = 2 * PLACES
@@ -18,25 +19,11 @@ const LOOK_MS = 500
 
 type Name = readonly [sworm: string, name: string]
 
-/** A queue of names without duplicates. */
-class NameQueue {
-  readonly names = new Map<string, Name>()
-  /** The iterator is kept: a new one would skip all deleted entries again. */
-  #rest: Iterator<[string, Name]> | undefined
-
-  shift(): Name | undefined {
-    if (this.names.size === 0) return this.#rest = undefined
-    const [key, name] = (this.#rest ??= this.names.entries()).next().value as [string, Name]
-    this.names.delete(key)
-    return name
-  }
-}
-
 export class TakeoverLine {
   readonly #parts: Pick<CoreParts, "fork" | "nowMs">
   readonly #onTurn: (sworm: string, name: string) => void
-  readonly #waiting = new NameQueue()
-  readonly #wanted = new NameQueue()
+  readonly #waiting = new OrderedMap<string, Name>()
+  readonly #wanted = new OrderedMap<string, Name>()
   /** When each place was taken, by name, oldest first. */
   readonly #places = new Map<string, number>()
   #isAdvancing = false
@@ -48,14 +35,14 @@ export class TakeoverLine {
   }
 
   get #isEmpty(): boolean {
-    return this.#waiting.names.size + this.#wanted.names.size === 0
+    return this.#waiting.size + this.#wanted.size === 0
   }
 
   /** Puts a name in line, unless its failover may begin at once; returns whether it waits. */
   holdsBack(sworm: string, name: string): boolean {
     if (this.#isEmpty && this.#places.size < PLACES) return false
     const key = keyOf(sworm, name)
-    if (!this.#wanted.names.has(key)) this.#waiting.names.set(key, [sworm, name])
+    if (!this.#wanted.has(key) && !this.#waiting.has(key)) this.#waiting.set(key, [sworm, name])
     this.#watch(this.#parts.fork)
     return true
   }
@@ -63,8 +50,8 @@ export class TakeoverLine {
   /** Moves a name to the front, if it waits. */
   prefer(sworm: string, name: string): void {
     const key = keyOf(sworm, name)
-    if (!this.#waiting.names.delete(key)) return
-    this.#wanted.names.set(key, [sworm, name])
+    if (!this.#waiting.delete(key)) return
+    this.#wanted.set(key, [sworm, name])
     this.#advanceSoon()
   }
 
@@ -92,7 +79,7 @@ export class TakeoverLine {
       const next = (taken < PLACES_WITH_WANTED ? this.#wanted.shift() : undefined) ??
         (taken < PLACES ? this.#waiting.shift() : undefined)
       if (next === undefined) return
-      this.#onTurn(...next)
+      this.#onTurn(...next[1])
     }
     this.#advanceSoon()
   }

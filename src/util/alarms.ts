@@ -97,6 +97,11 @@ export class Alarms {
 
   #ring(endMs: number): void {
     if (endMs === this.#timerMs) this.#timerMs = Infinity
+    this.ringDue()
+  }
+
+  /** Rings the alarms that are due, without waiting for the runtime timer. */
+  ringDue(): void {
     const now = this.#nowMs()
     while (this.nextMs <= now) {
       const alarm = pop(this.#heap)!

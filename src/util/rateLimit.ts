@@ -1,5 +1,5 @@
 /** Limits how often something is done: once in `everyMs` for each kind. */
-import { setRecent } from "./setRecent.ts"
+import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
 /** Maximum number of remembered kinds: other nodes may choose them, by their names or addresses. */
 const MAX_KINDS = 1000
@@ -8,7 +8,7 @@ export class RateLimit {
   readonly #everyMs: number
   readonly #nowMs: () => number
   /** When each kind was done last, in the order of these times. */
-  readonly #doneAtMs = new Map<string, number>()
+  readonly #doneAtMs = new OrderedMap<string, number>(MAX_KINDS)
 
   constructor(everyMs: number, nowMs: () => number) {
     this.#everyMs = everyMs
@@ -26,7 +26,7 @@ export class RateLimit {
   /** Returns whether a kind is due, and counts it as done now if it is. */
   take(kind: string): boolean {
     if (!this.isDue(kind)) return false
-    setRecent(this.#doneAtMs, kind, this.#nowMs(), MAX_KINDS)
+    this.#doneAtMs.set(kind, this.#nowMs())
     return true
   }
 }

@@ -1,5 +1,6 @@
 /** Keeps the results of reads for the step that follows at once, which would otherwise repeat them. Each is taken once. */
 import { keyOf } from "./keyOf.ts"
+import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
 const MAX_AGE_MS = 1000
 const MAX_ENTRIES = 4096
@@ -8,7 +9,7 @@ export class ReadAhead<A> {
   readonly #nowMs: () => number
   readonly #maxAgeMs: number
   /** The oldest first. */
-  readonly #entries = new Map<string, { readonly value: A; readonly atMs: number }>()
+  readonly #entries = new OrderedMap<string, { readonly value: A; readonly atMs: number }>(MAX_ENTRIES)
 
   constructor(nowMs: () => number, maxAgeMs: number = MAX_AGE_MS) {
     this.#nowMs = nowMs
@@ -17,11 +18,7 @@ export class ReadAhead<A> {
 
   put(sworm: string, name: string, value: A): void {
     const atMs = this.#nowMs()
-    this.take(sworm, name)
-    for (const [key, entry] of this.#entries) {
-      if (atMs - entry.atMs < this.#maxAgeMs && this.#entries.size < MAX_ENTRIES) break
-      this.#entries.delete(key)
-    }
+    while (atMs - (this.#entries.oldest?.[1].atMs ?? Infinity) >= this.#maxAgeMs) this.#entries.shift()
     this.#entries.set(keyOf(sworm, name), { value, atMs })
   }
 

@@ -1,15 +1,16 @@
 /** The token with which a process has last read or written each of its fenced values. */
-import { setRecent } from "./setRecent.ts"
+import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
 /** Limit of keys that are remembered for a process. */
 const MAX_KEYS = 100
 
 export class SeenTokens<Token> {
-  readonly #tokens = new Map<string, Token>()
+  readonly #tokens = new OrderedMap<string, Token>(MAX_KEYS)
   #isComplete = true
 
   note(key: string, token: Token): void {
-    if (setRecent(this.#tokens, key, token, MAX_KEYS)) this.#isComplete = false
+    const isFull = this.#tokens.size === MAX_KEYS
+    if (this.#tokens.set(key, token) && isFull) this.#isComplete = false
   }
 
   /** Whether the process has never used the key, or has last seen it with a token that passes the test. */

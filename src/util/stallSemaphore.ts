@@ -3,6 +3,7 @@
  * the work that hangs goes on, and holds up no other.
  */
 import { Effect } from "effect"
+import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
 export interface PlacesParts {
   readonly nowMs: () => number
@@ -16,7 +17,7 @@ export class Places {
   readonly #stallMs: number
   readonly #parts: PlacesParts
   readonly #taken = new Set<Free>()
-  readonly #waiting = new Set<(free: Free) => void>()
+  readonly #waiting = new OrderedMap<(free: Free) => void, void>()
   /** When a place was last taken or returned. */
   #movedMs = 0
   #isAdvancing = false
@@ -36,7 +37,7 @@ export class Places {
   readonly take: Effect.Effect<Free> = Effect.callback<Free>((resume) => {
     const admit = (free: Free): void => resume(Effect.succeed(free))
     if (this.#waiting.size === 0 && this.#taken.size < this.#max) return admit(this.#place())
-    this.#waiting.add(admit)
+    this.#waiting.set(admit)
     if (!this.#isWatching) this.#parts.fork(this.#watch)
     return Effect.sync(() => void this.#waiting.delete(admit))
   })
@@ -57,9 +58,8 @@ export class Places {
 
   #advance(count: number): void {
     this.#isAdvancing = false
-    for (const admit of this.#waiting) {
-      if (count-- <= 0) return
-      this.#waiting.delete(admit)
+    while (count-- > 0 && this.#waiting.size > 0) {
+      const [admit] = this.#waiting.shift()!
       admit(this.#place())
     }
   }

@@ -37,6 +37,8 @@ export class PendingCalls {
   #byName: Map<string, Set<number>> | undefined
   readonly #holders = new Map<number, Set<SectionId>>()
   #neededAtSeq = 0
+  /** Invariant: no pending call has a lower number. Asking `#calls` for its first key would step over all deleted entries. */
+  #floor = 0
   #lastSeq: number
   #lookedThroughAtMs: number
   #isLate = false
@@ -68,6 +70,7 @@ export class PendingCalls {
   }
 
   #add(seq: number, call: Pending): void {
+    if (this.#calls.size === 0 || seq < this.#floor) this.#floor = seq
     this.#calls.set(seq, call)
     this.#index(seq, call)
   }
@@ -82,9 +85,9 @@ export class PendingCalls {
     const name = this.#calls.get(seq)?.name
     if (name === undefined) return
     this.#calls.delete(seq)
-    const others = this.#byName.get(name)!
-    if (others.size === 1) this.#byName.delete(name)
-    else others.delete(seq)
+    // An empty set stays, since deleting and adding one key repeatedly is slow in a large `Map`. `openTo` rebuilds the index without them.
+    this.#byName.get(name)!.delete(seq)
+    if (this.#byName.size > 2 * this.#calls.size) this.#byName = undefined
   }
 
   /** The watermark of a name; `undefined` while `floor` is good enough. */
@@ -106,8 +109,9 @@ export class PendingCalls {
 
   /** The lowest pending number: holders may forget their responses to all calls below. */
   floor(): number {
-    for (const seq of this.#calls.keys()) return seq
-    return this.#lastSeq + 1
+    if (this.#calls.size === 0) return this.#lastSeq + 1
+    while (!this.#calls.has(this.#floor)) this.#floor++
+    return this.#floor
   }
 
   reply(from: string, seq: number, reply: Reply): void {

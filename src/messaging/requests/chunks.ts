@@ -7,7 +7,7 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import { type SectionId, sectionId } from "../../protocol/rules/ids.ts"
 import { asCount, asFlag, BadFrame } from "../../protocol/wire/wire.ts"
 import type { Peer } from "../../Transport.ts"
-import { setRecent } from "../../util/setRecent.ts"
+import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import { joined, totalBytes as sizeOf } from "../../protocol/wire/joined.ts"
 import { bytes, constant, count, exactFields, type ValueOf } from "../../protocol/wire/formats.ts"
 
@@ -235,7 +235,7 @@ interface Partial {
 interface ChunkSender {
   readonly partial: Map<number, Partial>
   /** Complete messages, and until when duplicates of their chunks can arrive. */
-  readonly complete: Map<number, number>
+  readonly complete: OrderedMap<number, number>
   reservedBytes: number
 }
 
@@ -265,7 +265,7 @@ export class IncomingChunks {
     const id = sectionId(from.id, from.boot)
     let sender = this.#senders.get(id)
     if (sender === undefined) {
-      this.#senders.set(id, sender = { partial: new Map(), complete: new Map(), reservedBytes: 0 })
+      this.#senders.set(id, sender = { partial: new Map(), complete: new OrderedMap(MAX_COMPLETE), reservedBytes: 0 })
     }
     if (sender.complete.has(key)) return this.#acknowledge(from, key, index)
     const known = sender.partial.get(key)
@@ -302,7 +302,7 @@ export class IncomingChunks {
 
   #complete(sender: ChunkSender, key: number, { count, deadlineMs, parts, totalBytes }: Partial): Uint8Array {
     this.#drop(sender, key)
-    setRecent(sender.complete, key, deadlineMs, MAX_COMPLETE)
+    sender.complete.set(key, deadlineMs)
     const inOrder = Array.from({ length: count }, (_, index) => parts.get(index)!)
     if (sizeOf(inOrder) !== totalBytes) throw new BadFrame("Expected chunks that add up to their message")
     return joined(inOrder)

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import type { TransportError } from "../../SwormError.ts"
 import { warn } from "../../util/log.ts"
-import { setRecent } from "../../util/setRecent.ts"
+import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 
 const MAX_ADDRESSES = 1000
 
@@ -16,7 +16,7 @@ interface FailingAddress {
 
 export class DialFailures {
   readonly #nowMs: () => number
-  readonly #failures = new Map<string, FailingAddress>()
+  readonly #failures = new OrderedMap<string, FailingAddress>(MAX_ADDRESSES)
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
@@ -26,7 +26,7 @@ export class DialFailures {
   failed({ address, detail, reason }: TransportError, patienceMs: number, consequence: string): Effect.Effect<void> {
     return Effect.suspend(() => {
       const failure = this.#failures.get(address) ?? { sinceMs: this.#nowMs(), loggedReasons: new Set() }
-      setRecent(this.#failures, address, failure, MAX_ADDRESSES)
+      this.#failures.set(address, failure)
       if (failure.loggedReasons.has(reason) || this.#nowMs() - failure.sinceMs < patienceMs) return Effect.void
       failure.loggedReasons.add(reason)
       return warn(`Cannot reach "${address}" (${reason}): ${detail}. ${consequence}`)

@@ -49,8 +49,8 @@ export class PageCache {
 
   #set(key: string, page: ReadonlyArray<RangeEntry>): void {
     const bytes = page.reduce((sum, [name]) => sum + overheadOf(name), overheadOf(key) + bytesIn(page))
-    for (const pages of [this.#newer, this.#older]) pages.delete(key)
-    if (bytes > MAX_BYTES / 4) return
+    this.#older.delete(key)
+    if (bytes > MAX_BYTES / 4) return void this.#newer.delete(key)
     if (this.#bytes + bytes > MAX_BYTES) [this.#older, this.#newer, this.#bytes] = [this.#newer, new Map(), 0]
     this.#bytes += bytes
     this.#newer.set(key, page)

@@ -1,6 +1,6 @@
 /** A bounded table of what has happened to the processes of this node. Repetitions are counted, and take no room. */
 import type { ProcessNote } from "../../protocol/rules/history.ts"
-import { setRecent } from "../../util/setRecent.ts"
+import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 
 /** Limit of each table of the history, for all names together. */
@@ -15,12 +15,12 @@ let lastId = 0
 
 export class ProcessNotes {
   /** The least recent first. */
-  readonly #entries = new Map<string, NoteEntry>()
+  readonly #entries = new OrderedMap<string, NoteEntry>(HISTORY_SIZE)
 
   add({ epoch, name, sworm }: NotedProcess, what: string, atMs: number): void {
     const key = `${sworm}\n${epoch}\n${what}\n${name}`
     const count = (this.#entries.get(key)?.count ?? 0) + 1
-    setRecent(this.#entries, key, { id: ++lastId, sworm, name, epoch, atMs, count, what }, HISTORY_SIZE)
+    this.#entries.set(key, { id: ++lastId, sworm, name, epoch, atMs, count, what })
   }
 
   of(sworm: string, name: string): ReadonlyArray<ProcessNote> {

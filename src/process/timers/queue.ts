@@ -31,7 +31,8 @@ export const checkTimers = (process: LocalProcess): void => {
 export class TimerQueue {
   readonly #alarms: Alarms
   readonly #nowMs: () => number
-  readonly #of = new Map<LocalProcess, Map<string, Armed>>()
+  /** A process stays a key while it serves, since deleting and adding one key for each timer is slow in a large `Map`. */
+  readonly #of = new Map<LocalProcess, Map<string, Armed> | undefined>()
   readonly #pacer: Pacer
 
   constructor(alarms: Alarms, nowMs: () => number, pacer: Pacer = unpaced()) {
@@ -47,6 +48,7 @@ export class TimerQueue {
       this.#alarms.cancel(armed)
       this.#forget(armed)
     }
+    if (times === undefined) this.#of.delete(process)
     for (const [id, atMs] of times ?? []) if (this.#of.get(process)?.has(id) !== true) this.#set(process, id, atMs)
   }
 
@@ -77,7 +79,9 @@ export class TimerQueue {
   #forget({ id, process }: Armed): void {
     const alarms = this.#of.get(process)
     alarms?.delete(id)
-    if (alarms?.size === 0) this.#of.delete(process)
+    if (alarms?.size !== 0) return
+    if (process.isServing) this.#of.set(process, undefined)
+    else this.#of.delete(process)
   }
 }
 

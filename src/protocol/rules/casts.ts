@@ -6,6 +6,7 @@
  * be lost. When a process moves, the progress with each of its senders moves with it.
  */
 import type { SectionId } from "./ids.ts"
+import { OrderedMap } from "../table/orderedMap.ts"
 
 /** Sequence number of a cast from one sender to one name. */
 export interface CastNumber {
@@ -60,7 +61,8 @@ interface Counter {
 
 /** Sequence numbers of the casts that one node sends. */
 export class CastNumbers {
-  readonly #counters = new Map<string, Map<string, Counter>>()
+  /** Invariant: the counters of each sworm are ordered by `sentMs`. */
+  readonly #counters = new Map<string, OrderedMap<string, Counter>>()
   #lastSeries = 0
   #size = 0
 
@@ -71,6 +73,7 @@ export class CastNumbers {
       if (counter.continuity !== undefined) counter.first = counter.last + 1
       counter.continuity = continuity
     }
+    if (counter.sentMs !== nowMs) this.#counters.get(sworm)!.set(name, counter)
     counter.sentMs = nowMs
     return { series: counter.series, number: ++counter.last, first: counter.first }
   }
@@ -94,23 +97,19 @@ export class CastNumbers {
 
   #begin(sworm: string, name: string, nowMs: number): Counter {
     let names = this.#counters.get(sworm)
-    if (names === undefined) this.#counters.set(sworm, names = new Map())
+    if (names === undefined) this.#counters.set(sworm, names = new OrderedMap())
     if (!names.has(name) && ++this.#size > MAX_COUNTERS) this.#evict()
     const series = ++this.#lastSeries
     const counter: Counter = { series, last: 0, first: 1, continuity: undefined, sentMs: nowMs }
-    // the map keeps the order in which the series began, for `#evict`
-    names.delete(name)
     names.set(name, counter)
     return counter
   }
 
   #evict(): void {
     for (const names of this.#counters.values()) {
-      for (const name of names.keys()) {
-        names.delete(name)
-        this.#size--
-        return
-      }
+      if (names.shift() === undefined) continue
+      this.#size--
+      return
     }
   }
 
@@ -118,7 +117,7 @@ export class CastNumbers {
   expire(nowMs: number): void {
     for (const [sworm, names] of this.#counters) {
       for (const [name, { sentMs }] of names) {
-        if (nowMs - sentMs < UNDER_WAY_MS) continue
+        if (nowMs - sentMs < UNDER_WAY_MS) break
         names.delete(name)
         this.#size--
       }
@@ -152,7 +151,8 @@ interface SenderRecord<A> {
 
 /** The receiver's record for one process: the progress of each sender, and early casts. */
 export class CastLog<A> {
-  readonly #senders = new Map<SectionId, SenderRecord<A>>()
+  /** The map is created on first use, since each woken or moved process has a log, and most get no casts. */
+  #senders: Map<SectionId, SenderRecord<A>> | undefined
   /** Whether all casts delivered in the past are recorded here, so that an unknown sender begins with 1. */
   #isComplete = false
   #early = 0
@@ -186,10 +186,10 @@ export class CastLog<A> {
   next(nowMs: number, sender?: SectionId): A | undefined {
     if (this.#early === 0) return undefined
     if (sender !== undefined) {
-      const record = this.#senders.get(sender)
+      const record = this.#senders?.get(sender)
       return record === undefined ? undefined : this.#next(record, nowMs)
     }
-    for (const record of this.#senders.values()) {
+    for (const record of this.#senders?.values() ?? []) {
       const item = record.early.length === 0 ? undefined : this.#next(record, nowMs)
       if (item !== undefined) return item
     }
@@ -220,20 +220,20 @@ export class CastLog<A> {
   }
 
   #sender(id: SectionId, { first, number, series }: CastNumber, nowMs: number): SenderRecord<A> {
-    let record = this.#senders.get(id)
+    let record = this.#senders?.get(id)
     if (record === undefined) {
-      if (this.#senders.size >= MAX_SENDERS) this.#evict()
+      if (this.size >= MAX_SENDERS) this.#evict()
       const last = this.#isComplete ? 0 : Math.min(first, number) - 1
-      this.#senders.set(id, record = { series, last, early: [], usedMs: nowMs })
+      ;(this.#senders ??= new Map()).set(id, record = { series, last, early: [], usedMs: nowMs })
     }
     record.usedMs = this.#usedMs = nowMs
     return record
   }
 
   #evict(): void {
-    for (const [id, { early }] of this.#senders) {
+    for (const [id, { early }] of this.#senders ?? []) {
       this.#early -= early.length
-      this.#senders.delete(id)
+      this.#senders!.delete(id)
       return
     }
   }
@@ -254,19 +254,19 @@ export class CastLog<A> {
   get dueMs(): number {
     let due = Infinity
     if (this.#early === 0) return due
-    for (const { early } of this.#senders.values()) due = Math.min(due, dueMs(early))
+    for (const { early } of this.#senders?.values() ?? []) due = Math.min(due, dueMs(early))
     return due
   }
 
   /** Restarts the wait of all early casts: the missing ones may still arrive with a handoff. */
   hold(nowMs: number): void {
     if (this.#early === 0) return
-    for (const { early } of this.#senders.values()) for (const item of early) item.sinceMs = nowMs
+    for (const { early } of this.#senders?.values() ?? []) for (const item of early) item.sinceMs = nowMs
   }
 
   /** Removes and returns the waiting casts, in order, for the node that runs the process next. */
   takeEarly(): Array<A> {
-    const taken = [...this.#senders.values()].flatMap(({ early }) => early.splice(0).map(({ item }) => item))
+    const taken = [...this.#senders?.values() ?? []].flatMap(({ early }) => early.splice(0).map(({ item }) => item))
     this.#early = 0
     return taken
   }
@@ -288,9 +288,9 @@ export class CastLog<A> {
 
   /** The progress of each sender; `waiting` are casts that were delivered to the mailbox, but not handled yet. */
   progress(waiting: Iterable<readonly [SectionId, CastNumber]>): Array<CastProgress> {
-    if (this.#senders.size === 0) return []
+    if (this.size === 0) return []
     const known = new Map<SectionId, CastProgress>()
-    for (const [sender, { last, series }] of this.#senders) known.set(sender, { sender, series, last })
+    for (const [sender, { last, series }] of this.#senders ?? []) known.set(sender, { sender, series, last })
     for (const [sender, { number, series }] of waiting) {
       const at = known.get(sender)
       // if a cast of an earlier series waits, none of this series was handled
@@ -306,8 +306,8 @@ export class CastLog<A> {
     this.#isComplete ||= isComplete
     this.#usedMs = nowMs
     for (const { last, sender, series } of progress) {
-      const record = this.#senders.get(sender)
-      if (record === undefined) this.#senders.set(sender, { series, last, early: [], usedMs: nowMs })
+      const record = this.#senders?.get(sender)
+      if (record === undefined) (this.#senders ??= new Map()).set(sender, { series, last, early: [], usedMs: nowMs })
       else if (series > record.series || (series === record.series && last > record.last)) {
         record.series = series
         record.last = last
@@ -317,14 +317,14 @@ export class CastLog<A> {
 
   /** Drops senders that have been silent for long; returns whether the whole record can be dropped. */
   expire(nowMs: number): boolean {
-    for (const [id, { early, usedMs }] of this.#senders) {
-      if (early.length === 0 && nowMs - usedMs > FORGET_SENDER_MS) this.#senders.delete(id)
+    for (const [id, { early, usedMs }] of this.#senders ?? []) {
+      if (early.length === 0 && nowMs - usedMs > FORGET_SENDER_MS) this.#senders!.delete(id)
     }
-    return this.#senders.size === 0 && nowMs - this.#usedMs > FORGET_SENDER_MS
+    return this.size === 0 && nowMs - this.#usedMs > FORGET_SENDER_MS
   }
 
   get size(): number {
-    return this.#senders.size
+    return this.#senders?.size ?? 0
   }
 }
 

@@ -3,7 +3,7 @@
  * gets no receipt from a handler that outlasts the timeout of the delivery.
  */
 import type { SendId } from "../../protocol/rules/sends.ts"
-import { setRecent } from "../../util/setRecent.ts"
+import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 
 /** How often a handler may die, or a start fail, before the send comes back. */
 export const MAX_TRIES = 7
@@ -11,13 +11,13 @@ export const MAX_TRIES = 7
 const MAX_DYING = 10_000
 
 export class SendDeaths {
-  readonly #counts = new Map<string, number>()
+  readonly #counts = new OrderedMap<string, number>(MAX_DYING)
 
   /** Counts a death, and returns whether the send has no try left. */
   add({ number, series }: SendId): boolean {
     const key = `${number} ${series}`
     const count = (this.#counts.get(key) ?? 0) + 1
-    setRecent(this.#counts, key, count, MAX_DYING)
+    this.#counts.set(key, count)
     return count >= MAX_TRIES
   }
 }

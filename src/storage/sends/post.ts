@@ -12,7 +12,7 @@ import type { Registration } from "../../messaging/requests/messages/registratio
 import { CallError, type RegisterError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import { setRecent } from "../../util/setRecent.ts"
+import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import { KeyedSemaphore } from "../../util/keyedSemaphore.ts"
 
 const FIRST_PAUSE_MS = 100
@@ -41,7 +41,7 @@ export interface PostParts {
 export class Post {
   readonly #parts: PostParts
   /** The receiver that was used last comes last. */
-  readonly #lineages = new Map<string, number>()
+  readonly #lineages = new OrderedMap<string, number>(MAX_LINEAGES)
   readonly #lines = new KeyedSemaphore(MAX_DELIVERING)
 
   constructor(parts: PostParts) {
@@ -59,7 +59,7 @@ export class Post {
   }
 
   noteLineage({ name, sworm }: SendAddress, continuity: number): void {
-    setRecent(this.#lineages, keyOf(sworm, name), continuity, MAX_LINEAGES)
+    this.#lineages.set(keyOf(sworm, name), continuity)
   }
 
   /** Runs the attempt of a lane in its turn among those to the same receiver. */

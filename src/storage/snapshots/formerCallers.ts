@@ -7,14 +7,14 @@ import { decodeHandled, type HandledTable } from "../../process/image/handled.ts
 import { FORGET_CALLER_MS } from "../../protocol/rules/calls.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
-import { setRecent } from "../../util/setRecent.ts"
+import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 
 const MAX_SIGHTINGS = 2000
 
 export class FormerCallers {
   readonly #parts: Pick<CoreParts, "members" | "nowMs" | "wallMs">
   /** The highest number of each caller that is no member, and when it was first read: it has used all lower ones before that. */
-  readonly #sightings = new Map<string, { readonly number: number; readonly atMs: number }>()
+  readonly #sightings = new OrderedMap<string, { readonly number: number; readonly atMs: number }>(MAX_SIGHTINGS)
 
   constructor(parts: Pick<CoreParts, "members" | "nowMs" | "wallMs">) {
     this.#parts = parts
@@ -29,7 +29,7 @@ export class FormerCallers {
       const key = `${kind} ${caller}`
       const known = this.#sightings.get(key)
       const sighting = known !== undefined && known.number >= number ? known : { number, atMs: nowMs }
-      setRecent(this.#sightings, key, sighting, MAX_SIGHTINGS)
+      this.#sightings.set(key, sighting)
       // calls are repeated after a failover or a split, and a wrong wall clock must not execute them twice
       const ageMs = statusOf(caller) === "dead" || statusOf(holder) === "dead" ? 0 : wallMs() - takenMs
       return Math.max(ageMs, nowMs - sighting.atMs) <= remainingMs + FORGET_CALLER_MS

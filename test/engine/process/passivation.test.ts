@@ -151,6 +151,15 @@ describe("Residency", () => {
     assert.deepStrictEqual(sweepAt(10), ["old"])
   })
 
+  it("checks a limited number of overdue processes in a sweep, and all of them in turn", () => {
+    const { fake, sweepAt, use } = setup()
+    const all = Array.from({ length: 600 }, (_, at) => Object.assign(fake(`${at}`, { idleMs: 100 }), { isIdle: false }))
+    use(...all)
+    assert.deepStrictEqual(sweepAt(100), [])
+    all[599]!.isIdle = true
+    assert.deepStrictEqual([sweepAt(200), sweepAt(300), sweepAt(400)], [[], [], ["599"]])
+  })
+
   it("treats each sworm separately", () => {
     const { fake, residency, sweepAt, use } = setup()
     use(fake("a", { sworm: "s", max: 1 }), fake("b", { sworm: "s", max: 1 }), fake("c", { sworm: "t", max: 1 }))
