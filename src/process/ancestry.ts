@@ -5,8 +5,10 @@
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { afterAll, afterCopy, type CopyHistory, type HolderState, isIn } from "../protocol/rules/snapshots.ts"
 
+const NONE: ReadonlyArray<never> = []
+
 export class Ancestry {
-  #after: ReadonlyArray<ClaimId> = []
+  #after: ReadonlyArray<ClaimId> = NONE
   /** The claims in `#after` from whose states this one descends. The states of the others have lost a conflict. */
   #origin: ReadonlyArray<ClaimId> = this.#after
 

@@ -15,13 +15,13 @@ export const checkFields = ({ name, state: codec }: HostedType, state: unknown):
 }
 
 /** Returns the copy of the state for a message that only reads. It warns when it is changed. */
-export const stateToRead = ({ tag, type }: Message, value: unknown): Ref.Ref<unknown> => {
-  const state: Ref.Ref<unknown> = watchedRef(value, (next) => {
-    setUnwatched(state, next)
-    if (Object.is(next, value)) return
-    reportMistake(
-      `"${tag}" of "${type}" changes the state, which is lost, since it only reads: remove Process.Reads from it`
-    )
+export const stateToRead = ({ tag, type }: Message, value: unknown): Ref.Ref<unknown> =>
+  watchedRef(value, {
+    onWrite: (state, next) => {
+      setUnwatched(state, next)
+      if (Object.is(next, value)) return
+      reportMistake(
+        `"${tag}" of "${type}" changes the state, which is lost, since it only reads: remove Process.Reads from it`
+      )
+    }
   })
-  return state
-}

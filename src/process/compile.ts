@@ -10,6 +10,7 @@ import { withScheduler } from "../util/scheduler.ts"
 import { isKeyed, isRead, isUninterruptible, keyCallerOf, needsSamePayload } from "./annotations.ts"
 import { enforcedOptions, resolveOptions } from "./options.ts"
 import { versionedCodec } from "../model/schemas/versionedCodec.ts"
+import { flattenContext } from "../util/effectInternals.ts"
 
 const compileMessage = (type: string, rpc: Rpc.AnyWithProps): Message => {
   const { _tag, errorSchema, middlewares, payloadSchema, successSchema } = rpc
@@ -84,7 +85,8 @@ export const compileType = (
     messages,
     options: resolveOptions(enforcedOptions(durable), type.options, defaults, ofDurable),
     implementation,
-    context: withScheduler(context),
+    // The context is flattened, or Effect might copy all services whenever a process adds its own.
+    context: flattenContext(withScheduler(context)),
     inLayer: captureContext(),
     declared: type
   }

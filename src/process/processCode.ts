@@ -12,7 +12,7 @@
  */
 import { Cause, Context, Deferred, Duration, Effect, Exit, Fiber, Scope, Stream } from "effect"
 import { hasCollections } from "../model/hosted/collections.ts"
-import type { ErasedImplementation, HostedType } from "../model/hosted/hosted.ts"
+import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import type { StopReason, Timers } from "../Process.ts"
 import { textOf } from "../protocol/wire/failures.ts"
 import { CallError, StartFailed } from "../SwormError.ts"
@@ -73,7 +73,7 @@ export class ProcessCode {
   }
 
   get #opened(): Resources | undefined {
-    return this.#isResident ? this.#resources ??= new Resources(this.#process.type, this.#process) : undefined
+    return this.#isResident ? this.#resources ??= new Resources(this.#process) : undefined
   }
 
   /** Services for the process's code; `undefined` unless it is resident. */
@@ -342,9 +342,8 @@ type ReplyStream = Stream.Stream<unknown, unknown>
 /** Created when the process's code first needs a fiber: for most processes it never does. */
 class Resources {
   readonly scope: Scope.Closeable = Scope.makeUnsafe()
-  /** Services for the process's code: those of its layer, its scope, and `CurrentProcess`. */
-  readonly context: Context.Context<never>
-  readonly fork: <A, E>(code: Effect.Effect<A, E>) => Fiber.Fiber<A, E>
+  readonly #process: CallingProcess
+  #context: Context.Context<never> | undefined
   runFiber: Fiber.Fiber<unknown, unknown> | undefined
   /** The fiber of `init`, and later that of `run`. */
   mainFiber: Fiber.Fiber<unknown, unknown> | undefined
@@ -355,9 +354,24 @@ class Resources {
   /** The writers of those streams, in an `"eachCall"` process. */
   streamWriters: Set<StreamWriter> | undefined
 
-  constructor({ context: services, inLayer }: HostedType, process: CallingProcess) {
-    this.fork = (code) => inLayer(() => Effect.runForkWith(this.context)(code))
-    this.context = Context.add(Context.add(services, Scope.Scope, this.scope), CurrentProcess, process)
+  constructor(process: CallingProcess) {
+    this.#process = process
+  }
+
+  /** Services for the process's code: those of its layer, its scope, and `CurrentProcess`. */
+  get context(): Context.Context<never> {
+    return this.#context ?? this.#makeContext()
+  }
+
+  #makeContext(): Context.Context<never> {
+    const process = this.#process
+    const context = Context.add(Context.add(process.type.context, Scope.Scope, this.scope), CurrentProcess, process)
+    // Keeping the context takes 200 bytes, and saves time that matters only to calls without a commit.
+    return process.isAtomic && process.type.hasReads !== true ? context : this.#context = context
+  }
+
+  fork<A, E>(code: Effect.Effect<A, E>): Fiber.Fiber<A, E> {
+    return this.#process.type.inLayer(() => Effect.runForkWith(this.context)(code))
   }
 
   /** Whether there is nothing to interrupt or finalize. */

@@ -71,6 +71,8 @@ interface UnstoredChanges {
   readonly repeat: (() => unknown) | undefined
 }
 
+const NO_TURNS: ReadonlyArray<Turn> = []
+
 /** What only processes with turns or snapshots need. */
 class ImageHistory {
   version = 0
@@ -86,7 +88,7 @@ class ImageHistory {
   committedTimers: TimerList = NO_AGENDA.timers
   journal: Map<Writer | string, UnstoredChanges> | undefined
   /** The turns that have not ended, the outermost first. */
-  turns: ReadonlyArray<Turn> = []
+  turns: ReadonlyArray<Turn> = NO_TURNS
 }
 
 const NO_HISTORY = new ImageHistory()
@@ -120,7 +122,7 @@ export class ProcessImage {
     if (this.#ref !== undefined) return this.#ref
     const { isAtomic, type } = this.#process
     const ref: Ref.Ref<unknown> = type.hasState && (isAtomic || type.hasKeys === true)
-      ? watchedRef(this.#firstState, (state) => this.#writeState(ref, state))
+      ? watchedRef(this.#firstState, this)
       : Ref.makeUnsafe(this.#firstState)
     this.#firstState = undefined
     return this.#ref = ref
@@ -210,7 +212,8 @@ export class ProcessImage {
     return change()
   }
 
-  #writeState(ref: Ref.Ref<unknown>, state: unknown): void {
+  /** Called when the code sets a watched `Ref` of the state. */
+  onWrite(ref: Ref.Ref<unknown>, state: unknown): void {
     const { isAtomic, isResident, status } = this.#process
     const writer = Fiber.getCurrent()?.getRef(CurrentWriter)
     // A writer may have changed the state in place before it sets it.
@@ -284,7 +287,7 @@ export class ProcessImage {
 
   endTurn(turn: Turn): void {
     turn.close()
-    this.#past.turns = this.turns.length === 1 ? NO_HISTORY.turns : this.turns.filter((other) => other !== turn)
+    this.#past.turns = this.turns.length === 1 ? NO_TURNS : this.turns.filter((other) => other !== turn)
     if (!this.#process.isAtomic && this.turns.length === 0) this.forgetUpTo(Infinity)
   }
 

@@ -51,6 +51,8 @@ const OVERLOADED_FIRST_MS = 10_000
 /** How long an order waits for its commit. It succeeds all the same, and is committed later. */
 export const ORDER_MS = 2000
 
+const NONE: ReadonlyArray<never> = []
+
 export interface SnapshottedProcess extends ImageOwner {
   readonly image: ProcessImage
   readonly atHand: Envelope | undefined
@@ -96,8 +98,8 @@ export class ProcessSnapshots {
   #isUnfit = false
   /** The earliest timer of the images that the store may have instead of the stored one. */
   #unsureDueMs = Infinity
-  /** Nodes whose calls the process has handled. */
-  readonly #callers: Set<SectionId> = new Set()
+  /** Nodes whose calls the process has handled. There are few, and even an empty `Set` takes 150 bytes. */
+  #callers: ReadonlyArray<SectionId> = NONE
   /** Callbacks of `onceStored`. */
   #awaitingStored: Array<(isStored: boolean) => void> | undefined
 
@@ -119,14 +121,12 @@ export class ProcessSnapshots {
 
   /** Records a node whose calls the process has handled, here or on an earlier node. */
   noteCaller(caller: SectionId): void {
-    this.#callers.add(caller)
+    if (!this.#callers.includes(caller)) this.#callers = this.#callers.concat(caller)
   }
 
   /** Returns the recorded callers that are still known, and drops the others. */
   callersAmong(isKnown: (caller: SectionId) => boolean): ReadonlyArray<SectionId> {
-    if (this.#callers.size === 0) return []
-    for (const caller of this.#callers) if (!isKnown(caller)) this.#callers.delete(caller)
-    return [...this.#callers]
+    return this.#callers.every(isKnown) ? this.#callers : this.#callers = this.#callers.filter(isKnown)
   }
 
   // ---- what the store has

@@ -226,3 +226,7 @@ export const REDACTED_SCHEMA_ID = "effect/schema/Redacted"
 
 /** The span in which a fiber runs, without a look-up in its context. */
 export const spanOf = (fiber: Fiber.Fiber<unknown, unknown>): Tracer.AnySpan | undefined => fiber.cache.span
+
+/** Returns the same services without the chain of recent additions, at whose limit `Context.add` copies all services. */
+export const flattenContext = (context: Context.Context<never>): Context.Context<never> =>
+  Context.makeUnsafe(context.mapUnsafe)

@@ -1,15 +1,20 @@
 import { MutableRef, Ref } from "effect"
 
-type OnWrite = (value: unknown) => void
+/** An object rather than a callback, which would cost each process a closure. */
+interface RefWatcher {
+  onWrite(ref: Ref.Ref<unknown>, value: unknown): void
+}
 
 /** The `MutableRef` inside a `Ref`. Effect's functions write by assigning to its `current`. */
 class WatchedCell {
   value: unknown
-  readonly #onWrite: OnWrite
+  readonly #ref: Ref.Ref<unknown>
+  readonly #watcher: RefWatcher
 
-  constructor(value: unknown, onWrite: OnWrite) {
-    this.value = value
-    this.#onWrite = onWrite
+  constructor(ref: Ref.Ref<unknown>, watcher: RefWatcher) {
+    this.value = Ref.getUnsafe(ref)
+    this.#ref = ref
+    this.#watcher = watcher
   }
 
   get current(): unknown {
@@ -17,15 +22,17 @@ class WatchedCell {
   }
 
   set current(value: unknown) {
-    this.#onWrite(value)
+    this.#watcher.onWrite(this.#ref, value)
   }
 }
 Object.setPrototypeOf(WatchedCell.prototype, MutableRef.make(undefined))
 
-/** Returns a `Ref` that leaves each write to `onWrite`. */
-export const watchedRef = (value: unknown, onWrite: OnWrite): Ref.Ref<unknown> =>
-  Object.assign(Ref.makeUnsafe(value), { ref: new WatchedCell(value, onWrite) })
+/** Returns a `Ref` that leaves each write to the watcher. */
+export const watchedRef = (value: unknown, watcher: RefWatcher): Ref.Ref<unknown> => {
+  const ref = Ref.makeUnsafe(value)
+  return Object.assign(ref, { ref: new WatchedCell(ref, watcher) })
+}
 
-/** Sets any `Ref`, without calling its `onWrite`. */
+/** Sets any `Ref`, without calling its watcher. */
 export const setUnwatched = ({ ref }: Ref.Ref<unknown>, value: unknown): void =>
   void (ref instanceof WatchedCell ? ref.value = value : MutableRef.set(ref, value))

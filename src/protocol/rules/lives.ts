@@ -14,10 +14,9 @@ const LIFE = "#"
 
 const isLife = (id: RegistrationId): boolean => id[0] === LIFE
 
-export const withLife = (registrations: Registrations, life: number): Registrations => [
-  ...registrations,
-  `${LIFE}${life}`
-]
+export const withLife = (registrations: Registrations, life: number): Registrations =>
+  // A spread would reserve room for 16 more items in each claim.
+  registrations.concat(`${LIFE}${life}`)
 
 export const withoutLives = (registrations: Registrations): Registrations => registrations.filter((id) => !isLife(id))
 

@@ -254,6 +254,11 @@ export interface RowStamp {
   readonly wallMs: number
 }
 
+const endedAfter = (before: RowHead, registrations: RowEnd["registrations"]): RowHead["ended"] => {
+  const ended = union(before.ended, registrations, before.registrations)
+  return ended.length === 0 ? NO_HEAD.ended : ended.slice(-MAX_ENDED)
+}
+
 /** The row that an end leaves. It has no data of the process, and refuses the late commits of its copies. */
 export const endedRow = (
   before: RowHead,
@@ -271,7 +276,7 @@ export const endedRow = (
   // `null`, packed
   state: Uint8Array.of(0xc0),
   handled: [[], [], []],
-  head: { ...NO_HEAD, id, ended: union(before.ended, registrations, before.registrations).slice(-MAX_ENDED) }
+  head: { ...NO_HEAD, id, ended: endedAfter(before, registrations) }
 })
 
 /** The row with which a life begins: an empty one, or the state of a row that has not ended. */

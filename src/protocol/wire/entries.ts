@@ -15,7 +15,14 @@ import type {
   Timer,
   Tombstone
 } from "../rules/claims.ts"
-import { type Change, markedType, SHORTEST_PERIOD_MS, unmarkedType, withExtras } from "../rules/claimExtras.ts"
+import {
+  type Change,
+  markedType,
+  NO_EXTRAS,
+  SHORTEST_PERIOD_MS,
+  unmarkedType,
+  withExtras
+} from "../rules/claimExtras.ts"
 import {
   asArray,
   asCount,
@@ -119,7 +126,7 @@ const decodeExtras = (u: unknown): Extras => {
     link: maybeLink.decode(link),
     isDown: asFlag(isDown),
     replicas: optional(replicas, decodeReplicas),
-    ...splitSuspicion(asArray(timers).map(decodeTimer))
+    ...splitSuspicion(asArray(timers).length === 0 ? NO_EXTRAS.timers : asArray(timers).map(decodeTimer))
   }
 }
 
