@@ -15,7 +15,7 @@
  * - until it has been idle for a second, so that a node which has woken it still finds it;
  * - if its state is in no store.
  */
-import { Effect } from "effect"
+import { Effect, Iterable } from "effect"
 import { extrasOf, withExtras } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { dueAt } from "../../protocol/rules/durableNames.ts"
@@ -27,9 +27,12 @@ import { allLetSleep } from "./sleepAbility.ts"
 import { STORED, SUPERSEDED } from "../../process/storage.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
 import { polling } from "../../util/loops.ts"
+import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 
 const LOOK_MS = 250
 const MIN_IDLE_MS = 1000
+/** How many processes are looked at at a time. Those that have to stay take turns. */
+const MAX_LOOKS = 2000
 /** How many processes leave at a time. */
 const MAX_LEAVING = 500
 /** The same while the store is overloaded: each writes its row, and calls would wait behind all of them. */
@@ -44,7 +47,7 @@ export class LeavingMemory {
   readonly #durable: DurableNames
   readonly #sharing: StoreSharing
   /** Passive processes. Each time that a process becomes passive, it gets a new period. */
-  readonly #passive = new Map<LocalProcess, { readonly sinceMs: number }>()
+  readonly #passive = new OrderedMap<LocalProcess, { readonly sinceMs: number }>()
   readonly #poll = polling(LOOK_MS, () => this.#passive.size > 0, () => this.#leaveAll())
 
   constructor(core: Core, durable: DurableNames, sharing: StoreSharing) {
@@ -64,12 +67,11 @@ export class LeavingMemory {
 
   /** Whether a passive process would stay in memory for a dead member. */
   get awaitsMembers(): boolean {
-    return [...this.#passive.keys()].some((process) => !this.#sharing.isCached(process))
+    return Iterable.some(this.#passive, ([process]) => !this.#sharing.isCached(process))
   }
 
   #leaveAll(): Effect.Effect<void> {
     const { authority, members, nowMs, sections, workload } = this.#core.parts
-    for (const process of this.#passive.keys()) if (process.status !== "passive") this.#passive.delete(process)
     const away = authority !== undefined
       ? []
       : members.everyone().filter(({ forgotten, status, synced }) =>
@@ -77,12 +79,17 @@ export class LeavingMemory {
       )
     const isSteady = members.self().status === "alive" &&
       (authority?.holds() ?? away.every(({ status }) => status === "dead"))
-    if (!isSteady || this.#passive.size === 0) return Effect.void
     const leaving: Array<LocalProcess> = []
     const latestMs = sections.replica.hasBurialMarks ? nowMs() - BURIAL_MS : Infinity
-    for (const [process, { sinceMs }] of this.#passive) {
+    for (const [process, period] of [...Iterable.take(this.#passive, MAX_LOOKS)]) {
       if (leaving.length === (workload.store.isOverloaded ? MAX_LEAVING_OVERLOADED : MAX_LEAVING)) break
-      const isSafe = away.length === 0 || this.#sharing.isCached(process)
+      if (process.status !== "passive") {
+        this.#passive.delete(process)
+        continue
+      }
+      this.#passive.set(process, period)
+      const { sinceMs } = period
+      const isSafe = isSteady && (away.length === 0 || this.#sharing.isCached(process))
       const hasClosed = process.code.endsAtOnce || nowMs() - sinceMs >= process.options.shutdownTimeoutMs
       const isDue = sinceMs <= latestMs && nowMs() - sinceMs + (process.options.idleTimeoutMs ?? 0) >= MIN_IDLE_MS
       if (isDue && isSafe && hasClosed && this.#mayLeave(process)) leaving.push(process)
