@@ -20,7 +20,7 @@ const OVERLAP_MS = 750
 /** After this many looks a slot's login fails. The spare connection is replaced as often, since the primary may have changed. */
 const LOOKS_MAX = 10
 
-const settled = (config: PgConfig, hasMetPooler: boolean): PgConfig => ({
+const settled = (config: PgConfig, expectsPooler: boolean): PgConfig => ({
   applicationName: "sworm",
   connectTimeout: CONNECT_MS_MAX,
   keepAlive: "5 seconds",
@@ -28,7 +28,7 @@ const settled = (config: PgConfig, hasMetPooler: boolean): PgConfig => ({
   // an interrupted statement is then left alone
   multiplex: true,
   // The driver prepares `LISTEN` whenever it has a cache, which would leave statements in a pooler's sessions.
-  preparedStatementCacheSize: hasMetPooler ? 0 : PREPARED_STATEMENTS_MAX,
+  preparedStatementCacheSize: expectsPooler ? 0 : PREPARED_STATEMENTS_MAX,
   maxMessageSize: MESSAGE_BYTES_MAX,
   types: undefined
 })
@@ -65,7 +65,7 @@ export class Logins {
   /** By their tags. */
   readonly #waiting = new Map<string, WaitingSlot>()
   readonly #hasWaiting = Latch.makeUnsafe(false)
-  /** Whether the last login has led to a pooler. The session that listens is never the first one. */
+  /** Whether the last login has led to a pooler. */
   #hasMetPooler = false
 
   private constructor(pg: PgModule, servers: ReadonlyArray<PgServer>, scope: Scope.Scope) {
@@ -128,9 +128,11 @@ export class Logins {
     return Effect.flatMap(Scope.fork(this.#scope), (scope) => {
       const close = Scope.close(scope, Exit.void)
       const login = Effect.gen({ self: this }, function* () {
-        const driver = yield* openReadCommitted(this.#pg, servers, (config) => settled(config, this.#hasMetPooler), tag)
+        const expectsPooler = this.#hasMetPooler
+        const driver = yield* openReadCommitted(this.#pg, servers, (config) => settled(config, expectsPooler), tag)
         const direct = yield* ask(driver, tag + CONFIGURE_IF_DIRECT, [String(driver.processId)], "connect")
         this.#hasMetPooler = direct.length === 0
+        if (this.#hasMetPooler && !expectsPooler) return yield* Effect.andThen(close, this.#attempt(servers, tag))
         return { driver, close, isDirect: direct.length > 0 }
       })
       return Effect.onError(Scope.provide(login, scope), () => close)

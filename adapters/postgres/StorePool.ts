@@ -164,8 +164,10 @@ export class StorePool {
   /** Closes the sessions whose answers are overdue, which fails their statements. */
   #closeOverdue(): Effect.Effect<void> {
     const overdue = [...this.#timed].filter(({ askedMs = Infinity }) => performance.now() - askedMs >= RESPONSE_MS_MAX)
+    if (overdue.length === 0) return Effect.void
     for (const loan of overdue) loan.isOverdue = true
-    return Effect.forEach(overdue, ({ session, slot }) => slot.giveUp(session), { discard: true })
+    // The other sessions lead to the same server.
+    return Effect.all([this.release, ...overdue.map(({ session, slot }) => slot.giveUp(session))], { discard: true })
   }
 
   /** Lends an open session, if one is free. Requests prefer the first sessions, so that the others become idle. */

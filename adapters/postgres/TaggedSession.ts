@@ -5,7 +5,7 @@
 import { Effect, Exit, Fiber, type Queue, Scope } from "effect"
 import type { SqlError } from "effect/sql"
 import type { DriverSession } from "./dialling.ts"
-import { PLAN_LIFETIME_MS } from "./plans.ts"
+import { PlanExpiry } from "./plans.ts"
 
 export type PgRow = Readonly<Record<string, unknown>>
 
@@ -34,8 +34,7 @@ export class TaggedSession {
   readonly #tag: string
   readonly #isPinned: boolean
   readonly #isDirect: boolean
-  /** The total time of the statements since the plans were last discarded. */
-  #plannedForMs = 0
+  readonly #expiry = new PlanExpiry(performance.now())
   readonly close: Effect.Effect<void>
 
   private constructor({ close, driver, isDirect }: Login, tag: string, isPinned: boolean) {
@@ -67,24 +66,24 @@ export class TaggedSession {
   }
 
   #queryPrepared(sql: string, params: ReadonlyArray<unknown>): ReturnType<TaggedSession["query"]> {
-    const hasExpired = this.#plannedForMs >= PLAN_LIFETIME_MS
-    if (hasExpired) this.#plannedForMs = 0
-    const answered = hasExpired
+    const sinceMs = performance.now()
+    const answered = this.#expiry.take(sinceMs)
       ? Effect.map(this.batch([["discard plans", []], [sql, params]]), ([, rows]) => ({ rows: rows! }))
       : this.#driver.query(this.#tag + sql, params)
-    const sinceMs = performance.now()
     return Effect.map(answered, ({ rows }) => {
-      this.#plannedForMs += performance.now() - sinceMs
+      this.#expiry.ran(performance.now() - sinceMs)
       return rows
     })
   }
 
-  /** Is not prepared, and takes one round trip, except with drivers before effect 4.2. */
+  /** Runs statements without preparing them. That takes one round trip, except with drivers before effect 4.2. */
   batch(
     statements: ReadonlyArray<readonly [sql: string, params: ReadonlyArray<unknown>]>
   ): Effect.Effect<ReadonlyArray<ReadonlyArray<PgRow>>, SqlError.SqlError> {
-    if (typeof this.#driver.batch !== "function") return Effect.forEach(statements, (one) => this.query(...one))
-    const results = this.#driver.batch(statements.map(([sql, params]) => ({ sql: this.#tag + sql, params })))
+    const tagged = statements.map(([sql, params]) => ({ sql: this.#tag + sql, params }))
+    const results = typeof this.#driver.batch === "function"
+      ? this.#driver.batch(tagged)
+      : Effect.forEach(tagged, ({ params, sql }) => this.#driver.query(sql, params, false))
     return Effect.map(results, (all) => all.map(({ rows }) => rows))
   }
 

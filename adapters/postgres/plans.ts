@@ -15,11 +15,32 @@
 export const CONFIGURE_IF_DIRECT: string = `select set_config('plan_cache_mode', 'force_generic_plan', false),
   set_config('enable_seqscan', 'off', false), set_config('jit', 'off', false) where pg_backend_pid()::text = $1::text`
 
-/**
- * A session discards its plans once its statements have taken this long in total. PostgreSQL replaces a plan only after
- * `ANALYZE`, so this is the most time that a plan for a small table can waste on a large one.
- */
-export const PLAN_LIFETIME_MS = 500
-
 /** The limit of prepared statements in a session, each of which takes memory on the server. */
 export const PREPARED_STATEMENTS_MAX = 64
+
+/** Plans expire once their statements have taken this long in total, so a plan that has become slow expires soon. */
+export const PLAN_RUN_MS_MAX = 500
+/** The plans of a quiet session expire at this age, since other nodes fill the tables meanwhile. */
+const PLAN_AGE_MS_MAX = 10_000
+
+/** Tells when a session has to discard its plans. PostgreSQL itself keeps a plan for a small table until the next `ANALYZE`. */
+export class PlanExpiry {
+  #sinceMs: number
+  #ranMs = 0
+
+  constructor(nowMs: number) {
+    this.#sinceMs = nowMs
+  }
+
+  ran(millis: number): void {
+    this.#ranMs += millis
+  }
+
+  /** Returns whether the plans have expired, and if so, starts counting for the next ones. */
+  take(nowMs: number): boolean {
+    if (this.#ranMs < PLAN_RUN_MS_MAX && nowMs - this.#sinceMs < PLAN_AGE_MS_MAX) return false
+    this.#sinceMs = nowMs
+    this.#ranMs = 0
+    return true
+  }
+}

@@ -39,8 +39,9 @@ export class PostgresStore implements SharedStore {
   readonly #settings: StoreSettings
   readonly #latest = new LatestRevision()
   readonly #own = new OwnChanges()
-  /** The number of transactions whose answers are pending, and the last revision that their session has announced. */
+  /** The number of transactions whose answers are pending. */
   #writing = 0
+  /** The last revision that the session of those transactions has announced meanwhile. */
   #announced = 0
   /** Leases that this node has, and those that count as ended, since the server has lost changes. */
   readonly #granted = new Set<string>()

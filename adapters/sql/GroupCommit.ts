@@ -108,8 +108,8 @@ export class GroupCommit {
         this.#waitingBytes += bytes
         const place = kind.placeOf(row)
         this.#waiting.push({ kind: kind as WriteKind<unknown, unknown>, row, place, bytes, call, at })
+        if (this.#isFree(place)) this.#wakeWriter()
       }
-      this.#wakeWriter()
       return Effect.sync(() => void (call.isOver = true))
     }) as Effect.Effect<ReadonlyArray<Out>, SnapshotStoreError>
   }

@@ -19,7 +19,7 @@ interface WantedName {
 
 const COLUMNS = ["asked", "part", "name", "revision", "keys", "due", "ended"]
 
-/** Pads a batch, and is no valid UTF-8. With `null`, the driver would prepare a statement for each number of names. */
+/** Pads a batch, and is not valid UTF-8. With `null`, the driver would prepare a statement for each number of names. */
 const NO_NAME = Uint8Array.of(0xff)
 
 export const makeLookUp = (database: Database, tables: Tables): LookUp => {
@@ -56,12 +56,11 @@ const partsOfNames = ({ keys, names, snapshots }: Tables, dialect: Dialect, coun
     dialect === "pg"
       ? `v, LATERAL (SELECT * FROM ${table} WHERE sworm = v.column2 AND name = ${name} OFFSET 0) n`
       : `v CROSS JOIN ${table} n ON n.sworm = v.column2 AND n.name = ${name}`
-  // PostgreSQL seeks the first key from the alias on. With `=` and the statistics of a small table, it would search the index by name.
-  // With `LIMIT`, it would need a transaction (see `readInPostgres`). SQLite takes the first row by itself.
-  const owner = dialect === "pg"
-    ? `(SELECT CASE WHEN (k.sworm, k.key) = (v.column2, v.column4) THEN k.name END FROM ${keys} k
-      WHERE (k.sworm, k.key) >= (v.column2, v.column4) ORDER BY k.sworm, k.key, k.name FETCH FIRST ROW ONLY)`
-    : `(SELECT k.name FROM ${keys} k WHERE k.sworm = v.column2 AND k.key = v.column4 ORDER BY k.name)`
+  // With `=`, the index by name would have this order as well, and a plan for a small table would read all of that index.
+  const owners = `SELECT k.name FROM ${keys} k WHERE k.sworm = v.column2 AND k.key BETWEEN v.column4 AND v.column4
+    ORDER BY k.key, k.name`
+  // SQLite takes the first row by itself. With `LIMIT`, PostgreSQL would need a transaction (see `readInPostgres`)
+  const owner = dialect === "pg" ? `(${owners} FETCH FIRST ROW ONLY)` : `(${owners})`
   const record = "n.name, n.revision, n.keys, n.due, n.ended, n.data"
   const share = Math.min(SLICE_BYTES, MAX_REQUEST_BYTES / count)
   return `(WITH v AS (${rowsOf(["BIGINT", bytes, bytes, bytes, "BIGINT"], count)})

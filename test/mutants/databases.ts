@@ -42,6 +42,20 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/membership/strict/whatANodeSaysAgain.test.ts", "is outdated if another node has freed the name"]
   },
   {
+    id: "look-up-always-trusted",
+    what: "a wake never reads its record again",
+    rule: "stores",
+    edits: edit("src/storage/names/waking.ts", "wasVacant?.() === true", "wasVacant !== undefined"),
+    test: ["test/engine/storage/names/strictWakes.test.ts", "has its record read again when it wakes"]
+  },
+  {
+    id: "lost-owner-not-swept",
+    what: "the sweep skips the names of a member that is gone",
+    rule: "stores",
+    edits: edit("src/membership/strict/storeBackend.ts", "authority.memberGone(of)", "void of"),
+    test: ["test/engine/storage/names/strictWakes.test.ts", "is freed by another node"]
+  },
+  {
     id: "logical-reader-standby",
     what: "a reader of logical changes counts as a standby",
     rule: "stores",

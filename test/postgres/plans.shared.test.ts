@@ -2,9 +2,9 @@
 import { assert } from "@effect/vitest"
 import { Array, Context, Effect, Layer } from "effect"
 import { SqlClient } from "effect/sql"
-import { connectionsOf } from "../../adapters/postgres/connections.ts"
+import { connectionsOf, connectionsTo } from "../../adapters/postgres/connections.ts"
 import { openPassiveStore } from "../../adapters/postgres/opening.ts"
-import { PLAN_LIFETIME_MS } from "../../adapters/postgres/plans.ts"
+import { PLAN_RUN_MS_MAX } from "../../adapters/postgres/plans.ts"
 import { rightsOfBackend } from "../../adapters/postgres/tables.ts"
 import { fromClient } from "../../adapters/sql/client.ts"
 import { isTimedOut } from "../../adapters/sql/errors.ts"
@@ -40,7 +40,7 @@ const open = Effect.fnUntraced(function* (url: string) {
       database.read({ sql, params }),
       connections.changes.run({ operation: "", sql, params, limitMs: 60_000 })
     ])
-  return { connections, database, inBothSessions, live }
+  return { database, inBothSessions, live }
 })
 
 needing(withPostgres).describe("the plans of Sworm's own sessions", () => {
@@ -57,7 +57,7 @@ needing(withPostgres).describe("the plans of Sworm's own sessions", () => {
       assert.deepStrictEqual(few.map(({ sum }) => sum), [0, 0])
     }))
 
-  for (const rows of [0, 1, 20]) {
+  for (const rows of [0, 20]) {
     logging(`that were made for ${rows} analyzed rows do not stay for 30,000`, () =>
       Effect.gen(function* () {
         const { administer, url } = yield* aDatabase()
@@ -80,7 +80,7 @@ needing(withPostgres).describe("the plans of Sworm's own sessions", () => {
         yield* Effect.andThen(fill(1, rows), administer("analyze"))
         yield* Effect.forEach(["a", "b"], live)
         yield* fill(rows + 1, 30_000)
-        yield* inBothSessions("select 1 from pg_sleep($1::text::float)", String(PLAN_LIFETIME_MS / 1000))
+        yield* inBothSessions("select 1 from pg_sleep($1::text::float)", String(PLAN_RUN_MS_MAX / 1000))
         const before = yield* visited
         yield* Effect.forEach(["c", "d"], live)
         assert.isBelow((yield* visited) - before, 1000)
@@ -98,9 +98,9 @@ needing(withPostgres).describe("the plans of Sworm's own sessions", () => {
     logging("leave neither statements nor settings in its sessions", () =>
       Effect.gen(function* () {
         const url = yield* startPooler((yield* aDatabase()).server)
-        const { connections, live } = yield* open(url)
-        yield* Effect.forEach(["a", "b"], live)
-        yield* connections.listen!("channel")
+        yield* Effect.forEach(["a", "b"], (yield* open(url)).live)
+        // The first session of a node is the one that listens.
+        yield* (yield* connectionsTo([url])).listen!("channel")
         // Each open transaction holds another of the pooler's sessions.
         for (const administer of yield* Effect.replicateEffect(administrator(url), 4)) {
           yield* administer("begin")

@@ -131,6 +131,15 @@ needing(withPostgres).describe("the costs of the stores in PostgreSQL", () => {
       assert.isEmpty(yield* left)
     }))
 
+  logging("a look-up doesn't visit the deleted keys of other names", () =>
+    Effect.gen(function* () {
+      const { administer, entriesOf, fill, lookUp, sql } = yield* open(yield* aDatabase())
+      yield* fill(1, 3000)
+      yield* Effect.forEach(LONG_TRANSACTION, administer)
+      yield* sql`delete from sworm_keys`
+      assert.isBelow(yield* entriesOf(lookUp!("S", "new", true)), 10)
+    }))
+
   logging("a commit doesn't visit the old versions of its row for each item", () =>
     Effect.gen(function* () {
       const { administer, commit, entriesOf } = yield* open(yield* aDatabase())

@@ -136,7 +136,7 @@ export class LeavingMemory {
       const claim = this.#onlyClaim(process)
       if (kept !== STORED || claim === undefined) return
       // with the time of the next timer as it is now
-      // and without a suspicion, since waking it is no takeover
+      // and without a suspicion, so that the next wake begins a new count of takeovers
       this.#durable.claimed(sworm, name, withExtras(claim, { suspicion: undefined }))
       const outcome = yield* Effect.orElseSucceed(this.#durable.settled(sworm, name, "store"), () => "outdated")
       if (outcome !== "written" || this.#onlyClaim(process) !== claim) return

@@ -95,3 +95,33 @@ describe("a name that wakes on a strict backend", { timeout: TIMEOUT_MS }, () =>
     assert.deepStrictEqual(await cluster.ended(add("a")), Exit.succeed(3))
   })
 })
+
+describe("a name whose owner was lost before it stored a claim", { timeout: TIMEOUT_MS }, () => {
+  /** Returns the requests about the name from then on. */
+  const orphan = async () => {
+    const { add, cluster, start } = await open(NAME)
+    start.before = Effect.sync(() => cluster.world.stores.change({ away: "refusing" }, { store: "strict", node: "b" }))
+    await cluster.ended(add("b"))
+    // The other node's sweep finds the name in order while its owner lives.
+    await cluster.pass(2000)
+    cluster.world.crash("b")
+    start.before = Effect.void
+    await cluster.until("b is gone", () => cluster.status("a", "b") !== "alive")
+    const requests: Array<string> = []
+    cluster.world.stores.observe(({ args, method }) =>
+      void (JSON.stringify(args).includes(NAME) && requests.push(method))
+    )
+    return { add, cluster, requests }
+  }
+
+  it("is freed by another node", async () => {
+    const { cluster, requests } = await orphan()
+    await cluster.until("it is freed", () => requests.includes("txn"))
+  })
+
+  it("has its record read again when it wakes, since that owner may have written after the look-up", async () => {
+    const { add, cluster, requests } = await orphan()
+    assert.deepStrictEqual(await cluster.ended(add("a")), Exit.succeed(3))
+    assert.deepStrictEqual([...new Set(requests)].slice(0, 4), ["lookUp", "txn", "read", "commit"])
+  })
+})

@@ -1,0 +1,13 @@
+// The plans of a session expire by use and by age.
+import { assert, it } from "@effect/vitest"
+import { PlanExpiry } from "../../adapters/postgres/plans.ts"
+
+it.each([
+  { ranMs: 499, ageMs: 9999, expires: false },
+  { ranMs: 500, ageMs: 500, expires: true },
+  { ranMs: 0, ageMs: 10_000, expires: true }
+])("plans that have run for $ranMs ms within $ageMs ms expire: $expires", ({ ageMs, expires, ranMs }) => {
+  const expiry = new PlanExpiry(0)
+  expiry.ran(ranMs)
+  assert.deepStrictEqual([expiry.take(ageMs), expiry.take(ageMs)], [expires, false])
+})
