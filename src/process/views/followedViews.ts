@@ -12,7 +12,7 @@
  *
  * A view with middleware has a stream for each follower, which carries that follower's headers.
  */
-import { Deferred, Effect, Exit, Fiber, type Schema, Stream } from "effect"
+import { Channel, Deferred, Effect, Exit, Fiber, type Schema, Scope, Stream } from "effect"
 import { RpcClient } from "effect/rpc"
 import type { Callee, Following } from "../../Dispatch.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
@@ -20,10 +20,9 @@ import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { errorOf } from "../../util/done.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import { openStream } from "../../util/openStream.ts"
 import type { AnyView } from "../../View.ts"
 import { applyFrame, type ViewFrame } from "../../model/schemas/viewFrame.ts"
-import { LatestValue } from "./latestValue.ts"
+import { LatestValue, type ViewPull } from "./latestValue.ts"
 import { codecOf } from "./viewCodecs.ts"
 import { MIN_EVERY_MS, viewMessage } from "./viewMessages.ts"
 import { shared } from "../../model/schemas/structuralSharing.ts"
@@ -50,6 +49,8 @@ export interface FollowingParts {
   readonly open: (callee: Callee, message: Message, everyMs: number) => Effect.Effect<unknown, unknown>
 }
 
+type AddReader<A> = (followed: FollowedView) => ViewPull<A>
+
 export class FollowedViews {
   readonly #parts: FollowingParts
   readonly #views = new Map<AnyView, Map<string, FollowedView>>()
@@ -64,26 +65,32 @@ export class FollowedViews {
 
   follow(callee: Callee, view: AnyView, everyMs: number): Following {
     const pace = Math.max(MIN_EVERY_MS, everyMs)
-    const read = <A>(from: (followed: FollowedView) => Stream.Stream<A, CallError>): Stream.Stream<A, CallError> =>
-      openStream((onEnd) => {
-        const { name } = callee
-        if (this.#isClosed) return Stream.fail(leaving(name))
-        if (this.#followers === MAX_FOLLOWERS) {
-          const detail = `this node has ${MAX_FOLLOWERS} followers already`
-          return Stream.fail(new CallError({ name, reason: "MailboxFull", detail }))
-        }
-        const rejection = this.#parts.rejectsStream(name)
-        if (rejection !== undefined) return Stream.fail(rejection)
-        const followed = this.#find(callee, view)
-        this.#followers++
-        onEnd(() => this.#leave(followed))
-        return followed.join(callee, pace, from(followed))
-      })
+    // A follower keeps every operator of its stream in memory, so the stream is a single channel.
+    const read = <A>(addReader: AddReader<A>): Stream.Stream<A, CallError> =>
+      Stream.fromChannel(
+        Channel.fromTransformBracket((_upstream, _outer, scope) =>
+          Effect.uninterruptible(Effect.suspend(() => {
+            const rejection = this.#rejectionOf(callee.name)
+            if (rejection !== undefined) return Effect.fail(rejection)
+            const followed = this.#find(callee, view)
+            this.#followers++
+            const leave = (): Effect.Effect<void> => Effect.sync(() => this.#leave(followed))
+            const pull = followed.join(callee, pace, addReader)
+            return Effect.as(Scope.addFinalizerExit(scope, leave), pull)
+          }))
+        )
+      )
     return {
       values: read((followed) => followed.values(pace)),
       frames: read((followed) => followed.latest.frames(pace)),
       framesWhileReachable: read((followed) => followed.latest.frames(pace, true))
     }
+  }
+
+  #rejectionOf(name: string): CallError | undefined {
+    if (this.#isClosed) return leaving(name)
+    if (this.#followers < MAX_FOLLOWERS) return this.#parts.rejectsStream(name)
+    return new CallError({ name, reason: "MailboxFull", detail: `this node has ${MAX_FOLLOWERS} followers already` })
   }
 
   #find(callee: Callee, view: AnyView): FollowedView {
@@ -172,19 +179,16 @@ class FollowedView {
   }
 
   /** Adds a follower. It gets values from a stream that is opened now, or fails if there is none in time. */
-  join<A>(
-    { name, timeoutMs }: Callee,
-    everyMs: number,
-    values: Stream.Stream<A, CallError>
-  ): Stream.Stream<A, CallError> {
+  join<A>({ name, timeoutMs }: Callee, everyMs: number, addReader: AddReader<A>): ViewPull<A> {
     this.#followers++
     this.#everyMs = Math.min(this.#everyMs, everyMs)
-    const late = Effect.suspend(() => {
+    const orElse = (): Effect.Effect<never, CallError> => {
       const why = this.#lastError === undefined ? "" : `: ${this.#lastError.detail}`
       return Effect.fail(new CallError({ name, reason: "Timeout", detail: `no value within ${timeoutMs} ms${why}` }))
-    })
-    const first = Effect.timeoutOrElse(Deferred.await(this.#open()), { duration: timeoutMs, orElse: () => late })
-    return Stream.unwrap(Effect.as(first, values))
+    }
+    const first = Effect.timeoutOrElse(Deferred.await(this.#open()), { duration: timeoutMs, orElse })
+    let pull: ViewPull<A> = Effect.flatMap(first, () => pull = addReader(this))
+    return Effect.suspend(() => pull)
   }
 
   /** Opens the stream again. Followers that join while it is being opened share the next one. */
@@ -249,7 +253,7 @@ class FollowedView {
     this.end(new CallError({ name, reason: "NotRegistered", detail: "the alias was removed from its process" }))
   }
 
-  values(everyMs: number): Stream.Stream<unknown, CallError> {
+  values(everyMs: number): ViewPull<unknown> {
     return this.latest.read(everyMs, (value) => this.#decode(value))
   }
 

@@ -2,7 +2,7 @@
  * The latest encoded value of a view, for readers at their own pace: a slow one misses values in between, and gets the
  * latest one next. What leads from one value to the latest is found out once for all readers.
  */
-import { Effect, Exit, type Schema, Stream } from "effect"
+import { Effect, Exit, type Schema } from "effect"
 import type { CallError } from "../../SwormError.ts"
 import type { ViewFrame } from "../../model/schemas/viewFrame.ts"
 import { weigh } from "../../protocol/wire/weigh.ts"
@@ -18,6 +18,20 @@ const UNCHANGED: ViewFrame = { patch: [] }
 
 /** Converts the next value for a reader that has had `before`. */
 type Convert<A> = (value: Schema.Json, before: Schema.Json | undefined) => Exit.Exit<A, CallError>
+
+/** Waits for the next element of one reader. The element comes as a chunk, for `Stream.fromPull`. */
+export type ViewPull<A> = Effect.Effect<readonly [A], CallError>
+
+/** The position of a reader. It is plain data, since a node may have tens of thousands of readers. */
+interface ViewReader<A> {
+  readonly everyMs: number
+  readonly convert: Convert<A>
+  readonly endsAtGap: boolean
+  /** The last gap before the reader began. */
+  readonly earlierGap: unknown
+  had: Schema.Json | undefined
+  dueMs: number
+}
 
 export interface LatestValueParts {
   readonly nowMs: () => number
@@ -38,7 +52,7 @@ export class LatestValue {
   /** When `refresh` may be called again. */
   #restsUntilMs = 0
   #isWaking = false
-  #waiting = new Set<() => void>()
+  #waiting = new Set<(woken: Effect.Effect<void>) => void>()
   readonly #parts: LatestValueParts
 
   constructor(parts: LatestValueParts) {
@@ -96,61 +110,63 @@ export class LatestValue {
       this.#isWaking = false
       const waiting = this.#waiting
       this.#waiting = new Set()
-      for (const resume of waiting) resume()
+      for (const resume of waiting) resume(Effect.void)
     })
   }
 
-  /** Completes once `isNew` may return `true`. */
-  #change(isNew: () => boolean): Effect.Effect<void> {
+  #isAtGap(reader: ViewReader<unknown>): boolean {
+    return reader.endsAtGap && this.#lastGap !== reader.earlierGap
+  }
+
+  #hasChangeFor(reader: ViewReader<unknown>): boolean {
+    return this.#isAtGap(reader) ||
+      this.#isOutdated || (this.#value !== undefined && this.#value !== reader.had) || this.#end !== undefined
+  }
+
+  /** Completes once there may be a change for the reader. */
+  #change(reader: ViewReader<unknown>): Effect.Effect<void> {
     return Effect.callback((resume) => {
-      const wake = (): void => resume(Effect.void)
       // a fiber may yield between its look and its wait
-      if (isNew()) return wake()
-      this.#waiting.add(wake)
-      return Effect.sync(() => void this.#waiting.delete(wake))
+      if (this.#hasChangeFor(reader)) return resume(Effect.void)
+      this.#waiting.add(resume)
+      return Effect.sync(() => void this.#waiting.delete(resume))
     })
   }
 
-  /** First the whole value, then what has changed since the last frame of this reader. */
-  frames(everyMs: number, endsAtGap = false): Stream.Stream<ViewFrame, CallError> {
-    return this.read(everyMs, (value, before) => {
-      const known = this.#frames.get(before)
-      const frame = known ?? this.#frameBetween(before, value) ?? UNCHANGED
-      if (known === undefined) this.#frames.set(before, frame)
-      return Exit.succeed(frame)
-    }, endsAtGap)
+  /** Adds a reader that gets the whole value first, and then what has changed since its last frame. */
+  frames(everyMs: number, endsAtGap = false): ViewPull<ViewFrame> {
+    return this.read(everyMs, this.#toFrame, endsAtGap)
   }
 
-  /** The latest value, then the latest one whenever it has changed and the reader is due. */
-  read<A>(everyMs: number, convert: Convert<A>, endsAtGap = false): Stream.Stream<A, CallError> {
-    return Stream.suspend(() => {
-      let had: Schema.Json | undefined
-      let dueMs = -Infinity
-      const earlierGap = this.#lastGap
-      const isAtGap = (): boolean => endsAtGap && this.#lastGap !== earlierGap
-      const isNew = (): boolean =>
-        isAtGap() ||
-        this.#isOutdated || (this.#value !== undefined && this.#value !== had) || this.#end !== undefined
-      const change = this.#change(isNew)
-      const later = (millis: number): Effect.Effect<A, CallError> => Effect.flatMap(Effect.sleep(millis), () => next)
-      const next: Effect.Effect<A, CallError> = Effect.suspend(() => {
-        if (!isNew()) return Effect.flatMap(change, () => next)
-        if (isAtGap()) return this.#lastGap!
-        const nowMs = this.#parts.nowMs()
-        const isLast = this.#end !== undefined
-        if (dueMs > nowMs && !isLast) return later(Math.min(dueMs - nowMs, LOOK_MS))
-        if (this.#isOutdated && (had === undefined || isLast || nowMs >= this.#restsUntilMs)) this.#refresh()
-        const value = this.#value
-        if (value === undefined || value === had) {
-          return this.#end ?? (this.#isOutdated ? later(this.#restsUntilMs - nowMs) : next)
-        }
-        const before = had
-        had = value
-        dueMs = this.#parts.nowMs() + everyMs
-        return convert(value, before)
-      })
-      return Stream.fromEffectRepeat(next)
-    })
+  readonly #toFrame: Convert<ViewFrame> = (value, before) => {
+    const known = this.#frames.get(before)
+    const frame = known ?? this.#frameBetween(before, value) ?? UNCHANGED
+    if (known === undefined) this.#frames.set(before, frame)
+    return Exit.succeed(frame)
+  }
+
+  /** Adds a reader that gets the latest value, and then the latest one whenever it has changed and the reader is due. */
+  read<A>(everyMs: number, convert: Convert<A>, endsAtGap = false): ViewPull<A> {
+    const reader = { everyMs, convert, endsAtGap, earlierGap: this.#lastGap, had: undefined, dueMs: -Infinity }
+    return Effect.suspend(() => this.#next(reader))
+  }
+
+  #next<A>(reader: ViewReader<A>): ViewPull<A> {
+    const after = (wait: Effect.Effect<void>): ViewPull<A> => Effect.flatMap(wait, () => this.#next(reader))
+    if (!this.#hasChangeFor(reader)) return after(this.#change(reader))
+    if (this.#isAtGap(reader)) return this.#lastGap!
+    const { dueMs, had } = reader
+    const nowMs = this.#parts.nowMs()
+    const isLast = this.#end !== undefined
+    if (dueMs > nowMs && !isLast) return after(Effect.sleep(Math.min(dueMs - nowMs, LOOK_MS)))
+    if (this.#isOutdated && (had === undefined || isLast || nowMs >= this.#restsUntilMs)) this.#refresh()
+    const value = this.#value
+    if (value === undefined || value === had) {
+      return this.#end ?? after(this.#isOutdated ? Effect.sleep(this.#restsUntilMs - nowMs) : Effect.void)
+    }
+    reader.had = value
+    reader.dueMs = this.#parts.nowMs() + reader.everyMs
+    return Exit.map(reader.convert(value, had), (element) => [element] as const)
   }
 
   #refresh(): void {

@@ -99,7 +99,7 @@ export class PublishedViews {
     onEnd(() => {
       if (--published.readers === 0 && this.#views.get(view) === published) this.#views.delete(view)
     })
-    return published.latest.frames(everyMs)
+    return Stream.fromPull(Effect.sync(() => published.latest.frames(everyMs)))
   }
 
   /** Ends all streams, after the latest state. */

@@ -13,7 +13,7 @@ import { applyFrame, type ViewFrame } from "../../../../src/model/schemas/viewFr
 const read = Effect.fnUntraced(function* (latest: LatestValue, everyMs: number) {
   const frames: Array<ViewFrame> = []
   const take = (frame: ViewFrame) => Effect.sync(() => void frames.push(frame))
-  yield* Effect.forkChild(Stream.runForEach(latest.frames(everyMs), take))
+  yield* Effect.forkChild(Stream.runForEach(Stream.fromPull(Effect.succeed(latest.frames(everyMs))), take))
   yield* TestClock.adjust(0)
   return frames
 })

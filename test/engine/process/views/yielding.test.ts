@@ -50,7 +50,7 @@ describe("a follower that yields", () => {
         const latest = new LatestValue({ nowMs: () => 0, isJson: true })
         latest.set(1)
         let last: unknown
-        const stream = latest.read(0, (value) => Exit.succeed(last = value))
+        const stream = Stream.fromPull(Effect.sync(() => latest.read(0, (value) => Exit.succeed(last = value))))
         return { stream, then: () => latest.set(2), isRight: () => last === 2 }
       })
       assert.deepStrictEqual(wrong, [])
