@@ -50,4 +50,5 @@ export const requireAllowed = (allow: Allow, call: RemoteCall): Effect.Effect<vo
 
 /** Fails with an encoded error once `allow` no longer agrees. */
 export const withdrawal = (allow: Allow, call: RemoteCall, every: Duration.Duration): Effect.Effect<never, object> =>
-  Effect.forever(Effect.delay(requireAllowed(allow, call), every))
+  // The check is built when it is due, so that a waiting stream doesn't keep its closures.
+  Effect.flatMap(Effect.sleep(every), () => Effect.andThen(requireAllowed(allow, call), withdrawal(allow, call, every)))

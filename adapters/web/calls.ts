@@ -1,8 +1,8 @@
 /** Executes the requests of clients: decodes them, asks `allow`, calls the process, and encodes what it answers. */
-import { Cause, type Duration, Effect, Fiber, Option, Schema, Stream } from "effect"
-import type { Headers } from "effect/http"
-import { Rpc, RpcClient, RpcGroup } from "effect/rpc"
+import { Array as Arr, Cause, type Duration, Effect, Fiber, Option, Schema, Stream } from "effect"
+import { type Rpc, RpcClient } from "effect/rpc"
 import { framesOf } from "../../src/messaging/calls/client.ts"
+import { OnStreamAdmitted } from "../../src/messaging/calls/observing.ts"
 import { SHORT_OF_MEMORY } from "../../src/process/workload.ts"
 import { isExceededFrame } from "../../src/protocol/wire/callFrames.ts"
 import type { CallOptions } from "../../src/Dispatch.ts"
@@ -24,10 +24,10 @@ import {
 } from "../remote/exposed.ts"
 import { callError, CREATE, KEY_REUSED_PREFIX } from "../remote/frames.ts"
 import type { CallTurn, CallTurns } from "../remote/callOrder.ts"
-import { reportingAdmission } from "./admissions.ts"
 import { type Allow, isAllowed, type RemoteCall, requireAllowed, withdrawal } from "./allowing.ts"
 import { type Create, createProcess, type CreatingSworm } from "./creating.ts"
 import { type ListFilter, type ListingSworm, listNames } from "./listing.ts"
+import type { CallHandler, RunningRequest } from "./runningRequest.ts"
 
 /** The methods of a sworm's client that are used, with erased types. */
 export interface CalledSworm extends CreatingSworm, ListingSworm {
@@ -53,22 +53,12 @@ export interface CallRules {
   readonly turns: CallTurns
   /** Waits until an unknown name may be looked up; `false`: too many wait. */
   readonly lookup: Effect.Effect<boolean>
-  /** Fails when the server leaves. Streams end with that. */
-  readonly left: Effect.Effect<never, object>
 }
 
 interface NamedPayload {
   readonly name: unknown
   readonly payload: unknown
 }
-
-/** The arguments that the `RpcServer` passes to a handler besides the payload. */
-interface RequestContext {
-  readonly client: { readonly id: number }
-  readonly headers: Headers.Headers
-}
-
-export type CallHandler = (request: NamedPayload, context: RequestContext) => RemoteResult
 
 const notRegistered = (name: string): object => callError(name, "NotRegistered", "no process has this name")
 
@@ -77,28 +67,16 @@ const codecOf = (schema: Schema.Top, what: string): PlainConversion => {
   return explained({ encode: Schema.encodeUnknownExit(codec), decode: Schema.decodeUnknownExit(codec) }, what)
 }
 
-/** Requests and responses as the `RpcServer` sees them: `calls.ts` decodes and encodes, so that it can name what is wrong. */
-export const serverGroup = (messages: ReadonlyMap<string, Rpc.AnyWithProps>): RpcGroup.RpcGroup<Rpc.Any> =>
-  RpcGroup.make(
-    ...Array.from(messages, ([tag, rpc]) =>
-      Rpc.make(tag, {
-        payload: Schema.Any,
-        success: Schema.Any,
-        error: Schema.Any,
-        stream: streamOf(rpc) !== undefined
-      }))
-  ) as unknown as RpcGroup.RpcGroup<Rpc.Any>
-
 /** Returns the handler of each exposed message. They fail with encoded errors. */
 export const makeHandlers = (
   callee: CalledSworm,
   exposed: AnyExposed,
   rules: CallRules
-): ReadonlyArray<readonly [Rpc.AnyWithProps, CallHandler]> => {
-  const { allow, left, lookup, recheckEvery, timeout, turns } = rules
+): ReadonlyArray<readonly [Rpc.AnyWithProps, CallHandler["run"]]> => {
+  const { allow, lookup, recheckEvery, timeout, turns } = rules
   // the client side of a middleware has run at the client
   const options = { timeout, clientMiddleware: false }
-  const handlerOf = (rpc: Rpc.AnyWithProps): CallHandler => {
+  const handlerOf = (rpc: Rpc.AnyWithProps): CallHandler["run"] => {
     const { _tag: tag } = rpc
     const stream = streamOf(rpc)
     const view = exposed.views.find(({ name }) => name === tag)
@@ -184,12 +162,39 @@ export const makeHandlers = (
         return Fiber.join(fiber)
       })
 
-    return (request, { client, headers }) => {
-      const { payload } = request
-      const given = isListing ? (Object(payload) as ListQuery).prefix : request.name
+    /**
+     * Sends the elements of an admitted stream while `allow` agrees. This uses no operators of `Stream`, since each would
+     * keep its closures, and some their fibers and queues, for as long as the client reads.
+     */
+    const forward = (
+      elements: Stream.Stream<unknown, unknown>,
+      call: RemoteCall,
+      request: RunningRequest
+    ): Effect.Effect<null, object> => {
+      const recheck = Effect.catch(
+        withdrawal(allow, call, recheckEvery),
+        (error) => Effect.sync(() => request.fail(error))
+      )
+      const sent = Stream.runForEachArray(elements, (values) => request.emit(Arr.map(values, encode)))
+      // A view is admitted with its first value.
+      const reported = view === undefined
+        ? Effect.provideService(sent, OnStreamAdmitted, () => request.connection.streamAdmitted())
+        : sent
+      return Effect.forkChild(recheck, { startImmediately: true }).pipe(
+        Effect.andThen(Effect.provideService(reported, RpcClient.CurrentHeaders, call.headers)),
+        Effect.as(null),
+        Effect.catchCause(concealed(call.name))
+      )
+    }
+
+    return (input, request) => {
+      const named = input as NamedPayload
+      const { payload } = named
+      const { connection, headers } = request
+      const given = isListing ? (Object(payload) as ListQuery).prefix : named.name
       const name = typeof given === "string" ? given : ""
       const call = { name, tag, headers }
-      const line = `${client.id} ${name}`
+      const line = `${connection.id} ${name}`
       if (stream === undefined) {
         return turns.use(line, (turn) =>
           Effect.flatMap(admitted(call, payload, turn), (result) => {
@@ -198,21 +203,10 @@ export const makeHandlers = (
             return Effect.catchCause(encoded, concealed(name))
           }))
       }
-      return Stream.unwrap(Effect.gen(function* () {
-        const turn = yield* Effect.acquireRelease(Effect.sync(() => turns.take(line)), ({ end }) => Effect.sync(end))
-        // a server that leaves begins no stream, and waits for no `allow` of one
-        const elements = (yield* Effect.raceFirst(left, admitted(call, payload, turn))) as Stream.Stream<
-          unknown,
-          unknown
-        >
-        return Stream.suspend(() => (turn.end(), elements)).pipe(
-          Stream.provideService(RpcClient.CurrentHeaders, headers),
-          reportingAdmission(request),
-          Stream.map(encode),
-          Stream.catchCause((cause) => Stream.fromEffect(concealed(name)(cause))),
-          Stream.interruptWhen(Effect.raceFirst(left, withdrawal(allow, call, recheckEvery)))
-        )
-      }))
+      return Effect.flatMap(
+        turns.use(line, (turn) => admitted(call, payload, turn)),
+        (elements) => forward(elements as Stream.Stream<unknown, unknown>, call, request)
+      )
     }
   }
   return messagesOf(exposed).map((rpc) => [rpc, handlerOf(rpc)])

@@ -1,41 +1,45 @@
 /**
- * Connections of clients to an `RpcServer`, and how they end when the server leaves: each is told once the requests that
- * it had begun are answered, so that the client can send the others to another server.
+ * The connections of clients, and how they end when the server leaves. A client is notified once the requests that it had
+ * begun are answered, so that it can send the others to another server.
  */
-import { Deferred, Effect, Queue, Schema, type Scope, Tracer } from "effect"
-import { type RpcMessage, RpcServer } from "effect/rpc"
-import { callError, failure, type FromClient, type FromServer, type RequestId } from "../remote/frames.ts"
+import { Context, Deferred, Effect, Fiber, Scope } from "effect"
+import { Headers } from "effect/http"
+import type { RpcMessage } from "effect/rpc"
+import type { Alarm, Alarms } from "../../src/util/alarms.ts"
+import {
+  callError,
+  failure,
+  type FromClient,
+  type FromServer,
+  HEARTBEAT_MS,
+  type RequestId,
+  unreachable
+} from "../remote/frames.ts"
+import { type CallHandler, type RequestOwner, RunningRequest } from "./runningRequest.ts"
 
 /** Requests of one connection that may be executed at the same time; further ones are refused. */
 const MAX_RUNNING = 1000
 
-export interface ClientConnection {
-  /** Takes a message of the client. Returns `false` if it is not one of the protocol: then the connection must end. */
-  readonly receive: (message: unknown) => Effect.Effect<boolean>
-  /**
-   * Returns `true` once everything that was begun has its final response, and `false` if the connection has closed before.
-   * Requests that arrive later are not begun.
-   */
-  readonly leave: Effect.Effect<boolean>
+const SERVER_LEAVES = unreachable("", true, "this server leaves")
+
+/** The way back to a client. */
+export interface ResponseSink {
+  send(response: FromServer): Effect.Effect<void>
+  heartbeat(): Effect.Effect<void>
+  /** Called when a process has admitted a stream. The protocol has no message for that. */
+  streamAdmitted?(): void
 }
 
-export interface Connections {
-  readonly protocol: RpcServer.Protocol["Service"]
-  /**
-   * Opens a connection until the scope closes. `headers` are those of the HTTP request, and win over those of a message,
-   * of which only the allowed ones are kept.
-   */
-  readonly open: (
-    send: (response: FromServer) => Effect.Effect<void>,
-    headers: Readonly<Record<string, string>>
-  ) => Effect.Effect<ClientConnection, never, Scope.Scope>
-}
-
-interface ConnectedClient {
-  readonly send: (response: FromServer) => Effect.Effect<void>
-  readonly running: Set<RequestId>
-  isLeaving: boolean
-  readonly idle: Deferred.Deferred<boolean>
+export interface ConnectionParts {
+  /** The handler for each tag that a client may send. */
+  readonly handlers: ReadonlyMap<string, CallHandler>
+  /** The headers that a message may have, in lower case. */
+  readonly messageHeaders: ReadonlySet<string>
+  /** The services of the routes. Handlers also get those of their HTTP request, which take precedence. */
+  readonly services: Context.Context<never>
+  /** Whether each request gets a span. */
+  readonly isTraced: boolean
+  readonly alarms: Alarms
 }
 
 const isId = (u: unknown): u is RequestId => typeof u === "string" || typeof u === "number"
@@ -53,128 +57,168 @@ const allowed = (headers: unknown, names: ReadonlySet<string>): Record<string, s
 }
 
 /** Says why a tag is not served. */
-const unknownTag = (tag: string, tags: ReadonlyMap<string, string>): string =>
+const unknownTag = (tag: string, tags: ReadonlyMap<string, unknown>): string =>
   [...tags.keys()].some((known) => known.endsWith(`/${tag}`))
     ? `this path serves several process types: give the client an object of them, like { rooms: RoomApi }`
     : `"${tag}" is not exposed here`
 
-/**
- * `tags` has the tag of the handler for each one that a client may send. `messageHeaders` are the headers that a message may
- * have. `isTraced`: the `RpcServer` makes a span for each request.
- */
-export const makeConnections = (
-  tags: ReadonlyMap<string, string>,
-  messageHeaders: ReadonlySet<string>,
-  isTraced: boolean
-): Effect.Effect<Connections> =>
-  Effect.gen(function* () {
-    const clients = new Map<number, ConnectedClient>()
-    const disconnects = yield* Queue.unbounded<number>()
-    let request!: (clientId: number, message: FromClient) => Effect.Effect<void>
-    let lastId = 0
+/** The connections at one path. */
+export class Connections {
+  readonly parts: ConnectionParts
+  /** The requests of all connections, including closed ones, whose fibers have not finished. */
+  readonly running: Set<RunningRequest> = new Set()
+  status: "serving" | "leaving" | "closed" = "serving"
+  #lastId = 0
 
-    /** Lets a stream go on to its end without its reader: a leaving server doesn't wait for a slow one. */
-    const acknowledge = (clientId: number, requestId: RequestId): Effect.Effect<void> =>
-      request(clientId, { _tag: "Ack", requestId })
+  constructor(parts: ConnectionParts) {
+    this.parts = parts
+  }
 
-    const send = (clientId: number, response: FromServer): Effect.Effect<void> => {
-      const client = clients.get(clientId)
-      if (client === undefined) return Effect.void
-      if (response._tag === "Chunk" && client.isLeaving) {
-        return Effect.andThen(client.send(response), acknowledge(clientId, response.requestId))
-      }
-      if (response._tag !== "Exit") return client.send(response)
-      return Effect.ensuring(
-        client.send(response),
-        Effect.sync(() => {
-          client.running.delete(response.requestId)
-          if (client.isLeaving && client.running.size === 0) Deferred.doneUnsafe(client.idle, Effect.succeed(true))
-        })
-      )
-    }
-
-    const protocol = yield* RpcServer.Protocol.make((write) => {
-      request = write
-      return Effect.succeed({
-        disconnects,
-        send,
-        end: () => Effect.void,
-        clientIds: Effect.sync(() => new Set(clients.keys())),
-        initialMessage: Effect.succeedNone,
-        supportsAck: true,
-        supportsTransferables: false,
-        supportsSpanPropagation: true,
-        supportsNotifications: false,
-        codecFor: Schema.toCodecJson as never
-      })
+  /**
+   * Opens a connection until the scope closes. `headers` are those of the HTTP request, and win over those of a message,
+   * of which only the allowed ones are kept.
+   */
+  open(
+    sink: ResponseSink,
+    headers: Readonly<Record<string, string>>
+  ): Effect.Effect<ClientConnection, never, Scope.Scope> {
+    return Effect.contextWith((context: Context.Context<Scope.Scope>) => {
+      const services = Context.merge(this.parts.services, context)
+      const connection = new ClientConnection(this, this.#lastId++, sink, { headers, services })
+      const close = (): Effect.Effect<void> => Effect.sync(() => connection.close())
+      return Effect.as(Scope.addFinalizerExit(Context.get(context, Scope.Scope), close), connection)
     })
+  }
 
-    const open: Connections["open"] = Effect.fnUntraced(function* (send, headers) {
-      const id = lastId++
-      const client: ConnectedClient = { send, running: new Set(), isLeaving: false, idle: Deferred.makeUnsafe() }
-      yield* Effect.acquireRelease(
-        Effect.sync(() => clients.set(id, client)),
-        () => {
-          clients.delete(id)
-          // its requests are interrupted, and get no responses
-          Deferred.doneUnsafe(client.idle, Effect.succeed(false))
-          return Queue.offer(disconnects, id)
-        }
-      )
+  /** Ends all streams without waiting for their readers, and rejects new ones. Calls go on. */
+  leave(): void {
+    this.status = "leaving"
+    for (const request of this.running) if (request.handler.isStream) request.fail(SERVER_LEAVES)
+  }
 
-      /** Why a request is not begun. */
-      const refusal = ({ payload, tag }: RpcMessage.RequestEncoded): object | undefined => {
-        const name = String((Object(payload) as { readonly name?: unknown }).name)
-        if (!tags.has(tag)) return callError(name, "UnknownMessage", unknownTag(tag, tags))
-        if (client.running.size < MAX_RUNNING) return undefined
-        return callError(name, "MailboxFull", `${MAX_RUNNING} calls of this connection are under way`)
-      }
-
-      const begin = (message: RpcMessage.RequestEncoded): Effect.Effect<void> => {
-        if (client.isLeaving) return Effect.void
-        const { id: requestId, payload, sampled, spanId, tag, traceId } = message
-        const refused = refusal(message)
-        if (refused !== undefined) return send(failure(requestId, refused))
-        client.running.add(requestId)
-        const kept = Object.entries({ ...allowed(message.headers, messageHeaders), ...headers })
-        const checked = { _tag: "Request", id: requestId, tag: tags.get(tag)!, payload, headers: kept } as const
-        if (typeof traceId !== "string" || typeof spanId !== "string") return request(id, checked)
-        const span = { traceId, spanId, sampled: sampled === true }
-        // a server without a tracer makes no span, and passes the client's on to the node of the process
-        return isTraced
-          ? request(id, { ...checked, ...span })
-          : Effect.withParentSpan(request(id, checked), Tracer.externalSpan(span))
-      }
-
-      const receive = (u: unknown): Effect.Effect<boolean> => {
-        const message = Object(u) as FromClient
-        switch (message._tag) {
-          case "Ping":
-            return Effect.as(send({ _tag: "Pong" }), true)
-          case "Ack":
-          case "Interrupt": {
-            const { _tag, requestId } = message
-            return client.running.has(requestId)
-              ? Effect.as(request(id, { _tag, requestId }), true)
-              : Effect.succeed(true)
-          }
-          case "Request":
-            return isId(message.id) && typeof message.tag === "string" && !client.running.has(message.id)
-              ? Effect.as(begin(message), true)
-              : Effect.succeed(false)
-          default:
-            // a later version of the client may send other kinds
-            return Effect.succeed(typeof (message as { readonly _tag: unknown })._tag === "string")
-        }
-      }
-
-      const leave = Effect.suspend(() => {
-        client.isLeaving = true
-        if (client.running.size === 0 || !clients.has(id)) return Effect.succeed(clients.has(id))
-        const acknowledged = Effect.forEach([...client.running], (requestId) => acknowledge(id, requestId))
-        return Effect.andThen(acknowledged, Deferred.await(client.idle))
-      })
-      return { leave, receive }
-    })
-    return { open, protocol }
+  /** Interrupts all requests. */
+  readonly close: Effect.Effect<void> = Effect.suspend(() => {
+    this.status = "closed"
+    return Fiber.interruptAll(Array.from(this.running, ({ fiber }) => fiber))
   })
+}
+
+/** What the requests of a connection inherit from its HTTP request. */
+interface Inherited {
+  readonly headers: Readonly<Record<string, string>>
+  readonly services: Context.Context<never>
+}
+
+export class ClientConnection implements RequestOwner {
+  readonly id: number
+  readonly #all: Connections
+  readonly #sink: ResponseSink
+  readonly #inherited: Inherited
+  readonly #running = new Map<RequestId, RunningRequest>()
+  /** The result of `leave`. Defined once the connection is leaving. */
+  #left: Deferred.Deferred<boolean> | undefined
+  #heartbeat: Alarm | undefined
+  #isClosed = false
+
+  constructor(all: Connections, id: number, sink: ResponseSink, inherited: Inherited) {
+    this.id = id
+    this.#all = all
+    this.#sink = sink
+    this.#inherited = inherited
+  }
+
+  /** Takes a message of the client. Returns `false` if it is not one of the protocol: then the connection must end. */
+  receive(received: unknown): Effect.Effect<boolean> {
+    const message = Object(received) as FromClient
+    switch (message._tag) {
+      case "Ping":
+        return Effect.as(this.send({ _tag: "Pong" }), true)
+      case "Ack":
+        return Effect.sync(() => (this.acknowledge(message.requestId), true))
+      case "Interrupt":
+        return Effect.sync(() => (this.#running.get(message.requestId)?.cancel(), true))
+      case "Request":
+        return isId(message.id) && typeof message.tag === "string" && !this.#running.has(message.id)
+          ? Effect.as(Effect.suspend(() => this.#begin(message)), true)
+          : Effect.succeed(false)
+      default:
+        // a later version of the client may send other kinds
+        return Effect.succeed(typeof (message as { readonly _tag: unknown })._tag === "string")
+    }
+  }
+
+  acknowledge(id: RequestId): void {
+    this.#running.get(id)?.acknowledge()
+  }
+
+  #begin(message: RpcMessage.RequestEncoded): Effect.Effect<void> {
+    if (this.#left !== undefined) return Effect.void
+    if (this.#isClosed || this.#all.status === "closed") return Effect.interrupt
+    const refusal = this.#refusalOf(message)
+    if (refusal !== undefined) return this.send(failure(message.id, refusal))
+    const { handlers, isTraced, messageHeaders } = this.#all.parts
+    const headers = Headers.fromInput({ ...allowed(message.headers, messageHeaders), ...this.#inherited.headers })
+    const request = new RunningRequest(message.id, this, handlers.get(message.tag)!, headers)
+    this.#running.set(request.id, request)
+    this.#all.running.add(request)
+    request.start(message, this.#inherited.services, isTraced)
+    return Effect.void
+  }
+
+  /** Returns the encoded error of a request that is not begun. */
+  #refusalOf({ payload, tag }: RpcMessage.RequestEncoded): object | undefined {
+    const { parts: { handlers }, status } = this.#all
+    const name = String((Object(payload) as { readonly name?: unknown }).name)
+    const handler = handlers.get(tag)
+    if (handler === undefined) return callError(name, "UnknownMessage", unknownTag(tag, handlers))
+    if (handler.isStream && status === "leaving") return SERVER_LEAVES
+    if (this.#running.size < MAX_RUNNING) return undefined
+    return callError(name, "MailboxFull", `${MAX_RUNNING} calls of this connection are under way`)
+  }
+
+  send(response: FromServer): Effect.Effect<void> {
+    return this.#isClosed ? Effect.void : this.#sink.send(response)
+  }
+
+  streamAdmitted(): void {
+    this.#sink.streamAdmitted?.()
+  }
+
+  finished(request: RunningRequest): void {
+    this.#running.delete(request.id)
+    this.#all.running.delete(request)
+    this.#checkLeft()
+  }
+
+  /** Sends heartbeats until the connection closes. Each interval begins when the previous heartbeat has been written. */
+  startHeartbeats(delayMs: number = HEARTBEAT_MS): void {
+    if (this.#isClosed) return
+    if (delayMs > 0) this.#heartbeat = this.#all.parts.alarms.in(delayMs, () => this.startHeartbeats(0))
+    else Effect.runForkWith(this.#inherited.services)(Effect.map(this.#sink.heartbeat(), () => this.startHeartbeats()))
+  }
+
+  /**
+   * Returns `true` once everything that was begun has its final response, and `false` if the connection has closed before.
+   * Requests that arrive later are not begun.
+   */
+  get leave(): Effect.Effect<boolean> {
+    return Effect.suspend(() => {
+      const left = this.#left ??= Deferred.makeUnsafe()
+      this.#checkLeft()
+      return Deferred.await(left)
+    })
+  }
+
+  #checkLeft(): void {
+    if (this.#left === undefined) return
+    if (this.#isClosed || this.#running.size === 0) Deferred.doneUnsafe(this.#left, Effect.succeed(!this.#isClosed))
+  }
+
+  /** Interrupts the requests, which get no responses. */
+  close(): void {
+    this.#isClosed = true
+    if (this.#heartbeat !== undefined) this.#all.parts.alarms.cancel(this.#heartbeat)
+    this.#checkLeft()
+    for (const request of this.#running.values()) request.cancel()
+  }
+}

@@ -1,56 +1,78 @@
-/** One request over HTTP: a connection for it, which ends with the response, or with the client. */
-import { Deferred, Effect, Queue, type Scope, Stream } from "effect"
+/** One request over HTTP. It has a connection of its own, which ends with the response, or when the client leaves. */
+import { Cause, Deferred, Effect, Exit, type Scope, Stream } from "effect"
 import type { FromClient, FromServer } from "../remote/frames.ts"
-import type { ClientConnection, Connections } from "./connections.ts"
+import { type HttpResponse, refuse } from "./access.ts"
+import type { ClientConnection, Connections, ResponseSink } from "./connections.ts"
 
 /** The id of the only request of a connection. */
 export const ONLY = "1"
 
-/** The request is not one of the protocol. */
-const MALFORMED = "malformed" as const
+const MALFORMED = Effect.fail(refuse(400, "the body is not a message of Remote.connect"))
 
-type RpcResponse = Extract<FromServer, { readonly _tag: "Exit" | "Chunk" }>
+export type RpcResponse = Extract<FromServer, { readonly _tag: "Exit" | "Chunk" }>
 
-/** The responses to a message that is answered by a stream. */
-export type RpcResponses = Stream.Stream<RpcResponse, typeof MALFORMED>
+/** A response, or a sign of life: the stream has been admitted, or a heartbeat is due. */
+export type ExchangeEvent = RpcResponse | typeof ALIVE
 
-/** Sends the message on a connection of its own, whose responses go to `send`. */
-const begin = (
-  connections: Connections,
-  message: unknown,
-  headers: Readonly<Record<string, string>>,
-  send: (response: FromServer) => Effect.Effect<unknown>
-): Effect.Effect<ClientConnection, typeof MALFORMED, Scope.Scope> =>
-  // other messages have no response
-  (Object(message) as FromClient)._tag !== "Request" ? Effect.fail(MALFORMED) : Effect.tap(
-    connections.open((response) => Effect.asVoid(send(response)), headers),
-    ({ receive }) => Effect.flatMap(receive(message), (isValid) => isValid ? Effect.void : Effect.fail(MALFORMED))
-  )
+export const ALIVE = { _tag: "Alive" } as const
 
-/** Returns the final response to a message that is not answered by a stream. */
-export const respond = (
-  connections: Connections,
-  message: unknown,
-  headers: Readonly<Record<string, string>>
-): Effect.Effect<RpcResponse, typeof MALFORMED> =>
-  Effect.scoped(Effect.suspend(() => {
-    const final = Deferred.makeUnsafe<RpcResponse>()
-    const begun = begin(connections, message, headers, (response) => Deferred.succeed(final, response as RpcResponse))
-    return Effect.andThen(begun, Deferred.await(final))
-  }))
+const utf8 = new TextEncoder()
 
-/** Returns all responses, at the pace of their reader. */
-export const respondAll = (
-  connections: Connections,
-  message: unknown,
-  headers: Readonly<Record<string, string>>
-): RpcResponses =>
-  Stream.unwrap(Effect.gen(function* () {
-    const responses = yield* Queue.bounded<FromServer>(1)
-    const connection = yield* begin(connections, message, headers, (response) => Queue.offer(responses, response))
-    // the reader has taken it, so the next one may come
-    return Stream.fromEffectRepeat(Effect.tap(
-      Queue.take(responses) as Effect.Effect<RpcResponse>,
-      ({ _tag, requestId }) => _tag === "Chunk" ? connection.receive({ _tag: "Ack", requestId }) : Effect.void
-    ))
-  })).pipe(Stream.takeUntil(({ _tag }) => _tag === "Exit"))
+/** Hands the responses to a single reader, at that reader's pace. */
+export class HttpExchange implements ResponseSink {
+  #connection!: ClientConnection
+  /** Invariant: at most one of each kind, since a chunk is acknowledged only when it is taken. */
+  #events: ReadonlyArray<ExchangeEvent> = []
+  /** Defined while the reader waits. */
+  #arrival: Deferred.Deferred<void> | undefined
+  #isFinished = false
+
+  /** Begins the request. It is interrupted when the scope closes. */
+  begin(
+    connections: Connections,
+    message: unknown,
+    headers: Readonly<Record<string, string>>
+  ): Effect.Effect<ClientConnection, HttpResponse, Scope.Scope> {
+    // Other messages have no response.
+    if ((Object(message) as FromClient)._tag !== "Request") return MALFORMED
+    return Effect.flatMap(connections.open(this, headers), (connection) => {
+      this.#connection = connection
+      return Effect.flatMap(connection.receive(message), (isValid) => isValid ? Effect.succeed(connection) : MALFORMED)
+    })
+  }
+
+  send(response: FromServer): Effect.Effect<void> {
+    return Effect.sync(() => this.add(response as RpcResponse))
+  }
+
+  heartbeat(): Effect.Effect<void> {
+    return Effect.sync(() => this.add(ALIVE))
+  }
+
+  protected add(event: ExchangeEvent): void {
+    if (!this.#events.includes(event)) this.#events = [...this.#events, event]
+    const arrival = this.#arrival
+    this.#arrival = undefined
+    if (arrival !== undefined) Deferred.doneUnsafe(arrival, Exit.void)
+  }
+
+  /** Waits for the next event, and leaves it for `body`. */
+  peek(): Effect.Effect<ExchangeEvent> {
+    const [event] = this.#events
+    if (event !== undefined) return Effect.succeed(event)
+    return Effect.map(Deferred.await(this.#arrival ??= Deferred.makeUnsafe()), () => this.#events[0]!)
+  }
+
+  /** Returns the text of all events up to the final response, in UTF-8. */
+  body(textOf: (event: ExchangeEvent) => string): Stream.Stream<Uint8Array> {
+    const take = (event: ExchangeEvent): readonly [Uint8Array] => {
+      this.#events = this.#events.slice(1)
+      this.#isFinished = event._tag === "Exit"
+      if (event._tag === "Chunk") this.#connection.acknowledge(event.requestId)
+      return [utf8.encode(textOf(event))]
+    }
+    return Stream.fromPull(
+      Effect.succeed(Effect.suspend(() => this.#isFinished ? Cause.done() : Effect.map(this.peek(), take)))
+    )
+  }
+}

@@ -1,6 +1,11 @@
 /** Signs of life for clients that ask for them, so that they can tell a quiet or slow connection from a dead one. */
-import { Effect, type Scope, Semaphore, Stream } from "effect"
-import { HEARTBEAT, HEARTBEAT_MS, PART } from "../remote/frames.ts"
+import { Effect, Semaphore } from "effect"
+import type { Socket } from "effect/socket"
+import { type FromServer, HEARTBEAT, PART } from "../remote/frames.ts"
+import type { ClientConnection, ResponseSink } from "./connections.ts"
+
+/** Responses that are encoded before the client has taken the earlier ones, so that one that never reads costs little. */
+const MAX_UNREAD = 16
 
 /** Characters in a part of a message. A client waits 15 seconds for each, so a link needs about 1 KB/s. */
 const PART_LENGTH = 8192
@@ -13,13 +18,6 @@ interface Wishes {
 
 export const asksForHeartbeats = (message: unknown): boolean => (Object(message) as Wishes).heartbeats === true
 
-/** Adds heartbeats to the lines of a response over HTTP. The first line is one. */
-export const withHeartbeats = <E>(lines: Stream.Stream<string, E>): Stream.Stream<string, E> => {
-  const beat = `${HEARTBEAT}\n`
-  const later = Stream.fromEffectRepeat(Effect.as(Effect.sleep(HEARTBEAT_MS), beat))
-  return Stream.concat(Stream.succeed(beat), Stream.merge(lines, later, { haltStrategy: "left" }))
-}
-
 /** Splits a long text, and never within a surrogate pair: UTF-8 can't encode one half. */
 function* partsOf(text: string): Generator<string> {
   for (let start = 0; start < text.length;) {
@@ -31,27 +29,37 @@ function* partsOf(text: string): Generator<string> {
 }
 
 /** Writes to one WebSocket in the form that its client has asked for. */
-export interface PacedWriter {
-  readonly write: (text: string) => Effect.Effect<void>
-  /** Looks at a message of the client. Heartbeats go on until the scope closes. */
-  readonly notice: (message: unknown) => Effect.Effect<void, never, Scope.Scope>
-}
+export class PacedWriter implements ResponseSink {
+  readonly #writer: Socket.Writer
+  readonly #unread = Semaphore.makeUnsafe(MAX_UNREAD)
+  #splitting: Semaphore.Semaphore | undefined
+  #wishes: Wishes | undefined
 
-export const makePacedWriter = (write: (text: string) => Effect.Effect<void>): PacedWriter => {
-  const splitting = Semaphore.makeUnsafe(1)
-  let wishes: Wishes | undefined
-  return {
-    write: (text) =>
-      wishes?.parts !== true || text.length <= PART_LENGTH
-        ? write(text)
-        : splitting.withPermit(Effect.forEach(partsOf(text), write, { discard: true })),
-    notice: (message) => {
-      if (wishes !== undefined || (Object(message) as Wishes)._tag !== "Accept") return Effect.void
-      wishes = message as Wishes
-      const beating = Effect.forever(Effect.andThen(write(HEARTBEAT), Effect.sleep(HEARTBEAT_MS)))
-      return asksForHeartbeats(message)
-        ? Effect.asVoid(Effect.forkScoped(beating, { startImmediately: true }))
-        : Effect.void
-    }
+  constructor(writer: Socket.Writer) {
+    this.#writer = writer
+  }
+
+  send(response: FromServer): Effect.Effect<void> {
+    return this.#unread.withPermit(Effect.suspend(() => {
+      const text = JSON.stringify(response)
+      if (this.#wishes?.parts !== true || text.length <= PART_LENGTH) return this.#write(text)
+      this.#splitting ??= Semaphore.makeUnsafe(1)
+      return this.#splitting.withPermit(Effect.forEach(partsOf(text), (part) => this.#write(part), { discard: true }))
+    }))
+  }
+
+  heartbeat(): Effect.Effect<void> {
+    return this.#write(HEARTBEAT)
+  }
+
+  /** Looks at a message of the client, which may ask for heartbeats and split messages. */
+  notice(message: unknown, connection: ClientConnection): void {
+    if (this.#wishes !== undefined || (Object(message) as Wishes)._tag !== "Accept") return
+    this.#wishes = message as Wishes
+    if (asksForHeartbeats(message)) connection.startHeartbeats(0)
+  }
+
+  #write(text: string): Effect.Effect<void> {
+    return Effect.ignore(this.#writer.write(text))
   }
 }

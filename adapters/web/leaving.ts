@@ -1,10 +1,11 @@
 /** How a web server leaves without cutting anybody: its parts end their connections before it stops. */
-import { Context, Effect, Latch, type Scope } from "effect"
+import { Context, Effect, Fiber, Scope } from "effect"
 
 export class Leaving {
-  /** One latch for each part that has not left yet. */
-  readonly #parts = new Set<Latch.Latch>()
-  readonly #finishing = Latch.makeUnsafe()
+  /** The function that makes each part leave, so that a part needs no fiber until then. `undefined` once they are called. */
+  #waiting: Set<() => void> | undefined = new Set()
+  /** The fibers of the parts that are leaving. */
+  readonly #fibers = new Set<Fiber.Fiber<void>>()
   #isLeaving = false
 
   get isLeaving(): boolean {
@@ -16,16 +17,17 @@ export class Leaving {
    * nobody waits for a client that has gone. A part that joins late leaves at once.
    */
   join(leave: Effect.Effect<void>): Effect.Effect<void, never, Scope.Scope> {
-    return Effect.suspend(() => {
-      const left = Latch.makeUnsafe()
-      this.#parts.add(left)
-      const remove = Effect.suspend(() => {
-        this.#parts.delete(left)
-        return left.open
-      })
-      const part = Effect.ensuring(Effect.interruptible(this.#finishing.whenOpen(leave)), remove)
-      return Effect.asVoid(Effect.forkScoped(part, { startImmediately: true }))
-    })
+    return Effect.contextWith((context: Context.Context<Scope.Scope>) => {
+      const scope = Context.get(context, Scope.Scope)
+      const begin = (): void => {
+        const fiber = Fiber.runIn(Effect.runForkWith(context)(leave), scope)
+        this.#fibers.add(fiber)
+        fiber.addObserver(() => this.#fibers.delete(fiber))
+      }
+      if (this.#waiting === undefined) return Effect.sync(begin)
+      this.#waiting.add(begin)
+      return Scope.addFinalizerExit(scope, () => Effect.sync(() => this.#waiting?.delete(begin)))
+    }).pipe(Effect.uninterruptible)
   }
 
   /** From here on, readiness probes fail, and clients are asked to open new connections. */
@@ -35,8 +37,9 @@ export class Leaving {
 
   /** Makes all parts leave, and returns once they have. */
   readonly finish: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
-    yield* this.#finishing.open
-    for (const left of this.#parts) yield* left.await
+    for (const begin of this.#waiting ?? []) begin()
+    this.#waiting = undefined
+    for (const fiber of this.#fibers) yield* Fiber.await(fiber)
   })
 }
 

@@ -7,7 +7,7 @@
  *
  * A stream is sent as server-sent events.
  */
-import { Effect, type Schema, type Scope, Stream } from "effect"
+import { Effect, identity, type Schema, type Scope } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import type { Rpc } from "effect/rpc"
 import type * as Process from "../../src/Process.ts"
@@ -15,12 +15,11 @@ import { isRead } from "../../src/process/annotations.ts"
 import { applyFrame, type ViewFrame } from "../../src/model/schemas/viewFrame.ts"
 import { type Exposed, isList, messagesOf, streamOf } from "../remote/exposed.ts"
 import { qualified } from "../remote/frames.ts"
-import { callerHeaders, type HttpRequest, type HttpResponse, refuse } from "./access.ts"
-import { awaitingAdmission } from "./admissions.ts"
+import { callerHeaders, type HttpRequest, type HttpResponse } from "./access.ts"
 import type { Connections } from "./connections.ts"
 import { restoreDottedI } from "./dottedI.ts"
 import { respondWithEvents } from "./events.ts"
-import { ONLY, respond, respondAll, type RpcResponses } from "./exchange.ts"
+import { HttpExchange, ONLY, type RpcResponse } from "./exchange.ts"
 import type { AddRoute } from "./guard.ts"
 import { queryPayload } from "./queries.ts"
 import { readJson } from "./rpc.ts"
@@ -36,13 +35,9 @@ export const isVoid = ({ ast }: Schema.Top): boolean => ast._tag === "Void"
 export const hasGet = (rpc: Rpc.AnyWithProps): boolean => streamOf(rpc) !== undefined || isRead(rpc)
 
 /** Followers of a view get whole values. */
-const wholeValues = (responses: RpcResponses): RpcResponses => {
+const wholeValues = (): (frame: unknown) => unknown => {
   let value: Schema.Json | undefined
-  return Stream.map(responses, (response) => {
-    if (response._tag !== "Chunk") return response
-    const [first, ...rest] = response.values.map((frame) => value = applyFrame(value, frame as ViewFrame))
-    return { ...response, values: [first!, ...rest] }
-  })
+  return (frame) => value = applyFrame(value, frame as ViewFrame)
 }
 
 /**
@@ -77,24 +72,17 @@ const addNamedRoute = (
 const callerOf = (connections: Connections, rpc: Rpc.AnyWithProps, tag: string, isView: boolean) => {
   const errorResponse = errorResponses(rpc)
   return (request: HttpRequest, name: string, payload: unknown): RouteOutcome => {
-    const named = { name, payload }
-    const message = { _tag: "Request", id: ONLY, tag, payload: named, headers: [] }
-    const headers = callerHeaders(request.headers)
+    const message = { _tag: "Request", id: ONLY, tag, payload: { name, payload }, headers: [] }
+    const open = (exchange: HttpExchange) => exchange.begin(connections, message, callerHeaders(request.headers))
     if (streamOf(rpc) !== undefined) {
-      return respondWithEvents(request, errorResponse, (onAdmitted) => {
-        // a view is admitted with its first value
-        if (isView) return wholeValues(respondAll(connections, message, headers))
-        return respondAll(connections, { ...message, payload: awaitingAdmission(named, onAdmitted) }, headers)
-      })
+      return respondWithEvents(request, errorResponse, open, isView ? wholeValues() : identity)
     }
-    return Effect.match(respond(connections, message, headers), {
-      onFailure: () => refuse(400, "invalid request"),
-      onSuccess: (response) => {
-        const error = errorOf(response)
-        if (error !== undefined) return errorResponse(error)
-        if (isVoid(rpc.successSchema)) return HttpServerResponse.empty()
-        return HttpServerResponse.jsonUnsafe((response as unknown as Succeeded).exit.value)
-      }
+    const exchange = new HttpExchange()
+    return Effect.map(Effect.flatMap(open(exchange), () => exchange.peek()), (response) => {
+      const error = errorOf(response as RpcResponse)
+      if (error !== undefined) return errorResponse(error)
+      if (isVoid(rpc.successSchema)) return HttpServerResponse.empty()
+      return HttpServerResponse.jsonUnsafe((response as unknown as Succeeded).exit.value)
     })
   }
 }

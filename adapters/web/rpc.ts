@@ -1,12 +1,12 @@
 /** The routes of the typed client: messages of effect's `RpcClient` over a WebSocket, or one in each HTTP request. */
-import { ByteSize, Effect, Fiber, type Scope, Semaphore, Stream } from "effect"
+import { ByteSize, Effect, type Scope } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
 import { Socket } from "effect/socket"
-import { callError, type FromServer, HEARTBEAT, HEARTBEAT_MS, RESTARTING } from "../remote/frames.ts"
+import { callError, HEARTBEAT, RESTARTING } from "../remote/frames.ts"
 import { nestingOfJson } from "../../src/protocol/wire/nesting.ts"
 import { callerHeaders, type HttpRequest, type HttpResponse, refuse } from "./access.ts"
-import { respond, respondAll } from "./exchange.ts"
-import { asksForHeartbeats, makePacedWriter, withHeartbeats } from "./heartbeats.ts"
+import { type ExchangeEvent, HttpExchange } from "./exchange.ts"
+import { asksForHeartbeats, PacedWriter } from "./heartbeats.ts"
 import type { Leaving } from "./leaving.ts"
 import { sizeRefusal } from "./messageSize.ts"
 import type { ServedCalls } from "./served.ts"
@@ -39,9 +39,6 @@ export const readJson = ({ arrayBuffer }: HttpRequest, maxBytes: number): Effect
     })
   )
 
-/** Responses that are encoded before the client has taken the earlier ones, so that one that never reads costs little. */
-const MAX_UNREAD = 16
-
 /** Serves a client until its connection ends. */
 const serveSocket = (
   { connections, maxBytesOf }: ServedCalls,
@@ -52,11 +49,8 @@ const serveSocket = (
   Effect.gen(function* () {
     const writer = yield* socket.writer
     const close = (code: number, reason: string) => Effect.ignore(writer.write(new Socket.CloseEvent(code, reason)))
-    const unread = Semaphore.makeUnsafe(MAX_UNREAD)
-    const paced = makePacedWriter((text) => Effect.ignore(writer.write(text)))
-    const send = (response: FromServer) =>
-      unread.withPermit(Effect.suspend(() => paced.write(JSON.stringify(response))))
-    const connection = yield* connections.open(send, headers)
+    const paced = new PacedWriter(writer)
+    const connection = yield* connections.open(paced, headers)
     const restart = (isAnswered: boolean) => isAnswered ? close(RESTARTING.code, RESTARTING.reason) : Effect.void
     yield* leaving?.join(Effect.flatMap(connection.leave, restart)) ?? Effect.void
     const { pull } = yield* socket.reader
@@ -66,9 +60,11 @@ const serveSocket = (
         const tooDeep = nestingOfJson(message, frame.length)
         if (tooDeep !== undefined) return yield* close(1009, `a message ${tooDeep}`)
         const tooLarge = sizeRefusal(frame, message, maxBytesOf(message))
-        const isValid = yield* tooLarge === undefined ? connection.receive(message) : Effect.as(send(tooLarge), true)
+        const isValid = yield* tooLarge === undefined
+          ? connection.receive(message)
+          : Effect.as(paced.send(tooLarge), true)
         if (!isValid) return yield* close(1007, "not a message of Remote.connect")
-        yield* paced.notice(message)
+        paced.notice(message, connection)
       }
     }
   })
@@ -99,7 +95,7 @@ export const overWebSocket = (
 
 const NDJSON = { contentType: "application/x-ndjson" } as const
 
-const line = (response: FromServer): string => `${JSON.stringify(response)}\n`
+const lineOf = (event: ExchangeEvent): string => `${event._tag === "Alive" ? HEARTBEAT : JSON.stringify(event)}\n`
 
 /** `POST` with one message. The responses are lines of JSON. */
 export const overHttp = (
@@ -113,25 +109,15 @@ export const overHttp = (
     if (ownBytes < maxBytes && sizeRefusal(JSON.stringify(message), message, ownBytes) !== undefined) {
       return refuse(413, `the body has more than ${ownBytes} bytes`)
     }
-    const headers = callerHeaders(request.headers)
     const hasHeartbeats = asksForHeartbeats(message)
-    const streamed = <E>(responses: Stream.Stream<FromServer, E>): HttpResponse => {
-      const lines = Stream.map(responses, line)
-      return HttpServerResponse.stream(Stream.encodeText(hasHeartbeats ? withHeartbeats(lines) : lines), NDJSON)
-    }
-    if (streams.has((Object(message) as { readonly tag: string }).tag)) {
-      return streamed(respondAll(connections, message, headers))
-    }
-    const answered = Effect.mapError(
-      respond(connections, message, headers),
-      () => refuse(400, "the body is not a message of Remote.connect")
-    )
-    if (!hasHeartbeats) return HttpServerResponse.text(line(yield* answered), NDJSON)
-    // only a call that takes long needs a streamed response
-    const answering = yield* Effect.forkScoped(answered, { startImmediately: true })
-    const answer = Fiber.join(answering)
-    const whole = Effect.map(answer, (response) => HttpServerResponse.text(`${HEARTBEAT}\n${line(response)}`, NDJSON))
-    if (answering.pollUnsafe() !== undefined) return yield* whole
-    const orElse = () => Effect.succeed(streamed(Stream.fromEffect(answer)))
-    return yield* Effect.timeoutOrElse(whole, { duration: HEARTBEAT_MS, orElse })
+    const isStream = streams.has((Object(message) as { readonly tag: string }).tag)
+    const exchange = new HttpExchange()
+    // The first line of a response with heartbeats is a heartbeat.
+    if (hasHeartbeats && isStream) yield* exchange.heartbeat()
+    const connection = yield* exchange.begin(connections, message, callerHeaders(request.headers))
+    if (hasHeartbeats) connection.startHeartbeats()
+    // A call needs a streamed response only if a heartbeat is due before its reply.
+    const first = isStream ? undefined : yield* exchange.peek()
+    if (first?._tag !== "Exit") return HttpServerResponse.stream(exchange.body(lineOf), NDJSON)
+    return HttpServerResponse.text((hasHeartbeats ? `${HEARTBEAT}\n` : "") + lineOf(first), NDJSON)
   }).pipe(Effect.catch(Effect.succeed))

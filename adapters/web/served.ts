@@ -1,21 +1,23 @@
-/** The process types at one path, and the `RpcServer` that answers the requests to all of them. */
-import { Deferred, Duration, Effect, type Schema, type Scope, Tracer } from "effect"
-import { type Rpc, RpcServer } from "effect/rpc"
+/** The process types at one path, and the handlers that answer the requests to all of them. */
+import { Duration, Effect, type Schema, type Scope, Tracer } from "effect"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
 import { rejectsConnection } from "../../src/messaging/calls/client.ts"
 import { type CallError, InvalidInput } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
 import { type AnyExposed, type Creatable, type CreateSchema, type Exposed, streamOf } from "../remote/exposed.ts"
-import { qualified, unreachable } from "../remote/frames.ts"
+import { qualified } from "../remote/frames.ts"
 import { CallTurns } from "../remote/callOrder.ts"
 import type { Allow } from "./allowing.ts"
-import { type CalledSworm, type CallHandler, type CallRules, makeHandlers, serverGroup } from "./calls.ts"
-import { type Connections, makeConnections } from "./connections.ts"
+import { type CalledSworm, type CallRules, makeHandlers } from "./calls.ts"
+import { Connections } from "./connections.ts"
 import type { Create } from "./creating.ts"
 import { CurrentLeaving } from "./leaving.ts"
 import type { ListFilter } from "./listing.ts"
 import { makeLookupLimit } from "./lookups.ts"
+import type { CallHandler } from "./runningRequest.ts"
+import { afterInScope, Alarms } from "../../src/util/alarms.ts"
+import { exactMs } from "../../src/util/clocks.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
@@ -111,41 +113,34 @@ export const serveCalls = <Self>(
   { headers = ["authorization"], lookupsPerSecond = 1000 }: CallOptionsOfPath
 ): Effect.Effect<ServedCalls, never, Self | Scope.Scope> =>
   Effect.gen(function* () {
-    const left = Deferred.makeUnsafe<never, object>()
-    yield* (yield* CurrentLeaving)?.join(
-      Effect.suspend(() => Deferred.fail(left, unreachable("", true, "this server leaves")))
-    ) ?? Effect.void
-    const shared = { lookup: makeLookupLimit(lookupsPerSecond), left: Deferred.await(left) }
-
-    const messages = new Map<string, Rpc.AnyWithProps>()
+    const lookup = makeLookupLimit(lookupsPerSecond)
     const handlers = new Map<string, CallHandler>()
-    const tags = new Map<string, string>()
     const limits = new Map<unknown, number>()
     const streams = new Set<string>()
     for (const { exposed, options, sworm } of types) {
       const recheckEvery = Duration.fromInputUnsafe(options.recheckEvery ?? "15 seconds")
-      const rules = { ...options, ...shared, recheckEvery, turns: new CallTurns() } as CallRules
-      for (const [rpc, handler] of makeHandlers((yield* sworm) as CalledSworm, exposed, rules)) {
+      const rules = { ...options, lookup, recheckEvery, turns: new CallTurns() } as CallRules
+      for (const [rpc, run] of makeHandlers((yield* sworm) as CalledSworm, exposed, rules)) {
         const long = qualified(exposed.type.name, rpc._tag)
         const own = isShared ? long : rpc._tag
-        messages.set(own, rpc)
-        handlers.set(own, handler)
+        const isStream = streamOf(rpc) !== undefined
         for (const tag of [own, long]) {
-          tags.set(tag, own)
+          handlers.set(tag, { method: own, isStream, run })
           limits.set(tag, exposed.maxBytes)
-          if (streamOf(rpc) !== undefined) streams.add(tag)
+          if (isStream) streams.add(tag)
         }
       }
     }
 
-    const isTraced = (yield* Tracer.Tracer) !== Tracer.Tracer.defaultValue()
-    const connections = yield* makeConnections(tags, new Set(headers.map((name) => name.toLowerCase())), isTraced)
-    const group = serverGroup(messages)
-    yield* RpcServer.make(group, { disableFatalDefects: true, disableTracing: !isTraced }).pipe(
-      Effect.provideService(RpcServer.Protocol, connections.protocol),
-      Effect.provide(group.toLayer(Object.fromEntries(handlers) as never)),
-      Effect.forkScoped
-    )
+    const connections = new Connections({
+      handlers,
+      messageHeaders: new Set(headers.map((name) => name.toLowerCase())),
+      services: yield* Effect.context<never>(),
+      isTraced: (yield* Tracer.Tracer) !== Tracer.Tracer.defaultValue(),
+      alarms: new Alarms(exactMs(yield* Effect.clockWith(Effect.succeed)), yield* afterInScope)
+    })
+    yield* Effect.addFinalizer(() => connections.close)
+    yield* (yield* CurrentLeaving)?.join(Effect.sync(() => connections.leave())) ?? Effect.void
     const maxBytes = Math.max(0, ...types.map(({ exposed }) => exposed.maxBytes))
     const maxBytesOf = (message: unknown): number =>
       limits.get((Object(message) as { readonly tag?: unknown }).tag) ?? maxBytes

@@ -1,0 +1,131 @@
+/**
+ * Runs the handler of one request in a fiber, and sends the responses as effect's `RpcServer` would. A stream sends its
+ * next chunk only after the client has acknowledged the previous one.
+ */
+import {
+  type Array as Arr,
+  type Context,
+  Deferred,
+  Effect,
+  ErrorReporter,
+  Exit,
+  type Fiber,
+  Schema,
+  Tracer
+} from "effect"
+import type { Headers } from "effect/http"
+import { type RpcMessage, RpcSchema } from "effect/rpc"
+import type { EncodedExit, FromServer, RequestId } from "../remote/frames.ts"
+
+export interface CallHandler {
+  /** The name of the request's span. */
+  readonly method: string
+  readonly isStream: boolean
+  /** Returns the encoded reply, or fails with an encoded error. A stream passes its elements to `request.emit`. */
+  readonly run: (payload: unknown, request: RunningRequest) => Effect.Effect<unknown, object>
+}
+
+/** The connection of a request. */
+export interface RequestOwner {
+  readonly id: number
+  send(response: FromServer): Effect.Effect<void>
+  streamAdmitted(): void
+  /** Called after the final response. */
+  finished(request: RunningRequest): void
+}
+
+const encodeExit = Schema.encodeSync(Schema.toCodecJson(Schema.Exit(Schema.Any, Schema.Any, Schema.Defect())))
+
+const clientSpanOf = ({ sampled, spanId, traceId }: RpcMessage.RequestEncoded): Tracer.ExternalSpan | undefined =>
+  typeof traceId === "string" && typeof spanId === "string"
+    ? Tracer.externalSpan({ traceId, spanId, sampled: sampled === true })
+    : undefined
+
+/** The span is a child of the client's span, and is linked to the span of the HTTP request. */
+const withServerSpan = <A, E>(
+  effect: Effect.Effect<A, E>,
+  method: string,
+  parent: Tracer.AnySpan | undefined
+): Effect.Effect<A, E> =>
+  Effect.flatMap(Effect.serviceOption(Tracer.ParentSpan), (http) =>
+    Effect.withSpan(effect, method, {
+      kind: "server",
+      attributes: { "rpc.system.name": "effect_rpc", "rpc.method": method },
+      parent,
+      links: http._tag === "Some" ? [{ span: http.value, attributes: {} }] : undefined,
+      captureStackTrace: false
+    }))
+
+export class RunningRequest {
+  readonly id: RequestId
+  readonly connection: RequestOwner
+  readonly handler: CallHandler
+  readonly headers: Headers.Headers
+  /** Defined from `start` on. */
+  fiber!: Fiber.Fiber<unknown, unknown>
+  /** Defined while a chunk has not been acknowledged. */
+  #acknowledged: Deferred.Deferred<void> | undefined
+  /** The outcome that `fail` has put in place of the handler's. */
+  #failure: Exit.Exit<never, object> | undefined
+
+  constructor(id: RequestId, connection: RequestOwner, handler: CallHandler, headers: Headers.Headers) {
+    this.id = id
+    this.connection = connection
+    this.handler = handler
+    this.headers = headers
+  }
+
+  start(message: RpcMessage.RequestEncoded, services: Context.Context<never>, isTraced: boolean): void {
+    const { payload } = message
+    const handled = Effect.interruptible(Effect.suspend(() => this.handler.run(payload, this)))
+    let effect = Effect.flatMap(Effect.exit(handled), (exit) => this.#finish(this.#failure ?? exit))
+    const parent = clientSpanOf(message)
+    if (isTraced) effect = withServerSpan(effect, this.handler.method, parent)
+    // A server without a tracer passes the client's span on to the node of the process.
+    else if (parent !== undefined) effect = Effect.withParentSpan(effect, parent)
+    this.#fork(effect, services)
+  }
+
+  /** Only the handler can be interrupted, so every request gets its final response. */
+  #fork(effect: Effect.Effect<unknown, object>, services: Context.Context<never>): void {
+    Effect.runForkWith(services)(Effect.withFiber((fiber) => (this.fiber = fiber, effect)), { uninterruptible: true })
+  }
+
+  /** Sends a chunk of a stream, and waits until the client has acknowledged it. */
+  emit(values: Arr.NonEmptyReadonlyArray<unknown>): Effect.Effect<void> {
+    const acknowledged = Deferred.await(this.#acknowledged = Deferred.makeUnsafe())
+    return Effect.andThen(this.connection.send({ _tag: "Chunk", requestId: this.id, values }), acknowledged)
+  }
+
+  acknowledge(): void {
+    const acknowledged = this.#acknowledged
+    this.#acknowledged = undefined
+    if (acknowledged !== undefined) Deferred.doneUnsafe(acknowledged, Exit.void)
+  }
+
+  /** Interrupts the handler because the client no longer waits. */
+  cancel(): void {
+    this.fiber.interruptUnsafe(undefined, RpcSchema.ClientAbort.annotation)
+  }
+
+  /** Interrupts the handler, and responds with an encoded error. */
+  fail(error: object): void {
+    this.#failure ??= Exit.fail(error)
+    this.fiber.interruptUnsafe()
+  }
+
+  #finish(exit: Exit.Exit<unknown, object>): Effect.Effect<unknown, object> {
+    // Sending dies if the reply can't be written as JSON.
+    const sent = Effect.catchDefect(this.#sendExit(exit), (defect) => this.#sendExit(Exit.die(defect)))
+    return Effect.flatMap(Effect.exit(sent), () => {
+      this.connection.finished(this)
+      return exit._tag === "Success" ? exit : Effect.andThen(ErrorReporter.report(exit.cause), exit)
+    })
+  }
+
+  #sendExit(exit: Exit.Exit<unknown, object>): Effect.Effect<void> {
+    return Effect.suspend(() =>
+      this.connection.send({ _tag: "Exit", requestId: this.id, exit: encodeExit(exit) as EncodedExit })
+    )
+  }
+}
