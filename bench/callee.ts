@@ -35,6 +35,7 @@ const serving: Readonly<Record<string, () => Promise<unknown>>> = {
   sworm: serveSworm,
   stored: async () => (await import("./stored/httpServer.ts")).serveStored(flags.file),
   web: async () => (await import("./web.ts")).serveWeb(),
+  view: async () => (await import("./followerMemory.ts")).serveView(),
   rpc: async () => (await import("./web.ts")).serveRpc(),
   echo: async () => (await import("./yardsticks/rawWs.ts")).serveEcho(),
   entities: async () => (await import("./yardsticks/remoteEntities.ts")).serveEntities(),

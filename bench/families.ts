@@ -126,6 +126,13 @@ export const families: ReadonlyArray<Family> = [
     limitSeconds: 300,
     load: async () => (await import("./following.ts")).followingFigures
   },
+  {
+    name: "followerMemory",
+    ids: ["events", "http", "websocket", "further"].map((kind) => `follow.heap.${kind}`),
+    limitSeconds: 300,
+    isLong: true,
+    load: async () => (await import("./followerMemory.ts")).followerMemoryFigures
+  },
   ...cluster("starting", "startFigures", ["start.cluster", "start.cluster.many", "start.cluster.seq", "visible"], 600),
   ...cluster("failover", "failoverFigures", ["failover.1k", "failover.10k"], 900),
   {

@@ -185,6 +185,26 @@ const betweenNodes: Workloads = {
     what: "two nodes: what 1,000 followers of a process on the other one take of a core, at 10 changes a second",
     unit: "%"
   },
+  "follow.heap.events": {
+    what: "Node only: a server's heap per follower of a view, by server-sent events",
+    unit: "bytes",
+    yardstick: "an open response"
+  },
+  "follow.heap.http": {
+    what: "the same for the typed client over HTTP",
+    unit: "bytes",
+    yardstick: "an open response"
+  },
+  "follow.heap.websocket": {
+    what: "the same for the typed client, with a WebSocket for each follower",
+    unit: "bytes",
+    yardstick: "an open response"
+  },
+  "follow.heap.further": {
+    what: "the same for each further follower on an open WebSocket",
+    unit: "bytes",
+    yardstick: "an open response"
+  },
   "start.cluster": {
     what: "3 OS nodes, 10,000 names registered from one, placed over all, 100 concurrent callers",
     unit: "ops/s",

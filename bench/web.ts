@@ -16,7 +16,7 @@ const CounterApi = Remote.expose(Counter, ["Increment"])
 
 const PROTOCOLS: ReadonlyArray<Protocol> = ["websocket", "http"]
 
-const serve = async (routes: Layer.Layer<never, never, HttpRouter.HttpRouter>): Promise<number> => {
+export const serve = async (routes: Layer.Layer<never, never, HttpRouter.HttpRouter>): Promise<number> => {
   const served = HttpRouter.serve(routes, { disableLogger: true, disableListenLog: true })
   const { context } = await start(Layer.provideMerge(served, Web.layerServer({ listen: "127.0.0.1:0" })))
   return (Context.get(context, HttpServer.HttpServer).address as { readonly port: number }).port
