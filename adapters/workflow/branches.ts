@@ -9,7 +9,7 @@
  */
 import { Clock, Context, Duration, Effect, Fiber, Scheduler } from "effect"
 import { WebCrypto } from "effect/crypto"
-import { type BranchFiber, FiberTree } from "./fibers.ts"
+import { AWAITS_RESULT, type BranchFiber, FiberTree } from "./fibers.ts"
 import { OwedResults } from "./owedResults.ts"
 
 /** Results that are handed out before other work gets a turn. */
@@ -31,8 +31,6 @@ interface RunningStep {
 
 interface WaitingBranch {
   readonly fiber?: BranchFiber
-  /** Why its result will never come. */
-  readonly trouble: string | undefined
   readonly resume: (awaited: Awaited) => void
 }
 
@@ -55,6 +53,8 @@ export class Branches {
   readonly owed: OwedResults = new OwedResults(this.fibers, () => this.#advanceSoon())
   readonly #parts: BranchesParts
   readonly #waiting = new Map<string, Set<WaitingBranch>>()
+  /** The waiting branches whose results will never come, each with the reason. */
+  readonly #troubles = new Map<WaitingBranch, string>()
   /** Branches whose results are stored; the earliest is the last, once it is sorted. */
   #ready: Array<readonly [index: number, waiter: WaitingBranch]> = []
   readonly #working = new Set<RunningStep>()
@@ -77,6 +77,10 @@ export class Branches {
 
   get awaitedKeys(): Iterable<string> {
     return this.#waiting.keys()
+  }
+
+  get awaitedCount(): number {
+    return this.#waiting.size
   }
 
   /** Runs the body of the workflow. Its fibers pause between two steps when they yield, and when effect hashes an id. */
@@ -178,6 +182,7 @@ export class Branches {
         const leave = (): void => {
           if (isWaiting) count(-1)
           isWaiting = false
+          this.#troubles.delete(waiter)
           const others = this.#waiting.get(key)
           if (others?.delete(waiter) === true && others.size === 0) this.#waiting.delete(key)
         }
@@ -185,12 +190,13 @@ export class Branches {
           leave()
           done(Effect.succeed(awaited))
         }
-        const waiter: WaitingBranch = { fiber, trouble, resume }
+        const waiter: WaitingBranch = { fiber, resume }
+        if (trouble !== undefined) this.#troubles.set(waiter, trouble)
         count(1)
         this.#waiting.set(key, (this.#waiting.get(key) ?? new Set<WaitingBranch>()).add(waiter))
         this.see([key])
         return Effect.sync(leave)
-      })
+      }, { blockedOn: AWAITS_RESULT })
     )
   }
 
@@ -200,7 +206,7 @@ export class Branches {
       // between two results, in the order of the calls
       const index = count - 1 / (2 + this.#queued++)
       this.#isSorted = false
-      this.#ready.push([index, { trouble: undefined, resume: () => done(Effect.void) }])
+      this.#ready.push([index, { resume: () => done(Effect.void) }])
       this.#advanceSoon()
     })
   }
@@ -220,11 +226,8 @@ export class Branches {
   /** Resumes the branches that lack their results; with `isAll`, those that wait for their turn, too. */
   resume(awaited: Awaited, isAll = false): void {
     const ready = isAll ? this.#ready.splice(0).map(([, waiter]) => waiter) : []
-    for (const waiter of [...ready, ...this.#lacking()]) waiter.resume(awaited)
-  }
-
-  #lacking(): ReadonlyArray<WaitingBranch> {
-    return [...this.#waiting.values()].flatMap((waiters) => [...waiters])
+    const lacking = [...this.#waiting.values()].flatMap((waiters) => [...waiters])
+    for (const waiter of [...ready, ...lacking]) waiter.resume(awaited)
   }
 
   #advanceSoon(): void {
@@ -247,7 +250,7 @@ export class Branches {
     if (this.owed.isPostponing) return this.#hasChanged = this.#handOutUrgent() || this.owed.deliver()
     if (this.#ready.length > 0) return this.#handOut(this.#firstUnasked(this.#working))
     if (this.#working.size > 0 || this.#waiting.size === 0) return false
-    this.#parts.onRest(this.#lacking().find(({ trouble }) => trouble !== undefined)?.trouble)
+    this.#parts.onRest(this.#troubles.values().next().value)
     return this.#hasChanged
   }
 

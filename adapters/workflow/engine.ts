@@ -10,6 +10,7 @@ import { handlers } from "./handlers.ts"
 import { Insisting, refuse } from "./retry.ts"
 import { RunningActivities } from "./leaving.ts"
 import { type ExecuteOptions, Messenger } from "./messenger.ts"
+import { MinParkedSize } from "./parking.ts"
 import type { Pass, RegisteredWorkflow } from "./pass.ts"
 import { RunningExecution } from "./running.ts"
 import { jobsOn } from "./runningJobs.ts"
@@ -116,6 +117,7 @@ const makeRegister = (
       engine: parts.engine(),
       activities: new RunningActivities(),
       slots: yield* slotsOf(workflow),
+      minParkedSize: yield* MinParkedSize,
       interruptChildren: (pass) => interruptChildren(messenger, pass)
     }
     const scope = yield* Effect.scope

@@ -1,20 +1,41 @@
-/** The fibers of a pass: which one has forked which. */
+/** The fibers of a pass: which one has forked which, and whether they all wait for results. */
 import { Fiber, type Supervisor } from "effect"
 
 export type BranchFiber = Fiber.Fiber<unknown, unknown>
 
+/** The `blockedOn` label of a fiber that waits for a result in the journal. */
+export const AWAITS_RESULT: object = {}
+
 export class FiberTree {
   readonly #parents = new WeakMap<BranchFiber, BranchFiber>()
+  /** The fibers that run, or that wait for something outside the pass, such as a timer or a promise. */
+  readonly #active = new Set<BranchFiber>()
 
   readonly supervisor: Supervisor.Supervisor = {
     onStart: (fiber, named) => {
+      this.#active.add(fiber)
       // a race names no parent
       const parent = named ?? Fiber.getCurrent()
       if (parent !== undefined) this.#parents.set(fiber, parent)
     },
-    onEnd: (fiber) => this.#parents.delete(fiber),
-    onBlock: () => {},
-    onUnblock: () => {}
+    onEnd: (fiber) => {
+      this.#active.delete(fiber)
+      this.#parents.delete(fiber)
+    },
+    onBlock: (fiber, blockedOn) => this.#isWithinPass(blockedOn) && this.#active.delete(fiber),
+    onUnblock: (fiber) => this.#active.add(fiber)
+  }
+
+  /** Whether only a new result can make the body or any other fiber continue. Without a supervisor, the body is unknown. */
+  awaitsOnlyResults(body: BranchFiber): boolean {
+    return this.#parents.has(body) && this.#active.size === 0
+  }
+
+  #isWithinPass(blockedOn: unknown): boolean {
+    // A set holds the fibers that a race or a concurrent `forEach` has forked.
+    if (blockedOn === AWAITS_RESULT || blockedOn instanceof Set) return true
+    if (Array.isArray(blockedOn)) return blockedOn.every((one) => this.#isWithinPass(one))
+    return Fiber.isFiber(blockedOn) && (this.#parents.has(blockedOn) || blockedOn.pollUnsafe() !== undefined)
   }
 
   parentOf(fiber: BranchFiber): BranchFiber | undefined {

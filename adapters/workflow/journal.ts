@@ -4,6 +4,7 @@
  */
 import { Clock, Effect, Ref, Semaphore } from "effect"
 import { Process, type SwormError } from "../../mod.ts"
+import { clocksIn } from "./clocks.ts"
 import { decodeEntry, type EntryNotes } from "./entries.ts"
 import { Entries, type ExecutionState } from "./execution.ts"
 import type { Insisting } from "./retry.ts"
@@ -81,6 +82,7 @@ export class Journal {
       this.#known.indexes.set(key, this.#known.texts.size)
       this.#known.lastMs = atMs
       this.#known.texts.set(key, text)
+      for (const clock of clocksIn([[key, text]])) this.#known.clocks.add(clock)
       keys.push(key)
     }
     this.#known.count += entries.length

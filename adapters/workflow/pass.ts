@@ -1,6 +1,6 @@
 /**
  * A pass: the body of a workflow, run from its beginning until it suspends or ends. Steps that the journal has return their stored
- * results (`steps.ts`).
+ * results (`steps.ts`). A large pass is parked where it would suspend, and continues with the next result (`parking.ts`).
  *
  * A pass is abandoned when its process moves or ends, or when it is stuck. That starts no compensation, and leaves no result.
  */
@@ -13,8 +13,9 @@ import { secretsOfResult } from "./secrets.ts"
 import { type CallingPass, CurrentPass } from "./retry.ts"
 import type { Journal } from "./journal.ts"
 import type { RunningActivities } from "./leaving.ts"
+import type { ParkedPass } from "./parking.ts"
 import { change, type ExecutionSelf } from "./turns.ts"
-import { type AnyExit, type AnyResult, codecsOf, stuckResult } from "./values.ts"
+import { type AnyExit, type AnyResult, codecsOf, stuckResult, SUSPENDED_RESULT } from "./values.ts"
 import { Branches } from "./branches.ts"
 import { Timeouts } from "./timeouts.ts"
 
@@ -28,6 +29,7 @@ export interface RegisteredWorkflow {
   readonly activities: RunningActivities
   /** `undefined` without `ActivityConcurrency`. */
   readonly slots: Semaphore.Semaphore | undefined
+  readonly minParkedSize: number
   readonly interruptChildren: (pass: Pass) => Effect.Effect<void>
 }
 
@@ -93,6 +95,8 @@ export class Pass implements CallingPass {
   /** How often it has suspended its waiting branches. */
   suspensions = 0
   startMs = 0
+  /** The number of pokes at its beginning. After a further poke, a replay follows unless the execution ends. */
+  readonly initialPokes: number
   readonly #interrupted = Latch.makeUnsafe(false)
   /** The instance of a suspended branch whose result has come, while others go on. */
   #overtaken: Instance | undefined
@@ -102,7 +106,8 @@ export class Pass implements CallingPass {
   readonly #observed = new WeakSet<object>()
   /** Whether a branch has failed since the fiber of the body has last asked for a result. */
   #hasFailedBranch = false
-  readonly #outcome = Deferred.makeUnsafe<PassOutcome>()
+  #parked: ParkedPass | undefined
+  #outcome = Deferred.makeUnsafe<PassOutcome>()
   readonly #abandoned = Deferred.makeUnsafe<never>()
   #isAbandoned = false
   #isFinalizing = false
@@ -125,7 +130,7 @@ export class Pass implements CallingPass {
     this.registered = registered
     this.instance = WorkflowEngine.WorkflowInstance.initial(registered.workflow, self.name)
     this.#isReplayOfInterrupt = journal.state.interrupt === "unsafe"
-    this.#pokes = journal.state.pokes
+    this.#pokes = this.initialPokes = journal.state.pokes
     this.#replayed = journal.known.texts.size
     this.branches = new Branches({
       indexOf: (key) => journal.known.indexes.get(key),
@@ -142,6 +147,10 @@ export class Pass implements CallingPass {
 
   get awaitsReplay(): boolean {
     return this.#awaitsReplay
+  }
+
+  get parked(): ParkedPass | undefined {
+    return this.#parked
   }
 
   get isAbandoned(): boolean {
@@ -200,6 +209,7 @@ export class Pass implements CallingPass {
   /** Interrupts the body, and doesn't wait for it: its finalizers may wait for a process that is frozen. */
   abandon(): void {
     this.#isAbandoned = true
+    this.#parked = undefined
     // before the interruption, which would start the compensations otherwise
     for (const instance of [this.instance, ...this.inner.keys()]) instance.abandoned = true
     this.branches.owed.close()
@@ -207,6 +217,12 @@ export class Pass implements CallingPass {
     this.branches.resume("again", true)
     Deferred.doneUnsafe(this.#abandoned, Effect.interrupt)
   }
+
+  /** Abandons a parked pass, and waits for the finalizers of its body, so that they don't overlap with a replay. */
+  readonly expire: Effect.Effect<void> = Effect.suspend(() => {
+    this.abandon()
+    return Effect.asVoid(Fiber.await(this.#fiber!))
+  })
 
   stuck(reason: string): Effect.Effect<never> {
     return Effect.andThen(Effect.sync(() => this.#getStuck(reason)), Effect.interrupt)
@@ -224,6 +240,7 @@ export class Pass implements CallingPass {
   #suspendBranches(): void {
     const body = this.#body
     if (!this.#hasFailedBranch || body === undefined) {
+      if (body !== undefined && this.#park(body)) return
       this.suspensions++
       return this.branches.resume("missed")
     }
@@ -231,6 +248,27 @@ export class Pass implements CallingPass {
     this.#body = undefined
     this.instance.suspended = true
     body.interruptUnsafe()
+  }
+
+  /** Parks the pass if it is large, and if a suspension would only make it wait. Returns whether the pass is parked. */
+  #park(body: Fiber.Fiber<unknown, unknown>): boolean {
+    const { branches, failures, instance, journal: { known, state } } = this
+    const size = known.count + branches.awaitedCount
+    const mayEnd = this.isStopping || state.failedAfterMs !== undefined || failures.stuckAt !== undefined
+    const needsReplay = this.suspensions > 0 || instance.suspended || state.pokes !== this.initialPokes
+    // A suspension cancels timeouts, and frees the slot of an activity that waits.
+    const isIdle = branches.fibers.awaitsOnlyResults(body) && this.inner.size === 0
+    if (size < this.registered.minParkedSize || mayEnd || needsReplay || !isIdle) return false
+    this.#parked ??= { entries: known.count, size, unseen: [] }
+    this.#isRecovering = false
+    Deferred.doneUnsafe(this.#outcome, Effect.succeed({ status: "Suspended", result: SUSPENDED_RESULT, reason: "" }))
+    return true
+  }
+
+  #unpark({ unseen }: ParkedPass): void {
+    this.#parked = undefined
+    this.#outcome = Deferred.makeUnsafe()
+    this.see(unseen)
   }
 
   isBody(fiber: Fiber.Fiber<unknown, unknown>): boolean {
@@ -302,6 +340,8 @@ export class Pass implements CallingPass {
 
   /** Called when more is known to be stored. */
   see(keys: ReadonlyArray<string>): void {
+    const parked = this.#parked
+    if (parked !== undefined) return keys.forEach((key) => parked.unseen.push(key))
     this.#isRecovering &&= !keys.some((key) => stepOf(key).kind === "activity")
     this.branches.see(keys)
     if (this.#pokes !== this.journal.state.pokes) {
@@ -340,9 +380,8 @@ export class Pass implements CallingPass {
     body.interruptUnsafe()
   }
 
-  readonly run: Effect.Effect<PassOutcome> = Effect.gen({ self: this }, function* () {
+  readonly #start: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
     const { span } = this.journal.state
-    this.startMs = yield* Clock.currentTimeMillis
     this.#context = yield* Effect.context<never>()
     const provided = this.branches.watch(this.#outcomeOfBody()).pipe(
       Effect.flatMap((outcome) => this.#isAbandoned ? Effect.void : Deferred.succeed(this.#outcome, outcome)),
@@ -353,6 +392,13 @@ export class Pass implements CallingPass {
     const traced = span === null ? provided : Effect.withParentSpan(provided, Tracer.externalSpan(span))
     this.#fiber = yield* Effect.forkDetach(traced)
     this.#fiber.addObserver((exit) => exit._tag === "Failure" && this.#getStuck("a finalizer has interrupted itself"))
+  })
+
+  /** Starts the body, or continues it if the pass is parked. */
+  readonly run: Effect.Effect<PassOutcome> = Effect.gen({ self: this }, function* () {
+    this.startMs = yield* Clock.currentTimeMillis
+    if (this.#parked === undefined) yield* this.#start
+    else this.#unpark(this.#parked)
     const outcome = yield* Deferred.await(this.#outcome)
     if (outcome.status !== "Stuck") return outcome
     const { body, stuckAt } = this.failures

@@ -2,12 +2,13 @@
  * The `run` of an execution. It acts on stored states only: it makes passes while the execution runs, tells the parents of its
  * end, and removes it when it has expired. The busy mark stays until that is done, so all of it goes on after any loss.
  */
-import { Clock, Deferred, Effect, Exit, Fiber, Option, Ref, Scope } from "effect"
-import { Process } from "../../mod.ts"
+import { Clock, Deferred, Effect, Exit, Fiber, Iterable, Option, Ref, Scope } from "effect"
+import { Log, Process } from "../../mod.ts"
 import { childKey, stepOf } from "./entries.ts"
 import { CHECK, Entries, Execution, type ExecutionState, hasEnded, outcomeOf, type Parent } from "./execution.ts"
 import { type Insisting, orAbsent, type Trouble } from "./retry.ts"
 import { Journal } from "./journal.ts"
+import { keepParked } from "./parking.ts"
 import { Pass, type PassOutcome, type RegisteredWorkflow, stuckBy } from "./pass.ts"
 import type { Clients } from "./sworms.ts"
 import { change, type ExecutionSelf, keysInTurn, KnownEntries, MAX_MISSED } from "./turns.ts"
@@ -93,16 +94,14 @@ export class RunningExecution {
     return Effect.andThen(Effect.timeoutOption(self.held.changed.await, FIRST_MESSAGE_MS), this.#commit(storeIfNew))
   }
 
-  /** Makes one pass, and stores how it has ended. */
+  /** Runs a pass until it ends or is parked, and stores the outcome. */
   readonly #advance = Effect.fnUntraced({ self: this }, function* (this: RunningExecution) {
     const [self, journal] = [this.#self, this.#journal]
     const loaded = yield* this.#load()
     if (typeof loaded === "string") return yield* this.#commit(this.#finish(stuckBy(loaded), []))
     if (loaded.status !== "Running") return loaded
     yield* this.#list(loaded)
-    const pass = new Pass(self, journal, this.#parts.registered, this.#isRecovering)
-    this.#isRecovering = false
-    this.#passes = [...this.#passes.filter(({ instance }) => instance.scope.state._tag === "Open"), pass]
+    const pass = this.#nextPass()
     const follow = Effect.forever(
       self.held.changed.await.pipe(Effect.andThen(self.held.changed.close), Effect.andThen(journal.commit()))
     )
@@ -111,14 +110,29 @@ export class RunningExecution {
     // first, since nothing would correct the list after a crash once the busy mark is gone
     yield* this.#list(outcome)
     if (outcome.reason !== "") yield* this.#warn(outcome, pass)
-    const missed = outcome.status === "Suspended" ? [...pass.missed.keys()] : []
+    const { branches, parked } = pass
+    // Any entry continues a parked pass, so the first keys suffice, with one more to show that the list is incomplete.
+    const awaited = parked === undefined ? pass.missed.keys() : Iterable.take(branches.awaitedKeys, MAX_MISSED + 1)
+    const missed = outcome.status === "Suspended" ? [...awaited] : []
     const finish = Effect.flatMap(keysInTurn(self), (has) => {
-      const isOvertaken = Ref.getUnsafe(self.state).pokes !== loaded.pokes || missed.some(has)
+      const state = Ref.getUnsafe(self.state)
+      const hasResult = parked === undefined ? missed.some(has) : Log.length(state.journal) > parked.entries
+      const isOvertaken = state.pokes !== pass.initialPokes || hasResult
       return isOvertaken && !hasEnded(outcome.status) ? Effect.void : this.#finish(outcome, missed)
     })
     yield* self.held.changed.close
     return yield* journal.commit(this.#once(finish))
   })
+
+  /** Returns the parked pass, or else a new pass. */
+  #nextPass(): Pass {
+    const latest = this.#passes.at(-1)
+    if (latest?.parked !== undefined) return latest
+    const pass = new Pass(this.#self, this.#journal, this.#parts.registered, this.#isRecovering)
+    this.#isRecovering = false
+    this.#passes = [...this.#passes.filter(({ instance }) => instance.scope.state._tag === "Open"), pass]
+    return pass
+  }
 
   /** Makes a change that does nothing if it is repeated after it was stored. A signal may have woken the execution in between. */
   #once<E>(turn: Effect.Effect<void, E>): Effect.Effect<void, E> {
@@ -156,6 +170,11 @@ export class RunningExecution {
     if (hasEnded(state.status) && state.parents.length > 0) {
       yield* this.#tellParents(state)
       return yield* this.#commit(change(self, { parents: [] }))
+    }
+    const pass = this.#passes.at(-1)
+    if (pass?.parked !== undefined) {
+      const expired = Effect.as(keepParked(self, pass.parked), true)
+      if (yield* Effect.raceFirst(Effect.as(held.changed.await, false), expired)) yield* pass.expire
     }
     yield* held.changed.await
     return yield* this.#commit()

@@ -12,7 +12,7 @@ import {
   MAX_SIZE
 } from "./entries.ts"
 import { Entries, type Execution, type ExecutionOutcome, type ExecutionState, hasEnded } from "./execution.ts"
-import { type Clocks, clocksIn, inOrder, markOf, NEXT_CLOCKS } from "./clocks.ts"
+import { ClockQueue, type Clocks, clocksIn, inOrder, markOf, NEXT_CLOCKS } from "./clocks.ts"
 import { VOID_EXIT } from "./values.ts"
 
 /** The entries of a journal that are known to be stored, by key. */
@@ -20,6 +20,7 @@ export class KnownEntries {
   readonly texts: Map<string, string> = new Map()
   /** The position of each key. */
   readonly indexes: Map<string, number> = new Map()
+  readonly clocks: ClockQueue = new ClockQueue((key) => this.texts.has(key))
   /** When the last entry was stored. */
   lastMs = 0
   /** Number of entries, with those whose key came before. */
@@ -104,8 +105,8 @@ const advanceClocks = Effect.fnUntraced(function* (self: ExecutionSelf, added: T
   const isDue = ({ atMs }: Clocks[number]): boolean => atMs <= nowMs
   if (added.length > 0 && set.length === 0 && !clocks.some(isDue)) return { clocks, first: [] }
   const hasAll = clocks.length < NEXT_CLOCKS && (added.length > 0 || clocks.some(isDue))
-  const journal = hasAll ? new Map<string, string>() : yield* textsInTurn(self)
-  const all = inOrder([...clocks, ...set, ...clocksIn(journal).filter(({ key }) => !journal.has(key))])
+  const journal = hasAll ? { clocks: [], has: () => false } : yield* clocksInTurn(self, nowMs)
+  const all = inOrder([...clocks, ...set, ...journal.clocks])
   const later = all.filter((clock) => !isDue(clock))
   // an earlier release has kept its clocks in the state alone
   const unmarked = later.slice(NEXT_CLOCKS).filter((clock) =>
@@ -144,14 +145,18 @@ export const append = Effect.fnUntraced(function* (
 
 export const RUNNING: Partial<ExecutionState> = { status: "Running", result: "", reason: "", missed: [] }
 
-const textsInTurn = (self: ExecutionSelf): Effect.Effect<ReadonlyMap<string, string>, SwormError.SnapshotStoreError> =>
-  Effect.suspend(() => {
-    const { count, texts } = self.held.known
-    return Effect.map(
-      Entries.read(self, count),
-      (unseen) => new Map([...unseen.map(decodeEntry).map(({ key, text }) => [key, text] as const), ...texts])
-    )
-  })
+/** Returns the next clocks of the journal and a test of whether it has a key, as the journal is in this turn. */
+const clocksInTurn = Effect.fnUntraced(function* (self: ExecutionSelf, nowMs: number): Effect.fn.Return<
+  { readonly clocks: Clocks; readonly has: (key: string) => boolean },
+  SwormError.SnapshotStoreError
+> {
+  const { clocks, count, texts } = self.held.known
+  const unseen = new Map((yield* Entries.read(self, count)).map(decodeEntry).map(({ key, text }) => [key, text]))
+  const has = (key: string): boolean => texts.has(key) || unseen.has(key)
+  // The clocks of the state may replace some of these, and enough others must remain to refill the state.
+  const known = clocks.next(nowMs, NEXT_CLOCKS + Ref.getUnsafe(self.state).clocks.length, has)
+  return { clocks: [...known, ...clocksIn(unseen).filter(({ key }) => !has(key))], has }
+})
 
 /** Returns a test of whether the journal has a key, as it is in this turn. */
 export const keysInTurn = (

@@ -84,6 +84,9 @@ export const codecsOf = (workflow: Workflow.Any): WorkflowCodecs => {
   return known
 }
 
+/** The result that `poll` gives for an execution that waits. */
+export const SUSPENDED_RESULT: string = '{"_tag":"Suspended","cause":null}'
+
 /** The result that `poll` gives for an execution that is stuck. */
 export const stuckResult = (reason: string): string =>
   JSON.stringify({

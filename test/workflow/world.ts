@@ -6,6 +6,7 @@ import { Engine } from "@sworm/sworm/backend"
 import * as Gossip from "@sworm/sworm/gossip"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import * as Workflows from "@sworm/sworm/workflow"
+import { MinParkedSize } from "../../adapters/workflow/parking.ts"
 import { layerInstantHash } from "./support.ts"
 
 export const backends = ["gossip", "strict"] as const
@@ -27,6 +28,8 @@ export interface ClusterOptions extends Workflows.WorkflowOptions {
   readonly seed?: number
   /** Whether the stores have transactions, as the `Sql` ones do. */
   readonly transactions?: boolean
+  /** Whether even the smallest passes are parked. */
+  readonly parksAll?: boolean
   /** Default: this version. */
   readonly libraryOf?: (id: string) => Library | undefined
 }
@@ -38,7 +41,7 @@ export class Cluster {
   readonly #ids = new Set<string>()
 
   constructor(programOf: (id: string, machine: Simulation.Machine) => Program, options: ClusterOptions = {}) {
-    const { backend = "gossip", libraryOf, seed = 1, transactions = false, ...own } = options
+    const { backend = "gossip", libraryOf, parksAll = false, seed = 1, transactions = false, ...own } = options
     const addresses = Effect.sync(() => [...this.#ids].map(VirtualNetwork.addressOf))
     this.world = new Simulation.World<Services, unknown>({
       seed,
@@ -53,6 +56,7 @@ export class Cluster {
           ? Layer.merge(Workflows.layerClient, Workflows.layerQueuesClient)
           : Layer.provideMerge(program, Layer.merge(library.Workflows.layer(own), library.Workflows.layerQueues))
         return app.pipe(
+          Layer.provide(parksAll ? Layer.succeed(MinParkedSize, 0) : Layer.empty),
           Layer.provideMerge(base),
           Layer.provide([VirtualNetwork.layerTransport, Discovery.layer({ addresses })]),
           Layer.provide(program === "client" ? Layer.empty : stores.layer),

@@ -12,10 +12,12 @@ const [FIRST = 1, LAST = 10] = process.env["SWORM_WORKFLOW_SEEDS"]?.split("-").m
  */
 const FOUND = [14, 152, 205, 715, 1023, 1605]
 
-it.each([...new Set([...Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at), ...FOUND])])(
-  "a generated workflow ends as it should: seed %i",
-  async (seed) => {
-    const found = await simulate(seed)
+const seeds = [...new Set([...Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at), ...FOUND])]
+
+it.each(seeds.flatMap((seed) => [[seed, "replayed"], [seed, "parked"]] as const))(
+  "a generated workflow ends as it should: seed %i, %s",
+  async (seed, passes) => {
+    const found = await simulate(seed, passes === "parked")
     assert(found.length === 0, found.join("\n"))
   }
 )

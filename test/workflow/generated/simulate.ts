@@ -56,14 +56,15 @@ const wrongCompensations = (tree: Tree, notes: Notes): ReadonlyArray<string> =>
   })
 
 /** Returns what is wrong, and then the tree. */
-export const simulate = async (seed: number): Promise<ReadonlyArray<string>> => {
+export const simulate = async (seed: number, parksAll: boolean): Promise<ReadonlyArray<string>> => {
   const dice = new Simulation.Dice(seededRandom(seed))
   const mode = seed % 10 === 0 ? "outage" : seed % 10 > 6 ? "faults" : seed % 5 === 1 ? "ties" : "calm"
   const { expected, stop, tree } = planOf(dice, mode)
   const notes = new Notes()
   const nodes = mode !== "outage" && dice.chance(0.12) ? ["a", "b"] : ["a"]
   const backend = dice.chance(0.2) ? "strict" : "gossip"
-  const cluster = await new Cluster(() => layerOf(tree, notes), { backend, seed, finishWithin: 3000 }).form(...nodes)
+  const options = { backend, seed, parksAll, finishWithin: 3000 } as const
+  const cluster = await new Cluster(() => layerOf(tree, notes), options).form(...nodes)
   const { world } = cluster
   const replace = async (): Promise<void> => {
     const node = dice.pick(nodes)

@@ -1,0 +1,174 @@
+// A large execution continues in memory when a result arrives, and otherwise behaves like any suspended execution.
+import { Effect, Fiber, Layer, Schema } from "effect"
+import { DurableClock, DurableDeferred, DurableQueue, type WorkflowEngine } from "effect/workflow"
+import { describe, expect, it } from "vitest"
+import { ClockQueue } from "../../adapters/workflow/clocks.ts"
+import type { Engine } from "./engines.ts"
+import { KEY, Notes, untilResult, workflowOf } from "./support.ts"
+import { Cluster } from "./world.ts"
+
+type Step = Effect.Effect<unknown, string, Engine | WorkflowEngine.WorkflowInstance>
+
+const [Parent, Child] = [workflowOf("Parent"), workflowOf("Child")]
+const Jobs = DurableQueue.make({ name: "Jobs", payload: { at: Schema.Int }, idempotencyKey: ({ at }) => `${at}` })
+const APART_MS = 200
+
+const range = (length: number) => Array.from({ length }, (_, at) => at)
+const deferred = (at: number) => DurableDeferred.make(`${at}`, { error: Schema.String })
+const clock = (at: number) =>
+  DurableClock.sleep({ name: `${at}`, duration: 3000 + at * APART_MS, inMemoryThreshold: 0 })
+const signal = (at: number) => DurableDeferred.await(deferred(at))
+const child = (at: number) => Child.execute({ key: `${at}` })
+const job = (at: number) => DurableQueue.process(Jobs, { at })
+const race = (at: number) =>
+  DurableDeferred.raceAll({
+    name: `${at}`,
+    success: Schema.Void,
+    error: Schema.String,
+    effects: [clock(at), signal(at)]
+  })
+
+const start = async (body: Step, parksAll = false) => {
+  const notes = new Notes()
+  const program = Layer.mergeAll(
+    Parent.toLayer(() =>
+      notes.note("pass").pipe(
+        Effect.andThen(notes.undoable("first")),
+        Effect.andThen(body),
+        Effect.andThen(notes.step("last")),
+        Effect.ensuring(notes.note("released"))
+      )
+    ),
+    Child.toLayer(({ key }) => Effect.as(clock(Number(key)), key)),
+    DurableQueue.worker(Jobs, () => Effect.sleep(APART_MS))
+  )
+  const cluster = await new Cluster(() => program, { backend: "strict", transactions: true, parksAll }).form("a")
+  const id = await cluster.get("a", Parent.execute(KEY, { discard: true }))
+  const tokenOf = (at: number) =>
+    DurableDeferred.tokenFromExecutionId(deferred(at), { workflow: Parent, executionId: id })
+  const succeed = (at: number) => DurableDeferred.succeed(deferred(at), { token: tokenOf(at), value: undefined })
+  const fail = (at: number) => DurableDeferred.fail(deferred(at), { token: tokenOf(at), error: "failed" })
+  const untilNoted = (line: string) => cluster.until(line, () => notes.count(line) > 0, 3_600_000)
+  const suspended = await cluster.get("a", untilResult(Parent, id, "Suspended"))
+  return { cluster, fail, id, notes, succeed, suspended, untilNoted }
+}
+
+it.each<readonly [string, (at: number) => Step, number]>([
+  ["children", child, Infinity],
+  ["deferreds", signal, Infinity],
+  ["clocks", clock, Infinity],
+  ["jobs", job, Infinity],
+  ["races", race, Infinity],
+  ["jobs, five at a time,", job, 5]
+])("%s that end one by one replay no more steps among ten times as many", async (_, step, concurrency) => {
+  const replayedAmong = async (count: number): Promise<number> => {
+    let calls = 0
+    const all = Effect.forEach(range(count), (at) => (calls++, step(at)), { concurrency })
+    const { cluster, succeed, untilNoted } = await start(all)
+    if (step === signal) {
+      await cluster.get(
+        "a",
+        Effect.forEach(range(count), (at) => Effect.delay(succeed(at), APART_MS))
+      )
+    }
+    await untilNoted("last")
+    return calls - count
+  }
+  const few = await replayedAmong(60)
+  expect(await replayedAmong(600)).toBeLessThanOrEqual(few)
+})
+
+it("a ring examines no more clocks among ten times as many", () => {
+  const examinedPerRing = (count: number): number => {
+    let [examined, rung] = [0, 0]
+    const queue = new ClockQueue((key) => (examined++, Number(key) < rung))
+    for (const at of range(count)) queue.add({ key: `${at * 7 % count}`, atMs: at * 7 % count })
+    for (; rung < count; rung++) {
+      expect(queue.next(rung, 2, () => false).map(({ atMs }) => atMs)).toEqual(range(count).slice(rung, rung + 3))
+    }
+    return examined / count
+  }
+  expect(examinedPerRing(1000)).toBeLessThan(1.1 * examinedPerRing(100))
+})
+
+describe("a parked pass", () => {
+  const indexes = range(200)
+  const all = Effect.forEach(indexes, signal, { concurrency: "unbounded" })
+
+  it("is polled like a pass that has suspended", async () => {
+    const [parked, replayed] = [await start(signal(0), true), await start(signal(0))]
+    expect([parked.notes.count("released"), replayed.notes.count("released")]).toEqual([0, 1])
+    expect(parked.suspended).toStrictEqual(replayed.suspended)
+  })
+
+  it("outlasts the idle timeout without using the store", async () => {
+    const { cluster, notes, succeed, untilNoted } = await start(Effect.flatMap(Effect.forkChild(all), Fiber.join))
+    await cluster.pass(1000)
+    const methods = new Set<string>()
+    cluster.world.stores.observe(({ args, method }) => {
+      // The node looks for due timers in any case.
+      if (method !== "due" && JSON.stringify(args).includes("Parent")) methods.add(method)
+    })
+    await cluster.pass(18_000)
+    expect([...methods]).toEqual([])
+    await cluster.get("a", Effect.forEach(indexes, succeed))
+    await untilNoted("last")
+    expect(notes.count("pass")).toBe(1)
+  })
+
+  it("expires without a compensation, even if the execution is polled", async () => {
+    const { cluster, id, notes, succeed, untilNoted } = await start(all)
+    await cluster.get("a", Effect.repeat(Effect.delay(Parent.poll(id), 1000), { times: 30 }))
+    expect(notes.lines).toEqual(["pass", "first", "released"])
+    await cluster.get("a", Effect.forEach(indexes, succeed))
+    await untilNoted("last")
+    expect([notes.count("pass"), notes.count("undo first")]).toEqual([2, 0])
+  })
+
+  it("is replaced by a replay after a resume", async () => {
+    const { cluster, id, notes } = await start(all)
+    await cluster.get("a", Effect.andThen(Parent.resume(id), untilResult(Parent, id, "Suspended")))
+    expect(notes.lines).toEqual(["pass", "first", "released", "pass"])
+  })
+
+  it("runs its finalizers before the replay that follows its expiry", async () => {
+    const slow = new Notes()
+    const { cluster, notes, succeed, untilNoted } = await start(
+      Effect.ensuring(signal(0), Effect.andThen(slow.note("finalizing"), Effect.sleep(1000))),
+      true
+    )
+    await cluster.get("a", Effect.andThen(slow.has("finalizing"), succeed(0)))
+    await untilNoted("last")
+    expect(notes.lines.slice(0, 4)).toEqual(["pass", "first", "released", "pass"])
+  })
+
+  it("is replaced by a replay after a crash", async () => {
+    const { cluster, notes, succeed, untilNoted } = await start(all)
+    await cluster.get("a", Effect.forEach(indexes.slice(0, 50), succeed))
+    await cluster.restart("b")
+    await cluster.get("b", Effect.forEach(indexes.slice(50), succeed))
+    await untilNoted("last")
+    expect([notes.count("first"), notes.count("undo first")]).toEqual([1, 0])
+  })
+
+  it.each(["a failure", "an interrupt"])("compensates after %s", async (cause) => {
+    const { cluster, fail, id, notes } = await start(all)
+    await cluster.get("a", cause === "a failure" ? fail(150) : Parent.interrupt(id))
+    await cluster.get("a", untilResult(Parent, id, "Complete"))
+    expect(notes.lines).toEqual(["pass", "first", "released", "undo first"])
+  })
+
+  it("gets a result that arrives while its suspension is being stored", async () => {
+    for (const delayMs of range(30)) {
+      const { cluster, succeed, untilNoted } = await start(Effect.andThen(signal(0), signal(1)), true)
+      await cluster.get("a", Effect.andThen(succeed(0), Effect.delay(succeed(1), delayMs)))
+      await untilNoted("last")
+    }
+  })
+
+  it("doesn't replace a suspension that cancels a timeout", async () => {
+    const { cluster, notes } = await start(Effect.ignore(Effect.timeout(all, "2 seconds")))
+    await cluster.pass(4000)
+    expect(notes.lines).toEqual(["pass", "first", "released"])
+  })
+})
