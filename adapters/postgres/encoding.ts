@@ -15,11 +15,18 @@ const encoder = new TextEncoder()
 // a key may begin with the character that a decoder drops by default
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
 
-const hex = (bytes: Uint8Array): string =>
-  `\\x${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("hex")}`
+type TextOrBytes = string | Uint8Array
+
+/** `Buffer.from` takes short texts from a pool, where an encoder allocates memory for each. */
+const hex = (value: TextOrBytes): string => {
+  const bytes = typeof value === "string"
+    ? Buffer.from(value)
+    : Buffer.from(value.buffer, value.byteOffset, value.length)
+  return `\\x${bytes.toString("hex")}`
+}
 
 /** A key as `bytea`: `text` can't hold NUL, which names may contain, and depends on the database's encoding. */
-export const keyParam = (key: string): string => hex(encoder.encode(key))
+export const keyParam = (key: string): string => hex(key)
 
 export const bytesOf = (value: string | Uint8Array): Uint8Array =>
   typeof value === "string" ? encoder.encode(value) : value
@@ -37,10 +44,10 @@ const afterPrefix = (prefix: string): Uint8Array | null => {
 const array = (items: ReadonlyArray<number | string | null>): string =>
   `{${items.map((item) => item ?? "NULL").join()}}`
 
-const bytesArray = (items: ReadonlyArray<Uint8Array | null>): string =>
+const bytesArray = (items: ReadonlyArray<TextOrBytes | null>): string =>
   array(items.map((item) => item === null ? null : `"\\${hex(item)}"`))
 
-export const keysParam = (keys: ReadonlyArray<string>): string => bytesArray(keys.map((key) => encoder.encode(key)))
+export const keysParam = (keys: ReadonlyArray<string>): string => bytesArray(keys)
 
 // ---- transactions
 
@@ -59,8 +66,8 @@ const conditionOf = (compare: Compare): EncodedCondition => {
 
 interface EncodedStep {
   readonly kind: number
-  readonly key: Uint8Array
-  readonly value: Uint8Array | null
+  readonly key: string
+  readonly value: TextOrBytes | null
   readonly lease: string | null
 }
 
@@ -73,19 +80,19 @@ const writes = (step: Step, key: string): boolean => {
 const encodeStep = (step: Step, at: number, branch: ReadonlyArray<Step>): EncodedStep => {
   if ("put" in step) {
     const lease = step.options?.lease ?? null
-    return { kind: STEP.put, key: encoder.encode(step.put), value: bytesOf(step.value), lease }
+    return { kind: STEP.put, key: step.put, value: step.value, lease }
   }
   if ("range" in step) {
     const { key } = step.range
     const kind = branch.slice(0, at).some((one) => writes(one, key)) ? STEP.readAfter : STEP.readBefore
-    return { kind, key: encoder.encode(key), value: null, lease: null }
+    return { kind, key, value: null, lease: null }
   }
   const { deleteRange } = step
   if ("key" in deleteRange) {
-    return { kind: STEP.delete, key: encoder.encode(deleteRange.key), value: null, lease: null }
+    return { kind: STEP.delete, key: deleteRange.key, value: null, lease: null }
   }
   const { prefix } = deleteRange
-  return { kind: STEP.deleteRange, key: encoder.encode(prefix), value: afterPrefix(prefix), lease: null }
+  return { kind: STEP.deleteRange, key: prefix, value: afterPrefix(prefix), lease: null }
 }
 
 /** The arguments of `transact` from the conditions on. */

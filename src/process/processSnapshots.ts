@@ -173,6 +173,11 @@ export class ProcessSnapshots {
     return this.#isCurrent && !image.isSealedSince(image.stored!.version)
   }
 
+  /** Whether the process has had a stored image, and is about to restart from its args all the same. */
+  get isReset(): boolean {
+    return this.#isReset
+  }
+
   /** Whether the store has refused a turn, and has accepted nothing since. */
   get isRefused(): boolean {
     return this.#isRefused

@@ -5,7 +5,7 @@
 import { Effect, Exit, Ref } from "effect"
 import type { Refused } from "../membership/backend.ts"
 import type { Claim, Spec } from "../protocol/rules/claims.ts"
-import { NO_EXTRAS } from "../protocol/rules/claimExtras.ts"
+import { NO_EXTRAS, withExtras } from "../protocol/rules/claimExtras.ts"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
 import { isDone } from "../util/done.ts"
 import { keyOf } from "../util/keyOf.ts"
@@ -21,6 +21,7 @@ import type { DurableParts } from "../storage/names/parts.ts"
 import { joinedRegistrations, type RowEnd } from "../protocol/rules/rows.ts"
 import { withLife } from "../protocol/rules/lives.ts"
 import { indexesOf, whyUnindexable } from "../model/hosted/indexes.ts"
+import { LOST } from "../protocol/rules/durableNames.ts"
 
 /** A registrar's request to start a process, or to claim an adopted name. */
 export interface StartCommand {
@@ -213,9 +214,12 @@ export class Starter {
 
   /** Stores the registration, and then writes its claim: also beside that of an earlier life, which has arrived meanwhile. */
   #beginLife(asked: StartCommand, process: LocalProcess, stored: StoredState, made: Claim): StartAttempt {
-    const { launcher, names, parts: { processes } } = this.#core
+    const { launcher, names, parts: { authority, processes } } = this.#core
     const { name, sworm } = process
-    const claim = names.withEarly(process, { ...made, registrations: withLife(made.registrations, made.epoch) })
+    const first = names.withEarly(process, { ...made, registrations: withLife(made.registrations, made.epoch) })
+    // The claim lists now what its first commit would, which saves a change of the claim and of the record. On gossip, a
+    // merge needs the claim to tell whether an instance has stored anything. A failover learns that from the empty row.
+    const claim = authority === undefined ? first : withExtras(first, { replicas: { ...LOST, epoch: first.epoch } })
     const abandon = Effect.suspend(() => launcher.abandon(process))
     return this.#storage.lives.begin(process, claim, stored).pipe(
       Effect.onError(() => abandon),

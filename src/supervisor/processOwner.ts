@@ -78,7 +78,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
       // That also holds before the first snapshot, when nothing is acknowledged
       const { snapshots } = process
       const isUnbroken = snapshots?.isEachCall === true &&
-        (snapshots.packed !== undefined || extrasOf(claim).replicas === undefined)
+        (!snapshots.isReset || extrasOf(claim).replicas === undefined)
       const continuity = isUnbroken ? claim.continuity : stamps.next(wallMs())
       const { link } = extrasOf(claim)
       const restarted = link === undefined ? undefined : linkedFailures.restarted(process, link, !followsLink)

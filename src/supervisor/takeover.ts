@@ -13,37 +13,38 @@
  *   none can read it, the name waits, and callers get the reason (`unreadable.ts`).
  */
 import { Effect, Exit } from "effect"
-import type { Claim } from "../protocol/rules/claims.ts"
-import type { Decision } from "../protocol/rules/decide.ts"
-import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
-import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { isDone } from "../util/done.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
-import { doing } from "../process/tracing.ts"
-import type { ProcessRef, Unavailable } from "../SwormError.ts"
+import { Method } from "../messaging/requests/table.ts"
 import { type AGAIN, again, retrying } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import type { DurableNames } from "../storage/names/durableNames.ts"
-import type { SnapshotParts } from "../storage/snapshots/parts.ts"
-import { orMissing } from "../storage/snapshots/storeRequests.ts"
-import { replaceStale } from "../storage/names/staleClaims.ts"
+import type { Slot } from "../node/directory/nameEntries.ts"
 import type { Host } from "../node/placement/hosts.ts"
 import { Quorum } from "../node/placement/quorum.ts"
-import { keyOf } from "../util/keyOf.ts"
-import { applyRecalled, isUndecodable, isUnread, type Recalled, type Recovery } from "../storage/snapshots/recall.ts"
-import type { UndecodableSnapshot } from "../storage/snapshots/gathering.ts"
+import { hasFinalStop } from "../process/image/formats.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { doing } from "../process/tracing.ts"
+import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
+import type { Claim } from "../protocol/rules/claims.ts"
+import type { Decision } from "../protocol/rules/decide.ts"
+import { isUnstored, LOST } from "../protocol/rules/durableNames.ts"
+import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { hasLife, overlap } from "../protocol/rules/lives.ts"
+import { hasEndOf, isEmptyRow, isOfRegistration, type ProcessRow, withDetails } from "../protocol/rules/rows.ts"
+import { afterAll } from "../protocol/rules/snapshots.ts"
+import { areSameTimers, type TimerList } from "../protocol/rules/timers.ts"
 import { startMillis } from "../registry/limits.ts"
-import { Method } from "../messaging/requests/table.ts"
-import type { Slot } from "../node/directory/nameEntries.ts"
+import { ofLastCopy, withTimersOf } from "../storage/commit/rowTimers.ts"
+import type { DurableNames } from "../storage/names/durableNames.ts"
+import { replaceStale } from "../storage/names/staleClaims.ts"
+import type { UndecodableSnapshot } from "../storage/snapshots/gathering.ts"
+import type { SnapshotParts } from "../storage/snapshots/parts.ts"
+import { applyRecalled, isUndecodable, isUnread, type Recalled, type Recovery } from "../storage/snapshots/recall.ts"
+import { orMissing } from "../storage/snapshots/storeRequests.ts"
+import type { ProcessRef, Unavailable } from "../SwormError.ts"
+import { isDone } from "../util/done.ts"
+import { keyOf } from "../util/keyOf.ts"
+import { countTakeover } from "./probations.ts"
 import { UnreachableStates } from "./unreachableStates.ts"
 import { storeTrouble, UndecodableNames } from "./unreadable.ts"
-import { countTakeover } from "./probations.ts"
-import { isUnstored, LOST } from "../protocol/rules/durableNames.ts"
-import { hasLife, overlap } from "../protocol/rules/lives.ts"
-import { hasEndOf, withDetails } from "../protocol/rules/rows.ts"
-import { ofLastCopy, withTimersOf } from "../storage/commit/rowTimers.ts"
-import { hasFinalStop } from "../process/image/formats.ts"
-import { areSameTimers, type TimerList } from "../protocol/rules/timers.ts"
 
 const RETRY_MIN_MS = 200
 const RETRY_MAX_MS = 10_000
@@ -323,7 +324,8 @@ export class Takeovers {
         if (stored?.base !== undefined) process.snapshots?.row.advance(stored.base)
         // a reset doesn't undo a `stop`, which may have been answered
         if (isAnew && stored?.row !== undefined && hasFinalStop(stored.row.state, spec)) process.image.markStopping()
-        const from = stored?.details === undefined ? latest.from : withDetails(latest.from, stored.details, [])
+        const detailed = stored?.details === undefined ? latest.from : withDetails(latest.from, stored.details, [])
+        const from = isOnGossip ? detailed : unlistedIfEmpty(process, detailed, stored?.row)
         this.#taken(process, { ...latest, from, epoch: least }, recalled, { missing, isAnew })
         const isDropped = dropsState || (missing !== undefined && "undecodable" in missing)
         if (isDropped && latest.from.extras?.hasSends === true) {
@@ -449,6 +451,13 @@ export class Takeovers {
     const detail = `it starts from its args, because it was reset: ${missing.undecodable}`
     core.reports.emit({ _tag: "StateLost", ref, detail })
   }
+}
+
+/** A life whose row is still empty has stored nothing, although its first claim lists a snapshot. So nothing is lost or to be merged. */
+const unlistedIfEmpty = (process: LocalProcess, claim: Claim, row: ProcessRow | undefined): Claim => {
+  if (row === undefined || !isEmptyRow(row) || !isOfRegistration(row, claim.registrations)) return claim
+  process.snapshots?.ancestry.comesAfter(afterAll([], [row]), true)
+  return withExtras(claim, { replicas: undefined })
 }
 
 /** The claim of a process that was taken over: its link counts it as failed, so that processes linked to it restart. */

@@ -124,9 +124,9 @@ export class StoreAuthority implements Authority {
       }
     )
     // the name is free for others once the session has ended, so what `use` has read is outdated
-    const over = this.#pending.send<never, Unavailable>(() => unstarted(name, leaseLost(this.store)), () => () => {})
+    const over = Effect.failSync(() => unstarted(name, leaseLost(this.store)))
     return Effect.ensuring(
-      Effect.raceFirst(over, owned),
+      watched<A, E | Unowned, Unavailable>(owned, (giveUp) => this.#pending.onEnd(() => giveUp(over))),
       Effect.sync(() => {
         this.#owned.delete(key)
         this.release(sworm, name)

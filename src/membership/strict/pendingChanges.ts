@@ -27,6 +27,12 @@ export class PendingChanges {
     })
   }
 
+  /** Calls back when the session ends, unless the returned function is called before. */
+  onEnd(end: () => void): () => void {
+    this.#ends.add(end)
+    return () => void this.#ends.delete(end)
+  }
+
   /** The session has ended. */
   failAll(): void {
     const ends = [...this.#ends]

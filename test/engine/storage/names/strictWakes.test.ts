@@ -122,6 +122,6 @@ describe("a name whose owner was lost before it stored a claim", { timeout: TIME
   it("has its record read again when it wakes, since that owner may have written after the look-up", async () => {
     const { add, cluster, requests } = await orphan()
     assert.deepStrictEqual(await cluster.ended(add("a")), Exit.succeed(3))
-    assert.deepStrictEqual([...new Set(requests)].slice(0, 4), ["lookUp", "txn", "read", "commit"])
+    assert.deepStrictEqual([...new Set(requests)].slice(0, 3), ["lookUp", "txn", "read"])
   })
 })
