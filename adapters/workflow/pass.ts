@@ -107,6 +107,8 @@ export class Pass implements CallingPass {
   /** Whether a branch has failed since the fiber of the body has last asked for a result. */
   #hasFailedBranch = false
   #parked: ParkedPass | undefined
+  #hasExpired = false
+  /** The next outcome that `run` returns. */
   #outcome = Deferred.makeUnsafe<PassOutcome>()
   readonly #abandoned = Deferred.makeUnsafe<never>()
   #isAbandoned = false
@@ -218,11 +220,10 @@ export class Pass implements CallingPass {
     Deferred.doneUnsafe(this.#abandoned, Effect.interrupt)
   }
 
-  /** Abandons a parked pass, and waits for the finalizers of its body, so that they don't overlap with a replay. */
-  readonly expire: Effect.Effect<void> = Effect.suspend(() => {
-    this.abandon()
-    return Effect.asVoid(Fiber.await(this.#fiber!))
-  })
+  /** Makes a parked pass suspend when it runs again. */
+  expire(): void {
+    this.#hasExpired = true
+  }
 
   stuck(reason: string): Effect.Effect<never> {
     return Effect.andThen(Effect.sync(() => this.#getStuck(reason)), Effect.interrupt)
@@ -252,22 +253,25 @@ export class Pass implements CallingPass {
 
   /** Parks the pass if it is large, and if a suspension would only make it wait. Returns whether the pass is parked. */
   #park(body: Fiber.Fiber<unknown, unknown>): boolean {
+    if (this.#parked !== undefined) return true
     const { branches, failures, instance, journal: { known, state } } = this
     const size = known.count + branches.awaitedCount
     const mayEnd = this.isStopping || state.failedAfterMs !== undefined || failures.stuckAt !== undefined
     const needsReplay = this.suspensions > 0 || instance.suspended || state.pokes !== this.initialPokes
     // A suspension cancels timeouts, and frees the slot of an activity that waits.
     const isIdle = branches.fibers.awaitsOnlyResults(body) && this.inner.size === 0
-    if (size < this.registered.minParkedSize || mayEnd || needsReplay || !isIdle) return false
-    this.#parked ??= { entries: known.count, size, unseen: [] }
+    if (size < this.registered.minParkedSize || this.#hasExpired || mayEnd || needsReplay || !isIdle) return false
+    this.#parked = { entries: known.count, size, unseen: [] }
     this.#isRecovering = false
-    Deferred.doneUnsafe(this.#outcome, Effect.succeed({ status: "Suspended", result: SUSPENDED_RESULT, reason: "" }))
+    // The body may end while the pass is parked, since other code can interrupt its fibers.
+    const outcome = this.#outcome
+    this.#outcome = Deferred.makeUnsafe()
+    Deferred.doneUnsafe(outcome, Effect.succeed({ status: "Suspended", result: SUSPENDED_RESULT, reason: "" }))
     return true
   }
 
   #unpark({ unseen }: ParkedPass): void {
     this.#parked = undefined
-    this.#outcome = Deferred.makeUnsafe()
     this.see(unseen)
   }
 
@@ -397,9 +401,10 @@ export class Pass implements CallingPass {
   /** Starts the body, or continues it if the pass is parked. */
   readonly run: Effect.Effect<PassOutcome> = Effect.gen({ self: this }, function* () {
     this.startMs = yield* Clock.currentTimeMillis
+    const next = this.#outcome
     if (this.#parked === undefined) yield* this.#start
     else this.#unpark(this.#parked)
-    const outcome = yield* Deferred.await(this.#outcome)
+    const outcome = yield* Deferred.await(next)
     if (outcome.status !== "Stuck") return outcome
     const { body, stuckAt } = this.failures
     if (body._tag === "Failure" && !this.#isAbandoned) yield* this.timeouts.revokeUnhandled

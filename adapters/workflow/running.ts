@@ -11,7 +11,7 @@ import { Journal } from "./journal.ts"
 import { keepParked } from "./parking.ts"
 import { Pass, type PassOutcome, type RegisteredWorkflow, stuckBy } from "./pass.ts"
 import type { Clients } from "./sworms.ts"
-import { change, type ExecutionSelf, keysInTurn, KnownEntries, MAX_MISSED } from "./turns.ts"
+import { change, type ExecutionSelf, keysInTurn, KnownEntries, MAX_MISSED, RUNNING } from "./turns.ts"
 import { warn } from "./warn.ts"
 import type { Messenger } from "./messenger.ts"
 
@@ -172,13 +172,19 @@ export class RunningExecution {
       return yield* this.#commit(change(self, { parents: [] }))
     }
     const pass = this.#passes.at(-1)
-    if (pass?.parked !== undefined) {
+    if (pass?.parked !== undefined && state.status === "Suspended") {
       const expired = Effect.as(keepParked(self, pass.parked), true)
-      if (yield* Effect.raceFirst(Effect.as(held.changed.await, false), expired)) yield* pass.expire
+      if (yield* Effect.raceFirst(Effect.as(held.changed.await, false), expired)) return yield* this.#expire(pass)
     }
     yield* held.changed.await
     return yield* this.#commit()
   })
+
+  /** Lets a parked pass suspend. The execution is `Running` meanwhile, since the finalizers of its body may run steps or fail. */
+  #expire(pass: Pass): Effect.Effect<ExecutionState> {
+    pass.expire()
+    return this.#commit(change(this.#self, RUNNING))
+  }
 
   #tellParents({ parents, result, secrets }: ExecutionState): Effect.Effect<void> {
     const signal = { key: childKey(this.#workflow, this.#self.name), text: result, ...secrets && { secrets } }

@@ -1,6 +1,6 @@
 // A large execution continues in memory when a result arrives, and otherwise behaves like any suspended execution.
-import { Effect, Fiber, Layer, Schema } from "effect"
-import { DurableClock, DurableDeferred, DurableQueue, type WorkflowEngine } from "effect/workflow"
+import { Effect, Fiber, Layer, Schema, Scope } from "effect"
+import { DurableClock, DurableDeferred, DurableQueue, Workflow, type WorkflowEngine } from "effect/workflow"
 import { describe, expect, it } from "vitest"
 import { ClockQueue } from "../../adapters/workflow/clocks.ts"
 import type { Engine } from "./engines.ts"
@@ -140,6 +140,43 @@ describe("a parked pass", () => {
     await cluster.get("a", Effect.andThen(slow.has("finalizing"), succeed(0)))
     await untilNoted("last")
     expect(notes.lines.slice(0, 4)).toEqual(["pass", "first", "released", "pass"])
+  })
+
+  it("runs the activities of its finalizers when it expires", async () => {
+    const lock = new Notes()
+    const release = Effect.andThen(Effect.orDie(lock.step("audit")), lock.note("unlocked"))
+    const { untilNoted } = await start(Effect.ensuring(all, release))
+    await untilNoted("released")
+    expect(lock.lines).toEqual(["audit", "unlocked"])
+  })
+
+  it("shows no failure to the resources of the workflow's scope when it expires", async () => {
+    const exits = new Notes()
+    const acquire = Effect.flatMap(
+      Workflow.scope,
+      (scope) => Scope.addFinalizerExit(scope, ({ _tag }) => exits.note(_tag))
+    )
+    const { cluster } = await start(Effect.andThen(acquire, all))
+    await cluster.until("the scope closes", () => exits.lines.length > 0)
+    expect(exits.lines).toEqual(["Success"])
+  })
+
+  it("ends its execution if other code interrupts its fiber", async () => {
+    let body!: Fiber.Fiber<unknown, unknown>
+    const { cluster, id, notes, succeed } = await start(Effect.withFiber((fiber) => (body = fiber, all)))
+    await cluster.get("a", Effect.andThen(Fiber.interrupt(body), Effect.delay(succeed(0), 1000)))
+    await cluster.get("a", untilResult(Parent, id, "Complete"))
+    expect(notes.lines).toEqual(["pass", "first", "released", "undo first"])
+  })
+
+  it("runs its finalizers, but no compensation, when its node leaves", async () => {
+    const { cluster, notes, succeed, untilNoted } = await start(all)
+    await cluster.leave("a")
+    expect(notes.lines).toEqual(["pass", "first", "released"])
+    await cluster.form("b")
+    await cluster.get("b", Effect.forEach(indexes, succeed))
+    await untilNoted("last")
+    expect([notes.count("first"), notes.count("undo first")]).toEqual([1, 0])
   })
 
   it("is replaced by a replay after a crash", async () => {
