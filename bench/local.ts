@@ -5,10 +5,12 @@ import {
   eachWanted,
   type Figure,
   type Figures,
+  lasting,
   measure,
   median,
   type Options,
   randomIndexes,
+  roundMsOf,
   seconds
 } from "./measure.ts"
 import { startEntities } from "./yardsticks/entities.ts"
@@ -62,13 +64,14 @@ const lookups = async (id: string, { counters, run }: Alone, size: number, optio
 
 const inSequence = async ({ counters, run }: Alone, options: Options): Promise<void> => {
   const [entities, moleculer, actors] = [await startEntities(), await startMoleculer(), startActors()]
-  const calls = options.quick ? 20_000 : 200_000
+  const roundMs = roundMsOf(options)
+  const warmUp = options.quick ? 20_000 : 500_000
   const p50s: Array<number> = []
   const figure: Figure = {
     id: "call.local",
     unit: "ops/s",
-    params: { names: NAMES, calls },
-    round: async () => {
+    params: { names: NAMES, roundMs },
+    round: lasting(roundMs, warmUp, async (calls) => {
       const client = counters.client(Counter, "name-0")
       const batches: Array<number> = []
       const took = await seconds(() =>
@@ -82,11 +85,11 @@ const inSequence = async ({ counters, run }: Alone, options: Options): Promise<v
       )
       p50s.push(median(batches) / BATCH * 1000)
       return calls / took
-    },
+    }),
     yardsticks: [
-      { name: "effect-cluster", round: () => entities.inSequence(calls / 10) },
-      ...moleculer === undefined ? [] : [{ name: "moleculer", round: () => moleculer.inSequence(calls) }],
-      ...actors === undefined ? [] : [{ name: "nact", round: () => actors.inSequence(calls / 5) }]
+      { name: "effect-cluster", round: lasting(roundMs, warmUp / 10, entities.inSequence) },
+      ...moleculer === undefined ? [] : [{ name: "moleculer", round: lasting(roundMs, warmUp, moleculer.inSequence) }],
+      ...actors === undefined ? [] : [{ name: "nact", round: lasting(roundMs, warmUp / 5, actors.inSequence) }]
     ],
     seen: () => ({ p50us: Number(median(p50s.slice(1)).toPrecision(3)) })
   }

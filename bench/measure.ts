@@ -18,6 +18,8 @@ export interface Line {
   readonly yardstickValue?: number
   /** The figure by its yardstick, for rates and for times. */
   readonly ratio?: number
+  /** The lowest and the highest ratio of a round to the yardstick's round that followed it. */
+  readonly range?: readonly [number, number]
   readonly rounds: number
   /** (max − min) / median */
   readonly spread: number
@@ -54,6 +56,9 @@ export interface Figure {
   /** Further observations of the rounds, read after the last one. */
   readonly seen?: () => Params
 }
+
+/** The least that a published ratio is measured in. Shorter rounds differ by half or more. */
+export const PUBLISHED = { rounds: 5, roundMs: 2000 } as const
 
 export const roundsOf = ({ quick, rounds }: Options): number => rounds ?? (quick ? 3 : 7)
 
@@ -92,6 +97,11 @@ export const spreadOf = (values: ReadonlyArray<number>): number => {
   return middle === 0 ? 0 : (Math.max(...values) - Math.min(...values)) / Math.abs(middle)
 }
 
+const rangeOf = (values: ReadonlyArray<number>, others: ReadonlyArray<number>): readonly [number, number] => {
+  const ratios = values.map((value, round) => value / (others[round] ?? median(others)))
+  return [rounded(Math.min(...ratios)), rounded(Math.max(...ratios))]
+}
+
 /** The line of a figure whose rounds came to `values`, those of its yardstick to `others`. */
 export const lineOf = (
   figure: Pick<Figure, "id" | "unit" | "params">,
@@ -108,7 +118,7 @@ export const lineOf = (
     ...yardstick !== undefined && beside !== undefined && {
       yardstick: yardstick.name,
       yardstickValue: rounded(beside),
-      ...beside !== 0 && { ratio: rounded(value / beside) }
+      ...beside !== 0 && { ratio: rounded(value / beside), range: rangeOf(values, yardstick.values) }
     },
     rounds: values.length,
     spread: rounded(spreadOf(values)),

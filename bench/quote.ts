@@ -9,19 +9,21 @@ import { type RuntimeName, runtimeNames } from "../scripts/runtimes.ts"
 import { figureOf, headlines } from "./families.ts"
 import { workloads } from "./goals.ts"
 import { cellsOfRounds, COLUMNS, loadAverages, loadResults } from "./incidents/results.ts"
-import type { Line } from "./measure.ts"
+import { type Line, PUBLISHED } from "./measure.ts"
 import { quotedRuns, readmeRows, type Row } from "./quoted.ts"
 import { loadRun, type Run, RUN_NAMES, type RunName } from "./results.ts"
 
 const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
 
-/** How many times as fast as its yardstick: of rates the ratio, of times its reciprocal. */
-const speedOf = ({ ratio, unit }: Line): number | undefined =>
-  ratio === undefined || ratio === 0 ? undefined : unit === "ops/s" ? ratio : 1 / ratio
-
-export const timesAsFast = (line: Line): string | undefined => {
-  const times = speedOf(line)
-  return times === undefined ? undefined : times >= 10 ? times.toFixed(0) : times.toPrecision(2)
+/** Says how many times as fast as its yardstick a figure is, with the range of its rounds. Throws if those were too few or short. */
+export const timesAsFast = ({ id, params, range, ratio, rounds, unit }: Line): string | undefined => {
+  if (ratio === undefined || ratio === 0) return undefined
+  if (range === undefined || rounds < PUBLISHED.rounds || !(Number(params["roundMs"]) >= PUBLISHED.roundMs)) {
+    throw new Error(`The ratio of ${id} needs at least ${PUBLISHED.rounds} rounds of ${PUBLISHED.roundMs} ms`)
+  }
+  const speeds = unit === "ops/s" ? [ratio, ...range] : [1 / ratio, 1 / range[1], 1 / range[0]]
+  const [times, lowest, highest] = speeds.map((speed) => speed >= 10 ? speed.toFixed(0) : speed.toPrecision(2))
+  return `${times} × (${lowest}–${highest})`
 }
 
 const titleOf = (name: RuntimeName): string => name[0]!.toUpperCase() + name.slice(1)
@@ -57,9 +59,10 @@ export const figureTable = (run: Run, rows: ReadonlyArray<Row>): string =>
     rows.map(({ beside, id, what }, index) => {
       const isFurther = rows[index - 1]?.what === what
       const show = (line: Line): string | undefined => {
-        const [value, times] = [amount(line.value, line.unit), timesAsFast(line)]
+        const value = amount(line.value, line.unit)
         if (beside === undefined) return value
-        return times === undefined ? undefined : isFurther ? `(${times} ×)` : `${value} (${times} ×)`
+        const times = timesAsFast(line)
+        return times === undefined || isFurther ? times : `${value}, ${times}`
       }
       return [isFurther ? "" : what, beside ?? "", ...cellsOf(run, id, show)]
     })
@@ -69,11 +72,11 @@ export const figureTable = (run: Run, rows: ReadonlyArray<Row>): string =>
 const readmeTable = (run: Run): string => {
   const onNode = { ...run, versions: { node: run.versions.node! } }
   return table(
-    ["", "Node", "compared with", "ratio"],
+    ["", "Node", "compared with", "ratio (range)"],
     readmeRows.map(({ beside, id, what }) => [
       what,
       ...cellsOf(onNode, id, ({ unit, value }) => amount(value, unit)),
-      ...beside === undefined ? ["", ""] : [beside, `${cellsOf(onNode, id, timesAsFast)} ×`]
+      ...beside === undefined ? ["", ""] : [beside, ...cellsOf(onNode, id, timesAsFast)]
     ])
   )
 }

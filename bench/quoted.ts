@@ -1,7 +1,6 @@
 /** The rows that the README and `docs/performance.md` quote, by the stored run that they come from. */
 import { figureOf } from "./families.ts"
 import type { RunName } from "./results.ts"
-import type { Kind } from "./stored/databases.ts"
 
 export interface Row {
   /** The id of the line. */
@@ -21,48 +20,27 @@ const rows = (id: string, what: string, ...besides: ReadonlyArray<Beside>): Arra
     beside
   }))
 
-const TITLES: Readonly<Record<Kind, string>> = { postgres: "PostgreSQL", sqlite: "SQLite" }
-const KINDS = Object.keys(TITLES) as ReadonlyArray<Kind>
-
 const ENTITY = "effect/cluster with an upsert"
-const IDEAL = "a handler and batched writes alone"
-const UNSHARED = "Sworm without `groupCommit`"
 const OBJECTS = "Durable Objects on `workerd`"
-const ENGINE = "`ClusterWorkflowEngine`"
-const RPC = "effect's `RpcServer` alone"
-
-const storedOn = (kind: Kind): Array<Row> => {
-  const [id, on] = [`stored.${kind}`, TITLES[kind]]
-  return [
-    ...rows(`${id}.call`, `${on}: stored calls, one caller`, ["", "a bare upsert"], ["entity", ENTITY], [
-      "ideal",
-      IDEAL
-    ]),
-    ...rows(`${id}.call.100`, `${on}: stored calls, 100 callers`, ["", "bare upserts, 100 to a transaction"], [
-      "entity",
-      ENTITY
-    ], ["ideal", IDEAL]),
-    ...rows(`${id}.hot`, `${on}: a hot name, 100 callers`, ["", ENTITY]),
-    ...rows(`${id}.first`, `${on}: new names with a first call`, ["", ENTITY]),
-    ...rows(`${id}.wake`, `${on}: calls that wake a name`, ["", "Sworm's stored calls"]),
-    ...rows(`${id}.send`, `${on}: transfers by \`send\``, ["", "Sworm's stored calls"])
-  ]
-}
 
 const referenceRows: ReadonlyArray<Row> = [
-  ...rows("deployed", "three nodes, PostgreSQL 2 ms away: a hot name, 100 callers", ["", UNSHARED]),
-  ...rows("deployed.p99", "… p99 of its calls", ["", UNSHARED]),
-  ...rows("deployed.many", "… 1,000 other names meanwhile, 100 callers"),
-  ...rows("deployed.many.p99", "… p99 of their calls"),
-  ...KINDS.flatMap(storedOn),
-  ...rows("stored.http", "SQLite behind HTTP, one caller", ["", OBJECTS]),
-  ...rows("stored.http.100", "SQLite behind HTTP, 100 callers", ["", OBJECTS]),
-  ...rows("stored.http.hot", "SQLite behind HTTP, a hot name, 100 callers", ["", OBJECTS]),
-  ...rows("stored.http.append", "SQLite behind HTTP, 100,000 entries: appends, 100 callers", ["", OBJECTS]),
-  ...rows("stored.http.latest", "… reads of the last 50, one caller", ["", OBJECTS]),
-  ...rows("stored.http.latest.100", "… reads of the last 50, 100 callers", ["", OBJECTS]),
-  ...rows("web.websocket", "`Web.layer` on a WebSocket, 100 callers", ["", RPC]),
-  ...rows("web.http", "`Web.layer` over HTTP, 100 callers", ["", RPC]),
+  ...rows("stored.postgres.call.100", "stored calls, 100 callers", ["entity", ENTITY], [
+    "",
+    "bare upserts, 100 to a transaction"
+  ]),
+  ...rows("stored.postgres.call", "stored calls, one caller", ["entity", ENTITY], ["", "a bare upsert"]),
+  ...rows("stored.postgres.first", "new names with a first call, 20 callers", ["", ENTITY])
+]
+
+/** The README shows the cases in which the peer is ahead beside the one in which Sworm is. */
+export const readmeRows: ReadonlyArray<Row> = referenceRows.filter(({ beside }) => beside === ENTITY)
+
+const comparisonRows: ReadonlyArray<Row> = [
+  ...rows("stored.postgres.hot", "PostgreSQL: a hot name, 100 callers", ["", ENTITY]),
+  ...rows("stored.postgres.workflow", "PostgreSQL: workflow steps, one caller", ["", "`ClusterWorkflowEngine`"]),
+  ...rows("stored.http", "SQLite behind HTTP: stored calls, one caller", ["", OBJECTS]),
+  ...rows("stored.http.100", "SQLite behind HTTP: stored calls, 100 callers", ["", OBJECTS]),
+  ...rows("web.websocket", "`Web.layer` on a WebSocket, 100 callers", ["", "Effect's `RpcServer` alone"]),
   ...rows(
     "call.local",
     "calls in memory, one caller",
@@ -77,48 +55,13 @@ const referenceRows: ReadonlyArray<Row> = [
     ["moleculer", "moleculer"],
     ["", "round trips over raw `ws`"]
   ),
-  { id: "failover.1k", what: "1,000 names on three gossip nodes, one is killed: until all answer" },
-  { id: "memory.million", what: "memory of a node with a million processes" }
+  ...rows("memory.million", "memory of a node with a million processes that are not durable"),
+  ...rows("failover.1k", "1,000 names on three nodes, one is killed: until all answer")
 ]
-
-/** The README has at most six rows, and a peer is ahead in one of them. */
-export const readmeRows: ReadonlyArray<Row> = [
-  { id: "stored.postgres.call.100.entity", what: "one node on PostgreSQL: stored calls, 100 callers", beside: ENTITY },
-  { id: "stored.postgres.call.entity", what: "… one caller", beside: ENTITY },
-  { id: "stored.http.100", what: "one node on SQLite behind HTTP: stored calls, 100 callers", beside: OBJECTS },
-  { id: "failover.1k", what: "three nodes on gossip, one is killed: until 1,000 names answer" }
-]
-
-/** Temporal's development server stores in SQLite only. */
-const enginesOn = (kind: Kind): Array<Beside> =>
-  kind === "sqlite"
-    ? [["", ENGINE], ["temporal", "Temporal's development server"], ["temporal-local", "… with local activities"]]
-    : [["", ENGINE]]
-
-const workflowRows: ReadonlyArray<Row> = KINDS.flatMap((kind) => [
-  ...rows(`stored.${kind}.workflow`, `${TITLES[kind]}: steps, one caller`, ...enginesOn(kind)),
-  ...rows(`stored.${kind}.workflow.100`, `${TITLES[kind]}: steps, 100 callers`, ...enginesOn(kind)),
-  ...rows(`stored.${kind}.workflow.long`, `${TITLES[kind]}: steps of an execution that has 1,000 steps of 1 KB`, [
-    "",
-    ENGINE
-  ])
-])
 
 const otherRows: ReadonlyArray<Row> = [
   ...rows("lookup.10k", "look-ups among 10,000 names"),
-  ...rows("call.local.100", "calls in memory, 100 callers of 10,000 names", ["", "effect/cluster"], [
-    "moleculer",
-    "moleculer"
-  ]),
-  ...rows("call.remote", "a call to another node", ["effect-cluster", "effect/cluster"], [
-    "",
-    "a round trip over raw `ws`"
-  ]),
-  ...rows("call.remote.100.tls", "calls to another node over TLS, 100 callers", ["", "Sworm without TLS"]),
-  ...rows("start.local", "starts on one node", ["effect-cluster", "effect/cluster"], ["nact", "nact"]),
-  ...rows("start.cluster", "starts on three nodes, 100 callers", ["", "round trips over raw `ws`"]),
-  ...rows("etcd.register", "starts through etcd, 64 callers", ["", "transactions of etcd alone"]),
-  ...rows("postgres.register", "starts through PostgreSQL, 100 callers", ["", "ordered transactions of one name each"]),
+  ...rows("start.local", "starts on one node"),
   ...rows("failover.10k", "10,000 names on three nodes, one is killed: until all answer"),
   ...rows("etcd.failover", "the same, 3,000 names on etcd with a node's lease of 2 s"),
   ...rows("handoff.leave10k", "10,000 names on three nodes, one leaves: until all answer, with their states"),
@@ -128,8 +71,8 @@ const otherRows: ReadonlyArray<Row> = [
 ]
 
 export const quotedRuns: Readonly<Record<RunName, { readonly heading: string; readonly rows: ReadonlyArray<Row> }>> = {
-  reference: { heading: "Headline figures", rows: referenceRows },
-  workflows: { heading: "Workflows", rows: workflowRows },
+  reference: { heading: "One node on PostgreSQL", rows: referenceRows },
+  comparisons: { heading: "Further comparisons", rows: comparisonRows },
   others: { heading: "Other figures", rows: otherRows }
 }
 

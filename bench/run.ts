@@ -11,7 +11,7 @@ import { parseArgs } from "node:util"
 import { findRuntimes, type Runtime, runtimeNames } from "../scripts/runtimes.ts"
 import { compare, readRun, worseText } from "./compare.ts"
 import { families, type Family, headlines } from "./families.ts"
-import { type Line, readLine } from "./measure.ts"
+import { type Line, PUBLISHED, readLine } from "./measure.ts"
 import { writeQuotes } from "./quote.ts"
 import { figuresOf } from "./quoted.ts"
 import { aboutRun, isRunName, RUN_NAMES, type RunName, saveRun } from "./results.ts"
@@ -48,8 +48,9 @@ if (flags.runtime !== undefined && !runtimeNames.some((name) => name === flags.r
   refuse(`There is no runtime "${flags.runtime}": ${runtimeNames.join(", ")}`)
 }
 
+const forPublishing = { "round-ms": `${PUBLISHED.roundMs}`, rounds: `${PUBLISHED.rounds}` }
 const roundArgs = (["round-ms", "rounds"] as const).flatMap((flag) => {
-  const given = flags[flag]
+  const given = flags[flag] ?? (flags.save === undefined ? undefined : forPublishing[flag])
   if (given === undefined) return []
   return /^[1-9]\d*$/.test(given) ? [`--${flag}`, given] : refuse(`--${flag} needs a whole number above 0: "${given}"`)
 })

@@ -62,8 +62,8 @@ const startYardstick = ({ client, kind }: Database): Promise<Execute> | undefine
 }
 
 /** A round ends with the executions that have begun within its time, so the last shape makes one, and many callers need long rounds. */
-const shapesOf = ({ quick }: Options): Readonly<Record<string, Shape>> => ({
-  "workflow": { callers: 1, steps: 10, bytes: 1, roundMs: quick ? 200 : 1000 },
+const shapesOf = ({ quick, roundMs }: Options): Readonly<Record<string, Shape>> => ({
+  "workflow": { callers: 1, steps: 10, bytes: 1, roundMs: roundMs ?? (quick ? 200 : 1000) },
   "workflow.100": { callers: CALLERS, steps: 10, bytes: 1, roundMs: quick ? 200 : 5000 },
   "workflow.long": { callers: 1, steps: quick ? 100 : 1000, bytes: 1000, roundMs: 1 }
 })

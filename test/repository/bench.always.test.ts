@@ -35,9 +35,10 @@ const line = (change: Partial<Line> = {}): Line => ({
   yardstick: "effect-cluster",
   yardstickValue: 100,
   ratio: 10,
+  range: [8, 12],
   rounds: 7,
   spread: 0.1,
-  params: { names: 10_000 },
+  params: { names: 10_000, roundMs: 2000 },
   ...change
 })
 
@@ -71,7 +72,7 @@ describe("a line of results", () => {
     })
     expect(JSON.stringify(made)).toBe(
       `{"id":"call.local","runtime":"${currentRuntimeName}","value":100,"unit":"ops/s","yardstick":"effect-cluster",` +
-        `"yardstickValue":20,"ratio":5,"rounds":3,"spread":0.3,"params":{"names":3}}`
+        `"yardstickValue":20,"ratio":5,"range":[4,9],"rounds":3,"spread":0.3,"params":{"names":3}}`
     )
   })
 
@@ -281,12 +282,12 @@ describe("the docs", () => {
   it("quote each figure from one run only", () => {
     const figures = RUN_NAMES.flatMap(figuresOf)
     expect(figures).toEqual([...new Set(figures)])
-    expect(figuresOf("reference").sort()).toEqual([...headlines].sort())
+    expect(headlines).toEqual(expect.arrayContaining(figuresOf("reference")))
   })
 
   it("have at most six rows in the README, and one in which a peer is ahead", () => {
     expect(readmeRows.length).toBeLessThanOrEqual(6)
-    expect(readQuotes()["README.md"]).toMatch(/effect\/cluster.*\| 0\.\d+ × \|/)
+    expect(readQuotes()["README.md"]).toMatch(/effect\/cluster.*\| 0\.\d+ × \(/)
   })
 
   it("give a figure's value once, and a factor for each of its yardsticks", () => {
@@ -294,11 +295,13 @@ describe("the docs", () => {
       { id: "call.local", what: "calls", beside: "one" },
       { id: "call.local.nact", what: "calls", beside: "other" }
     ]
-    expect(figureTable(runWith([line(), line({ id: "call.local.nact", ratio: 0.5 })]), rows).split("\n")).toEqual([
+    expect(
+      figureTable(runWith([line(), line({ id: "call.local.nact", ratio: 0.5, range: [0.4, 0.6] })]), rows).split("\n")
+    ).toEqual([
       "|  | compared with | Bun |",
       "| --- | --- | ---: |",
-      "| calls | one | 1,000/s (10 ×) |",
-      "|  | other | (0.50 ×) |"
+      "| calls | one | 1,000/s, 10 × (8.0–12) |",
+      "|  | other | 0.50 × (0.40–0.60) |"
     ])
   })
 
@@ -312,10 +315,13 @@ describe("the docs", () => {
   })
 
   it("say by which factor a rate is higher, or a time shorter", () => {
-    expect(timesAsFast(line({ ratio: 18.4 }))).toBe("18")
-    expect(timesAsFast(line({ unit: "us", ratio: 0.333 }))).toBe("3.0")
-    expect(timesAsFast(line({ ratio: 0.214 }))).toBe("0.21")
+    expect(timesAsFast(line({ ratio: 18.4, range: [9.51, 20] }))).toBe("18 × (9.5–20)")
+    expect(timesAsFast(line({ unit: "us", ratio: 0.333, range: [0.25, 0.5] }))).toBe("3.0 × (2.0–4.0)")
     expect(timesAsFast(line({ ratio: 0 }))).toBeUndefined()
+  })
+
+  it.each([{ rounds: 4 }, { params: { roundMs: 1999 } }, { params: {} }])("quote no ratio of %j", (change) => {
+    expect(() => timesAsFast(line(change))).toThrow("needs at least 5 rounds of 2000 ms")
   })
 })
 
