@@ -19,11 +19,12 @@ import * as Sql from "../sql/mod.ts"
 import { makeReadMemory } from "../websocket/memory.ts"
 import * as WebSocketTransport from "../websocket/mod.ts"
 import type { Choice } from "./choice.ts"
-import type { SetupOptions } from "./options.ts"
+import type { ClusterOptions, SetupOptions } from "./options.ts"
 import { discoveryOf, isTexts } from "./peers.ts"
 import { schemaOfBackend, schemaOfStores, storesDatabase } from "./schema.ts"
 import { timeoutsFor, TIMINGS } from "./timings.ts"
 import { layerLoneNode } from "./loneNode.ts"
+import type { DatabaseLocation } from "../sql/location.ts"
 
 /** The services of a node: those of its backend, and its identity. */
 export type SetupServices = Memory.Services
@@ -33,7 +34,7 @@ export type SetupError = InvalidInput | SnapshotStoreError | TransportError | Po
 
 type NodeLayer<R = never> = Layer.Layer<SetupServices, SetupError, R>
 
-const defaultsOf = ({ backend }: Choice, { leaseTtl = TIMINGS.leaseTtl }: SetupOptions): Partial<SetupOptions> => {
+const defaultsOf = ({ backend }: Choice, { leaseTtl = TIMINGS.leaseTtl }: ClusterOptions): Partial<ClusterOptions> => {
   const { callTimeout, preset, silenceTimeout } = TIMINGS
   if (backend === "alone") return { callTimeout, formDelay: 0, redialInterval: "1 day" }
   if (backend === "gossip") return { callTimeout, preset, silenceTimeout }
@@ -44,16 +45,16 @@ const defaultsOf = ({ backend }: Choice, { leaseTtl = TIMINGS.leaseTtl }: SetupO
   }
 }
 
-const withDefaults = (choice: Choice, options: SetupOptions): SetupOptions => ({
+const withDefaults = <Options extends ClusterOptions>(choice: Choice, options: Options): Options => ({
   ...options,
   ...Object.fromEntries(
     Object.entries(defaultsOf(choice, options)).map((
       [name, value]
-    ) => [name, options[name as keyof SetupOptions] ?? value])
+    ) => [name, options[name as keyof ClusterOptions] ?? value])
   )
 })
 
-const transportOf = (options: SetupOptions, discovery?: WebSocketTransport.WebSocketOptions["discovery"]) =>
+const transportOf = (options: ClusterOptions, discovery?: WebSocketTransport.WebSocketOptions["discovery"]) =>
   WebSocketTransport.layer({ ...knownOf(Known.webSockets, options), discovery })
 
 /** Measures the memory of a node without sockets. A test in virtual time must not depend on that. */
@@ -65,19 +66,19 @@ const layerMemoryUse: Layer.Layer<never> = Layer.effect(
   )
 )
 
-const alone = (options: SetupOptions, localMessages: "checked" | "encoded"): NodeLayer =>
+const alone = (options: ClusterOptions, localMessages: "checked" | "encoded"): NodeLayer =>
   Memory.layerNode({ ...knownOf(Known.memory, options), expect: undefined, localMessages }).pipe(
     Layer.provide([VirtualNetwork.layer(), layerMemoryUse])
   )
 
-const onGossip = (options: SetupOptions): NodeLayer =>
+const onGossip = (options: ClusterOptions): NodeLayer =>
   Layer.provideMerge(Gossip.layer(knownOf(Known.backend, options)), transportOf(options, discoveryOf(options)))
 
-const onEtcd = (options: SetupOptions): NodeLayer => {
+const onEtcd = (options: ClusterOptions, sleepingNames = true): NodeLayer => {
   const { etcd = [], requestTimeout } = options
   const client = isTexts(etcd) ? { endpoints: etcd } : etcd
   const backend: Etcd.BackendOptions = knownOf(Known.backend, options)
-  return Etcd.layer({ ...backend, requestTimeout, ...client, sleepingNames: true }).pipe(
+  return Etcd.layer({ ...backend, requestTimeout, ...client, sleepingNames }).pipe(
     Layer.catchTag(
       "EtcdError",
       ({ message }) => refused(new InvalidInput({ what: "option etcd of Setup", detail: message }))
@@ -113,8 +114,14 @@ const guarded = <R>(node: NodeLayer<R>): NodeLayer<R> =>
     )
   )
 
+/** Without a store, no name can leave etcd while it is idle. */
+export const backendWithoutDatabase = (choice: Choice, given: ClusterOptions): NodeLayer => {
+  const options = withDefaults(choice, given)
+  return guarded(choice.backend === "etcd" ? onEtcd(options, false) : onGossip(options))
+}
+
 export const backendOf = (
-  choice: Choice,
+  choice: Choice<DatabaseLocation>,
   given: SetupOptions
 ): Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError> => {
   const { database } = choice

@@ -10,11 +10,11 @@ import { gossipRules } from "../gossip/Options.ts"
 import { postgresRules } from "../postgres/opening.ts"
 import { type DatabaseLocation, locationOf } from "../sql/location.ts"
 import { isLoopback, parseAddress } from "../websocket/address.ts"
-import type { SetupOptions } from "./options.ts"
+import type { ClusterOptions, SetupOptions } from "./options.ts"
 import { arePeers, isTexts } from "./peers.ts"
 
-export interface Choice {
-  readonly database: DatabaseLocation
+export interface Choice<Database = DatabaseLocation | { readonly _tag: "None" }> {
+  readonly database: Database
   readonly backend: "alone" | "gossip" | "postgres" | "etcd"
 }
 
@@ -42,7 +42,7 @@ const rules = Object.fromEntries(
   Object.entries({ ...gossipRules, ...postgresRules }).map(([name, rule]) => [name, { ...rule, refuses: () => true }])
 )
 
-const wrongForm = ({ etcd, peers }: SetupOptions): InvalidInput | undefined => {
+const wrongForm = ({ etcd, peers }: ClusterOptions): InvalidInput | undefined => {
   if (peers !== undefined && !arePeers(peers)) {
     return invalid(
       "peers",
@@ -54,10 +54,18 @@ const wrongForm = ({ etcd, peers }: SetupOptions): InvalidInput | undefined => {
     : invalid("etcd", 'give a list of endpoints, like ["http://10.0.0.9:2379"]')
 }
 
-export const choose = (given: SetupOptions): Choice | InvalidInput => {
+const mistakeIn = (given: ClusterOptions): InvalidInput | undefined =>
+  refusalOf(mistakesIn("Setup", Known.setup, given)) ?? check("Setup", { ...given }, rules).refused ??
+    wrongForm({ ...given })
+
+export const chooseWithoutDatabase = (options: ClusterOptions): Choice | InvalidInput =>
+  "database" in Object(options)
+    ? invalid("database", "layerWithoutDatabase stores nothing. Leave the option out, or use Setup.layer")
+    : mistakeIn(options) ?? { database: { _tag: "None" }, backend: options.etcd === undefined ? "gossip" : "etcd" }
+
+export const choose = (given: SetupOptions): Choice<DatabaseLocation> | InvalidInput => {
   const options = { ...given }
-  const database = refusalOf(mistakesIn("Setup", Known.setup, given)) ?? check("Setup", options, rules).refused ??
-    wrongForm(options) ?? databaseOf(options.database)
+  const database = mistakeIn(given) ?? databaseOf(options.database)
   if (database instanceof InvalidInput) return database
   const { etcd, listen, peers = database._tag === "Sqlite" ? peersOfEnvironment() : undefined } = options
   if ((etcd ?? peers) === undefined) return { database, backend: database._tag === "Postgres" ? "postgres" : "alone" }

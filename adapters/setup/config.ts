@@ -2,7 +2,7 @@
 import { Config, Effect, type Redacted, Schema } from "effect"
 import { warnOfMistake } from "../../src/util/mistakes.ts"
 import { tlsFiles } from "../websocket/mod.ts"
-import type { SetupOptions } from "./options.ts"
+import type { ClusterOptions, SetupOptions } from "./options.ts"
 import * as Values from "./values.ts"
 
 const optional = <A>(config: Config.Config<A>): Config.Config<A | undefined> => Config.withDefault(config, undefined)
@@ -58,9 +58,8 @@ const observeOf = Effect.fnUntraced(function* ({ listen, states, token }: Observ
   return listen !== undefined && { listen, token, states: states && token !== undefined }
 })
 
-/** The options from the environment. */
-export const config: Config.Config<SetupOptions> = Config.all({
-  database: Config.Redacted("DATABASE_URL"),
+/** Reads the options of `layerWithoutDatabase` from environment variables. */
+export const configWithoutDatabase: Config.Config<ClusterOptions> = Config.all({
   peers: Config.mapEffect(peers, (list) => Effect.as(warnOfNoPeers(list), list)),
   etcd: valueOf("SWORM_ETCD", Values.list),
   listen: text("SWORM_LISTEN"),
@@ -78,7 +77,6 @@ export const config: Config.Config<SetupOptions> = Config.all({
   id: text("SWORM_ID"),
   cluster: text("SWORM_CLUSTER"),
   labels: valueOf("SWORM_LABELS", Values.labels),
-  schema: text("SWORM_SCHEMA"),
   expect: valueOf("SWORM_EXPECT", Values.nodeCount),
   cordoned: valueOf("SWORM_CORDONED", Values.flag),
   maxMemoryBytes: valueOf("SWORM_MAX_MEMORY_BYTES", Values.bytes),
@@ -87,3 +85,9 @@ export const config: Config.Config<SetupOptions> = Config.all({
   evictOnSuspicion: valueOf("SWORM_EVICT_ON_SUSPICION", Values.flag),
   shutdownTimeout: valueOf("SWORM_SHUTDOWN_TIMEOUT", Values.duration)
 })
+
+/** Reads the options of `layer` from environment variables. `DATABASE_URL` is required. */
+export const config: Config.Config<SetupOptions> = Config.map(
+  Config.all([Config.Redacted("DATABASE_URL"), text("SWORM_SCHEMA"), configWithoutDatabase]),
+  ([database, schema, rest]) => ({ database, schema, ...rest })
+)

@@ -16,10 +16,10 @@ import * as Postgres from "../postgres/mod.ts"
 import { shownFile } from "../sql/location.ts"
 import * as Sql from "../sql/mod.ts"
 import { MustExist } from "../sql/tables.ts"
-import { backendOf, type SetupError, type SetupServices } from "./backends.ts"
-import { type Choice, choose, databaseOf, isOnThisMachine } from "./choice.ts"
-import { config } from "./config.ts"
-import type { SetupOptions } from "./options.ts"
+import { backendOf, backendWithoutDatabase, type SetupError, type SetupServices } from "./backends.ts"
+import { type Choice, choose, chooseWithoutDatabase, databaseOf, isOnThisMachine } from "./choice.ts"
+import { config, configWithoutDatabase } from "./config.ts"
+import type { ClusterOptions, SetupOptions } from "./options.ts"
 import { unusedOptions } from "./unusedOptions.ts"
 
 export type { SetupError, SetupServices }
@@ -32,7 +32,7 @@ const serverOf = (url: Redacted.Redacted): string => {
 }
 
 /** Says what was chosen, and what survives. */
-const summaryOf = ({ backend, database }: Choice, { listen = variable("SWORM_LISTEN") }: SetupOptions): string => {
+const summaryOf = ({ backend, database }: Choice, { listen = variable("SWORM_LISTEN") }: ClusterOptions): string => {
   if (database._tag === "Memory") return "Sworm runs as one node in memory: nothing survives this program"
   if (database._tag === "Sqlite") {
     return `Sworm runs ${RUNS[backend]} with SQLite in ${shownFile(database.file)}: ` +
@@ -41,6 +41,10 @@ const summaryOf = ({ backend, database }: Choice, { listen = variable("SWORM_LIS
   const reach = listen === undefined || isOnThisMachine(listen)
     ? ". Nodes on other machines need the options listen and secret"
     : ""
+  if (database._tag === "None") {
+    return `Sworm runs ${RUNS[backend]} without a database: states move when a node leaves, ` +
+      `but survive a crash only with the option snapshot, and never the loss of all nodes${reach}`
+  }
   return `Sworm runs ${RUNS[backend]} with PostgreSQL at ${serverOf(database.url)}: ` +
     `durable sworms survive the loss of all nodes${reach}`
 }
@@ -48,11 +52,12 @@ const summaryOf = ({ backend, database }: Choice, { listen = variable("SWORM_LIS
 /** Logs conditions without `observe`. In virtual time it would slow down tests that let months pass. */
 const logConditions = Effect.when(watchNode, Effect.map(Effect.context<never>(), isInRealTime))
 
-/**
- * A node with its transport, backend and stores, chosen by `database`, `peers` and `etcd`. Fails with `InvalidInput` for an
- * unknown option, for a database that is missing or of an unknown kind, and if nodes of another backend use the database.
- */
-export const layer = (options: SetupOptions): Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError> =>
+/** Checks the options when the layer is built, and adds the dashboard and the log of the choice to the backend. */
+const layerChosen = <Options extends ClusterOptions, Chosen extends Choice, More>(
+  options: Options,
+  choose: (options: Options) => Chosen | InvalidInput,
+  backendOf: (choice: Chosen, options: Options) => Layer.Layer<SetupServices | More, SetupError>
+): Layer.Layer<SetupServices | More, SetupError> =>
   Layer.unwrap(Effect.gen(function* () {
     const choice = choose(options)
     if (choice instanceof InvalidInput) return yield* choice
@@ -67,6 +72,36 @@ export const layer = (options: SetupOptions): Layer.Layer<SetupServices | Snapsh
       Layer.provideMerge(Layer.suspend(() => Layer.fresh(backendOf(choice, options))))
     )
   }))
+
+/**
+ * A node with its transport, backend and stores, chosen by `database`, `peers` and `etcd`. Fails with `InvalidInput` for an
+ * unknown option, for a database that is missing or of an unknown kind, and if nodes of another backend use the database.
+ */
+export const layer = (options: SetupOptions): Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError> =>
+  layerChosen(options, choose, backendOf)
+
+/**
+ * A node of a cluster that has no database: on gossip, or on etcd if the option `etcd` is set. The other options, the timings
+ * and the dashboard are those of `layer`. States exist only in the memory of the nodes, so a sworm with `durable: true` does
+ * not start.
+ *
+ * @example
+ * ```ts
+ * import * as Setup from "@sworm/sworm/setup"
+ *
+ * export const Node = Setup.layerWithoutDatabase({
+ *   listen: "127.0.0.1:4100",
+ *   peers: ["127.0.0.1:4100", "127.0.0.1:4101"]
+ * })
+ * ```
+ */
+export const layerWithoutDatabase = (options: ClusterOptions = {}): Layer.Layer<SetupServices, SetupError> =>
+  layerChosen(options, chooseWithoutDatabase, backendWithoutDatabase)
+
+/** Like `layerWithoutDatabase`, with the options of `configWithoutDatabase`. */
+export const layerConfigWithoutDatabase: Layer.Layer<SetupServices, SetupError | Config.ConfigError> = Layer.unwrap(
+  Effect.map(configWithoutDatabase, layerWithoutDatabase)
+)
 
 /** Like `layer`, with the options of `config`. */
 export const layerConfig: Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError | Config.ConfigError> =

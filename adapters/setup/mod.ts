@@ -31,8 +31,16 @@
  *
  * @module setup
  */
-export { layer, layerConfig, layerStore, type SetupError, type SetupServices } from "./layers.ts"
-export { config } from "./config.ts"
-export type { SetupOptions, SetupStartOptions } from "./options.ts"
+export {
+  layer,
+  layerConfig,
+  layerConfigWithoutDatabase,
+  layerStore,
+  layerWithoutDatabase,
+  type SetupError,
+  type SetupServices
+} from "./layers.ts"
+export { config, configWithoutDatabase } from "./config.ts"
+export type { ClusterOptions, SetupOptions, SetupStartOptions } from "./options.ts"
 export type { PromisedProcess, PromisedSworm } from "./promised.ts"
 export { type SetupNode, start } from "./start.ts"

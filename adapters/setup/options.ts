@@ -63,6 +63,9 @@ export interface SetupOptions extends
   readonly preset?: GossipOptions["preset"]
 }
 
+/** The options of `Setup.layerWithoutDatabase`: all those of `Setup.layer` that do not concern a database. */
+export type ClusterOptions = Omit<SetupOptions, "database" | "notify" | "pollInterval" | "schema" | "ssl">
+
 /** The options of `Setup.start`. */
 export interface SetupStartOptions extends SetupOptions {
   /** Whether SIGTERM and SIGINT close the node, and then end the program, unless it has listeners of its own. Default `false`. */

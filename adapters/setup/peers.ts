@@ -5,7 +5,7 @@ import { variable } from "../../src/util/environment.ts"
 import { from } from "../discovery/combine.ts"
 import type { Source } from "../discovery/Source.ts"
 import type { WebSocketOptions } from "../websocket/mod.ts"
-import type { SetupOptions } from "./options.ts"
+import type { ClusterOptions } from "./options.ts"
 
 export const isTexts = (value: unknown): value is ReadonlyArray<string> =>
   Array.isArray(value) && value.every(Predicate.isString)
@@ -15,7 +15,7 @@ export const arePeers = (value: unknown): boolean =>
 
 const asDiscovery = (found: Source | Discovery.Discovery) => "addresses" in found ? Effect.succeed(found) : from(found)
 
-export const discoveryOf = ({ listen, peers }: SetupOptions): WebSocketOptions["discovery"] => {
+export const discoveryOf = ({ listen, peers }: ClusterOptions): WebSocketOptions["discovery"] => {
   if (peers === undefined) return undefined
   if (!isTexts(peers)) return Effect.isEffect(peers) ? Effect.flatMap(peers, asDiscovery) : asDiscovery(peers)
   // the nodes of one `sworm run` find each other even while the listed ones are away

@@ -1,7 +1,7 @@
 /** Finds the options that have no effect with the chosen database and backend. */
 import * as Known from "../../src/util/knownOptions.ts"
 import type { Choice } from "./choice.ts"
-import type { SetupOptions } from "./options.ts"
+import type { ClusterOptions } from "./options.ts"
 
 const OF_TRANSPORT = Object.keys(Known.webSockets).filter((name) => !(name in Known.node))
 
@@ -15,9 +15,9 @@ const groupsOf = ({ backend, database }: Choice): ReadonlyArray<readonly [Readon
 ]
 
 /** Returns a warning for each. */
-export const unusedOptions = (choice: Choice, options: SetupOptions): ReadonlyArray<string> => [
+export const unusedOptions = (choice: Choice, options: ClusterOptions): ReadonlyArray<string> => [
   ...groupsOf(choice).flatMap(([names, isUnused, why]) =>
-    names.filter((name) => isUnused && options[name as keyof SetupOptions] !== undefined)
+    names.filter((name) => isUnused && options[name as keyof ClusterOptions] !== undefined)
       .map((name) => `Option ${name} of Setup has no effect: ${why}. Leave it out`)
   ),
   ..."hasParameters" in choice.database
