@@ -320,7 +320,8 @@ export const Service = <Self>() =>
   const client = Effect.gen(function* () {
     const [registry, supervisor, dispatch] = [yield* Registry, yield* Supervisor, yield* Dispatch]
     yield* Effect.forEach(warnings, warnOfMistake, { discard: true })
-    if (names === "durable") yield* registry.stored?.declare(id) ?? Effect.void
+    // `Layer.mock` puts a function without members in place of `stored`.
+    if (names === "durable") yield* registry.stored?.declare?.(id) ?? Effect.void
     yield* Effect.forEach(clientTypes, warnOfLookalikes, { discard: true })
     const made = makeClient({
       sworm: id,

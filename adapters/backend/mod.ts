@@ -1,6 +1,7 @@
 /**
- * For authors of backends: the engine, the interface that a backend implements, and a backend for any linearizable
- * store. `SharedStore` and `Engine.layerOnStore` stay compatible like the rest of the API; `Backend` and its parts may
+ * The layer of each service, for programs that wrap or replace one. For authors of backends, it also has the interface that a
+ * backend implements, and a backend for any linearizable store. The layers and `SharedStore` stay compatible like the rest of the API;
+ * `Backend` and its parts may
  * change with a minor release.
  *
  * @module backend

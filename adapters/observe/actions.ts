@@ -6,11 +6,10 @@ import { Cause, Duration, Effect, Exit, Layer, Schema, Stream } from "effect"
 import { HttpRouter, HttpServerRequest, type HttpServerResponse } from "effect/http"
 import { DEFAULT_TIMEOUT_MS, Dispatch } from "../../src/Dispatch.ts"
 import { Handoff } from "../../src/Handoff.ts"
-import { Membership } from "../../src/Membership.ts"
-import { Registry } from "../../src/Registry.ts"
 import type { Message } from "../../src/model/hosted/hosted.ts"
 import { whyPayloadIsAltered } from "../../src/model/schemas/masking.ts"
-import { type Inside, lookInside } from "../../src/services/inspection/inside.ts"
+import { Registry } from "../../src/Registry.ts"
+import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { SWORM_PREFIX } from "../workflow/sworms.ts"
 import { json, refuse, streamed, toJsonText } from "./routes.ts"
 
@@ -92,7 +91,7 @@ const drain = ({ drain }: Handoff) =>
 export const actions = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const [handoff, registry, dispatch] = [yield* Handoff, yield* Registry, yield* Dispatch]
-  const inside = lookInside(yield* Membership)
+  const inside = lookInside(yield* inspectedMembership)
   yield* add(
     "POST",
     "/move",

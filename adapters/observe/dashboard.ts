@@ -1,9 +1,8 @@
 /** The endpoints of the page's dashboard. All pages that are open share what other nodes respond. */
 import { Clock, Effect, Layer, Schema } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
-import { Membership } from "../../src/Membership.ts"
 import type { ClusterRecord } from "../../src/services/inspection/clusterRecord.ts"
-import { lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { clusterHealthOf } from "./clusterHealth.ts"
 import { makeDiagnosis } from "./diagnosis.ts"
 import { mergeEvents, pageOf } from "./happened.ts"
@@ -51,7 +50,7 @@ const sharedByMinutes = (respond: (minutes: number) => Effect.Effect<unknown>) =
 
 export const dashboard = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
-  const [membership, refresh] = [yield* Membership, yield* MetricsRefresh]
+  const [membership, refresh] = [yield* inspectedMembership, yield* MetricsRefresh]
   const inside = lookInside(membership)
   const record = inside?.record ?? NOTHING
   const diagnosis = makeDiagnosis(membership, refresh)

@@ -5,7 +5,7 @@
 import { Duration, Effect, FiberMap, Latch, Option, Schedule, Schema, type Scope, Stream } from "effect"
 import { Membership } from "../../src/Membership.ts"
 import { type DurableEntry, type Entry, Registry, type StoredNames, type WatchEvent } from "../../src/Registry.ts"
-import { lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { compareUtf8 } from "../../src/util/compareUtf8.ts"
 import { type ExecutionStatus, ListedExecution } from "../workflow/execution.ts"
 import { type ExecutionEntry, executionEntryOf } from "../workflow/Executions.ts"
@@ -151,7 +151,7 @@ class WorkflowScan {
 /** Scans the workflows that any node has, until the scope closes. */
 export const makeExecutionScan: Effect.Effect<ExecutionScan, never, Membership | Registry | Scope.Scope> = Effect.gen(
   function* () {
-    const [inside, registry] = [lookInside(yield* Membership), yield* Registry]
+    const [inside, registry] = [lookInside(yield* inspectedMembership), yield* Registry]
     const scans = new Map<string, WorkflowScan>()
     const fibers = yield* FiberMap.make<string>()
     const fork = yield* FiberMap.runtime(fibers)()

@@ -1,8 +1,7 @@
 /** The endpoint for the page's search field: finds processes in all sworms. */
 import { Effect, Layer, Schema } from "effect"
 import { HttpRouter } from "effect/http"
-import { Membership } from "../../src/Membership.ts"
-import { lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import type { FindResponse } from "./responses.ts"
 import { count, json, refuse, text, withQuery } from "./routes.ts"
 
@@ -18,7 +17,7 @@ const Query = Schema.Struct({
 
 export const find = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
-  const inside = lookInside(yield* Membership)
+  const inside = lookInside(yield* inspectedMembership)
   yield* add(
     "GET",
     "/find",

@@ -3,7 +3,7 @@
  */
 import { Effect, Stream } from "effect"
 import { type Member, Membership } from "../../src/Membership.ts"
-import { lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 
 /** The result of a health check, with its reason. */
 export interface Health {
@@ -29,7 +29,7 @@ const startedOf = (membership: Membership, { synced }: Member): Health => {
 
 /** Startup: whether the node has joined its cluster. */
 export const started: Effect.Effect<Health, never, Membership> = Effect.flatMap(
-  Membership,
+  inspectedMembership,
   (membership) => Effect.map(membership.self, (self) => startedOf(membership, self))
 )
 
@@ -54,7 +54,7 @@ const readyNow = (membership: Membership): Effect.Effect<Health> =>
  * it is cordoned, drained or leaving, or while all processes that are moved to it fail to start.
  */
 export const ready: Effect.Effect<Health, never, Membership> = Effect.flatMap(
-  Membership,
+  inspectedMembership,
   (membership) =>
     Effect.flatMap(readyNow(membership), (health) => {
       if (health !== UNANNOUNCED) return Effect.succeed(health)

@@ -9,7 +9,7 @@ import { Registry } from "../../src/Registry.ts"
 import type { Reason } from "../../src/Sends.ts"
 import type { Conditions as NodeReports } from "../../src/services/inspection/conditions.ts"
 import { counters } from "../../src/services/inspection/counters.ts"
-import { type Inside, lookInside } from "../../src/services/inspection/inside.ts"
+import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { Supervisor, type SupervisorEvent } from "../../src/Supervisor.ts"
 import { makeTimesMetrics } from "./callTimes.ts"
 import { CONDITIONS, conditionsOf, type NodeObstacles, obstaclesIn } from "./conditions.ts"
@@ -265,7 +265,7 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
   MetricsRefresh
 )(
   Effect.gen(function* () {
-    const membership = yield* Membership
+    const membership = yield* inspectedMembership
     const inside = lookInside(membership)
     const [registry, { id }, { calls, executions, own }] = [yield* Registry, yield* membership.self, yield* watchNode]
     calls.context = yield* Effect.context<never>()

@@ -5,7 +5,7 @@
 import { Clock, Effect, type Scope } from "effect"
 import { Membership } from "../../src/Membership.ts"
 import type { Registry } from "../../src/Registry.ts"
-import { type Inside, lookInside } from "../../src/services/inspection/inside.ts"
+import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { info, logWarning, warn } from "../../src/util/log.ts"
 import { CallCounter, type MessageTotals } from "./calls.ts"
 import { type ConditionFinding, conditionsOf, type NodeObstacles } from "./conditions.ts"
@@ -63,7 +63,7 @@ const watches = new WeakMap<Inside, NodeWatch>()
 
 /** Returns the watch of this node. If it has none, starts one that ends with the scope. */
 export const watchNode: Effect.Effect<NodeWatch, never, Membership | Registry | Scope.Scope> = Effect.gen(function* () {
-  const membership = yield* Membership
+  const membership = yield* inspectedMembership
   const { id } = yield* membership.self
   const inside = lookInside(membership)
   const known = inside && watches.get(inside)

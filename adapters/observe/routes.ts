@@ -2,10 +2,10 @@
 import { Effect, Layer, Schema, Stream } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { differences, Membership } from "../../src/Membership.ts"
+import { toTaggedJson } from "../../src/model/schemas/taggedJson.ts"
 import type { Entry } from "../../src/Registry.ts"
 import type { NodeTimes } from "../../src/services/inspection/callTimes.ts"
-import { toTaggedJson } from "../../src/model/schemas/taggedJson.ts"
-import { type Inside, lookInside } from "../../src/services/inspection/inside.ts"
+import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
 import { openStream } from "../../src/util/openStream.ts"
 import { makeDiagnosis } from "./diagnosis.ts"
@@ -128,7 +128,7 @@ const page = [
 
 export const routes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
-  const [membership, supervisor, refresh] = [yield* Membership, yield* Supervisor, yield* MetricsRefresh]
+  const [membership, supervisor, refresh] = [yield* inspectedMembership, yield* Supervisor, yield* MetricsRefresh]
   const inside = lookInside(membership)
   const provided = Effect.provideService(Membership, membership)
   for (const [path, contentType, body] of page) {

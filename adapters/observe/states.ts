@@ -1,12 +1,12 @@
 /** The endpoints that show, export, correct and reset states. States are private, so the program has to turn them on. */
 import { Effect, Layer, Schema, Stream } from "effect"
-import { json, refuse, streamed, text, withQuery } from "./routes.ts"
 import { HttpRouter } from "effect/http"
 import { Membership } from "../../src/Membership.ts"
+import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
-import { lookInside } from "../../src/services/inspection/inside.ts"
 import { withBody } from "./actions.ts"
 import { contents } from "./contents.ts"
+import { json, refuse, streamed, text, withQuery } from "./routes.ts"
 
 const OFF = "states are private: give Observe.layer the options states: true and token"
 const named = { sworm: text, name: text }
@@ -20,7 +20,7 @@ const answered = <A>(result: Effect.Effect<A, string>, what: string) =>
 export const states = (isOn: boolean): Layer.Layer<never, never, HttpRouter.HttpRouter | Membership | Supervisor> =>
   Layer.effectDiscard(Effect.gen(function* () {
     const { add } = yield* HttpRouter.HttpRouter
-    const [inside, supervisor] = [lookInside(yield* Membership), yield* Supervisor]
+    const [inside, supervisor] = [lookInside(yield* inspectedMembership), yield* Supervisor]
     if (!isOn || inside === undefined) {
       for (const path of ["/state", "/export", "/reset"] as const) yield* add("*", path, refuse(OFF, 403))
       return yield* add("GET", "/contents", json({ whyNot: OFF }))

@@ -1,9 +1,8 @@
 /** The endpoint that lists and counts durable names. It wakes none of them. */
 import { Effect, Layer, Schema, Stream } from "effect"
 import { HttpRouter } from "effect/http"
-import { Membership } from "../../src/Membership.ts"
 import { type DurableEntry, Registry, type StoredNames, type StoredQuery } from "../../src/Registry.ts"
-import { lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
 import type { StoredResponse } from "./responses.ts"
 import { count, json, refuse, text, withQuery } from "./routes.ts"
@@ -61,7 +60,7 @@ const search = Effect.fnUntraced(function* (
 
 export const stored = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
-  const inside = lookInside(yield* Membership)
+  const inside = lookInside(yield* inspectedMembership)
   const { stored } = yield* Registry
   yield* add(
     "GET",

@@ -5,9 +5,8 @@
 import { Cause, Effect, Layer, Schema, Stream } from "effect"
 import { HttpRouter } from "effect/http"
 import { Dispatch } from "../../src/Dispatch.ts"
-import { Membership } from "../../src/Membership.ts"
-import { lookInside } from "../../src/services/inspection/inside.ts"
 import { applyFrame } from "../../src/model/schemas/viewFrame.ts"
+import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { refuse, streamed, text, withQuery } from "./routes.ts"
 
 const EVERY_MS = 1000
@@ -33,7 +32,7 @@ const reasonOf = (cause: Cause.Cause<unknown>): string => {
 export const views = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const dispatch = yield* Dispatch
-  const inside = lookInside(yield* Membership)
+  const inside = lookInside(yield* inspectedMembership)
   let readers = 0
   yield* add(
     "GET",

@@ -2,20 +2,20 @@
 import { Effect, Layer, Option, Schema, Stream } from "effect"
 import { HttpRouter, type HttpServerResponse } from "effect/http"
 import { Membership } from "../../src/Membership.ts"
-import { lookInside } from "../../src/services/inspection/inside.ts"
+import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import type { Backend } from "../../src/Sworm.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
 import { Execution, type ExecutionStatus, hasEnded, statuses } from "../workflow/execution.ts"
 import { type ExecutionEntry, makeExecutions } from "../workflow/Executions.ts"
 import { makeClients, type WorkflowClient, workflowsIn } from "../workflow/sworms.ts"
-import type { ExecutionsResponse, NewestResponse } from "./responses.ts"
-import { count, json, refuse, text, withQuery } from "./routes.ts"
-import { MAX_EXAMINED, MAX_LISTED } from "./stored.ts"
 import { withBody } from "./actions.ts"
 import { findExecution } from "./executionKeys.ts"
 import type { ExecutionScan } from "./executionScan.ts"
 import { askTimeline } from "./executionTimeline.ts"
 import { MetricsRefresh } from "./metrics.ts"
+import type { ExecutionsResponse, NewestResponse } from "./responses.ts"
+import { count, json, refuse, text, withQuery } from "./routes.ts"
+import { MAX_EXAMINED, MAX_LISTED } from "./stored.ts"
 
 const NEWEST_PER_PAGE = 50
 /** A short wait for the first scan, so that a small cluster shows its whole list at once. */
@@ -83,7 +83,7 @@ const newestOf = (scan: ExecutionScan, { from = 0, status, workflow }: typeof Ne
 
 const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
   const { add } = yield* HttpRouter.HttpRouter
-  const inside = lookInside(yield* Membership)
+  const inside = lookInside(yield* inspectedMembership)
   const clients = makeClients(yield* Effect.context<Backend>())
   const { describe, list } = makeExecutions(clients)
   const known = (): ReadonlyArray<string> => workflowsIn(inside?.sworms() ?? [])

@@ -1,10 +1,10 @@
 /** Info lines of a node about itself and its cluster: ready, nodes that join and leave, left. */
 import { Context, Effect, type Scope, Stream } from "effect"
-import { type MemberChange, Membership } from "../Membership.ts"
+import type { Engine } from "../Engine.ts"
+import type { MemberChange, Membership } from "../Membership.ts"
 import { Node } from "../Node.ts"
 import { info } from "../util/log.ts"
 import { type Inside, lookInside } from "./inspection/inside.ts"
-import type { Services } from "./services.ts"
 
 /** Disabled for clusters inside one program. */
 export const IsAnnounced: Context.Reference<boolean> = Context.Reference("sworm/IsAnnounced", {
@@ -59,19 +59,19 @@ const logEnd = (id: string, membership: Membership): Effect.Effect<void> =>
   )
 
 /**
- * Creates the services with `make`, and logs these lines. The finalizer is added before, so that it runs after the node
+ * Creates the engine with `make`, and logs these lines. The finalizer is added before, so that it runs after the node
  * has left.
  */
 export const announced = <E, R>(
-  make: Effect.Effect<Context.Context<Services>, E, R>
-): Effect.Effect<Context.Context<Services>, E, R | Node | Scope.Scope> =>
+  make: Effect.Effect<Engine, E, R>
+): Effect.Effect<Engine, E, R | Node | Scope.Scope> =>
   Effect.gen(function* () {
     if (!(yield* IsAnnounced)) return yield* make
     const { id } = yield* Node
     let isReady = false
     yield* Effect.addFinalizer(() => isReady ? logEnd(id, membership) : Effect.void)
-    const services = yield* make
-    const membership = Context.get(services, Membership)
+    const engine = yield* make
+    const { membership } = engine
     const events = new Map<string, Event>()
     let isLogging = false
     const logChanges = Effect.gen(function* () {
@@ -102,5 +102,5 @@ export const announced = <E, R>(
     })
     yield* Effect.forkScoped(follow, { startImmediately: true })
     yield* Effect.forkScoped(Effect.ignore(ready))
-    return services
+    return engine
   })

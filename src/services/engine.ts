@@ -55,7 +55,7 @@ import type { EraseRow } from "../storage/names/dueNames.ts"
 import { Indexing } from "../storage/indexes/indexing.ts"
 
 /** The parts that the services use. */
-export interface Engine extends RoomParts {
+export interface EngineParts extends RoomParts {
   readonly recorder: Recorder
   readonly witnesses: Witnesses
   readonly readiness: Readiness
@@ -65,7 +65,7 @@ export interface Engine extends RoomParts {
 export const makeEngine = Effect.fnUntraced(function* <E, R>(
   given: EngineOptions,
   makeBackend: MakeBackend<E, R>
-): Effect.fn.Return<Engine, E, R | Node | Transport | Scope.Scope> {
+): Effect.fn.Return<EngineParts, E, R | Node | Transport | Scope.Scope> {
   yield* watchMistakes
   // The parts have a scope of their own, which closes after the leave. A closing scope starts no fiber, and the leave needs
   // timers, retries and the handlers of requests.
@@ -82,7 +82,7 @@ export const makeEngine = Effect.fnUntraced(function* <E, R>(
 const makeParts = Effect.fnUntraced(function* <E, R>(
   given: EngineOptions,
   makeBackend: MakeBackend<E, R>
-): Effect.fn.Return<Engine, E, R | Node | Transport | Scope.Scope> {
+): Effect.fn.Return<EngineParts, E, R | Node | Transport | Scope.Scope> {
   const { maxFrameBytes } = yield* Transport
   const nameStore = Option.getOrUndefined(yield* Effect.serviceOption(NameStore))
   const snapshotStore = Option.getOrUndefined(yield* Effect.serviceOption(SnapshotStore))

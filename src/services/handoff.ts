@@ -3,7 +3,7 @@ import { Duration, Effect, Option, Schedule, Stream } from "effect"
 import type { DrainOptions, DrainProgress, Handoff } from "../Handoff.ts"
 import { HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../SwormError.ts"
 import { AGAIN, again, ASK_TIMEOUT_MS, retrying } from "../node/attempts.ts"
-import type { Engine } from "./engine.ts"
+import type { EngineParts } from "./engine.ts"
 import { asking } from "../process/tracing.ts"
 import { type BodyOf, Method, type ReplyOf } from "../messaging/requests/table.ts"
 import * as Known from "../util/knownOptions.ts"
@@ -15,7 +15,7 @@ const MAX_DEADLINE_MS = 86_400_000
 /** Retry interval for a process that is locked by another operation. */
 const TURN_MS = 20
 
-export const handoffOf = (engine: Engine): Handoff => {
+export const handoffOf = (engine: EngineParts): Handoff => {
   const { moves, requests } = engine.core.parts
   requests.answer(Method.move, ({ name, sworm, target }) =>
     Effect.match(moveHere(engine, sworm, name, target), {
@@ -39,7 +39,7 @@ export const handoffOf = (engine: Engine): Handoff => {
 
 // ---- moves
 const moveHere = (
-  { core, mover }: Engine,
+  { core, mover }: EngineParts,
   sworm: string,
   name: string,
   target: string
@@ -49,7 +49,7 @@ const moveHere = (
 }
 
 /** Moves a process, after any operation under way: one that was just moved may be moved on at once. */
-const moveInTurn = Effect.fnUntraced(function* (engine: Engine, sworm: string, name: string, target: string) {
+const moveInTurn = Effect.fnUntraced(function* (engine: EngineParts, sworm: string, name: string, target: string) {
   const { nowMs, options } = engine.core.parts
   const untilMs = nowMs() + options.handoffTimeoutMs
   return yield* Effect.retry(move(engine, sworm, name, target), {
@@ -59,7 +59,7 @@ const moveInTurn = Effect.fnUntraced(function* (engine: Engine, sworm: string, n
 })
 
 const move = Effect.fnUntraced(function* (
-  engine: Engine,
+  engine: EngineParts,
   sworm: string,
   name: string,
   target: string
@@ -91,7 +91,7 @@ type Command = BodyOf<typeof Method.control>["command"]
 
 /** Executes a maintenance command of its own program or of another node. 0 stands for the default deadline. */
 const obey = (
-  { budget, core, draining, redistribution }: Engine,
+  { budget, core, draining, redistribution }: EngineParts,
   command: Command,
   deadlineMs: number
 ): Effect.Effect<DrainProgress | undefined> =>
@@ -119,7 +119,7 @@ const obey = (
   })
 
 const told = (
-  engine: Engine,
+  engine: EngineParts,
   node: string | undefined,
   command: Command,
   deadlineMs = 0
@@ -133,11 +133,11 @@ const told = (
   )
 }
 
-const tell = (engine: Engine, node: string | undefined, command: Command): Effect.Effect<void, Unavailable> =>
+const tell = (engine: EngineParts, node: string | undefined, command: Command): Effect.Effect<void, Unavailable> =>
   Effect.asVoid(told(engine, node, command))
 
 const drain = (
-  engine: Engine,
+  engine: EngineParts,
   { deadline, node }: DrainOptions = {}
 ): Stream.Stream<DrainProgress, Unavailable> => {
   const millis = deadline === undefined ? 0 : Duration.toMillis(Duration.fromInputUnsafe(deadline))

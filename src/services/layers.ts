@@ -1,6 +1,6 @@
 /**
- * Layers of the public services (Membership, Registry, Supervisor, Handoff) with the engine behind them: `layer` for any
- * backend, `layerOnStore` for an external store that owns the names, such as etcd.
+ * The layer of each service, and the engine on which these layers are built. Every backend is `layerServices` on top of an
+ * engine: `layer` composes one for any `Backend`, and `layerOnStore` for an external store that owns the names, such as etcd.
  *
  * @module
  */
@@ -25,6 +25,66 @@ import { makeEngine } from "./engine.ts"
 import { makeServices, type Services } from "./services.ts"
 import { forVisitors } from "./visiting.ts"
 import { OwnBackend } from "../storage/snapshots/oneBackend.ts"
+import { Dispatch } from "../Dispatch.ts"
+import { Engine } from "../Engine.ts"
+import { Handoff } from "../Handoff.ts"
+import { Membership } from "../Membership.ts"
+import { Registry } from "../Registry.ts"
+import { Supervisor } from "../Supervisor.ts"
+
+export { Engine } from "../Engine.ts"
+
+/** The layer is fresh, since a program can have several engines, whose services must not be shared. */
+const layerOf = <S>(key: Context.Service<S, S>, select: (engine: Engine) => S): Layer.Layer<S, never, Engine> =>
+  Layer.fresh(Layer.effect(key)(Effect.map(Engine, select)))
+
+/** Provides the engine's `Registry`. */
+export const layerRegistry: Layer.Layer<Registry, never, Engine> = layerOf(Registry, ({ registry }) => registry)
+
+/** Provides the engine's `Supervisor`. */
+export const layerSupervisor: Layer.Layer<Supervisor, never, Engine> = layerOf(Supervisor, (of) => of.supervisor)
+
+/** Provides the engine's `Membership`. */
+export const layerMembership: Layer.Layer<Membership, never, Engine> = layerOf(Membership, (of) => of.membership)
+
+/** Provides the engine's `Handoff`. */
+export const layerHandoff: Layer.Layer<Handoff, never, Engine> = layerOf(Handoff, ({ handoff }) => handoff)
+
+/** Provides the engine's `Dispatch`, through which a sworm's client sends calls, casts and streams. */
+export const layerDispatch: Layer.Layer<Dispatch, never, Engine> = layerOf(Dispatch, ({ dispatch }) => dispatch)
+
+/** Provides the four services and `Dispatch`. */
+export const layerServices: Layer.Layer<Services, never, Engine> = Layer.mergeAll(
+  layerRegistry,
+  layerSupervisor,
+  layerMembership,
+  layerHandoff,
+  layerDispatch
+)
+
+/**
+ * Starts one of Sworm's backends, and provides only its engine. The layer dies with `InvalidInput` if the given services are
+ * not built on an engine, as mocks are not.
+ *
+ * @example
+ * ```ts
+ * import { Layer } from "effect"
+ * import { Memory } from "@sworm/sworm"
+ * import { Engine } from "@sworm/sworm/backend"
+ *
+ * export const RegistryLive = Engine.layerRegistry.pipe(
+ *   Layer.provide(Engine.layerFrom(Memory.layer))
+ * )
+ * ```
+ */
+export const layerFrom = <E, R>(backend: Layer.Layer<Services, E, R>): Layer.Layer<Engine, E, R> =>
+  Layer.flatMap(backend, (services) => {
+    const engine = Context.getOrUndefined(services, Engine)
+    const detail = "it has no engine. Pass a backend such as Memory.layer, Gossip.layer() or Setup.layer(…)"
+    return engine === undefined
+      ? Layer.effect(Engine)(Effect.die(new InvalidInput({ what: "layer of Engine.layerFrom", detail })))
+      : Layer.succeed(Engine)(engine)
+  })
 
 /**
  * Creates an engine and its services. Closing the scope leaves the cluster. Dies with `InvalidInput` if an option would
@@ -33,13 +93,16 @@ import { OwnBackend } from "../storage/snapshots/oneBackend.ts"
 export const layer = <E, R>(
   makeBackend: (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>,
   options: EngineOptions = {}
-): Layer.Layer<Services, E, Exclude<R, Scope.Scope> | Node | Transport> =>
-  Layer.effectContext(announced(Effect.gen(function* () {
+): Layer.Layer<Services, E, Exclude<R, Scope.Scope> | Node | Transport> => {
+  const layerEngine = Layer.effect(Engine)(announced(Effect.gen(function* () {
     const checked = yield* Effect.orDie(usable("the backend", options, engineRules))
     const engine = onScheduler(makeEngine(checked, makeBackend))
     const services = makeServices(yield* Effect.updateContext(engine, withoutSpan<Effect.Services<typeof engine>>))
     return (yield* Transport).isVisitor === true ? forVisitors(services) : services
   })))
+  // The engine stays in the context for `layerFrom` and the dashboard, although the released type does not list it.
+  return Layer.provideMerge(layerServices, layerEngine)
+}
 
 /** Creates the services on an external store that owns the names. */
 export const layerOnStore = (

@@ -7,7 +7,7 @@ import { immediate } from "../util/effectInternals.ts"
 import { InvalidInput, NotRegistered, Unavailable } from "../SwormError.ts"
 import { AGAIN, CHANGE_TIMEOUT_MS, checkAll, checkMetadata, checkName, retrying } from "../node/attempts.ts"
 import { adopt } from "../registry/adopting.ts"
-import type { Engine } from "./engine.ts"
+import type { EngineParts } from "./engine.ts"
 import type { Core } from "../node/core.ts"
 import { entryOf } from "../node/directory/nameEntries.ts"
 import { countPresent, presentMembers, presentNames, presentRefs } from "../node/directory/presentNames.ts"
@@ -15,7 +15,7 @@ import type { MonitoredProcess } from "../node/directory/watches.ts"
 import { askAsleep } from "./inspection/sleepingNames.ts"
 import { gated, gatedAll } from "../registry/changes.ts"
 
-export const registryOf = (engine: Engine): Registry => {
+export const registryOf = (engine: EngineParts): Registry => {
   const { changes, core, unregistering, lookups } = engine
   const { warming } = core
   const { directory, options } = core.parts
@@ -80,7 +80,7 @@ const find = ({ warming, parts: { directory } }: Core, sworm: string, name: stri
   warming.isHere ? Exit.succeed(directory.found(sworm, name)) : warming.known(() => directory.found(sworm, name))
 
 /** The registry is asked before the store, so that a name which falls asleep in between is not missed. */
-const exists = Effect.fnUntraced(function* (engine: Engine, sworm: string, name: string) {
+const exists = Effect.fnUntraced(function* (engine: EngineParts, sworm: string, name: string) {
   yield* engine.core.warming.awaited
   const trouble = engine.names.listing.whyIncomplete(sworm, "registered")
   if (trouble === undefined && (yield* engine.lookups.isInMemory(sworm, name))) return true
@@ -92,7 +92,7 @@ const exists = Effect.fnUntraced(function* (engine: Engine, sworm: string, name:
 })
 
 /** Reports a sleeping name as stopped: memory alone takes it for one that is not registered. */
-const monitor = (engine: Engine, sworm: string, name: string): Stream.Stream<MonitorEvent> =>
+const monitor = (engine: EngineParts, sworm: string, name: string): Stream.Stream<MonitorEvent> =>
   Stream.suspend(() => {
     const process: MonitoredProcess = {}
     const { directory } = engine.core.parts
@@ -115,7 +115,7 @@ const monitor = (engine: Engine, sworm: string, name: string): Stream.Stream<Mon
     })
   })
 
-const tables = ({ core, keeper }: Engine): RegistryTables => {
+const tables = ({ core, keeper }: EngineParts): RegistryTables => {
   const { parts: { dispatch, members, sections: { replica }, requests }, names: { tombs } } = core
   const sections = [...replica.sections()]
   const kept = sections.map((section) => replica.sizeOf(section))
@@ -147,7 +147,11 @@ const select = ({ parts: { directory } }: Core, sworm: string, query: Query = {}
   return found.sort((a, b) => a.ref.name < b.ref.name ? -1 : 1)
 }
 
-const linearizable = ({ core, lookups }: Engine, sworm: string, name: string): Effect.Effect<Lookup, Unavailable> => {
+const linearizable = (
+  { core, lookups }: EngineParts,
+  sworm: string,
+  name: string
+): Effect.Effect<Lookup, Unavailable> => {
   const { authority, directory } = core.parts
   if (authority === undefined) {
     const detail = `gossip cannot give a linearizable answer: ask with "owner", or use PostgreSQL or etcd`
@@ -166,7 +170,7 @@ const linearizable = ({ core, lookups }: Engine, sworm: string, name: string): E
 // ---- aliases
 
 const giveAlias = Effect.fnUntraced(
-  function* ({ changes, core, lookups, registering }: Engine, sworm: string, alias: string, name: string) {
+  function* ({ changes, core, lookups, registering }: EngineParts, sworm: string, alias: string, name: string) {
     // an alias of an alias refers to the process
     const { directory, options } = core.parts
     const primary = yield* lookups.resolve(sworm, name)

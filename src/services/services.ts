@@ -1,13 +1,13 @@
 /** The public services: Membership in this file, the others beside it. */
-import { Context, Effect } from "effect"
-import { Dispatch } from "../Dispatch.ts"
-import { Handoff } from "../Handoff.ts"
-import { Membership } from "../Membership.ts"
-import { Registry } from "../Registry.ts"
-import { Supervisor } from "../Supervisor.ts"
+import { Effect } from "effect"
+import type { Dispatch } from "../Dispatch.ts"
+import type { Handoff } from "../Handoff.ts"
+import type { Membership } from "../Membership.ts"
+import type { Registry } from "../Registry.ts"
+import type { Supervisor } from "../Supervisor.ts"
 import { type ComparedMembership, differences } from "../util/differencesOf.ts"
 import { InvalidInput, Unavailable } from "../SwormError.ts"
-import type { Engine } from "./engine.ts"
+import type { EngineParts } from "./engine.ts"
 import { handoffOf } from "./handoff.ts"
 import { inside, insideOf, type InspectedMembership } from "./inspection/inside.ts"
 import type { Members, Sections } from "../membership/backend.ts"
@@ -15,30 +15,28 @@ import { publicMember } from "../membership/views.ts"
 import { AWAIT_SYNCED_MS } from "../membership/warming.ts"
 import { registryOf } from "./registry.ts"
 import { supervisorOf } from "./supervisor.ts"
+import type { Engine } from "../Engine.ts"
 
 /** The services that a backend provides. */
 export type Services = Membership | Registry | Supervisor | Handoff | Dispatch
 
-export const makeServices = (engine: Engine): Context.Context<Services> =>
-  Context.make(Membership, membershipOf(engine)).pipe(
-    Context.add(Registry, registryOf(engine)),
-    Context.add(Supervisor, supervisorOf(engine)),
-    Context.add(Handoff, handoffOf(engine)),
-    Context.add(Dispatch, engine.core.parts.dispatch)
-  )
+/** Creates all services, since some of them also respond to the requests of other nodes. */
+export const makeServices = (parts: EngineParts): Engine => ({
+  membership: membershipOf(parts),
+  registry: registryOf(parts),
+  supervisor: supervisorOf(parts),
+  handoff: handoffOf(parts),
+  dispatch: parts.core.parts.dispatch
+})
 
 // ---- Membership
 
-const membershipOf = (engine: Engine): Membership => {
+const membershipOf = (engine: EngineParts): Membership & ComparedMembership & InspectedMembership => {
   const { comparing, core, leave } = engine
   const { members } = core.parts
-  const internals: ComparedMembership & InspectedMembership = {
-    get [differences]() {
-      return comparing.differences
-    },
-    [inside]: insideOf(engine)
-  }
-  const membership: Membership = {
+  return {
+    [differences]: () => comparing.differences,
+    [inside]: insideOf(engine),
     self: Effect.sync(() => publicMember(members.self())),
     members: Effect.sync(() => members.everyone().map(publicMember).sort((a, b) => a.id < b.id ? -1 : 1)),
     changes: members.changes,
@@ -46,8 +44,6 @@ const membershipOf = (engine: Engine): Membership => {
     setLabels: (labels) => setLabels(members, labels),
     leave: core.shuttingDown(leave)
   }
-  // inherited, since a copy by a user, which may have other methods, must not give access to this node
-  return Object.assign(Object.create(internals) as typeof internals, membership)
 }
 
 const MAX_LABELS = 64
@@ -74,7 +70,7 @@ const arrived = ({ replica }: Sections): number => {
   return writes
 }
 
-const awaitSynced = Effect.fnUntraced(function* ({ core: { parts, warming }, readiness }: Engine) {
+const awaitSynced = Effect.fnUntraced(function* ({ core: { parts, warming }, readiness }: EngineParts) {
   if (yield* warming.whileArriving(() => arrived(parts.sections))) return yield* readiness.awaited
   const outside = parts.members.outside?.()
   const detail = `not synced within ${AWAIT_SYNCED_MS} ms${outside === undefined ? "" : `: ${outside}`}`

@@ -10,7 +10,7 @@ import type { Registration } from "../messaging/requests/messages/registration.t
 import type { Registering } from "../registry/register.ts"
 import type { Child, LinkOptions, StartRequest, Supervisor } from "../Supervisor.ts"
 import { InvalidInput, NotRegistered, type ProcessRef, type RegisterError } from "../SwormError.ts"
-import type { Engine } from "./engine.ts"
+import type { EngineParts } from "./engine.ts"
 import type { Core } from "../node/core.ts"
 import { immediate } from "../util/effectInternals.ts"
 import { explain, plan } from "./inspection/explain.ts"
@@ -22,7 +22,7 @@ import { whyCollectionsAreRefused } from "../storage/sends/requirements.ts"
 import { gated, gatedAll, gateOf } from "../registry/changes.ts"
 import { countsByNode, presentNames } from "../node/directory/presentNames.ts"
 
-export const supervisorOf = (engine: Engine): Supervisor => {
+export const supervisorOf = (engine: EngineParts): Supervisor => {
   const { changes, core, unregistering, givenUps, registering, resetting, witnesses } = engine
   const { warming } = core
   const { directory, events } = core.parts
@@ -55,7 +55,7 @@ export const supervisorOf = (engine: Engine): Supervisor => {
 /** The members of a link are woken together, or the first would be asleep again before the last is awake. */
 const AT_ONCE = { concurrency: "unbounded" } as const
 
-const host = Effect.fnUntraced(function* (engine: Engine, hosted: Hosted) {
+const host = Effect.fnUntraced(function* (engine: EngineParts, hosted: Hosted) {
   const { core: { parts }, indexing, lives, names, readiness, rows, sends, sharing, sweeper, unmet } = engine
   yield* unmet.require(hosted)
   yield* sends.check(hosted)
@@ -75,7 +75,7 @@ const host = Effect.fnUntraced(function* (engine: Engine, hosted: Hosted) {
   yield* unmet.check(hosted)
 })
 
-const unhost = ({ core: { parts }, names, redistribution }: Engine, sworm: string): Effect.Effect<unknown> => {
+const unhost = ({ core: { parts }, names, redistribution }: EngineParts, sworm: string): Effect.Effect<unknown> => {
   parts.sections.write(swormKey(sworm), undefined)
   const over = Effect.sync(() => {
     names.unhost(sworm)
@@ -127,7 +127,7 @@ const childOf = (process: LocalProcess): Child => ({
 const MAX_LINKED = 256
 
 const link = Effect.fnUntraced(
-  function* ({ changes, core, lookups }: Engine, sworm: string, { names, strategy }: LinkOptions) {
+  function* ({ changes, core, lookups }: EngineParts, sworm: string, { names, strategy }: LinkOptions) {
     const { directory } = core.parts
     // resolves aliases to registered names
     const primaries = yield* Effect.forEach(names.slice(0, MAX_LINKED), (name) => lookups.resolve(sworm, name), AT_ONCE)

@@ -1,10 +1,7 @@
 /** The services of a visitor: look-ups and calls. Everything else fails at once, since it needs a member. */
-import { Context, Effect, Exit, Stream } from "effect"
-import { Handoff } from "../Handoff.ts"
-import { Registry } from "../Registry.ts"
-import { Supervisor } from "../Supervisor.ts"
+import { Effect, Exit, Stream } from "effect"
 import { Unavailable } from "../SwormError.ts"
-import type { Services } from "./services.ts"
+import type { Engine } from "../Engine.ts"
 
 const DETAIL = "this node is a visitor, which looks up names and calls: do this on a node of the cluster"
 
@@ -13,9 +10,10 @@ const refusal = (operation: string): Exit.Exit<never, Unavailable> =>
 
 const refuse = (operation: string) => (): Effect.Effect<never, Unavailable> => refusal(operation)
 
-export const forVisitors = (services: Context.Context<Services>): Context.Context<Services> =>
-  Context.add(services, Registry, {
-    ...Context.get(services, Registry),
+export const forVisitors = (engine: Engine): Engine => ({
+  ...engine,
+  registry: {
+    ...engine.registry,
     adopt: refuse("adopt"),
     unregister: refuse("unregister"),
     unregisterAll: (_, names) => Effect.succeed(names.map(() => refusal("unregister"))),
@@ -27,25 +25,25 @@ export const forVisitors = (services: Context.Context<Services>): Context.Contex
     deleteMeta: refuse("delete a value of the sworm"),
     join: refuse("join a group"),
     leave: refuse("leave a group")
-  }).pipe(
-    Context.add(Supervisor, {
-      ...Context.get(services, Supervisor),
-      start: refuse("register"),
-      startAll: (requests) => Effect.succeed(requests.map(() => refusal("register"))),
-      terminate: refuse("unregister"),
-      link: refuse("link"),
-      unlink: refuse("unlink"),
-      reset: refuse("reset"),
-      host: ({ id }) =>
-        Effect.die(new Error(`A visitor runs no processes: provide the layerClient of "${id}" instead of its layer`))
-    }),
-    Context.add(Handoff, {
-      ...Context.get(services, Handoff),
-      move: refuse("move"),
-      cordon: refuse("cordon"),
-      uncordon: refuse("uncordon"),
-      drain: () => Stream.fromEffect(refuse("drain")()),
-      pause: refuse("pause"),
-      resume: refuse("resume")
-    })
-  )
+  },
+  supervisor: {
+    ...engine.supervisor,
+    start: refuse("register"),
+    startAll: (requests) => Effect.succeed(requests.map(() => refusal("register"))),
+    terminate: refuse("unregister"),
+    link: refuse("link"),
+    unlink: refuse("unlink"),
+    reset: refuse("reset"),
+    host: ({ id }) =>
+      Effect.die(new Error(`A visitor runs no processes: provide the layerClient of "${id}" instead of its layer`))
+  },
+  handoff: {
+    ...engine.handoff,
+    move: refuse("move"),
+    cordon: refuse("cordon"),
+    uncordon: refuse("uncordon"),
+    drain: () => Stream.fromEffect(refuse("drain")()),
+    pause: refuse("pause"),
+    resume: refuse("resume")
+  }
+})

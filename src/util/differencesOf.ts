@@ -8,10 +8,10 @@ interface KnownDifference extends SettingDifference {
 
 export const differences: unique symbol = Symbol("sworm/differences")
 
-/** A node's own `Membership`, which knows them. A user's `Membership`, or a copy of a node's, does not. */
+/** A node's own `Membership`, or a copy of it, knows the differences. */
 export interface ComparedMembership {
-  readonly [differences]: ReadonlyArray<KnownDifference>
+  readonly [differences]: () => ReadonlyArray<KnownDifference>
 }
 
 export const differencesOf = (membership: object): ReadonlyArray<KnownDifference> =>
-  (membership as Partial<ComparedMembership>)[differences] ?? []
+  (membership as Partial<ComparedMembership>)[differences]?.() ?? []

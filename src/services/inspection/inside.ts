@@ -2,31 +2,33 @@
  * Access to a node's internals for the page, the command and metrics, beyond what the public services offer: counts,
  * health, call times, a search over names, and the restart of a process.
  */
-import type { Effect } from "effect"
+import { Effect } from "effect"
+import { Engine } from "../../Engine.ts"
+import { Membership } from "../../Membership.ts"
 import type { CallObserver } from "../../messaging/calls/observing.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
 import type { CountQuery, NameCount } from "../../NameStore.ts"
-import type { Entry } from "../../Registry.ts"
 import { entryOf } from "../../node/directory/nameEntries.ts"
 import { countPresent, countsByNode } from "../../node/directory/presentNames.ts"
 import type { Sum } from "../../process/callLatency.ts"
+import type { Entry } from "../../Registry.ts"
 import type { Child } from "../../Supervisor.ts"
+import type { Unavailable } from "../../SwormError.ts"
 import { type NodeTimes, nodeTimesOf } from "./callTimes.ts"
 import { type ClusterRecord, makeClusterRecord } from "./clusterRecord.ts"
 import { type ConditionRequests, makeConditions } from "./conditions.ts"
+import { type Correct, makeCorrect } from "./corrections.ts"
 import { type DetailsOf, makeDetails } from "./details.ts"
-import type { InspectedParts } from "./parts.ts"
 import { type FindLimits, findNames, type FoundNames } from "./finding.ts"
+import { forgetMember } from "./forgetting.ts"
 import { findMessage } from "./messages.ts"
+import type { InspectedParts } from "./parts.ts"
 import { type SendTotals, sendTotals } from "./pendingSends.ts"
 import { type Obstacle, obstaclesOf } from "./problems.ts"
 import { makeRestart, type RestartByHand } from "./restarting.ts"
+import { makeStateReading, type StateReading } from "./storedStates.ts"
 import { type FindView, makeFindView } from "./viewing.ts"
 import { statusOf } from "./witnesses.ts"
-import { forgetMember } from "./forgetting.ts"
-import type { Unavailable } from "../../SwormError.ts"
-import { type Correct, makeCorrect } from "./corrections.ts"
-import { makeStateReading, type StateReading } from "./storedStates.ts"
 
 /** Processes grouped by type and status: there may be a million. */
 export interface SeenProcesses {
@@ -103,16 +105,22 @@ export interface Inside extends ConditionRequests {
 
 export const inside: unique symbol = Symbol("sworm/inside")
 
-/**
- * A node's own `Membership`, which gives access to its internals. A user's `Membership`, or a copy of a node's, does
- * not.
- */
+/** A node's own `Membership`, or a copy of it, gives access to the node's internals. */
 export interface InspectedMembership {
   readonly [inside]: Inside
 }
 
 export const lookInside = (membership: object): Inside | undefined =>
   (membership as Partial<InspectedMembership>)[inside]
+
+/** The program's `Membership`. If that is a wrapper without the node's internals, they are added from the engine. */
+export const inspectedMembership: Effect.Effect<Membership, never, Membership> = Effect.gen(function* () {
+  const [wrapper, engine] = [yield* Membership, yield* Effect.serviceOption(Engine)]
+  if (lookInside(wrapper) !== undefined || engine._tag === "None") return wrapper
+  const { awaitSynced, changes, leave, members, self } = wrapper
+  const setLabels: Membership["setLabels"] = (labels) => wrapper.setLabels(labels)
+  return { ...engine.value.membership, awaitSynced, changes, leave, members, self, setLabels }
+})
 
 export const insideOf = (engine: InspectedParts): Inside => {
   const { core, durable, readiness, recorder } = engine

@@ -133,7 +133,7 @@ describe("the Membership service alone", () => {
         ["b", "alive"]
       ])
       assert.isDefined(lookInside(membership))
-      assert.isUndefined(lookInside({ ...membership }), "a copy may differ from the node")
+      assert.strictEqual(lookInside({ ...membership }), lookInside(membership), "a wrapper keeps the internals")
       yield* Context.get(b!, Membership.Membership).leave
       yield* until(Effect.map(membership.members, (members) => members[1]?.status === "left"))
     })))
