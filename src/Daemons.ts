@@ -191,7 +191,8 @@ const onEachNode = <E, R>(
     const registry = yield* Registry
     const { id, labels } = yield* Node
     if (placement?.allows?.(id, { id, labels, hash: 0, load: 0 }) === false) return
-    const report = (cause: Cause.Cause<unknown>): Effect.Effect<void> => warn(`"${sworm}" failed`, cause)
+    const report = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
+      Effect.annotateLogs(warn(`"${sworm}" failed`, cause), { sworm, name: id, node: id })
     const once = Effect.scoped(Effect.gen(function* () {
       yield* registry.adopt(sworm, id)
       // restarts if the name is lost, and registers again

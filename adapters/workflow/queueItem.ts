@@ -5,11 +5,11 @@
 import { Clock, Effect, Latch, type Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "../../mod.ts"
-import type { Insisting } from "./retry.ts"
-import type { Messenger } from "./messenger.ts"
-import { DURABLE_QUEUE, executionOf } from "./runningJobs.ts"
-import { warn } from "./warn.ts"
 import { HiddenText } from "./hidden.ts"
+import type { Messenger } from "./messenger.ts"
+import type { Insisting } from "./retry.ts"
+import { DURABLE_QUEUE, executionOf } from "./runningJobs.ts"
+import { about, warn } from "./warn.ts"
 
 /** How long an item belongs to a worker that gives no sign of life. */
 export const LEASE_MS = 30_000
@@ -164,8 +164,11 @@ export const layerItems = (
           yield* become(self, { status: "Taken", token, attempts: attempts + 1 }, LEASE_MS)
           return { element, attempts: attempts + 1 }
         }
-        yield* warn(
-          `The item "${self.name}" of a queue is given up: its last worker was lost in attempt ${attempts}`
+        yield* about(
+          self,
+          warn(
+            `The item "${self.name}" of a queue is given up: its last worker was lost in attempt ${attempts}`
+          )
         )
         yield* become(self, { status: "Failed" })
         return null

@@ -6,14 +6,14 @@ import { Clock, Deferred, Effect, Exit, Fiber, Iterable, Option, Ref, Scope } fr
 import { Log, Process } from "../../mod.ts"
 import { childKey, stepOf } from "./entries.ts"
 import { CHECK, Entries, Execution, type ExecutionState, hasEnded, outcomeOf, type Parent } from "./execution.ts"
-import { type Insisting, orAbsent, type Trouble } from "./retry.ts"
 import { Journal } from "./journal.ts"
+import type { Messenger } from "./messenger.ts"
 import { keepParked } from "./parking.ts"
 import { Pass, type PassOutcome, type RegisteredWorkflow, stuckBy } from "./pass.ts"
+import { type Insisting, orAbsent, type Trouble } from "./retry.ts"
 import type { Clients } from "./sworms.ts"
 import { change, type ExecutionSelf, keysInTurn, KnownEntries, MAX_MISSED, RUNNING } from "./turns.ts"
-import { warn } from "./warn.ts"
-import type { Messenger } from "./messenger.ts"
+import { about, warn } from "./warn.ts"
 
 /** How long a new process waits for its first message, before it stores that it has had none. */
 const FIRST_MESSAGE_MS = 10_000
@@ -65,7 +65,7 @@ export class RunningExecution {
     const what = status === "Stuck"
       ? `is stuck until it is resumed: ${reason}`
       : `has ended as ${status}: ${reason}${failures.place}`
-    return warn(`The execution "${this.#self.name}" of "${this.#workflow}" ${what}`)
+    return about(this.#self, warn(`The execution "${this.#self.name}" of "${this.#workflow}" ${what}`))
   }
 
   get #workflow(): string {

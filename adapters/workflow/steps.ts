@@ -15,10 +15,10 @@ import {
   wordsFor
 } from "./entries.ts"
 import { defectsOf, nameError, placeOf } from "./failures.ts"
-import { holdingSuspension } from "./holding.ts"
 import type { BranchFiber } from "./fibers.ts"
-import { CurrentPass } from "./retry.ts"
+import { holdingSuspension } from "./holding.ts"
 import { type Instance, Pass, whySuspended } from "./pass.ts"
+import { CurrentPass } from "./retry.ts"
 import { secretsOfResult, withoutSecrets } from "./secrets.ts"
 import { append, hasRoom } from "./turns.ts"
 import { beforeNewStep } from "./undoing.ts"
@@ -31,7 +31,7 @@ import {
   isSuccess,
   type JsonCodec
 } from "./values.ts"
-import { warn } from "./warn.ts"
+import { about, warn } from "./warn.ts"
 
 const IsInActivity = Context.Reference<boolean>("sworm/workflow/IsInActivity", { defaultValue: () => false })
 
@@ -111,9 +111,11 @@ const warnOfFailure = (
   const { attempt = 1, name } = stepOf(key)
   const subject = `The activity "${name}" of the execution "${self.name}" of "${registered.workflow._tag}"`
   const defects = defectsOf(Exit.failCause(cause))
-  if (defects.length > 0) return warn(`${subject} has died: ${nameError(defects[0])}${placeOf(defects[0])}`)
+  if (defects.length > 0) {
+    return about(self, warn(`${subject} has died: ${nameError(defects[0])}${placeOf(defects[0])}`))
+  }
   return attempt >= FIRST_LOGGED_ATTEMPT && Number.isInteger(Math.log2(attempt))
-    ? warn(`${subject} keeps failing, now in attempt ${attempt}: ${nameFailure(cause, notes)}`)
+    ? about(self, warn(`${subject} keeps failing, now in attempt ${attempt}: ${nameFailure(cause, notes)}`))
     : Effect.void
 }
 

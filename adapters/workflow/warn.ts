@@ -9,3 +9,9 @@ const escape = (control: string): string =>
 
 /** Logs a text as one line. */
 export const warn = (text: string): Effect.Effect<void> => Effect.logWarning(text.replace(CONTROLS, escape))
+
+/** Adds the annotations `sworm`, `name` and `node` of an execution or a queue item to a line. */
+export const about = (
+  { name, node, sworm }: Readonly<Record<"name" | "node" | "sworm", string>>,
+  line: Effect.Effect<void>
+): Effect.Effect<void> => Effect.annotateLogs(line, { sworm, name: name.replace(CONTROLS, escape), node })

@@ -1,11 +1,11 @@
 /** Moves a process on to another node: a move has brought it here, but it can't acquire its resource on this node. */
 import { Effect } from "effect"
+import { sectionOf } from "../membership/views.ts"
+import type { Core } from "../node/core.ts"
 import type { Late } from "../process/arrival.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffError } from "../SwormError.ts"
-import { sectionOf } from "../membership/views.ts"
-import type { Core } from "../node/core.ts"
-import { debug, info } from "../util/log.ts"
+import { about, debug, info } from "../util/log.ts"
 import type { Mover } from "./source.ts"
 
 /** Delay before the next move, so that the one which brought the process has ended. */
@@ -31,14 +31,14 @@ export const moveOn = (core: Core, mover: Mover, process: LocalProcess, late: La
     const isOut = reason !== "Busy" || nowMs() >= untilMs
     if (isOut) process.arrival.triedAt([...tried, to], untilMs)
     process.lifecycle.resume()
-    return debug(message)
+    return about(process, debug(message))
   }
   const move = Effect.suspend(() => {
     if (!process.isYetToStart) return Effect.void
     process.lifecycle.freeze("consult")
     return Effect.matchEffect(mover.move(process, to), {
       onFailure: goOn,
-      onSuccess: () => info(`"${name}" could not start on "${node.id}" and has moved on to "${to}"`)
+      onSuccess: () => about(process, info(`"${name}" could not start on "${node.id}" and has moved on to "${to}"`))
     })
   })
   fork(Effect.andThen(Effect.sleep(MOVE_ON_MS), move))

@@ -4,20 +4,20 @@
  * place (`stopping.ts`).
  */
 import { Effect, Latch, type Scope } from "effect"
+import type { Hosted } from "../model/hosted/hosted.ts"
+import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { debug, warn } from "../util/log.ts"
 import type { HandoffFailure } from "../SwormError.ts"
+import { about, debug, warn } from "../util/log.ts"
+import { inGroups, inSlices } from "../util/slices.ts"
 import { BalancedSworms } from "./balancedSworms.ts"
 import type { Budget } from "./budget.ts"
-import type { Core } from "../node/core.ts"
-import type { Hosted } from "../model/hosted/hosted.ts"
 import { GROUP, inGroupsOf, moveGrouped } from "./grouping.ts"
+import type { InTime } from "./leaveBudget.ts"
+import { type GiveAway, givingAway } from "./leaving.ts"
+import type { Moving } from "./pacing.ts"
 import type { Mover } from "./source.ts"
 import { minorityOf, SETTLE_MS } from "./stopping.ts"
-import type { Moving } from "./pacing.ts"
-import { inGroups, inSlices } from "../util/slices.ts"
-import { type GiveAway, givingAway } from "./leaving.ts"
-import type { InTime } from "./leaveBudget.ts"
 
 /** Delay before a process with a second copy is looked at again. */
 const CONTESTED_MS = 100
@@ -101,7 +101,7 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
         failed: (process, to, { detail, message, reason }) => {
           const isItsOwn = neverMoves.includes(reason) && !mover.refusals.by(process).includes(to)
           if (isItsOwn) hopeless?.set(process, detail)
-          return debug(message)
+          return about(process, debug(message))
         }
       })
     const move = (some: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>

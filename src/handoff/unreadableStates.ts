@@ -3,20 +3,20 @@
  * over the name resumes from such a state, or waits for a node that can read it (PROTOCOL R4).
  */
 import { Effect, Ref } from "effect"
+import type { Core } from "../node/core.ts"
+import { encodeState, packImage } from "../process/image/formats.ts"
+import { encodeHandled } from "../process/image/handled.ts"
+import { bytesOf } from "../process/image/packedState.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
 import { hash32, score } from "../protocol/rules/hash.ts"
 import { claimId, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
+import { SnapshotSender } from "../storage/snapshots/sending.ts"
 import { describe } from "../util/describe.ts"
-import { encodeState, packImage } from "../process/image/formats.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
-import { warn } from "../util/log.ts"
-import { bytesOf } from "../process/image/packedState.ts"
-import type { Core } from "../node/core.ts"
-import { encodeHandled } from "../process/image/handled.ts"
+import { about, warn } from "../util/log.ts"
 import type { InTime } from "./leaveBudget.ts"
 import { isLost, reportLosses } from "./losses.ts"
 import type { Refusals } from "./refusals.ts"
-import { SnapshotSender } from "../storage/snapshots/sending.ts"
 
 const CONCURRENCY = 16
 
@@ -107,10 +107,15 @@ const MAX_LOOKED_AT = 100
 
 /** Warns of a state that does not fit its schema. On the last node of a cluster no failed move would show that. */
 export const warnOfUnfit = (processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
-  for (const { name, state, sworm, type } of processes.filter(({ type }) => type.hasState).slice(0, MAX_LOOKED_AT)) {
+  for (
+    const { name, node, state, sworm, type } of processes.filter(({ type }) => type.hasState).slice(0, MAX_LOOKED_AT)
+  ) {
     const encoded = type.state.encode(Ref.getUnsafe(state))
     if (encoded._tag === "Success") continue
-    return warn(`The state of "${name}" of "${sworm}" could not move to another node: ${describe(encoded)}`)
+    return about(
+      { sworm, name, node },
+      warn(`The state of "${name}" of "${sworm}" could not move to another node: ${describe(encoded)}`)
+    )
   }
   return Effect.void
 }

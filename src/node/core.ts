@@ -64,7 +64,7 @@ export class Core {
     this.hosts = new Hosts({ ...parts, self: () => node.section })
     this.quorum = new Quorum({ ...parts, self, stopWithinMs, hosts: this.hosts })
     const { hosts, quorum } = this
-    this.placing = new Placing({ ...parts, self, hosts, quorum, warn: (text) => this.reports.warn(text) })
+    this.placing = new Placing({ ...parts, self, hosts, quorum, warn: (...line) => this.reports.warnAbout(...line) })
     this.wanted = new WantedNames(parts, hosts)
     this.firstStarts = new FirstStarts(parts, (text, kind) => this.reports.warn(text, kind))
     this.launcher = new Launcher(this)

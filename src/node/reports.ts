@@ -4,7 +4,7 @@ import type { Dropped } from "../messaging/calls/droppedCasts.ts"
 import type { Move } from "../Handoff.ts"
 import type { SupervisorEvent } from "../Supervisor.ts"
 import type { ProcessRef } from "../SwormError.ts"
-import { rareWarnings, type Warning } from "../util/log.ts"
+import { type LogSubject, rareWarnings, type Warning } from "../util/log.ts"
 import { EventLog } from "./eventLog.ts"
 import { historyLineOf, lineOf } from "./logging.ts"
 import type { CoreParts } from "./parts.ts"
@@ -62,6 +62,11 @@ export class Reports {
     this.#warn(kind, text, cause)
   }
 
+  /** Logs a warning about one process, with its annotations. */
+  warnAbout({ name, sworm }: Omit<LogSubject, "node">, text: string, kind = "", cause?: Cause.Cause<unknown>): void {
+    this.#warn(kind, text, cause, { sworm, name, node: this.#parts.node.id })
+  }
+
   /** Reports the start of a process. The event is created only if somebody listens. */
   started(sworm: string, name: string, epoch: number, atMs?: number): void {
     this.log.add("Started", sworm, name, "", "", atMs)
@@ -112,7 +117,9 @@ export class Reports {
     const counter = eventCounters[event._tag]
     if (counter !== undefined) this.#parts.fork(Metric.update(counter, 1))
     const line = lineOf(event, this.#parts.authority?.store)
-    if (line !== undefined) this.warn(line.text, line.kind, cause)
+    if (line === undefined) return
+    if ("node" in event) this.warn(line.text, line.kind, cause)
+    else this.warnAbout("ref" in event ? event.ref : event, line.text, line.kind, cause)
   }
 
   /** Adds an event to the history of its process. */

@@ -4,13 +4,13 @@
  * moved, and it survives a handler that dies.
  */
 import { Effect, Exit } from "effect"
-import * as Placement from "../Placement.ts"
 import type { Answering, Hosted, HostedType, PlainCodec } from "../model/hosted/hosted.ts"
+import * as Placement from "../Placement.ts"
 import { describe } from "../util/describe.ts"
-import { LocalProcess, type ProcessOwner } from "./localProcess.ts"
-import { warn } from "../util/log.ts"
+import { about, warn } from "../util/log.ts"
 import { withScheduler } from "../util/scheduler.ts"
 import type { Failed } from "./envelope.ts"
+import { LocalProcess, type ProcessOwner } from "./localProcess.ts"
 
 /** Replaces the codecs of args and state, which an adopted object doesn't have even if its type declares them. */
 const unused = (codec: PlainCodec): PlainCodec => ({ ...codec, encode: Exit.succeed, decode: Exit.succeed })
@@ -72,6 +72,8 @@ export class AdoptedProcess extends LocalProcess {
 
   override crash(exit: Failed): void {
     const { name, sworm, type } = this
-    Effect.runForkWith(type.context)(warn(`A message to "${name}" of "${sworm}" died: ${describe(exit)}`, exit.cause))
+    Effect.runForkWith(type.context)(
+      about(this, warn(`A message to "${name}" of "${sworm}" died: ${describe(exit)}`, exit.cause))
+    )
   }
 }

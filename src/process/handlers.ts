@@ -12,7 +12,7 @@
 import { Cause, Effect, Exit, type Fiber, Ref } from "effect"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import { isOver } from "../util/done.ts"
-import { warn } from "../util/log.ts"
+import { about, warn } from "../util/log.ts"
 import { UNMEASURED } from "../util/pacer.ts"
 import { callStack, isStackDeep } from "./callStack.ts"
 import { concurrencyLimit } from "./capacity.ts"
@@ -409,7 +409,9 @@ export class ProcessHandlers {
       answer()
     } catch (error) {
       // an exception that leaves an observer would end the program
-      Effect.runFork(warn(`The answer of "${this.#process.name}" could not be given`, Cause.die(error)))
+      Effect.runFork(
+        about(this.#process, warn(`The answer of "${this.#process.name}" could not be given`, Cause.die(error)))
+      )
     } finally {
       callStack.depth--
     }

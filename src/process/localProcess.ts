@@ -237,7 +237,7 @@ export class LocalProcess {
   }
 
   warn(text: string, kind: string): void {
-    this.owner.warn(text, kind)
+    this.owner.warn(text, kind, this)
   }
 
   // ---- status

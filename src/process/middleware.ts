@@ -14,9 +14,9 @@ import { Rpc, RpcMessage, type RpcMiddleware } from "effect/rpc"
 import type { Message } from "../model/hosted/hosted.ts"
 import type { StateView } from "../Process.ts"
 import { describe } from "../util/describe.ts"
-import { warn } from "../util/log.ts"
-import { callError, type Envelope } from "./envelope.ts"
+import { about, warn } from "../util/log.ts"
 import type { ProcessBasics } from "./basics.ts"
+import { callError, type Envelope } from "./envelope.ts"
 
 type Middleware = RpcMiddleware.RpcMiddleware<unknown, unknown, unknown>
 type HandlerEffect = Effect.Effect<unknown, unknown>
@@ -80,7 +80,7 @@ export const protect = (
     if (isAdmitted) return Effect.void
     const how = envelope.timer === undefined ? "" : ", which a timer has sent without headers,"
     const text = `"${message.tag}" to "${process.name}" of "${process.sworm}"${how} was refused by its middleware`
-    return warn(`${text}: ${describe(Exit.failCause(cause))}`)
+    return about(process, warn(`${text}: ${describe(Exit.failCause(cause))}`))
   })
 }
 

@@ -13,6 +13,7 @@ import type { Alarms } from "../util/alarms.ts"
 import type { Workload } from "./workload.ts"
 import type { Probation } from "./attempts.ts"
 import type { StorageOwner } from "./storage.ts"
+import type { LogSubject } from "../util/log.ts"
 
 /** The arguments of `self.send`. */
 export interface SendArguments {
@@ -78,7 +79,7 @@ export interface OwnerOf<P> {
   /** Reports a timer whose message can't be handled. `isSpent`: that message is not tried again. */
   readonly timerFailed: (process: P, timer: Timer, detail: string, isSpent: boolean) => void
   /** Logs a warning, rate-limited by kind. */
-  readonly warn: (text: string, kind: string) => void
+  readonly warn: (text: string, kind: string, subject: LogSubject) => void
   /** Called when the process begins or ceases to handle messages. Ceasing cancels its alarms. */
   readonly serves: (process: P, isServing: boolean) => void
   /** Called when the process serves on this node for the first time. */

@@ -17,7 +17,7 @@ import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { type Order, withOrder } from "../protocol/rules/rows.ts"
 import { areAllIn, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
 import { areSame } from "../protocol/wire/patches.ts"
-import { warn } from "../util/log.ts"
+import { about, warn } from "../util/log.ts"
 import * as Plain from "../util/plain.ts"
 import { Ancestry } from "./ancestry.ts"
 import { checkFields } from "./codeMistakes.ts"
@@ -54,6 +54,7 @@ export const ORDER_MS = 2000
 const NONE: ReadonlyArray<never> = []
 
 export interface SnapshottedProcess extends ImageOwner {
+  readonly node: string
   readonly image: ProcessImage
   readonly atHand: Envelope | undefined
   readonly epoch: number
@@ -448,7 +449,9 @@ export class ProcessSnapshots {
       if (outcome === FAILED) this.schedule(RETRY_MS)
       else if (outcome._tag === "Refused") this.schedule(REFUSED_RETRY_MS)
       else if (image.hasLooseChange || hasRun) this.scheduleLooseChange()
-      return isNew ? warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${unfit}`) : Effect.void
+      return isNew
+        ? about(this.#process, warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${unfit}`))
+        : Effect.void
     })
   }
 }

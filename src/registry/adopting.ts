@@ -18,7 +18,7 @@ import type { RegistrationId } from "../protocol/rules/ids.ts"
 import type { Registration } from "../messaging/requests/messages/registration.ts"
 import { NameTaken, type ProcessRef, type RegisterError, Unavailable, Unregistered } from "../SwormError.ts"
 import { keyOf } from "../util/keyOf.ts"
-import { warn } from "../util/log.ts"
+import { about, type LogSubject, warn } from "../util/log.ts"
 import { checkData, registerMillis } from "./limits.ts"
 import type { Registering } from "./register.ts"
 import { endEarlierAdoption } from "./replacing.ts"
@@ -34,15 +34,15 @@ export interface AdoptingParts {
 /** Retry interval for a lost name that could not be registered again. */
 const RETRY_MS = 1000
 
-const logged = Effect.catchDefect((defect) => warn(`The onLost of an adopted name died: ${String(defect)}`))
-
 /** The default `shutdownTimeout`, for an adoption without a type. */
 const ON_LOST_MS = 5000
 
 /** Runs `onLost` outside the scope of its adoption, which it may close itself. Once that scope closes, it has a limited time left. */
-const outlasting = (onLost: Effect.Effect<unknown>, limitMs: number): Effect.Effect<unknown> =>
+const outlasting = (ref: LogSubject, onLost: Effect.Effect<unknown>, limitMs: number): Effect.Effect<unknown> =>
   Effect.acquireUseRelease(
-    Effect.forkDetach(logged(onLost)),
+    Effect.forkDetach(
+      Effect.catchDefect(onLost, (defect) => about(ref, warn(`The onLost of an adopted name died: ${String(defect)}`)))
+    ),
     Fiber.await,
     (fiber) =>
       Effect.forkDetach(Effect.andThen(Effect.timeoutOption(Fiber.await(fiber), limitMs), Fiber.interrupt(fiber)))
@@ -68,7 +68,7 @@ export const adopt = (
     // a scope that closes interrupts this before it ends the adoption
     const limitMs = answering?.type.options.shutdownTimeoutMs ?? ON_LOST_MS
     if (options.onLost) {
-      yield* Effect.forkIn(Effect.andThen(adoption.over.await, outlasting(options.onLost, limitMs)), scope)
+      yield* Effect.forkIn(Effect.andThen(adoption.over.await, outlasting(ref, options.onLost, limitMs)), scope)
     }
     return ref
   }))

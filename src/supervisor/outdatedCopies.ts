@@ -115,7 +115,7 @@ export class OutdatedCopies {
       const text =
         `The snapshot store has a newer state of "${name}", from "${nodeOf(holder)}", which is no node of this ` +
         `cluster: changes here are not kept. If two clusters named "${node.cluster}" use the store, give each a store of its own`
-      this.#core.reports.warn(text, "unknown holder")
+      this.#core.reports.warnAbout({ sworm, name }, text, "unknown holder")
     }
     if (authority !== undefined || isEmptyRow(row) || this.#claimOf(sworm, name) === undefined) return
     // without durable names, a node that is no member belongs to a second cluster, which must not be overtaken

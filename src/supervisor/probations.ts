@@ -1,17 +1,17 @@
 /** Watches the processes that this node has taken over, by the rules of `protocol/rules/suspicion.ts`. */
 import { Effect } from "effect"
-import type { DurableNames } from "../storage/names/durableNames.ts"
 import type { Core } from "../node/core.ts"
 import type { Attempt, Probation } from "../process/attempts.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import * as Rules from "../protocol/rules/suspicion.ts"
-import { type Alarm, Alarms, later } from "../util/alarms.ts"
-import { type Suspect, SuspectLine } from "./suspectLine.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
-import { logWarning } from "../util/log.ts"
+import type { DurableNames } from "../storage/names/durableNames.ts"
+import { type Alarm, Alarms, later } from "../util/alarms.ts"
+import { about, logWarning } from "../util/log.ts"
 import { within } from "../util/timeLimit.ts"
+import { type Suspect, SuspectLine } from "./suspectLine.ts"
 
 /** Attempts are marked for at most this long after a takeover: work that is overdue is repeated at once. */
 const WATCH_MS = 60_000
@@ -92,7 +92,9 @@ class ProcessProbation implements Probation {
       ? ""
       : `. It keeps its data and answers calls; its timers, its run and sends to it wait for ${pause}, and then go on. ` +
         "If it is the cause, correct that; sworm restart resumes it sooner, and sworm end ends it"
-    parts.core.parts.fork(logWarning(`"${name}" of "${sworm}" is in quarantine: ${this.quarantine}${next}`))
+    parts.core.parts.fork(
+      about(process, logWarning(`"${name}" of "${sworm}" is in quarantine: ${this.quarantine}${next}`))
+    )
   }
 
   get quarantine(): string | undefined {
@@ -180,7 +182,11 @@ class ProcessProbation implements Probation {
     if (line.join(trial, this.#suspicion.deathsApart > 0 ? Infinity : deaths)) return
     const { name, sworm } = this.#process
     const why = Rules.whySuspected(this.#suspicion)
-    core.reports.warn(`"${name}" of "${sworm}": ${why}. That work waits while other suspects are tried`, "suspects")
+    core.reports.warnAbout(
+      { sworm, name },
+      `"${name}" of "${sworm}": ${why}. That work waits while other suspects are tried`,
+      "suspects"
+    )
   }
 
   #mark(trial: MarkedTime, isApart: boolean): void {

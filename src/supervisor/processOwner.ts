@@ -166,7 +166,7 @@ export const ownerOf = (parts: OwnerParts): ProcessOwner => {
     probationOf: makeProbations(core, durable),
     timerFired: (process, { tag }) => directory.history.fired(process, tag),
     timerFailed: ({ ref }, timer, detail, isSpent) => reports.timerFailed(ref, ownId(timer), detail, isSpent),
-    warn: (text, kind) => reports.warn(text, kind),
+    warn: (text, kind, subject) => reports.warnAbout(subject, text, kind),
     serves: (process, isServing) => {
       if (!isServing) {
         timers.replace(process)

@@ -171,7 +171,10 @@ export class Reconciler {
       try {
         act(slot, this.#decide(slot))
       } catch (error) {
-        this.#core.reports.warn(`Cannot decide where "${slot.name}" of "${slot.sworm}" belongs: ${textOf(error)}`)
+        this.#core.reports.warnAbout(
+          slot,
+          `Cannot decide where "${slot.name}" of "${slot.sworm}" belongs: ${textOf(error)}`
+        )
       }
     }
   }
@@ -248,7 +251,9 @@ export class Reconciler {
     if (!this.#mayStart() || hosted === undefined) return false
     const home = this.#core.placing.home(hosted, name, type)
     const why = home === undefined ? whyTypeIsMissing(this.#core.hosts, sworm, type) : undefined
-    if (why !== undefined) this.#core.reports.warn(`"${name}" of "${sworm}" can't start: ${why}`, `${sworm} ${type}`)
+    if (why !== undefined) {
+      this.#core.reports.warnAbout({ sworm, name }, `"${name}" of "${sworm}" can't start: ${why}`, `${sworm} ${type}`)
+    }
     return home?.id === node.id
   }
 

@@ -9,13 +9,13 @@
  * 3. every living member answers, after the refusal, that this node has the name.
  */
 import { Effect } from "effect"
-import type { FencingToken } from "../Process.ts"
-import { MAX_PLAUSIBLE_EPOCH } from "../protocol/rules/claims.ts"
+import { Method } from "../messaging/requests/table.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
+import type { FencingToken } from "../Process.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { Method } from "../messaging/requests/table.ts"
-import { info } from "../util/log.ts"
+import { MAX_PLAUSIBLE_EPOCH } from "../protocol/rules/claims.ts"
+import { about, info } from "../util/log.ts"
 
 /** Limit for the members' answers, during which the refused write waits. */
 const ASK_MS = 1000
@@ -44,9 +44,12 @@ export const overtake = (core: Core, process: LocalProcess, stored: FencingToken
     if (process.epoch > stored.epoch) return true
     const epoch = Math.max(stored.epoch + 1, core.names.nextEpoch(sworm, name))
     core.names.apply(sworm, name, { _tag: "Rise", epoch, isRunning: true })
-    yield* info(
-      `"${name}" of "${sworm}" continues at epoch ${epoch}: its fenced storage has epoch ${stored.epoch}, ` +
-        `written on "${stored.node}" by a copy that has ended`
+    yield* about(
+      process,
+      info(
+        `"${name}" of "${sworm}" continues at epoch ${epoch}: its fenced storage has epoch ${stored.epoch}, ` +
+          `written on "${stored.node}" by a copy that has ended`
+      )
     )
     return true
   })

@@ -52,6 +52,20 @@ export const warn = (text: string, cause?: Cause.Cause<unknown>): Effect.Effect<
     return logWarning(text, cause)
   })
 
+/** The process that a line is about, and the node that logs the line. */
+export interface LogSubject {
+  readonly sworm: string
+  readonly name: string
+  readonly node: string
+}
+
+/** Adds the annotations `sworm`, `name` and `node` to a line, so that operators can filter by them. */
+export const about = (subject: LogSubject | undefined, line: Effect.Effect<void>): Effect.Effect<void> => {
+  if (subject === undefined) return line
+  const { name, node, sworm } = subject
+  return Effect.annotateLogs(line, { sworm: asLine(sworm), name: asLine(name), node: asLine(node) })
+}
+
 /** A fact about the setup of this program, which `sworm doctor` shows for as long as it holds. */
 export interface Notice {
   readonly text: string
@@ -94,6 +108,7 @@ interface HeldLines {
   count: number
   text: string
   cause: Cause.Cause<unknown> | undefined
+  subject: LogSubject | undefined
 }
 
 /** Adds to a line how many like it were left out before it. */
@@ -108,7 +123,7 @@ export const rareWarnings = (
   nowMs: () => number,
   fork: (effect: Effect.Effect<void>) => void,
   everyMs: number = WARN_EVERY_MS
-): (kind: string, text: string, cause?: Cause.Cause<unknown>) => void => {
+): (kind: string, text: string, cause?: Cause.Cause<unknown>, subject?: LogSubject) => void => {
   const limit = new RateLimit(everyMs, nowMs)
   const held = new Map<string, HeldLines>()
   const logLater = (kind: string, lines: HeldLines, inMs: number): void => {
@@ -116,15 +131,15 @@ export const rareWarnings = (
     const log = Effect.suspend(() => {
       held.delete(kind)
       limit.take(kind)
-      return warn(withLeftOut(lines.text, lines.count - 1), lines.cause)
+      return about(lines.subject, warn(withLeftOut(lines.text, lines.count - 1), lines.cause))
     })
     fork(Effect.ensuring(Effect.sleep(inMs), log))
   }
-  return (kind, text, cause) => {
-    if (!held.has(kind) && limit.take(kind)) return fork(warn(text, cause))
+  return (kind, text, cause, subject) => {
+    if (!held.has(kind) && limit.take(kind)) return fork(about(subject, warn(text, cause)))
     const counted = held.has(kind) || held.size < MAX_HELD_KINDS ? kind : ""
     const lines = held.get(counted)
-    if (lines === undefined) logLater(counted, { count: 1, text, cause }, limit.dueInMs(kind))
-    else Object.assign(lines, { count: lines.count + 1, text, cause })
+    if (lines === undefined) logLater(counted, { count: 1, text, cause, subject }, limit.dueInMs(kind))
+    else Object.assign(lines, { count: lines.count + 1, text, cause, subject })
   }
 }

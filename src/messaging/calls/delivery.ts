@@ -27,11 +27,12 @@ import { encodeExit, encodeReply } from "./responses.ts"
 import { findSendMessage } from "./sendMessages.ts"
 import { type ForkStream, OutboundStreams } from "./streams.ts"
 import { type OnceStored, UnstoredAnswers } from "./unstoredAnswers.ts"
+import type { rareWarnings } from "../../util/log.ts"
 
 export interface DeliveryParts extends Omit<CastReceiverParts, "hand"> {
   readonly forkStream: ForkStream
   /** Logs a warning, rate-limited by kind. */
-  readonly warn: (kind: string, text: string) => void
+  readonly warn: ReturnType<typeof rareWarnings>
   /** Takes responses to calls that this node has made to itself. */
   readonly caller: { onReply(from: string, seq: number, reply: Frame.Reply): void }
   /** Sends a frame of a stream, also to this node itself. */
@@ -272,9 +273,9 @@ export class CallDelivery {
   }
 
   /** Logs a response that could not be encoded or sent: the cause is in this node's program. */
-  #cannotAnswer({ name, sworm }: LocalProcess, { tag, type }: Message, caller: SectionId, detail = ""): void {
+  #cannotAnswer({ name, node, sworm }: LocalProcess, { tag, type }: Message, caller: SectionId, detail = ""): void {
     const text = `"${name}" of "${sworm}" can't answer "${tag}" to "${nodeOf(caller)}": ${detail}`
-    this.#parts.warn(`${sworm} ${type} ${tag}`, text)
+    this.#parts.warn(`${sworm} ${type} ${tag}`, text, undefined, { sworm, name, node })
   }
 
   /** Sends a response. If the response is too large, sends an error instead, and returns its detail. */

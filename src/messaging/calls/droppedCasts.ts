@@ -1,6 +1,6 @@
 /** Reports the casts that this node drops or misses: as an event, in a metric and in the log. */
 import { Effect, Metric } from "effect"
-import { warn } from "../../util/log.ts"
+import { about, type LogSubject, warn } from "../../util/log.ts"
 import { repeatWhile } from "../../util/loops.ts"
 
 export const dropped = Metric.counter("sworm_casts_dropped", {
@@ -27,10 +27,13 @@ export class DroppedCasts {
   readonly #onDropped: OnDropped
   #unlogged = 0
   #last = ""
+  #subject: LogSubject | undefined
+  readonly #node: string
   #isLogging = false
 
   /** `fork` runs an effect while the node lives. */
-  constructor(fork: (effect: Effect.Effect<void>) => void, onDropped: OnDropped) {
+  constructor(node: string, fork: (effect: Effect.Effect<void>) => void, onDropped: OnDropped) {
+    this.#node = node
     this.#fork = fork
     this.#onDropped = onDropped
   }
@@ -38,7 +41,7 @@ export class DroppedCasts {
   add(sworm: string, name: string, tag: string, why: string): void {
     Effect.runFork(Metric.update(dropped, 1))
     this.#onDropped(sworm, name, { message: tag, count: 1, detail: why })
-    this.#note(1, `"${tag}" to "${name}" of "${sworm}": ${why}`)
+    this.#note(sworm, name, 1, `"${tag}" to "${name}" of "${sworm}": ${why}`)
   }
 
   /** Reports casts that a process no longer waits for. Their messages are unknown here. */
@@ -46,12 +49,13 @@ export class DroppedCasts {
     const detail = "it did not arrive in time, and later ones of its sender were handled without it"
     Effect.runFork(Metric.update(lost, count))
     this.#onDropped(sworm, name, { message: undefined, count, detail })
-    this.#note(count, `one to "${name}" of "${sworm}": ${detail}`)
+    this.#note(sworm, name, count, `one to "${name}" of "${sworm}": ${detail}`)
   }
 
-  #note(count: number, text: string): void {
+  #note(sworm: string, name: string, count: number, text: string): void {
     this.#unlogged += count
     this.#last = text
+    this.#subject = { sworm, name, node: this.#node }
     if (!this.#isLogging) this.#fork(this.#logAll)
   }
 
@@ -59,9 +63,8 @@ export class DroppedCasts {
     const count = this.#unlogged
     this.#unlogged = 0
     if (count === 0) return Effect.void
-    return warn(
-      count === 1 ? `A cast was dropped, ${this.#last}` : `${count} casts were dropped, the last ${this.#last}`
-    )
+    const what = count === 1 ? "A cast was dropped," : `${count} casts were dropped, the last`
+    return about(this.#subject, warn(`${what} ${this.#last}`))
   })
 
   /** Logs the first cast at once, and later ones together: also when the node ends. */

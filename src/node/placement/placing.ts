@@ -8,6 +8,7 @@ import { markedType } from "../../protocol/rules/claimExtras.ts"
 import type { Directory } from "../directory/directory.ts"
 import type { Host, HostsOfSworm } from "./hosts.ts"
 import type { Quorum, QuorumParts } from "./quorum.ts"
+import type { LogSubject } from "../../util/log.ts"
 
 const NOBODY: ReadonlyArray<string> = []
 
@@ -15,7 +16,7 @@ export interface PlacingParts extends Pick<QuorumParts, "hosts" | "members" | "p
   readonly directory: Pick<Directory, "view">
   readonly quorum: Quorum
   readonly random: () => number
-  readonly warn: (text: string) => void
+  readonly warn: (subject: Omit<LogSubject, "node">, text: string) => void
 }
 
 export class Placing {
@@ -62,11 +63,11 @@ export class Placing {
   }
 
   /** Whether the placement accepts a candidate for the name at all. */
-  mayHave({ placement }: Hosted, name: string, candidate: Candidate): boolean {
+  mayHave({ id, placement }: Hosted, name: string, candidate: Candidate): boolean {
     try {
       return placement.allows?.(name, candidate) ?? true
     } catch (error) {
-      this.#parts.warn(`Placement "${placement.name}" failed for "${name}": ${textOf(error)}`)
+      this.#parts.warn({ sworm: id, name }, `Placement "${placement.name}" failed for "${name}": ${textOf(error)}`)
       return true
     }
   }
@@ -121,7 +122,7 @@ export class Placing {
 
   /** Applies the placement to the given hosts only. */
   pick(
-    { placement }: Hosted,
+    { id, placement }: Hosted,
     name: string,
     candidates: ReadonlyArray<Candidate>,
     context?: PlacementContext
@@ -130,7 +131,7 @@ export class Placing {
       return pickOf(placement)(name, candidates, context)
     } catch (error) {
       // a user's placement may throw: the name stays where it is
-      this.#parts.warn(`Placement "${placement.name}" failed for "${name}": ${textOf(error)}`)
+      this.#parts.warn({ sworm: id, name }, `Placement "${placement.name}" failed for "${name}": ${textOf(error)}`)
       return undefined
     }
   }

@@ -3,20 +3,20 @@
  * with the process frozen, and then starts the process from that row. Answers, timers, sends and collections stay.
  */
 import { Effect, Result } from "effect"
-import { withOtherState } from "../../process/image/packedState.ts"
-import type { Core } from "../../node/core.ts"
-import type { LocalProcess } from "../../process/localProcess.ts"
-import type { RowBase } from "../../model/rows/rowCursor.ts"
-import { commitId, isEmptyRow, type ProcessRow } from "../../protocol/rules/rows.ts"
 import { type BodyOf, Method } from "../../messaging/requests/table.ts"
+import { whyUnindexable } from "../../model/hosted/indexes.ts"
+import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { mask, unmask } from "../../model/schemas/masking.ts"
+import type { Core } from "../../node/core.ts"
+import { withOtherState } from "../../process/image/packedState.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import { commitId, isEmptyRow, type ProcessRow } from "../../protocol/rules/rows.ts"
+import { indexEntriesOf } from "../../storage/snapshots/indexEntries.ts"
 import type { RowStore } from "../../storage/snapshots/rowStore.ts"
-import { warn } from "../../util/log.ts"
+import { stateIn } from "../../storage/snapshots/storeScan.ts"
+import { about, warn } from "../../util/log.ts"
 import type { InspectedParts } from "./parts.ts"
 import { NO_STATE, plainStateOf, revisionOf } from "./storedStates.ts"
-import { whyUnindexable } from "../../model/hosted/indexes.ts"
-import { indexEntriesOf } from "../../storage/snapshots/indexEntries.ts"
-import { stateIn } from "../../storage/snapshots/storeScan.ts"
 
 const ASK_MS = 8000
 const FREEZE_MS = 5000
@@ -84,7 +84,10 @@ export const makeCorrect = ({ core, merger, rows, takeovers }: InspectedParts): 
         : whileFrozen(process, correction)
     // only the row can tell which state the process has now
     const afterDoubt = Effect.andThen(
-      warn(`An operator may have replaced the state of "${name}" of "${sworm}": the store has not answered`),
+      about(
+        { sworm, name, node: core.parts.node.id },
+        warn(`An operator may have replaced the state of "${name}" of "${sworm}": the store has not answered`)
+      ),
       () => process === undefined ? Effect.void : release(process)
     )
     const settle = (why: NotCorrected): Effect.Effect<never, string> =>
@@ -92,8 +95,11 @@ export const makeCorrect = ({ core, merger, rows, takeovers }: InspectedParts): 
         ? Effect.fail(why)
         : Effect.andThen(afterDoubt, Effect.fail(`${why.detail}. It may be stored: get it again`))
     yield* operations.run(sworm, name, () => Effect.catch(correct(), settle)) ?? Effect.fail(BUSY)
-    yield* warn(
-      `An operator has replaced the state of "${name}" of "${sworm}", which had the revision ${correction.revision}`
+    yield* about(
+      { sworm, name, node: core.parts.node.id },
+      warn(
+        `An operator has replaced the state of "${name}" of "${sworm}", which had the revision ${correction.revision}`
+      )
     )
     // a name whose state was unreadable would wait for its next try
     const started = process === undefined ? takeovers.reset(sworm, name) : undefined

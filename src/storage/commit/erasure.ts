@@ -142,7 +142,7 @@ export class Erasure {
       const text =
         `"${pending.name}" of "${pending.sworm}" has ended, but its state may still be in the snapshot store. ` +
         "Remove it there: a registration after a restart of all nodes could continue from it"
-      return this.#core.reports.warn(text, "not removed")
+      return this.#core.reports.warnAbout(pending, text, "not removed")
     }
     this.#waiting++
     const again = Effect.sync(() => {

@@ -28,7 +28,7 @@ const warn = ({ reports }: Core, { name, sworm }: LocalProcess): void => {
   const text =
     `The snapshot store has lost writes of "${name}" of "${sworm}" that it had confirmed, as after a restore or ` +
     "the failover to a replica that lags. Stop all nodes before a restore, and replicate the database synchronously"
-  reports.warn(text, "lost writes")
+  reports.warnAbout({ sworm, name }, text, "lost writes")
 }
 
 /** Whether the cursor's version is one of this node's store. The source of a move may have another. */

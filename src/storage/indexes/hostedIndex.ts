@@ -149,7 +149,7 @@ export class HostedIndex {
         const text =
           `The index "${declared.name}" of "${sworm}" doesn't match its function: the stored key of "${name}" ` +
           "differs from the computed one, so queries return wrong results. Give the index a new name, to build it again"
-        this.#core.reports.warn(text, prefix)
+        this.#core.reports.warnAbout({ sworm, name }, text, prefix)
       }
     })
   }

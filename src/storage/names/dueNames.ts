@@ -176,7 +176,7 @@ export class DueNames {
         const found = whySkipping(sworm, stored.name, timers ?? [], wallMs())
         // A process in memory logs this itself.
         if (found && found !== ahead?.found && !directory.isClaimed(sworm, stored.name)) {
-          reports.warn(found, "timer ahead")
+          reports.warnAbout(stored, found, "timer ahead")
         }
         if (found !== undefined) return { after, resumeMs: nowMs() + REWIND_MS, found }
         after = { dueMs: stored.dueMs!, name: stored.name }
@@ -214,7 +214,7 @@ export class DueNames {
       const text = `"${name}" of "${sworm}" is due and can't be woken: ${outcome.why}. It is tried again; ` +
         `due names that wait: ${search.pending.size}`
       if (nowMs() - pending.sinceMs >= OVERDUE_MS) pending.failure = text
-      this.#core.reports.warn(text, `due ${sworm}`)
+      this.#core.reports.warnAbout({ sworm, name }, text, `due ${sworm}`)
     }
     return Effect.map(this.#waking.admit(sworm, name), (attempt) => fork(Effect.map(attempt, onOutcome)))
   }

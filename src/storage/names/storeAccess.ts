@@ -71,7 +71,7 @@ export class StoreAccess {
       return { ...decodeDurableName(data), dueMs }
     } catch (error) {
       const text = `"${name}" of "${sworm}" can't be woken or changed (${textOf(error)}): ${UNREADABLE_RECORD}`
-      this.#reports.warn(text, "record")
+      this.#reports.warnAbout({ sworm, name }, text, "record")
       return "undecodable"
     }
   }

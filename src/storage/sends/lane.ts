@@ -49,7 +49,7 @@ class Attempts {
 
 export interface LaneParts {
   readonly post: Post
-  readonly reports: Pick<Reports, "emit" | "warn">
+  readonly reports: Pick<Reports, "emit" | "warnAbout">
 }
 
 export class SendLane {
@@ -106,7 +106,9 @@ export class SendLane {
         const why = yield* post.inLine(this.#to, Effect.suspend(() => this.#attempt(attempts)))
         if (why === undefined) continue
         attempts.why = why
-        if (this.trouble !== undefined) reports.warn(this.trouble, `pending send ${this.#to.sworm}`)
+        if (this.trouble !== undefined) {
+          reports.warnAbout(this.#outbox.process, this.trouble, `pending send ${this.#to.sworm}`)
+        }
         yield* post.pause(attempts.failures++)
         attempts.starts = attempts.doubts = 0
       }

@@ -359,7 +359,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     if (unfit !== undefined) {
       const text =
         `"${process.name}" of "${process.sworm}" keeps its sends and senders, and can't go on with them: ${unfit}`
-      return core.reports.warn(text, `unfit sender ${process.sworm}`)
+      return core.reports.warnAbout(process, text, `unfit sender ${process.sworm}`)
     }
     this.#deliver(office)
     senders.due(process.isDraining).forEach((question) => core.parts.fork(question))

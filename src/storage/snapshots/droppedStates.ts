@@ -67,7 +67,7 @@ export const reportAbandoned = ({ parts, reports }: Core, process: LocalProcess,
       `The state of "${ref.name}" of "${ref.sworm}" is lost unless its next node reaches one of its replicas: ${why}`
     return parts.hasSnapshotStore || snapshots!.packed === undefined
       ? undefined
-      : reports.warn(text, `replicas of ${ref.sworm}`)
+      : reports.warnAbout(ref, text, `replicas of ${ref.sworm}`)
   }
   reports.emit(
     snapshots?.packed === undefined

@@ -27,7 +27,9 @@ export const dropExpiredAnswers = (
     if (row === undefined || isEmptyRow(row)) return true
     const rememberMs = parts.processes.hosted(sworm)?.types.get(row.type)?.options.rememberKeysMs
     if (rememberMs === undefined) return false
-    const state = yield* orMissing(rows.requests.decoded(`the answers of "${name}"`, () => withoutAnswers(row.state)))
+    const state = yield* orMissing(
+      rows.requests.decoded(`the answers of "${name}"`, () => withoutAnswers(row.state), { sworm, name })
+    )
     const collections = withoutExpired(row.head.collections, Infinity)
     if (state === undefined || (state.length === row.state.length && collections === row.head.collections)) return true
     const ageMs = parts.wallMs() - row.takenMs - ANSWER_MARGIN_MS

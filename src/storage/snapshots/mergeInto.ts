@@ -46,7 +46,7 @@ export const mergeInto = (
   const theirs = lacksAgenda ? { ...other, agenda: agendaOfClaim(claimed, wallMs()) } : other
   const merged = copy.isTaken === true
     ? theirs
-    : mergeImages(process, mine, theirs, (text) => core.reports.warn(text), isBehind)
+    : mergeImages(process, mine, theirs, (text) => core.reports.warnAbout(process, text), isBehind)
   // a copy that is behind has no changes of its own
   if (merged === mine || !isBehind) reportDropped(core, process, [mine, theirs], merged)
   if (merged === mine) return "mine"

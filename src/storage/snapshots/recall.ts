@@ -373,7 +373,8 @@ export class Recall {
       else {
         const next: Side = merged === undefined
           ? side
-          : mergeImages({ type: hosted, sworm, name }, merged, side, (text) => this.#core.reports.warn(text))
+          : mergeImages({ type: hosted, sworm, name }, merged, side, (text) =>
+            this.#core.reports.warnAbout({ sworm, name }, text))
         // within one lineage, the other one may just be an earlier snapshot
         const isJoined = next !== merged && next !== side
         if (merged !== undefined && (isJoined || merged.continuity !== side.continuity)) {

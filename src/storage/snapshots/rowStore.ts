@@ -136,7 +136,7 @@ export class RowStore {
       requests.unlessRefused(given === undefined ? requests.run(`read "${name}"`, ask) : Exit.succeed(given.data)),
       (bytes) =>
         Effect.flatMapEager(
-          requests.decoded(`a snapshot of "${name}"`, () => bytes && this.#decode(sworm, bytes)),
+          requests.decoded(`a snapshot of "${name}"`, () => bytes && this.#decode(sworm, bytes), { sworm, name }),
           (row) => row?.head.version === 0 ? this.withCollections({ sworm, name }, row) : Exit.succeed(row)
         )
     )
@@ -159,7 +159,7 @@ export class RowStore {
     if (this.transactions === undefined) return Exit.succeed(row)
     return Effect.flatMap(
       this.item(directoryKey(process)),
-      (item) => this.requests.decoded(`the collections of "${process.name}"`, () => withDirectory(row, item))
+      (item) => this.requests.decoded(`the collections of "${process.name}"`, () => withDirectory(row, item), process)
     )
   }
 
@@ -181,14 +181,19 @@ export class RowStore {
     reads: number
   ): Effect.fn.Return<LoadedRow | undefined, Unstored> {
     const what = `the answers of "${process.name}"`
-    const refs = yield* this.requests.decoded(what, () => blockRefsIn(row.state))
+    const refs = yield* this.requests.decoded(what, () => blockRefsIn(row.state), process)
     if (refs.length === 0) return { ...row, blocks: NONE }
     const blocks = refs.map((ref) => blockKey(process, ref))
     const items = yield* Effect.forEach(blocks, (key) => this.item(key), CONCURRENCY)
-    const found = yield* this.requests.decoded(what, () => refs.flatMap((ref, at) => decodeBlock(ref, items[at]) ?? []))
+    const found = yield* this.requests.decoded(
+      what,
+      () => refs.flatMap((ref, at) => decodeBlock(ref, items[at]) ?? []),
+      process
+    )
     if (found.length < refs.length) {
       if (reads > 1) return yield* this.load(process, undefined, reads - 1)
-      this.#core.reports.warn(
+      this.#core.reports.warnAbout(
+        process,
         `The snapshot store lacks answers to messages with a key to "${process.name}", or replaces them while they are read`
       )
     }

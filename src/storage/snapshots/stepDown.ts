@@ -20,7 +20,7 @@ export const stepDown = (core: Core, table: SnapshotTable, process: LocalProcess
   const text =
     `"${name}" of "${sworm}" stops here, so that it does not overwrite a state: ${why}. It continues on a node ` +
     "that can read that state"
-  core.reports.warn(text, `steps down ${sworm}`)
+  core.reports.warnAbout(process, text, `steps down ${sworm}`)
   const release = Effect.sync(() => {
     if (processes.get(sworm, name) !== process) return
     processes.remove(process)

@@ -8,6 +8,7 @@ import { describe } from "../../util/describe.ts"
 import { StoreUse } from "./storeUse.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
 import * as Plain from "../../util/plain.ts"
+import type { LogSubject } from "../../util/log.ts"
 
 const TIMEOUT_MS = 2000
 
@@ -66,12 +67,13 @@ export class StoreRequests {
   }
 
   /** Decodes an answer of the store; an exception means that it is damaged. */
-  decoded<A>(what: string, decode: () => A): Effect.Effect<A, Unstored> {
+  decoded<A>(what: string, decode: () => A, process?: Omit<LogSubject, "node">): Effect.Effect<A, Unstored> {
     try {
       return Exit.succeed(decode())
     } catch (error) {
       const detail = `The snapshot store has something else than ${what}: ${String(error)}`
-      this.#core.reports.warn(detail)
+      if (process === undefined) this.#core.reports.warn(detail)
+      else this.#core.reports.warnAbout(process, detail)
       return Exit.fail({ detail, isDamaged: true })
     }
   }

@@ -1,0 +1,59 @@
+// Log lines about a process carry its sworm, name and node as annotations.
+import { assert, it } from "@effect/vitest"
+import { Effect, Layer, Logger, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { TestClock } from "effect/testing"
+import { Activity, Workflow } from "effect/workflow"
+import { Memory, Process, Sworm } from "@sworm/sworm"
+import * as Setup from "@sworm/sworm/setup"
+import * as Workflows from "@sworm/sworm/workflow"
+
+const Lamp = Process.make("Lamp", { protocol: [Rpc.make("Break")] })
+class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp] }) {}
+const LampsLive = Lamps.layer.pipe(Layer.provide([
+  Lamps.toLayer(Lamp, {
+    init: () => Effect.void,
+    stop: () => Effect.die("stuck"),
+    handlers: { Break: () => Effect.die("broken") }
+  }),
+  Memory.layerTest
+]))
+
+/** Returns the annotations of the lines that contain a string. */
+const annotationsOf = (text: string, program: Effect.Effect<unknown, unknown>) => {
+  const found: Array<Record<string, unknown>> = []
+  const logger = Logger.map(Logger.formatStructured, ({ annotations, message }) => {
+    if (String(message).includes(text)) found.push(annotations)
+  })
+  return Effect.as(Effect.provide(program, Logger.layer([logger])), found)
+}
+
+const withLamps = (use: (lamps: Lamps["Service"]) => Effect.Effect<unknown, unknown>) =>
+  Effect.provide(Effect.andThen(Lamps.use(use), TestClock.adjust("10 seconds")), LampsLive)
+
+it.effect("a crash names its process, also in a line that was held back, and no name begins a new line", () =>
+  Effect.gen(function* () {
+    const crashes = withLamps((lamps) =>
+      Effect.forEach(["a", "b", "c\nd"], (name) => Effect.flip(lamps.ensure(Lamp, name, {}).Break()))
+    )
+    const expected = ["a", "c\\nd"].map((name) => ({ sworm: "Lamps", name, node: "memory" }))
+    assert.deepStrictEqual(yield* annotationsOf("crashed", crashes), expected)
+  }))
+
+it.effect("a warning of the process itself names it", () =>
+  Effect.gen(function* () {
+    const stops = withLamps((lamps) => Effect.andThen(lamps.register("a", Lamp, {}), lamps.unregister("a")))
+    assert.deepStrictEqual(yield* annotationsOf("stop hook", stops), [{ sworm: "Lamps", name: "a", node: "memory" }])
+  }))
+
+it.effect("a workflow's warning names the execution", () =>
+  Effect.gen(function* () {
+    const Order = Workflow.make("Order", { payload: { id: Schema.String }, idempotencyKey: ({ id }) => id })
+    const OrderLive = Order.toLayer(() => Activity.make({ name: "pay", execute: Effect.die("no money") })).pipe(
+      Layer.provideMerge(Workflows.layer()),
+      Layer.provide(Setup.layer({ database: ":memory:", id: "one" }))
+    )
+    const [found] = yield* annotationsOf("has died", Effect.provide(Effect.exit(Order.execute({ id: "1" })), OrderLive))
+    assert.include(found, { name: yield* Order.executionId({ id: "1" }), node: "one" })
+    assert.include(String(found!["sworm"]), "Order")
+  }))
