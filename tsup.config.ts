@@ -12,7 +12,7 @@ import { createRequire } from "node:module";
 const require = createRequire(import.meta.url);`
 
 export default defineConfig([
-  // a file for each source file, so that a program's bundler leaves out what the program doesn't use
+  // Each module gets a file, so that bundlers can omit unused modules. scripts/package/chunks.ts joins the files for runtimes.
   {
     ...common,
     // the page's script is in adapters/observe/page/js.ts

@@ -159,6 +159,13 @@ export const families: ReadonlyArray<Family> = [
     isLong: true,
     load: async () => (await import("./postgres.ts")).postgresFigures
   },
+  {
+    name: "import",
+    ids: ["import"],
+    limitSeconds: 300,
+    isLong: true,
+    load: async () => (await import("./importTime.ts")).importFigures
+  },
   ...cluster("rest", "restFigures", ["rest", "rest.50"], 1200)
 ]
 

@@ -147,6 +147,12 @@ const onOneNode: Workloads = {
     unit: "ms",
     peers: { swarm: 600, syn: 0.4 }
   },
+  import: {
+    what: "processor time of a program that only imports the built package",
+    unit: "ms",
+    yardstick: "importing `effect` and `effect/rpc`",
+    goal: atMost(1.4)
+  },
   "observability.overhead": {
     what: "what a local call costs more with events, metrics and tracing on",
     unit: "%",

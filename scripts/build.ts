@@ -1,17 +1,14 @@
 // Builds dist/, the npm package: JavaScript, types and a package.json whose `exports` name them.
+// `--repository URL` adds the repository to that package.json.
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"
+import { parseArgs } from "node:util"
+import { writeChunks } from "./package/chunks.ts"
+import { entries, manifest } from "./package/manifest.ts"
 import { root, runTool } from "./run.ts"
 
-/**
- * Paths for the compiler only: each inferred type in a program's declarations needs a module that can be imported, and
- * those of `src` have one declaration file each.
- */
-const types = { "./types/*": { types: "./src/*.d.ts" } }
-
-/** Replacement of the package `ws` for Bun, which has its own WebSockets: see tsup.config.ts. */
-const imports = { "#ws": { bun: "ws", module: "./bundled/ws.js", default: "ws" } }
+const { values: { repository } } = parseArgs({ options: { repository: { type: "string" } } })
 
 /** Keeps imports as in the sources, which end with `.ts`. */
 const renameImports = (): void => {
@@ -23,46 +20,13 @@ const renameImports = (): void => {
   }
 }
 
-/** The manifest of dist/: that of the repository, without fields for development. */
-const manifest = (): Record<string, unknown> => {
-  const source = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
-    readonly exports: Record<string, string>
-    readonly [key: string]: unknown
-  }
-  const built = Object.entries(source.exports).map(([subpath, path]) => {
-    const stem = path.slice(0, -".ts".length)
-    return [subpath, path.endsWith(".ts") ? { types: `${stem}.d.ts`, default: `${stem}.js` } : path]
-  })
-  const kept = [
-    "name",
-    "version",
-    "description",
-    "keywords",
-    "repository",
-    "homepage",
-    "bugs",
-    "license",
-    "type",
-    "sideEffects",
-    "engines",
-    "dependencies",
-    "peerDependencies",
-    "peerDependenciesMeta"
-  ]
-  return {
-    ...Object.fromEntries(kept.map((key) => [key, source[key]])),
-    bin: { sworm: "./adapters/cli/main.js" },
-    exports: { ...Object.fromEntries(built), ...types },
-    imports,
-    files: ["**/*.js", "**/*.d.ts", "**/*.md"]
-  }
-}
-
 /** The README for a registry's page: without what needs a clone. */
 const withoutClone = (readme: string): string =>
   readme
     .replace(/^In a clone, .*?^```\n/ms, "")
     .replace(/^Sworm is not on npm yet.*?\.\s+(?=In a folder)/ms, "")
+    .replace(/ \(with \[a `deno\.json`.*?\)\)/s, "")
+    .replace(/^deno run /m, "deno add npm:@sworm/sworm npm:effect && $&")
     .replaceAll(/"git\+file:.*" effect/g, "@sworm/sworm effect")
     .replace(/ `npm run demo -- --look`.*?\.png\)/s, "")
     .replace(
@@ -78,7 +42,8 @@ if (code !== 0) process.exit(code)
 const { code: declared } = await runTool("ts7/bin/tsc", ["--project", "tsconfig.build.json"])
 if (declared !== 0) process.exit(declared)
 renameImports()
-const built = manifest()
+await writeChunks(join(root, "dist"), entries)
+const built = manifest(repository)
 writeFileSync(join(root, "dist/package.json"), JSON.stringify(built, null, 2) + "\n")
 const readme = withoutClone(readFileSync(join(root, "README.md"), "utf8"))
 writeFileSync(join(root, "dist/README.md"), built["repository"] === undefined ? withoutLinks(readme) : readme)

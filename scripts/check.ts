@@ -1,8 +1,9 @@
 // All checks except the tests. All steps run, and each failure is shown, with one line per step.
-import { copyFileSync, cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs"
+import { copyFileSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"
 import { readTree, violations } from "./architecture.ts"
+import { makeConsumer } from "./package/consumer.ts"
 import { type Outcome, root, run, runScript, runTool } from "./run.ts"
 import { findRuntime } from "./runtimes.ts"
 import { checkSnippets } from "./snippets.ts"
@@ -32,12 +33,8 @@ const pack = async (): Promise<Outcome> => {
  * A program that uses the package and writes its declarations: all inferred types must have a name that can be imported.
  */
 const declarations = (): Promise<Outcome> => {
-  const folder = join(root, ".reports/user")
-  rmSync(folder, { recursive: true, force: true })
-  mkdirSync(folder, { recursive: true })
-  cpSync(join(root, "dist"), join(folder, "node_modules/@sworm/sworm"), { recursive: true })
+  const folder = makeConsumer("user")
   copyFileSync(join(root, "test/types/inferred.test-d.ts"), join(folder, "program.ts"))
-  writeFileSync(join(folder, "package.json"), JSON.stringify({ type: "module" }))
   const compilerOptions = { noEmit: false, declaration: true, emitDeclarationOnly: true, outDir: "out" }
   writeFileSync(
     join(folder, "tsconfig.json"),

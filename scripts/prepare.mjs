@@ -23,6 +23,12 @@ if (!isWithin(root, installer) && !isWithin(installer, root)) {
   const { status } = spawnSync(process.execPath, build, { cwd: root, stdio: "inherit" })
   if (status !== 0) process.exit(status ?? 1)
   const { bin, exports, imports, ...manifest } = JSON.parse(readFileSync(join(root, "dist/package.json"), "utf8"))
-  const built = { ...manifest, bin: moved(bin), exports: moved(exports), imports: moved(imports), files: ["dist"] }
+  const built = {
+    ...manifest,
+    bin: { sworm: `dist/${bin.sworm}` },
+    exports: moved(exports),
+    imports: moved(imports),
+    files: ["dist"]
+  }
   writeFileSync(join(root, "package.json"), `${JSON.stringify(built, null, 2)}\n`)
 }

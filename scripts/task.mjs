@@ -32,6 +32,7 @@ const tasks = {
   check: ["scripts/check.ts"],
   fmt: ["scripts/fmt.ts"],
   build: ["scripts/build.ts"],
+  release: ["scripts/release.ts"],
   docs: ["scripts/docs.ts", "build"],
   "docs:dev": ["scripts/docs.ts", "dev"]
 }

@@ -180,6 +180,7 @@ describe("[U6] the installed package", () => {
     const { keywords, repository } = JSON.parse(read("package.json")) as Record<string, unknown>
     assert.isNotEmpty(keywords)
     assert.include(read("README.md"), "npm install @sworm/sworm effect")
+    assert.include(read("README.md"), "deno add npm:@sworm/sworm npm:effect && deno run")
     assert.notMatch(read("README.md"), /not on npm|clone|npm run d/)
     if (repository === undefined) assert.notMatch(read("README.md"), /\]\((?!#|https:)/)
     for (const file of ["CHANGELOG.md", "docs/setup.md"]) assert.isNotEmpty(read(file))
@@ -210,9 +211,9 @@ describe("[U6] the installed package", () => {
     }, timeout_ms)
   })
 
-  it("runs the first example on Node, with the newest effect", () => {
-    assert.match(sh("package", "node counter.ts"), PRINTS_42)
-  })
+  it.each(["node", "deno run -A", "bun"])("runs the first example by `%s`, with the newest effect", (command) => {
+    assert.match(sh("package", `${command} counter.ts`), PRINTS_42)
+  }, timeout_ms)
 
   it("makes three nodes that talk, one on each runtime", async () => {
     const running: Array<ChildProcess> = []

@@ -1,0 +1,33 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    # .ci/servers needs Debian's packages and root. The init process reaps the programs that tests kill.
+    container:
+      image: node:20-bookworm
+      options: --init --shm-size 2g
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      # The checkout belongs to the runner's user, and tests clone it as root.
+      - run: git config --system --add safe.directory '*'
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: .ci/run
+        env:
+          SWORM_BASE: ${{ github.event.pull_request.base.sha || (!github.event.created && github.event.before) || 'HEAD~1' }}

@@ -1,0 +1,32 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    # .ci/servers needs Debian's packages and root. The init process reaps the programs that tests kill.
+    container:
+      image: node:26-bookworm
+      options: --init --shm-size 2g
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      # The checkout belongs to the runner's user, and tests clone it as root.
+      - run: git config --system --add safe.directory '*'
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: .ci/servers >> "$GITHUB_PATH"
+      - run: npm run check
+      - run: npm run test:all

@@ -1,0 +1,34 @@
+// `npm run release -- --repository URL [--dry-run]` publishes the current commit to JSR and npm.
+import { execFileSync } from "node:child_process"
+import process from "node:process"
+import { manifest } from "./package/manifest.ts"
+import { releasePlan, type Step } from "./package/releasePlan.ts"
+import { type Outcome, root, run, runScript } from "./run.ts"
+import { findRuntime } from "./runtimes.ts"
+
+/** The limit of a step leaves time to log in to a registry. */
+const limit = { timeout: 15 * 60_000 } as const
+
+const git = (...args: ReadonlyArray<string>): string =>
+  execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim()
+
+const runStep = ([program, ...args]: Step): Promise<Outcome> =>
+  program === "build"
+    ? runScript("scripts/build.ts", args, limit)
+    : run(program === "deno" ? findRuntime("deno")?.command ?? program : program, args, limit)
+
+try {
+  const steps = releasePlan(process.argv.slice(2), process.env, {
+    version: String(manifest()["version"]),
+    tags: git("tag", "--points-at", "HEAD").split("\n"),
+    isClean: git("status", "--porcelain") === ""
+  })
+  for (const step of steps) {
+    console.log(`::: ${step.join(" ")}`)
+    const { code, output } = await runStep(step)
+    if (code !== 0) throw new Error(`"${step.join(" ")}" failed. Fix the cause, and run the release again.\n${output}`)
+  }
+} catch (error) {
+  console.error(`Cannot release: ${error instanceof Error ? error.message : error}`)
+  process.exitCode = 1
+}

@@ -1,0 +1,134 @@
+// Builds the package, and checks that runtimes load its chunks while bundlers get a file for each module.
+import { execFileSync } from "node:child_process"
+import { readdirSync, readFileSync, writeFileSync } from "node:fs"
+import { dirname, join } from "node:path"
+import { beforeAll, describe, expect, it } from "vitest"
+import { makeConsumer } from "../../scripts/package/consumer.ts"
+import { root, runScript } from "../../scripts/run.ts"
+import { findRuntime, type RuntimeName, runtimeNames } from "../../scripts/runtimes.ts"
+import { needing, onNode } from "../support/needs.ts"
+
+const timeout = 180_000
+const PACKAGE = "./node_modules/@sworm/sworm"
+
+needing(onNode).describe("the built package", () => {
+  let folder: string
+
+  const read = (path: string): string => readFileSync(join(folder, path), "utf8")
+  const exec = (command: string, args: ReadonlyArray<string>): string =>
+    execFileSync(command, args, { cwd: folder, encoding: "utf8", stdio: "pipe", timeout }).trim()
+
+  const runFile = (name: RuntimeName, file: string, ...args: ReadonlyArray<string>): string => {
+    const { argsFor, command } = findRuntime(name)!
+    return exec(command, argsFor(file, args))
+  }
+
+  const evaluate = (name: RuntimeName, program: string): string => {
+    writeFileSync(join(folder, "program.mjs"), program)
+    return runFile(name, "program.mjs")
+  }
+
+  /** Returns the URLs of all modules that Node loads for these imports. */
+  const loadedBy = (...specifiers: ReadonlyArray<string>): Array<string> =>
+    evaluate(
+      "node",
+      `
+      import { registerHooks } from "node:module"
+      registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) })
+      for (const specifier of ${JSON.stringify(specifiers)}) await import(specifier)`
+    ).split("\n")
+
+  /** This program prints the stack of an error that is thrown while `Process.make` reads its options. */
+  const printStack = `
+    const { Process } = await import("@sworm/sworm")
+    try {
+      Process.make("A", { get protocol() { throw new Error("thrown") } })
+    } catch (error) {
+      console.log(error.stack)
+    }`
+
+  beforeAll(async () => {
+    const { code, output } = await runScript("scripts/build.ts", [], { capture: true, timeout })
+    expect(code, output).toBe(0)
+    folder = makeConsumer("chunks")
+  }, timeout)
+
+  it("loads few modules besides those of Effect", { timeout }, () => {
+    const ofEffect = new Set(loadedBy("effect", "effect/rpc"))
+    const added = loadedBy("@sworm/sworm").filter((url) => !ofEffect.has(url))
+    expect(added.length, added.join("\n")).toBeLessThan(70)
+  })
+
+  it("has each module in one chunk only", () => {
+    const modules = readdirSync(join(folder, PACKAGE), { recursive: true, encoding: "utf8" })
+      .filter((path) => path.endsWith(".js.map"))
+      .flatMap((map) =>
+        (JSON.parse(read(join(PACKAGE, map))).sources as Array<string>).map((source) => join(dirname(map), source))
+      )
+    expect(modules).toContain("src/Process.js")
+    expect(modules.filter((module, at) => modules.indexOf(module) !== at)).toEqual([])
+  })
+
+  it("names the module in a stack trace if source maps are enabled", { timeout }, () => {
+    const stack = evaluate("node", `process.setSourceMapsEnabled(true)\n${printStack}`)
+    expect(stack).toMatch(/@sworm\/sworm\/src\/Process\.js:\d+/)
+  })
+
+  describe.each(runtimeNames)("on %s", { timeout }, (name) => {
+    it("resolves every entry to a chunk, with the exports and class names of its module", () => {
+      evaluate(
+        name,
+        `
+        import assert from "node:assert"
+        const shapeOf = (namespace) => Object.fromEntries(Object.entries(namespace).map(([key, value]) => [
+          key,
+          value?.[Symbol.toStringTag] === "Module" ? shapeOf(value) : value?.prototype ? value.name : typeof value
+        ]))
+        for (const [subpath, { module }] of Object.entries(${read(`${PACKAGE}/package.json`)}.exports)) {
+          if (module === undefined) continue
+          const specifier = "@sworm/sworm" + subpath.slice(1)
+          assert.match(import.meta.resolve(specifier), /sworm.chunks/)
+          assert.deepStrictEqual(shapeOf(await import(specifier)), shapeOf(await import("${PACKAGE}/" + module)))
+        }`
+      )
+    })
+
+    it("names the function in a stack trace", () => {
+      expect(evaluate(name, printStack)).toMatch(/at (\w+\.)?make\b.*@sworm\/sworm\/.*\.js:\d+/)
+    })
+
+    it("runs the README's example, with the worker thread of SQLite", () => {
+      const [example] = /^\/\/ file: counter\.ts\n.*?(?=^```)/ms.exec(readFileSync(join(root, "README.md"), "utf8"))!
+      writeFileSync(
+        join(folder, "counter.ts"),
+        example.replace("backends.memory", "backends.sqlite").replace("counters.db", `${name}.db`)
+      )
+      expect(runFile(name, "counter.ts")).toMatch(/^42$/m)
+    })
+
+    it("runs the command", () => {
+      const { bin } = JSON.parse(read(`${PACKAGE}/package.json`))
+      expect(read(join(PACKAGE, bin.sworm))).toMatch(/^#!/)
+      expect(runFile(name, join(PACKAGE, bin.sworm), "--version")).toMatch(/^sworm v\S+$/)
+    })
+  })
+
+  it("runs the entry `cli` as a program in Deno", { timeout }, () => {
+    expect(runFile("deno", `${PACKAGE}/chunks/adapters/cli/mod.js`, "--version")).toMatch(/^sworm v\S+$/)
+  })
+
+  it.each([
+    "esbuild --bundle --format=esm --platform=browser --outfile=out.js",
+    "esbuild --bundle --format=esm --platform=node --outfile=out.js",
+    "rolldown --platform browser --file out.js",
+    "bun build --outfile out.js"
+  ])("gives a file for each module to %s", { timeout }, (line) => {
+    const [bundler, ...args] = line.split(" ")
+    writeFileSync(join(folder, "page.js"), 'import { Process } from "@sworm/sworm"\nconsole.log(Process.make)')
+    exec(join(root, "node_modules/.bin", bundler!), [...args, "page.js"])
+    // Bundlers name each included file in a comment.
+    const files = read("out.js").match(/@sworm\/sworm\/\S+\.js/g)!
+    expect(files).toContain("@sworm/sworm/src/Process.js")
+    expect(files.filter((file) => file.includes("/chunks/"))).toEqual([])
+  })
+})
