@@ -1,6 +1,6 @@
 // Builds the package, and checks that runtimes load its chunks while bundlers get a file for each module.
 import { execFileSync } from "node:child_process"
-import { readdirSync, readFileSync, writeFileSync } from "node:fs"
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { beforeAll, describe, expect, it } from "vitest"
 import { makeConsumer } from "../../scripts/package/consumer.ts"
@@ -124,11 +124,11 @@ needing(onNode).describe("the built package", () => {
     "bun build --outfile out.js"
   ])("gives a file for each module to %s", { timeout }, (line) => {
     const [bundler, ...args] = line.split(" ")
-    writeFileSync(join(folder, "page.js"), 'import { Process } from "@sworm/sworm"\nconsole.log(Process.make)')
-    exec(join(root, "node_modules/.bin", bundler!), [...args, "page.js"])
-    // Bundlers name each included file in a comment.
-    const files = read("out.js").match(/@sworm\/sworm\/\S+\.js/g)!
-    expect(files).toContain("@sworm/sworm/src/Process.js")
-    expect(files.filter((file) => file.includes("/chunks/"))).toEqual([])
+    // A bundler that selects the chunks fails in this copy of the package.
+    const cwd = makeConsumer("without-chunks")
+    rmSync(join(cwd, PACKAGE, "chunks"), { recursive: true })
+    writeFileSync(join(cwd, "page.js"), 'import { Process } from "@sworm/sworm"\nconsole.log(Process.make)')
+    execFileSync(join(root, "node_modules/.bin", bundler!), [...args, "page.js"], { cwd, stdio: "pipe", timeout })
+    expect(readFileSync(join(cwd, "out.js"), "utf8")).toContain("sworm/Process")
   })
 })
