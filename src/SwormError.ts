@@ -4,7 +4,9 @@
  *
  * @module
  */
-import { Schema } from "effect"
+import { Effect, Equal, Hash, Schedule, Schema } from "effect"
+import { dual } from "effect/Function"
+import { asMayHaveRun, hasNotRun } from "./util/mayHaveRun.ts"
 import { type ErrorClass, TaggedError } from "./util/readable.ts"
 
 /** A process as it was when it was looked up: which node ran it, at which epoch. */
@@ -185,6 +187,9 @@ const callFailures = [
 /** The schema of the reasons of a `CallError`. */
 export const CallFailure: Schema.Literals<typeof callFailures> = Schema.Literals(callFailures)
 
+/** The codes of a `CallError` that this release knows. Later releases may add codes. */
+export type CallCode = CallFailure | "Overloaded" | "StoreUnavailable" | "Forbidden" | "KeyReused"
+
 const CallErrorBase: ErrorClass<
   CallError,
   "CallError",
@@ -210,8 +215,52 @@ const advice: Readonly<Partial<Record<CallFailure, string>>> = {
   Reentrant: "Cast instead, or declare the process type reentrant"
 }
 
-/** A call that no handler answered. Errors that the protocol declares come back as themselves, never as this. */
+/**
+ * A call that no handler answered. Errors that the protocol declares come back as themselves, never as this.
+ *
+ * `code` and `mayHaveRun` reach callers on other nodes and in browsers. They are not fields of the schema, so they don't affect
+ * how an error is encoded or compared, and an error that you decode yourself has their defaults.
+ */
 export class CallError extends CallErrorBase {
+  /** The code of a subclass that is more exact than its reason. @internal */
+  static readonly defaultCode: CallCode | undefined
+  /** The exact cause. A newer node may send a code that this release doesn't know: fall back on `reason` then. */
+  declare readonly code: CallCode | (string & Record<never, never>)
+  /**
+   * `false` guarantees that no handler has begun this call, or will begin it. Only a message with `Process.Reads` may have been
+   * begun and interrupted. The default is `true`.
+   */
+  declare readonly mayHaveRun: boolean
+
+  constructor(
+    props: {
+      readonly _tag?: "CallError" | undefined
+      readonly name: string
+      readonly reason: CallFailure
+      readonly detail: string
+      readonly code?: string | undefined
+      readonly mayHaveRun?: boolean | undefined
+    },
+    options?: Schema.MakeOptions
+  ) {
+    super(props as never, options)
+    const code = props.code ?? new.target.defaultCode ?? props.reason
+    for (const [key, value] of Object.entries({ code, mayHaveRun: props.mayHaveRun !== false })) {
+      // A program's subclass may have a member of the same name.
+      if (!(key in this)) Object.defineProperty(this, key, { value, configurable: true, writable: true })
+    }
+  }
+
+  /** Compares the fields and the message. By default, Effect would also compare `code` and `mayHaveRun`. */
+  [Equal.symbol](that: unknown): boolean {
+    return that instanceof CallError && this.message === that.message && Equal.equals({ ...this }, { ...that })
+  }
+
+  /** Equal errors have the same message. */
+  [Hash.symbol](): number {
+    return Hash.string(this.message)
+  }
+
   override get message(): string {
     const { detail, name, reason } = this
     const hint = advice[reason]
@@ -224,6 +273,9 @@ export class CallError extends CallErrorBase {
  * handles that reason handles this error, too.
  */
 export class Overloaded extends CallError {
+  /** @internal */
+  static override readonly defaultCode: CallCode = "Overloaded"
+
   override get message(): string {
     return `Call to "${this.name}" failed (Overloaded): ${this.detail}. Wait before you repeat it, and longer each time`
   }
@@ -235,6 +287,9 @@ export class Overloaded extends CallError {
  * an instance of `Repeatable`.
  */
 export class StoreUnavailable extends CallError {
+  /** @internal */
+  static override readonly defaultCode: CallCode = "StoreUnavailable"
+
   override get message(): string {
     return `Call to "${this.name}" failed (${this.reason}): a store is unavailable: ${this.detail}`
   }
@@ -242,6 +297,9 @@ export class StoreUnavailable extends CallError {
 
 /** This node is a visitor, which may not call the process. Its `reason` is `"UnknownMessage"`. */
 export class Forbidden extends CallError {
+  /** @internal */
+  static override readonly defaultCode: CallCode = "Forbidden"
+
   override get message(): string {
     return `Call to "${this.name}" failed (Forbidden): ${this.detail}. The members' option visitors says what a visitor may do`
   }
@@ -270,10 +328,75 @@ export class Repeatable extends CallError {
  * call was not executed, and the first answer stays. Its `reason` is `"Encoding"`, as for other payloads that don't fit.
  */
 export class KeyReused extends CallError {
+  /** @internal */
+  static override readonly defaultCode: CallCode = "KeyReused"
+
   override get message(): string {
     return `Call to "${this.name}" failed (KeyReused): ${this.detail}`
   }
 }
+
+/**
+ * Recovers from a `CallError` that has this code, or one of these codes, as `Effect.catchTag` does for tags. `CallError` stays in the
+ * error type, since the call can still fail with other codes.
+ */
+export const catchCode: {
+  <const Code extends CallCode, A2, E2, R2>(
+    code: Code | ReadonlyArray<Code>,
+    recover: (error: CallError & { readonly code: Code }) => Effect.Effect<A2, E2, R2>
+  ): <A, E, R>(self: Effect.Effect<A, E, R>) => Effect.Effect<A | A2, E | E2, R | R2>
+  <A, E, R, const Code extends CallCode, A2, E2, R2>(
+    self: Effect.Effect<A, E, R>,
+    code: Code | ReadonlyArray<Code>,
+    recover: (error: CallError & { readonly code: Code }) => Effect.Effect<A2, E2, R2>
+  ): Effect.Effect<A | A2, E | E2, R | R2>
+} = /* @__PURE__ */ dual(3, (
+  self: Effect.Effect<unknown, unknown>,
+  code: string | ReadonlyArray<string>,
+  recover: (error: unknown) => Effect.Effect<unknown, unknown>
+) => Effect.catchIf(self, (error) => error instanceof CallError && [code].flat().includes(error.code), recover))
+
+/** The reasons that can pass by themselves. A call that fails with `Crashed` without having run has found its process paused. */
+const TRANSIENT: ReadonlyArray<CallFailure> = ["MailboxFull", "Stopped", "Timeout", "Crashed"]
+
+/**
+ * Whether a retry is safe and may succeed: either the call has not run and the cause is transient, such as an overloaded node or an
+ * unreachable server, or the error is `Repeatable` because the message has an idempotency key.
+ */
+export const isRetryable = (error: unknown): boolean =>
+  hasNotRun(error) ? !(error instanceof CallError) || TRANSIENT.includes(error.reason) : error instanceof Repeatable
+
+/** The options of `retrySafely`. */
+export interface RetryOptions {
+  /** The delays between attempts. Default: exponential backoff from 100 ms up to 5 seconds, with jitter. */
+  readonly schedule?: Schedule.Schedule<unknown> | undefined
+  /** The maximum number of retries. Default 5. */
+  readonly times?: number | undefined
+}
+
+const backoff = (): Schedule.Schedule<unknown> =>
+  Schedule.jittered(Schedule.min([Schedule.exponential("100 millis"), Schedule.spaced("5 seconds")]))
+
+/**
+ * Retries a call while its error `isRetryable`. The final error has `mayHaveRun: false` only if no attempt has run.
+ *
+ * Apply it to a single call. A retry of a larger effect would also repeat the calls that have succeeded.
+ */
+export const retrySafely: {
+  (options?: RetryOptions): <A, E, R>(self: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
+  <A, E, R>(self: Effect.Effect<A, E, R>, options?: RetryOptions): Effect.Effect<A, E, R>
+} = /* @__PURE__ */ dual(
+  (args) => Effect.isEffect(args[0]),
+  (self: Effect.Effect<unknown, unknown>, { schedule = backoff(), times = 5 }: RetryOptions = {}) =>
+    Effect.suspend(() => {
+      let mayHaveRun = false
+      return self.pipe(
+        Effect.tapError((error) => Effect.sync(() => mayHaveRun ||= !hasNotRun(error))),
+        Effect.retry({ schedule, times, while: isRetryable }),
+        Effect.mapError((error) => mayHaveRun ? asMayHaveRun(error) : error)
+      )
+    })
+)
 
 /** Why a connection or a frame between nodes failed. */
 export type TransportFailure =

@@ -4,7 +4,7 @@
  * WebSocket, and by the field `heartbeats` of a request over HTTP.
  */
 import type { RpcMessage } from "effect/rpc"
-import type { CallFailure } from "../../src/SwormError.ts"
+import type { CallError, CallFailure } from "../../src/SwormError.ts"
 
 export type FromClient = RpcMessage.FromClientEncoded
 export type FromServer = RpcMessage.FromServerEncoded
@@ -49,13 +49,20 @@ export const failure = (requestId: RequestId, error: object): FromServer => ({
   exit: { _tag: "Failure", cause: [{ _tag: "Fail", error }] }
 })
 
+/** The fields that a server adds to the schema of a `CallError`. Servers of 0.2.0 send neither. */
+export type CallErrorExtras = Partial<Pick<CallError, "code" | "mayHaveRun">>
+
 /** An encoded `CallError`. */
-export const callError = (name: string, reason: CallFailure, detail = ""): object => ({
-  _tag: "CallError",
-  name,
-  reason,
-  detail
-})
+export const callError = (
+  name: string,
+  reason: CallFailure,
+  detail = "",
+  { code = reason, mayHaveRun = true }: CallErrorExtras = {}
+): object => ({ _tag: "CallError", name, reason, detail, code, mayHaveRun })
+
+/** The encoded `CallError` of a request that the server has not passed to a process. */
+export const refusedRequest = (name: string, reason: CallFailure, detail: string): object =>
+  callError(name, reason, detail, { mayHaveRun: false })
 
 /** Begins the detail of a `KeyReused`. Clients of earlier releases know no other tag or reason to tell it by. */
 export const KEY_REUSED_PREFIX = "KeyReused: "

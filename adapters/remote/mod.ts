@@ -4,6 +4,14 @@
  *
  * @module remote
  */
+export {
+  type CallCode,
+  CallError,
+  catchCode,
+  isRetryable,
+  type RetryOptions,
+  retrySafely
+} from "../../src/SwormError.ts"
 export type { ExposedTypes, PaceOptions } from "./clients.ts"
 export {
   connect,

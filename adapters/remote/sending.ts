@@ -10,10 +10,11 @@ import { CallError, KeyReused, Overloaded, Repeatable } from "../../src/SwormErr
 import { clientMiddlewareOf, type OutgoingRequest, type SendRequest } from "../../src/util/effectInternals.ts"
 import { Unreachable } from "./errors.ts"
 import { type AnyExposed, errorsOf, hasKey, isRepeatable, streamOf } from "./exposed.ts"
-import { type EncodedExit, isKeyReused, KEY_REUSED_PREFIX, qualified } from "./frames.ts"
+import { type CallErrorExtras, type EncodedExit, isKeyReused, KEY_REUSED_PREFIX, qualified } from "./frames.ts"
 import type { ClientLink } from "./link.ts"
 import type { RemoteRequest } from "./requests.ts"
 import type { CallTurn } from "./callOrder.ts"
+import { asMayHaveRun, hasNotRun } from "../../src/util/mayHaveRun.ts"
 
 /** Sends a message to a name. Returns its reply, or ends with its stream, whose elements go to `onElements`. */
 export type SendMessage = (
@@ -30,7 +31,8 @@ interface SentCall {
 
 type Conversion = (name: string, value: unknown) => Exit.Exit<unknown, CallError>
 
-const misfit = (name: string, detail: string): CallError => new CallError({ name, reason: "Encoding", detail })
+const misfit = (name: string, detail: string, mayHaveRun = false): CallError =>
+  new CallError({ name, reason: "Encoding", detail, mayHaveRun })
 
 /** Converts values by a schema. One that doesn't fit is a `CallError` that names its field. */
 export const conversionOf = (direction: "encode" | "decode", schema: Schema.Top, what: string): Conversion => {
@@ -40,19 +42,18 @@ export const conversionOf = (direction: "encode" | "decode", schema: Schema.Top,
     const exit = convert[direction](value)
     return exit._tag === "Success"
       ? Exit.succeed(exit.value)
-      : Exit.fail(misfit(name, String(Cause.squash(exit.cause))))
+      : Exit.fail(misfit(name, String(Cause.squash(exit.cause)), direction === "decode"))
   }
 }
 
 /** Gives errors the advice that fits a client outside the cluster. */
-const advised = (error: unknown, isKeyed: boolean): unknown => {
+const advised = (error: unknown, sent: CallErrorExtras, isKeyed: boolean): unknown => {
   if (!(error instanceof CallError)) return error
   const { detail, name, reason } = error
-  if (isKeyReused(error)) return new KeyReused({ name, reason, detail: detail.slice(KEY_REUSED_PREFIX.length) })
-  if (reason === "MailboxFull") return new Overloaded({ name, reason, detail: detail || "too many messages wait" })
-  return isKeyed && (reason === "Timeout" || reason === "OutcomeUnknown")
-    ? new Repeatable({ name, reason, detail })
-    : error
+  const props = { name, reason, detail, code: sent.code, mayHaveRun: sent.mayHaveRun }
+  if (isKeyReused(error)) return new KeyReused({ ...props, detail: detail.slice(KEY_REUSED_PREFIX.length) })
+  if (reason === "MailboxFull") return new Overloaded({ ...props, detail: detail || "too many messages wait" })
+  return new (isKeyed && (reason === "Timeout" || reason === "OutcomeUnknown") ? Repeatable : CallError)(props)
 }
 
 /** Whether an error says that this attempt has not reached the handler. */
@@ -97,11 +98,11 @@ export const makeSender = (
     const failed = exit.cause.find((reason) => reason._tag === "Fail")
     if (failed === undefined) return unknown("the server has stopped it")
     return Effect.flatMap(decodeError(name, failed.error), (decoded) => {
-      const error = advised(decoded, isKeyed)
+      const error = advised(decoded, failed.error as CallErrorExtras, isKeyed)
       // a refusal of the repetition says nothing about the attempt before it
       return mayHaveRun && isKeyed && isRefusal(rpc, error)
         ? unknown(`the connection broke, and its repetition was refused (${error})`)
-        : Effect.fail(error)
+        : Effect.fail(mayHaveRun ? asMayHaveRun(error) : error)
     })
   }
 
@@ -146,15 +147,25 @@ export const makeSender = (
     } catch (error) {
       return Effect.fail(misfit(name, unfitPayload({ tag }, input, error)))
     }
+    // Middleware may send the request several times, or fail with the error of another call.
+    let unrefused = 0
     const wrapped = middleware.reduce<SendRequest>(
       (next, run) => (request) => run({ rpc, request, next }),
-      (request) => transmit(call, request)
+      (request) =>
+        Effect.suspend(() => {
+          unrefused++
+          return Effect.mapError(transmit(call, request), (error) => {
+            if (hasNotRun(error)) unrefused--
+            return error
+          })
+        })
     )
     return Effect.matchEffect(link.headers, {
       onFailure: (detail) => Effect.fail(new Unreachable({ name, mayHaveRun: false, detail })),
       onSuccess: (own) => {
         const headers = merge(Fiber.getCurrent()!.getRef(CurrentHeaders), fromInput(own))
-        return wrapped({ _tag: "Request", id: lastId, tag, payload, headers, ...trace } as never)
+        const sent = wrapped({ _tag: "Request", id: lastId, tag, payload, headers, ...trace } as never)
+        return Effect.mapError(sent, (error) => unrefused > 0 ? asMayHaveRun(error) : error)
       }
     })
   }

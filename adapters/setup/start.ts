@@ -58,7 +58,13 @@ export const start = async <Provided, E>(
     promising({
       isOpen: () => closing === undefined,
       closed: (name, mayHaveRun) =>
-        new CallError({ name, reason: mayHaveRun ? "OutcomeUnknown" : "Stopped", detail: "this node is closed" }),
+        new CallError({
+          name,
+          reason: mayHaveRun ? "OutcomeUnknown" : "Stopped",
+          detail: "this node is closed",
+          // An earlier pull may have begun the stream.
+          mayHaveRun: mayHaveRun || fibers === pulls
+        }),
       run: (effect, signal) =>
         new Promise((resolve) => {
           if (closing !== undefined) return resolve(Exit.interrupt())

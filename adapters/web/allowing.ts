@@ -2,7 +2,8 @@
 import { Cause, type Duration, Effect, Exit } from "effect"
 import type { Headers } from "effect/http"
 import { warn } from "../../src/util/log.ts"
-import { callError } from "../remote/frames.ts"
+import { refusedRequest } from "../remote/frames.ts"
+import { asMayHaveRun } from "../../src/util/mayHaveRun.ts"
 
 /** A call from outside, as `allow` sees it. */
 export interface RemoteCall {
@@ -36,7 +37,7 @@ export const isAllowed = (allow: Allow, call: RemoteCall): Effect.Effect<boolean
     onSuccess: (answer) =>
       answer !== LATE ? Effect.succeed(answer as boolean) : Effect.andThen(
         warnOf(`no answer within ${ALLOW_TIMEOUT_MS} ms`),
-        Effect.fail(callError(name, "MailboxFull", "the server could not check the caller's rights in time"))
+        Effect.fail(refusedRequest(name, "MailboxFull", "the server could not check the caller's rights in time"))
       )
   })
 }
@@ -51,4 +52,5 @@ export const requireAllowed = (allow: Allow, call: RemoteCall): Effect.Effect<vo
 /** Fails with an encoded error once `allow` no longer agrees. */
 export const withdrawal = (allow: Allow, call: RemoteCall, every: Duration.Duration): Effect.Effect<never, object> =>
   // The check is built when it is due, so that a waiting stream doesn't keep its closures.
-  Effect.flatMap(Effect.sleep(every), () => Effect.andThen(requireAllowed(allow, call), withdrawal(allow, call, every)))
+  Effect.flatMap(Effect.sleep(every), () =>
+    Effect.andThen(Effect.mapError(requireAllowed(allow, call), asMayHaveRun), withdrawal(allow, call, every)))

@@ -22,7 +22,7 @@ import {
   type RemoteResult,
   streamOf
 } from "../remote/exposed.ts"
-import { callError, CREATE, KEY_REUSED_PREFIX } from "../remote/frames.ts"
+import { callError, CREATE, KEY_REUSED_PREFIX, refusedRequest } from "../remote/frames.ts"
 import type { CallTurn, CallTurns } from "../remote/callOrder.ts"
 import { type Allow, isAllowed, type RemoteCall, requireAllowed, withdrawal } from "./allowing.ts"
 import { type Create, createProcess, type CreatingSworm } from "./creating.ts"
@@ -60,7 +60,7 @@ interface NamedPayload {
   readonly payload: unknown
 }
 
-const notRegistered = (name: string): object => callError(name, "NotRegistered", "no process has this name")
+const NO_PROCESS = "no process has this name"
 
 const codecOf = (schema: Schema.Top, what: string): PlainConversion => {
   const codec = plainSchema(schema) as unknown as Schema.Codec<unknown>
@@ -92,12 +92,14 @@ export const makeHandlers = (
     const concealed = (name: string) => (cause: Cause.Cause<unknown>): Effect.Effect<never, object> => {
       const error = Option.getOrUndefined(Cause.findErrorOption(cause))
       if (error instanceof KeyReused) {
-        return Effect.fail(callError(name, error.reason, KEY_REUSED_PREFIX + error.detail))
+        return Effect.fail(callError(name, error.reason, KEY_REUSED_PREFIX + error.detail, error))
       }
       if (error instanceof CallError) {
         const { detail, reason } = error
-        if (reason === "NotRegistered") return Effect.fail(notRegistered(name))
-        return Effect.fail(callError(name, reason, isExceededFrame(detail) || detail === SHORT_OF_MEMORY ? detail : ""))
+        if (reason === "NotRegistered") return Effect.fail(callError(name, reason, NO_PROCESS, error))
+        return Effect.fail(
+          callError(name, reason, isExceededFrame(detail) || detail === SHORT_OF_MEMORY ? detail : "", error)
+        )
       }
       const encoded = error === undefined ? undefined : errors.encode(error)
       if (encoded?._tag === "Success") return Effect.fail(encoded.value as object)
@@ -118,7 +120,7 @@ export const makeHandlers = (
     const mayLookUp = (name: string): Effect.Effect<void, object> =>
       Effect.flatMap(
         lookup,
-        (may) => may ? Effect.void : Effect.fail(callError(name, "MailboxFull", "too many names are looked up"))
+        (may) => may ? Effect.void : Effect.fail(refusedRequest(name, "MailboxFull", "too many names are looked up"))
       )
 
     const listed = (call: RemoteCall, query: ListQuery): RemoteResult => {
@@ -136,12 +138,15 @@ export const makeHandlers = (
       yield* requireAllowed(allow, call)
       const decoded = payloads.decode(payload)
       if (decoded._tag === "Failure") {
-        return yield* Effect.fail(callError(name, "Encoding", String(Cause.squash(decoded.cause))))
+        return yield* Effect.fail(refusedRequest(name, "Encoding", String(Cause.squash(decoded.cause))))
       }
       if (isListing) return yield* Effect.as(mayLookUp(name), listed(call, decoded.value as ListQuery))
       const key = yield* Effect.mapError(
         callee.keyOf({ name }),
-        () => isCreate ? callError(name, "Encoding", "the name is not a key of its sworm") : notRegistered(name)
+        () =>
+          isCreate
+            ? refusedRequest(name, "Encoding", "the name is not a key of its sworm")
+            : refusedRequest(name, "NotRegistered", NO_PROCESS)
       )
       if (Option.isNone(yield* callee.whereis(key))) yield* mayLookUp(name)
       yield* turn.wait

@@ -7,11 +7,11 @@ import { Headers } from "effect/http"
 import type { RpcMessage } from "effect/rpc"
 import type { Alarm, Alarms } from "../../src/util/alarms.ts"
 import {
-  callError,
   failure,
   type FromClient,
   type FromServer,
   HEARTBEAT_MS,
+  refusedRequest,
   type RequestId,
   unreachable
 } from "../remote/frames.ts"
@@ -170,10 +170,10 @@ export class ClientConnection implements RequestOwner {
     const { parts: { handlers }, status } = this.#all
     const name = String((Object(payload) as { readonly name?: unknown }).name)
     const handler = handlers.get(tag)
-    if (handler === undefined) return callError(name, "UnknownMessage", unknownTag(tag, handlers))
+    if (handler === undefined) return refusedRequest(name, "UnknownMessage", unknownTag(tag, handlers))
     if (handler.isStream && status === "leaving") return SERVER_LEAVES
     if (this.#running.size < MAX_RUNNING) return undefined
-    return callError(name, "MailboxFull", `${MAX_RUNNING} calls of this connection are under way`)
+    return refusedRequest(name, "MailboxFull", `${MAX_RUNNING} calls of this connection are under way`)
   }
 
   send(response: FromServer): Effect.Effect<void> {

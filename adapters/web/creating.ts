@@ -58,7 +58,8 @@ export const createProcess = (
     readonly timeout?: Duration.Input | undefined
   }
 ): Effect.Effect<boolean, CallError | NotAllowed> => {
-  const failed = (reason: CallFailure) => Effect.fail(new CallError({ name: request.name, reason, detail: "" }))
+  const failed = (reason: CallFailure) =>
+    Effect.fail(new CallError({ name: request.name, reason, detail: "", mayHaveRun: reason !== "MailboxFull" }))
   return Effect.suspend(() => create(request)).pipe(
     Effect.flatMap(({ args, ...options }) =>
       Effect.matchEffect(sworm.register(key, type, args, options), {

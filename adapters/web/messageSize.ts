@@ -1,6 +1,6 @@
 /** `maxBytes` for messages over a WebSocket. The client checks it too, but may have another limit, or be another program. */
 import { Buffer } from "node:buffer"
-import { callError, failure, type FromServer } from "../remote/frames.ts"
+import { failure, type FromServer, refusedRequest } from "../remote/frames.ts"
 
 interface ParsedRequest {
   readonly _tag?: unknown
@@ -19,5 +19,5 @@ export const sizeRefusal = (frame: string | Uint8Array, message: unknown, maxByt
   if (bytes <= maxBytes || _tag !== "Request" || typeof id !== "string" && typeof id !== "number") return undefined
   const name = typeof payload?.name === "string" ? payload.name : ""
   const detail = `the message has ${bytes} bytes, and the server's maxBytes allows ${maxBytes}`
-  return failure(id, callError(name, "Encoding", detail))
+  return failure(id, refusedRequest(name, "Encoding", detail))
 }

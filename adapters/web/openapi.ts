@@ -17,6 +17,17 @@ const params = { name: Schema.String }
 const withStatus = (schema: Schema.Top, ...all: ReadonlyArray<number>): ReadonlyArray<Schema.Top> =>
   [...new Set(all)].map((status) => schema.pipe(HttpApiSchema.status(status)))
 
+/** The body of `callError`. Two fields are optional, since a server of 0.2.0 may respond during an upgrade. */
+const CallErrorBody = Schema.Struct({
+  ...CallError.fields,
+  code: Schema.optionalKey(
+    Schema.String.annotate({ description: "The exact cause. If the code is absent or unknown, use reason." })
+  ),
+  mayHaveRun: Schema.optionalKey(
+    Schema.Boolean.annotate({ description: "Only false guarantees that no handler has begun the call." })
+  )
+}).annotate({ identifier: "CallErrorEncoded" })
+
 /** The body of `refuse`. */
 const RequestRefused = Schema.Struct({ error: Schema.String }).annotate({ identifier: "RequestRefused" })
 
@@ -30,7 +41,7 @@ const NoPayload = Schema.Record(Schema.String, Schema.Json).annotate({
 const errorsOf = (method: "GET" | "POST", rpc: Rpc.AnyWithProps): ReadonlyArray<Schema.Top> => [
   ...declaredErrorsOf(rpc).flatMap((schema) => schema.ast._tag === "Never" ? [] : withStatus(schema, DECLARED)),
   ...withStatus(NotAllowed, NOT_ALLOWED),
-  ...withStatus(CallError, ...Object.values(statuses), ...isKeyed(rpc) && needsSamePayload(rpc) ? [CONFLICT] : []),
+  ...withStatus(CallErrorBody, ...Object.values(statuses), ...isKeyed(rpc) && needsSamePayload(rpc) ? [CONFLICT] : []),
   ...withStatus(RequestRefused, 400, NOT_ALLOWED, ...method === "POST" ? [413, 415] : [])
 ]
 

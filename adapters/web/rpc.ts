@@ -77,7 +77,7 @@ export const overWebSocket = (
 ): Effect.Effect<HttpResponse, never, Scope.Scope> => {
   const rejection = calls.rejectsConnection()
   if (rejection !== undefined) {
-    const error = callError("", rejection.reason, rejection.detail)
+    const error = callError("", rejection.reason, rejection.detail, rejection)
     return Effect.succeed(HttpServerResponse.jsonUnsafe(error, { status: 503 }))
   }
   return Effect.matchEffect(Effect.provideService(request.upgrade, NeededMessageBytes, calls.maxBytes), {

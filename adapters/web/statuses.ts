@@ -6,9 +6,9 @@ import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
 import { CallError, type CallFailure, KeyReused } from "../../src/SwormError.ts"
 import { declaredErrorsOf } from "../remote/exposed.ts"
 import { SHORT_OF_MEMORY } from "../../src/process/workload.ts"
-import { isExceededFrame } from "../../src/protocol/wire/callFrames.ts"
 import { callError, type FromServer, isKeyReused } from "../remote/frames.ts"
 import { type HttpResponse, NOT_BEGUN } from "./access.ts"
+import { hasNotRun } from "../../src/util/mayHaveRun.ts"
 
 /** HTTP status of each `CallError`. */
 export const statuses: Readonly<Record<CallFailure, number>> = {
@@ -57,13 +57,6 @@ const statusOf = (error: EncodedError): number => {
   return error._tag === "NotAllowed" ? NOT_ALLOWED : DECLARED
 }
 
-/** Statuses of calls that no handler has seen. */
-const BEFORE_HANDLER: ReadonlySet<number> = new Set([NOT_ALLOWED, 404, CONFLICT, 503])
-
-/** Whether the server has found the request wrong. An `Encoding` from the cluster has no detail but a size, and may be the reply's. */
-const isUnfit = ({ _tag, detail, reason }: EncodedError): boolean =>
-  _tag === "CallError" && reason === "Encoding" && !!detail && !isExceededFrame(detail)
-
 /** The encoded error of a final response; `undefined` if it has succeeded. */
 export const errorOf = (response: FromServer): EncodedError | undefined => {
   if (response._tag !== "Exit" || response.exit._tag === "Success") return undefined
@@ -73,11 +66,11 @@ export const errorOf = (response: FromServer): EncodedError | undefined => {
 
 /** Returns the response for each error of a message. */
 export const errorResponses = (rpc: Rpc.AnyWithProps): (error: EncodedError) => HttpResponse => {
-  // a handler that declares Sworm's errors can pass on those of its own calls, after it has run
+  // A handler that declares `NotAllowed` can fail with it after it has run.
   const isDeclared = Schema.is(Schema.toEncoded(plainSchema(Schema.Union(declaredErrorsOf(rpc)))))
   return (error) => {
     const status = statusOf(error)
-    const headers = (BEFORE_HANDLER.has(status) || isUnfit(error)) && !isDeclared(error) ? NOT_BEGUN : {}
+    const headers = hasNotRun(error) || (status === NOT_ALLOWED && !isDeclared(error)) ? NOT_BEGUN : {}
     // Thousands of idle connections would use up the memory that is left.
     const closing = error.detail === SHORT_OF_MEMORY && { connection: "close" }
     return HttpServerResponse.jsonUnsafe(error, { status, headers: { ...headers, ...closing } })

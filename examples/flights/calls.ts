@@ -1,5 +1,5 @@
 /** The calls of the demo. Each has a number, and is repeated with the same number while its outcome is unknown. */
-import { type Cause, Effect, Exit, Schedule } from "effect"
+import { type Cause, Effect, Exit } from "effect"
 import process from "node:process"
 import { SwormError } from "@sworm/sworm"
 
@@ -8,13 +8,6 @@ export interface CallNumber {
   readonly call: number
   /** All calls with lower numbers are answered, and won't be repeated. */
   readonly settled: number
-}
-
-/** Delays before the next attempt when a node is overloaded: the call has not been executed. */
-const patiently = {
-  schedule: Schedule.exponential("100 millis"),
-  times: 6,
-  while: (error: unknown) => error instanceof SwormError.Overloaded
 }
 
 export class Calls {
@@ -37,7 +30,7 @@ export class Calls {
       this.#open.add(call)
       const attempt = (left: number): Effect.Effect<unknown, E> =>
         Effect.catchIf(
-          Effect.retry(Effect.suspend(() => request({ call, settled: this.#settled })), patiently),
+          SwormError.retrySafely(Effect.suspend(() => request({ call, settled: this.#settled })), { times: 6 }),
           (error) => left > 0 && isUnknown(error),
           () => {
             this.repeated++

@@ -1,7 +1,7 @@
 /** Counters over HTTP: the result of a call becomes the response, and its failure the status. */
 import { ByteSize, Effect, Schema } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import type { SwormError } from "@sworm/sworm"
+import { SwormError } from "@sworm/sworm"
 import { Counter, Counters } from "./counters.ts"
 
 type Failure = SwormError.CallError | SwormError.RegisterError
@@ -11,8 +11,7 @@ const statuses: Readonly<Record<string, number>> = {
   InvalidInput: 400,
   NotRegistered: 404,
   NameTaken: 409,
-  // not executed: the client may try again
-  MailboxFull: 503,
+  // temporarily unavailable
   Stopped: 503,
   TooManyProcesses: 503,
   Unavailable: 503,
@@ -23,13 +22,16 @@ const statuses: Readonly<Record<string, number>> = {
 
 /** Returns the result of a call as JSON. For invalid requests, `effect/http` responds with 400. */
 const answer = <A, R>(call: Effect.Effect<A, Failure, R>) =>
-  Effect.matchEffect(call, {
-    onSuccess: (value) => HttpServerResponse.json(value),
-    onFailure: (error) => {
+  call.pipe(
+    SwormError.retrySafely({ times: 2 }),
+    Effect.map((value) => HttpServerResponse.jsonUnsafe(value)),
+    SwormError.catchCode(["Overloaded", "MailboxFull"], ({ code }) =>
+      Effect.succeed(HttpServerResponse.jsonUnsafe({ error: code }, { status: 503, headers: { "retry-after": "1" } }))),
+    Effect.catch((error) => {
       const why = error._tag === "CallError" ? error.reason : error._tag
       return HttpServerResponse.json({ error: why }, { status: statuses[why] ?? 500 })
-    }
-  })
+    })
+  )
 
 const Name = Schema.Struct({ name: Schema.String })
 const Addition = Schema.Struct({ by: Schema.Int })

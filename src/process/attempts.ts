@@ -3,7 +3,7 @@ import { Effect, Exit, Ref } from "effect"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import type { Self } from "../Process.ts"
 import { EMPTY_LEDGER, isRepeated, type Receipt, type SendBatch } from "../protocol/rules/sends.ts"
-import { callError, type Envelope } from "./envelope.ts"
+import { callError, type Envelope, refusedCall } from "./envelope.ts"
 import { ownEnvelope } from "./ownTurns.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { Attachments } from "./image/image.ts"
@@ -61,7 +61,7 @@ export const attemptOfSend = (
       }
       receive({ ...envelope, answer, forward: () => envelope.forward(), isAdmitted: true })
     },
-    dropped: () => envelope.answer(callError(process, "Stopped", "Superseded")),
+    dropped: () => envelope.answer(refusedCall(process, "Stopped", "Superseded")),
     quarantined: (why) => envelope.answer(callError(process, "Crashed", `it is in quarantine: ${why}`))
   }
 }

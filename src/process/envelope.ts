@@ -5,10 +5,10 @@ import type { Message } from "../model/hosted/hosted.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import type { Timer } from "../protocol/rules/claims.ts"
 import type { Forwarded, Numbered } from "../protocol/wire/callFrames.ts"
-import type { CallError } from "../SwormError.ts"
+import { CallError } from "../SwormError.ts"
 import type { Timing } from "./callLatency.ts"
 import type { Turn } from "./processImage.ts"
-import { failedCall } from "./untaken.ts"
+import { notRun } from "./untaken.ts"
 
 /** A process as a node of the wait-for graph, in which a cycle is a deadlock. */
 export interface WaitingProcess {
@@ -71,6 +71,8 @@ export interface Envelope {
   isDirect?: boolean | undefined
   /** Set if the call is timed. */
   timing?: Timing | undefined
+  /** The error that took the place of the handler. No other error of the turn reaches the caller with `mayHaveRun: false`. */
+  refusal?: CallError | undefined
 }
 
 /** The chain of a message for which no process waits. */
@@ -79,11 +81,21 @@ export const NO_CHAIN: ReadonlyArray<string> = []
 /** Whether a message is handled beside the others. A timer's message is not: it has to consume the timer, whatever its handler does. */
 export const isRead = ({ firing, message }: Envelope): boolean => message.isRead === true && firing === undefined
 
+/** The reply to a message whose handler may have begun. */
 export const callError = (
   process: { readonly name: string },
   reason: CallError["reason"],
   detail: string
-): Exit.Exit<never, CallError> => Exit.fail(failedCall(process.name, reason, detail))
+): Exit.Exit<never, CallError> => Exit.fail(new CallError({ name: process.name, reason, detail }))
+
+/** The reply to a message whose handler has not begun. */
+export const refusedCall: typeof callError = ({ name }, reason, detail) => Exit.fail(notRun(name, reason, detail))
+
+/** Fails a message in its turn, in place of its handler. */
+export const refuseInTurn = (envelope: Envelope, error: CallError): Exit.Exit<never, CallError> => {
+  envelope.refusal = error
+  return Exit.fail(error)
+}
 
 /** The reply to a repetition of a call that was cut short after a part of it had been committed. */
 export const HALF_DONE =
@@ -92,5 +104,5 @@ export const HALF_DONE =
 /** Converts an error of code that has had an effect. The advice that the message is safe to repeat no longer holds. */
 export const afterChange = ({ detail, name }: CallError, subject: string): CallError => {
   const cause = detail.replace(/(\. This message|\. The call|: call again).*/, "")
-  return failedCall(name, "OutcomeUnknown", `${subject} has failed after a change: ${cause}`)
+  return new CallError({ name, reason: "OutcomeUnknown", detail: `${subject} has failed after a change: ${cause}` })
 }

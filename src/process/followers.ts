@@ -9,7 +9,7 @@ import type { StateView, StopReason } from "../Process.ts"
 import { PublishedViews, type ReadState } from "./views/publishedViews.ts"
 import { openStream } from "../util/openStream.ts"
 import type { ProcessBasics } from "./basics.ts"
-import { callError, type Envelope } from "./envelope.ts"
+import { type Envelope, refusedCall } from "./envelope.ts"
 import { protectView } from "./middleware.ts"
 
 interface FollowedProcess extends ProcessBasics {
@@ -57,13 +57,13 @@ export class Followers {
   /** Answers with a stream of a view. */
   show(envelope: Envelope, view: StateView): void {
     const process = this.#process
-    if (process.status === "closed") return envelope.answer(callError(process, "Stopped", ""))
+    if (process.status === "closed") return envelope.answer(refusedCall(process, "Stopped", ""))
     if (!process.type.hasState) {
-      return envelope.answer(callError(process, "UnknownMessage", "it has no state that can be followed"))
+      return envelope.answer(refusedCall(process, "UnknownMessage", "it has no state that can be followed"))
     }
     const frames = openStream((onEnd) => {
       // the process may have been closed before the stream is read
-      if (process.status === "closed") return Stream.fromEffect(callError(process, "Stopped", ""))
+      if (process.status === "closed") return Stream.fromEffect(refusedCall(process, "Stopped", ""))
       if (process.isAtomic && !process.snapshots!.isStoredInEpoch) {
         // the new reader may have seen a later state of another copy
         this.#published?.withdraw()

@@ -16,7 +16,15 @@ import { about, warn } from "../util/log.ts"
 import { UNMEASURED } from "../util/pacer.ts"
 import { callStack, isStackDeep } from "./callStack.ts"
 import { concurrencyLimit } from "./capacity.ts"
-import { afterChange, callError, type Envelope, type Failed, HALF_DONE, type WaitingProcess } from "./envelope.ts"
+import {
+  afterChange,
+  callError,
+  type Envelope,
+  type Failed,
+  HALF_DONE,
+  refusedCall,
+  type WaitingProcess
+} from "./envelope.ts"
 import type { Followers } from "./followers.ts"
 import { invoke, type InvokedProcess } from "./invocation.ts"
 import type { OwnerOf } from "./owner.ts"
@@ -261,7 +269,7 @@ export class ProcessHandlers {
   read(envelope: Envelope): void {
     const reads = (this.#concurrent ??= new Concurrent()).reads ??= new Map()
     if (reads.size >= concurrencyLimit(this.#process)) {
-      return envelope.answer(callError(this.#process, "MailboxFull", `${reads.size} messages read already`))
+      return envelope.answer(refusedCall(this.#process, "MailboxFull", `${reads.size} messages read already`))
     }
     if (isStackDeep()) return queueMicrotask(() => this.#process.receive(envelope))
     this.#launch(envelope, this.#hasRead, reads)
@@ -272,7 +280,9 @@ export class ProcessHandlers {
     if (envelope.timing !== undefined) endTiming(this.#process, envelope, envelope.timing)
     // it has changed nothing, so its sender may repeat it elsewhere
     const isCut = exit._tag === "Failure" && Cause.hasInterruptsOnly(exit.cause)
-    envelope.answer(isCut ? callError(this.#process, "Stopped", "Superseded") : replyOf(this.#process, envelope, exit))
+    envelope.answer(
+      isCut ? refusedCall(this.#process, "Stopped", "Superseded") : replyOf(this.#process, envelope, exit)
+    )
   }
 
   // ---- reentrant calls
@@ -282,13 +292,13 @@ export class ProcessHandlers {
     const process = this.#process
     const nested = (this.#concurrent ??= new Concurrent()).nested ??= new Map()
     if (nested.size >= concurrencyLimit(process)) {
-      return envelope.answer(callError(process, "MailboxFull", `${nested.size} calls of its own are under way`))
+      return envelope.answer(refusedCall(process, "MailboxFull", `${nested.size} calls of its own are under way`))
     }
     // its commit would include the changes of the waiting handler
     if (process.image.turns.some((turn) => turn.error !== undefined)) {
-      return envelope.answer(callError(process, "Reentrant", "the handler that waits for this call will be undone"))
+      return envelope.answer(refusedCall(process, "Reentrant", "the handler that waits for this call will be undone"))
     }
-    if (!process.isResident) return envelope.answer(callError(process, "Stopped", ""))
+    if (!process.isResident) return envelope.answer(refusedCall(process, "Stopped", ""))
     if (isStackDeep()) return queueMicrotask(() => this.beginNested(envelope, ready))
     callStack.depth++
     if (envelope.timing !== undefined) envelope.timing.beganMs = process.owner.timings.nowMs

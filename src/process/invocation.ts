@@ -6,7 +6,7 @@ import type { Self } from "../Process.ts"
 import { nestingOf } from "../protocol/wire/nesting.ts"
 import { hasTracer } from "../util/traceContext.ts"
 import { stateToRead } from "./codeMistakes.ts"
-import { callError, type Envelope, isRead, NO_CHAIN } from "./envelope.ts"
+import { callError, type Envelope, isRead, NO_CHAIN, refuseInTurn } from "./envelope.ts"
 import { keepingIndexes } from "./indexedTurn.ts"
 import { handleOnce, type Remembering } from "./keyedCalls.ts"
 import { protect } from "./middleware.ts"
@@ -17,6 +17,7 @@ import { asReader } from "./readers.ts"
 import { type StreamingProcess, StreamWriter } from "./streamWriter.ts"
 import type { Timetable } from "./timers/timetable.ts"
 import { handling } from "./tracing.ts"
+import { notRun } from "./untaken.ts"
 
 type Invoked = Effect.Effect<unknown, unknown>
 
@@ -51,7 +52,7 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): Invoked => {
     // The payloads of sends and timers were checked when they were stored.
     const isUnchecked = process.isAtomic && message.isOfSends !== true && envelope.firing === undefined
     const tooDeep = isUnchecked ? nestingOf(envelope.payload) : undefined
-    if (tooDeep !== undefined) return callError(process, "Encoding", `its payload ${tooDeep}`)
+    if (tooDeep !== undefined) return refuseInTurn(envelope, notRun(process.name, "Encoding", `its payload ${tooDeep}`))
     envelope.turn = process.image.beginTurn()
   }
   if (envelope.firing !== undefined && !process.timetable.beginsFiring(envelope)) return Exit.void
@@ -89,7 +90,7 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): Invoked => {
     }
     if (message === OwnTurn) return keepingIndexes(process, (payload as () => Invoked)())
     const detail = `it is a "${process.type.name}", which has no "${message.tag}" of "${message.type}"`
-    return callError(process, "UnknownMessage", detail)
+    return refuseInTurn(envelope, notRun(process.name, "UnknownMessage", detail))
   }
   // each message of a timer is meant, also if it has the same payload again
   if (message.hasKey === true && timer === undefined) {

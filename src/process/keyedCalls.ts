@@ -27,10 +27,11 @@ import { CallError, KeyReused, Overloaded } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
 import { polling } from "../util/loops.ts"
 import type { ProcessBasics } from "./basics.ts"
-import { callError, type Envelope, HALF_DONE } from "./envelope.ts"
+import { callError, type Envelope, HALF_DONE, refuseInTurn } from "./envelope.ts"
 import { decodeSpilled } from "./image/formats.ts"
 import { ProcessEntries } from "./processEntries.ts"
 import { CurrentWriter } from "./processImage.ts"
+import { notRun } from "./untaken.ts"
 
 type KeyedResult = Effect.Effect<unknown, unknown>
 
@@ -92,20 +93,21 @@ const handleFor = (
   const { name } = process
   const encoded = message.needsSamePayload === true ? fingerprintOf(message, payload) : undefined
   if (encoded?._tag === "Failure") {
-    return refuse(process, envelope, new CallError({ name, reason: "Encoding", detail: describe(encoded) }))
+    return refuse(process, envelope, notRun(name, "Encoding", describe(encoded)))
   }
   const origin = caller === undefined && encoded === undefined ? undefined : { caller, fingerprint: encoded?.value }
   const repeated = (known: KeyedAnswers | undefined): KeyedResult | undefined => {
     const nowMs = process.nowMs()
     if (origin !== undefined && known?.isOfOtherPayload(id, nowMs, origin) === true) {
-      return refuse(process, envelope, new KeyReused({ name, reason: "Encoding", detail: OTHER_PAYLOAD }))
+      const error = new KeyReused({ name, reason: "Encoding", detail: OTHER_PAYLOAD, mayHaveRun: false })
+      return refuse(process, envelope, error)
     }
     const answer = known?.get(id, nowMs, caller)
     return answer && read(process, message, answer)
   }
   if (process.image.parts.answers?.running.has(scopedId(id, caller)) === true) {
     const detail = `"${message.tag}" is being handled, and waits for this call with the same key`
-    return callError(process, "Reentrant", detail)
+    return refuseInTurn(envelope, notRun(process.name, "Reentrant", detail))
   }
   const inMemory = repeated(process.image.parts.answers)
   if (inMemory !== undefined) return inMemory
@@ -161,12 +163,13 @@ const fingerprintOf = (message: Message, payload: unknown): Exit.Exit<string, un
 }
 
 /** Fails a message that is not executed. A cast has no caller to tell, so that is logged. */
-const refuse = (process: Remembering, { isAnswered, message }: Envelope, error: CallError): KeyedResult => {
+const refuse = (process: Remembering, envelope: Envelope, error: CallError): KeyedResult => {
+  const { isAnswered, message } = envelope
   if (isAnswered === false) {
     const text = `The cast "${message.tag}" to "${process.name}" of "${process.sworm}" was refused: ${error.detail}`
     process.warn(text, "cast with a key")
   }
-  return Exit.fail(error)
+  return refuseInTurn(envelope, error)
 }
 
 const unsendable = (why: string): PlainAnswer => [
@@ -202,7 +205,7 @@ const overloaded = (
     `it remembers ${size} answers to messages with a key (${kilobytes} KB), and has no room for more. Each ` +
     `is forgotten after ${time}. Use a SQL store, spread such calls over more processes, shorten rememberKeys, or leave out primaryKey ` +
     "where nobody repeats a call"
-  return new Overloaded({ name, reason: "MailboxFull", detail })
+  return new Overloaded({ name, reason: "MailboxFull", detail, mayHaveRun: false })
 }
 
 const TOO_LARGE: PlainAnswer = [CALL_ERROR, "it was executed before, and its answer is too large to be remembered"]

@@ -20,7 +20,7 @@ import type { Arrival, Late } from "./arrival.ts"
 import type { Probation } from "./attempts.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { OwnEnd } from "./ending.ts"
-import { callError, type Envelope, type Failed } from "./envelope.ts"
+import { type Envelope, type Failed, refusedCall } from "./envelope.ts"
 import type { Followers } from "./followers.ts"
 import type { ProcessHandlers } from "./handlers.ts"
 import type { GivenState } from "./image/image.ts"
@@ -115,7 +115,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     const why = this.#budget?.pausedBy
     if (why === undefined || this.#status !== "restarting") return undefined
     const detail = `it has crashed too often, and pauses. This message was not handled. Its last crash: ${why}`
-    return callError(this.#process, "Crashed", detail)
+    return refusedCall(this.#process, "Crashed", detail)
   }
 
   // ---- serving
@@ -275,7 +275,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     if (plan.messages === "queue") return stop
     // Finalizers that call each other would otherwise wait until their time is over.
     if (plan.status === "frozen") process.ending.drain(true)
-    for (const envelope of process.takeWaiting()) envelope.answer(callError(process, "Stopped", reason))
+    for (const envelope of process.takeWaiting()) envelope.answer(refusedCall(process, "Stopped", reason))
     return stop
   }
 

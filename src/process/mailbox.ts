@@ -8,7 +8,7 @@ import { Exit } from "effect"
 import { attemptOfSend, type Probation } from "./attempts.ts"
 import { isStackDeep } from "./callStack.ts"
 import { mailboxLimit } from "./capacity.ts"
-import { callError, type Envelope, isRead, type WaitingProcess } from "./envelope.ts"
+import { type Envelope, isRead, refusedCall, type WaitingProcess } from "./envelope.ts"
 import type { Followers } from "./followers.ts"
 import type { ProcessHandlers } from "./handlers.ts"
 import { ownEnvelope, OwnTurn } from "./ownTurns.ts"
@@ -46,7 +46,7 @@ export class Mailbox {
     const queue = this.#queue
     if (queue.length >= mailboxLimit(process, extraRoom)) {
       if (envelope.isAnswered !== false) process.owner.timings.refused(process.sworm, envelope.message, envelope.timing)
-      return envelope.answer(callError(process, "MailboxFull", `${queue.length} messages wait already`))
+      return envelope.answer(refusedCall(process, "MailboxFull", `${queue.length} messages wait already`))
     }
     if (!(this.#shedding ??= new Shedding(process)).admits(envelope)) {
       return process.owner.timings.refused(process.sworm, envelope.message, envelope.timing)
@@ -181,7 +181,7 @@ export const admit = (process: QueueingProcess, envelope: Envelope): void => {
     const isNext = !isStackDeep() && waiting === 0 && !isRead(envelope)
     return isNext ? handlers.begin(envelope) : process.mailbox.addAndPump(envelope)
   }
-  if (status === "closed") return envelope.answer(callError(process, "Stopped", ""))
+  if (status === "closed") return envelope.answer(refusedCall(process, "Stopped", ""))
   const refusal = process.lifecycle.refusal
   if (refusal !== undefined) return envelope.answer(refusal)
   if (isCycle(process, envelope)) return reenter(process, envelope)
@@ -211,7 +211,7 @@ const reenter = (process: QueueingProcess, envelope: Envelope): void => {
     return process.handlers.beginNested(envelope, process.existing.waits!.allWaiting)
   }
   const how = process.options.reentrant ? "or use cast" : "use cast, or declare its type `reentrant`"
-  envelope.answer(callError(process, "Reentrant", `it waits for its own caller: fork the call, ${how}`))
+  envelope.answer(refusedCall(process, "Reentrant", `it waits for its own caller: fork the call, ${how}`))
 }
 
 /** Whether a probation has taken this send, to deliver or answer it later. */

@@ -16,7 +16,8 @@ import type { StateView } from "../Process.ts"
 import { describe } from "../util/describe.ts"
 import { about, warn } from "../util/log.ts"
 import type { ProcessBasics } from "./basics.ts"
-import { callError, type Envelope } from "./envelope.ts"
+import { callError, type Envelope, refuseInTurn } from "./envelope.ts"
+import { notRun } from "./untaken.ts"
 
 type Middleware = RpcMiddleware.RpcMiddleware<unknown, unknown, unknown>
 type HandlerEffect = Effect.Effect<unknown, unknown>
@@ -43,7 +44,7 @@ export const protect = (
   const missing = missingMiddleware(message, context)
   if (missing.length > 0) {
     const detail = `"${message.tag}" is refused, since its middleware "${missing[0]}" is not provided on this node`
-    return callError(process, "UnknownMessage", detail)
+    return refuseInTurn(envelope, notRun(process.name, "UnknownMessage", detail))
   }
   let isAdmitted = false
   const handler = Effect.suspend(() => {

@@ -7,7 +7,7 @@ import type { Message, PlainCodec } from "../model/hosted/hosted.ts"
 import { type CallError, InvalidInput } from "../SwormError.ts"
 import type { Alarms } from "../util/alarms.ts"
 import { within } from "../util/timeLimit.ts"
-import { callError, type Envelope, NO_CHAIN } from "./envelope.ts"
+import { callError, type Envelope, NO_CHAIN, refusedCall } from "./envelope.ts"
 import { CurrentWriter } from "./processImage.ts"
 import type { ProcessBasics } from "./basics.ts"
 
@@ -59,7 +59,7 @@ const attempt = (
     const { hasRun, isServing, status } = process
     // a move waits for the end of `run`, whose finalizers may commit
     if (status === "closed" || (status === "frozen" && !hasRun)) {
-      return callError(process, "Stopped", "it moves or ends")
+      return refusedCall(process, "Stopped", "it moves or ends")
     }
     const again = () => Effect.delay(attempt(process, change, deliver), LOOK_MS)
     if (!isServing) return again()

@@ -30,6 +30,7 @@ import { LOOK_MS } from "./ownTurns.ts"
 import { CurrentWriter, isInterrupted } from "./processImage.ts"
 import { CurrentReader, type EntryReader } from "./readers.ts"
 import { ImmediateWriter, type StreamWriter } from "./streamWriter.ts"
+import { passedOn } from "./untaken.ts"
 
 type Init = ErasedImplementation["init"]
 type Started = ReturnType<Init>
@@ -429,7 +430,7 @@ class Resources {
         // a stream that dies fails for its reader; the process continues
         return reason?._tag === "Die"
           ? Exit.fail(new CallError({ name, reason: "Crashed", detail: textOf(reason.defect) }))
-          : Exit.failCause(writer === undefined ? cause : Cause.map(cause, (error) => writer.errorOf(error)))
+          : Exit.failCause(Cause.map(cause, (error) => passedOn(writer?.errorOf(error) ?? error)))
       }
       const elements = afterSteps(stream, (exit) => {
         // a fallback after a failed read can be faster than `interruptWhen`

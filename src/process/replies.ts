@@ -4,7 +4,7 @@ import { describe } from "../util/describe.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { Timing, Timings } from "./callLatency.ts"
 import type { OwnEnd } from "./ending.ts"
-import { callError, type Envelope, type Failed } from "./envelope.ts"
+import { callError, type Envelope, type Failed, refusedCall } from "./envelope.ts"
 import { exitForCaller } from "./untaken.ts"
 import { repeatWhile } from "../util/loops.ts"
 import { LOOK_MS } from "./ownTurns.ts"
@@ -41,13 +41,13 @@ export const endTiming = (process: RefusingProcess, { message }: Envelope, timin
 
 /** Answers a message that the process may not handle. */
 export const refuse = (process: RefusingProcess, envelope: Envelope): void =>
-  envelope.answer(callError(process, "Stopped", process.isDraining ? DRAINING : FENCED))
+  envelope.answer(refusedCall(process, "Stopped", process.isDraining ? DRAINING : FENCED))
 
 /** Converts the exit of a handler to the reply for its sender. */
 export const replyOf = (process: ReplyingProcess, envelope: Envelope, exit: ReplyExit): ReplyExit => {
   if (exit._tag === "Success") return exit
   const hasDied = Cause.hasDies(exit.cause)
-  if (!hasDied && Cause.hasFails(exit.cause)) return exitForCaller(exit)
+  if (!hasDied && Cause.hasFails(exit.cause)) return exitForCaller(exit, envelope.refusal)
   const isOfTimer = envelope.timer !== undefined
   const isTimed = envelope.isAnswered !== false || isOfTimer
   if (isTimed) process.owner.timings.failed(process.sworm, envelope.message, isOfTimer)

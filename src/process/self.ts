@@ -5,7 +5,7 @@ import { INTERNALS } from "../model/hosted/ownCode.ts"
 import type { FencingToken, Self, Timers } from "../Process.ts"
 import type { Declared, SendOptions } from "../Sends.ts"
 import { type CallError, InvalidInput } from "../SwormError.ts"
-import { callError } from "./envelope.ts"
+import { refusedCall } from "./envelope.ts"
 import type { OwnerOf } from "./owner.ts"
 import { commitOwnTurn } from "./ownTurns.ts"
 import { ProcessEntries } from "./processEntries.ts"
@@ -115,10 +115,10 @@ export class ProcessSelf implements Self<unknown, never> {
       return retired === undefined ? change : Effect.ensuring(change, Effect.sync(() => this.#retired = retired))
     })
     return Effect.flatMap(CurrentWriter, (writer) => {
-      if (this.#retired !== undefined) return callError(process, "Stopped", OVERDUE_HOOK)
+      if (this.#retired !== undefined) return refusedCall(process, "Stopped", OVERDUE_HOOK)
       if (writer instanceof StreamWriter) writer.noteCommit()
       else if (process.isAtomic && process.image.ifOpen(writer) !== undefined) {
-        return callError(process, "Reentrant", "a handler is committed when it ends, and can't wait for a commit")
+        return refusedCall(process, "Reentrant", "a handler is committed when it ends, and can't wait for a commit")
       }
       return commitOwnTurn(process, turn, timeoutMs)
     })

@@ -1,46 +1,47 @@
 /**
- * Marks the errors of calls that no handler has begun: only such calls can be retried safely. The error of a handler never has
- * the mark, even if the handler got it from a call of its own.
+ * The errors of calls that no handler has begun, which have `mayHaveRun: false`. The error of a handler never has that value, even
+ * if the handler got the error from a call of its own.
  */
 import { Exit } from "effect"
-import { CallError, type CallFailure, Overloaded } from "../SwormError.ts"
+import { CallError, type CallFailure, Overloaded, Repeatable, StoreUnavailable } from "../SwormError.ts"
 import { errorOf } from "../util/done.ts"
+import { asMayHaveRun } from "../util/mayHaveRun.ts"
 
-const untaken = new WeakSet<object>()
+type CallOutcome = Exit.Exit<unknown, unknown>
 
-/** Creates the error of a call that its process has refused, or for which there is no process. */
-export const failedCall = (name: string, reason: CallFailure, detail: string): CallError => {
-  const error = new CallError({ name, reason, detail })
-  if (reason === "Stopped" || reason === "NotRegistered") untaken.add(error)
-  return error
-}
-
-const shed = new WeakSet<object>()
+/** Creates the error of a call that is refused before a handler has begun. */
+export const notRun = (name: string, reason: CallFailure, detail: string): CallError =>
+  new CallError({ name, reason, detail, mayHaveRun: false })
 
 /** Creates the reply to a call that would be too late. */
-export const shedCall = (name: string, detail: string): Exit.Exit<never, CallError> => {
-  const exit = Exit.fail(new Overloaded({ name, reason: "MailboxFull", detail }))
-  shed.add(exit)
-  return exit
+export const shedCall = (name: string, detail: string): Exit.Exit<never, CallError> =>
+  Exit.fail(new Overloaded({ name, reason: "MailboxFull", detail, mayHaveRun: false }))
+
+export const wasShed = (exit: CallOutcome): boolean => {
+  const error = errorOf(exit)
+  return error instanceof Overloaded && !error.mayHaveRun
 }
 
-export const wasShed = (exit: Exit.Exit<unknown, unknown>): boolean => shed.has(exit)
+/** Whether the call has found no process to take it, so that its caller may look for another. */
+export const isUntaken = (error: unknown): error is CallError =>
+  error instanceof CallError && !error.mayHaveRun && (error.reason === "Stopped" || error.reason === "NotRegistered")
 
-export const isUntaken = (error: unknown): error is CallError => error instanceof CallError && untaken.has(error)
+export const wasUntaken = (exit: CallOutcome): boolean => isUntaken(errorOf(exit))
 
-/** Whether the call failed before a handler had begun. */
-export const wasUntaken = (exit: Exit.Exit<unknown, unknown>): boolean => isUntaken(errorOf(exit))
+/** Converts an error that a program's code passes on. A nested call may be safe to retry while the outer call is not. */
+export const passedOn = (error: unknown): unknown => {
+  if (!(error instanceof Repeatable)) return asMayHaveRun(error)
+  const { code, detail, name, reason } = error
+  if (error.constructor === Repeatable) return new CallError({ name, reason, detail, code })
+  return error instanceof StoreUnavailable ? new StoreUnavailable({ name, reason, detail }) : asMayHaveRun(error)
+}
 
-/**
- * Returns the exit of a handler for its caller: an error without the interruptions that it has caused, and without the mark,
- * since the handler has begun.
- */
-export const exitForCaller = (exit: Exit.Exit<unknown, unknown>): Exit.Exit<unknown, unknown> => {
-  const reasons = exit._tag === "Failure" ? exit.cause.reasons : []
+/** Returns the exit of a handler for its caller, without the interruptions that its error has caused. See `Envelope.refusal`. */
+export const exitForCaller = (exit: CallOutcome, refusal: CallError | undefined): CallOutcome => {
+  if (exit._tag === "Success") return exit
+  const { reasons } = exit.cause
   const failure = reasons.find(({ _tag }) => _tag === "Fail")
   if (failure?._tag !== "Fail") return exit
-  const { error } = failure
-  if (!isUntaken(error)) return failure === reasons[0] && !wasShed(exit) ? exit : Exit.fail(error)
-  const { detail, name, reason } = error
-  return Exit.fail(new CallError({ name, reason, detail }))
+  const error = failure.error === refusal ? refusal : passedOn(failure.error)
+  return error === failure.error && failure === reasons[0] ? exit : Exit.fail(error)
 }

@@ -92,7 +92,7 @@ export class Workload {
   rejectsStream(name: string): Overloaded | undefined {
     if (this.#parts.hasRoomForStreams()) return undefined
     this.refused("memory")
-    return new Overloaded({ name, reason: "MailboxFull", detail: SHORT_OF_MEMORY })
+    return new Overloaded({ name, reason: "MailboxFull", detail: SHORT_OF_MEMORY, mayHaveRun: false })
   }
 
   /** Counts a call that is refused: by the mailbox of a process, for the store, for lack of memory, or else by the node. */

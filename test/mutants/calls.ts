@@ -16,7 +16,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "handled-as-untaken",
     what: "a call whose handler fails with the error of another call counts as not handled, and is repeated",
     rule: "H21",
-    edits: edit("src/process/replies.ts", "return exitForCaller(exit)", "return exit"),
+    edits: edit("src/process/replies.ts", "return exitForCaller(exit, envelope.refusal)", "return exit"),
     test: [
       "test/engine/registry/endedNames.test.ts",
       "differs from one whose handler failed with the error of another process of that name"

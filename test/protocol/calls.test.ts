@@ -204,7 +204,7 @@ describe("CallTable", () => {
         {
           _tag: "Answer",
           kind: CALL_ERROR,
-          value: ["MailboxFull", "it was overloaded", OVERLOADED, true]
+          value: ["MailboxFull", "it was overloaded", OVERLOADED, true, false]
         }
       )
     }

@@ -75,7 +75,7 @@ const Others = () => {
 
 const Page = ({ name }: { readonly name: string }) => {
   const { connection, error, value: lines } = useView(rooms.view(Latest, name))
-  const isMissing = error?._tag === "CallError" && error.reason === "NotRegistered"
+  const isMissing = error?._tag === "CallError" && error.code === "NotRegistered"
   return (
     <>
       <header>

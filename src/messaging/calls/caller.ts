@@ -24,6 +24,7 @@ import { asRepeatable } from "./repeatable.ts"
 import type { Callee } from "../../Dispatch.ts"
 import {
   CALL,
+  CALL_ERROR,
   CANCEL,
   type Forwarded,
   isRefusal,
@@ -45,8 +46,9 @@ import type { CallReceiver } from "./receiver.ts"
 import { encodePayload } from "./payloads.ts"
 import { readAnswer } from "./responses.ts"
 import { InboundStreams } from "./streams.ts"
-import { failedCall, shedCall } from "../../process/untaken.ts"
+import { notRun, shedCall } from "../../process/untaken.ts"
 import type { CallingProcess } from "../../process/currentProcess.ts"
+import { asMayHaveRun } from "../../util/mayHaveRun.ts"
 
 /**
  * Polling interval while the holder of a name is unknown; it grows with each attempt. Thousands of calls may wait for a
@@ -172,7 +174,7 @@ export class Caller {
     const encoded = encoding._tag === "Success" ? encoding.value : undefined
     const resume = (reply: Reply): void => {
       if (reply._tag !== "Answer") return
-      const exit = this.#readAnswer(seq, name, message, reply)
+      const exit = this.#readAnswer(seq, name, message, reply, false)
       this.#settle(seq, message, exit)
       local.answer(exit)
     }
@@ -233,8 +235,9 @@ export class Caller {
       const resume = (reply: Reply): void => {
         this.#deadlines.cancel(deadline)
         if (reply._tag === "Answer") {
+          const mayHaveRun = reply.kind === CALL_ERROR && this.#mayHaveMoved(seq, sworm, at)
           this.#pending.delete(seq)
-          return done(this.#readAnswer(seq, at.name, message, reply))
+          return done(this.#readAnswer(seq, at.name, message, reply, mayHaveRun))
         }
         const tried = { sentTo: this.#mayHaveRun(seq, reply) ? at : undefined, missed: attemptAt(at) }
         done(this.#lookAndSend(seq, call, encoded, deadlineMs, { ...tried, name: at.name }))
@@ -282,7 +285,7 @@ export class Caller {
   #afterAbsence(call: OutgoingCall, timeoutMs: number): CallEffect {
     const { chain, from, headers, message, name, payload, register = Exit.succeed(false), span, sworm } = call
     return Effect.flatMap(register, (isRegistered) => {
-      if (!isRegistered) return Effect.fail(failedCall(name, "NotRegistered", ""))
+      if (!isRegistered) return Effect.fail(notRun(name, "NotRegistered", ""))
       const here = this.#parts.processes.answering(sworm, name)
       return this.call({ sworm, name, timeoutMs, headers }, here, message, payload, from, chain, span)
     })
@@ -326,7 +329,7 @@ export class Caller {
         (yield* directory.locate(sworm, sought, mayRefuse ? refusable : undefined))
       const name = at === "moving" || at === undefined ? sought : at.name
       const answer = this.#pending.lateAnswer(seq)
-      if (answer !== undefined && !isRefusal(answer)) return yield* this.#readAnswer(seq, name, message, answer)
+      if (answer !== undefined && !isRefusal(answer)) return yield* this.#readAnswer(seq, name, message, answer, true)
       const attempt = at === "moving" || at === undefined ? undefined : attemptAt(at)
       const process = processes.answering(sworm, name)
       const here = process !== undefined && isOpen(process) ? process : undefined
@@ -350,6 +353,7 @@ export class Caller {
         return yield* Effect.fail(callError(name, "OutcomeUnknown", DEADLY))
       }
       if (at === undefined) return yield* Effect.fail(ABSENT)
+      // With `mayHaveRun: false`, `ensure` would try to start this name until its timeout.
       if (at !== "moving" && at.isAdopted) return yield* Effect.fail(callError(name, "NotRegistered", BY_HAND))
       const isHere = at !== "moving" && at.section === node.section
       if (isHere && process?.status === "starting" && !isServing) {
@@ -382,7 +386,10 @@ export class Caller {
       if (isAnswered && sentTo !== undefined && sentTo.section !== at.section && isRefusal(reply)) {
         return yield* Effect.fail(callError(name, "OutcomeUnknown", NEXT_OVERLOADED))
       }
-      if (isAnswered) return yield* this.#readAnswer(seq, name, message, reply)
+      if (isAnswered) {
+        const mayHaveRun = sentTo !== undefined || this.#mayHaveMoved(seq, sworm, at)
+        return yield* this.#readAnswer(seq, name, message, reply, mayHaveRun)
+      }
       if (this.#mayHaveRun(seq, reply)) sentTo ??= at
       if (sentTo !== undefined) holders.add(at.section)
       else holders.clear()
@@ -402,6 +409,11 @@ export class Caller {
    */
   #mayHaveRun(seq: number, reply: Reply): boolean {
     return reply._tag === "Lost" || this.#pending.isUncertain(seq)
+  }
+
+  /** Whether a move may have taken an earlier copy of the call to another node, of which this holder knows nothing. */
+  #mayHaveMoved(seq: number, sworm: string, at: Location): boolean {
+    return this.#pending.isUncertain(seq) && this.#parts.directory.find(sworm, at.name)?.epoch !== at.epoch
   }
 
   #awaitReply(
@@ -443,8 +455,18 @@ export class Caller {
     else this.#send(to, frame)
   }
 
-  #readAnswer(seq: number, name: string, message: Message, answer: ReceivedAnswer): Exit.Exit<unknown, unknown> {
-    if (answer.kind !== STREAM) return readAnswer(name, message, answer)
+  /** `mayHaveRun` is about the earlier attempts, for which the refusal of a later attempt proves nothing. */
+  #readAnswer(
+    seq: number,
+    name: string,
+    message: Message,
+    answer: ReceivedAnswer,
+    mayHaveRun: boolean
+  ): Exit.Exit<unknown, unknown> {
+    if (answer.kind !== STREAM) {
+      const exit = readAnswer(name, message, answer)
+      return mayHaveRun ? Exit.mapError(exit, asMayHaveRun) : exit
+    }
     const close = Effect.sync(() => this.streams.close(seq))
     return Exit.succeed(Stream.ensuring(this.streams.read(seq), close))
   }

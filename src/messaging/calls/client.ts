@@ -3,7 +3,7 @@ import { Effect, Exit, Option, Stream } from "effect"
 import { calleeOf, type CallOptions, delayOf, type Dispatch, type Following } from "../../Dispatch.ts"
 import type * as Process from "../../Process.ts"
 import type { AdoptOptions, DurableQuery, Guarantee, Query, Registry, WatchEvent } from "../../Registry.ts"
-import { CallError, InvalidInput, type ProcessRef, type RegisterError } from "../../SwormError.ts"
+import { type CallError, InvalidInput, type ProcessRef, type RegisterError } from "../../SwormError.ts"
 import type { EnsureError, FollowOptions, RegisterOptions, SwormClient, Watched } from "../../SwormClient.ts"
 import type {
   LinkOptions,
@@ -25,6 +25,7 @@ import { matchingNames, unsupported } from "./storedNames.ts"
 import { withClientMiddleware } from "./clientMiddleware.ts"
 import * as Known from "../../util/knownOptions.ts"
 import { reportOptions } from "../../util/mistakes.ts"
+import { notRun } from "../../process/untaken.ts"
 
 /** The parts that a client is made from. */
 export interface ClientParts {
@@ -55,7 +56,7 @@ const messenger = ({ dispatch, sworm, types }: ClientParts) => {
       const message = types.get(type.name)?.messages.get(tag)
       if (message !== undefined) return use(message)
       const detail = `"${type.name}" of "${sworm}" has no message "${tag}"`
-      return Effect.fail(new CallError({ name, reason: "UnknownMessage", detail }))
+      return Effect.fail(notRun(name, "UnknownMessage", detail))
     })
 
   const cast = (type: Process.Any, name: string, tag: string, input: unknown): Effect.Effect<boolean, CallError> =>

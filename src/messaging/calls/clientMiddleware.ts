@@ -7,6 +7,8 @@ import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { clientMiddlewareOf, type SendRequest } from "../../util/effectInternals.ts"
 import { warn } from "../../util/log.ts"
+import { passedOn } from "../../process/untaken.ts"
+import { asMayHaveRun } from "../../util/mayHaveRun.ts"
 
 type PlainCall = (payload: unknown) => Effect.Effect<unknown, unknown>
 
@@ -37,10 +39,12 @@ export const withClientMiddleware = (
       if (sides.length === 0 && !isMissing) return call(payload)
       if (options?.clientMiddleware !== true) return Effect.andThen(warnOnce(message, NO_OPTION), call(payload))
       const ofCall = new Set<unknown>()
+      let attempts = 0
       const send = sides.reduce<SendRequest>(
         (next, run) => (request) => run({ rpc: rpc!, request, next }),
         (request) =>
-          Effect.provideService(call(request.payload), RpcClient.CurrentHeaders, request.headers).pipe(
+          Effect.suspend(() => (attempts++, call(request.payload))).pipe(
+            Effect.provideService(RpcClient.CurrentHeaders, request.headers),
             Effect.tapError((error) => Effect.sync(() => ofCall.add(error)))
           )
       )
@@ -48,7 +52,8 @@ export const withClientMiddleware = (
       const sent = send({ _tag: "Request", id: RpcMessage.RequestId(0), tag, payload, headers } as never)
       // the types of a sworm's client have only the errors that the message declares
       const declared = Effect.mapError(sent, (error) => {
-        if (ofCall.has(error) || message.error.encode(error)._tag === "Success") return error
+        if (ofCall.has(error)) return attempts > 1 ? asMayHaveRun(error) : error
+        if (message.error.encode(error)._tag === "Success") return passedOn(error)
         const detail = `the client side of its middleware failed: ${describe(Exit.fail(error))}`
         return new CallError({ name, reason: "Crashed", detail })
       })

@@ -12,7 +12,7 @@ import type { Message } from "../../model/hosted/hosted.ts"
 import { type Envelope, NO_CHAIN } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { gather } from "../../process/mailbox.ts"
-import { wasShed, wasUntaken } from "../../process/untaken.ts"
+import { exitForCaller, wasShed, wasUntaken } from "../../process/untaken.ts"
 import { findViewMessage, whyUnknownView } from "../../process/views/viewMessages.ts"
 import { CallTable, type MovedCall } from "../../protocol/rules/calls.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
@@ -153,7 +153,8 @@ export class CallDelivery {
       },
       record: seq === undefined || process.snapshots === undefined ? undefined : (exit) => {
         const isStream = message.isStream && Exit.isSuccess(exit)
-        const reply = isStream ? [Frame.STREAM, null] : this.#encode(process, message, caller, exit)
+        const outcome = exitForCaller(exit, envelope.refusal)
+        const reply = isStream ? [Frame.STREAM, null] : this.#encode(process, message, caller, outcome)
         return { caller, seq, deadlineMs: forwarded.deadlineMs, reply }
       },
       cast: Frame.isNumbered(forwarded) ? forwarded : undefined,
@@ -233,8 +234,9 @@ export class CallDelivery {
     detail: string
   ): void {
     if (seq === undefined) return this.#parts.drops.add(sworm, name, tag, detail)
-    this.calls.answer(caller, seq, [Frame.CALL_ERROR, [reason, detail]])
-    this.reply(caller, seq, Frame.CALL_ERROR, [reason, detail])
+    const response = Frame.notRunResponse(reason, detail)
+    this.calls.answer(caller, seq, response)
+    this.reply(caller, seq, ...response)
   }
 
   #answered(process: LocalProcess, message: Message, caller: SectionId, seq: number, exit: CallExit): void {

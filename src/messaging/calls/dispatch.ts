@@ -4,7 +4,7 @@ import { type Callee, DEFAULT_TIMEOUT_MS, type Dispatch, type EnsuredCallee } fr
 import type { RoutingParts } from "./parts.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
-import { CallError } from "../../SwormError.ts"
+import type { CallError } from "../../SwormError.ts"
 import type { Peer, Transport } from "../../Transport.ts"
 import { Caller } from "./caller.ts"
 import { Caster } from "./caster.ts"
@@ -34,7 +34,7 @@ import type { Workload } from "../../process/workload.ts"
 import { outputGate } from "../../process/outputGate.ts"
 import { forkInScope } from "../../util/forkInScope.ts"
 import type { CallDelivery } from "./delivery.ts"
-import { isUntaken } from "../../process/untaken.ts"
+import { isUntaken, notRun } from "../../process/untaken.ts"
 
 /** Operations of the engine on messages, for moves and failover. */
 export interface LocalDispatch extends Dispatch {
@@ -168,7 +168,7 @@ export const make = Effect.fnUntraced(function* (
     const fiber = Fiber.getCurrent()!
     const process = processOf(fiber)
     return process &&
-      outputGate(fiber, process, limitMs, (detail) => new CallError({ name, reason: "Timeout", detail }))
+      outputGate(fiber, process, limitMs, (detail) => notRun(name, "Timeout", detail))
   }
 
   /** Begins a call within the calling fiber: if that belongs to a handler, its process waits for the answer. */
@@ -270,4 +270,4 @@ export const make = Effect.fnUntraced(function* (
 
 /** The error of a payload that its schema does not accept. */
 const unfit = (name: string, message: Message, input: unknown, error: unknown): CallError =>
-  new CallError({ name, reason: "Encoding", detail: unfitPayload(message, input, error) })
+  notRun(name, "Encoding", unfitPayload(message, input, error))

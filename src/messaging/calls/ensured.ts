@@ -1,8 +1,8 @@
 /** Calls by `ensure`: they register a name that they don't find, and are repeated if its process ends before a handler has begun. */
 import { Context, Effect, Exit, Random } from "effect"
 import type { Callee, EnsuredCallee } from "../../Dispatch.ts"
-import { CallError } from "../../SwormError.ts"
-import { isUntaken } from "../../process/untaken.ts"
+import type { CallError } from "../../SwormError.ts"
+import { isUntaken, notRun } from "../../process/untaken.ts"
 import type { CallEffect } from "./localCall.ts"
 
 const PAUSE_MS = 10
@@ -37,7 +37,7 @@ export const ensured = (
   })
   const late = (tries: number): Effect.Effect<never, CallError> => {
     const detail = `its process ended each time: ${tries} attempts within ${timeoutMs} ms`
-    return Effect.fail(new CallError({ name, reason: "Stopped", detail }))
+    return Effect.fail(notRun(name, "Stopped", detail))
   }
   const startAgain = (tries: number): CallEffect =>
     Effect.gen(function* () {

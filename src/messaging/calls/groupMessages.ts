@@ -10,6 +10,7 @@ import { warn } from "../../util/log.ts"
 import { dropped } from "./droppedCasts.ts"
 import type { MulticallResult } from "../../SwormClient.ts"
 import { CurrentProcess, isInHook } from "../../process/currentProcess.ts"
+import { asMayHaveRun } from "../../util/mayHaveRun.ts"
 
 /** Members that can't be woken are tried again until none has been woken for this long. */
 const PATIENCE_MS = 30_000
@@ -59,7 +60,8 @@ export const publish = <E>(to: AddressedGroup, cast: ToMember<boolean, E>): Effe
     const toAll = stored === undefined
       ? toRunning
       : Effect.all([toRunning, publishToSleeping(to, stored, running, send)], { concurrency: 2, discard: true })
-    return Effect.map(toAll, () => sent)
+    // If one cast is refused, other members may still have the message.
+    return Effect.mapBoth(toAll, { onSuccess: () => sent, onFailure: asMayHaveRun })
   })
 
 const publishToSleeping = <E>(

@@ -11,8 +11,9 @@ import { difference } from "../../model/schemas/arrivals.ts"
 import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { encodeExit, encodingError, readAnswer } from "./responses.ts"
-import { wasUntaken } from "../../process/untaken.ts"
+import { notRun, wasUntaken } from "../../process/untaken.ts"
 import { caught } from "../../util/done.ts"
+import { asRepeatable } from "./repeatable.ts"
 
 /**
  * - `"direct"`: as they are.
@@ -59,7 +60,7 @@ const encoding = (direct: MessageDispatch): MessageDispatch => {
       // rejected in any case
       if (made._tag === "Failure") return send(input)
       const payload = arrive(message.payload, made.value)
-      return payload._tag === "Success" ? send(payload.value) : Effect.fail(encodingError(name, payload))
+      return payload._tag === "Success" ? send(payload.value) : Effect.fail(notRun(name, "Encoding", describe(payload)))
     })
   return {
     call: (callee, message, input) => {
@@ -77,7 +78,8 @@ const answered = (name: string, message: Message, exit: Exit.Exit<unknown, unkno
   if (exit._tag === "Success" && message.isStream) return Exit.succeed(elements(name, message, exit.value as Replies))
   if (wasUntaken(exit) || (exit._tag === "Failure" && exit.cause.reasons[0]?._tag !== "Fail")) return exit
   const [kind, value] = encodeExit(name, message, exit)
-  return readAnswer(name, message, { kind, value: msgpack.decode(msgpack.encode(value)) })
+  const arrived = readAnswer(name, message, { kind, value: msgpack.decode(msgpack.encode(value)) })
+  return message.hasKey === true ? Exit.mapError(arrived, asRepeatable) : arrived
 }
 
 const elements = (name: string, message: Message, stream: Replies): Replies =>

@@ -3,9 +3,10 @@ import { Exit } from "effect"
 import { exceedsFrame } from "../../protocol/wire/callFrames.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { weigh } from "../../protocol/wire/weigh.ts"
-import { CallError } from "../../SwormError.ts"
+import type { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import type { OutgoingCall } from "./localCall.ts"
+import { notRun } from "../../process/untaken.ts"
 
 /** Space in a frame for everything besides the payload. */
 const HEADER = 4096
@@ -29,4 +30,4 @@ export const encodePayload = (name: string, sent: CallOrCast, maxFrameBytes: num
 }
 
 const failed = (name: string, detail: string): EncodedPayload =>
-  Exit.fail(new CallError({ name, reason: "Encoding", detail })) as Exit.Failure<never, CallError>
+  Exit.fail(notRun(name, "Encoding", detail)) as Exit.Failure<never, CallError>

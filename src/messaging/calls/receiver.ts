@@ -60,7 +60,11 @@ export class CallReceiver {
     if (forbidden === undefined) return ANSWERS.has(frame[0]) ? this.frame(caller, frame) : this.#admit(caller, frame)
     this.#parts.refuse(from, forbidden)
     if (frame[0] === Frame.CALL) {
-      this.delivery.reply(caller, asCount(frame[1]), Frame.CALL_ERROR, ["UnknownMessage", forbidden, Frame.FORBIDDEN])
+      this.delivery.reply(
+        caller,
+        asCount(frame[1]),
+        ...Frame.notRunResponse("UnknownMessage", forbidden, Frame.FORBIDDEN)
+      )
     }
   }
 

@@ -16,8 +16,8 @@ class KeyedStoreUnavailable extends StoreUnavailable {
 export const asRepeatable = (error: unknown): unknown => {
   // Each repetition of a half-done call would get the same answer.
   if (!(error instanceof CallError) || error.detail === HALF_DONE) return error
-  const { detail, name, reason } = error
-  if (error instanceof StoreUnavailable) return new KeyedStoreUnavailable({ name, reason, detail })
+  if (error instanceof StoreUnavailable) return new KeyedStoreUnavailable(error)
   if (error.constructor !== CallError) return error
-  return reason === "OutcomeUnknown" || reason === "Timeout" ? new Repeatable({ name, reason, detail }) : error
+  const { reason } = error
+  return reason === "OutcomeUnknown" || reason === "Timeout" ? new Repeatable(error) : error
 }

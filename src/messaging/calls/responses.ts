@@ -33,10 +33,9 @@ export const encodeExit = (
   if (exit.cause.reasons[0]?._tag === "Die") return [Frame.CALL_ERROR, ["Crashed", describe(exit)]]
   const error = errorOf(exit)
   if (error instanceof CallError && (error.name === name || error.name === "")) {
-    const { detail, reason } = error
-    if (error instanceof Overloaded && error.name === name) return Frame.refusal(detail)
-    if (error instanceof KeyReused && error.name === name) return [Frame.CALL_ERROR, [reason, detail, Frame.KEY_REUSED]]
-    return [Frame.CALL_ERROR, [reason, detail, ...error instanceof StoreUnavailable ? [Frame.STORE_UNAVAILABLE] : []]]
+    const { code, detail, reason } = error
+    if (!error.mayHaveRun) return Frame.notRunResponse(reason, detail, code)
+    return [Frame.CALL_ERROR, code === reason ? [reason, detail] : [reason, detail, code]]
   }
   return responseOf(Frame.FAILURE, message.error.encode(error))
 }
@@ -45,6 +44,13 @@ export const encodeExit = (
 export const encodingError = (name: string, refusal: Exit.Exit<unknown, unknown>): CallError =>
   new CallError({ name, reason: "Encoding", detail: describe(refusal) })
 
+const subclasses = new Map<string | undefined, typeof CallError>([
+  [Frame.OVERLOADED, Overloaded],
+  [Frame.KEY_REUSED, KeyReused],
+  [Frame.STORE_UNAVAILABLE, StoreUnavailable],
+  [Frame.FORBIDDEN, Forbidden]
+])
+
 /** Decodes a response. */
 export const readAnswer = (
   name: string,
@@ -52,12 +58,8 @@ export const readAnswer = (
   answer: Frame.ReceivedAnswer
 ): Exit.Exit<unknown, unknown> => {
   if (answer.kind === Frame.CALL_ERROR) {
-    const [reason, detail, kind] = answer.value as [CallFailure, string, string?]
-    if (kind === Frame.OVERLOADED) return Exit.fail(new Overloaded({ name, reason, detail }))
-    if (kind === Frame.KEY_REUSED) return Exit.fail(new KeyReused({ name, reason, detail }))
-    if (kind === Frame.STORE_UNAVAILABLE) return Exit.fail(new StoreUnavailable({ name, reason, detail }))
-    if (kind === Frame.FORBIDDEN) return Exit.fail(new Forbidden({ name, reason, detail }))
-    return Exit.fail(new CallError({ name, reason, detail }))
+    const [reason, detail, code, , mayHaveRun] = answer.value as [CallFailure, string, string?, true?, boolean?]
+    return Exit.fail(new (subclasses.get(code) ?? CallError)({ name, reason, detail, code, mayHaveRun }))
   }
   const decoded = (answer.kind === Frame.SUCCESS ? message.success : message.error).decode(answer.value)
   if (decoded._tag === "Failure") return Exit.fail(encodingError(name, decoded))

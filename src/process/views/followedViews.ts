@@ -90,7 +90,12 @@ export class FollowedViews {
   #rejectionOf(name: string): CallError | undefined {
     if (this.#isClosed) return leaving(name)
     if (this.#followers < MAX_FOLLOWERS) return this.#parts.rejectsStream(name)
-    return new CallError({ name, reason: "MailboxFull", detail: `this node has ${MAX_FOLLOWERS} followers already` })
+    return new CallError({
+      name,
+      reason: "MailboxFull",
+      detail: `this node has ${MAX_FOLLOWERS} followers already`,
+      mayHaveRun: false
+    })
   }
 
   #find(callee: Callee, view: AnyView): FollowedView {

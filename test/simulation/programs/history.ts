@@ -28,6 +28,8 @@ export interface Span {
   /** The reason of a `CallError`, or the tag of another error of Sworm. */
   error?: string
   detail?: string
+  /** Set for a `CallError`. */
+  mayHaveRun?: boolean | undefined
 }
 
 export interface ActorState {
@@ -185,7 +187,7 @@ export class History {
 
 export const isTurn = ({ place }: Run): boolean => isOneOf(place, TURNS)
 
-const outcomeOf = (exit: Exit.Exit<unknown, unknown>): Pick<Span, "outcome" | "error" | "detail"> => {
+const outcomeOf = (exit: Exit.Exit<unknown, unknown>): Pick<Span, "outcome" | "error" | "detail" | "mayHaveRun"> => {
   if (exit._tag === "Success") return { outcome: "ok" }
   const defects = exit.cause.reasons.filter(Cause.isDieReason).map(({ defect }) => String(defect))
   if (defects.length > 0) return { outcome: "died", detail: defects.join("; ") }
@@ -195,6 +197,7 @@ const outcomeOf = (exit: Exit.Exit<unknown, unknown>): Pick<Span, "outcome" | "e
   return {
     outcome: "error",
     error: error instanceof SwormError.CallError ? error.reason : error._tag,
+    mayHaveRun: error instanceof SwormError.CallError ? error.mayHaveRun : undefined,
     detail: error.message
   }
 }

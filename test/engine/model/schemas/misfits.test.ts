@@ -62,7 +62,7 @@ const office = Effect.gen(function* () {
 
 const detailOf = <A>(call: Effect.Effect<A, SwormError.CallError | { readonly code: number }>) =>
   Effect.map(Effect.flip(call), (error) => {
-    if ("code" in error) return assert.fail("it was answered")
+    if (!("reason" in error)) return assert.fail("it was answered")
     assert.strictEqual(error.reason, "Encoding", error.message)
     return error.detail
   })

@@ -155,6 +155,17 @@ export const callRules: ReadonlyArray<Rule> = [{
       NOT_EXECUTED.includes(error) && runs.some((run) => fates.hasEffect(run)) && "it has taken effect"
   )
 }, {
+  id: "begun-anyway",
+  cites: [
+    "guarantees",
+    "If a call fails with mayHaveRun: false, no handler has begun it, except for a read that was interrupted."
+  ],
+  needs: "always",
+  check: each(REQUESTS, ({ mayHaveRun, runs }) =>
+    mayHaveRun === false &&
+    runs.some(({ outcome, place }) => place !== "middleware" && !(place === "read" && outcome === "interrupted")) &&
+    "its handler has begun")
+}, {
   id: "key-twice",
   cites: ["guarantees", "Of calls and casts with one key, one is executed, while the process remembers the key."],
   needs: "stored turns",
