@@ -71,6 +71,8 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("src/Dispatch.ts", ["CallOptions"]),
   "`follow` takes:",
   tableOf("src/SwormClient.ts", ["FollowOptions"]),
+  "`SwormError.retrySafely` takes:",
+  tableOf("src/SwormError.ts", ["RetryOptions"]),
 
   "## Every backend",
   "`Gossip.layer`, `Postgres.layer` and `Etcd.layer` take these. The strict backends lack `maxTombs` and `onReturn`, since\n" +
