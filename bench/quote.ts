@@ -23,7 +23,7 @@ export const timesAsFast = ({ id, params, range, ratio, rounds, unit }: Line): s
   }
   const speeds = unit === "ops/s" ? [ratio, ...range] : [1 / ratio, 1 / range[1], 1 / range[0]]
   const [times, lowest, highest] = speeds.map((speed) => speed >= 10 ? speed.toFixed(0) : speed.toPrecision(2))
-  return `${times} × (${lowest}–${highest})`
+  return `${times}× (${lowest}–${highest})`
 }
 
 const titleOf = (name: RuntimeName): string => name[0]!.toUpperCase() + name.slice(1)

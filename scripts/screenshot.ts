@@ -28,7 +28,7 @@ try {
   // the charts show values of every five seconds
   await sleep(6000)
   const browser = await Browser.start()
-  const page = await browser.open(`${address}/`, { width: 1200, height: 810 })
+  const page = await browser.open(`${address}/`, { width: 1200, height: 880 })
   await page.until(`document.querySelector("main table")`)
   await page.screenshot(join(root, "docs/public/look.png"))
   await browser.close()

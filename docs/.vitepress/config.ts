@@ -5,6 +5,7 @@ import { writeLlmsText } from "../../scripts/llms.ts"
 import { contents, mainPath, titleOf } from "../../scripts/manual.ts"
 import { withProjectLinks } from "../../scripts/pages.ts"
 import { scriptOf, targetsByPage, writeRedirects } from "../../scripts/redirects.ts"
+import { enrichGuide, typeHovers } from "./guides.ts"
 
 type Item = DefaultTheme.SidebarItem
 
@@ -82,17 +83,20 @@ const sources = (typeof repository === "string" ? repository : repository?.url)?
 
 export default defineConfig({
   title: "Sworm",
-  description: "A cluster-wide process registry and supervisor for Effect programs in Deno, Bun and Node",
+  description: "A distributed process registry and supervisor for Effect programs in Deno, Bun and Node",
   head: [["link", { rel: "icon", type: "image/svg+xml", href: "/favicon.svg" }]],
   cleanUrls: true,
   // a link to a page that is not there fails the build; examples may name servers on this machine
   ignoreDeadLinks: "localhostLinks",
   markdown: {
     anchor: { slugify: anchorOf },
-    config: (markdown) =>
+    codeTransformers: [typeHovers],
+    config: (markdown) => {
+      markdown.core.ruler.push("guides", enrichGuide)
       markdown.core.ruler.before("block", "project-links", (state) => {
         state.src = withProjectLinks(`docs/${state.env.relativePath}`, state.src)
       })
+    }
   },
   transformPageData: ({ frontmatter, relativePath }) => {
     if (relativePath.startsWith("api/")) frontmatter["pageClass"] = "reference"
@@ -109,7 +113,13 @@ export default defineConfig({
     writeLlmsText(outDir, site.description)
   },
   themeConfig: {
-    search: { provider: "local", options: { miniSearch: { searchOptions: { boostDocument } } } },
+    search: {
+      provider: "local",
+      options: {
+        _render: (source, env, markdown) => markdown.render(source, { ...env, isForSearch: true }),
+        miniSearch: { searchOptions: { boostDocument } }
+      }
+    },
     nav: [
       { text: "Manual", link: "/install" },
       { text: "Guarantees", link: "/guarantees" },

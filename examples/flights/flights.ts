@@ -2,7 +2,7 @@
 import { Effect, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import process from "node:process"
-import { Process, Sworm } from "@sworm/sworm"
+import { Process, Sworm, View } from "@sworm/sworm"
 
 /** The total of a process: the number of flights, and the sum of their delays in minutes. */
 export const Totals = Schema.Struct({
@@ -60,6 +60,9 @@ export const Route = Process.make("Route", {
     Rpc.make("Totals", { success: Totals })
   ]
 })
+
+// The dashboard shows the views of a process, live. These views show the whole state.
+for (const type of [Airport, Route]) View.of(type, "State", State, (state) => state)
 
 export class Flights extends Sworm.Service<Flights>()("Flights", { processes: [Airport, Route] }) {}
 

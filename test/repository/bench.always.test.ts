@@ -287,7 +287,7 @@ describe("the docs", () => {
 
   it("have at most six rows in the README, and one in which a peer is ahead", () => {
     expect(readmeRows.length).toBeLessThanOrEqual(6)
-    expect(readQuotes()["README.md"]).toMatch(/effect\/cluster.*\| 0\.\d+ × \(/)
+    expect(readQuotes()["README.md"]).toMatch(/effect\/cluster.*\| 0\.\d+× \(/)
   })
 
   it("give a figure's value once, and a factor for each of its yardsticks", () => {
@@ -300,8 +300,8 @@ describe("the docs", () => {
     ).toEqual([
       "|  | compared with | Bun |",
       "| --- | --- | ---: |",
-      "| calls | one | 1,000/s, 10 × (8.0–12) |",
-      "|  | other | 0.50 × (0.40–0.60) |"
+      "| calls | one | 1,000/s, 10× (8.0–12) |",
+      "|  | other | 0.50× (0.40–0.60) |"
     ])
   })
 
@@ -315,8 +315,8 @@ describe("the docs", () => {
   })
 
   it("say by which factor a rate is higher, or a time shorter", () => {
-    expect(timesAsFast(line({ ratio: 18.4, range: [9.51, 20] }))).toBe("18 × (9.5–20)")
-    expect(timesAsFast(line({ unit: "us", ratio: 0.333, range: [0.25, 0.5] }))).toBe("3.0 × (2.0–4.0)")
+    expect(timesAsFast(line({ ratio: 18.4, range: [9.51, 20] }))).toBe("18× (9.5–20)")
+    expect(timesAsFast(line({ unit: "us", ratio: 0.333, range: [0.25, 0.5] }))).toBe("3.0× (2.0–4.0)")
     expect(timesAsFast(line({ ratio: 0 }))).toBeUndefined()
   })
 

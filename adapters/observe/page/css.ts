@@ -109,10 +109,11 @@ gap:0 2rem}.actions{display:flex;flex-wrap:wrap;align-items:center;gap:.5rem;mar
 .token{display:flex;flex-wrap:wrap;align-items:center;gap:.5rem;padding:1rem 0}.status{border-radius:99px;padding:.05rem
 .6rem;white-space:nowrap}.status.ok{color:var(--ok);background:var(--ok-back)}.status.warning{color:var(--warning);background:var(--warning-back)}
 .status.unknown{color:var(--faint);background:var(--page)}.status.critical{color:var(--critical);background:var(--critical-back)}
-.charts{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(20rem,100%),1fr));gap:1rem 1.5rem}.chart{min-width:0}
-.chart>div{overflow:hidden}.chart figcaption{display:flex;flex-wrap:wrap;gap:0 .8rem}.chart time{margin-left:auto;color:var(--faint)}
-.legend{color:var(--faint)}.legend b{color:var(--text);font-variant-numeric:tabular-nums}.legend:before{content:"";display:inline-block;
-width:.7em;height:.2em;margin:0 .3em .25em 0}.legend.line-1:before{background:var(--line-1)}.legend.line-2:before{background:var(--line-2)}
+.charts{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(20rem,100%),1fr));gap:1rem 1.5rem}.charts>p{grid-column:1
+/ -1;margin:-.5rem 0 0}.marks{display:flex;flex-wrap:wrap;gap:0 1.25rem}.chart{min-width:0}.chart>div{overflow:hidden}.chart
+figcaption{display:flex;flex-wrap:wrap;gap:0 .8rem}.chart time{margin-left:auto;color:var(--faint)}.legend{color:var(--faint)}
+.legend b{color:var(--text);font-variant-numeric:tabular-nums}.legend:before{content:"";display:inline-block;width:.7em;
+height:.2em;margin:0 .3em .25em 0}.legend.line-1:before{background:var(--line-1)}.legend.line-2:before{background:var(--line-2)}
 .spark{width:6rem;height:1.2rem;vertical-align:middle;margin-right:.5rem}.spark polyline{fill:none;stroke:var(--line-1);
 stroke-width:1.5;vector-effect:non-scaling-stroke}table{width:100%;border-collapse:collapse}th{text-align:left;font-weight:600;
 color:var(--faint);white-space:nowrap}th button{all:unset;cursor:pointer}th button:focus-visible{outline:2px solid var(--accent)}

@@ -2,6 +2,7 @@
 import { useEffect, useId, useMemo, useRef, useState } from "preact/hooks"
 import uPlot from "uplot"
 import { type Format, formatBytes, formatMinute, formatTime } from "./format.ts"
+import { colorOf, drawMarks, type Marks } from "./marks.tsx"
 import { startOf, type Values } from "./series.ts"
 
 export interface Line {
@@ -17,6 +18,7 @@ interface ChartProps {
   readonly format: Format
   readonly fromMs: number
   readonly everyMs: number
+  readonly marks: Marks
 }
 
 const HEIGHT = 130
@@ -24,8 +26,6 @@ const AXIS_WIDTH = 62
 /** The least value at the top of a chart, so that noise around zero stays small. */
 const MIN_TOP = 1
 const FONT = "12px system-ui, sans-serif"
-
-const colorOf = (name: string): string => getComputedStyle(document.documentElement).getPropertyValue(name)
 
 /** Distances between two labels of memory sizes, so that they are round in MiB. */
 const BYTES = Array.from({ length: 50 }, (_, power) => 2 ** power)
@@ -42,7 +42,8 @@ const optionsOf = (
   lines: ReadonlyArray<Line>,
   format: Format,
   width: number,
-  onPoint: (at: number | null) => void
+  onPoint: (at: number | null) => void,
+  marks: { readonly current: Marks }
 ): uPlot.Options => ({
   width,
   height: HEIGHT,
@@ -50,7 +51,7 @@ const optionsOf = (
   cursor: { sync: { key: "time" }, drag: { x: false, y: false }, y: false },
   scales: { y: { range: (_, __, max) => [0, Math.max(max ?? 0, MIN_TOP) * 1.1] } },
   axes: [
-    { ...axis((at, distance) => (distance < 60 ? formatTime : formatMinute)(at * 1000)), space: 80, size: 26 },
+    { ...axis((at, distance) => (distance < 60 ? formatTime : formatMinute)(at * 1000)), space: 62, size: 26 },
     { ...axis(format), space: 35, size: AXIS_WIDTH, ...format === formatBytes ? { incrs: BYTES } : {} }
   ],
   series: [
@@ -62,7 +63,7 @@ const optionsOf = (
       points: { show: false }
     }))
   ],
-  hooks: { setCursor: [({ cursor }) => onPoint(cursor.idx ?? null)] }
+  hooks: { draw: [(plot) => drawMarks(plot, marks.current)], setCursor: [({ cursor }) => onPoint(cursor.idx ?? null)] }
 })
 
 /** Keeps a plot as wide as its element, and in the colours of the light or dark mode. */
@@ -81,7 +82,9 @@ const follow = (plot: uPlot, element: HTMLElement): () => void => {
 
 const latestOf = (values: Values): number | null => values.findLast((value) => value !== null) ?? null
 
-export const Chart = ({ everyMs, format, fromMs, lines, title }: ChartProps) => {
+export const Chart = ({ everyMs, format, fromMs, lines, marks, title }: ChartProps) => {
+  const latestMarks = useRef(marks)
+  latestMarks.current = marks
   const element = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>()
   const [at, setAt] = useState<number | null>(null)
@@ -91,11 +94,11 @@ export const Chart = ({ everyMs, format, fromMs, lines, title }: ChartProps) => 
     return [times, ...lines.map(({ values }) => [...values])]
   }, [fromMs, everyMs, ...lines.map(({ values }) => values)])
   useEffect(() => {
-    const options = optionsOf(lines, format, element.current!.clientWidth, setAt)
+    const options = optionsOf(lines, format, element.current!.clientWidth, setAt, latestMarks)
     plot.current = new uPlot(options, data, element.current!)
     return follow(plot.current, element.current!)
   }, [])
-  useEffect(() => plot.current?.setData(data), [data])
+  useEffect(() => plot.current?.setData(data), [data, marks])
   return (
     <figure class="chart" aria-labelledby={id}>
       <figcaption id={id}>

@@ -3,6 +3,7 @@ import type { OverviewResponse, Series } from "../../responses.ts"
 import { useMemo } from "preact/hooks"
 import { Chart } from "./chart.tsx"
 import { formatBytes, formatMs, formatNumber } from "./format.ts"
+import { MarksLegend, useMarks } from "./marks.tsx"
 import { mapSeries, startOf } from "./series.ts"
 
 interface ChartsProps {
@@ -21,10 +22,11 @@ const trim = ({ overview: { everyMs, fromMs }, series }: ChartsProps) => {
 
 export const Charts = (props: ChartsProps) => {
   const { series, times } = useMemo(() => trim(props), [props.series])
+  const shared = { ...times, marks: useMarks() }
   return (
     <div class="charts">
       <Chart
-        {...times}
+        {...shared}
         title="Calls per second"
         format={formatNumber}
         lines={[
@@ -33,8 +35,8 @@ export const Charts = (props: ChartsProps) => {
         ]}
       />
       <Chart
-        {...times}
-        title="Latency"
+        {...shared}
+        title="Latency on the host"
         format={formatMs}
         lines={[
           { label: "p50", values: series.p50, color: "--line-1" },
@@ -42,29 +44,34 @@ export const Charts = (props: ChartsProps) => {
         ]}
       />
       <Chart
-        {...times}
+        {...shared}
         title="Event loop"
         format={formatMs}
         lines={[{ label: "blocked for", values: series.lag, color: "--line-1" }]}
       />
       <Chart
-        {...times}
+        {...shared}
         title="Processes"
         format={formatNumber}
         lines={[{ label: "running", values: series.processes, color: "--line-1" }]}
       />
       <Chart
-        {...times}
+        {...shared}
         title="Moves per second"
         format={formatNumber}
         lines={[{ label: "processes", values: series.moves, color: "--line-1" }]}
       />
       <Chart
-        {...times}
+        {...shared}
         title="Memory"
         format={formatBytes}
         lines={[{ label: "used", values: series.memory, color: "--line-1" }]}
       />
+      <MarksLegend {...shared} />
+      <p class="hint">
+        Latency is measured on the node that hosts the process: mailbox, handler and commit, without the network to the
+        caller.
+      </p>
     </div>
   )
 }

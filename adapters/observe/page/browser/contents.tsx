@@ -46,13 +46,22 @@ const Collections = ({ collection, collections, entries, hasMore }: ContentsResp
   )
 }
 
-export const Contents = ({ name, sworm }: { readonly sworm: string; readonly name: string }) => {
+interface ContentsProps {
+  readonly sworm: string
+  readonly name: string
+  /** Whether the page shows the state through views. It then does not explain why no stored state is shown. */
+  readonly hasViews: boolean
+}
+
+export const Contents = ({ hasViews, name, sworm }: ContentsProps) => {
   const { after, collection } = useRoute().query
   const query = { sworm, name, collection, after }
+  const live = useLive<ContentsResponse | { readonly whyNot: string }>("contents", query, REFRESH_MS)
+  if (hasViews && live.data !== undefined && "whyNot" in live.data) return null
   return (
     <>
       <h3>Stored state</h3>
-      <Loaded live={useLive<ContentsResponse | { readonly whyNot: string }>("contents", query, REFRESH_MS)}>
+      <Loaded live={live}>
         {(found) =>
           "whyNot" in found ? <p class="hint sentence">{found.whyNot}</p> : (
             <>

@@ -181,7 +181,7 @@ export const Process = ({ name, sworm }: Name) => {
                 <View name={name} sworm={sworm} view={view} />
               </div>
             ))}
-            <Contents name={name} sworm={sworm} />
+            <Contents name={name} sworm={sworm} hasViews={(found.views?.length ?? 0) > 0} />
           </>
         )}
       </Loaded>
