@@ -6,15 +6,18 @@ const SENTENCES: Readonly<Record<Expectation, Rule["cites"]>> = {
   quiet: ["internals/programs", "Every wait ends"],
   shutdown: ["shutdown", "Allow 30 seconds before SIGKILL"],
   response: ["guarantees", "The processes of a dead node run again on other nodes."],
-  sleep: ["state", "A passive process then leaves memory: it sleeps."],
+  sleep: ["state", "After passivation, a durable process is unloaded from memory: it sleeps."],
   balance: ["placement", "Every node computes the same home, and a process moves when its home changes."],
   agreement: ["guarantees", "Once things are quiet, all nodes see the same members, names, epochs and groups."],
   watch: ["guarantees", "it reports what is there, and then at least the latest change of each name."],
-  monitor: ["names", "starts with the process's present status, and reports when it is up, has moved or is down."],
-  expiry: ["names", "ends if nobody calls renew(name) for that long."],
+  monitor: [
+    "names",
+    "current status of the process, and then an event whenever the process is up, has moved or is down"
+  ],
+  expiry: ["names", "is deleted if nobody calls renew(name) for that long."],
   schedule: [
     "timers",
-    "A cron job follows a deployed schedule within a minute after the last old node has left"
+    "A job that your nodes start with whereisOrRegister switches within a minute after the last old node has left"
   ],
   cleanup: [
     "guarantees",
