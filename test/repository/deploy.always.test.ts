@@ -41,7 +41,7 @@ describe("docs/deploy.md", () => {
   })
 
   it("sets the variables of its table in every manifest, with the same addresses", () => {
-    const [table] = /^\| variable .*?\n\n/ms.exec(page)!
+    const [table] = /^\| Variable .*?\n\n/ms.exec(page)!
     const listed = Array.from(table.matchAll(/`([A-Z_]+)`/g), ([, name]) => name!)
     expect(Object.keys(ofKubernetes).sort()).toEqual([...listed, "SWORM_ADVERTISE"].sort())
     const expected = {
