@@ -90,7 +90,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "healthy-instance-ended",
-  cites: ["supervision", "A failure ends only the instance that failed."],
+  cites: ["data-reference", "A failure ends only the instance that failed."],
   needs: "intact database",
   *check(facts) {
     for (const end of unaskedEnds(facts).filter(({ name }) => P.leaseOf(facts.program, name) === undefined)) {
@@ -162,7 +162,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "replace-ends",
-  cites: ["connections", "An adoption with replace is no end of the name: a monitor reports no final Down"],
+  cites: ["connections", "A replacement keeps the name registered, so a monitor reports no final Down"],
   needs: "intact database",
   check: each(["monitor"], (monitor, facts) => {
     if (monitor.target !== P.ADOPTED || facts.hasHad([...ROUGH, ...STOPPING])) return false
