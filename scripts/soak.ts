@@ -1,20 +1,18 @@
 // Runs the tests that take too long for every run: `npm run soak` runs all of them (about seven hours), `npm run soak -- sim
-// quiet` some. Each prints what it found; `--write` puts that into its row in docs/internals/testing.md.
-import { readFileSync, writeFileSync } from "node:fs"
+// quiet` some. Each prints a summary. docs/internals/testing.md says what each checks.
 import { join } from "node:path"
 import process from "node:process"
 import { root, run, toolRuntime } from "./run.ts"
 import { parts } from "./soak/parts.ts"
-import { resultOf, withResult } from "./soak/results.ts"
+import { resultOf } from "./soak/results.ts"
 
-const asked = process.argv.slice(2).filter((argument) => argument !== "--write")
+const asked = process.argv.slice(2)
 const unknown = asked.filter((name) => !(name in parts))
 if (unknown.length > 0) {
   console.error(`soak: there is no ${unknown.join(", ")}; there is ${Object.keys(parts).join(", ")}`)
   process.exit(2)
 }
 
-const page = join(root, "docs/internals/testing.md")
 const names = asked.length > 0 ? asked : Object.keys(parts)
 let failed = 0
 for (const name of names) {
@@ -26,11 +24,9 @@ for (const name of names) {
   const { code, output, stdout = "" } = outcome
   console.log(code === 0 ? stdout.trimEnd().split("\n").at(-1) : output)
   if (code !== 0) failed++
-  if (!process.argv.includes("--write")) continue
-  const result = code === 0 ? resultOf(stdout) : `**failed** ${resultOf(stdout)}`
   const minutes = Math.max(1, Math.round((Date.now() - began) / 60_000))
-  const where = `${minutes} min, ${runtime.name} ${runtime.version.split(".")[0]}`
-  writeFileSync(page, withResult(readFileSync(page, "utf8"), name, result, where))
+  const result = code === 0 ? resultOf(stdout) : "failed"
+  console.log(`${name}: ${result} (${minutes} min, ${runtime.name} ${runtime.version})`)
 }
 console.log(`\n${names.length - failed} passed, ${failed} failed`)
 process.exitCode = failed > 0 ? 1 : 0

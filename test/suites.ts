@@ -1,6 +1,6 @@
 /**
  * Reads the marks in a test file's name, as in `hashes.long.portable.test.ts`. They decide which commands run the file: see
- * "Suites" in CONTRIBUTING.md.
+ * "Test suites" in docs/internals/development.md.
  */
 import { readdirSync } from "node:fs"
 import { basename } from "node:path/posix"

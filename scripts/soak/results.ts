@@ -1,8 +1,8 @@
-// Turns what a soak test prints into its row of the table in docs/internals/testing.md.
+// Turns what a soak test prints into a one-line summary.
 
 type Report = Readonly<Record<string, unknown>>
 
-/** The counts of a report that the table shows, in this order. */
+/** The counts of a report that the summary shows, in this order. */
 const counts = [
   ...["worlds", "runs", "walks", "checks", "operations", "restarts", "calls", "acknowledged", "handled"],
   ...["deposits", "timers", "transfers", "returns", "retried", "suspect", "dead", "failed"]
@@ -36,11 +36,4 @@ export const resultOf = (stdout: string): string => {
   if ("goal_ms" in report) return grouped(againstGoal(report))
   if ("walks" in report) return grouped(listed(summed(lines.map((line) => JSON.parse(line) as Report))))
   return grouped(listed({ ...report, ...report["changes"] as Report | undefined }))
-}
-
-/** Replaces the last two cells in the row of a part. */
-export const withResult = (page: string, part: string, result: string, run: string): string => {
-  const row = new RegExp(`^(\\| \`${part}\` \\| [^|]+ \\| )[^|]+ \\| [^|]+ \\|$`, "m")
-  if (!row.test(page)) throw new Error(`The table of soak tests has no row for ${part}`)
-  return page.replace(row, (_, start: string) => `${start}${result.replaceAll("|", "/")} | ${run} |`)
 }

@@ -1,4 +1,4 @@
-// CONTRIBUTING.md and the pages in docs/internals name the right files for rooms, terms and requests.
+// CONTRIBUTING.md and the pages in docs/internals name the right files for modules, terms and requests.
 import { existsSync, readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 import { describe, expect, it } from "vitest"
@@ -20,21 +20,24 @@ const pathsIn = (text: string): ReadonlyArray<string> =>
   [...text.matchAll(/`([\w./-]+\.ts)`/g)].map(([, file]) => file!)
 
 const contributing = read("CONTRIBUTING.md")
+const development = read("docs/internals/development.md")
 const code = read("docs/internals/code.md")
 const protocol = read(PROTOCOL_PAGE)
 
-describe("CONTRIBUTING", () => {
-  it("draws the wings, the lowest at the bottom", () => {
-    const drawn = [...contributing.matchAll(/^│ [ *] (\w+)/gm)].map(([, wing]) => wing)
+describe("the page about development", () => {
+  it("draws the layers, the lowest at the bottom", () => {
+    const drawn = [...development.matchAll(/^│ [ *] (\w+)/gm)].map(([, layer]) => layer)
     expect(drawn.toReversed()).toEqual(Object.keys(wings))
   })
 
-  it("lists the rooms in their order", () => {
-    expect(tableOf(contributing, "| room | what |").map(([room]) => room)).toEqual(rooms.map((room) => `\`${room}\``))
+  it("lists the modules in their order", () => {
+    expect(tableOf(development, "| module | responsibility |").map(([name]) => name)).toEqual(
+      rooms.map((name) => `\`${name}\``)
+    )
   })
 
   it("names files that are there, as do the pages on code and tests", () => {
-    const files = [contributing, code, read("docs/internals/testing.md")].flatMap(pathsIn)
+    const files = [contributing, development, code, read("docs/internals/testing.md")].flatMap(pathsIn)
     expect(files.filter((file) => file.includes("/") && !existsSync(path(file)))).toEqual([])
   })
 })
@@ -42,7 +45,7 @@ describe("CONTRIBUTING", () => {
 describe("the page about the code", () => {
   it("leads from each of the words to files that are there", () => {
     const files = tableOf(code, "| word | file |")
-    const onlyInManual = ["backend", "client", "conditional write", "copy", "host", "sleeping", "strict backend"]
+    const onlyInManual = ["backend", "client", "conditional write", "host", "instance", "sleeping", "strict backend"]
     const words = [...files.flatMap(([of]) => of!.split(", ")), ...onlyInManual]
     const terms = [...read("docs/glossary.md").matchAll(/^- \*\*(.+?)\*\*(?: \((.+?)\))?:/gm)]
       .map(([, term, other = ""]) => [term, other])

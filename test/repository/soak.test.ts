@@ -1,24 +1,19 @@
-// `npm run soak -- --write` has a row for each part, and writes its result there.
+// Each part of `npm run soak` is documented, and its output is summarized.
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { describe, expect, it } from "vitest"
 import { root } from "../../scripts/run.ts"
 import { parts } from "../../scripts/soak/parts.ts"
-import { resultOf, withResult } from "../../scripts/soak/results.ts"
+import { resultOf } from "../../scripts/soak/results.ts"
 
 const page = readFileSync(join(root, "docs/internals/testing.md"), "utf8")
 const printed = (...reports: ReadonlyArray<object>): string => reports.map((one) => `${JSON.stringify(one)}\n`).join("")
 const failover = (max: number): string => printed({ runs: 20, goal_ms: 500, ms: { lastAnswered: { max } } })
 
-describe("the table of soak tests", () => {
-  it.each(Object.keys(parts))("takes the result of %s, in its row only", (part) => {
-    const before = page.split("\n")
-    const changed = withResult(page, part, "fine", "1 min").split("\n").filter((line, at) => line !== before[at])
-    expect(changed).toEqual([expect.stringMatching(new RegExp(`^\\| \`${part}\` \\| [^|]+ \\| fine \\| 1 min \\|$`))])
-  })
-
-  it("refuses a part without a row", () => {
-    expect(() => withResult(page, "holders", "fine", "1 min")).toThrow("no row")
+describe("the soak runner", () => {
+  it("has the parts that the manual lists", () => {
+    const listed = [...page.split("## Soak tests")[1]!.matchAll(/^\| `(.+?)` \|/gm)].map(([, part]) => part)
+    expect(listed).toEqual(Object.keys(parts))
   })
 
   it.each([

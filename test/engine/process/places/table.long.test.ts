@@ -159,7 +159,7 @@ describe("what is stored when", () => {
           "first write": fault === "a kill" ? kept === false : isStored,
           "yes": hasRead || (hasFailed && fault === "an outage"),
           "may fail": hasRead || hasFailed,
-          "refused": kept !== true && hasFailed && /is refused|can't use a collection/.test(logged),
+          "rejected": kept !== true && hasFailed && /is refused|can't use a collection/.test(logged),
           "dropped": kept === false && (isLossLogged || isMistake),
           "ended": kept === (action === "self.stop" || "ended") && !isLossLogged
         }

@@ -137,7 +137,7 @@ const stalls = (step: Step, facts: Facts): boolean =>
 
 export const callRules: ReadonlyArray<Rule> = [{
   id: "call-twice",
-  cites: ["guarantees", "A call takes effect at most once, also across moves."],
+  cites: ["guarantees", "A call takes effect at most once, even if the process moves."],
   needs: "intact database",
   check: each(["call", "uninterruptibleCall", "guardedCall", "keyedCall", "cast", "commit"], (call, facts) => {
     const turns = call.runs.filter(isTurn)
@@ -147,7 +147,7 @@ export const callRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "executed-anyway",
-  cites: ["guarantees", "If the error says not executed, no late copy of the call is executed either"],
+  cites: ["guarantees", "If the error says not executed, no delayed duplicate of the call is executed either"],
   needs: "stored turns",
   check: each(
     REQUESTS,
@@ -167,7 +167,10 @@ export const callRules: ReadonlyArray<Rule> = [{
     "its handler has begun")
 }, {
   id: "key-twice",
-  cites: ["guarantees", "Of calls and casts with one key, one is executed, while the process remembers the key."],
+  cites: [
+    "guarantees",
+    "Of all calls and casts with the same idempotency key, one is executed, for as long as the process remembers the key."
+  ],
   needs: "stored turns",
   *check({ fates, program, turns }) {
     const keyed = turns.filter((turn) => is(turn.cause!, "keyedCall") && fates.ofTurn(turn))
@@ -181,7 +184,7 @@ export const callRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "cast-lost",
-  cites: ["guarantees", "A cast can be lost: if its connection breaks, its node dies, or the mailbox is full."],
+  cites: ["guarantees", "A cast can be lost if its connection breaks, its node dies, or the mailbox is full."],
   needs: "intact database",
   check: each(["cast", "publish"], (cast, facts) => {
     const receivers = is(cast, "cast") ? [cast.target] : facts.program.names
@@ -190,7 +193,7 @@ export const callRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "two-at-once",
-  cites: ["guarantees", "Only messages that read, and reentrant calls, skip the queue."],
+  cites: ["guarantees", "Only read-only messages and reentrant calls skip the queue."],
   needs: "intact database",
   *check(facts) {
     for (const turn of facts.turns.filter((one) => !facts.isNear(one, [...ISOLATING, "databaseOutage"]))) {
@@ -208,7 +211,7 @@ export const callRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "deadline",
-  cites: ["guarantees", "A call is answered, or fails with a typed error by its deadline."],
+  cites: ["guarantees", "A call gets a response or fails with a typed error by its deadline."],
   needs: "always",
   check: each(P.CALLS, (call, facts) => {
     const isLate = call.endMs - call.startMs > (call.operation.ms ?? P.CALL_TIMEOUT_MS) + 1000
@@ -258,7 +261,7 @@ export const callRules: ReadonlyArray<Rule> = [{
   id: "hook-waits",
   cites: [
     "guarantees",
-    "No cast or publish from init or a hook waits for its own process, or for another one that is starting"
+    "A cast or publish from init or a hook never waits for its own process, or for another process that is starting"
   ],
   needs: "intact database",
   check: each(
@@ -282,7 +285,7 @@ export const callRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "defect",
-  cites: ["guarantees", "refused: the operation fails, and the log says why."],
+  cites: ["guarantees", "rejected: the operation fails, and the log says why."],
   needs: "always",
   *check(facts) {
     const { allSteps, history } = facts

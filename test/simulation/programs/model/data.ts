@@ -136,7 +136,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   id: "loose-change-lost",
   cites: [
     "guarantees",
-    "stored within a second, or after the turn or restart that is then under way; also before a sleep or a clean stop"
+    "stored within a second, or after the turn or restart that is in progress at that time. It is also stored before the process sleeps or the node shuts down gracefully."
   ],
   needs: "stored turns",
   check: changesWhere(
@@ -150,7 +150,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   check: changesWhere("the change has taken effect", (change, facts) => !change.isLoose && isWronglyKept(change, facts))
 }, {
   id: "dropped-kept",
-  cites: ["guarantees", "dropped: it has no effect, and the log says so."],
+  cites: ["guarantees", "dropped: the action has no effect, and the log says so."],
   needs: "stored turns",
   check: changesWhere("the change has taken effect", (change, facts) => change.isLoose && isWronglyKept(change, facts))
 }, {
@@ -166,7 +166,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "torn-turn",
-  cites: ["guarantees", "Sworm stores all that the turn has done (it commits), or none of it."],
+  cites: ["guarantees", "Sworm commits either everything that the turn has done, or nothing."],
   needs: "stored turns",
   check: changesWhere(
     "other changes of its run are kept, but not this one",
@@ -176,7 +176,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   )
 }, {
   id: "unstored-shown",
-  cites: ["guarantees", "Nothing unstored is shown by an answer, a read, a view or a repeated call."],
+  cites: ["guarantees", "Responses, reads, views and retried calls show only stored data."],
   needs: "stored turns",
   check: changesWhere(
     "the change was shown, and is lost",
@@ -197,7 +197,10 @@ export const dataRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "entries",
-  cites: ["guarantees", "That covers the state, collections, the answer to a key, timers, sends and stop."],
+  cites: [
+    "guarantees",
+    "A commit covers the state, collections, the response for an idempotency key, timers, sends and self.stop."
+  ],
   needs: "stored turns",
   *check(facts) {
     for (const read of facts.steps(...P.ENTRY_READS).filter((one) => counts(facts, one))) {
@@ -242,7 +245,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "index",
-  cites: ["guarantees", "A query of an index sees every acknowledged turn, and no undone one"],
+  cites: ["guarantees", "A query of an index sees every acknowledged turn, and no turn that was rolled back"],
   needs: "stored turns",
   *check(facts) {
     for (const query of facts.steps("query").filter(({ indexed }) => indexed !== undefined)) {

@@ -8,8 +8,8 @@ const SENTENCES: Readonly<Record<Expectation, Rule["cites"]>> = {
   response: ["guarantees", "The processes of a dead node run again on other nodes."],
   sleep: ["state", "After passivation, a durable process is unloaded from memory: it sleeps."],
   balance: ["placement", "Every node computes the same home, and a process moves when its home changes."],
-  agreement: ["guarantees", "Once things are quiet, all nodes see the same members, names, epochs and groups."],
-  watch: ["guarantees", "it reports what is there, and then at least the latest change of each name."],
+  agreement: ["guarantees", "Once the cluster has settled, all nodes see the same members, names, epochs and groups."],
+  watch: ["guarantees", "It reports the existing names, and then at least the latest change of each name."],
   monitor: [
     "names",
     "current status of the process, and then an event whenever the process is up, has moved or is down"
@@ -21,7 +21,7 @@ const SENTENCES: Readonly<Record<Expectation, Rule["cites"]>> = {
   ],
   cleanup: [
     "guarantees",
-    "Nodes that are gone, names that have ended and finished calls leave nothing behind for ever."
+    "Departed nodes, deleted processes and finished calls leave nothing behind permanently."
   ]
 }
 

@@ -65,7 +65,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "end-lost",
-  cites: ["guarantees", "What was unregistered never runs again."],
+  cites: ["guarantees", "An unregistered process never runs again."],
   needs: "stored turns",
   *check(facts) {
     const { fates } = facts
@@ -102,7 +102,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "lease-early",
-  cites: ["guarantees", "A name whose lease is renewed in time stays."],
+  cites: ["guarantees", "A name stays registered if its lease is renewed in time."],
   needs: "intact database",
   *check(facts) {
     for (
@@ -150,7 +150,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "false-end",
-  cites: ["guarantees", "A durable name exists until it ends."],
+  cites: ["guarantees", "A durable process exists until it is deleted."],
   needs: "intact database",
   check: each(["monitor"], (monitor, facts) => {
     const { calmTick } = facts.history

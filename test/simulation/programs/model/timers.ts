@@ -70,7 +70,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "timer-twice",
-  cites: ["guarantees", "If a timer caused the turn, it also covers the fact that this timer has fired."],
+  cites: ["guarantees", "If a timer caused the turn, the commit also records that the timer has fired."],
   needs: "stored turns",
   check: (facts) =>
     facts.steps("after").flatMap(({ runs }) => runs.filter((firing) => facts.fates.ofTurn(firing)).slice(1))
@@ -79,7 +79,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   id: "timer-reruns",
   cites: [
     "guarantees",
-    "The side of a split that can't commit runs a timer's handler once at most for one due time."
+    "The side of a network partition that can't commit runs a timer's handler at most once for each due time."
   ],
   needs: "stored turns",
   check: each(["after"], ({ runs }, facts) => {
@@ -116,7 +116,10 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "timer-of-ended-life",
-  cites: ["guarantees", "Nothing of an ended life reaches the next: no state, alias, group, lease or timer."],
+  cites: [
+    "guarantees",
+    "A new process inherits nothing from a deleted process of the same name: no state, alias, group, lease or timer."
+  ],
   needs: "stored turns",
   check: each(
     P.TIMER_SETS,
@@ -129,7 +132,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   )
 }, {
   id: "send-once",
-  cites: ["guarantees", "A send changes its receiver once, or comes back once"],
+  cites: ["guarantees", "A send either changes its receiver once or is returned to its sender once."],
   needs: "stored turns",
   check: each(["send"], (send, facts) => {
     const { fates } = facts
@@ -141,7 +144,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "send-order",
-  cites: ["guarantees", "in order for each sender and name, through crashes, moves, splits and the loss of all nodes"],
+  cites: ["guarantees", "Sends stay in order for each sender and receiving name."],
   needs: "stored turns",
   check: each(["send"], (send, facts) => {
     const arrivalOf = ({ runs }: Step) => runs.find((run) => run.place === "send" && facts.fates.ofTurn(run))?.id ?? NaN
@@ -155,7 +158,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   id: "send-returned",
   cites: [
     "guarantees",
-    "If the message came by self.send, a declared error undoes the turn instead, and the send goes back to its sender."
+    "If the message came from self.send, a declared error rolls the turn back instead, and the send is returned to its sender."
   ],
   needs: "stored turns",
   check: each(["send"], (send, facts) => {
