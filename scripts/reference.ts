@@ -42,13 +42,13 @@ const setGroup = (member: DeclarationReflection, text: string): void => {
   member.comment.blockTags.push(new CommentTag("@group", [{ kind: "text", text }]))
 }
 
-/** Lists a field under "Functions". One that is an effect or a stream is shown with its type instead of a signature. */
-const toFunction = (member: DeclarationReflection, name: string): void => {
+/** Lists a field as a function. A field that is an effect or a stream is shown with its type instead of a signature. */
+const toFunction = (member: DeclarationReflection, name: string, group: string = "Functions"): void => {
   const signatures = member.type?.type === "reflection" ? member.type.declaration.signatures : undefined
   member.name = name
   member.kind = signatures === undefined ? ReflectionKind.Variable : ReflectionKind.Function
   member.flags.setFlag(ReflectionFlag.Readonly, false)
-  setGroup(member, "Functions")
+  setGroup(member, group)
   if (signatures === undefined) return
   for (const signature of signatures) Object.assign(signature, { name, parent: member })
   member.signatures = signatures
@@ -69,9 +69,47 @@ const spread = (service: DeclarationReflection, variable: string): void => {
   service.comment.summary.push({ kind: "text", text })
 }
 
+/** The sections of the client's page, and their members, in the order of the page. */
+const clientGroups: Readonly<Record<string, ReadonlyArray<string>>> = {
+  "Calling processes": ["ensure", "client", "cast", "follow", "call"],
+  "Starting and deleting processes": [
+    "register",
+    "whereisOrRegister",
+    "registerAll",
+    "ensureAll",
+    "adopt",
+    "alias",
+    "renew",
+    "unregister",
+    "unregisterAll",
+    "terminate"
+  ],
+  "Lookups that include sleeping processes": ["exists", "list", "stored", "countStored"],
+  "Lookups that omit sleeping processes": ["whereis", "entry", "registered", "select", "count", "keys"],
+  "Watching for changes": ["monitor", "watch", "changes"],
+  "Process groups": ["join", "leave", "members", "groups", "publish", "multicall"],
+  "Keys and metadata": ["keyOf", "setMetadata", "updateMetadata", "meta", "putMeta", "deleteMeta"],
+  "Supervision": ["which", "countChildren", "link", "unlink", "givenUp", "reset", "explain", "plan", "events"]
+}
+
+const clientGroupOf = ({ name }: Reflection): string => {
+  const [group] = Object.entries(clientGroups).find(([, members]) => members.includes(name)) ?? []
+  if (group !== undefined) return group
+  throw new Error(`SwormClient.${name} is in no group: add it to clientGroups in scripts/reference.ts`)
+}
+
+/** Puts the client's page in the order of `clientGroups`, instead of the order of the source. */
+const sortClient = (project: ProjectReflection): void => {
+  const { groups = [] } = find(project, "SwormClient", ReflectionKind.Namespace)
+  const titles = Object.keys(clientGroups)
+  const names = Object.values(clientGroups).flat()
+  groups.sort((a, b) => titles.indexOf(a.title) - titles.indexOf(b.title))
+  for (const { children } of groups) children.sort((a, b) => names.indexOf(a.name) - names.indexOf(b.name))
+}
+
 /** Makes a page of the client of a sworm: it has more functions than any module. */
 const giveOwnPage = (client: DeclarationReflection): void => {
-  for (const member of client.children ?? []) toFunction(member, member.name)
+  for (const member of client.children ?? []) toFunction(member, member.name, clientGroupOf(member))
   client.kind = ReflectionKind.Namespace
   delete client.typeParameters
   move(client, client.parent!.parent as DeclarationReflection)
@@ -139,6 +177,7 @@ export const load = (app: Application): void => {
   app.renderer.defineRouter("sworm", Router)
   // before typedoc groups and sorts the members
   app.converter.on(Converter.EVENT_RESOLVE_END, ({ project }) => shape(project), 100)
+  app.converter.on(Converter.EVENT_END, ({ project }) => sortClient(project))
   app.renderer.on(PageEvent.END, (page) => {
     page.contents = withMainFunction(page.url, tidied(page.contents ?? ""))
   })

@@ -1,6 +1,6 @@
 /**
- * Collections: ordered keys and values of one process, which stay in the store. A turn writes only the entries that it changes,
- * and a process wakes and moves without them, however many it has.
+ * A collection is an ordered key-value map that belongs to one process and stays in the database. A turn writes only
+ * the entries that it changes, and the process wakes and moves without loading any entries.
  *
  * @example
  * ```ts
@@ -67,19 +67,19 @@ export type CollectionOwner<State> = Pick<Process.Self<State>, "name" | "state" 
 
 /** The options of `Collection.of`. */
 export interface CollectionOptions<Keys extends "text" | "integer" = "text" | "integer", Value = unknown> {
-  /** Texts of at most 512 bytes, in the order of their UTF-8, or safe integers. Default `"text"`. */
+  /** The type of the keys: strings of at most 512 bytes, sorted in UTF-8 byte order, or safe integers. Default `"text"`. */
   readonly keys?: Keys | undefined
-  /** The earlier shapes of its values. Default: none. */
+  /** The versions of the values' schema, with their migrations. Default: none. */
   readonly versions?: VersionList<Value> | undefined
 }
 
 /** Selects a range of a collection's keys. */
 export interface KeyBounds<Key = string | number> {
-  /** Only keys that begin with this text. Default: all. */
+  /** Selects keys that begin with this string. Default: all. */
   readonly prefix?: (Key & string) | undefined
-  /** Only keys above this one. Default: all. */
+  /** Selects keys greater than this key. Default: all. */
   readonly after?: Key | undefined
-  /** Only keys below this one. Default: all. */
+  /** Selects keys less than this key. Default: all. */
   readonly before?: Key | undefined
 }
 
@@ -87,7 +87,7 @@ export interface KeyBounds<Key = string | number> {
 export interface ListOptions<Key = string | number> extends KeyBounds<Key> {
   /** Whether the highest key comes first. Default `false`. */
   readonly reverse?: boolean | undefined
-  /** From 1 to 1,000. Default 100. */
+  /** The maximum number of entries, from 1 to 1,000. Default 100. */
   readonly limit?: number | undefined
 }
 
@@ -105,20 +105,21 @@ export interface CollectionPage<Key, Value> {
 }
 
 /**
- * The operations on one collection of a process type. Writes belong to the turn: make them in a handler, its stream, or `Process.commit`.
- * If the store is away or a limit is exceeded, the turn is undone and its caller gets a `CallError`.
+ * The operations on a collection. Writes are part of the current turn, so make them in a handler, in a handler's
+ * stream, or in `Process.commit`. If the database is unavailable or a limit is exceeded, the turn is rolled back and
+ * the caller receives a `CallError`.
  */
 export interface Collection<State, Key, Value> {
   readonly type: Process.Any
   readonly name: string
   readonly get: (self: CollectionOwner<State>, key: Key) => Effect.Effect<Option.Option<Value>>
-  /** Reads up to 1,000 keys at once. */
+  /** Reads the values of up to 1,000 keys. */
   readonly getAll: (
     self: CollectionOwner<State>,
     keys: ReadonlyArray<Key>
   ) => Effect.Effect<ReadonlyArray<Option.Option<Value>>>
   readonly list: (self: CollectionOwner<State>, options?: ListOptions<Key>) => Effect.Effect<CollectionPage<Key, Value>>
-  /** A value may take 128 KiB. */
+  /** Sets the value of a key. A value can be up to 128 KiB. */
   readonly set: (self: CollectionOwner<State>, key: Key, value: Value) => Effect.Effect<void>
   readonly remove: (self: CollectionOwner<State>, key: Key) => Effect.Effect<void>
   /** Removes all entries, in constant time. */
@@ -129,7 +130,10 @@ export interface Collection<State, Key, Value> {
 export interface RangedCollection<State, Key, Value> extends Collection<State, Key, Value> {
   /** Counts entries by reading them, 1,000 at a time. */
   readonly count: (self: CollectionOwner<State>, range?: KeyBounds<Key>) => Effect.Effect<number>
-  /** Removes the entries that `list` would return, so `limit` at most. `hasMore`: whether others are left in the range. */
+  /**
+   * Removes the entries that `list` would return, which are at most `limit`. In the result, `hasMore` says whether
+   * entries remain in the range.
+   */
   readonly removeRange: (
     self: CollectionOwner<State>,
     options: ListOptions<Key>
@@ -146,8 +150,9 @@ const count = Effect.fnUntraced(function* (access: EntryAccess, name: string, ra
 })
 
 /**
- * Declares a collection of a process type with a state. Its sworm needs `durable: true`, and a SQL store or the one in memory: the
- * sworm's layer dies otherwise. Throws `InvalidInput` if the type has a collection with this name already.
+ * Declares a collection for a process type that has a state. The sworm needs `durable: true` and either a SQL store or
+ * the in-memory store; otherwise the sworm's layer dies. Throws `InvalidInput` if the type already has a collection
+ * with this name.
  */
 export const of = <T extends Process.Any, S extends Schema.Top, const Keys extends "text" | "integer" = "text">(
   type: T,

@@ -13,26 +13,29 @@ import { reportOptions } from "./util/mistakes.ts"
 
 /** The options of `Sworm.singleton`. */
 export interface DaemonOptions {
-  /** Selects the nodes that can run it. Default: every node that has the layer, by rendezvous hashing. */
+  /** Selects the nodes that can run the effect. Default: rendezvous hashing over all nodes that have the layer. */
   readonly placement?: Placement.Placement | undefined
   /**
-   * The wait before it restarts after a failure or its end. Default: 100 ms, doubled each time up to 10 seconds, and
-   * 100 ms again after a run of more than a minute.
+   * The delay before the effect restarts after it fails or returns. Default: 100 ms, doubling up to 10 seconds, and
+   * reset after a run of more than a minute.
    */
   readonly backoff?: Schedule.Schedule<unknown> | undefined
 }
 
 /** Identifies one instance of a daemon. */
 export interface Daemon {
-  /** Counts from 0; on each node 0 where there is one per node. */
+  /** The number of this instance, starting at 0. With `size: "each node"`, it is always 0. */
   readonly index: number
-  /** The node that it runs on. */
+  /** The node that runs this instance. */
   readonly node: string
 }
 
 /** The options of `Sworm.daemons`. */
 export interface DaemonsOptions extends DaemonOptions {
-  /** Number of instances, on different nodes as long as there are enough; or one on every node that has the layer. */
+  /**
+   * The number of instances, which run on different nodes if there are enough nodes. `"each node"` runs one instance on
+   * every node that has the layer.
+   */
   readonly size: number | "each node"
 }
 
@@ -54,9 +57,11 @@ const DaemonType = Process.make("Daemon", {
 type DaemonServices = Registry | Supervisor | Node
 
 /**
- * Runs an effect on exactly one of the nodes that have this layer. If its node leaves or dies, another node starts it;
- * if it fails or ends, it restarts after a back-off. It is interrupted on a node where it no longer belongs. It is
- * registered under the name `0` in the sworm `singleton/<name>`.
+ * Runs an effect on exactly one of the nodes that have this layer. If that node leaves or dies, another node starts the
+ * effect. If the effect fails or returns, it restarts after a backoff. If the placement selects another node, the
+ * effect is interrupted on the old one.
+ *
+ * The singleton is registered under the name `0` in the sworm `singleton/<name>`.
  *
  * @example
  * ```ts
@@ -92,9 +97,11 @@ export const singleton = <E, R>(
   )
 
 /**
- * Runs an effect several times in the cluster: `size` times, on different nodes as long as there are enough, or once on
- * every node that has this layer. Otherwise like `singleton`. They are registered in the sworm `daemons/<name>`, under
- * the names `0` to `size - 1`, or under the ids of their nodes.
+ * Like `singleton`, but runs several instances of an effect: either `size` instances, on different nodes if there are
+ * enough, or one on every node that has this layer.
+ *
+ * The instances are registered in the sworm `daemons/<name>`, under the names `0` to `size - 1` or under the ids of
+ * their nodes.
  *
  * @example
  * ```ts

@@ -1,7 +1,9 @@
 /**
- * Where a node finds its first peers. Answers are hints: an empty one never removes a member.
+ * Discovery tells a node where to find its first peers. The addresses are only hints, so an empty list never removes a
+ * member.
  *
- * This is the interface. `@sworm/sworm/discovery`, imported as `Discover`, has sources for DNS, Kubernetes and others.
+ * This module defines the interface. The sources for DNS, Kubernetes and others are in `@sworm/sworm/discovery`, which
+ * is usually imported as `Discover`.
  *
  * @module
  */
@@ -9,9 +11,12 @@ import { Context, Effect, Layer } from "effect"
 
 /** Gives a node the addresses at which it looks for peers. */
 export interface Discovery {
-  /** Addresses to dial, asked at start and every few seconds after; must not fail and not wait long. */
+  /**
+   * Returns the addresses to connect to. Sworm runs this at startup and every few seconds, so it must be quick and must
+   * not fail.
+   */
   readonly addresses: Effect.Effect<ReadonlyArray<string>>
-  /** Completes when there may be new addresses, which are then read at once. Default: never. */
+  /** Completes when the addresses may have changed, so that Sworm reads them immediately. Default: never. */
   readonly changed?: Effect.Effect<void> | undefined
 }
 
@@ -21,7 +26,10 @@ export const Discovery: Context.Service<Discovery, Discovery> = Context.Service<
 /** This node, for a discovery that announces it to others. Provided together with the node's transport. */
 export interface Self {
   readonly cluster: string
-  /** Where it listens, `host:port`: on all interfaces if the host is `0.0.0.0` or `::`. Empty when it doesn't. */
+  /**
+   * The `host:port` on which the node listens, or an empty string if it does not listen. The hosts `0.0.0.0` and `::`
+   * mean all interfaces.
+   */
   readonly address: string
   /** Signs bytes with the cluster's secret, to prove that they come from one of its nodes. */
   readonly sign: (said: Uint8Array) => Uint8Array
@@ -32,8 +40,8 @@ export interface Self {
 export const Self: Context.Service<Self, Self> = Context.Service<Self>("sworm/Discovery/Self")
 
 /**
- * A fixed list of `host:port`, with or without blanks around them. It may contain the node's own address, so that all
- * nodes can share one list.
+ * Uses a fixed list of `host:port` addresses, ignoring surrounding whitespace. The list may include the node's own
+ * address, so all nodes can share one list.
  */
 export const seeds = (addresses: ReadonlyArray<string>): Discovery => ({
   addresses: Effect.succeed(addresses.map((address) => address.trim()))

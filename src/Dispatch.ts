@@ -12,7 +12,7 @@ export interface CallOptions {
   /** How long the caller waits for the response, 24 days at most. Default: the node's `callTimeout`. */
   readonly timeout?: Duration.Input | undefined
   /**
-   * Whether the client side of the message's middleware runs, if its `RpcMiddleware.layerClient` is provided to the
+   * Whether to run the client side of the message's middleware, if its `RpcMiddleware.layerClient` is provided to the
    * call. Default: `false`, with a warning.
    */
   readonly clientMiddleware?: boolean | undefined
@@ -57,24 +57,27 @@ export interface Dispatch {
    */
   readonly rejectsStream?: ((name: string) => CallError | undefined) | undefined
   /**
-   * Calls a process by name and waits for its answer. Fails with `CallError`, or with an error that the protocol
+   * Calls a process by name and waits for the response. Fails with `CallError`, or with an error that the protocol
    * declares.
    */
   readonly call: (callee: Callee, message: Message, input: unknown) => Effect.Effect<unknown, unknown>
   /** Like `call`, but starts the process if no handler has begun, and calls it again. */
   readonly ensure: (callee: EnsuredCallee, message: Message, input: unknown) => Effect.Effect<unknown, unknown>
-  /** Calls a message whose answer is a stream. The timeout applies to its beginning only, which `begin` makes in place of `call`. */
+  /**
+   * Calls a message that responds with a stream. The timeout applies only to opening the stream. If you pass `begin`,
+   * it opens the stream instead of `call`.
+   */
   readonly stream: (
     callee: Callee,
     message: Message,
     input: unknown,
     begin?: (input: unknown) => Effect.Effect<unknown, unknown>
   ) => Stream.Stream<unknown, unknown>
-  /** Sends without waiting for an answer; `false` if there was no process, or no route to it. */
+  /** Sends a message without waiting for a response. Returns `false` if the process does not exist or has no route. */
   readonly cast: (sworm: string, name: string, message: Message, input: unknown) => Effect.Effect<boolean, CallError>
   /**
-   * Follows a view of a process's state. `everyMs` is the shortest time between two values, and the callee's timeout the
-   * longest until the first one.
+   * Follows a view of a process's state. `everyMs` is the minimum interval between values. The callee's timeout limits
+   * the wait for the first value.
    */
   readonly follow: (callee: Callee, view: AnyView, everyMs: number) => Following
 }

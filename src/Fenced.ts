@@ -1,6 +1,6 @@
 /**
- * Lets a process write to its own storage safely: each write carries the process's fencing token, and the storage
- * refuses writes of copies that have lost their name (Kleppmann, "How to do distributed locking", 2016).
+ * Lets a process write safely to external storage. Each write carries the process's fencing token, and the storage
+ * rejects writes from instances that have been replaced (Kleppmann, "How to do distributed locking", 2016).
  *
  * @example
  * ```ts
@@ -61,8 +61,8 @@ export interface Written {
 export interface FencedStore {
   readonly read: (key: string) => Effect.Effect<Written | undefined, FencedStoreError>
   /**
-   * If `mayReplace` allows it, stores the token and the value in one atomic step; without a value, the old value stays.
-   * Otherwise it changes nothing. Returns what is stored afterwards.
+   * Stores the token and the value atomically if `mayReplace` allows it, and otherwise changes nothing. A write without
+   * a value keeps the old value. Returns what is stored afterwards.
    */
   readonly write: (key: string, written: Written) => Effect.Effect<Written, FencedStoreError>
 }
@@ -75,7 +75,8 @@ export const isSame = (a: FencingToken, b: FencingToken): boolean =>
   a.epoch === b.epoch && a.node === b.node && a.boot === b.boot
 
 /**
- * True for a later epoch, or the same copy. Of two copies with the same epoch, the first to write keeps the other out.
+ * Allows a write from a later epoch or from the same instance. If two instances have the same epoch, the first one to
+ * write locks the other out.
  */
 export const mayReplace = (token: FencingToken, before: FencingToken | undefined): boolean =>
   before === undefined || token.epoch > before.epoch || isSame(token, before)
@@ -86,21 +87,23 @@ export const replaced = (written: Written, before: Written | undefined): Written
 
 /** A stored value of a process. */
 export interface Fenced<A> {
-  /** Reads the last value, whichever copy wrote it. */
+  /** Reads the latest value, regardless of which instance wrote it. */
   readonly read: Effect.Effect<A | undefined, FencedStoreError>
   /**
-   * Writes the value. Fails with `StaleToken` if a later copy has written or updated: this one has lost its name.
-   * Return that error to the caller and do nothing else; the runtime ends this copy as soon as the nodes see each
-   * other. Don't let it crash, because it would restart above the other copy, and don't call `stop`, because that ends
-   * the name.
+   * Writes the value. Fails with `StaleToken` if a later instance has written or updated it, which means that this
+   * instance has been replaced.
    *
-   * If that later copy has ended and this is the only one, it takes a higher epoch and writes. If the value has changed
-   * since this copy last used it, it has to `read` it first.
+   * Return that error to the caller and do nothing else: Sworm stops the stale instance as soon as the nodes can reach
+   * each other. Don't crash, because the stale instance would restart with a higher epoch than its replacement. Don't
+   * call `self.stop`, because that deletes the process.
+   *
+   * If the later instance has stopped and only this one remains, this instance takes a higher epoch and writes. It must
+   * `read` first if the value has changed since it last used the value.
    */
   readonly write: (value: A) => Effect.Effect<void, StaleToken | FencedStoreError>
   /**
-   * Reads the value, changes it and writes it. Earlier copies are locked out before it reads, and handlers run one at a
-   * time, so no completed write is lost. Returns what it wrote.
+   * Reads, changes and writes the value, and returns the new value. No completed write is lost, because earlier
+   * instances are locked out before the read and handlers run one at a time.
    */
   readonly update: (change: (before: A | undefined) => A) => Effect.Effect<A, StaleToken | FencedStoreError>
 }
@@ -110,7 +113,7 @@ const seenBy = Function.memoize((_holder: object) => new SeenTokens<FencingToken
 const failing = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, FencedStoreError> =>
   Effect.mapError(effect, (error) => new FencedStoreError({ detail: textOf(error) }))
 
-/** A value of a process, under its sworm and name, and `key` where it has several. */
+/** Creates a fenced value, stored under the process's sworm and name. Pass a `key` if the process has several values. */
 export const make = <A>(
   self: { readonly sworm: string; readonly name: string; readonly token: FencingToken },
   schema: Schema.Codec<A, unknown>,
@@ -198,8 +201,8 @@ const WrittenJson = Schema.fromJsonString(Schema.Struct({
 }))
 
 /**
- * In a `KeyValueStore`, which has no conditional write: looking and writing are one step for the nodes of this program
- * only. For nodes in several programs take a database, and write with its own condition.
+ * Keeps values in a `KeyValueStore`. That interface has no conditional write, so fencing is atomic only among the nodes
+ * within this program. If nodes run in several programs, use a database with conditional writes.
  */
 export const layerKeyValueStore: Layer.Layer<FencedStore, never, KeyValueStore.KeyValueStore> = Layer.effect(
   FencedStore

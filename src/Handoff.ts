@@ -1,8 +1,9 @@
 /**
- * Moves processes, with their state and their waiting messages: one by one, a whole node, or not at all.
+ * Moves processes between nodes, together with their state and queued messages.
  *
- * Every backend provides this service. Processes move by themselves when nodes join and leave; use it to move one by hand,
- * to empty a node before maintenance, and to pause moves. `resume`, `restart` and `ignore` are the answers of `beginHandoff`.
+ * Every backend provides this service. Processes move automatically when nodes join and leave. Use the service to move
+ * a process manually, to drain a node before maintenance, or to pause rebalancing. The module's `resume`, `restart` and
+ * `ignore` are return values for the `beginHandoff` hook.
  *
  * @example
  * ```ts
@@ -31,22 +32,22 @@ export type HandoffAnswer<State> =
   | { readonly _tag: "Resume"; readonly state: State }
   /** Start on the new node from the args. */
   | { readonly _tag: "Restart" }
-  /** Stay on this node, whatever placement wants. */
+  /** Stay on this node, regardless of the placement. */
   | { readonly _tag: "Ignore" }
 
 /**
- * The answer of `beginHandoff` that moves the process with this state. To end a pause of redistribution, use the
- * service's `handoff.resume`.
+ * Return this from `beginHandoff` to move the process with the given state. It is unrelated to the service method
+ * `handoff.resume`, which resumes rebalancing.
  */
 export const resume = <State>(state: State): HandoffAnswer<State> => ({ _tag: "Resume", state })
 
-/** The answer of `beginHandoff` that starts the process on the new node from its args. */
+/** Return this from `beginHandoff` to restart the process from its args on the new node. */
 export const restart: HandoffAnswer<never> = { _tag: "Restart" }
 
-/** The answer of `beginHandoff` that keeps the process on its node. */
+/** Return this from `beginHandoff` to keep the process on its current node. */
 export const ignore: HandoffAnswer<never> = { _tag: "Ignore" }
 
-/** A finished move, reported on the node that gave the process away. */
+/** A completed move, reported on the source node. */
 export interface Move {
   readonly sworm: string
   readonly name: string
@@ -55,17 +56,20 @@ export interface Move {
   readonly epoch: number
   /** `false` if the process started from its args on the new node. */
   readonly withState: boolean
-  /** Time in which it answered nobody: its messages waited. */
+  /** How long the process was paused for the move. Its messages were queued during this time. */
   readonly tookMs?: number | undefined
-  /** Approximate size of its state. */
+  /** The approximate size of the state. */
   readonly bytes?: number | undefined
 }
 
 /** The options of `drain`. */
 export interface DrainOptions {
-  /** The node to empty. Default: this one. */
+  /** The node to drain. Default: this node. */
   readonly node?: string | undefined
-  /** Processes that have not moved by then stay. At most 24 hours. Default: that node's `shutdownTimeout`. */
+  /**
+   * How long the drain can take, up to 24 hours. Processes that have not moved by then stay on the node. Default: that
+   * node's `shutdownTimeout`.
+   */
   readonly deadline?: Duration.Input | undefined
 }
 
@@ -82,48 +86,52 @@ export interface DrainProgress {
   readonly node: string
   /** How many processes have moved so far. */
   readonly moved: number
-  /** How many are still there. */
+  /** How many processes remain on the node. */
   readonly left: number
-  /** How many of these could not be moved, or can run on no other node. */
+  /** How many of the remaining processes failed to move, or can't run on any other node. */
   readonly failed: number
-  /** The same processes, with a reason for each; in the final element, all that are left. At most 100. */
+  /**
+   * Up to 100 of the failed processes, each with a reason. The final report covers all remaining processes, with the
+   * same limit.
+   */
   readonly stays: ReadonlyArray<Stay>
-  /** This is the last element. */
+  /** Whether this is the final report. */
   readonly isFinal: boolean
 }
 
 /**
- * Moves processes, and controls when they move. Methods that take a node work from any other node; without one they
- * mean this node. If the node does not answer, they fail with `Unavailable`.
+ * Moves processes, and controls when they move. Methods that take a node can be called from any node, and default to
+ * this node. They fail with `Unavailable` if the given node does not respond.
  */
 export interface Handoff {
   /**
-   * Moves a process to a node, from any node. Whatever fails, one live copy remains, with its state. It waits for another
-   * change that is under way, and each step of the move takes its time: at most the handoff timeout each.
+   * Moves a process to the given node. You can call this from any node. If any step fails, one live instance remains
+   * and keeps the state. The move first waits for any other change in progress, and each of its steps can take up to
+   * `handoffTimeout`.
    */
   readonly move: (
     sworm: string,
     name: string,
     node: string
   ) => Effect.Effect<ProcessRef, NotRegistered | HandoffError | Unavailable>
-  /**
-   * Processes that move away from this node, from now on. A subscriber that is 4,096 moves behind misses the oldest.
-   */
+  /** Streams future moves away from this node. A subscriber that falls 4,096 moves behind misses the oldest. */
   readonly moves: Stream.Stream<Move>
   /**
-   * Cordons a node: it keeps its processes but gets no new ones. Otherwise it remains a normal member, which
-   * `Membership` shows as cordoned. Names for which placement accepts no other node still start there: better than
-   * nowhere. A cordon ends with `uncordon`, or when the node restarts.
+   * Cordons a node, so that it keeps its processes but receives no new ones. The node remains a member, and
+   * `Membership` shows it as cordoned. A process still starts there if the placement accepts no other node. The cordon
+   * lasts until you call `uncordon` or the node restarts.
    */
   readonly cordon: (node?: string) => Effect.Effect<void, Unavailable>
   /** Ends a cordon or a drain: the node gets its share of the processes again. */
   readonly uncordon: (node?: string) => Effect.Effect<void, Unavailable>
   /**
-   * Cordons a node and moves its processes to nodes that are not cordoned, `concurrentMoves` at a time. The node
-   * remains a member, only empty. The stream reports the progress several times a second. It ends when nothing is left,
-   * when no other node can take the rest, when the node is uncordoned, or at the deadline; processes that are left
-   * carry on where they are. A drain continues even if nobody reads the stream. If one is already in progress, you join
-   * it, with its deadline.
+   * Cordons a node and moves its processes to uncordoned nodes, `concurrentMoves` at a time. The node remains a member.
+   *
+   * The stream reports progress several times per second. It ends when the node is empty, no other node can take the
+   * remaining processes, the node is uncordoned, or the deadline passes. Remaining processes keep running on the node.
+   *
+   * The drain continues if you stop reading the stream. If a drain is already in progress, the stream reports on that
+   * drain, and the original deadline applies.
    *
    * @example
    * ```ts
@@ -143,11 +151,12 @@ export interface Handoff {
    */
   readonly drain: (options?: DrainOptions) => Stream.Stream<DrainProgress, Unavailable>
   /**
-   * Pauses redistribution from a node: its processes stay, even if placement wants them elsewhere. The node can still
-   * receive processes, and leaving, `move` and `drain` still work. Ends with `resume`, or when the node restarts.
+   * Pauses rebalancing away from a node, even for processes that the placement assigns elsewhere. The node can still
+   * receive processes, and `move`, `drain` and graceful shutdown still work. The pause lasts until you call `resume` or
+   * the node restarts.
    */
   readonly pause: (node?: string) => Effect.Effect<void, Unavailable>
-  /** Ends a pause: processes that belong elsewhere by now move there. */
+  /** Resumes rebalancing after `pause`. It is unrelated to `Handoff.resume(state)`, which `beginHandoff` returns. */
   readonly resume: (node?: string) => Effect.Effect<void, Unavailable>
 }
 

@@ -1,6 +1,6 @@
 /**
- * Indexes: find processes by their stored states, without waking any. An entry is written in the transaction of its turn, so a
- * query sees every acknowledged turn.
+ * An index finds processes by their stored state, without waking them. Index entries are written in the same
+ * transaction as the state, so a query sees every acknowledged change.
  *
  * @example
  * ```ts
@@ -39,7 +39,7 @@ import { rangeBehind } from "./storage/indexes/hostedIndex.ts"
 
 export type { IndexEntry, IndexField }
 
-/** The fields of a key. Texts are in the order of their UTF-8, and `false` comes before `true`. */
+/** The fields of an index key. Strings sort in UTF-8 byte order, and `false` sorts before `true`. */
 export type IndexKey = ReadonlyArray<IndexField>
 
 /** An index of a process type. */
@@ -48,19 +48,22 @@ export interface Index<Key extends IndexKey> {
   readonly keyOf: (state: never) => Key | undefined
 }
 
-/** Selects entries by equal leading fields, and a range of the next. */
+/** Selects entries by exact values for the leading fields of the key, and by a range for the next field. */
 export interface FindOptions<Prefix extends IndexKey = IndexKey, Next = IndexField> {
-  /** Only keys that begin with these fields. Default: all. */
+  /** Selects keys that begin with these fields. Default: all. */
   readonly prefix?: Prefix | undefined
-  /** Only keys whose next field is above this value. Default: all. */
+  /** Selects keys whose first field after the prefix is greater than this value. Default: all. */
   readonly after?: Next | undefined
-  /** Only keys whose next field is below this value. Default: all. */
+  /** Selects keys whose first field after the prefix is less than this value. Default: all. */
   readonly before?: Next | undefined
   /** Begins with the highest key. Default `false`. */
   readonly reverse?: boolean | undefined
-  /** The most names to return. Default: all. */
+  /** The maximum number of names to return. Default: all. */
   readonly limit?: number | undefined
-  /** The last entry of the previous page. The query continues behind it, also among equal keys. Default: none. */
+  /**
+   * The last entry of the previous page. The query continues after this entry, even if several entries have the same
+   * key. Default: none.
+   */
   readonly cursor?: IndexEntry | undefined
 }
 
@@ -70,9 +73,9 @@ export type LeadingFields<Key extends IndexKey> = Key extends readonly [...infer
   : Readonly<Key>
 
 /**
- * Declares an index of a process type, before the layer of its sworm is built. `keyOf` must depend on the state alone, and returns
- * `undefined` for a state that has no entry. If you change it, give the index a new name. Throws `InvalidInput` if the type has an
- * index with this name already.
+ * Declares an index for a process type. Call this before the sworm's layer is built. `keyOf` must depend only on the
+ * state, and can return `undefined` to leave a process out of the index. If you change `keyOf`, give the index a new
+ * name. Throws `InvalidInput` if the type already has an index with this name.
  */
 export const of = <T extends Process.Any, const Key extends IndexKey>(
   type: T,
@@ -96,8 +99,8 @@ const whyNoPage = (limit: number, cursor: IndexEntry | undefined): string | unde
 }
 
 /**
- * Streams names with their keys, in the order of the keys, and then of the names. It needs a node that hosts the sworm. A name whose
- * key changes during a query of more than 500 names may be missed, or appear twice.
+ * Streams the matching names with their keys, sorted by key and then by name. Requires a node that hosts the sworm. In
+ * a query of more than 500 names, a process whose key changes during the query may be missed or appear twice.
  */
 export const find = <Service, Key extends IndexKey, const Prefix extends IndexKey & LeadingFields<Key> | [] = []>(
   sworm: Effect.Effect<object, never, Service>,

@@ -1,6 +1,7 @@
 /**
- * Logs: lists of texts in a state that only grow, and are stored in parts. A turn that appends to one writes its last few
- * kilobytes, however long it is. Prefer a `Collection` for new data; it can't read what a log has stored.
+ * A log is an append-only list of strings in a process's state, stored in segments. Appending writes only the last few
+ * kilobytes, regardless of the log's length. Prefer a `Collection` for new data, but note that a collection can't read
+ * the data of an existing log.
  *
  * @example
  * ```ts
@@ -53,7 +54,7 @@ import { type CallError, InvalidInput, SnapshotStoreError } from "./SwormError.t
 import { readPart } from "./model/rows/logParts.ts"
 import { inGroups } from "./util/slices.ts"
 
-/** A log in a state. Its fields are Sworm's own: use the functions that `of` returns. */
+/** A log within a state. Its fields are internal, so use the functions that `Log.of` returns. */
 export interface Log {
   readonly id: string
   readonly parts: number
@@ -84,15 +85,18 @@ export type LogOwner<State> = Pick<Process.Self<State>, "name" | "state" | "stop
 /** The operations on one log of a process type. */
 export interface LogOf<State> {
   /**
-   * Adds entries. They are part of the state, and so of the turn: call it in a handler, or in `Process.commit`. Setting a state
-   * that you read before the `append` loses them, so change other fields with `Ref.update`.
+   * Appends entries as part of the current turn. Call this in a handler or in `Process.commit`. Change other fields of
+   * the state with `Ref.update`, because writing back a state that you read before the `append` loses the new entries.
    */
   readonly append: (self: LogOwner<State>, entries: ReadonlyArray<string>) => Effect.Effect<void>
-  /** Returns the entries from an index on. The entries since the previous turn come from memory, earlier ones may not. */
+  /**
+   * Returns the entries starting at an index. Entries added since the previous turn come from memory, and earlier ones
+   * may be read from the store.
+   */
   readonly read: (self: LogOwner<State>, from?: number) => Effect.Effect<ReadonlyArray<string>, SnapshotStoreError>
   /**
-   * Empties the log, and deletes its parts. It commits, so call it in `run`. The end of a name and `dropState` delete
-   * them, too. After an error, call it again.
+   * Empties the log and deletes its segments. This function commits its own turn, so call it in `run`, and retry it
+   * after an error. Deleting the process or using `dropState` also deletes the segments.
    */
   readonly clear: (self: LogOwner<State>) => Effect.Effect<void, CallError | SnapshotStoreError>
 }
@@ -131,8 +135,8 @@ const readFrom = Effect.fnUntraced(function* (store: LogParts, name: string, log
 })
 
 /**
- * Declares a log: a field of a process type's state with the schema `Log.schema`. The type needs a sworm with
- * `durable: true`, or the options that it stands for, and no `resolveConflict`: the sworm's layer dies otherwise.
+ * Declares a log for a state field that has the schema `Log.schema`. The sworm must have `durable: true` or the
+ * equivalent options, and the type must not have `resolveConflict`. Otherwise the sworm's layer dies.
  */
 export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["Type"]>): LogOf<T["state"]["Type"]> => {
   type Self = LogOwner<T["state"]["Type"]>

@@ -35,12 +35,12 @@ export interface Member {
   readonly boot: number
   readonly status: Status
   readonly incarnation: number
-  /** The address it listens on; empty if it doesn't listen. */
+  /** The address on which the node listens, or an empty string if it does not listen. */
   readonly address: string
-  /** Whether it has caught up with the cluster. Only such nodes register names and run processes. */
+  /** Whether the node has caught up with the cluster. Only synced nodes register names and run processes. */
   readonly synced: boolean
   readonly labels: Readonly<Record<string, string>>
-  /** Whether it keeps its processes but gets no new ones (see `Handoff.cordon`). */
+  /** Whether the node keeps its processes but receives no new ones (see `Handoff.cordon`). */
   readonly cordoned: boolean
 }
 
@@ -54,13 +54,13 @@ export interface MemberChange {
 export interface Difference {
   /** An option, or a part of a sworm's or a process type's declaration: `"placement"`, `"state"`. */
   readonly option: string
-  /** The sworm, process type and message that it belongs to; nothing for an option of the node. */
+  /** The sworm, process type and message that the setting belongs to. Empty for a node option. */
   readonly of: ReadonlyArray<string>
   readonly here: string
   readonly there: string
   /** The nodes with the value `there`. */
   readonly nodes: ReadonlyArray<string>
-  /** Whether it breaks anything. If not, it is normal during a rollout. */
+  /** Whether the difference causes problems. Harmless differences are normal during a rollout. */
   readonly matters: boolean
   readonly follows: string
   readonly advice: string
@@ -72,23 +72,25 @@ export interface Membership {
   readonly self: Effect.Effect<Member>
   /** All known members in order of id, including this node and dead ones. */
   readonly members: Effect.Effect<ReadonlyArray<Member>>
-  /** Changes from now on. A subscriber that is 1,024 changes behind misses the oldest. */
+  /** Streams future membership changes. A subscriber that falls 1,024 changes behind misses the oldest. */
   readonly changes: Stream.Stream<MemberChange>
   /**
-   * Waits until this node is ready: it has caught up with the cluster, and every other living node knows which sworms it
-   * hosts. A node that is stopped from then on can hand its processes over to this one. Fails with `Unavailable` if this
-   * node has not caught up within 30 s, unless names still arrive; a node that doesn't answer is waited for 2 s at most.
+   * Waits until this node has caught up with the cluster, and every other live node knows which sworms it hosts. From
+   * then on, a node that shuts down can hand off its processes to this one.
+   *
+   * Fails with `Unavailable` if this node has not caught up within 30 seconds, unless it is still receiving names.
+   * Waits at most 2 seconds for an unresponsive node.
    */
   readonly awaitSynced: Effect.Effect<void, Unavailable>
   /**
-   * Replaces the labels that this node shows to placement. All nodes learn of it within moments, and processes move to
-   * where they now belong. The labels last until you change them again or the node restarts. Fails with `InvalidInput`
-   * if they are not strings, more than 64, or longer than 4,096 characters in total.
+   * Replaces this node's placement labels. The change replicates to all nodes, and processes are rebalanced
+   * accordingly. The labels last until you change them again or the node restarts. Fails with `InvalidInput` if a label
+   * is not a string, or if there are more than 64 labels or 4,096 characters in total.
    */
   readonly setLabels: (labels: Readonly<Record<string, string>>) => Effect.Effect<void, InvalidInput>
   /**
-   * Leaves the cluster for good: hands every process to another node (within the shutdown timeout), then says goodbye.
-   * Closing the layer's scope does the same. Calling it again does nothing.
+   * Hands off all processes within the shutdown timeout, and then leaves the cluster permanently. Closing the layer's
+   * scope does the same. A second call does nothing.
    */
   readonly leave: Effect.Effect<void>
 }

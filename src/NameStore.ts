@@ -1,8 +1,8 @@
 /**
- * Stores registered names, so that those of a sworm with `durable: true` outlive all nodes. The store decides nothing:
- * it keeps one record for each name, and replaces it only if its writer knows the previous one.
+ * Stores registrations, so that the processes of a sworm with `durable: true` survive the loss of all nodes. The store
+ * does not decide which node runs a process. It keeps one record per name, which writers replace by compare-and-swap.
  *
- * `@sworm/sworm/sql` has implementations for SQLite and for any other SQL database.
+ * `@sworm/sworm/sql` has implementations for SQLite and PostgreSQL.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import { markInMemory } from "./util/storesInMemory.ts"
 export interface StoredName {
   readonly sworm: string
   readonly name: string
-  /** 1 for the first record of a name, and one more for each that replaces it. */
+  /** The record's version, which starts at 1 and increases by one with each replacement. */
   readonly revision: number
   /** The content, in Sworm's own format. */
   readonly data: Uint8Array
@@ -25,19 +25,22 @@ export interface StoredName {
   readonly groups: ReadonlyArray<string>
   /** When the next timer fires or the lease expires, in ms since 1970. */
   readonly dueMs: number | undefined
-  /** When the name ended, in ms since 1970: only `read` returns such records. */
+  /** When the process was deleted, in ms since 1970. Only `read` returns the records of deleted processes. */
   readonly endedMs: number | undefined
 }
 
 /** A record that is to be written. */
 export interface WrittenName extends StoredName {
-  /** Set if it is found by the same aliases and groups as the revision before, so that a store may leave their index as it is. */
+  /**
+   * Set if the record has the same aliases and groups as its previous revision, so the store can skip updating their
+   * index.
+   */
   readonly hasSameKeys?: boolean | undefined
 }
 
-/** Selects records of a sworm, in the order of their names' UTF-8. */
+/** Selects records of a sworm, sorted by name in UTF-8 byte order. */
 export interface NameQuery {
-  /** Only names after this one: the last of the previous page. */
+  /** Selects names after this one. Pass the last name of the previous page to continue a listing. */
   readonly after?: string | undefined
   readonly prefix?: string | undefined
   readonly group?: string | undefined
@@ -48,7 +51,10 @@ export interface NameQuery {
 
 /** Selects records that are due, ordered by `dueMs` and then by name. Times are in ms since 1970. */
 export interface DueQuery {
-  /** Only records due after this time, or at this time and with a name after this one: the last of the previous page. */
+  /**
+   * The last record of the previous page. Selects records that are due later, or that are due at the same time and have
+   * a later name.
+   */
   readonly after: { readonly dueMs: number; readonly name: string }
   readonly untilMs: number
   readonly limit: number
@@ -66,9 +72,9 @@ export interface NameCount {
 
 /** The operations that a store of durable names implements. */
 export interface NameStore {
-  /** Identifies the store: random, and written once, when the store is created. */
+  /** A random id, which is written once when the store is created. */
   readonly id: string
-  /** Reads the records of these names, in the same order; also those of names that have ended. */
+  /** Reads the records of these names in input order, including the records of deleted processes. */
   readonly read: (
     sworm: string,
     names: ReadonlyArray<string>
@@ -76,8 +82,8 @@ export interface NameStore {
   /** Finds the process with this alias. */
   readonly withAlias: (sworm: string, alias: string) => Effect.Effect<StoredName | undefined, SnapshotStoreError>
   /**
-   * Writes records, each only if the stored one has the revision before it, or is missing for revision 1. Returns which
-   * were written; these are durable by then. A list has each name once.
+   * Writes each record only if the store has its previous revision, or has no record in the case of revision 1. Returns
+   * which records were written, once they are durable. Each name appears at most once in the list.
    */
   readonly write: (records: ReadonlyArray<WrittenName>) => Effect.Effect<ReadonlyArray<boolean>, SnapshotStoreError>
   readonly list: (sworm: string, query: NameQuery) => Effect.Effect<ReadonlyArray<StoredName>, SnapshotStoreError>
@@ -85,7 +91,7 @@ export interface NameStore {
   readonly countPage?: (sworm: string, query: CountQuery) => Effect.Effect<NameCount, SnapshotStoreError>
   /** Finds names by the time when they are due, earliest first. */
   readonly due: (sworm: string, query: DueQuery) => Effect.Effect<ReadonlyArray<StoredName>, SnapshotStoreError>
-  /** Deletes the records of names that ended before this time, in ms since 1970. */
+  /** Removes the records of processes that were deleted before this time, in ms since 1970. */
   readonly forget: (beforeMs: number) => Effect.Effect<void, SnapshotStoreError>
 }
 

@@ -11,31 +11,37 @@ import { reportOptions } from "./util/mistakes.ts"
 
 /** The identity of a running node. */
 export interface Node {
-  /** Unique in the cluster; configured, else `<host>-<8 random characters>`. */
+  /** The node's id, which is unique in the cluster. Unless you configure it, it is `<host>-<8 random characters>`. */
   readonly id: string
-  /** Start time of this run in ms. If another run of the id had a later one, `Membership.self` has the one in use. */
+  /**
+   * The start time of this run of the node, in ms. If another run with the same id had a later start time,
+   * `Membership.self` has the value in use.
+   */
   readonly boot: number
-  /** Nodes of different clusters refuse each other. */
+  /** The name of the cluster. Nodes reject connections from other clusters. */
   readonly cluster: string
-  /** Facts for placement, sent to every member: those that this run began with (see `Membership.setLabels`). */
+  /**
+   * The placement labels with which the node started. They are replicated to every member. See also
+   * `Membership.setLabels`.
+   */
   readonly labels: Readonly<Record<string, string>>
-  /** Identifies this run, (id, boot), as the key of everything that it writes. */
+  /** Identifies this run of the node by `id` and `boot`. The node's registry entries are stored under this key. */
   readonly section: SectionId
 }
 
 /** The service that has this node's identity. `Setup` and `WebSocketTransport.layer` provide it. */
 export const Node: Context.Service<Node, Node> = Context.Service<Node>("sworm/Node")
 
-/** The options that say who a node is. */
+/** The options that identify a node. */
 export interface NodeOptions {
   /**
-   * The id of this node. Give a stable one only if no two running nodes can share it. Default: the host's name and 8 random
-   * characters.
+   * The id of this node. Use a fixed id only if two running nodes can never have the same one. Default: the hostname
+   * and 8 random characters.
    */
   readonly id?: string | undefined
-  /** The name of the cluster. Nodes of different clusters refuse each other. Default `"default"`. */
+  /** The name of the cluster. Nodes reject connections from other clusters. Default `"default"`. */
   readonly cluster?: string | undefined
-  /** Labels by which placements select nodes: `{ zone: "a" }`. Default: none. */
+  /** The labels that placements use to select nodes, such as `{ zone: "a" }`. Default: none. */
   readonly labels?: Readonly<Record<string, string>> | undefined
   /** Prefix of a random id; adapters pass the host's name. Default `"node"`. */
   readonly host?: string | undefined
@@ -71,7 +77,10 @@ const checkRuntime: Effect.Effect<void, InvalidInput> = Effect.suspend(() => {
   )
 })
 
-/** Makes the identity of this run; fails when the id or the cluster's name cannot be used, or Node is too old. */
+/**
+ * Creates the identity of this node. Fails if the id or the cluster name is invalid, or if the Node.js version is too
+ * old.
+ */
 export const make: (options?: NodeOptions) => Effect.Effect<Node, InvalidInput> = Effect.fnUntraced(
   function* (options = {}) {
     yield* checkRuntime

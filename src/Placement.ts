@@ -1,9 +1,11 @@
 /**
- * Strategies that pick the node on which a name lives, its home.
+ * A placement strategy selects the node on which a process runs, which is called the process's *home*.
  *
- * Most are pure functions of name and candidates: every node arrives at the same home without asking anyone, and when
- * members change, the processes whose home has changed move. Placements that consider load, chance or the caller are
- * *sticky*: they decide where a process starts, and it stays there for as long as its node may have it.
+ * Most strategies are pure functions of the name and the candidate nodes, so every node computes the same home without
+ * coordination. When the membership changes, processes with a new home move there.
+ *
+ * Strategies that depend on load, randomness or the caller are *sticky*. They select where a process starts, and the
+ * process stays there for as long as that node is eligible.
  *
  * @example
  * ```ts
@@ -35,59 +37,66 @@ import { gatedPick, pickOf } from "./util/withoutQuorum.ts"
 import * as Known from "./util/knownOptions.ts"
 import { reportOptions } from "./util/mistakes.ts"
 
-/** A member that placement may choose: alive, synced, hosting the sworm and the process type. */
+/** A node that a placement can select. It is alive and synced, and hosts the sworm and the process type. */
 export interface Candidate {
   readonly id: string
   readonly labels: Readonly<Record<string, string>>
-  /** `hash32` of the id, made once. */
+  /** The precomputed `hash32` of the node's id. */
   readonly hash: number
   /**
-   * Number of processes of the sworm that it has, as far as the asking node knows. May change while the object is in
-   * use.
+   * The number of the sworm's processes on the candidate, as seen by this node. The value can change while you hold the
+   * object.
    */
   readonly load: number
 }
 
-/** Further input of a sticky placement. Missing when only a home is looked up. */
+/** Additional input for a sticky placement. It is missing when Sworm only looks up a process's home. */
 export interface PlacementContext {
   /** The node that registers the name. */
   readonly caller: string
   /** A number in [0, 1). */
   readonly random: () => number
-  /** Members that may have the name, but are full. They are not among the candidates; missing at first. */
+  /** The eligible nodes that were removed from the candidates because they are full. Missing on the first attempt. */
   readonly full?: ReadonlyArray<Candidate> | undefined
 }
 
 /**
- * A placement picks the same member on every node that sees the same candidates, in whatever order, unless it is
- * sticky. It returns `undefined` if no member may have the name: its process then stays where it is, or waits.
+ * A placement strategy. Unless it is sticky, it must select the same node for the same name and candidates, regardless
+ * of the candidates' order. If no node is eligible, it returns `undefined`, and the process stays where it is or waits
+ * for a node.
  */
 export interface Placement {
-  /** Identifies the strategy. Nodes on which a sworm has different ones log a warning. */
+  /** Identifies the strategy. Nodes log a warning if they use different strategies for the same sworm. */
   readonly name: string
-  /** Selects a member. If that is full, `pick` is called again with the members that have room. */
+  /** Selects a node. If that node is full, `pick` is called again with the nodes that have room. */
   readonly pick: (
     key: string,
     candidates: ReadonlyArray<Candidate>,
     context?: PlacementContext
   ) => Candidate | undefined
-  /** Whether this member may have the name at all. If so, a sticky placement leaves it there. Default: always. */
+  /**
+   * Whether this node is eligible to run the process. A sticky placement leaves a process on any eligible node.
+   * Default: always.
+   */
   readonly allows?: ((key: string, candidate: Candidate) => boolean) | undefined
-  /** Whether the choice depends on when and where the placement is asked. Default `false`. */
+  /** Whether the result depends on when and where `pick` is called. Default `false`. */
   readonly isSticky?: boolean | undefined
-  /** For sticky placements: a node with more processes than this gives the rest to nodes that join. Default: none. */
+  /**
+   * For sticky placements, the number of processes above which a node hands off the excess to joining nodes. Default:
+   * none.
+   */
   readonly limit?: ((candidate: Candidate, candidates: ReadonlyArray<Candidate>) => number) | undefined
   /** With fewer candidates than this, no process of the sworm runs. Default 0. */
   readonly quorum?: number | undefined
-  /** Decides which side of a split goes on, if a number is not enough. */
+  /** Decides which side of a network partition keeps running, for rules that `quorum` can't express. */
   readonly survives?: SplitPolicy | undefined
 }
 
 // ---- by hash
 
 /**
- * Rendezvous hashing (Thaler and Ravishankar, 1998), the default. It spreads names evenly, and when a node joins or
- * leaves, only the names that it gains or had move.
+ * Rendezvous hashing (Thaler and Ravishankar, 1998), which is the default. It spreads processes evenly. When a node
+ * joins or leaves, only the processes that it gains or loses move.
  */
 export const rendezvous: Placement = {
   name: `rendezvous/${HASH_ID}`,
@@ -124,8 +133,8 @@ const labelledWeight = ({ labels }: Candidate): number => {
 const hasWeight = (_: string, candidate: Candidate): boolean => labelledWeight(candidate) > 0
 
 /**
- * Rendezvous hashing by weight: a node has names in proportion to its weight, by default its label `weight`. Weight 0
- * takes none.
+ * Weighted rendezvous hashing. Each node receives processes in proportion to its weight, which defaults to its `weight`
+ * label. A node with weight 0 receives none.
  */
 export const weighted = (
   weightOf: (candidate: Candidate) => number = labelledWeight,
@@ -156,9 +165,9 @@ const makeRing = (candidates: ReadonlyArray<Candidate>, points: number): Ring =>
 }
 
 /**
- * A consistent hashing ring (Karger et al., 1997), as Swarm and libring have: `points` per node (default 128) times its
- * label `weight`. Rendezvous hashing is more even and needs no ring; this one is for programs that come from those
- * libraries.
+ * A consistent hashing ring (Karger et al., 1997), as in Swarm and libring. Each node has `points` points (128 by
+ * default), multiplied by its `weight` label. Use this if you are porting a program from those libraries. Otherwise
+ * prefer `rendezvous`, which is more even and needs no ring.
  */
 export const ring = ({ points = 128 }: { readonly points?: number } = {}): Placement => {
   if (!Number.isSafeInteger(points) || points < 1 || points > 10_000) {
@@ -189,8 +198,9 @@ export const ring = ({ points = 128 }: { readonly points?: number } = {}): Place
 const total = (candidates: ReadonlyArray<Candidate>): number => candidates.reduce((sum, { load }) => sum + load, 0)
 
 /**
- * Rendezvous hashing with bounded loads (after Mirrokni, Thorup and Zadimoghaddam, 2016): a name goes to the best node
- * that has less than `1 + epsilon` times the average. Default 0.25: lower is more even, and moves more.
+ * Rendezvous hashing with bounded loads (after Mirrokni, Thorup and Zadimoghaddam, 2016). A process goes to the
+ * highest-ranked node whose load is below `1 + epsilon` times the average. `epsilon` defaults to 0.25. A lower value
+ * spreads processes more evenly, but causes more moves.
  */
 export const boundedLoads = ({ epsilon = 0.25 }: { readonly epsilon?: number } = {}): Placement => {
   if (!(epsilon >= 0)) {
@@ -210,8 +220,8 @@ export const boundedLoads = ({ epsilon = 0.25 }: { readonly epsilon?: number } =
 }
 
 /**
- * The node with the fewest processes for its weight. When nodes join, those with more than a tenth above the average
- * (at least one more) give the rest away.
+ * Selects the node with the fewest processes relative to its weight. When nodes join, a node that exceeds the average
+ * by more than 10%, and by at least one process, hands off the excess.
  */
 export const leastLoaded: Placement = {
   name: `least-loaded/${HASH_ID}`,
@@ -231,7 +241,7 @@ export const leastLoaded: Placement = {
   }
 }
 
-/** A random node. */
+/** Selects a random node. */
 export const random: Placement = {
   name: "random",
   isSticky: true,
@@ -260,7 +270,7 @@ const over = (then: Placement, change: Omit<Placement, "quorum">): Placement => 
   }
 }
 
-/** Picks the node that registers the name, if it may have it; otherwise as `then` says. */
+/** Selects the node that registers the process, if that node is eligible. Otherwise falls back to `then`. */
 export const preferLocal = (then: Placement = rendezvous): Placement =>
   over(then, {
     name: "prefer-local",
@@ -272,7 +282,7 @@ export const preferLocal = (then: Placement = rendezvous): Placement =>
 
 // ---- filters
 
-/** Only members that `allows` accepts, then as `then` says. Give a changed function a changed name. */
+/** Restricts the placement `then` to nodes that `allows` accepts. Change the name whenever you change the function. */
 export const where = (
   name: string,
   allows: (candidate: Candidate, key: string) => boolean,
@@ -301,7 +311,7 @@ const only = (name: string, allows: (candidate: Candidate) => boolean, then: Pla
   })
 }
 
-/** Labels that a node must have; several values mean any of them. */
+/** The labels that a node must have. If a label lists several values, any of them matches. */
 export type Labels = Readonly<Record<string, string | ReadonlyArray<string>>>
 
 const hasLabels = (candidate: Candidate, wanted: Labels): boolean =>
@@ -314,19 +324,19 @@ const labelsName = (wanted: Labels): string =>
   Object.entries(wanted).map(([key, value]) => `${key}=${typeof value === "string" ? value : value.join("|")}`)
     .sort(compareText).join(",")
 
-/** Only members with these labels (a role, a zone, a kind of machine), then as `then` says. */
+/** Restricts the placement `then` to nodes with these labels, such as a role, a zone or a machine type. */
 export const labels = (wanted: Labels, then: Placement = rendezvous): Placement =>
   only(`labels/${labelsName(wanted)}`, (candidate) => hasLabels(candidate, wanted), then)
 
 /**
- * Only members whose label has this value, then as `then` says.
+ * Restricts the placement `then` to nodes on which a label has this value.
  *
  * @deprecated Use `labels({ [key]: value }, then)`. It makes the same placement, so no process moves.
  */
 export const label = (key: string, value: string, then: Placement = rendezvous): Placement =>
   labels({ [key]: value }, then)
 
-/** Nodes by id (`*` stands for anything), by regular expression on the id, or by their labels. */
+/** Matches nodes by id (with `*` as a wildcard), by a regular expression on the id, or by labels. */
 export type NodePattern = string | RegExp | Labels
 
 const isMatch = (candidate: Candidate, pattern: NodePattern): boolean => {
@@ -346,19 +356,21 @@ const patternsName = (patterns: ReadonlyArray<NodePattern>): string =>
   )
     .join(";")
 
-/** Only members that match one of the patterns, then as `then` says. */
+/** Restricts the placement `then` to nodes that match one of the patterns. */
 export const allow = (patterns: ReadonlyArray<NodePattern>, then: Placement = rendezvous): Placement =>
   only(`allow/${patternsName(patterns)}`, (candidate) => patterns.some((one) => isMatch(candidate, one)), then)
 
-/** No member that matches one of the patterns, then as `then` says. */
+/** Restricts the placement `then` to nodes that match none of the patterns. */
 export const deny = (patterns: ReadonlyArray<NodePattern>, then: Placement = rendezvous): Placement =>
   only(`deny/${patternsName(patterns)}`, (candidate) => !patterns.some((one) => isMatch(candidate, one)), then)
 
 /**
- * Runs processes only while at least `size` members host the sworm, so that the smaller side of a split stops. Give it
- * more than half of all nodes: it counts against this number, never against the members that a node happens to see. The
- * two sides never run a name at once: the smaller one stops `stopWithin` after its last contact with enough others, and
- * the larger one waits longer than that (see `GossipOptions`).
+ * Runs processes only while at least `size` members host the sworm, so that the minority side of a network partition
+ * stops. Set `size` to more than half of all nodes. It is a fixed number, and does not adapt to the members that a node
+ * can see.
+ *
+ * The two sides never run the same process concurrently. The minority stops `stopWithin` after its last contact with a
+ * quorum, and the majority waits longer than that before it takes over (see `GossipOptions`).
  */
 export const quorum = (size: number, then: Placement = rendezvous): Placement => {
   if (!Number.isSafeInteger(size) || size < 1) {
@@ -368,9 +380,11 @@ export const quorum = (size: number, then: Placement = rendezvous): Placement =>
 }
 
 /**
- * Decides whether a side of a split may go on. It gets the ids of the members on this side, including this node, and
- * all known members: dead ones for as long as they are remembered, but none that have left. It must never accept two
- * sides of the same split.
+ * Decides whether one side of a network partition keeps running. The policy must never accept two sides of the same
+ * partition.
+ *
+ * It receives the ids of the members on this side, including this node, and all known members. Known members include
+ * dead nodes until they are evicted, but not nodes that left gracefully.
  */
 export type SplitPolicy = (
   side: ReadonlySet<string>,
@@ -386,8 +400,9 @@ const surviving = (name: string, survives: SplitPolicy, then: Placement): Placem
 const lowestId = (ids: ReadonlyArray<string>): string => ids.reduce((a, b) => a < b ? a : b)
 
 /**
- * The side with more than half of all members goes on; of two equal halves, the one with the lowest id. Dead members
- * count until they are forgotten (`forgetAfter`) or start again; members that have left don't.
+ * During a network partition, only the side with more than half of all members keeps running. If the halves are equal,
+ * the side with the lowest node id wins. Dead members count until they are evicted (`forgetAfter`) or restart. Members
+ * that left gracefully don't count.
  */
 export const keepMajority = (then: Placement = rendezvous): Placement =>
   surviving("keep-majority", (side, all) => {
@@ -396,8 +411,9 @@ export const keepMajority = (then: Placement = rendezvous): Placement =>
   }, then)
 
 /**
- * The side with the oldest member goes on: the one that started first or, of several, the one with the lowest id. If
- * that member is alone on its side, all the others together go on instead, unless there are only two members.
+ * During a network partition, only the side with the oldest member keeps running. The oldest member is the one that
+ * started first, with ties broken by the lowest id. If that member is isolated, a side with all the other members keeps
+ * running instead, unless the cluster has only two members.
  */
 export const keepOldest = (then: Placement = rendezvous): Placement =>
   surviving("keep-oldest", (side, all) => {
@@ -408,8 +424,8 @@ export const keepOldest = (then: Placement = rendezvous): Placement =>
   }, then)
 
 /**
- * No side goes on while a member is unreachable and has not left. For programs that would rather stop than run on two
- * sides.
+ * Stops the sworm's processes on all nodes while any member is unreachable without having left. Use this if downtime is
+ * preferable to running on both sides of a network partition.
  */
 export const downAll = (then: Placement = rendezvous): Placement =>
   surviving("down-all", (side, all) => all.every(({ id }) => side.has(id)), then)
@@ -418,16 +434,17 @@ export const downAll = (then: Placement = rendezvous): Placement =>
 
 /** The options of `Placement.spread`. */
 export interface SpreadOptions {
-  /** The label whose values are kept apart. Default: each node by itself. */
+  /** The label across whose values processes are spread, such as `"zone"`. Default: across individual nodes. */
   readonly across?: string | undefined
-  /** Names with the same key are kept apart; `index` numbers them from 0. */
+  /** Maps a name to a `key` and an `index`. Processes with the same key are kept apart, and `index` numbers them from 0. */
   readonly of: (name: string) => { readonly key: string; readonly index: number }
 }
 
 /**
- * Anti-affinity: names with the same key go to different nodes, or to nodes with different values of a label. If there
- * are more names than nodes or values, they wrap around. Among the nodes with one value, `then` picks. What belongs on a full
- * node goes to the last ones in that order, where the fewest names with its key are.
+ * Anti-affinity: places processes with the same key on different nodes, or on nodes with different values of a label.
+ * If there are more processes than nodes or values, the assignment wraps around. `then` selects among the nodes that
+ * share a value. If the selected node is full, the process goes to the last nodes in the order, which have the fewest
+ * processes with its key.
  */
 export const spread = (options: SpreadOptions, then: Placement = rendezvous): Placement =>
   spreading(reportOptions("Placement.spread", Known.spread, options), then)
@@ -459,8 +476,8 @@ const spreading = ({ across, of }: SpreadOptions, then: Placement): Placement =>
   })
 
 /**
- * For names that belong on one particular node. `nodeOf` returns its id, or `undefined` for names that `then` should
- * place. While its node is away, a pinned name waits for it.
+ * Pins processes to specific nodes. `nodeOf` returns the id of a process's node, or `undefined` to let `then` place the
+ * process. While its node is unavailable, a pinned process waits instead of failing over.
  */
 export const pin = (nodeOf: (name: string) => string | undefined, then: Placement = rendezvous): Placement =>
   over(then, {
@@ -475,7 +492,7 @@ export const pin = (nodeOf: (name: string) => string | undefined, then: Placemen
     }
   })
 
-/** A placement from your own function. Give it a name, and change the name when you change the function. */
+/** Creates a placement from your own function. Change the placement's name whenever you change the function. */
 export const make = (
   name: string,
   choose: Placement["pick"],

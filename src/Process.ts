@@ -1,5 +1,7 @@
 /**
- * Process types: what a process is started with, what it remembers, and which messages it answers.
+ * A process type declares the arguments that a process starts with, the state that it keeps, and the messages that it
+ * handles. Create one with `Process.make`. A process handles messages in *turns*: a turn is one handler run together
+ * with the commit of its changes.
  *
  * @module
  */
@@ -27,93 +29,106 @@ import type { VersionList } from "./Versions.ts"
 export type { ProcessRef } from "./SwormError.ts"
 
 /**
- * When a process that has ended starts again: `permanent` always, `transient` after a crash, `temporary` never. Losing
- * its node does not end a process: whatever the policy, it runs again on another node.
+ * The restart policy: a `permanent` process always restarts after it exits, a `transient` one only after a crash, and a
+ * `temporary` one never. The loss of a node is not an exit, so the process fails over to another node under every
+ * policy.
  */
 export type Restart = "permanent" | "transient" | "temporary"
 
 /**
- * Copies of a process's state, in a store or on other nodes. The process continues from them when it crashes or its
- * node is lost. `"eachCall"` is short for `{ every: "call" }`.
+ * Configures snapshots, which are copies of a process's state in a store or on other nodes. After a crash or the loss
+ * of its node, the process continues from its snapshot. `"eachCall"` is short for `{ every: "call" }`.
  */
 export interface SnapshotOptions {
   /**
-   * `"call"`: a call is answered only once the store or the replicas have the state that it left. Losing a node then loses
-   * nothing that was acknowledged, and each call that changes the state costs one more round trip. A duration: the
-   * state is sent when it has changed, at most this often; changes since then are lost with the node.
+   * When to take a snapshot. With `"call"`, the response waits until the store or the replicas have the new state.
+   * Losing a node then loses no acknowledged change, but each call that changes the state takes an extra round trip.
+   * With a duration, a changed state is saved at most once per interval, and losing the node loses the changes since
+   * the last snapshot.
    */
   readonly every: Duration.Input | "call"
   /**
-   * How many other nodes keep the state: the next ones in the name's placement order, or as many as there are. Default
-   * 1, which survives the loss of any one node; none where a shared store with conditional writes has each turn. More replicas
-   * survive more losses at once, but each snapshot goes to all.
+   * How many other nodes keep a snapshot. Sworm uses the next nodes in the process's placement order, or all nodes if
+   * there are too few. More replicas survive more simultaneous failures, but every snapshot is sent to each of them.
+   * One replica survives the loss of any single node. Default 1, or none if every turn is written to a shared store
+   * with conditional writes.
    */
   readonly replicas?: number | undefined
   /**
-   * With `every: "call"`: the next handler runs while a state is being written, and waiting turns share the next write. A
-   * handler's own I/O can then see changes that are not stored yet. Default `false`.
+   * With `every: "call"`, lets the next handler run while the previous state is still being written, and combines
+   * waiting turns into one write. A handler's side effects can then be based on changes that are not stored yet.
+   * Default `false`.
    */
   readonly groupCommit?: boolean | undefined
 }
 
 /**
- * How a process is supervised. Options of `register` win over those of the process type, and these over the sworm's.
+ * Controls how a process is supervised. Options passed to `register` override those of the process type, which override
+ * those of the sworm.
  */
 export interface ProcessOptions {
   /**
-   * When a process that has ended starts again: `"permanent"` always, `"transient"` after a crash, `"temporary"` never.
-   * Default `"transient"`.
+   * When to restart a process that has exited: always (`"permanent"`), only after a crash (`"transient"`), or never
+   * (`"temporary"`). Default `"transient"`.
    */
   readonly restart?: Restart | undefined
   /**
-   * A process that restarts more than `max` times in the period `within` is given up: its name is freed, or with a durable name it
-   * pauses. Each process has its own count. Default 3 in 5 seconds.
+   * A process that restarts more than `max` times in the period `within` fails permanently, and its name is freed. A
+   * process with a durable name is paused instead. Restarts are counted per process. Default 3 in 5 seconds.
    */
   readonly restartLimit?: { readonly max: number; readonly within: Duration.Input } | undefined
-  /** A `Schedule` of the waits before restarts. Default: none. */
+  /** A `Schedule` of the delays before restarts. Default: none. */
   readonly backoff?: Schedule.Schedule<unknown> | undefined
   /** How long `init` may take. Default 30 seconds. */
   readonly startTimeout?: Duration.Input | undefined
-  /** How many messages may wait while one is handled; further ones fail with `MailboxFull`. Default 1,024. */
+  /**
+   * How many messages can wait while the process handles one. Additional messages fail with `MailboxFull`. Default
+   * 1,024.
+   */
   readonly mailboxCapacity?: number | undefined
   /**
-   * Whether the process keeps its state when it moves. With `false` it starts from its args, unless the sworm has
-   * `durable: true`. Default `true`.
+   * Whether the process keeps its state when it moves to another node. With `false`, the process restarts from its
+   * args, unless the sworm has `durable: true`. Default `true`.
    */
   readonly handoff?: boolean | undefined
   /**
-   * How long to wait for the process's `stop` and its finalizers when it is closed. `"brutal"`: `stop` is not called,
-   * and nothing is waited for. `"infinite"`: for as long as they take. Default 5 seconds.
+   * How long to wait for the `stop` hook and the finalizers when a process stops. `"brutal"` skips the hook and does
+   * not wait. `"infinite"` waits without a limit. Default 5 seconds.
    */
   readonly shutdownTimeout?: Duration.Input | "brutal" | "infinite" | undefined
   /**
-   * A process that gets no message for this long becomes passive: its scope closes, with everything it acquired, but it
-   * keeps its name, state and timers. The next message wakes it: `init` runs again, and the state stays. Default: a
-   * minute with `durable: true`, unless the type has `run`; otherwise never.
+   * Passivates a process that receives no message for this long. Its scope closes and releases its resources, but the
+   * process keeps its name, state and timers. The next message wakes the process: `init` runs again, and the previous
+   * state is restored. Default: one minute with `durable: true`, unless the type has `run`; otherwise never.
    */
   readonly idleTimeout?: Duration.Input | undefined
   /**
-   * Behaviour when a chain of calls comes back to a process that is waiting for it. `false` (default): the call fails
-   * with `Reentrant`. `true`: it runs between two steps of the waiting handler.
+   * What happens when a chain of calls returns to a process that is waiting for that chain, as when A calls B and B
+   * calls A. With `false` (default), the inner call fails with `Reentrant`. With `true`, the inner call runs between
+   * two steps of the waiting handler.
    */
   readonly reentrant?: boolean | undefined
   /**
-   * Keeps the state in a store or on other nodes; without that, a lost process starts from its args. Needs a `state`.
-   * Default: `"eachCall"` with `durable: true`; otherwise none.
+   * Saves the state in a store or on other nodes. Without snapshots, a process that loses its node restarts from its
+   * args. Requires a `state` schema. Default: `"eachCall"` with `durable: true`; otherwise none.
    */
   readonly snapshot?: "eachCall" | SnapshotOptions | undefined
 }
 
-/** The options of a process type: those of all processes, and those that only a type has. */
+/** The options of a process type: all `ProcessOptions`, plus those that can only be set on a type. */
 export interface TypeOptions extends ProcessOptions {
   /**
-   * How long a process remembers the answer to a message with a key; a later repetition is executed again. A process has
-   * room for 10,000 answers. Further ones go into a SQL store; without one, new keys are refused. Default 10 minutes.
+   * How long a process keeps the response to a message with an idempotency key. A retry after this time is executed
+   * again. A process keeps up to 10,000 responses in memory, and the rest in a SQL store. Without a SQL store, a
+   * process at that limit rejects new keys. Default 10 minutes.
    */
   readonly rememberKeys?: Duration.Input | undefined
 }
 
-/** Identifies one copy of a process; later copies have higher epochs. Pass it to a storage that refuses lower ones. */
+/**
+ * Identifies one instance of a process. Later instances have higher epochs, so an external store can use the token to
+ * reject writes from stale instances.
+ */
 export interface FencingToken {
   readonly epoch: number
   readonly node: string
@@ -122,16 +137,23 @@ export interface FencingToken {
 
 /** The options of `timers.after`, `every`, `at` and `cron`. */
 export interface TimerOptions {
-  /** Two timers with one id are one: the later setting counts. Default: the message's tag. */
+  /**
+   * Identifies the timer within its process. Setting a timer replaces any timer with the same id. Default: the
+   * message's tag.
+   */
   readonly id?: string | undefined
 }
 
 /**
- * Messages that a process sends to itself later. They belong to its registration: they survive restart, passivation and
- * move, start again on another node if theirs is lost, and end with the name. A process can have 64 of them. A timer
- * that comes due while nobody runs the process fires as soon as somebody does; a repeated one doesn't make up for
- * missed periods, and sends nothing while its last message waits or is handled. A timer fires once, or once more if its
- * node is lost at that moment. Its message waits in the mailbox like any other, and its answer is discarded.
+ * Schedules messages that a process sends to itself. When a timer fires, its message waits in the mailbox like any
+ * other, and the response is discarded. A process can have up to 64 timers.
+ *
+ * Timers belong to the registration. They survive restarts, passivation, moves and failovers, and are deleted with the
+ * process. A timer that becomes due while no node runs the process fires as soon as the process runs again. If the node
+ * is lost just as a timer fires, the timer can fire a second time.
+ *
+ * A repeating timer does not catch up on missed periods, and does not fire while its previous message is still queued
+ * or being handled.
  */
 export interface Timers<Rpcs extends Rpc.Any> {
   /** Sends a message once, after a delay. */
@@ -146,33 +168,39 @@ export interface Timers<Rpcs extends Rpc.Any> {
     period: Duration.Input,
     ...payload: MessageArguments<Tagged<Rpcs, Tag>, TimerOptions>
   ) => Effect.Effect<void>
-  /** Sends a message once, at a given time: a date, or ms since 1970. If that has passed, it is sent now. */
+  /**
+   * Sends a message once, at a time given as a date or in ms since 1970. If the time has passed, the timer fires
+   * immediately.
+   */
   readonly at: <Tag extends Rpcs["_tag"]>(
     tag: Tag,
     when: Date | DateTime.DateTime | number,
     ...payload: MessageArguments<Tagged<Rpcs, Tag>, TimerOptions>
   ) => Effect.Effect<void>
   /**
-   * Cancels a timer by its id (by default its message's tag). Does nothing if there is none. If its message waits in the
-   * mailbox already, that is dropped.
+   * Cancels the timer with this id, which defaults to the tag of its message. If the timer's message is already in the
+   * mailbox, the message is dropped. Does nothing if there is no such timer.
    */
   readonly cancel: (id: string) => Effect.Effect<void>
   /**
-   * Sends a message at each time of a schedule, in its time zone or else in UTC. A failed run skips no later one, and runs that
-   * were missed fire once.
+   * Sends a message on a cron schedule, in the schedule's time zone or otherwise in UTC. A failed run does not affect
+   * later runs. If runs were missed, the timer fires once for all of them.
    */
   readonly cron?: <Tag extends Rpcs["_tag"]>(
     tag: Tag,
     schedule: Cron.Cron,
     ...payload: MessageArguments<Tagged<Rpcs, Tag>, TimerOptions>
   ) => Effect.Effect<void>
-  /** When the timer with this id is due next, with the changes of the running handler. With `"eachCall"`, a read sees what is stored. */
+  /**
+   * Returns when the timer with this id fires next, including changes made by the running handler. With `"eachCall"`
+   * snapshots, a read-only handler sees the stored timers.
+   */
   readonly dueAt?: (id: string) => Effect.Effect<Option.Option<DateTime.Utc>>
 }
 
 /**
- * Returns the timers of a process with `cron` and `dueAt`. A process always has both: they are optional in `Timers` so that a
- * program's own implementations of that need neither.
+ * Returns `self.timers` with a type in which `cron` and `dueAt` are not optional. Every process has both methods. They
+ * are optional in `Timers` only so that your own implementations of that interface can omit them.
  *
  * @param self - The `self` of a handler or of `run`, or the argument of `init`.
  */
@@ -180,8 +208,8 @@ export const timers = <Rpcs extends Rpc.Any>(self: { readonly timers: Timers<Rpc
   self.timers as Required<Timers<Rpcs>>
 
 /**
- * Annotation of a message that only reads: it doesn't wait for the message that is being handled, and sees the state
- * before that one. What its handler changes in the state is lost.
+ * Annotates a message as read-only. Its handler does not wait for the turn in progress, and sees the state from before
+ * that turn. **Any change that a read-only handler makes to the state is discarded.**
  *
  * @example
  * ```ts
@@ -200,9 +228,11 @@ export const Reads: Context.Reference<boolean> = Context.Reference<boolean>("swo
 })
 
 /**
- * Annotation of a message with a `primaryKey`: its key counts for each caller, so two callers who send the same key get an
- * answer each. The value names the caller, from the services that the message's middleware provides. If it dies, because
- * such a service is missing for instance, the message is refused.
+ * Annotates a message that has a `primaryKey`, so that its idempotency keys are scoped to each caller. Without this
+ * annotation, a second caller who sends the same key receives the first caller's response.
+ *
+ * The value is an effect that identifies the caller, using the services that the message's middleware provides. If that
+ * effect dies, for example because a service is missing, the message is rejected.
  *
  * @example
  * ```ts
@@ -227,46 +257,48 @@ export const KeyPerCaller: Context.Reference<Effect.Effect<string, never, unknow
 >("sworm/Process/KeyPerCaller", { defaultValue: () => undefined })
 
 /**
- * Annotation of a message with a `primaryKey`: a key that comes again with another payload fails with `KeyReused`, and is
- * not executed. Without it such a call gets the first answer, as if it had been executed.
+ * Annotates a message that has a `primaryKey`, so that reusing an idempotency key with a different payload fails with
+ * `KeyReused` and is not executed. Without this annotation, such a call receives the first call's response, as if it
+ * had been executed.
  */
 export const SamePayload: Context.Reference<boolean> = Context.Reference<boolean>("sworm/Process/SamePayload", {
   defaultValue: () => false
 })
 
-/** The message of a tag. */
+/** Selects the message with this tag from a protocol. */
 export type Tagged<Rpcs extends Rpc.Any, Tag extends string> = Rpcs extends
   Rpc.Rpc<infer _Tag extends Tag, infer _Payload, infer _Success, infer _Error, infer _Middleware, infer _Requires>
   ? Rpcs
   : never
 
-/** The payload, where the message has one, and options. */
+/** The arguments for sending a message: its payload, if it has one, followed by options. */
 export type MessageArguments<R extends Rpc.Any, Options> = void extends Rpc.PayloadConstructor<R>
   ? readonly [payload?: undefined, options?: Options]
   : Record<never, never> extends Rpc.PayloadConstructor<R>
     ? readonly [payload?: Rpc.PayloadConstructor<R>, options?: Options]
   : readonly [payload: Rpc.PayloadConstructor<R>, options?: Options]
 
-/** A process's view of itself, for handlers and hooks. */
+/** The `self` argument, through which handlers and hooks access their own process. */
 export interface Self<State, Rpcs extends Rpc.Any = Rpc.Any, Args = unknown, Held = unknown> {
   readonly sworm: string
   readonly name: string
-  /** The args that it was registered with. */
+  /** The args that the process was registered with. */
   readonly args: Args
-  /** The result of `acquire` on this node, open for as long as the process is here. */
+  /** The result of `acquire`. The resource stays open while the process runs on this node. */
   readonly held: Held
   readonly node: string
-  /**
-   * Rises with every start of the name on any node, with every move, and with every conflict that is resolved after a
-   * split.
-   */
+  /** Increases whenever the process starts on any node, moves, or resolves a conflict after a network partition. */
   readonly epoch: number
   readonly token: FencingToken
-  /** Handlers run one at a time, so no other one changes it while yours runs. */
+  /** The state of the process. Handlers run one at a time, so no other handler changes the state while yours runs. */
   readonly state: Ref.Ref<State>
   /**
-   * Ends the process normally, once the current message is answered. Its answers to messages with a key end with it, also
-   * that to the current one: the next process of this name executes a repeated call again.
+   * Exits the process normally after the response to the current message. **This deletes the stored state**, and frees
+   * the name. With the restart policy `"permanent"`, the process keeps its name and restarts from its args. To free
+   * memory without losing the state, use `idleTimeout`.
+   *
+   * A process's idempotency keys are deleted with the process, including the key of the current message. A new process
+   * with the same name therefore executes a retried call again.
    */
   readonly stop: Effect.Effect<void>
   readonly timers: Timers<Rpcs>
@@ -279,9 +311,11 @@ export interface CommitOptions {
 }
 
 /**
- * Runs a change as a turn of a process, and returns its result once that is stored. Needs `durable: true` or
- * `snapshot: "eachCall"`. For `run` and other fibers of the process. The change takes its place in the mailbox, and has
- * the rules of a handler. After `OutcomeUnknown` it may have been stored or not.
+ * Runs a change as a turn of the process, and returns the result once the change is stored. Use this to change the
+ * state from `run` or another fiber of the process. Requires `durable: true` or `snapshot: "eachCall"`.
+ *
+ * The change waits in the mailbox, and follows the same rules as a handler. After an `OutcomeUnknown` error, the change
+ * may or may not have been stored.
  */
 export const commit = <A, E, R>(
   self: Pick<Self<unknown>, "name" | "stop">,
@@ -294,8 +328,8 @@ export const commit = <A, E, R>(
   )
 
 /**
- * Marks a process as busy, or ends that. A busy process doesn't become passive, and with a durable name it starts by itself
- * after the loss of all nodes. The mark is kept like a timer: as part of the turn that sets it.
+ * Marks a process as busy, or clears the mark. A busy process is not passivated. If its name is durable, it also
+ * restarts automatically after the loss of all nodes. Like a timer, the mark is stored with the turn that sets it.
  *
  * @param self - The `self` of a handler or of `run`, or the argument of `init`.
  */
@@ -318,24 +352,25 @@ export interface AcquireContext<Args, State, Rpcs extends Rpc.Any = Rpc.Any> {
   readonly name: string
   readonly epoch: number
   /**
-   * The state that a move brought, that was kept while the process was passive, or that comes from a snapshot. The
-   * process continues from it, whatever `init` returns.
+   * The restored state, or `undefined` if there is none. Despite the name, it is set not only after a move, but also
+   * when the process wakes or starts from a snapshot. If it is set, the process continues from this state, and **the
+   * result of `init` is ignored**.
    */
   readonly handoff: State | undefined
-  /** How old the state is, where a snapshot brought it: what has happened since may be missing. */
+  /** The age of the restored state, if it came from a snapshot. Changes made after the snapshot may be missing. */
   readonly snapshotAge: Duration.Duration | undefined
   readonly timers: Timers<Rpcs>
 }
 
-/** Describes one of two copies of a process. */
+/** Describes one of two conflicting instances of a process. */
 export interface ConflictSide {
   readonly node: string
   readonly epoch: number
-  /** Since when its state is unbroken. */
+  /** The time since which this instance's state has existed without being reset. */
   readonly since: Date
 }
 
-/** The two copies that `resolveConflict` merges. */
+/** The two instances whose states `resolveConflict` merges. */
 export interface ConflictContext {
   readonly sworm: string
   readonly name: string
@@ -351,9 +386,9 @@ export type StopReason =
   | "Ended"
   | "Shutdown"
   | "Superseded"
-  /** The process is idle, or one of too many: it becomes passive. */
+  /** The process is being passivated, because of `idleTimeout` or `maxResident`. */
   | "Idle"
-  /** A process that it is linked to has crashed: it starts again too. */
+  /** The process restarts because a linked process has crashed. */
   | "Followed"
 
 /** A view of the state. `View.of` declares it. */
@@ -394,20 +429,21 @@ export interface Definition<
   Rpcs extends ReadonlyArray<Rpc.Any>
 > extends TypeOptions {
   /**
-   * Arguments that a process is started with. Every node stores them, so keep them small. Without a schema, args that are
-   * given are ignored.
+   * The arguments that a process starts with, as schema fields such as `{ start: Schema.Int }`. Every node stores the
+   * args, so keep them small. Without this option, any args that you pass are ignored.
    */
   readonly args?: Args | undefined
-  /** The process's memory, which it keeps when it moves. Leave it out for a process without a state. */
+  /** The schema of the state, which the process keeps when it moves. Omit it for a stateless process. */
   readonly state?: State | undefined
-  /** The earlier shapes of the state, up to the present one. Default: none. */
+  /** The versions of the state's schema from the first to the current one, with their migrations. Default: none. */
   readonly versions?: VersionList<NoInfer<State>["Type"]> | undefined
-  /** The messages that the process answers, each made by `Rpc.make`. */
+  /** The messages that the process handles, each declared with `Rpc.make`. */
   readonly protocol: Rpcs
 }
 
 /**
- * Declares a process type: its args, its state, its messages, and how it is supervised. `toLayer` of a sworm implements it.
+ * Declares a process type: its args, its state, its messages, and how it is supervised. Implement the type with a
+ * sworm's `toLayer`.
  *
  * @param name - The name of the type, the same on all nodes.
  * @param definition - Its schemas and options.
@@ -461,8 +497,9 @@ export type Handlers<State, Rpcs extends Rpc.Any, R, Args = unknown, Held = unkn
 }
 
 /**
- * Result of a handler: an effect, or a stream for a message with `stream: true`. The handler creates the stream in turn;
- * the stream then runs alongside the handlers, in the process's scope, for as long as its reader wants.
+ * The result of a handler: an effect, or a stream for a message with `stream: true`. The handler creates the stream
+ * during its turn. The stream then runs in the process's scope, concurrently with other handlers, for as long as the
+ * caller reads it.
  */
 export type HandlerResult<R extends Rpc.Any, Services> = Rpc.Success<R> extends
   Stream.Stream<infer A, infer E, infer _R> ? Stream.Stream<A, E, Services>
@@ -473,7 +510,7 @@ export type HandlersServices<H> = {
   [K in keyof H]: H[K] extends (...args: never) => infer A ? ServicesOf<A> : never
 }[keyof H]
 
-/** The same, each handler without the services that the middleware of its message provides. */
+/** The services that a record of handlers needs, excluding those that each message's middleware provides. */
 export type UnprovidedServices<H, Rpcs extends Rpc.Any> = {
   [Tag in keyof H]: Exclude<HandlersServices<Pick<H, Tag>>, Rpc.ExtractProvides<Rpcs, Tag & string>>
 }[keyof H]
@@ -483,7 +520,7 @@ type ServicesOf<A> = A extends Effect.Effect<infer _A, infer _E, infer R> ? R
   : A extends Stream.Stream<infer _A, infer _E, infer R> ? R
   : never
 
-/** Handlers of an adopted name, which has no state but its own. */
+/** The handlers of an adopted name. Sworm keeps no state for them. */
 export type Answers<Rpcs extends Rpc.Any, R> = {
   readonly [Tag in Rpcs["_tag"]]: (payload: Rpc.Payload<Tagged<Rpcs, Tag>>) => HandlerResult<Tagged<Rpcs, Tag>, R>
 }
@@ -504,15 +541,17 @@ export interface Implementation<
   Held = unknown
 > {
   /**
-   * Returns the first state. Runs in a fiber of the process, with its scope: whatever it acquires or forks there ends
-   * with the process. It can call, join and register.
+   * Returns the initial state. `init` runs on every start, including after a move or a wake, but its result is ignored
+   * if a state was restored. It runs in the process's scope, so resources and fibers that it creates there end when the
+   * process stops. It can call other processes, join groups and register names.
    */
   readonly init: (context: InitContext<Args, State, Rpcs, Held>) => Effect.Effect<State, EI, RI>
-  /** A function for each message, which gets the payload and the process itself. They run one at a time. */
+  /** One function per message, which receives the payload and `self`. Handlers run one at a time. */
   readonly handlers: H
   /**
-   * Runs alongside the handlers while the process serves. If it fails, the process crashes; if it ends, nothing
-   * happens. It is interrupted before a move that `beginHandoff` doesn't refuse, and starts again after it.
+   * A background task that runs concurrently with the handlers. If `run` fails, the process crashes. If `run` returns,
+   * the process keeps running. Sworm interrupts `run` before a move, unless `beginHandoff` rejects the move, and starts
+   * it again afterwards.
    */
   readonly run?: ((self: Self<State, Rpcs, Args, Held>) => Effect.Effect<unknown, ER, RR>) | undefined
   /**
@@ -525,29 +564,40 @@ export interface Implementation<
    */
   readonly beginHandoff?: ((self: Self<State, Rpcs, Args, Held>) => Effect.Effect<HandoffAnswer<State>>) | undefined
   /**
-   * Merges two states after a split: `mine` belongs to the copy that stays, `theirs` to the one that ends. With
-   * snapshots, the same change can arrive twice, through a third copy that was lost: a union is safe then, a sum is
-   * not.
+   * Merges the states of two instances after a network partition. `mine` belongs to the surviving instance, and
+   * `theirs` to the instance that stops. With snapshots, both states can contain the same change, inherited from a
+   * third instance that was lost. A union is therefore safe, but a sum is not.
    *
-   * By default the state with the longer unbroken life is kept, so that a copy restarted from its args never replaces
-   * the real state; of two that continue an `"eachCall"` snapshot, the changed one is kept if the other is unchanged.
+   * Without this hook, Sworm keeps the state that has existed longer, so an instance that restarted from its args never
+   * replaces the real state. If both instances continued from an `"eachCall"` snapshot and only one has changed, Sworm
+   * keeps the changed state.
    */
   readonly resolveConflict?: ((mine: State, theirs: State, context: ConflictContext) => State) | undefined
-  /** Runs before the process's scope closes. A process that is stopped in its first `init` on a node skips it. */
+  /**
+   * A hook that runs before the process's scope closes. It runs every time the process sleeps or moves, not only when
+   * the process is deleted, so check the reason. It is skipped if the process is stopped during its first `init` on a
+   * node.
+   */
   readonly stop?: ((reason: StopReason, self: Self<State, Rpcs, Args, Held>) => Effect.Effect<void>) | undefined
-  /** For a `run` that works through steps. Without it, all of `run` is one attempt, which waits during a quarantine. */
+  /**
+   * Divides `run` into steps for quarantine, which pauses work during which nodes repeatedly die. Without this option,
+   * all of `run` counts as one attempt, and waits until the quarantine ends.
+   */
   readonly quarantine?: Quarantine<State, Self<State, Rpcs, Args, Held>> | undefined
 }
 
-/** A process is put into quarantine when nodes die again and again during the same attempt of it. */
+/** Customizes quarantine. Sworm quarantines a process when nodes repeatedly die while it attempts the same work. */
 export interface Quarantine<State, OfSelf> {
-  /** Names the step that `run` attempts in this state, as in `"its step 3"`; `undefined` if it only waits. */
+  /**
+   * Describes the step that `run` attempts in this state, such as `"its step 3"`. Return `undefined` if `run` is only
+   * waiting.
+   */
   readonly attempt: (state: State) => string | undefined
-  /** Runs before `run` in place of the pause, and must keep `run` from making the attempt again. */
+  /** Replaces the pause. This hook runs before `run`, and must prevent `run` from making the same attempt again. */
   readonly instead?: ((reason: string, self: OfSelf) => Effect.Effect<void>) | undefined
-  /** Runs during the pause, and is interrupted when `run` begins. If it returns before, the pause ends. */
+  /** Runs during the pause, and is interrupted when `run` begins. If this hook returns earlier, the pause ends. */
   readonly during?: ((reason: string, self: OfSelf) => Effect.Effect<void>) | undefined
-  /** Whether a pause of 5 seconds comes before the first one of 5 minutes. */
+  /** Whether to retry after 5 seconds before the first pause of 5 minutes. */
   readonly retriesEarly?: boolean | undefined
 }
 
@@ -563,7 +613,7 @@ export type Answer<R extends Rpc.Any, E> = Rpc.Success<R> extends Stream.Stream<
   ? Stream.Stream<A, EA | E>
   : Effect.Effect<Rpc.Success<R>, Rpc.Error<R> | E>
 
-/** The tags of messages that are answered by an effect, not by a stream. */
+/** The tags of the messages that return a single response instead of a stream. */
 export type EffectTags<Rpcs extends Rpc.Any> = {
   [Tag in Rpcs["_tag"]]: Rpc.Success<Tagged<Rpcs, Tag>> extends Stream.Stream<infer _A, infer _E, infer _R> ? never
     : Tag

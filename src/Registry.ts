@@ -1,8 +1,10 @@
 /**
- * Says who has which name: the names, groups and metadata of all sworms, readable on every node.
+ * The registry maps names to processes. It holds the names, groups and metadata of all sworms, and every node can read
+ * it.
  *
- * Every backend provides this service. A sworm's client has most of its functions, with types; use the service itself for
- * code that works on any sworm. Its functions take the id of a sworm, which scopes the names.
+ * Every backend provides this service. A sworm's client has typed versions of most of its functions, so use the service
+ * directly only in code that works with any sworm. The functions take a sworm's id, because each sworm has its own
+ * namespace.
  *
  * @example
  * ```ts
@@ -41,7 +43,7 @@ import type {
 
 export type { EndReason } from "./protocol/rules/claims.ts"
 
-/** The holder of a name has changed. `ref` is missing if nobody has it any more. */
+/** Reports that the holder of a name has changed. `ref` is missing if no process holds the name. */
 export interface RegistryChange {
   readonly sworm: string
   readonly name: string
@@ -52,18 +54,18 @@ export interface RegistryChange {
 /** Everything that is registered with a name. */
 export interface Entry<Metadata = unknown> {
   readonly ref: ProcessRef
-  /** The process type; missing for adopted names that answer no messages. */
+  /** The process type. It is missing for a name that was adopted without handlers. */
   readonly type: string | undefined
   readonly metadata: Metadata
   readonly groups: ReadonlyArray<string>
-  /** Every name of the process, first the one that it was registered under. */
+  /** The name under which the process was registered, followed by its aliases. */
   readonly names: ReadonlyArray<string>
 }
 
-/** A name that outlives all nodes. */
+/** An entry that `list` or `stored` returns. */
 export interface DurableEntry<Metadata = unknown> extends Omit<Entry<Metadata>, "ref"> {
   readonly name: string
-  /** Whether no node runs its process: the next message wakes it. */
+  /** Whether the process is sleeping. No node runs a sleeping process until a message wakes it. */
   readonly isAsleep: boolean
 }
 
@@ -83,12 +85,12 @@ export interface StoredQuery {
 
 /** Which durable names to list or count: those that match all given conditions. */
 export interface DurableQuery<Metadata = unknown> {
-  /** Only names after this one, to go on with a list. */
+  /** Selects names after this one. Pass the last name of the previous page to continue a listing. */
   readonly after?: string | undefined
   readonly prefix?: string | undefined
   readonly group?: string | undefined
   readonly type?: string | undefined
-  /** Checked last, on this node, for each name with the prefix and in the group. If it throws, the query dies of that. */
+  /** A predicate that runs on this node for each entry that matches the other conditions. If it throws, the query dies. */
   readonly where?: ((entry: DurableEntry<Metadata>) => boolean) | undefined
 }
 
@@ -99,7 +101,7 @@ export interface DurableQuery<Metadata = unknown> {
  */
 export type WakeOutcome =
   | { readonly _tag: "Running" }
-  /** The name has ended. */
+  /** The process has been deleted. */
   | { readonly _tag: "Absent" }
   /** `isLasting`: further attempts fail, too, until an operator acts. */
   | { readonly _tag: "Failed"; readonly why: string; readonly isLasting: boolean }
@@ -138,18 +140,21 @@ export interface Query<Metadata = unknown> {
   readonly node?: string | undefined
   readonly type?: string | undefined
   readonly group?: string | undefined
-  /** Checked last. If it throws, the query dies of that. */
+  /** A predicate that runs after the other conditions. If it throws, the query dies. */
   readonly where?: ((entry: Entry<Metadata>) => boolean) | undefined
 }
 
 /**
- * The guarantee of a look-up. `"cached"`: what this node knows, including its own registrations; changes on other nodes
- * may not have arrived yet. `"owner"`: confirmed by the node that holds the name, or by its registrar.
- * `"linearizable"`: no later answer, anywhere, is older; only the strict backends guarantee that.
+ * The consistency guarantee of a lookup.
+ *
+ * - `"cached"` reads this node's replica, which includes the node's own registrations but may lag behind other nodes.
+ * - `"owner"` is confirmed by the node that holds the name, or by the name's registrar.
+ * - `"linearizable"` guarantees that no later lookup on any node returns an older result. It requires PostgreSQL or
+ *   etcd.
  */
 export type Guarantee = "cached" | "owner" | "linearizable"
 
-/** The result of `whereis` with a guarantee: who has the name, and which guarantee the answer has. */
+/** The result of `whereis` with a guarantee: the process, if any, and the guarantee that the result meets. */
 export interface Lookup {
   readonly ref: Option.Option<ProcessRef>
   readonly guarantee: Guarantee
@@ -165,7 +170,7 @@ export type WatchEvent<Metadata = unknown> =
     readonly _tag: "Unregistered"
     readonly before: Entry<Metadata>
     readonly reason: EndReason
-    /** Set if the name has not ended, but waits for a node: `reason` then has no meaning. */
+    /** Set if the process was not deleted, but is waiting for a node. Ignore `reason` in that case. */
     readonly isTemporary?: true
   }
 
@@ -179,8 +184,9 @@ export type DownReason = EndReason | "NotRegistered" | "Superseded" | "NodeLost"
 export type MonitorEvent =
   | { readonly _tag: "Up"; readonly ref: ProcessRef }
   /**
-   * `Crashed` with `isFinal: false`: it is restarting. `NodeLost`: its node seems dead, and another one starts it.
-   * `Superseded`: after a split, the other copy stayed. `Stopped`: it is waiting for a node that may have it.
+   * The process is down. `Crashed` with `isFinal: false` means that the process is restarting. `NodeLost` means that it
+   * is failing over from a node that seems dead. `Superseded` means that another instance won after a network
+   * partition. `Stopped` means that the process is sleeping or waiting for an eligible node.
    */
   | {
     readonly _tag: "Down"
@@ -193,57 +199,75 @@ export type MonitorEvent =
 /** The options that every registration takes, whether it starts a process or adopts something. */
 export interface AdoptOptions<Metadata = unknown> {
   /**
-   * Known to every node, for `select` and `watch` for example. Plain data, or a value of the sworm's metadata schema.
+   * Data about the process that is replicated to every node, for example for `select` and `watch`. Must be plain data,
+   * or a value of the sworm's `metadata` schema.
    */
   readonly metadata?: Metadata | undefined
-  /** The registration ends if `renew` is not called for this long. Default: never. */
+  /** Deletes the registration if `renew` is not called for this long. Default: no lease. */
   readonly lease?: Duration.Input | undefined
 }
 
-/** Options of `adopt` for connections that follow each other under one name. */
+/** The options of `adopt` for successive connections that use the same name. */
 export interface ReplaceOptions {
-  /** Takes the name from an earlier adoption, on any node. A process keeps its name. Default `false`. */
+  /** Takes the name over from an earlier `adopt` on any node. A supervised process is never replaced. Default `false`. */
   readonly replace?: boolean | undefined
-  /** Runs once if the name ends before its scope closes: it was replaced or unregistered, or its lease has expired. Default: nothing. */
+  /**
+   * Runs once if the name is lost before the scope closes, because the name was replaced or unregistered, or its lease
+   * expired. Default: nothing.
+   */
   readonly onLost?: Effect.Effect<unknown> | undefined
 }
 
 /**
- * Knows who has which name. On a node that has just started, look-ups wait until it has caught up with the cluster, for
- * at most 5 seconds.
+ * Maps names to processes. On a node that has just started, lookups wait up to 5 seconds for the node to catch up with
+ * the cluster.
  */
 export interface Registry {
   /**
-   * Returns who runs a name, as this node knows it, and so misses a sleeping name. It is a look-up in a map, without a message, and
-   * includes this node's own registrations.
+   * Looks up a process in this node's replica of the registry, without a network request. The replica always includes
+   * this node's own registrations. **Returns `None` for a sleeping process**; see `exists`.
    */
   readonly whereis: (sworm: string, name: string) => Effect.Effect<Option.Option<ProcessRef>>
-  /** Whether a name or an alias is registered: awake, asleep or adopted. It wakes nothing. */
+  /**
+   * Checks whether a name or an alias is registered, without waking its process. Includes running processes, sleeping
+   * processes and adopted names, on every backend.
+   */
   readonly exists?: ((sworm: string, name: string) => Effect.Effect<boolean, Unavailable>) | undefined
-  /** All registered names that match, awake, asleep or adopted, in the order of their UTF-8. It wakes none. */
+  /**
+   * Streams the registered names that match a prefix, group, process type or predicate. Includes running processes,
+   * sleeping processes and adopted names, on every backend. The names are read page by page in UTF-8 byte order, and no
+   * process is woken.
+   */
   readonly list?:
     | ((
       sworm: string,
       query?: Pick<DurableQuery, "after" | "group" | "prefix">
     ) => Stream.Stream<DurableEntry, Unavailable>)
     | undefined
-  /** Returns who has a name, with the given guarantee, of which the weakest misses a sleeping name. */
+  /** Looks up a process with the given guarantee. **A `"cached"` lookup does not find a sleeping process.** */
   readonly lookup: (
     sworm: string,
     name: string,
     guarantee: Guarantee
   ) => Effect.Effect<Lookup, Unavailable>
-  /** Every name of the sworm except sleeping ones, in order of name. */
+  /** Lists the sworm's processes, sorted by name. **Omits sleeping processes**; use `list` to include them. */
   readonly registered: (sworm: string) => Effect.Effect<ReadonlyArray<ProcessRef>>
-  /** The entries that match a query, except sleeping names, in order of name. */
+  /**
+   * Returns the entries that match a prefix, node, process type, group or predicate, sorted by name. **Omits sleeping
+   * processes**; use `list` to include them.
+   */
   readonly select: (sworm: string, query?: Query) => Effect.Effect<ReadonlyArray<Entry>>
-  /** Returns everything that is registered with a name, or with an alias of it, but misses a sleeping name. */
+  /**
+   * Returns the registry entry for a name or an alias. **Returns `None` for a sleeping process**; use `list` to find
+   * it.
+   */
   readonly entry: (sworm: string, name: string) => Effect.Effect<Option.Option<Entry>>
-  /** The number of names except sleeping ones, on one node or on all. Kept up to date, so asking is free. */
+  /** Counts the names on one node or in the whole cluster, without scanning them. **Omits sleeping processes.** */
   readonly count: (sworm: string, node?: string) => Effect.Effect<number>
   /**
-   * Gives a name to something that already runs on this node. It is never moved or restarted, and ends with the scope.
-   * If several nodes register one name at once, one succeeds and the others get `NameTaken`.
+   * Registers a name for something that already runs on this node. Sworm never moves or restarts it, and frees the name
+   * when the scope closes. If several nodes register the same name concurrently, one succeeds and the others fail with
+   * `NameTaken`.
    */
   readonly adopt: (
     sworm: string,
@@ -253,43 +277,49 @@ export interface Registry {
     answering?: Answering
   ) => Effect.Effect<ProcessRef, RegisterError, Scope.Scope>
   /**
-   * Ends a registration for good, stops its process and frees all its names. Given an alias, it only removes that.
-   * Returns once a second node has stored the change.
+   * Stops and deletes a process, including its stored state, and frees its name and aliases. If you pass an alias, only
+   * the alias is removed. Returns once a second node has stored the change.
    */
   readonly unregister: (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** Like `unregister`, for many names. Returns the result of each, in the same order. */
+  /** Deletes many processes like `unregister`. Returns one result per name, in input order. */
   readonly unregisterAll: (
     sworm: string,
     names: ReadonlyArray<string>
   ) => Effect.Effect<ReadonlyArray<Exit.Exit<void, NotRegistered | Unavailable>>>
-  /** Gives a process an additional name, which moves, restarts and ends with it. Repeating it has no effect. */
+  /**
+   * Gives a process an additional name, which survives moves and restarts and is deleted with the process. Adding the
+   * same alias again has no effect.
+   */
   readonly alias: (
     sworm: string,
     alias: string,
     name: string
   ) => Effect.Effect<ProcessRef, NameTaken | NotRegistered | InvalidInput | Unavailable>
-  /** Replaces the metadata of a name. Works on any node. */
+  /** Replaces the metadata of a process. You can call this on any node. */
   readonly setMetadata: (
     sworm: string,
     name: string,
     metadata: unknown
   ) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
   /**
-   * Changes the metadata of a name atomically, and returns the new value. Works only on the node that holds the name;
-   * elsewhere it fails with `NotOwner`.
+   * Updates the metadata of a process atomically, and returns the new value. Call this on the node that runs the
+   * process, for example in a handler. On other nodes it fails with `NotOwner`.
    */
   readonly updateMetadata: (
     sworm: string,
     name: string,
     update: (metadata: unknown) => unknown
   ) => Effect.Effect<unknown, NotOwner | NotRegistered | InvalidInput | Unavailable>
-  /** Renews the lease of a name. Without a lease it does nothing. */
+  /** Renews the lease of a registration. Does nothing if the name was registered without a `lease`. */
   readonly renew: (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** Reads a value that belongs to the sworm as a whole. It is the same on every node; the last write wins. */
+  /**
+   * Reads a sworm-wide value that `putMeta` has written. These values are replicated to every node, and the last write
+   * wins. They are unrelated to the `metadata` of a process.
+   */
   readonly meta: (sworm: string, key: string) => Effect.Effect<Option.Option<unknown>>
-  /** Writes a value of the sworm. */
+  /** Writes a sworm-wide value, which `meta` reads. To change the metadata of a process, use `setMetadata`. */
   readonly putMeta: (sworm: string, key: string, value: unknown) => Effect.Effect<void, InvalidInput | Unavailable>
-  /** Removes a value of the sworm. */
+  /** Removes a sworm-wide value that `putMeta` has written. */
   readonly deleteMeta: (sworm: string, key: string) => Effect.Effect<void, InvalidInput | Unavailable>
   /** Adds a name to a group, for as long as it is registered. Joining twice has no further effect. */
   readonly join: (
@@ -297,20 +327,30 @@ export interface Registry {
     group: string,
     name: string
   ) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
-  /** Removes a name from a group. Does nothing if it is no member. */
+  /** Removes a process from a group. Does nothing if the process is not a member. */
   readonly leave: (sworm: string, group: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** The members of a group except sleeping ones, in order of name. */
+  /**
+   * Lists the members of a group, sorted by name. **Omits sleeping processes**; use `list` with a `group` to include
+   * them.
+   */
   readonly members: (sworm: string, group: string) => Effect.Effect<ReadonlyArray<ProcessRef>>
-  /** Every group that has a member, not counting sleeping ones, in order of name. */
+  /** Lists the groups that have members, sorted by name. **Omits groups whose members are all sleeping.** */
   readonly groups: (sworm: string) => Effect.Effect<ReadonlyArray<string>>
-  /** Changes from now on. A subscriber that falls 4,096 changes behind misses the oldest; a watch misses none. */
+  /**
+   * Streams future registry changes. A subscriber that falls 4,096 changes behind misses the oldest. Use `watch` if
+   * that matters.
+   */
   readonly changes: Stream.Stream<RegistryChange>
   /**
-   * Reports what is there, then every change, without a gap. A slow reader gets the latest change of each name instead
-   * of every step, so at most one change per name waits for it.
+   * Streams the current entries and then every change, with no gap between the two. **The initial entries omit sleeping
+   * processes.** At most one change per name is buffered, so a slow reader receives only the latest change of each
+   * name.
    */
   readonly watch: (sworm: string, target: WatchTarget) => Stream.Stream<WatchEvent>
-  /** Reports whether a process is up: its present state, then each change with its reason. Never ends by itself. */
+  /**
+   * Streams whether one process is up or down: first its current status, and then each change with its reason. The
+   * stream never ends by itself.
+   */
   readonly monitor: (sworm: string, name: string) => Stream.Stream<MonitorEvent>
   /**
    * Names that outlive all nodes, where the backend keeps any.
@@ -320,7 +360,7 @@ export interface Registry {
   readonly stored?: StoredNames | undefined
   /** @internal */
   readonly untilLiving?: UntilLiving | undefined
-  /** How much this node keeps, for metrics and alarms. */
+  /** Returns the sizes of this node's internal tables, for metrics and alerts. */
   readonly tables: Effect.Effect<RegistryTables>
 }
 
@@ -339,18 +379,18 @@ export type UntilLiving = <Request extends { readonly name: string }>(
   find: (some: ReadonlyArray<Request>) => Effect.Effect<ReadonlyArray<ProcessRef | EnsureOutcome>>
 ) => Effect.Effect<ReadonlyArray<EnsureOutcome>>
 
-/** How much a node keeps in memory. Once things are quiet, everything but `keys` returns to its former size. */
+/** The sizes of a node's in-memory tables. When activity stops, every table except `keys` returns to its previous size. */
 export interface RegistryTables {
-  /** Sections, one for each known run of a node. Those of gone nodes are dropped once nothing depends on them. */
+  /**
+   * The number of registry sections, one for each known run of a node. The section of a departed node is dropped once
+   * nothing depends on it.
+   */
   readonly sections: number
-  /** Sections of gone nodes. Their names are taken over before they are dropped. */
+  /** The sections of departed nodes. Such a section is dropped after its processes have failed over. */
   readonly goneSections: number
   /** Entries of all sections: names, hosts, values and tombstones. */
   readonly keys: number
-  /**
-   * Tombstones: registrations that have ended, remembered by this node until every node knows, and for `tombAge` at
-   * least.
-   */
+  /** The tombstones of deleted registrations. Each is kept until every node has received it, and for at least `tombAge`. */
   readonly tombs: number
   /** Marks of keys that this node has erased, kept until every node has them. */
   readonly erased: number
@@ -359,11 +399,11 @@ export interface RegistryTables {
   /** Snapshots that this node keeps for others, and how many bytes they take. */
   readonly snapshots: number
   readonly snapshotBytes: number
-  /** Calls from and to other nodes: in flight, or answered so recently that they may be repeated. */
+  /** The calls to and from other nodes that are in flight, or so recent that they may still be retried. */
   readonly calls: number
   /** Names on other nodes that this node has recently sent casts to, and processes here that have received some. */
   readonly casts: number
-  /** Streamed answers that other nodes read from here, or that are read here from others. */
+  /** The response streams between this node and other nodes, in both directions. */
   readonly streams: number
   /** Requests between nodes for the protocol, counted like calls. */
   readonly questions: number

@@ -1,5 +1,6 @@
 /**
- * Stored sends: messages that a handler stores together with its state. Each changes its receiver once, or comes back.
+ * A *send* is a message that a handler commits together with its state, through a transactional outbox. Each send
+ * either takes effect at its receiver exactly once, or is returned to the sender.
  *
  * @example
  * ```ts
@@ -58,9 +59,9 @@ export interface Sending<out To extends ReadonlyArray<Declared>> {
 }
 
 /**
- * Declares to which process types the handlers of a type send; give the result to `toLayer`. Sender and receivers need
- * a state, a sworm with `durable: true` or the options that it stands for, and no `resolveConflict`: the sworm's layer
- * dies otherwise.
+ * Declares the process types to which a type's handlers can send. Pass the result to `toLayer`. The sender and each
+ * receiver must have a state, belong to a sworm with `durable: true` or the equivalent options, and have no
+ * `resolveConflict`. Otherwise the sworm's layer dies.
  */
 export const from = <Type extends Process.Any, const To extends ReadonlyArray<Declared>>(
   sender: Type,
@@ -70,7 +71,7 @@ export const from = <Type extends Process.Any, const To extends ReadonlyArray<De
 /** The receivers of a process type, in a sworm with names of the type `Key`. */
 export type ReceiversOf<Type, Key> = Type extends Sending<infer To> ? AsReceiver<To[number], Key> : never
 
-/** The further members of `self` in the handlers of this type. */
+/** The members that `Sends.from` adds to `self` in the handlers of this type. */
 export type SenderOf<Type, Key> = Type extends Sending<infer _To> ? Sender<ReceiversOf<Type, Key>> : unknown
 
 type AsReceiver<D, Key> = D extends Process.Any ? Receiver<D, Key> : D
@@ -88,18 +89,23 @@ type KeyOf<Receivers, To> = To extends Receiver<infer _Type, infer Key> ? Key
 
 /** The options of `self.send`. */
 export interface SendOptions<Args> {
-  /** Registers the receiver with these args if nobody has its name. Without them, such a send comes back. */
+  /**
+   * Registers the receiver with these args if it does not exist. Without this option, a send to an unregistered name is
+   * returned to the sender.
+   */
   readonly start?: Args | undefined
 }
 
 /** The part of a handler's `self` that sends. */
 export interface Sender<Receivers> {
   /**
-   * Adds a message to the turn of this handler. It is stored with the state, and is gone if the turn doesn't commit. After
-   * that it changes its receiver once, in order with the other sends to that name, or comes back to `returned`.
+   * Adds a message to the current turn. The message is stored with the state, and is discarded if the turn rolls back.
+   * After the commit, the message either takes effect at the receiver exactly once, in order with this process's other
+   * sends to that receiver, or is passed to the `returned` hook.
    *
-   * A process can have 1,000 pending sends of 1 MiB together, each of 256 KiB at most. A turn that exceeds the first two limits
-   * is undone, and its caller gets `Overloaded`; a timer or a send that has caused it waits for room. `returned` has twice the room.
+   * One send can be up to 256 KiB. A process can have 1,000 pending sends with a total of 1 MiB. A turn that overfills
+   * the outbox is rolled back, and its caller receives `Overloaded`. If a timer or another send triggered the turn,
+   * that message waits until there is room. In `returned`, the outbox has twice the capacity.
    */
   readonly send: <To extends Receivers | TypeOf<Receivers>, Tag extends Process.EffectTags<MessagesOf<To>>>(
     to: To,
@@ -112,18 +118,18 @@ export interface Sender<Receivers> {
   ) => Effect.Effect<void>
 }
 
-/** Why a send has come back. With all reasons but the last, it has changed nothing at its receiver. */
+/** Why a send was returned. For every reason except the last one, the send had no effect on its receiver. */
 export type Reason<Error> =
   /** The handler has failed with an error that its message declares. */
   | { readonly reason: "Failed"; readonly error: Error }
-  /** The handler has died seven times, or has no room for its own sends and can't get any. */
+  /** The receiver's handler died seven times, or the receiver's own outbox is full and can't drain. */
   | { readonly reason: "Crashed" }
-  /** No process of that type has the name, or it has called `stop`, or it can't be started. */
+  /** No process of that type has the name, or the receiver has called `self.stop` or can't be started. */
   | { readonly reason: "NotRegistered" }
-  /** The name was ended by force, and nobody knows whether it had handled the send. */
+  /** The receiver was forcibly deleted or reset, and may or may not have handled the send. */
   | { readonly reason: "OutcomeUnknown" }
 
-/** A send that has come back. */
+/** A send that was returned to its sender. */
 export type Returned<Receivers> = Receivers extends Receiver<infer Type, infer Key>
   ? ReturnedMessage<Type["name"], Key, Process.Tagged<MessagesOf<Type>, Process.EffectTags<MessagesOf<Type>>>>
   : never
@@ -149,7 +155,10 @@ type ReturnedMessage<Type, Key, Message extends Rpc.Any> = Message extends unkno
 
 /** The part of an implementation that a type with sends needs. */
 export interface Returning<Receivers, Self, R> {
-  /** Handles a send that can't be delivered, once, in a turn of its own. If it dies, that turn is undone and tried again later. */
+  /**
+   * Handles each undeliverable send once, in a separate turn. If this hook dies, the turn is rolled back and retried
+   * later.
+   */
   readonly returned?:
     | ((send: Returned<Receivers>, self: Self & Sender<Receivers>) => Effect.Effect<void, never, R>)
     | undefined

@@ -1,10 +1,11 @@
 /**
- * Stores the states of processes, so that they survive a restart of the whole cluster. With `durable: true`, a call is
- * answered once the store has its change.
+ * Stores the state of processes, so that it survives a restart of the whole cluster. With `durable: true`, a call
+ * returns only after its change is stored.
  *
- * This is the interface. `Setup` provides a store of `@sworm/sworm/sql`, which has the conditional writes that
- * `durable: true` needs. `layerKeyValueStore` and the files of `@sworm/sworm/snapshots` don't have them. In any store, a
- * name that is registered again continues from what is stored.
+ * This module defines the interface. `Setup` provides a store from `@sworm/sworm/sql`, which supports the conditional
+ * writes that `durable: true` requires. `layerKeyValueStore` and the file store in `@sworm/sworm/snapshots` don't
+ * support them. With any store, a process that is registered again continues from the snapshot stored under its name,
+ * if there is one.
  *
  * @example
  * ```ts
@@ -36,32 +37,32 @@ export interface SnapshotStore {
   /** Stores a snapshot durably, and replaces the previous one. */
   readonly put: (sworm: string, name: string, snapshot: Uint8Array) => Effect.Effect<void, SnapshotStoreError>
   readonly get: (sworm: string, name: string) => Effect.Effect<Uint8Array | undefined, SnapshotStoreError>
-  /** Removes the snapshot, and with it what is known of its writers. Does nothing if there is none. */
+  /** Removes the snapshot and its fencing information. Does nothing if there is no snapshot. */
   readonly remove: (sworm: string, name: string) => Effect.Effect<void, SnapshotStoreError>
   /**
-   * Conditional writes, for stores that can make them atomic. Without them, a copy of a process that has lost its name
-   * without knowing it can write once more.
+   * Conditional writes, for stores that can make them atomic. Without them, an instance that has not yet noticed its
+   * replacement can write one more time.
    */
   readonly fenced?: FencedSnapshots | undefined
 }
 
-/** Identifies a write. Sworm gives the version of the snapshot as `epoch`, and a text that no other write has as `copy`. */
+/** Identifies a write. `epoch` is the version of the snapshot, and `copy` is a string that is unique to this write. */
 export interface SnapshotWriter {
   readonly epoch: number
   readonly copy: string
 }
 
-/** The conditional writes of a store, by which it refuses an outdated copy of a process. */
+/** The conditional writes with which a store rejects stale instances of a process. */
 export interface FencedSnapshots {
-  /** Like `get`; from then on writers with an earlier epoch are refused. */
+  /** Reads the snapshot like `get`, and rejects all future writes from earlier epochs. */
   readonly fence: (
     sworm: string,
     name: string,
     epoch: number
   ) => Effect.Effect<Uint8Array | undefined, SnapshotStoreError>
   /**
-   * Like `put`, unless a later epoch has written or fenced, or another copy has written at the same one: then it returns
-   * `false` and changes nothing.
+   * Writes the snapshot conditionally. Returns `false` and changes nothing if a later epoch has written or fenced, or
+   * if a writer with a different `copy` has written in the same epoch.
    */
   readonly put: (
     sworm: string,
@@ -108,8 +109,8 @@ export const layerMemory: Layer.Layer<SnapshotStore> = Layer.sync(SnapshotStore)
 export const layerFencedMemory: Layer.Layer<SnapshotStore> = Layer.sync(SnapshotStore)(makeMemory)
 
 /**
- * In a `KeyValueStore`, under keys that begin with `prefix`. Default `"sworm/"`. They may be several times as long as
- * names: each byte outside ASCII takes three.
+ * Stores snapshots in a `KeyValueStore`, under keys that begin with `prefix` (`"sworm/"` by default). A key can be
+ * several times as long as the process's name, because each non-ASCII byte takes three characters.
  */
 export const layerKeyValueStore = (
   options: { readonly prefix?: string | undefined } = {}

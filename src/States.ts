@@ -1,7 +1,9 @@
 /**
- * Reads stored states and collections without waking their processes: for reports, and to check a new program before a deploy.
- * It needs the `SnapshotStore` only, not a node, and changes nothing. Each state is read as one turn has left it, but processes
- * go on meanwhile.
+ * Reads stored states and collections without waking their processes. Use it for reports, or to check before a
+ * deployment that a new version can decode your data. It needs only the `SnapshotStore`, not a node, and never writes.
+ *
+ * Each state is the result of a complete turn. Processes keep running during the scan, so different states may be from
+ * different moments.
  *
  * @example
  * ```ts
@@ -52,7 +54,7 @@ export interface SwormClass {
 
 /** The options of `States.stream` and `States.check`. */
 export interface StatesOptions {
-  /** Only names that begin with this text. Default: all. */
+  /** Selects names that begin with this string. Default: all. */
   readonly prefix?: string | undefined
 }
 
@@ -62,7 +64,7 @@ export interface NamedState<State> {
   readonly state: State
 }
 
-/** Something of a name that a program can't read: `detail` says what. */
+/** Stored data of a process that this program can't decode. `detail` describes the data. */
 export interface UnreadableData {
   readonly name: string
   readonly collection?: string | undefined
@@ -96,7 +98,7 @@ const storeFor = (sworm: SwormClass, { name }: Process.Any): Effect.Effect<Snaps
     ? Effect.die(new InvalidInput({ what: "process type", detail: `"${sworm.key}" has no "${name}"` }))
     : SnapshotStore
 
-/** The stored states of a process type, in the order of their names. Fails at one that can't be read. */
+/** Streams the stored states of a process type, sorted by name. Fails at the first state that can't be decoded. */
 export const stream = <T extends Process.Any>(
   sworm: SwormClass,
   type: T,
@@ -117,7 +119,10 @@ export const stream = <T extends Process.Any>(
       ))
   )
 
-/** The stored entries of one process, in the order of their keys; none if nobody has the name. Fails if they are cleared meanwhile. */
+/**
+ * Streams the entries of one process's collection, sorted by key. The stream is empty if the name is not registered,
+ * and fails if the collection is cleared during the read.
+ */
 export const entries = <State, Key, Value>(
   sworm: SwormClass,
   collection: Collection<State, Key, Value>,
@@ -138,8 +143,8 @@ export const entries = <State, Key, Value>(
   }))
 
 /**
- * Reads all that is stored of a sworm by this program's schemas and versions, and lists what it can't read: states, entries, names,
- * args, metadata, timers, pending sends and remembered answers.
+ * Decodes all stored data of a sworm with this program's schemas and versions, and lists the failures. Checks states,
+ * collection entries, names, args, metadata, timers, pending sends and stored responses.
  */
 export const check = (
   sworm: SwormClass,

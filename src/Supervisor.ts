@@ -1,8 +1,8 @@
 /**
- * Starts processes where placement says, restarts them after a crash, and stops them.
+ * The supervisor starts each process on the node that the placement selects, restarts it after a crash, and stops it.
  *
- * Every backend provides this service. A sworm's client has most of its functions, with types; use the service itself for
- * code that works on any sworm, such as a monitor. Its functions take the id of a sworm.
+ * Every backend provides this service. A sworm's client has typed versions of most of its functions, so use the service
+ * directly only in code that works with any sworm, such as a monitoring tool. The functions take a sworm's id.
  *
  * @example
  * ```ts
@@ -53,7 +53,7 @@ export interface StartRequest {
   readonly restart?: Restart | undefined
   /** Options of this process that differ from those of its type. */
   readonly options?: SpecOptions | undefined
-  /** The registration ends when it is not renewed for this long. Default: none. */
+  /** Deletes the registration if `renew` is not called for this long. Default: no lease. */
   readonly lease?: Duration.Input | undefined
   /** Plain data, replicated to every node. */
   readonly metadata?: unknown
@@ -61,11 +61,14 @@ export interface StartRequest {
 
 /** The options of `reset`. */
 export interface ResetOptions {
-  /** Starts the process from its args, for a state that crashes it for ever. `StateDropped` reports it. Default `false`. */
+  /**
+   * Discards the state and starts the process from its args. Use this if the state makes the process crash on every
+   * start. Sworm emits `StateDropped`. Default `false`.
+   */
   readonly dropState?: boolean | undefined
 }
 
-/** A process and its status. Of a node that doesn't answer within a second it is what the registry knows. */
+/** A process and its status. If its node does not respond within a second, the information comes from the registry. */
 export interface Child {
   readonly ref: ProcessRef
   readonly type: string
@@ -76,9 +79,12 @@ export interface Child {
 export type SupervisorEvent =
   | { readonly _tag: "Started"; readonly ref: ProcessRef }
   | { readonly _tag: "Crashed"; readonly ref: ProcessRef; readonly detail: string }
-  /** The process restarts because one that it is linked to has crashed. */
+  /** The process restarts because a linked process has crashed. */
   | { readonly _tag: "Followed"; readonly ref: ProcessRef }
-  /** The process exceeded its restart limit, and its name is free. With a durable name it only pauses, for `pauseMs`. */
+  /**
+   * The process exceeded its restart limit and failed permanently, which frees its name. A process with a durable name
+   * is paused for `pauseMs` instead.
+   */
   | {
     readonly _tag: "GivenUp"
     readonly ref: ProcessRef
@@ -87,7 +93,7 @@ export type SupervisorEvent =
   }
   /** The message of a timer can't be read, or its handler dies. `detail` says whether the timer is kept. */
   | { readonly _tag: "TimerFailed"; readonly ref: ProcessRef; readonly timer: string; readonly detail: string }
-  /** A stored send of the process could not be delivered, and its `returned` has handled that. */
+  /** A send could not be delivered, and the sender's `returned` hook has handled it. */
   | {
     readonly _tag: "SendReturned"
     readonly ref: ProcessRef
@@ -96,38 +102,45 @@ export type SupervisorEvent =
     readonly reason: "Failed" | "Crashed" | "NotRegistered" | "OutcomeUnknown"
     readonly detail: string
   }
-  /** Pending sends of the process will not be delivered, and don't come back; or have come back into a state that is deleted. */
+  /** Pending sends will be neither delivered nor returned, or were returned to a process whose state is being deleted. */
   | { readonly _tag: "SendsDropped"; readonly ref: ProcessRef; readonly detail: string }
-  /** The process ran twice during a split, and the merge has dropped this timer of one copy. */
+  /** Merging two instances after a network partition dropped this timer of one instance. */
   | { readonly _tag: "TimerDropped"; readonly ref: ProcessRef; readonly timer: string; readonly detail: string }
-  /** `detail`: for an adopted name, why it is gone though its process still runs. */
+  /** The process has stopped. For an adopted name, `detail` says why the name was lost while its owner still runs. */
   | { readonly _tag: "Stopped"; readonly ref: ProcessRef; readonly detail?: string | undefined }
   /** The process released its resources but keeps its state; the next message wakes it. */
   | { readonly _tag: "Passivated"; readonly ref: ProcessRef }
-  /** The node of the process, or the whole cluster, was lost, and it continues from a snapshot of this age. */
+  /** The process continues from a snapshot of this age, after the loss of its node or of the whole cluster. */
   | { readonly _tag: "Restored"; readonly ref: ProcessRef; readonly ageMs: number }
-  /** Two processes got the same alias on the two sides of a split, and this one has lost it. */
+  /** Two processes took the same alias during a network partition, and this process has lost the alias. */
   | { readonly _tag: "AliasLost"; readonly ref: ProcessRef; readonly alias: string }
   /**
-   * The process starts from its args, because all nodes that keep its state are dead or cut off. If one of them returns, the
-   * states are merged; once all have restarted or are forgotten, `StateLost` follows.
+   * The process starts from its args, because all nodes that have its state are dead or unreachable. If one of those
+   * nodes returns, the states are merged. Once all of them have restarted or been evicted, Sworm emits `StateLost`.
    */
   | { readonly _tag: "StateUnreachable"; readonly ref: ProcessRef; readonly detail: string }
   /**
-   * This copy ended after a split, and its state could not be handed to the other one. Or the node of a process was
-   * lost together with all that kept its state, and it starts from its args. Or its node leaves, and no other node has
-   * taken it, or the state doesn't fit its schema, or is too large to move: it starts from its args.
+   * A state was lost for one of these reasons. In the last two cases, the process starts from its args.
+   *
+   * - This instance stopped after a network partition, and could not send its state to the surviving instance.
+   * - The process's node was lost, together with all replicas of the state.
+   * - The process's node left, and no other node took the process, or the state was invalid or too large to move.
    */
   | { readonly _tag: "StateLost"; readonly ref: ProcessRef; readonly detail: string }
   /**
-   * A state was dropped on purpose: by `reset` with `dropState`, by a conflict without `resolveConflict`, by a registration
-   * with another process type, or because its node leaves and `beginHandoff` refuses. Or its name has ended on the other side of
-   * a split. Or a state that can't move, as after the loss of a quorum, was dropped for its last snapshot.
+   * A state was discarded deliberately, for one of these reasons:
+   *
+   * - `reset` was called with `dropState`.
+   * - Two instances conflicted, and the type has no `resolveConflict`.
+   * - The name was registered with a different process type.
+   * - The node is leaving, and `beginHandoff` rejected the move.
+   * - The process was deleted on the other side of a network partition.
+   * - The state could not move, for example after the loss of a quorum, and was replaced by its last snapshot.
    */
   | { readonly _tag: "StateDropped"; readonly ref: ProcessRef; readonly detail: string }
   /**
-   * This node has dropped a cast. Or `count` casts did not arrive here in time: then `message` is unknown. `ref` has the name
-   * that they were for and this node; its epoch is 0 unless the process runs here.
+   * This node dropped a cast, or `count` casts did not arrive in time, in which case `message` is unknown. `ref` has
+   * the recipient's name and this node's id. Its epoch is 0 unless the recipient runs on this node.
    */
   | {
     readonly _tag: "CastDropped"
@@ -137,40 +150,38 @@ export type SupervisorEvent =
     readonly detail: string
   }
   /**
-   * This node was away for longer than others remember (`forgetAfter`). It has registered `kept` of its processes
-   * again, and stopped the others, because their names belong to other nodes now.
+   * This node has returned after its eviction (`forgetAfter`). It has registered `kept` of its processes again, and has
+   * stopped the others because other nodes hold their names.
    */
   | { readonly _tag: "Returned"; readonly node: string; readonly kept: number; readonly stopped: number }
   /**
-   * A dead node was forgotten early: it had been dead the longest, and the others remembered too many ended names for
-   * it (`maxTombs`). Every node reports it.
+   * The node that had been dead the longest was evicted early, because the cluster exceeded `maxTombs`. Every node
+   * emits this event.
    */
   | { readonly _tag: "Forgotten"; readonly node: string; readonly deadMs: number }
   /** This node could not renew its lease in PostgreSQL or etcd. It has stopped its processes, and keeps trying. */
   | { readonly _tag: "LeaseLost"; readonly node: string }
   /** This node has a lease in PostgreSQL or etcd again, and can run processes there. */
   | { readonly _tag: "LeaseRegained"; readonly node: string }
-  /**
-   * This node took over a name but failed to start its process, or no node can read its state. It tries again.
-   */
+  /** This node failed to start a process after a failover, or no node can decode the state. The node will retry. */
   | { readonly _tag: "StartFailed"; readonly sworm: string; readonly name: string; readonly detail: string }
 
 /** A process that exceeded its restart limit. */
 export interface GivenUp {
   readonly name: string
   readonly type: string
-  /** The node that gave it up. */
+  /** The node on which the process failed permanently. */
   readonly node: string
   readonly epoch: number
-  /** When, in ms since 1970. */
+  /** The time of the failure, in ms since 1970. */
   readonly atMs: number
   readonly detail: string
 }
 
-/** Where a name is, and why. */
+/** Describes where a process runs, and why. */
 export interface Explanation {
   readonly name: string
-  /** Where placement wants it. Missing if placement accepts no node, or is sticky. */
+  /** The node that the placement selects. Missing if the placement accepts no node, or is sticky. */
   readonly home: string | undefined
   readonly holder: ProcessRef | undefined
   readonly status: "running" | "passive" | "down" | "moving" | "waiting" | "adopted" | "not registered"
@@ -179,19 +190,22 @@ export interface Explanation {
   /** The name of the placement, and the nodes that it can choose from, with their loads. */
   readonly placement: string
   readonly candidates: ReadonlyArray<{ readonly node: string; readonly load: number }>
-  /** Serialises registrations of the name. */
+  /** The node that serializes registrations of the name. */
   readonly registrar: string | undefined
   /** Nodes that keep a copy of its state, if its process type asks for snapshots. */
   readonly keptBy: ReadonlyArray<string>
-  /** Where it is about to move. */
+  /** The node to which the process is about to move. */
   readonly pendingMove: string | undefined
-  /** Since when its state is unbroken, in ms since 1970. */
+  /** The time since which the state has existed without being reset, in ms since 1970. */
   readonly aliveSince: number | undefined
-  /** Recent history of the name, oldest first, from its claim and from the nodes that answer within a second. */
+  /**
+   * The recent history of the process, oldest first. It is collected from the registration and from the nodes that
+   * respond within a second.
+   */
   readonly history: ReadonlyArray<{ readonly atMs: number; readonly what: string }>
 }
 
-/** A change to try out: another placement, without some nodes, or with more. */
+/** A change to preview: a different placement, removed nodes, or added nodes. */
 export interface PlanChange {
   readonly placement?: Placement | undefined
   readonly without?: ReadonlyArray<string> | undefined
@@ -210,11 +224,11 @@ export interface Plan {
 /** The processes that `link` ties together, and which of them restart after a crash. */
 export interface LinkOptions {
   /**
-   * `"one_for_all"`: if one crashes or loses its node, all restart. `"rest_for_one"`: those after it restart. If one is
-   * given up, the processes that would have restarted with it are given up too.
+   * Which processes restart when one crashes or loses its node: all of them (`"one_for_all"`), or those listed after it
+   * (`"rest_for_one"`). If a process fails permanently, so do the processes that would have restarted with it.
    */
   readonly strategy: Link["strategy"]
-  /** In order of dependency, on any nodes. A process can be in only one link. */
+  /** The processes to link, in dependency order. They can run on different nodes. A process can be in only one link. */
   readonly names: ReadonlyArray<string>
 }
 
@@ -229,34 +243,40 @@ export interface Supervisor {
   readonly startAll: (
     requests: ReadonlyArray<StartRequest>
   ) => Effect.Effect<ReadonlyArray<Exit.Exit<ProcessRef, RegisterError>>>
-  /** Stops a process on any node, and ends its registration. */
+  /** Stops and deletes a process on any node, including its stored state. */
   readonly terminate: (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** The processes of a sworm except sleeping ones, on one node or on all. */
+  /** Lists the sworm's processes with their status, on one node or on all nodes. **Omits sleeping processes.** */
   readonly which: (sworm: string, node?: string) => Effect.Effect<ReadonlyArray<Child>>
-  /** How many processes each node runs, not counting sleeping ones. */
+  /** Counts the processes on each node. **Omits sleeping processes.** */
   readonly countChildren: (sworm: string) => Effect.Effect<ReadonlyMap<string, number>>
   /** Ties processes together, and replaces earlier links between them. */
   readonly link: (
     sworm: string,
     link: LinkOptions
   ) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
-  /** Takes a process out of its link. */
+  /** Removes a process from its link. */
   readonly unlink: (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** Processes that were given up and not started since: the latest 1,000 of each node. */
+  /** Lists the processes that failed permanently and have not been started since. Each node keeps the latest 1,000. */
   readonly givenUp: (sworm: string) => Effect.Effect<ReadonlyArray<GivenUp>>
   /**
-   * Starts a process again that was given up, with its metadata and groups and a fresh restart budget: from its state in the
-   * snapshot store, or else from its args. Aliases, lease and link are not restored. A process with a durable name has kept
-   * everything, and only ends its pause. If a name waits because no node can read its state, this deletes the state.
+   * Restarts a process that has failed permanently, with its metadata, its groups and a fresh restart budget. The
+   * process continues from its stored snapshot, or otherwise starts from its args. Aliases, the lease and the link are
+   * not restored. A process with a durable name keeps all of these, so `reset` only ends its pause.
+   *
+   * If the process is waiting because no node can decode its state, **`reset` deletes that state**, even without
+   * `dropState`.
    */
   readonly reset: (
     sworm: string,
     name: string,
     options?: ResetOptions
   ) => Effect.Effect<ProcessRef, NotRegistered | RegisterError>
-  /** Explains where a name is, why, and what has happened to it. */
+  /** Explains where a process runs, why it was placed there, and what has happened to it recently. */
   readonly explain: (sworm: string, name: string) => Effect.Effect<Explanation>
-  /** Shows what a change of placement or nodes would move, without moving it. Needs a node that hosts the sworm. */
+  /**
+   * Previews which processes would move after a change of placement or nodes, without moving any. Works only on a node
+   * that hosts the sworm.
+   */
   readonly plan: (sworm: string, change: PlanChange) => Effect.Effect<Option.Option<Plan>>
   /**
    * Lets processes of a sworm run on this node, until the scope closes.
@@ -264,7 +284,7 @@ export interface Supervisor {
    * @internal
    */
   readonly host: (sworm: Hosted) => Effect.Effect<void, never, Scope.Scope>
-  /** Events of this node from now on. A subscriber that is 4,096 events behind misses the oldest. */
+  /** Streams this node's future supervisor events. A subscriber that falls 4,096 events behind misses the oldest. */
   readonly events: Stream.Stream<SupervisorEvent>
 }
 

@@ -1,5 +1,6 @@
 /**
- * Sworms: named, typed collections of processes. Declared once, and implemented and used on the nodes that start them.
+ * A sworm is a named, typed set of processes that is distributed over a cluster. Declare it once with `Sworm.Service`,
+ * implement its process types with `toLayer`, and provide its `layer` on each node that should run them.
  *
  * @module
  */
@@ -52,31 +53,37 @@ export interface Implemented<Sworm, Name extends string> {
   readonly "~sworm/Implemented": (_: Sworm) => Name
 }
 
-/** The options of `Sworm.Service`. Those of processes are defaults for all its process types. */
+/** The options of `Sworm.Service`. Process options that you set here are defaults for all of the sworm's process types. */
 export interface SwormOptions<Processes extends ReadonlyArray<Process.Any>> extends Process.ProcessOptions {
   /** The process types that can run in the sworm. */
   readonly processes: Processes
   /**
-   * `true`: every answered change survives the loss of all nodes. It stands for `names: "durable"`,
-   * `snapshot: "eachCall"`, and an `idleTimeout` of a minute for types without `run`; a type may set others. The layer
-   * needs a store with conditional writes, and unknown options are errors. `false` says that states may be lost, and
-   * ends the warnings of that.
+   * With `true`, every acknowledged change survives the loss of all nodes. This implies `names: "durable"`,
+   * `snapshot: "eachCall"` and, for types without `run`, an `idleTimeout` of one minute; a process type can set its own
+   * values. The layer then needs a store with conditional writes, and treats unknown options as errors. Set `false` to
+   * accept that state may be lost, which silences the warnings about such loss.
    */
   readonly durable?: boolean | undefined
-  /** Decides where names live. Must be the same on all nodes. Default `Placement.rendezvous`. */
+  /** The strategy that selects a node for each process. Must be the same on all nodes. Default `Placement.rendezvous`. */
   readonly placement?: Placement.Placement | undefined
-  /** `"active"` (default): processes move to a new node if it has become their home. `"passive"`: they stay. */
+  /**
+   * Controls rebalancing. With `"active"` (default), a process moves when the placement selects a new node for it. With
+   * `"passive"`, running processes stay where they are.
+   */
   readonly redistribution?: "active" | "passive" | undefined
   /**
-   * How many of the sworm's processes a node may run. More go to other nodes; `register` fails with `TooManyProcesses`
-   * when none has room. Default: no limit.
+   * The maximum number of this sworm's processes on one node. Additional processes start on other nodes. If every node
+   * is full, `register` fails with `TooManyProcesses`. Default: no limit.
    */
   readonly maxChildren?: number | undefined
-  /** If a node has more processes than this, the least recently used idle ones become passive. Default: no limit. */
+  /**
+   * If a node has more processes than this, Sworm passivates the least recently used idle ones, as it does after
+   * `idleTimeout`. Default: no limit.
+   */
   readonly maxResident?: number | undefined
   /**
-   * `"durable"`, which `durable: true` sets: a `NameStore` keeps names until they end, also if all nodes are lost.
-   * `"memory"` (default): names exist as long as a node does.
+   * Where registrations are kept. With `"memory"` (default), they are lost when the last node stops. With `"durable"`,
+   * which `durable: true` implies, a `NameStore` keeps each registration until its process is deleted.
    */
   readonly names?: "memory" | "durable" | undefined
 }
@@ -84,14 +91,14 @@ export interface SwormOptions<Processes extends ReadonlyArray<Process.Any>> exte
 /** Schemas for the names and the metadata of a sworm. */
 export interface SwormSchemas<Key extends Schema.Top, Metadata extends Schema.Top> {
   /**
-   * Names are values of this schema. Each is registered under its encoded form: a string as it is, anything else as
-   * JSON with its fields in order.
+   * The schema of process names. A name is registered in its encoded form: a string stays as it is, and any other value
+   * becomes JSON with sorted fields.
    *
-   * Where the schema allows both a string and the value that the string is as JSON (`"1"` and `1`), they would be the
-   * same name, and the string is refused. Default: strings.
+   * If the schema allows both a value and its JSON string, such as `1` and `"1"`, the two would collide, so the string
+   * is rejected. Default: strings.
    */
   readonly key?: Key | undefined
-  /** Metadata are values of this schema. Default: any plain data. */
+  /** The schema of each process's metadata. Default: any plain data. */
   readonly metadata?: Metadata | undefined
 }
 
@@ -99,22 +106,23 @@ type ImplementedOf<Self, P> = P extends Process.ProcessType<infer Name, infer _A
   ? Implemented<Self, Name>
   : never
 
-/** The handlers that a process type may have: without services, and with. */
+/** The handlers that a process type accepts, with or without required services. */
 export type HandlersOf<Q extends Process.Any, Held, Sender = unknown> =
   | Process.Handlers<Q["state"]["Type"], RpcsOf<Q>, never, Q["args"]["Type"], Held, Sender>
   | Process.Handlers<Q["state"]["Type"], RpcsOf<Q>, unknown, Q["args"]["Type"], Held, Sender>
 
 /**
- * The `self` of a process type's handlers, for helper functions: `Sworm.SelfOf<typeof Counter>`. It has `send` if the type is a
- * result of `Sends.from`. `Held` is the result of `acquire`, and `Key` the type of the sworm's names.
+ * The type of `self` in the handlers of a process type. Use it in helper functions, as in
+ * `Sworm.SelfOf<typeof Counter>`. It includes `send` if the process type was returned by `Sends.from`. `Held` is the
+ * result of `acquire`, and `Key` is the type of the sworm's names.
  */
 export type SelfOf<Q extends Process.Any, Held = unknown, Key = string> =
   & Process.Self<Q["state"]["Type"], RpcsOf<Q>, Q["args"]["Type"], Held>
   & Sends.SenderOf<Q, Key>
 
 /**
- * Marks the constraint of handlers, which TypeScript uses in their place if one has a type error. The layer then needs no
- * services for them: otherwise each use of it would be an error, too.
+ * Marks the fallback type that TypeScript infers when a handler has a type error. The layer requires no services for
+ * such handlers, so the error is reported once instead of at every use of the layer.
  */
 export interface UnfitHandlers {
   readonly "~sworm/UnfitHandlers"?: never
@@ -153,7 +161,7 @@ export type Needed<Self, H, R, Rpcs extends Rpc.Any = never> = Exclude<
   Scope.Scope | Self
 >
 
-/** The class that `Service` makes: the sworm's client as a service, and its layers. */
+/** The class that `Sworm.Service` returns. It is the service key of the sworm's client, and has the sworm's layers. */
 export interface ServiceClass<
   in out Self,
   in out Id extends string,
@@ -162,18 +170,25 @@ export interface ServiceClass<
   in out Metadata = unknown
 > extends Context.ServiceClass<Self, Id, SwormClient<P, Key, Metadata>> {
   /**
-   * Hosts the sworm on this node, so that its processes can run here. Needs an implementation of every process type.
+   * Provides the sworm's client and hosts the sworm, so that its processes can run on this node. Requires a backend and
+   * an implementation of every process type. If the sworm is misconfigured, the layer dies instead of failing with a
+   * typed error.
    */
   readonly layer: Layer.Layer<Self, never, ImplementedOf<Self, P> | Backend>
-  /** Uses the sworm on a node that runs none of its processes. It still needs a backend. */
+  /**
+   * Provides the sworm's client on a node that runs none of the sworm's processes. The node still needs a backend. This
+   * layer is unrelated to `Postgres.layerClient` and `Etcd.layerClient`, which are complete backends.
+   */
   readonly layerClient: Layer.Layer<Self, never, Backend>
   /**
-   * Implements a process type. Its handlers can use the sworm itself, and the scope of their process.
+   * Implements a process type. The handlers can use the sworm's own client and the scope of their process.
    *
-   * Where a process needs something open on its node, a connection or a file, `acquire` comes second. It runs before
-   * `init`, in the process's scope, and again after a move, a restart and a time of being passive; what it answers is
-   * `held` in handlers and hooks. When the process moves, the old node closes its own before the new one acquires; if
-   * that fails, the process goes back, or to a third node.
+   * If the process needs a local resource, such as a connection or a file, pass an `acquire` function as the second
+   * argument. `acquire` runs in the process's scope before `init`, and runs again whenever the process moves, restarts
+   * or wakes. Handlers and hooks receive its result as `held`.
+   *
+   * During a move, the old node releases its resource before the new node acquires one. If `acquire` fails on the new
+   * node, the process returns to the old node or moves to a third one.
    */
   readonly toLayer: {
     <
@@ -205,7 +220,7 @@ export interface ServiceClass<
       implementation: ImplementationOf<Q, Held, H, EI, RI, ER, RR> & ReturningOf<Q, Held, Key, RS>
     ): Layer.Layer<ImplementedOf<Self, Q>, never, Needed<Self, H, RA | RI | RR | RS, RpcsOf<Q>>>
   }
-  /** Names a process type of this sworm as a receiver in `Sends.from`, for a sender in another sworm. */
+  /** Returns a reference to one of this sworm's process types, which a sender in another sworm passes to `Sends.from`. */
   readonly receiver: <Q extends P>(type: Q) => Sends.Receiver<Q, Key>
 }
 
@@ -251,7 +266,7 @@ const warnOfDeclaration = (message: Message, context: Context.Context<never>): E
 }
 
 /**
- * Declares a sworm.
+ * Declares a sworm as an Effect service. Extend the returned class, and `yield*` your class to get the sworm's client.
  *
  * @example
  * ```ts

@@ -38,7 +38,7 @@ import type {
 } from "./Supervisor.ts"
 import type { ViewOf } from "./View.ts"
 
-/** Options of one registration. They win over those of the process type, and these over the sworm's. */
+/** The options of one registration. They override the options of the process type, which override those of the sworm. */
 export interface RegisterOptions<Metadata = unknown>
   extends Omit<Process.ProcessOptions, "backoff" | "reentrant" | "snapshot">, AdoptOptions<Metadata> {}
 
@@ -49,7 +49,7 @@ export interface ToRegister<in out P extends Process.Any, in out Key = string, i
   readonly args: P["args"]["~type.make.in"]
 }
 
-/** The result for one of many names. */
+/** The result for one name in a batch operation. */
 export interface Outcome<out Key, out A, out E> {
   readonly name: Key
   readonly exit: Exit.Exit<A, E>
@@ -68,35 +68,43 @@ type TagsOf<P> = Process.EffectTags<RpcsOf<P>>
 /** The options of `follow`. */
 export interface FollowOptions {
   /**
-   * The shortest time between two values. Changes that come faster are skipped, except the latest. It can't be
-   * lower than the default. Default 20 ms.
+   * The minimum interval between two values. If the view changes faster, only the latest value is delivered. The
+   * interval can't be shorter than the default. Default 20 ms.
    */
   readonly atMost?: Duration.Input | undefined
-  /** How long to wait for the first value. Default 5 seconds. */
+  /** How long to wait for the first value. Default: the node's `callTimeout`. */
   readonly timeout?: Duration.Input | undefined
 }
 
-/** Errors of starting a process that may exist already. */
+/** The errors of starting a process that may already exist. They exclude `NameTaken`. */
 export type EnsureError = Exclude<RegisterError, NameTaken>
 
 /** Selects the names to watch: one name, all names with a prefix (in their encoded form), or everything. */
 export type Watched<Key> = { readonly name: Key } | { readonly prefix: string } | "everything"
 
 /**
- * The client of a sworm: what `yield* Counters` gives. Names are strings, or values of the sworm's key schema. If the
- * schema refuses a key, methods that can't fail with `InvalidInput` die of it.
+ * The client of a sworm, which `yield* Counters` returns. It works the same on every node, wherever the processes run.
+ * Most programs need `ensure` to start and call a process, `client` to call an existing one, and `unregister` to delete
+ * one.
+ *
+ * Names are strings, or values of the sworm's `key` schema. If the schema rejects a name, the method fails with
+ * `InvalidInput`, or dies with that error if its error type does not include `InvalidInput`.
+ *
+ * An idle durable process can *sleep*, which means that it exists only in the database until a message wakes it. Most
+ * lookups omit sleeping processes. Use `exists` and `list` to include them.
  */
 export interface SwormClient<in out P extends Process.Any, in out Key = string, in out Metadata = unknown> {
   // ---- registering
 
   /**
-   * Registers a name and starts its process on the node that placement picks. Returns once `init` has finished and a
-   * second node has stored the registration.
+   * Registers a name and starts its process on the node that the placement selects. Returns once `init` has finished
+   * and a second node has stored the registration. The name comes before the type here, unlike in `ensure` and
+   * `client`.
    *
-   * @param name - Fails with `NameTaken` if a process has it already.
+   * @param name - The name to register. If a process has it, even a sleeping one, `register` fails with `NameTaken`.
    * @param type - One of the sworm's process types.
-   * @param args - What `init` gets, on every start of the process.
-   * @param options - Metadata, a lease, and options that differ from those of the type.
+   * @param args - The arguments that `init` receives on every start of the process.
+   * @param options - Metadata, a lease, and options that override those of the type.
    */
   readonly register: <Q extends P>(
     name: Key,
@@ -105,8 +113,10 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
     options?: RegisterOptions<Metadata>
   ) => Effect.Effect<ProcessRef, RegisterError>
   /**
-   * Returns the process that has the name, or registers one if there is none. It asks the node of that process: if the process
-   * is ending, it waits up to 30 seconds for that, and registers the next one.
+   * Returns a reference to the process with this name, and registers the process first if the name is free.
+   *
+   * The result is confirmed by the node that runs the process. If the process is being deleted, this method waits up to
+   * 30 seconds for the deletion, and then registers a new process.
    */
   readonly whereisOrRegister: <Q extends P>(
     name: Key,
@@ -115,30 +125,41 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
     options?: RegisterOptions<Metadata>
   ) => Effect.Effect<ProcessRef, EnsureError>
   /**
-   * Registers many names at once, like `register`, with hundreds in each request between nodes. Returns the result of
-   * each, in the same order; one that fails does not affect the others.
+   * Registers many processes like `register`, but sends hundreds of them in each request between nodes. Returns one
+   * result per process, in input order. A failed registration does not affect the others.
    */
   readonly registerAll: <Q extends P>(
     type: Q,
     processes: Iterable<ToRegister<Q, Key, Metadata>>
   ) => Effect.Effect<ReadonlyArray<Outcome<Key, ProcessRef, RegisterError>>>
-  /** Like `registerAll`, but by `whereisOrRegister`: for all processes that should run when a program has started. */
+  /**
+   * Registers each of the given processes that does not exist yet, for example when a program starts. Returns one
+   * result per process, in input order.
+   *
+   * Despite its name, this is the batch form of `whereisOrRegister`, not of `ensure`: it starts the processes
+   * immediately, and returns references instead of clients.
+   */
   readonly ensureAll: <Q extends P>(
     type: Q,
     processes: Iterable<ToRegister<Q, Key, Metadata>>
   ) => Effect.Effect<ReadonlyArray<Outcome<Key, ProcessRef, EnsureError>>>
-  /** Stops the process for good, and frees all its names. Given an alias, it only removes that. */
+  /**
+   * Stops and deletes a process, **including its stored state**, and frees its name and aliases. If you pass an alias,
+   * only the alias is removed.
+   */
   readonly unregister: (name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** Stops many processes at once. Returns the result of each name, in the same order. */
+  /** Deletes many processes like `unregister`. Returns one result per name, in input order. */
   readonly unregisterAll: (
     names: Iterable<Key>
   ) => Effect.Effect<ReadonlyArray<Outcome<Key, void, NotRegistered | InvalidInput | Unavailable>>>
-  /** The same as `unregister`, named after Horde's `terminate_child`. */
+  /** The same as `unregister`, so it also deletes the stored state. It is named after Horde's `terminate_child`. */
   readonly terminate: (name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
   /**
-   * Gives a name to something that already runs here: a socket that came in, a game that is played. It is never moved or
-   * restarted, and its name ends with the scope. With a process type and handlers it answers that type's messages, from
-   * any node; without them, calls to it fail.
+   * Registers a name for something that already runs on this node, such as an incoming socket. Sworm never moves or
+   * restarts it, and frees the name when the scope closes.
+   *
+   * If you pass a process type and handlers, any node can send that type's messages to the name. Otherwise, calls to
+   * the name fail.
    */
   readonly adopt: {
     <Q extends P, H extends Process.Answers<RpcsOf<Q>, never> | Process.Answers<RpcsOf<Q>, unknown>>(
@@ -152,75 +173,96 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
       options?: AdoptOptions<Metadata> & ReplaceOptions
     ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope>
   }
-  /** Gives a process an additional name, under which it can be found and called too. */
+  /** Gives a process an additional name, which works for both lookups and calls. */
   readonly alias: (
     alias: Key,
     name: Key
   ) => Effect.Effect<ProcessRef, NameTaken | NotRegistered | InvalidInput | Unavailable>
-  /** Renews the lease of a registration. */
+  /** Renews the lease of a registration. Does nothing if the name was registered without a `lease`. */
   readonly renew: (name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
 
   // ---- look-ups
 
-  /** Whether a name or an alias is registered: awake, asleep or adopted, on any backend. It wakes nothing. */
+  /**
+   * Checks whether a name or an alias is registered, without waking its process. Includes running processes, sleeping
+   * processes and adopted names, on every backend.
+   */
   readonly exists: (name: Key) => Effect.Effect<boolean, Unavailable>
   /**
-   * All registered names that match a prefix, group, process type or predicate: awake, asleep or adopted, on any backend. It reads
-   * them page by page, in the order of their UTF-8, and wakes none.
+   * Streams the registered names that match a prefix, group, process type or predicate. Includes running processes,
+   * sleeping processes and adopted names, on every backend. The names are read page by page in UTF-8 byte order, and no
+   * process is woken.
    */
   readonly list: (
     query?: DurableQuery<Metadata | undefined>
   ) => Stream.Stream<DurableEntry<Metadata | undefined>, Unavailable>
   /**
-   * Returns who runs the name, as this node knows it, and so misses a sleeping name: see `exists`. With the guarantee `"owner"`, it
-   * wakes such a name. If you ask for a guarantee, the answer says which one it has.
-   * `"linearizable"` asks PostgreSQL or etcd; on gossip it fails with `Unavailable`.
+   * Looks up a process in this node's replica of the registry. **Returns `None` for a sleeping process**, so use
+   * `exists` to check whether a name is taken.
+   *
+   * You can request a stronger guarantee, and the result then states which guarantee it meets. `"owner"` wakes a
+   * sleeping process. `"linearizable"` queries PostgreSQL or etcd, and fails with `Unavailable` on the gossip backend.
    */
   readonly whereis: {
     (name: Key): Effect.Effect<Option.Option<ProcessRef>>
     (name: Key, guarantee: Guarantee): Effect.Effect<Lookup, Unavailable>
   }
-  /** All names except sleeping ones, in order: see `list`. */
+  /** Lists the sworm's processes, sorted by name. **Omits sleeping processes**; use `list` to include them. */
   readonly registered: Effect.Effect<ReadonlyArray<ProcessRef>>
-  /** Returns everything that is registered with a name, but misses a sleeping name: see `list`. */
+  /**
+   * Returns the registry entry for a name or an alias. **Returns `None` for a sleeping process**; use `list` to find
+   * it.
+   */
   readonly entry: (name: Key) => Effect.Effect<Option.Option<Entry<Metadata | undefined>>>
-  /** Entries that match a prefix, node, process type, group or predicate, except sleeping names, in order of name: see `list`. */
+  /**
+   * Returns the entries that match a prefix, node, process type, group or predicate, sorted by name. **Omits sleeping
+   * processes**; use `list` to include them.
+   */
   readonly select: (
     query?: Query<Metadata | undefined>
   ) => Effect.Effect<ReadonlyArray<Entry<Metadata | undefined>>>
   /**
-   * The durable names that match a prefix, group, process type or predicate, asleep or not, in the order of their
-   * UTF-8. It reads them page by page, and wakes none. On gossip it fails unless the sworm is durable.
+   * Streams the durable names that match a prefix, group, process type or predicate, including those of sleeping
+   * processes. The names are read page by page in UTF-8 byte order, and no process is woken. On the gossip backend, the
+   * stream fails unless the sworm is durable; `list` works for every sworm.
    */
   readonly stored: (
     query?: DurableQuery<Metadata | undefined>
   ) => Stream.Stream<DurableEntry<Metadata | undefined>, Unavailable>
-  /** The number of names that `stored` lists. It reads them all: a prefix or a group makes it faster. */
+  /** Counts the names that `stored` lists. It has to read each name, so a prefix or a group makes it faster. */
   readonly countStored: (query?: DurableQuery<Metadata | undefined>) => Effect.Effect<number, Unavailable>
-  /** All names of a process, or none if it is sleeping. The first is the one that it was registered under. */
+  /** Returns the name of a process, followed by its aliases. **Returns an empty array for a sleeping process.** */
   readonly keys: (ref: ProcessRef) => Effect.Effect<ReadonlyArray<string>>
-  /** The key that the name of a ref encodes. */
+  /** Decodes the name in a process reference with the sworm's `key` schema. */
   readonly keyOf: (ref: Pick<ProcessRef, "name">) => Effect.Effect<Key, InvalidInput>
-  /** The number of names except sleeping ones, on one node or on all. */
+  /** Counts the names on one node, or in the whole cluster. **Omits sleeping processes**; see `countStored`. */
   readonly count: (node?: string) => Effect.Effect<number>
-  /** Reports what is there, except sleeping names, and then every change, without a gap. */
+  /**
+   * Streams the current entries and then every change, with no gap between the two. **The initial entries omit sleeping
+   * processes.**
+   */
   readonly watch: (what: Watched<Key>) => Stream.Stream<WatchEvent<Metadata | undefined>>
-  /** Reports whether a process is up: its present state, then each change with its reason. */
+  /** Streams whether one process is up or down: first its current status, and then each change with its reason. */
   readonly monitor: (name: Key) => Stream.Stream<MonitorEvent>
   /**
-   * Changes of the names' holders, from now on, like Horde's listeners. A slow reader misses the oldest; `watch` misses
-   * none, but begins with all present names.
+   * Streams future changes in which process holds each name, like Horde's listeners. A slow subscriber misses the
+   * oldest changes. If that matters, use `watch`, which misses none but begins with all current entries.
    */
   readonly changes: Stream.Stream<RegistryChange>
 
   // ---- messages
 
-  /** A typed client of one process, by name. The process doesn't have to exist yet. */
+  /**
+   * Returns a typed client for the process with this name, with one method per message. You can create the client
+   * before the process exists, but its calls never register the process. Use `ensure` for that.
+   */
   readonly client: <Q extends P>(type: Q, name: Key, options?: CallOptions) => Process.Client<RpcsOf<Q>, CallError>
   /**
-   * Follows a view of a process's state: its present value, then the latest one after each change, at the reader's pace.
-   * Goes on when the process moves, restarts or is taken over. Fails with `Stopped` when it ends, and with `NotRegistered`
-   * if nobody has the name; or with the error of the view's middleware.
+   * Streams a view of a process's state: first the current value, and then the latest value after each change, at the
+   * reader's pace. The stream continues when the process moves, restarts or fails over.
+   *
+   * The stream fails with `Stopped` when the process is deleted, with `NotRegistered` if the name is not registered, or
+   * with the error of the view's middleware.
    */
   readonly follow: <V extends Schema.Top, M extends RpcMiddleware.AnyService = never>(
     view: ViewOf<P, V, M>,
@@ -228,8 +270,48 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
     options?: FollowOptions
   ) => Stream.Stream<V["Type"], CallError | M["error"]["Type"]>
   /**
-   * Like `client`, but a call starts the process first if nobody has the name. Answers to messages with a key end with their
-   * process: a call that is repeated after that starts a new one, which executes it again.
+   * Returns a typed client that starts its process on demand. If the name is not registered when you make a call, Sworm
+   * first registers the process with `args`. Creating the client does not start anything.
+   *
+   * Deleting a process also deletes its idempotency keys. A call that is retried after the deletion therefore starts a
+   * new process, which executes the call again.
+   *
+   * @example
+   * ```ts
+   * import { Effect, Layer, Ref, Schema } from "effect"
+   * import { Rpc } from "effect/rpc"
+   * import { Memory, Process, Sworm } from "@sworm/sworm"
+   *
+   * const Counter = Process.make("Counter", {
+   *   args: { start: Schema.Int },
+   *   state: Schema.Int,
+   *   protocol: [Rpc.make("Increment", { success: Schema.Int })]
+   * })
+   *
+   * class Counters
+   *   extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
+   *
+   * const CounterLive = Counters.toLayer(Counter, {
+   *   init: ({ args }) => Effect.succeed(args.start),
+   *   handlers: {
+   *     Increment: (_, self) => Ref.updateAndGet(self.state, (n) => n + 1)
+   *   }
+   * })
+   *
+   * const program = Effect.gen(function* () {
+   *   const counters = yield* Counters
+   *   const visits = counters.ensure(Counter, "visits", { start: 0 })
+   *   // The first call starts the process, and the second call reuses it.
+   *   yield* visits.Increment()
+   *   console.log(yield* visits.Increment()) // prints: 2
+   * })
+   *
+   * const App = Counters.layer.pipe(
+   *   Layer.provide(CounterLive),
+   *   Layer.provide(Memory.layer)
+   * )
+   * await Effect.runPromise(Effect.provide(program, App))
+   * ```
    */
   readonly ensure: <Q extends P>(
     type: Q,
@@ -238,7 +320,7 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
     options?: RegisterOptions<Metadata> & CallOptions
   ) => Process.Client<RpcsOf<Q>, CallError | EnsureError>
   /**
-   * Sends a message to a process and waits for its answer.
+   * Sends a message to a process and waits for the response.
    *
    * @param type - The type of the process.
    * @param name - Its name, or an alias.
@@ -253,9 +335,10 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
     ...payload: Process.MessageArguments<RpcOfTag<Q, Tag>, CallOptions>
   ) => Effect.Effect<Rpc.Success<RpcOfTag<Q, Tag>>, Rpc.Error<RpcOfTag<Q, Tag>> | CallError>
   /**
-   * Sends a message without waiting for an answer. Returns `false` if nobody has the name. Messages from one node to
-   * one name are handled in the order in which they were sent, each at most once, even if the process moves. A lost
-   * message delays later ones by half a second.
+   * Sends a message without waiting for a response. Returns `false` if the name is not registered.
+   *
+   * Casts from one node to one process are handled in the order in which they were sent, and each at most once, even if
+   * the process moves. A lost cast delays the following ones by half a second.
    *
    * @param type - The type of the process.
    * @param name - Its name, or an alias.
@@ -275,13 +358,16 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   readonly join: (group: string, name: Key) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
   /** Removes a process from a group. */
   readonly leave: (group: string, name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** The members of a group except sleeping ones, in order of name: see `list`. */
+  /**
+   * Lists the members of a group, sorted by name. **Omits sleeping processes**; use `list` with a `group` to include
+   * them.
+   */
   readonly members: (group: string) => Effect.Effect<ReadonlyArray<ProcessRef>>
-  /** All groups that have members, not counting sleeping ones, in order. */
+  /** Lists the groups that have members, sorted by name. **Omits groups whose members are all sleeping.** */
   readonly groups: Effect.Effect<ReadonlyArray<string>>
   /**
-   * Casts a message to all members of a group. Returns how many it was sent to. Durable members that sleep are woken in
-   * turns, and it returns after the last of them.
+   * Casts a message to all members of a group, and returns the number of recipients. Sleeping members are woken
+   * gradually, and `publish` returns after it has reached the last one.
    */
   readonly publish: <Q extends P, Tag extends TagsOf<Q>>(
     type: Q,
@@ -289,7 +375,10 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
     tag: Tag,
     ...payload: Process.PayloadArgument<RpcOfTag<Q, Tag>>
   ) => Effect.Effect<number, CallError>
-  /** Calls all members of a group at once. If a member is slow or crashes, only its own result is a failure. */
+  /**
+   * Calls all members of a group concurrently, waking those that sleep, and returns one result per member. If a member
+   * times out or crashes, only that member's result is a failure.
+   */
   readonly multicall: <Q extends P, Tag extends TagsOf<Q>>(
     type: Q,
     group: string,
@@ -299,45 +388,57 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
 
   // ---- metadata
 
-  /** Replaces the metadata of a name. Works on any node. */
+  /** Replaces the metadata of a process. You can call this on any node. */
   readonly setMetadata: (
     name: Key,
     metadata: Metadata
   ) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
   /**
-   * Changes the metadata of a name atomically. Works only on the node that holds the name, for example in its handlers.
+   * Updates the metadata of a process atomically, and returns the new value. Call this on the node that runs the
+   * process, for example in a handler. On other nodes it fails with `NotOwner`.
    */
   readonly updateMetadata: (
     name: Key,
     update: (metadata: Metadata | undefined) => Metadata
   ) => Effect.Effect<Metadata, NotOwner | NotRegistered | InvalidInput | Unavailable>
-  /** Reads a value that belongs to the sworm as a whole. It is the same on every node; the last write wins. */
+  /**
+   * Reads a sworm-wide value that `putMeta` has written. These values are replicated to every node, and the last write
+   * wins. They are unrelated to the `metadata` of a process.
+   */
   readonly meta: (key: string) => Effect.Effect<Option.Option<unknown>>
-  /** Writes a value of the sworm. */
+  /** Writes a sworm-wide value, which `meta` reads. To change the metadata of a process, use `setMetadata`. */
   readonly putMeta: (key: string, value: unknown) => Effect.Effect<void, InvalidInput | Unavailable>
-  /** Removes a value of the sworm. */
+  /** Removes a sworm-wide value that `putMeta` has written. */
   readonly deleteMeta: (key: string) => Effect.Effect<void, InvalidInput | Unavailable>
 
   // ---- supervision
 
-  /** The processes of one node or of all nodes, without sleeping ones. */
+  /** Lists the sworm's processes with their status, on one node or on all nodes. **Omits sleeping processes.** */
   readonly which: (node?: string) => Effect.Effect<ReadonlyArray<Child>>
-  /** How many processes each node runs, not counting sleeping ones. */
+  /** Counts the processes on each node. **Omits sleeping processes.** */
   readonly countChildren: Effect.Effect<ReadonlyMap<string, number>>
-  /** Ties processes together, so that they restart, and are given up, together. */
+  /** Links processes, so that they restart together and fail permanently together. */
   readonly link: (
     link: Omit<LinkOptions, "names"> & { readonly names: ReadonlyArray<Key> }
   ) => Effect.Effect<void, NotRegistered | InvalidInput | Unavailable>
-  /** Takes a process out of its link. */
+  /** Removes a process from its link. */
   readonly unlink: (name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
-  /** Processes that exceeded their restart limit and have not been started since. */
+  /** Lists the processes that failed permanently by exceeding their restart limit, and have not been started since. */
   readonly givenUp: Effect.Effect<ReadonlyArray<GivenUp>>
-  /** Starts a process again that was given up. If it waits because no node can read its state, this deletes the state. */
+  /**
+   * Restarts a process that has failed permanently.
+   *
+   * If the process is waiting because no node can decode its state, **`reset` deletes that state**, even without
+   * `dropState`.
+   */
   readonly reset: (name: Key, options?: ResetOptions) => Effect.Effect<ProcessRef, NotRegistered | RegisterError>
-  /** Explains where a name is, why, and what has happened to it. */
+  /** Explains where a process runs, why it was placed there, and what has happened to it recently. */
   readonly explain: (name: Key) => Effect.Effect<Explanation>
-  /** Shows what a change of placement or nodes would move. Works only on nodes that host the sworm. */
+  /**
+   * Previews which processes would move after a change of placement or nodes, without moving any. Works only on a node
+   * that hosts the sworm.
+   */
   readonly plan: (change: PlanChange) => Effect.Effect<Option.Option<Plan>>
-  /** Events of the sworm's processes on this node, from now on. */
+  /** Streams future supervisor events for the sworm's processes on this node. */
   readonly events: Stream.Stream<SupervisorEvent>
 }

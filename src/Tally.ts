@@ -1,6 +1,7 @@
 /**
- * A count that survives a split: both copies of a process go on counting, and one sum is left in which each thing was
- * counted once. It is the state of a process type whose `resolveConflict` is `merge`.
+ * A counter that survives a network partition. Both instances of a process keep counting, and the merged result
+ * includes each change exactly once. Use `Tally.Tally` as the state of a process type, and `Tally.merge` as its
+ * `resolveConflict`.
  *
  * @module
  */
@@ -9,9 +10,9 @@ import type { FencingToken } from "./Process.ts"
 import { continuityOf } from "./util/continuityOf.ts"
 
 /**
- * Additions and subtractions of each copy of the process. A copy changes only its own entry, so that of two states the
- * larger entry is the newer one. Invariant: entries are never folded into one another, since another copy may still have
- * them apart.
+ * The schema of a tally, which records the additions and subtractions of each instance of the process. An instance
+ * changes only its own entry, so the larger of two versions of an entry is the newer one. Invariant: entries are never
+ * combined, because another instance may still hold them separately.
  */
 export const Tally: Schema.$Record<Schema.String, Schema.Tuple<readonly [Schema.Finite, Schema.Finite]>> = Schema
   .Record(
@@ -26,8 +27,9 @@ export type Tally = typeof Tally.Type
 export const empty: Tally = {}
 
 /**
- * Counts up or down: `Ref.update(state, Tally.add(self.token, 1))`. As long as the state is unbroken, a process that
- * comes back to a node continues its earlier entry there: the state grows with the nodes' runs, not with the moves.
+ * Counts up or down, as in `Ref.update(state, Tally.add(self.token, 1))`. A process that returns to a node reuses its
+ * earlier entry there, unless its state was reset. The state therefore grows with the number of node starts, not with
+ * the number of moves.
  */
 export const add = (token: FencingToken, by: number) => (tally: Tally): Tally => {
   const copy = copyOf(token)
@@ -48,7 +50,7 @@ const copyOf = (token: FencingToken): string => {
 export const total = (tally: Tally): number =>
   Object.values(tally).reduce((sum, [added, taken]) => sum + added - taken, 0)
 
-/** Merges two states, as `resolveConflict`. */
+/** Merges two tallies. Use this function as `resolveConflict`. */
 export const merge = (mine: Tally, theirs: Tally): Tally => {
   const merged: Record<string, readonly [number, number]> = { ...mine }
   for (const [copy, [added, taken]] of Object.entries(theirs)) {

@@ -15,7 +15,7 @@ export type { Lane } from "./protocol/wire/relayFrames.ts"
 export interface Peer {
   readonly id: string
   readonly boot: number
-  /** The address it listens on; empty if it does not listen. */
+  /** The address on which the node listens, or an empty string if it does not listen. */
   readonly address: string
   /** Permissions of a visitor. Absent for members, who may do everything. */
   readonly visitor?: Visitor | undefined
@@ -25,11 +25,14 @@ export interface Peer {
 export interface TransportEvents {
   readonly up: (peer: Peer) => void
   readonly down: (peer: Peer, detail: string) => void
-  /** A dial made on behalf of `send` failed; `refused`: nobody listens at that node's address. */
+  /**
+   * Reports that a connection attempt for `send` failed. `refused` means that nothing is listening at the node's
+   * address.
+   */
   readonly unreachable: (node: string, refused: boolean) => void
   /**
-   * A dial has found that another run has this node's id: `other`, if that has answered itself. Else a node has refused this
-   * one because it is connected to that run.
+   * Reports that another running node has this node's id. `other` is set if that node responded directly. Otherwise, a
+   * peer rejected this node because it is already connected to the other one.
    */
   readonly contested?: ((other: Run | undefined) => void) | undefined
   /** A frame has arrived on a channel without a receiver, and is dropped. */
@@ -37,8 +40,8 @@ export interface TransportEvents {
 }
 
 /**
- * Sends frames between the nodes of one cluster. Each frame arrives at most once, and in order within its lane: callers
- * acknowledge what must arrive. Every connection has passed the handshake.
+ * Sends frames between the nodes of one cluster, over connections that have passed the handshake. Each frame arrives at
+ * most once, and in order within its lane. Callers that need reliable delivery must use their own acknowledgements.
  */
 export interface Transport {
   /** The address that others dial; empty if this node does not listen. */
@@ -48,33 +51,36 @@ export interface Transport {
   /** Whether this node is a visitor, whose peers are members. Default `false`. */
   readonly isVisitor?: boolean | undefined
   /**
-   * Queues one frame; dials first if there is no connection and the peer's address is known (see `learn`). `false`: not
-   * queued, because the peer can't be reached, is too slow, or the frame is too large. Best effort, never blocks.
+   * Queues one frame for best-effort delivery, and never blocks. Connects first if necessary, provided that the peer's
+   * address is known (see `learn`). Returns `false` if the frame was not queued, because the peer is unreachable or too
+   * slow, or the frame is too large.
    */
   readonly send: (to: string, channel: number, body: Uint8Array, lane: Lane) => boolean
   /**
-   * Returns room for a frame of this size, whose memory the transport uses again after it has sent it. The caller overwrites
-   * all of it, passes it to `send` once, and doesn't use it afterwards. `undefined` or absent: the caller allocates the frame.
+   * Lends a buffer for a frame of this size, which the transport reuses after sending. The caller must overwrite the
+   * whole buffer, pass it to `send` once, and not use it afterwards. If this function is absent or returns `undefined`,
+   * the caller allocates the frame.
    */
   readonly lend?: ((bytes: number) => Uint8Array | undefined) | undefined
-  /** Opens a connection to an address, or answers the peer of one that is open. */
+  /** Connects to an address, or reuses an open connection, and returns the peer. */
   readonly connect: (address: string) => Effect.Effect<Peer, TransportError>
-  /** Receives the frames of a channel, which has one receiver. The returned function ends that. */
+  /** Sets the single receiver of a channel's frames. Returns a function that removes the receiver. */
   readonly receive: (channel: number, take: (from: Peer, body: Uint8Array) => void) => () => void
   readonly subscribe: (events: TransportEvents) => () => void
-  /** Tells the transport where a node listens, for dials on demand. */
+  /** Records a node's address, so that the transport can connect on demand. */
   readonly learn: (node: string, address: string) => void
   /** Ends the connection to a peer that broke the protocol. */
   readonly disconnect: (node: string, detail: string) => void
   readonly peers: () => ReadonlyArray<Peer>
   /**
-   * Tells other runs of this node which one this is. If its boot changes, all connections end: peers know it by that. Absent
-   * where the transport does not tell.
+   * Sets the identity that this run presents to other runs with the same node id. If the boot time changes, all
+   * connections close, because peers identify the run by its boot time. Absent if the transport does not exchange this
+   * identity.
    */
   readonly present?: ((run: Run) => void) | undefined
   /**
-   * Returns the version of the protocol on the direct connection to a node. Without this function, nodes of older releases are
-   * not refused, and a node doesn't notice that its strict store is a copy.
+   * Returns the protocol version of the direct connection to a node. Without this function, nodes of older releases are
+   * not rejected, and a node can't detect that its strict store is a copy.
    */
   readonly versionWith?: ((node: string) => number | undefined) | undefined
   /** Returns the node that relays the messages to a peer without a direct connection. Absent if the transport has no relays. */
@@ -83,7 +89,7 @@ export interface Transport {
   readonly deathProofs?: DeathProofs | undefined
 }
 
-/** What a transport can prove about the death of a node's program. A wrong proof lets two nodes hold a name. */
+/** Lets a transport prove that a node's program has exited. A false proof lets two nodes run the same process. */
 export interface DeathProofs {
   /** Describes this node's port for `isAbandoned` on other nodes; `undefined` if they can't examine it. */
   readonly describePort: () => string | undefined
@@ -91,7 +97,10 @@ export interface DeathProofs {
   readonly isAbandoned: (port: string) => Effect.Effect<boolean>
   /** Removes what a dead program has left behind for that proof. */
   readonly forget: (port: string) => void
-  /** Calls the listener while the program exits, and tries to deliver the frames that it sends. The returned function ends that. */
+  /**
+   * Calls the listener when the program exits, and tries to deliver the frames that the listener sends. Returns a
+   * function that removes the listener.
+   */
   readonly onExit: (listener: () => void) => () => void
 }
 

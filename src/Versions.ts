@@ -1,6 +1,7 @@
 /**
- * The shapes that a state or the values of a collection have had, with a step from each to the next. The steps are applied when a
- * value is read. What was stored without versions is the first one.
+ * Schema migrations for states and collection values. A version list has every schema that the data has had, with a
+ * migration from each one to the next. Migrations run when a value is read. Data that was stored without versions
+ * counts as the first version.
  *
  * @example
  * ```ts
@@ -24,19 +25,20 @@
  */
 import type { Schema } from "effect"
 
-/** One shape, with the steps from and to the one before. */
+/** One version's schema, with the migrations from and to the previous version. */
 export interface VersionStep {
   readonly schema: Schema.Top
   readonly up?: ((before: never) => unknown) | undefined
   readonly down?: ((after: never) => unknown) | undefined
 }
 
-/** A list of versions, the last of which has values of the type `A`. Only ever add to its end. */
+/** A list of versions whose last version has the type `A`. Always add new versions at the end. */
 export interface VersionList<A> {
   readonly steps: ReadonlyArray<VersionStep>
   /**
-   * Adds a version. `up` must be pure: it runs whenever an earlier value is read. As long as `down` is given, values are still
-   * written in the version before, which the previous deployment can read. A state that was read in this version stays in it.
+   * Adds a version. `up` runs whenever an older value is read, so it must be pure. While you provide `down`, values are
+   * still written in the previous version, which the previous deployment can read. A state that was already stored in
+   * the new version stays in that version.
    */
   to<S extends Schema.Top>(
     schema: S,
@@ -50,5 +52,5 @@ const listOf = <A>(steps: ReadonlyArray<VersionStep>): VersionList<A> => ({
   to: (schema, up, down) => listOf([...steps, { schema, up, down }])
 })
 
-/** Begins a list with the first shape that was stored. */
+/** Starts a version list with the schema in which the data was first stored. */
 export const from = <S extends Schema.Top>(schema: S): VersionList<S["Type"]> => listOf([{ schema }])

@@ -1,5 +1,5 @@
 /**
- * Views: what of a process's state programs can follow.
+ * A view is a projection of a process's state that clients can subscribe to with `follow`.
  *
  * @module
  */
@@ -24,23 +24,24 @@ export interface ViewOf<
 /** Any view. */
 export type AnyView = ViewOf<Process.Any, Schema.Top, RpcMiddleware.AnyService>
 
-/** The errors with which the middleware of a view refuses a follower. */
+/** The errors with which a view's middleware can reject a follower. */
 export type ViewError<W extends AnyView> = NonNullable<W["middleware"]>[number]["error"]["Type"]
 
 /** The options of `View.of`. */
 export interface ViewOptions<M extends RpcMiddleware.AnyService> {
   /**
-   * Runs at the process for each follower, with the headers of its fiber and the payload `{ name }`. Its error ends the
-   * follower's stream. Default: none.
+   * Middleware that runs on the process's node for each follower. It receives the headers of the follower's fiber and
+   * the payload `{ name }`. If it fails, the follower's stream ends with that error. Default: none.
    */
   readonly middleware?: ReadonlyArray<M> | undefined
-  /** How often the middleware runs again while a follower stays; `Infinity` for never. Default 15 seconds. */
+  /** How often the middleware runs again for a connected follower. `Infinity` disables rechecks. Default 15 seconds. */
   readonly recheckEvery?: Duration.Input | undefined
 }
 
 /**
- * Declares a view of a process type's state. Only the fields that the schema has leave the process, whatever `show`
- * returns. Declare views in the module of their process type: the process's node sends no others.
+ * Declares a view of a process type's state. Followers receive only the fields in the schema, even if `show` returns
+ * more. Declare a view in the same module as its process type, because a node can serve only the views that it has
+ * loaded.
  *
  * @example
  * ```ts

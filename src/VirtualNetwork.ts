@@ -1,6 +1,6 @@
 /**
- * A network in one program: nodes send each other frames as they would over sockets, through the real codec, with the
- * delay, loss and cuts that a test asks for. Seeded, so that a run can be repeated.
+ * An in-memory network for tests. Nodes exchange frames through the real codec, as they would over sockets, and the
+ * test controls delays, loss and partitions. Randomness is seeded, so a run is reproducible.
  *
  * @module
  */
@@ -21,45 +21,48 @@ export type { Delivery, Pace, Weather }
 export interface NetworkOptions extends Weather {
   /** Seed of every random choice of the network. Default 1. */
   readonly seed?: number | undefined
-  /** Default 1 MiB, as for real transports. */
+  /** The maximum size of a frame. Default 1 MiB, as for real transports. */
   readonly maxFrameBytes?: number | undefined
   /**
-   * Simulates WebSockets: a node ends a connection on which nothing gets through for this long, and nodes that can't
-   * connect relay through others. Default: a connection outlives a cut, and nothing is relayed.
+   * Simulates the WebSocket transport: a node closes a connection that is silent for this long, and nodes that can't
+   * connect directly relay through others. Default: connections survive a cut, and nothing is relayed.
    */
   readonly silenceTimeoutMs?: number | undefined
-  /** Default: the clock of the fiber that makes the network. */
+  /** The clock and scheduler of the network. Default: the clock of the fiber that creates the network. */
   readonly pace?: Pace | undefined
 }
 
 /** A network in memory, whose links a test can cut, delay and heal. */
 export interface VirtualNetwork {
   /**
-   * Connects a node; it is reachable until the scope closes. `host` is the name of its machine, by which `cut`, `kill` and
-   * the other methods identify it. Default: its id; two runs of one id need two hosts.
+   * Attaches a node to the network until the scope closes. `host` names the node's machine for `cut`, `kill` and the
+   * other methods, and defaults to the node's id. Two nodes with the same id need different hosts.
    */
   readonly attach: (node: Node, host?: string) => Effect.Effect<Transport, never, Scope.Scope>
-  /** Frames from one node to another are dropped in silence, and new connections between them time out. One way. */
+  /**
+   * Silently drops frames from one node to another, in that direction only. New connections between the two nodes time
+   * out.
+   */
   readonly cut: (from: string, to: string) => void
-  /** Frames over the present connection from one node to another are lost from now on. New connections work. */
+  /** Drops all further frames on the current connection from one node to another. New connections work. */
   readonly forget: (from: string, to: string) => void
   /** Whether nodes that can't connect relay through others. */
   readonly isRelaying: boolean
   /** Whether frames get through, both ways. */
   readonly isLinked: (a: string, b: string) => boolean
-  /** Undoes cuts between two nodes, or all. */
+  /** Restores the links between two nodes, or all links if you pass no nodes. */
   readonly heal: (a?: string, b?: string) => void
   /** Cuts every link between the two sides, both ways. */
   readonly partition: (one: ReadonlyArray<string>, other: ReadonlyArray<string>) => void
   /** Kills a node: its connections break, and its port refuses new ones. */
   readonly kill: (node: string) => void
-  /** Freezes a node: frames for it wait, and dials time out. */
+  /** Freezes or unfreezes a node. Frames for a frozen node are queued, and attempts to connect to it time out. */
   readonly stall: (node: string, isStalled: boolean) => void
   /** Changes the behaviour of links from now on. */
   readonly change: (weather: Weather) => void
   /** Frames delivered so far. */
   readonly delivered: () => number
-  /** Calls a function with each frame that is delivered; replaces the one before. */
+  /** Calls a function with each delivered frame, replacing any previous trace function. */
   readonly trace: (observe: (delivery: Delivery) => void) => void
 }
 
@@ -114,11 +117,11 @@ export const make: (options?: NetworkOptions) => Effect.Effect<VirtualNetwork> =
   }
 )
 
-/** The transport service over a virtual network. */
+/** Provides a new virtual network. */
 export const layer = (options?: NetworkOptions): Layer.Layer<VirtualNetwork> =>
   Layer.effect(VirtualNetwork)(make(options))
 
-/** Transport of the node, over the network; `host` as for `attach`. */
+/** Like `layerTransport`, but attaches the node under the given `host` (see `attach`). */
 export const layerTransportOn = (host?: string): Layer.Layer<Transport, never, VirtualNetwork | Node> =>
   Layer.effect(Transport)(
     Effect.gen(function* () {
@@ -129,8 +132,8 @@ export const layerTransportOn = (host?: string): Layer.Layer<Transport, never, V
     })
   )
 
-/** Transport of the node, over the network. */
+/** Provides a node's `Transport` on the virtual network. */
 export const layerTransport: Layer.Layer<Transport, never, VirtualNetwork | Node> = layerTransportOn()
 
-/** The address of a node on the network, for lists of seeds: from its host, or its id if it has none. */
+/** Returns a node's address for use in a seed list. Pass the node's host, or its id if it has no host. */
 export const addressOf = (host: string): string => SCHEME + host

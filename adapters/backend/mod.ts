@@ -1,8 +1,9 @@
 /**
- * The layer of each service, for programs that wrap or replace one. For authors of backends, it also has the interface that a
- * backend implements, and a backend for any linearizable store. The layers and `SharedStore` stay compatible like the rest of the API;
- * `Backend` and its parts may
- * change with a minor release.
+ * Has a separate layer for each service, so that you can wrap or replace one. For backend authors, this module also has
+ * the `Backend` interface, and a backend that runs on any linearizable store.
+ *
+ * The layers and `SharedStore` are as stable as the rest of the API. `Backend` and its parts may change in a minor
+ * release.
  *
  * @module backend
  */

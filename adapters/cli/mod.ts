@@ -1,5 +1,5 @@
 /**
- * The command `sworm`, which shows a cluster and acts on it: `npx sworm status`. In Deno, run this module.
+ * The `sworm` command, which inspects and operates a cluster, as in `npx sworm status`. In Deno, run this module.
  *
  * @module cli
  */

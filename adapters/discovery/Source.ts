@@ -7,12 +7,13 @@ export interface Source {
   /** Name for the log, like `DNS of "nodes.example"`. */
   readonly name: string
   /**
-   * Reads the addresses, `host:port`, or `host` with the default port. An empty list means that there are no nodes; a
-   * failure, that it is unknown.
+   * Reads the addresses, each as `host:port`, or as `host` for the default port. Return an empty list if there are no
+   * nodes, and fail if the addresses can't be determined.
    */
   readonly look: Effect.Effect<ReadonlyArray<string>, SourceError>
   /**
-   * Emits whenever there may be new addresses. Restarted after it ends or fails; periodic look-ups continue beside it.
+   * Emits whenever the addresses may have changed. Sworm restarts the stream if it ends or fails, and also continues
+   * its periodic lookups.
    */
   readonly news?: Stream.Stream<unknown, SourceError> | undefined
 }
@@ -23,7 +24,7 @@ const SourceErrorBase: ErrorClass<
   { readonly source: typeof Schema.String; readonly detail: typeof Schema.String }
 > = TaggedError<SourceError>()("SourceError", { source: Schema.String, detail: Schema.String })
 
-/** A source can't find out the addresses. Its previous ones stay in use. */
+/** A source failed to look up addresses. Its previous addresses stay in use. */
 export class SourceError extends SourceErrorBase {
   override get message(): string {
     return `${this.source} cannot list the nodes: ${this.detail}`

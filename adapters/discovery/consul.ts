@@ -11,9 +11,9 @@ import { reportOptions } from "../../src/util/mistakes.ts"
 /** The options of `Discover.consul`. */
 export interface ConsulOptions {
   /**
-   * Name of the service under which the nodes are registered.
+   * The name of the Consul service under which the nodes are registered.
    *
-   * Unhealthy instances count, too, since a node may be healthy only once it has joined.
+   * Unhealthy instances are included, because a node may become healthy only after it has joined.
    */
   readonly service: string
   /** URL of Consul's agent. Default `http://127.0.0.1:8500`. */
@@ -22,7 +22,10 @@ export interface ConsulOptions {
   readonly token?: string | Redacted.Redacted | undefined
   /** The port of the nodes. Default: the registered one, or else 4100. */
   readonly port?: number | undefined
-  /** PEM: authorities that sign the agent's certificate, for `https`. Default: those that the runtime trusts. */
+  /**
+   * The CA certificates that sign the agent's `https` certificate, in PEM format. Default: those that the runtime
+   * trusts.
+   */
   readonly ca?: string | undefined
 }
 
@@ -38,7 +41,7 @@ export const Instances = Schema.fromJsonString(Schema.Array(Schema.Struct({
   Service: Schema.Struct({ Address: Schema.String, Port: Schema.Number })
 })))
 
-/** The instances of a service that is registered with Consul. */
+/** Finds peers among the instances of a Consul service. */
 export const consul = (options: ConsulOptions): Source => {
   reportOptions("Discover.consul", Known.consul, options)
   const name = `Consul's service "${options.service}"`

@@ -77,8 +77,9 @@ const addressesOf = (name: string, host: string, options: Pick<DnsOptions, "serv
   })
 
 /**
- * All addresses (A and AAAA) of a name, like that of a headless service in Kubernetes. Search domains are not applied:
- * give the full name. A name without addresses counts as a failure, since a faulty server may answer so.
+ * Finds peers in the A and AAAA records of a DNS name, such as that of a headless Kubernetes service. Pass a fully
+ * qualified name, because search domains are not applied. An empty response counts as a failure, because it may come
+ * from a faulty server.
  */
 export const dns = (host: string, options: DnsOptions = {}): Source => {
   reportOptions("Discover.dns", Known.dns, options)
@@ -103,8 +104,8 @@ export const dns = (host: string, options: DnsOptions = {}): Source => {
 const TARGET_MS = 2000
 
 /**
- * All addresses and ports from SRV records, like `_sworm._tcp.nodes.example`. Their targets are resolved by the same
- * servers.
+ * Finds peers and their ports in SRV records, such as `_sworm._tcp.nodes.example`. The same DNS servers resolve the
+ * records' targets.
  */
 export const dnsSrv = (service: string, options: Pick<DnsOptions, "servers"> = {}): Source => {
   reportOptions("Discover.dnsSrv", Known.dns, options)
@@ -132,7 +133,7 @@ export const dnsSrv = (service: string, options: Pick<DnsOptions, "servers"> = {
   }
 }
 
-/** Addresses from the system's resolver, which also uses its hosts file and search domains. */
+/** Finds peers with the system's resolver, which also uses the hosts file and search domains. */
 export const host = (name: string, options: Pick<DnsOptions, "port"> = {}): Source => {
   reportOptions("Discover.host", Known.dns, options)
   const source = `The system's look-up of "${name}"`

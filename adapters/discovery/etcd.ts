@@ -13,7 +13,8 @@ import { reportOptions } from "../../src/util/mistakes.ts"
 /** The options of `Discover.etcd`. */
 export interface EtcdSourceOptions extends EtcdOptions {
   /**
-   * Prefix of the nodes' keys; an etcd user needs the right to read and write them. Default: `sworm-peers/<cluster>/`.
+   * The prefix of the nodes' keys. The etcd user needs permission to read and write these keys. Default:
+   * `sworm-peers/<cluster>/`.
    */
   readonly prefix?: string | undefined
 }
@@ -24,8 +25,8 @@ const RENEW_MS = TTL_SECONDS * 1000 / 3
 const GOODBYE_MS = 1000
 
 /**
- * Finds all nodes of the cluster that use this source, and registers this one. For gossip clusters; the etcd backend
- * needs no discovery.
+ * Registers this node in etcd, and finds the cluster's other nodes that have done so. This source is for gossip
+ * clusters, because the etcd backend needs no discovery.
  */
 export const etcd = (options: EtcdSourceOptions): Effect.Effect<Source, never, Scope.Scope | Self> =>
   Effect.matchEffect(make(reportOptions("Discover.etcd", Known.etcdSource, options)), {

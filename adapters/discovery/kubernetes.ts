@@ -13,8 +13,8 @@ import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
 /**
- * Selects pods by their labels or by a service. The pod's service account needs the rights `list` and `watch` for that
- * resource.
+ * Selects pods by labels or by a service. The pod's service account needs the `list` and `watch` permissions for the
+ * corresponding resource.
  */
 export type KubernetesOptions =
   & {
@@ -28,12 +28,15 @@ export type KubernetesOptions =
     readonly credentials?: string | undefined
   }
   & ({
-    /** Selects pods by labels, like `app=shop` or `app=shop,tier in (web, jobs)`. Needs the resource `pods`. */
+    /**
+     * Selects pods by labels, such as `app=shop` or `app=shop,tier in (web, jobs)`. Requires access to the `pods`
+     * resource.
+     */
     readonly labelSelector: string
   } | {
     /**
-     * Selects the pods behind this service, ready or not. Needs the resource `endpointslices`, and no right to read
-     * pods.
+     * Selects the pods behind this service, whether or not they are ready. Requires access to `endpointslices`, but not
+     * to `pods`.
      */
     readonly service: string
   })
@@ -49,9 +52,9 @@ const BETWEEN_MS = 5000
 const GONE = 410
 
 /**
- * Finds pods by one list request, which a watch then keeps up to date. If each look-up sent a list request, N starting
- * nodes would cause N² of them, since each new node triggers a look-up on all others. Token and certificate are read
- * for each request, since Kubernetes renews them.
+ * Finds peers through the Kubernetes API. The source lists the pods once, and then watches for changes. Listing them on
+ * every lookup would cause N² requests when N nodes start, because each new node triggers a lookup on all others. The
+ * token and certificate are reread for each request, because Kubernetes rotates them.
  */
 export const kubernetes = (options: KubernetesOptions): Source => {
   reportOptions("Discover.kubernetes", Known.kubernetes, options)

@@ -66,8 +66,8 @@ const listIn = (variable: string): string | undefined =>
   (variable === "SWORM_PEERS" ? peersOfEnvironment()?.join() : undefined) ?? process.env[variable]
 
 /**
- * Addresses from an environment variable, separated by commas or white space. If it is not set, there are none. `SWORM_PEERS`
- * also stands for the nodes of `sworm run`.
+ * Reads addresses from an environment variable, separated by commas or whitespace. An unset variable yields no
+ * addresses. With `SWORM_PEERS`, the source also finds the nodes that `sworm run` starts.
  */
 export const env = (variable: string): Source => {
   const read = reading(`The variable ${variable}`)
@@ -78,7 +78,7 @@ const POLL_MS = 1000
 /** Maximum size of the file. */
 const MAX_BYTES = 1024 * 1024
 
-/** A file with one address per line, read again when it changes. `#` starts a comment. */
+/** Reads addresses from a file with one address per line, and rereads the file when it changes. `#` starts a comment. */
 export const file = (path: string): Source => {
   const name = `The file "${path}"`
   const read = reading(name)

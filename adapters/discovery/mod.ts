@@ -1,5 +1,7 @@
 /**
- * Finds the first peers: by lists, files, DNS, multicast, Kubernetes, Consul, etcd, or several of them.
+ * Sources from which a node finds its first peers: lists, files, DNS, multicast, Kubernetes, Consul, etcd, or a
+ * combination. This module is usually imported as `Discover`. The interface that it implements is `Discovery` in the
+ * main module.
  *
  * ```ts no-run layers
  * import * as Discover from "@sworm/sworm/discovery"

@@ -25,11 +25,14 @@ export interface MulticastOptions {
   /** The multicast group, the same on all nodes. Default `239.255.41.1`. */
   readonly group?: string | undefined
   /**
-   * The network interface, by name or IPv4 address. Default: all except loopback; only loopback if the node listens
-   * only there, or if there is no other.
+   * The network interface, by name or IPv4 address. Loopback is used if the node listens only on loopback, or if there
+   * is no other interface. Default: all except loopback.
    */
   readonly interface?: string | undefined
-  /** Broadcast to the whole network instead of the multicast group, where multicast is not allowed. Default `false`. */
+  /**
+   * Broadcasts to the whole network instead of the multicast group. Use this on networks that block multicast. Default
+   * `false`.
+   */
   readonly broadcast?: boolean | undefined
 }
 

@@ -18,16 +18,16 @@ export interface EtcdClient {
     options?: { readonly previous?: boolean }
   ) => Effect.Effect<T.DeleteResult, EtcdError>
   /**
-   * Executes all steps atomically, depending on conditions. A transaction that only reads is retried like a read. The
-   * outcome of any other is unknown if there was no response.
+   * Executes a conditional transaction atomically. A read-only transaction is retried like any read. If a transaction
+   * that writes receives no response, its outcome is unknown.
    */
   readonly txn: <
     const Success extends ReadonlyArray<T.Operation> = readonly [],
     const Failure extends ReadonlyArray<T.Operation> = readonly []
   >(transaction: T.Transaction<Success, Failure>) => Effect.Effect<T.TransactionResult<Success, Failure>, EtcdError>
   /**
-   * Creates a lease for this many seconds, a whole number from 1 on. Etcd's minimum is a little more than twice its
-   * heartbeat interval.
+   * Creates a lease that lasts this many seconds, which must be a positive integer. Etcd's minimum is slightly more
+   * than twice its heartbeat interval.
    */
   readonly grant: (ttlSeconds: number) => Effect.Effect<T.Lease, EtcdError>
   /**

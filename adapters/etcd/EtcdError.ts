@@ -73,7 +73,10 @@ const EtcdErrorBase: ErrorClass<EtcdError, "EtcdError", {
   /** The last endpoint tried. */
   endpoint: Schema.String,
   detail: Schema.String,
-  /** Whether a write may have been executed, or may yet be: read before you repeat it. `false`: nothing was changed. */
+  /**
+   * Whether the write may have been executed, or may still be. If so, read the key before you retry. If `false`,
+   * nothing was changed.
+   */
   isUnknown: Schema.Boolean,
   compactRevision: Schema.optionalKey(Schema.Number)
 })

@@ -24,8 +24,8 @@ export interface EtcdLimits {
    */
   readonly requestTimeout?: Duration.Input | undefined
   /**
-   * How long requests are retried, at one endpoint after the other. Pauses grow from 50 ms to 2 seconds, with jitter.
-   * The last attempt may take `requestTimeout` longer. `0`: no retries. Default 5 seconds.
+   * How long a request is retried, rotating through the endpoints. The backoff grows from 50 ms to 2 seconds, with
+   * jitter. The last attempt can exceed this time by `requestTimeout`. `0` disables retries. Default 5 seconds.
    */
   readonly retryFor?: Duration.Input | undefined
   /**

@@ -55,17 +55,18 @@ export interface MemoryClientOptions extends EtcdLimits {
   readonly auth?: EtcdOptions["auth"]
 }
 
-/** An etcd in memory, for tests: it makes clients, and fails on demand. */
+/** An in-memory etcd for tests, which creates clients and injects faults. */
 export interface EtcdMemory {
   /** Creates a client of this store. */
   readonly client: (options?: MemoryClientOptions) => Effect.Effect<EtcdClient, EtcdError>
   /**
-   * Injects a fault, in place of an earlier one with the same `where`; `undefined` removes it. Of several matching
-   * ones, the latest counts.
+   * Injects a fault, replacing any earlier fault with the same `where`. Pass `undefined` to remove the fault. If
+   * several faults match a request, the latest applies.
    */
   readonly fault: (fault: Fault | undefined, where?: Where) => Effect.Effect<void>
   /**
-   * Enables authentication with these users and passwords. Default, and with `undefined`: authentication is disabled.
+   * Enables authentication with these users and passwords. Pass `undefined` to disable authentication, which is the
+   * default.
    */
   readonly users: (passwords: Readonly<Record<string, string>> | undefined) => Effect.Effect<void>
   /** Breaks the connections of all watches, as a restart does; they resume. */

@@ -1,6 +1,7 @@
 /**
- * The strict backend: etcd decides who runs a name. A node that can't reach etcd stops its processes before another
- * node may start them. Calls and states go directly between nodes, over the same transport as with gossip.
+ * A strict backend, in which etcd decides which node runs each process. A node that can't reach etcd stops its
+ * processes before another node can start them. Calls and state travel directly between nodes, over the same transport
+ * as with gossip.
  *
  * @module etcd
  */
@@ -32,8 +33,8 @@ export type * from "./types.ts"
 export type { Services } from "../../src/services/services.ts"
 
 /**
- * Provides the four services on one node, with the given etcd client. It is a whole backend, unlike a sworm's
- * `layerClient`.
+ * Like `layer`, but uses the `EtcdClient` that you provide. Unlike a sworm's `layerClient`, this is a complete backend
+ * on which processes can run.
  */
 export const layerClient = (
   options: BackendOptions = {}
@@ -47,8 +48,8 @@ export const layerClient = (
   )
 
 /**
- * Provides the four services on one node. When the scope closes, the node hands over all its processes and leaves the
- * cluster.
+ * Provides `Registry`, `Supervisor`, `Membership`, `Handoff` and `Dispatch` for one node. When the scope closes, the
+ * node hands off its processes and leaves the cluster.
  */
 export const layer = (
   options: EtcdBackendOptions
@@ -59,9 +60,9 @@ export const layer = (
   ))
 
 /**
- * A client of a real etcd, for `layerClient` and for programs that store data in etcd themselves. Several backends, or
- * a program and its backend, may share one. It sends nothing before the first request. Fails with `Invalid` for invalid
- * options. Give it a `requestTimeout` of a quarter of the backend's `leaseTtl`, as `layer` does.
+ * Provides an etcd client, for `layerClient` or for your own data. Your program and several backends can share one
+ * client. The client connects on its first request, and the layer fails with `Invalid` if an option is invalid. Set
+ * `requestTimeout` to a quarter of the backend's `leaseTtl`, as `layer` does.
  *
  * ```ts no-run layers
  * import { Effect, Layer } from "effect"

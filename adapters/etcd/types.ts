@@ -11,7 +11,7 @@ export type Keys =
 
 /** A key with its value, its revisions and its lease. */
 export interface KeyValue {
-  /** UTF-8. */
+  /** The key, decoded as UTF-8. */
   readonly key: string
   readonly value: Uint8Array
   /** The revision in which the key was created. */

@@ -13,23 +13,24 @@ export interface GossipOptions extends EngineOptions {
    */
   readonly preset?: Preset | undefined
   /**
-   * How often seeds and dead nodes are dialled again, so that the sides of a split find each other once it has healed.
+   * How often this node tries to reconnect to seeds and dead nodes, so that the sides of a healed network partition
+   * find each other.
    *
-   * Nodes that died recently are dialled more often: first every 150 ms (`"lan"`), then after a twentieth of the time
-   * since their death. Default 10 seconds.
+   * Nodes that died recently are retried more often: at first every 150 ms (with `"lan"`), and later at intervals of
+   * one twentieth of the time since their death. Default 10 seconds.
    */
   readonly redialInterval?: Duration.Input | undefined
   /**
-   * Number of nodes that must be present to form a new cluster, this one included. Set it to the number of nodes that
-   * start together, the same on all, so that they form one cluster and not several. `"existing"`: this node never forms
-   * a cluster. An existing cluster is joined at once. Default 1.
+   * How many nodes, including this one, must be present to form a new cluster. On every node, set this to the number of
+   * nodes that start together, so that they form one cluster instead of several. With `"existing"`, this node never
+   * forms a cluster. A node that finds an existing cluster joins it immediately. Default 1.
    */
   readonly expect?: number | "existing" | undefined
-  /** How long a node that finds no cluster to join waits for others before it forms one. Default 200 ms. */
+  /** If a node finds no cluster, how long it waits for other nodes before it forms a new cluster. Default 200 ms. */
   readonly formDelay?: Duration.Input | undefined
   /**
-   * Time after which a dead node is forgotten: its data is dropped, and if it returns it has to rejoin. Should be the
-   * same on all nodes. Default 24 hours.
+   * How long a node can be dead before the cluster evicts it and drops its data. An evicted node that returns has to
+   * rejoin. Should be the same on all nodes. Default 24 hours.
    */
   readonly forgetAfter?: Duration.Input | undefined
 }

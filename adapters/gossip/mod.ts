@@ -1,6 +1,7 @@
 /**
- * The available backend: SWIM membership, a replicated registry and direct handoff, over any transport. Both sides of a
- * network partition keep running; after it heals, each name is reduced to one copy.
+ * The gossip backend favors availability. It combines SWIM membership, a replicated registry and direct handoff, over
+ * any transport. Both sides of a network partition keep running. After the partition heals, only one instance of each
+ * process survives.
  *
  * @module gossip
  */
@@ -22,9 +23,9 @@ export type { GossipOptions, Preset } from "./Options.ts"
 export type { Services } from "../../src/services/services.ts"
 
 /**
- * Provides the four services on one node. When the scope closes, the node hands over all its processes and leaves the
- * cluster. Dies with `InvalidInput` if an option would lose states or make the node wait for ever, like
- * `concurrentMoves: NaN`.
+ * Provides `Registry`, `Supervisor`, `Membership`, `Handoff` and `Dispatch` for one node. When the scope closes, the
+ * node hands off its processes and leaves the cluster. The layer dies with `InvalidInput` if an option would lose state
+ * or make the node hang, such as `concurrentMoves: NaN`.
  *
  * @example
  * ```ts

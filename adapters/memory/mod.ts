@@ -1,6 +1,6 @@
 /**
- * The gossip backend over an in-memory network: for a single program, for tests, and for several nodes in one process.
- * Frames go through the real codec.
+ * The gossip backend on an in-memory network. Use `layer` for a single node, `layerTest` in tests, and `layerNode` for
+ * several nodes in one program. Frames between nodes go through the real codec.
  *
  * @module
  */
@@ -25,12 +25,12 @@ export interface MemoryOptions extends Node.NodeOptions, Gossip.GossipOptions {
   /** Ids of nodes on the same network to join. Default: none, so the first node forms the cluster. */
   readonly seeds?: ReadonlyArray<string> | undefined
   /**
-   * How messages between processes of this node are passed. `"direct"`: as they are. `"encoded"`: as for another node,
-   * so that a test finds values that can't be sent. `"checked"` (default): as they are, with a warning of such values.
+   * How messages are passed within this node. `"direct"` passes them by reference. `"encoded"` serializes them, so that
+   * tests catch values that can't be sent to another node. `"checked"` (default) passes them by reference, but warns
+   * about such values.
    *
-   * Messages to other nodes are always encoded: values that can't be encoded fail, and the receiver gets a copy.
-   * `"checked"` warns of each kind of message that would fail or change on that way, and checks the first hundred of
-   * each kind.
+   * Messages to other nodes are always serialized, so the receiver gets a copy, and values that can't be encoded fail.
+   * `"checked"` tests the first 100 messages of each kind, and warns if serialization would fail or change them.
    */
   readonly localMessages?: LocalMessages | undefined
 }
@@ -51,7 +51,7 @@ const Names: Layer.Layer<NameStore.NameStore, never, VirtualNetwork.VirtualNetwo
   })
 )
 
-/** A node on a virtual network that is shared with others. */
+/** Provides one node of a cluster on a shared `VirtualNetwork`. */
 export const layerNode = (
   options: MemoryOptions = {}
 ): Layer.Layer<Services, InvalidInput, VirtualNetwork.VirtualNetwork> => {
@@ -69,7 +69,7 @@ export const layerNode = (
 }
 
 /**
- * A cluster of one node, which needs no installation and no configuration.
+ * Provides a single-node cluster that needs no infrastructure or configuration.
  *
  * @example
  * ```ts
@@ -91,8 +91,9 @@ export const layer: Layer.Layer<Services> = Layer.unwrap(
 )
 
 /**
- * The same, for tests: messages are encoded as if each process were on a node of its own. So messages fail that would
- * fail in a cluster, and no handler can change an object of its caller.
+ * Provides a single-node cluster for tests. Unlike `layer`, it serializes messages as if each process ran on its own
+ * node. A message that can't be sent in a real cluster therefore fails in the test, and a handler can't mutate its
+ * caller's objects.
  *
  * @example
  * ```ts

@@ -16,8 +16,8 @@ const well = (why: string): Health => ({ isWell: true, why })
 const not = (why: string): Health => ({ isWell: false, why })
 
 /**
- * Liveness: always well, since the node responds. A node that has lost all others is alive, and a restart would not
- * help it.
+ * The liveness check, which passes whenever the node can respond. It also passes on a node that has lost all its peers,
+ * because a restart would not help.
  */
 export const live: Effect.Effect<Health> = Effect.succeed(well("the node answers"))
 
@@ -27,7 +27,7 @@ const startedOf = (membership: Membership, { synced }: Member): Health => {
   return not(outside ?? "the node is still joining its cluster")
 }
 
-/** Startup: whether the node has joined its cluster. */
+/** The startup check, which passes once the node has joined its cluster. */
 export const started: Effect.Effect<Health, never, Membership> = Effect.flatMap(
   inspectedMembership,
   (membership) => Effect.map(membership.self, (self) => startedOf(membership, self))
@@ -50,8 +50,9 @@ const readyNow = (membership: Membership): Effect.Effect<Health> =>
   })
 
 /**
- * Readiness: whether the node should get traffic. Not before it has joined and all other nodes know it, and not while
- * it is cordoned, drained or leaving, or while all processes that are moved to it fail to start.
+ * The readiness check, which says whether the node should receive traffic. It passes once the node has joined and is
+ * known to all other nodes. It fails while the node is cordoned, drained or leaving, and while all processes that move
+ * to the node fail to start.
  */
 export const ready: Effect.Effect<Health, never, Membership> = Effect.flatMap(
   inspectedMembership,

@@ -1,6 +1,6 @@
 /**
- * Observability of a node: health checks, metrics, traces, and a page and an HTTP API for operators. Provide its
- * layer on the nodes that you look at: the others answer them.
+ * Health checks, metrics, traces, a dashboard and an HTTP API for operators. You need the layer only on the nodes that
+ * you want to query, because those nodes request data from the others.
  *
  * @module observe
  */
@@ -31,7 +31,7 @@ export type { ServeOptions } from "./server.ts"
 /** The observed services; any backend provides them. */
 export type Observed = Membership | Registry | Supervisor | Handoff | Dispatch
 
-/** Publishes the state of this node as metrics of `effect`, for an exporter of your own. `layer` includes this. */
+/** Publishes this node's state as Effect metrics, for use with your own exporter. `layer` includes this layer. */
 export const metrics: Layer.Layer<never, never, Observed> = Layer.effectDiscard(Layer.build(Metrics.layer))
 
 /**
@@ -50,9 +50,9 @@ export interface Shown {
 export const Shown: Context.Service<Shown, Shown> = Context.Service<Shown>("sworm/observe/Shown")
 
 /**
- * Publishes the metrics of this node, and serves HTTP endpoints: `/live`, `/started` and `/ready` for probes,
- * `/metrics` for Prometheus, and `/members`, `/sworms`, `/names`, `/why` and `/events` as JSON. The guide lists those
- * that change something, too.
+ * Publishes this node's metrics, and serves the dashboard and these HTTP endpoints: `/live`, `/started` and `/ready`
+ * for health checks, `/metrics` for Prometheus, and `/members`, `/sworms`, `/names`, `/why` and `/events` as JSON. The
+ * manual also lists the endpoints that modify the cluster.
  *
  * @example
  * ```ts

@@ -19,9 +19,9 @@ export interface ServeOptions {
    */
   readonly listen?: string | undefined
   /**
-   * Requires clients to send this token as `authorization: Bearer …`, also on this machine, since requests of a proxy
-   * come from there. Without a token, only requests from this machine and not through a proxy are accepted. `/live`,
-   * `/started` and `/ready` never need it. Default: none.
+   * A token that clients must send as `authorization: Bearer …`. Local clients need it too, because proxied requests
+   * also appear to be local. Without a token, the server accepts only direct requests from this machine. `/live`,
+   * `/started` and `/ready` never require the token. Default: none.
    */
   readonly token?: string | Redacted.Redacted | undefined
   /** Whether operators may read, export, correct and reset stored states, and see workflows' values. Needs `token`. Default `false`. */

@@ -4,21 +4,24 @@ import { type StoreOptions, ttlSeconds } from "../../src/membership/strict/optio
 
 /** Options of the store, with any client. */
 export interface StoreClientOptions {
-  /** The schema of Sworm's tables. Created if missing, where the user may do that. Default `"public"`. */
+  /**
+   * The schema of Sworm's tables. Sworm creates a missing schema if the database user has permission. Default
+   * `"public"`.
+   */
   readonly schema?: string | undefined
   /** Prefix of the names of Sworm's tables and functions: lower-case letters, digits and `_`. Default `"sworm_"`. */
   readonly tablePrefix?: string | undefined
   /**
-   * Timeout of a request; up to 2.5 times as long while the server answers slowly. A change that isn't answered in time has an
-   * unknown outcome, and is looked up. Default: a quarter of `leaseTtl`, at most 2 seconds.
+   * The timeout of a database request. It grows by up to 2.5 times while the server is slow. If a write times out,
+   * Sworm queries the database to learn its outcome. Default: a quarter of `leaseTtl`, at most 2 seconds.
    */
   readonly requestTimeout?: Duration.Input | undefined
   /**
-   * Whether nodes tell each other about changes with `NOTIFY`, for which all programs of the server share one lock. Without,
-   * each node looks every `pollInterval`. Must be the same on all nodes. Default `true`.
+   * Whether nodes announce changes with `NOTIFY`, which takes a lock that all clients of the server share. With
+   * `false`, each node polls every `pollInterval`. Must be the same on all nodes. Default `true`.
    */
   readonly notify?: boolean | undefined
-  /** How often a node that gets no notifications looks for changes. Default 100 ms. */
+  /** How often a node polls for changes if it receives no notifications. Default 100 ms. */
   readonly pollInterval?: Duration.Input | undefined
 }
 
@@ -28,13 +31,13 @@ export interface ClientBackendOptions extends StoreOptions, StoreClientOptions {
 /** Where the server is, and how to connect to it. */
 export interface PostgresServerOptions {
   /**
-   * Address of the server in libpq's form, like `postgres://user:password@10.0.0.9/shop?sslmode=require`. With several
-   * addresses, or several hosts in one, the primary is used.
+   * The connection URL in libpq's format, such as `postgres://user:password@10.0.0.9/shop?sslmode=require`. If you pass
+   * several URLs, or a URL with several hosts, Sworm connects to the primary.
    */
   readonly url: PostgresAddress | ReadonlyArray<PostgresAddress>
   /**
-   * Settings of TLS, which replace all those of the address: `true` or an object require TLS and verify the server's
-   * certificate and name, `false` switches TLS off. Default: what the address says.
+   * TLS settings, which replace all TLS settings in the URL. `true` or an object requires TLS, and verifies the
+   * server's certificate and name. `false` disables TLS. Default: the URL's settings.
    */
   readonly ssl?: PostgresSsl | boolean | undefined
 }
@@ -45,9 +48,9 @@ export interface SqlClientOptions extends PostgresServerOptions {
   readonly maxConnections?: number | undefined
 }
 
-/** Certificates and keys are texts in the format PEM. */
+/** The TLS settings for PostgreSQL. Certificates and keys are strings in PEM format. */
 export interface PostgresSsl {
-  /** The authorities to trust. Default: those of the runtime. */
+  /** The certificate authorities to trust. Default: those of the runtime. */
   readonly ca?: string | ReadonlyArray<string> | undefined
   /** A client certificate, for servers that ask for one. */
   readonly cert?: string | undefined

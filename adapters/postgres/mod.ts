@@ -1,7 +1,7 @@
 /**
- * The strict backend on PostgreSQL: the database that a program has already decides who runs a name. A node that can't
- * reach it stops its processes before another node may start them. Calls and states go directly between nodes, over the
- * same transport as with gossip.
+ * A strict backend, in which your PostgreSQL database decides which node runs each process. A node that can't reach the
+ * database stops its processes before another node can start them. Calls and state travel directly between nodes, over
+ * the same transport as with gossip.
  *
  * @module postgres
  */
@@ -37,8 +37,8 @@ export { PostgresError, type PostgresReason } from "./PostgresError.ts"
 export type { Services } from "../../src/services/services.ts"
 
 /**
- * Provides the four services on one node. When the scope closes, the node hands over all its processes and leaves the
- * cluster. Needs the package `@effect/sql-pg`.
+ * Provides `Registry`, `Supervisor`, `Membership`, `Handoff` and `Dispatch` for one node. When the scope closes, the
+ * node hands off its processes and leaves the cluster. Requires the package `@effect/sql-pg`.
  */
 export const layer = (
   options: PostgresBackendOptions
@@ -48,9 +48,11 @@ export const layer = (
 }
 
 /**
- * Provides the four services on one node, with a client that the program has. From `@effect/sql-pg` its configuration
- * is used for connections of Sworm's own; any other shares its pool, without notifications. It is a whole backend,
- * unlike a sworm's `layerClient`.
+ * Like `layer`, but uses the `SqlClient` that you provide. Unlike a sworm's `layerClient`, this is a complete backend
+ * on which processes can run.
+ *
+ * With a client from `@effect/sql-pg`, Sworm opens its own connections with the client's configuration. With any other
+ * client, Sworm shares the client's pool and receives no notifications.
  */
 export const layerClient = (
   options: ClientBackendOptions = {}
@@ -89,10 +91,7 @@ export const makeStore = (
     ({ store }) => store
   )
 
-/**
- * Stores values of processes with their fencing tokens (`Fenced`), so that copies that have lost their name can't change
- * them.
- */
+/** Provides a store for `Fenced` values in PostgreSQL, which rejects writes from stale instances of a process. */
 export const layerFencedStore = (
   options: StoreClientOptions = {}
 ): Layer.Layer<FencedStore, InvalidInput | PostgresError, SqlClient.SqlClient> =>

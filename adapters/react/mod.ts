@@ -10,8 +10,8 @@ const connecting = (): ViewSnapshot<never, never> => CONNECTING
 const subscribeToNothing = () => (): void => {}
 
 /**
- * Follows a view while the component is mounted, and renders it again after each change. Without a store, and on a server
- * that renders the page, the snapshot has no value and is `"connecting"`.
+ * Subscribes to a view while the component is mounted, and rerenders the component after each change. If `store` is
+ * missing, and during server-side rendering, the snapshot has no value and its `connection` is `"connecting"`.
  *
  * @example
  * ```ts

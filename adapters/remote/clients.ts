@@ -11,9 +11,12 @@ import { conversionOf, makeSender, type SendMessage } from "./sending.ts"
 /** Several declarations of `expose`, under names of your choice. */
 export type ExposedTypes = Readonly<Record<string, AnyExposed>>
 
-/** How often values of a view come. */
+/** Limits how often a view delivers values. */
 export interface PaceOptions {
-  /** The shortest time between two values. It can't be lower than the default. Default 20 ms. */
+  /**
+   * The minimum interval between two values. If the view changes faster, only the latest value is delivered. The
+   * interval can't be shorter than the default. Default 20 ms.
+   */
   readonly atMost?: Duration.Input | undefined
 }
 

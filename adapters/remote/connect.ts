@@ -26,7 +26,7 @@ import { type ConnectOptions, makeLink } from "./link.ts"
 import type { SendMessage } from "./sending.ts"
 import { shared } from "../../src/model/schemas/structuralSharing.ts"
 
-/** The errors with which following a view from outside can end. */
+/** The errors that can end a remote client's subscription to a view. */
 export type FollowFailure<W extends AnyView> =
   | RemoteFailure
   | ViewError<W>
@@ -36,8 +36,8 @@ export type FollowFailure<W extends AnyView> =
 export interface RemoteClients<T extends Process.Any, Tags extends string, V extends AnyView> {
   (name: string): RemoteClient<T, Tags>
   /**
-   * Follows an exposed view: first its value, then the latest one at this reader's pace. After the first value it goes on
-   * when the process moves, and when the connection breaks, for however long.
+   * Streams an exposed view: first the current value, and then the latest value at the reader's pace. Once the first
+   * value has arrived, the stream survives moves of the process and disconnections of any length.
    */
   readonly follow: <W extends V>(
     view: W,
@@ -46,7 +46,7 @@ export interface RemoteClients<T extends Process.Any, Tags extends string, V ext
   ) => Stream.Stream<W["schema"]["Type"], FollowFailure<W>>
 }
 
-/** The argument of `create`, which may be left out if it needs no field. */
+/** The argument of `create`, which you can omit if it has no required fields. */
 export type CreateArguments<S extends Schema.Top, Rest extends ReadonlyArray<unknown> = []> =
   Record<never, never> extends S["~type.make.in"] ? readonly [input?: S["~type.make.in"], ...Partial<Rest>]
     : readonly [input: S["~type.make.in"], ...Partial<Rest>]
@@ -62,7 +62,7 @@ export interface RemoteCreating<S extends Schema.Top> {
 
 /** The method of a client whose declaration has the option `list`. */
 export interface RemoteListing<Metadata> {
-  /** Returns a page of the stored names, asleep or not. */
+  /** Returns a page of stored names, including those of sleeping processes. */
   readonly list: (query?: ListQuery) => Effect.Effect<NamePage<Metadata>, RemoteFailure>
 }
 

@@ -17,8 +17,8 @@ const UnreachableBase: ErrorClass<
 })
 
 /**
- * The server did not answer. With `mayHaveRun: false` the call was never begun; otherwise its outcome is unknown. Calls of
- * messages that have a `primaryKey`, or only read, are repeated automatically before this.
+ * The server did not respond. If `mayHaveRun` is `false`, the call never started. Otherwise its outcome is unknown.
+ * Read-only messages and messages with a `primaryKey` are retried automatically before they fail with this error.
  */
 export class Unreachable extends UnreachableBase {
   override get message(): string {
@@ -34,7 +34,7 @@ const NotAllowedBase: ErrorClass<
   { readonly name: typeof Schema.String; readonly tag: typeof Schema.String }
 > = TaggedError<NotAllowed>()("NotAllowed", { name: Schema.String, tag: Schema.String })
 
-/** The server's `allow` has refused the call, or no longer agrees to a stream. */
+/** The server's `allow` function rejected the call, or revoked access to an open stream. */
 export class NotAllowed extends NotAllowedBase {
   override get message(): string {
     return `The server does not allow "${this.tag}" to "${this.name}"`

@@ -10,13 +10,13 @@ import { CREATE, LIST } from "./frames.ts"
 import { warnOfOptions } from "./mistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 
-/** Failures of every call from outside, besides those that its message declares. */
+/** The errors with which any remote call can fail, in addition to those that its message declares. */
 export type RemoteFailure = CallError | NotAllowed | Unreachable
 
-/** The input with which a client creates a process: the args of its type, or other fields. `false`: it can't create any. */
+/** The input with which a client creates a process: the type's args, or custom fields. `false` disables creation. */
 export type Creatable = boolean | Schema.Struct.Fields
 
-/** The entries of a client's lists: names, or names and their metadata by a schema. `false`: it can't list. */
+/** What a client can list: names, or names with the metadata that a schema selects. `false` disables listing. */
 export type Listable = boolean | Schema.Top
 
 /** The options of `Remote.expose`. */
@@ -24,20 +24,21 @@ export interface ExposeOptions<V extends AnyView = AnyView, C extends Creatable 
   /** Views of the state that clients may follow. */
   readonly views?: ReadonlyArray<V> | undefined
   /**
-   * Lets clients create processes where `allow` agrees to the tag `"create"`. With `true` they give the args of the process
-   * type; with fields they give those, and the server's option `create` makes the args. Default `false`.
+   * Lets clients create processes if `allow` accepts the tag `"create"`. With `true`, clients pass the args of the
+   * process type. With schema fields, clients pass those fields, and the server's `create` option converts them to
+   * args. Default `false`.
    */
   readonly create?: C | undefined
   /**
-   * Lets clients list the stored names for which `allow` agrees to the tag `"list"`. With a schema they also get the fields of
-   * the metadata that it has. Default `false`.
+   * Lets clients list the stored names for which `allow` accepts the tag `"list"`. With a schema, clients also receive
+   * the metadata fields that the schema includes. Default `false`.
    */
   readonly list?: L | undefined
-  /** The largest message in bytes. Larger ones are refused by the client already. Default 65,536. */
+  /** The maximum size of a message in bytes. The client rejects a larger message before sending it. Default 65,536. */
   readonly maxBytes?: number | undefined
 }
 
-/** Messages and views that servers give to the outside, and that clients know. Made by `expose`. */
+/** The result of `Remote.expose`: the messages and views that clients outside the cluster can use. */
 export interface Exposed<
   out T extends Process.Any,
   out Tags extends string,
@@ -73,20 +74,20 @@ export type RemoteClient<T extends Process.Any, Tags extends string> = {
 export type CreateSchema<T extends Process.Any, C extends Creatable> = C extends Schema.Struct.Fields ? Schema.Struct<C>
   : T["args"]
 
-/** Selects a page of names, in the order of their UTF-8. */
+/** Selects a page of names, sorted in UTF-8 byte order. */
 export interface ListQuery {
   readonly prefix?: string | undefined
-  /** The `next` of the page before. */
+  /** The `next` cursor of the previous page. */
   readonly after?: string | undefined
-  /** The most names in the page, up to 200. Default 50. */
+  /** The maximum number of names in the page, up to 200. Default 50. */
   readonly limit?: number | undefined
 }
 
 /** A page of names. */
 export interface NamePage<out Metadata> {
-  /** `metadata` is missing if the name has none that fits the schema. */
+  /** The names in the page. An entry lacks `metadata` if the process has no metadata that matches the schema. */
   readonly entries: ReadonlyArray<{ readonly name: string; readonly metadata?: Metadata }>
-  /** Where the next page begins; missing in the last one. */
+  /** The cursor of the next page. It is missing on the last page. */
   readonly next?: string
 }
 

@@ -10,14 +10,20 @@ import * as Known from "../../src/util/knownOptions.ts"
 
 /** The options of `Remote.connect`. */
 export interface ConnectOptions {
-  /** The address of `Web.layer`: `https://chat.example/rooms`, or relative to the page: `/rooms`. */
+  /**
+   * The URL at which `Web.layer` is served, either absolute (`https://chat.example/rooms`) or relative to the page
+   * (`/rooms`).
+   */
   readonly url: string
   /**
-   * How messages travel. It is `"http"` where the runtime has no `WebSocket`, as on Node 20. Default: a WebSocket, or HTTP
-   * if the server takes none.
+   * The transport, `"websocket"` or `"http"`. A runtime without `WebSocket`, such as Node 20, uses HTTP. Default: a
+   * WebSocket, or HTTP if the server does not accept WebSockets.
    */
   readonly protocol?: "websocket" | "http" | undefined
-  /** Sent with each message, for its middleware and for `allow`: `{ authorization: "Bearer …" }`. */
+  /**
+   * Headers to send with each message, such as `{ authorization: "Bearer …" }`. The message's middleware and the
+   * server's `allow` receive them.
+   */
   readonly headers?: Headers.Input | Effect.Effect<Headers.Input> | undefined
   /** How long a call may wait for a server before it fails with `Unreachable`. Default 20 seconds. */
   readonly connectTimeout?: Duration.Input | undefined

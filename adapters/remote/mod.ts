@@ -1,6 +1,7 @@
 /**
- * Processes reached from outside the cluster: a typed client for browsers, servers and scripts, with promises (`client`) or
- * with effects (`connect`), and the declaration that it shares with the server (`expose`).
+ * Typed clients that call processes from outside the cluster, for browsers, servers and scripts. `expose` declares what
+ * the server and its clients share. `client` returns a client that uses promises, and `connect` returns one that uses
+ * effects.
  *
  * @module remote
  */

@@ -19,8 +19,8 @@ type HeaderRecord = Readonly<Record<string, string | undefined>>
 /** The options of `Remote.client`. */
 export interface PromiseClientOptions extends Omit<ConnectOptions, "headers"> {
   /**
-   * Sent with each message, for its middleware and for `allow`. A function is called for each message; if it throws,
-   * the call fails with `Unreachable`, and views try again.
+   * Headers to send with each message, for the message's middleware and the server's `allow`. If you pass a function,
+   * it is called for each message. If that function throws, calls fail with `Unreachable` and views retry.
    */
   readonly headers?: HeaderRecord | (() => HeaderRecord | Promise<HeaderRecord>) | undefined
 }
@@ -28,9 +28,9 @@ export interface PromiseClientOptions extends Omit<ConnectOptions, "headers"> {
 /** Options of one call. */
 export interface PromiseCallOptions extends AbortOptions {
   /**
-   * Whether the reply waits until this client's stores of the process show the call's change, for 5 seconds at most.
+   * Delays the response for up to 5 seconds, until this client's view stores for the process reflect the call's change.
    *
-   * Each of them reads its whole value again. Default `false`.
+   * Each of those stores fetches its whole value again. Default `false`.
    */
   readonly waitForViews?: boolean | undefined
 }
@@ -55,7 +55,7 @@ export interface PromiseClients<T extends Process.Any, Tags extends string, V ex
     name: string,
     options?: PaceOptions
   ) => ViewStore<W["schema"]["Type"], FollowFailure<W>>
-  /** Iterates over the values of an exposed view: first the present one, then the latest one at the loop's pace. */
+  /** Iterates over the values of an exposed view: first the current value, and then the latest value at the loop's pace. */
   readonly follow: <W extends V>(
     view: W,
     name: string,
@@ -65,7 +65,7 @@ export interface PromiseClients<T extends Process.Any, Tags extends string, V ex
 
 /** The method of a client whose declaration has the option `create`. */
 export interface PromiseCreating<S extends Schema.Top> {
-  /** Creates a process, and lets the stores of its views go on. Returns `false`, and changes nothing, if the name is taken. */
+  /** Creates a process, and resumes the stores of its views. Returns `false`, and changes nothing, if the name is taken. */
   readonly create: (
     name: string,
     ...input: CreateArguments<S, [options: AbortOptions]>
@@ -74,7 +74,7 @@ export interface PromiseCreating<S extends Schema.Top> {
 
 /** The method of a client whose declaration has the option `list`. */
 export interface PromiseListing<Metadata> {
-  /** Returns a page of the stored names, asleep or not. */
+  /** Returns a page of stored names, including those of sleeping processes. */
   readonly list: (query?: ListQuery, options?: AbortOptions) => CallPromise<NamePage<Metadata>, RemoteFailure>
 }
 
@@ -85,9 +85,9 @@ export type PromiseClient<E> = E extends Exposed<infer T, infer Tags, infer V, i
     & (false extends L ? unknown : PromiseListing<ListedMetadata<L>>)
   : { readonly [Key in keyof E]: PromiseClient<E[Key]> }
 
-/** The end of a client. */
+/** A client that can be closed. */
 export interface Closable {
-  /** Closes the connection. Calls under way reject with `Unreachable`, and stores end. */
+  /** Closes the connection. Calls in flight reject with `Unreachable`, and view stores end. */
   readonly close: () => Promise<void>
 }
 

@@ -3,18 +3,21 @@ import { Cause, Effect, Exit, Pull, Scope, Stream } from "effect"
 
 /** Options of one call or stream. */
 export interface AbortOptions {
-  /** Interrupts it, and its handler. It rejects with the signal's reason then, and may have been executed. */
+  /**
+   * Aborts the call or stream, and interrupts its handler. The promise rejects with the signal's reason, but the call
+   * may already have been executed.
+   */
   readonly signal?: AbortSignal | undefined
 }
 
-/** The reply to a call, or its typed error. */
+/** The response to a call, or its typed error. */
 export type CallResult<A, E> =
   | { readonly ok: true; readonly value: A; readonly error?: undefined }
   | { readonly ok: false; readonly value?: undefined; readonly error: E }
 
-/** The promise of a reply. It rejects with the error itself, so `instanceof` tells errors apart. */
+/** The promise of a response. It rejects with the typed error itself, so you can distinguish errors with `instanceof`. */
 export interface CallPromise<out A, out E> extends Promise<A> {
-  /** Returns the error as a value, with its type. Still rejects if the call is aborted. */
+  /** Resolves to the response or the typed error, instead of rejecting. It still rejects if the call is aborted. */
   readonly result: () => Promise<CallResult<A, E>>
 }
 

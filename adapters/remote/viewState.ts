@@ -7,21 +7,27 @@ export interface ViewSnapshot<out A, out E> {
   /** Why the view is not `"live"`, once that is known. */
   readonly error: E | undefined
   /**
-   * - `"connecting"`: there is no value yet.
+   * The status of the subscription.
+   *
+   * - `"connecting"`: no value has arrived yet.
    * - `"live"`: the value follows the process's state.
-   * - `"reconnecting"`: the value may be out of date, since the server or the process is unreachable. The store goes on by itself.
-   * - `"ended"`: by an error that is no matter of time, or since the client was closed. `retry` begins again.
+   * - `"reconnecting"`: the server or the process is unreachable, so the value may be stale. The store reconnects
+   *   automatically.
+   * - `"ended"`: a permanent error occurred, or the client was closed. Call `retry` to subscribe again.
    */
   readonly connection: "connecting" | "live" | "reconnecting" | "ended"
 }
 
-/** A view that is followed while it has subscribers. Its functions may be passed on without it. */
+/**
+ * A store that follows a view while it has subscribers. Its functions don't use `this`, so you can pass them as
+ * callbacks.
+ */
 export interface ViewStore<out A, out E> {
-  /** Calls the listener at once, and after each change. Returns the function that unsubscribes. */
+  /** Calls the listener immediately, and after each change. Returns a function that unsubscribes. */
   readonly subscribe: (listener: (snapshot: ViewSnapshot<A, E>) => void) => () => void
   /** Returns the same object until something changes. */
   readonly getSnapshot: () => ViewSnapshot<A, E>
-  /** Follows the view anew, with the present headers: after a login, for example. */
+  /** Subscribes to the view again with the current headers, for example after a login. */
   readonly retry: () => void
 }
 

@@ -74,16 +74,17 @@ const layerChosen = <Options extends ClusterOptions, Chosen extends Choice, More
   }))
 
 /**
- * A node with its transport, backend and stores, chosen by `database`, `peers` and `etcd`. Fails with `InvalidInput` for an
- * unknown option, for a database that is missing or of an unknown kind, and if nodes of another backend use the database.
+ * Provides a node with its transport, backend and stores, which are selected by `database`, `peers` and `etcd`. Fails
+ * with `InvalidInput` if an option is unknown, if `database` is missing or unsupported, or if nodes with a different
+ * backend use the same database.
  */
 export const layer = (options: SetupOptions): Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError> =>
   layerChosen(options, choose, backendOf)
 
 /**
- * A node of a cluster that has no database: on gossip, or on etcd if the option `etcd` is set. The other options, the timings
- * and the dashboard are those of `layer`. States exist only in the memory of the nodes, so a sworm with `durable: true` does
- * not start.
+ * Provides a node for a cluster without a database. The node uses gossip, or etcd if you set `etcd`. The other options,
+ * the timings and the dashboard are the same as for `layer`. State exists only in the nodes' memory, so a sworm with
+ * `durable: true` does not start.
  *
  * @example
  * ```ts
@@ -98,18 +99,18 @@ export const layer = (options: SetupOptions): Layer.Layer<SetupServices | Snapsh
 export const layerWithoutDatabase = (options: ClusterOptions = {}): Layer.Layer<SetupServices, SetupError> =>
   layerChosen(options, chooseWithoutDatabase, backendWithoutDatabase)
 
-/** Like `layerWithoutDatabase`, with the options of `configWithoutDatabase`. */
+/** Like `layerWithoutDatabase`, but reads the options from environment variables with `configWithoutDatabase`. */
 export const layerConfigWithoutDatabase: Layer.Layer<SetupServices, SetupError | Config.ConfigError> = Layer.unwrap(
   Effect.map(configWithoutDatabase, layerWithoutDatabase)
 )
 
-/** Like `layer`, with the options of `config`. */
+/** Like `layer`, but reads the options from environment variables with `config`. */
 export const layerConfig: Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError | Config.ConfigError> =
   Layer.unwrap(
     Effect.map(config, layer)
   )
 
-/** The store of `layer` without a node, for `States`. Fails if the database has no store. */
+/** Opens the store without starting a node, for use with `States`. Fails if the database contains no Sworm store. */
 export const layerStore = (
   options: Pick<SetupOptions, "database" | "schema" | "ssl">
 ): Layer.Layer<SnapshotStore.SnapshotStore, SetupError> =>

@@ -1,5 +1,6 @@
 /**
- * The short way to a node whose states survive: one option chooses the transport, the backend and the stores.
+ * The quickest way to start a node with durable state. The `database` option selects the transport, the backend and the
+ * stores.
  *
  * @example
  * ```ts

@@ -17,13 +17,15 @@ export interface SetupOptions extends
     "evictOnSuspicion" | "maxKeptBytes" | "notify" | "pollInterval" | "requestTimeout" | "ssl"
   > {
   /**
-   * A SQLite file (`app.db`, `file:./app.db`, `sqlite:app.db`), an address like `postgres://user:password@host/database`, or
-   * `":memory:"` for tests. Anything else is an error, also `undefined`.
+   * Where state is stored: a SQLite file (`app.db`, `file:./app.db`, `sqlite:app.db`), a URL such as
+   * `postgres://user:password@host/database`, or `":memory:"` for tests. Any other value is an error, including
+   * `undefined`.
    */
   readonly database: string | Redacted.Redacted | undefined
   /**
-   * The addresses of the nodes, or a source of `@sworm/sworm/discovery`: they form a cluster by gossip. With a file, all have to
-   * be on this machine. PostgreSQL needs none. Default: with a file, the nodes of `sworm run`; otherwise none.
+   * The nodes that form a gossip cluster, as a list of addresses or a source from `@sworm/sworm/discovery`. With a
+   * SQLite file, all nodes must run on this machine. A cluster on PostgreSQL needs no peers. Default: with a file, the
+   * nodes of `sworm run`; otherwise none.
    */
   readonly peers?:
     | ReadonlyArray<string>
@@ -32,11 +34,14 @@ export interface SetupOptions extends
     | Effect.Effect<Source | Discovery, never, Scope.Scope | Self>
     | undefined
   /**
-   * Makes etcd the backend: its endpoints, or the options of `Etcd.layerEtcdClient`. The states stay in `database`. Default:
-   * none.
+   * Selects etcd as the backend. Pass its endpoints, or the options of `Etcd.layerEtcdClient`. State is still stored in
+   * `database`. Default: none.
    */
   readonly etcd?: ReadonlyArray<string> | EtcdOptions | undefined
-  /** Where this node listens for other nodes, `host:port`. Default `127.0.0.1:4100` with `peers`, otherwise a free port there. */
+  /**
+   * The `host:port` on which this node listens for other nodes. Default `127.0.0.1:4100` with `peers`, otherwise a free
+   * port on `127.0.0.1`.
+   */
   readonly listen?: string | undefined
   /** The address at which other nodes reach this one. Default: `listen`, or the host's name. */
   readonly advertise?: string | undefined
@@ -44,20 +49,23 @@ export interface SetupOptions extends
   readonly secret?: WebSocketOptions["secret"]
   /** Encrypts the connections between nodes, as for `WebSocketTransport.layer`. */
   readonly tls?: WebSocketOptions["tls"]
-  /** Serves the dashboard, metrics and probes: `true`, an address, or the options of `Observe.layer`. Default `false`. */
+  /**
+   * Serves the dashboard, metrics and health checks. Pass `true`, an address, or the options of `Observe.layer`. The
+   * corresponding environment variable is `SWORM_SHOWN_AT`. Default `false`.
+   */
   readonly observe?: boolean | string | ServeOptions | undefined
   /** The id of this node. Default: a random one. */
   readonly id?: string | undefined
   /** The schema of all tables in PostgreSQL. Default: that of the `search_path`, usually `public`. */
   readonly schema?: string | undefined
-  /** How long calls wait, unless they have a `timeout`. Default 20 seconds, which outlasts a failover. */
+  /** The timeout of calls that don't set their own `timeout`. Default 20 seconds, which outlasts a failover. */
   readonly callTimeout?: Duration.Input | undefined
   /**
-   * The length of a node's lease on PostgreSQL or etcd. A longer one adds as much to the defaults of `callTimeout` and
-   * `silenceTimeout`. Default 10 seconds.
+   * The duration of a node's lease on PostgreSQL or etcd. If you increase it, the defaults of `callTimeout` and
+   * `silenceTimeout` increase by the same amount. Default 10 seconds.
    */
   readonly leaseTtl?: Duration.Input | undefined
-  /** How long a connection between nodes may be silent before it is dialled again. Default 12 seconds. */
+  /** How long a connection between nodes can be silent before the node reconnects. Default 12 seconds. */
   readonly silenceTimeout?: Duration.Input | undefined
   /** The timing of failure detection on gossip. Default `"wan"`. */
   readonly preset?: GossipOptions["preset"]
@@ -68,6 +76,9 @@ export type ClusterOptions = Omit<SetupOptions, "database" | "notify" | "pollInt
 
 /** The options of `Setup.start`. */
 export interface SetupStartOptions extends SetupOptions {
-  /** Whether SIGTERM and SIGINT close the node, and then end the program, unless it has listeners of its own. Default `false`. */
+  /**
+   * Whether SIGTERM and SIGINT shut the node down. The program then exits, unless it has its own listeners for the
+   * signal. Default `false`.
+   */
   readonly signals?: boolean | undefined
 }

@@ -17,18 +17,18 @@ import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 
 /** A running node. `Provided` are the services of the program's layer. */
 export interface SetupNode<in Provided> {
-  /** The client of a sworm. */
+  /** Returns the promise-based client of a sworm. */
   readonly sworm: <Self extends Provided, Id extends string, P extends Process.Any, Key, Metadata>(
     sworm: Sworm.ServiceClass<Self, Id, P, Key, Metadata>
   ) => PromisedSworm<P, Key, Metadata>
-  /** Runs an effect with the node's services. Its scope is that of the node. */
+  /** Runs an effect with the node's services, in the node's scope. */
   readonly run: <A, E>(
     effect: Effect.Effect<A, E, Provided | SetupServices | SnapshotStore | Scope.Scope>,
     options?: AbortOptions
   ) => CallPromise<A, E>
   /**
-   * Waits up to 5 seconds for this node's calls, and as long for the requests of a `Web.fetchHandler`. Then it hands its
-   * processes over, and leaves the cluster. Later calls fail.
+   * Shuts the node down. Waits up to 5 seconds for this node's calls, and up to 5 seconds for requests to a
+   * `Web.fetchHandler`. The node then hands off its processes and leaves the cluster. Later calls fail.
    */
   readonly close: () => Promise<void>
 }
@@ -36,8 +36,8 @@ export interface SetupNode<in Provided> {
 const FINISH_MS = 5000
 
 /**
- * Starts a node with the program's layer. Rejects with the error of the setup, or of that layer. With `signals`, the
- * listeners of the package `signal-exit` don't count as the program's own.
+ * Starts a node with your program's layer, for code that uses promises. The promise rejects if the setup or your layer
+ * fails. For the `signals` option, listeners installed by the `signal-exit` package don't count as your program's own.
  */
 export const start = async <Provided, E>(
   program: Layer.Layer<Provided, E, SetupServices | SnapshotStore>,

@@ -27,16 +27,17 @@ import { reportOptions } from "../../src/util/mistakes.ts"
 /** The options of `Snapshots.layerFileSystem`. */
 export interface FileSystemOptions {
   /**
-   * The directory for snapshots. Created if missing, readable by this user only. Several nodes may share it; a process
-   * finds its state only if its new node sees the files of its previous one.
+   * The directory for snapshots. A missing directory is created with access for the current user only. Several nodes
+   * can share the directory. A process finds its snapshot on a new node only if that node can read the previous node's
+   * files.
    */
   readonly directory: string
 }
 
 /**
- * Stores each snapshot in a file, in 256 subdirectories. The file is written beside the previous one, flushed, and then
- * renamed: after a crash, one of the two is complete. This takes three flushes per snapshot, a few ms on most disks.
- * Fails to start if the directory is not writable.
+ * Stores each snapshot in a file, spread over 256 subdirectories. Each write creates a new file, flushes it and renames
+ * it, so either the old or the new snapshot is intact after a crash. A write takes three flushes, which is a few ms on
+ * most disks. The layer fails if the directory is not writable.
  */
 export const layerFileSystem = (options: FileSystemOptions): Layer.Layer<SnapshotStore, SnapshotStoreError> =>
   Layer.effect(SnapshotStore)(

@@ -13,23 +13,25 @@ const STEP_MS_MAX = 6 * 60 * 60 * 1000
 
 /** The options of `Sql.backup`. */
 export interface BackupOptions {
-  /** The file of the store: what `layerSqlite` was given. */
+  /** The path of the SQLite file to back up, as passed to `layerSqlite`. */
   readonly file: string
-  /** Where the copy goes. There must be no such file yet. */
+  /** The path of the backup. The file must not exist yet. */
   readonly copy: string
 }
 
 /** Contents of a backup. */
 export interface BackupContent {
-  /** Names that have not ended. */
+  /** The number of registered names, excluding those of deleted processes. */
   readonly names: number
   readonly snapshots: number
 }
 
 /**
- * Copies a store while nodes use it, as it is at one moment, and checks the copy, which appears only when it is complete.
- * To restore it, stop all nodes, delete the store's file and those beside it that end in `-wal` and `-shm`, and put the
- * copy in its place.
+ * Creates and verifies a consistent backup of a SQLite store while nodes are using it. The backup file appears only
+ * when it is complete.
+ *
+ * To restore a backup, stop all nodes, delete the store's file and its `-wal` and `-shm` files, and copy the backup to
+ * the store's path.
  */
 export const backup = (options: BackupOptions): Effect.Effect<BackupContent, SnapshotStoreError> => {
   const { copy, file } = reportOptions("Sql.backup", Known.backup, options)

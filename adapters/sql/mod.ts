@@ -34,15 +34,15 @@ export { backup, type BackupContent, type BackupOptions } from "./backup.ts"
 /** The options of `Sql.layerSqlite`. */
 export interface SqliteOptions {
   /**
-   * The file, on a local disk. Created if missing, with its directory, readable by this user only. All nodes of a machine
-   * may share it.
+   * The path of the database file, which must be on a local disk. A missing file and its directory are created with
+   * access for the current user only. All nodes on one machine can share the file.
    */
   readonly file: string
 }
 
 /**
- * Stores in one SQLite file, by the module that the runtime brings: Node 22.13 or later, Deno 2.2 or later, or Bun. A
- * write is on the disk when it has succeeded; writes at the same time share one flush.
+ * Stores names and state in one SQLite file, using the built-in SQLite module of Node 22.13 or later, Deno 2.2 or
+ * later, or Bun. A write succeeds only once it is on disk, and concurrent writes share one flush.
  */
 export const layerSqlite = (options: SqliteOptions): Layer.Layer<SnapshotStore | NameStore, SnapshotStoreError> =>
   Layer.effectContext(Effect.gen(function* () {
@@ -56,15 +56,15 @@ export interface SqlOptions {
   /** Prefix of the table names: lower-case letters, digits and `_`. Default `"sworm_"`. */
   readonly prefix?: string | undefined
   /**
-   * The schema of the tables in PostgreSQL: lower-case letters, digits and `_`. Created if missing, where the user may do
-   * that. Default: that of the `search_path`, usually `public`.
+   * The PostgreSQL schema of the tables, which can contain lower-case letters, digits and `_`. Sworm creates a missing
+   * schema if the database user has permission. Default: that of the `search_path`, usually `public`.
    */
   readonly schema?: string | undefined
 }
 
 /**
- * Stores in the SQLite or PostgreSQL database of a `SqlClient`. The tables are created at the first start; then the user
- * needs no more than the rights to read and write them.
+ * Stores names and state in the SQLite or PostgreSQL database of a `SqlClient`. Sworm creates the tables on the first
+ * start. After that, the database user only needs permission to read and write them.
  *
  * @example
  * ```ts no-run layers

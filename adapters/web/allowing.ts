@@ -5,9 +5,12 @@ import { warn } from "../../src/util/log.ts"
 import { refusedRequest } from "../remote/frames.ts"
 import { asMayHaveRun } from "../../src/util/mayHaveRun.ts"
 
-/** A call from outside, as `allow` sees it. */
+/** A remote client's call, which `allow` receives. */
 export interface RemoteCall {
-  /** The name of the process, in its encoded form. For a list it is the prefix first, and then each name in it. */
+  /**
+   * The encoded name of the process. For a listing, `allow` is called first with the prefix, and then with each listed
+   * name.
+   */
   readonly name: string
   /** The tag of the message, the name of the view, `"create"` or `"list"`. */
   readonly tag: string

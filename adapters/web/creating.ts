@@ -7,7 +7,7 @@ import { CallError, type CallFailure, type RegisterError } from "../../src/Sworm
 import { warn } from "../../src/util/log.ts"
 import type { NotAllowed } from "../remote/errors.ts"
 
-/** A client's request to create a process, after `allow` has agreed. */
+/** A client's request to create a process, after `allow` has accepted it. */
 export interface CreateRequest<out Input> {
   /** The name, in its encoded form. */
   readonly name: string
@@ -21,7 +21,7 @@ export interface Creation<out Args, Metadata> extends RegisterOptions<Metadata> 
   readonly args: Args
 }
 
-/** Makes the args and options of a new process from a web client's request, or refuses it. */
+/** Converts a web client's request into the args and options of a new process, or rejects the request. */
 export type Create<Input, Args, Metadata> = (
   request: CreateRequest<Input>
 ) => Effect.Effect<Creation<Args, Metadata>, NotAllowed>

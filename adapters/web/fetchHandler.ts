@@ -24,9 +24,9 @@ const untilClosed = (response: HttpResponse, closed: Latch.Latch): HttpResponse 
 }
 
 /**
- * Returns the routes of `Web.layer` or `Web.layerAll` as a handler for Hono, `Bun.serve` and `Deno.serve`. It takes no WebSockets,
- * so clients use HTTP. When the scope closes, the handler ends its streams, refuses new requests with the status 503, and waits
- * up to 5 seconds for those that are under way.
+ * Returns the routes of `Web.layer` or `Web.layerAll` as a fetch handler for Hono, `Bun.serve` or `Deno.serve`. The
+ * handler does not accept WebSockets, so clients use HTTP. When the scope closes, the handler ends its streams, rejects
+ * new requests with status 503, and waits up to 5 seconds for requests in flight.
  */
 export const fetchHandler = <E, R>(
   routes: Layer.Layer<never, E, R>

@@ -16,24 +16,25 @@ import { knownOf } from "../../src/util/optionMistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
-/** The options of a path, for all its process types. */
+/** The options that apply to all process types served at one path. */
 export interface PathOptions {
-  /** Where clients connect: `/rooms`. */
+  /** The path to which clients connect, such as `/rooms`. */
   readonly path: `/${string}`
   /**
-   * Pages of these origins may call: `["https://chat.example", "https://*.chat.example", "http://localhost:*"]`. `"*"` admits
-   * all others too, but without their visitors' cookies. Default: those of this server only. Clients that are no browsers
-   * send no origin, and are judged by `allow`.
+   * The origins from which browsers can call, such as
+   * `["https://chat.example", "https://*.chat.example", "http://localhost:*"]`. `"*"` also admits all other origins,
+   * but without their users' cookies. Clients other than browsers send no origin, so only `allow` restricts them.
+   * Default: only this server's origin.
    */
   readonly origins?: ReadonlyArray<string> | undefined
   /**
-   * Headers that a client may set for each message, since browsers can't for a WebSocket. Those of the HTTP request win.
-   * Default `["authorization"]`.
+   * The headers that a client can set per message, because browsers can't set headers on a WebSocket. Headers of the
+   * HTTP request take precedence. Default `["authorization"]`.
    */
   readonly headers?: ReadonlyArray<string> | undefined
   /**
-   * How many names a second are looked up that this node doesn't know, which may take a request to the store. Further calls
-   * wait for up to 2 seconds, and are refused then. Default 1,000.
+   * The rate limit for lookups of names that are unknown to this node, each of which may query the database. Calls
+   * above the limit wait up to 2 seconds, and are then rejected. Default 1,000.
    */
   readonly lookupsPerSecond?: number | undefined
 }
@@ -42,9 +43,11 @@ export interface PathOptions {
 export interface LayerOptions extends PathOptions, ServedOptions {}
 
 /**
- * Serves the exposed messages of a sworm on the current `HttpRouter`, for `Remote.connect`, and as plain HTTP with an OpenAPI
- * document at `openapi.json` below the path. Calls reach processes on any node, and create none: only `create` does,
- * if `Remote.expose` has that option.
+ * Serves a sworm's exposed messages on the current `HttpRouter`. Clients can use `Remote.connect` or plain HTTP, which
+ * an OpenAPI document at `{path}/openapi.json` describes.
+ *
+ * Calls reach processes on any node, but never create a process. To let clients create processes, set `create` in
+ * `Remote.expose`.
  *
  * @example
  * ```ts
@@ -86,8 +89,8 @@ export const layer = <
   )
 
 /**
- * Serves several process types, of any sworms, at one path. A client reaches all of them over one connection. For plain HTTP
- * each has its routes below `{path}/{process type}`.
+ * Serves several process types at one path, even from different sworms. A client reaches all of them over one
+ * connection. The plain HTTP routes of each type are under `{path}/{process type}`.
  *
  * @example
  * ```ts

@@ -5,7 +5,7 @@ import { CallError, type Unavailable } from "../../src/SwormError.ts"
 import { warn } from "../../src/util/log.ts"
 import type { AnyExposed, ListQuery, NamePage } from "../remote/exposed.ts"
 
-/** Which of the stored names of a process type clients get. */
+/** Selects the stored names of a process type that clients can list. */
 export type ListFilter<Metadata> = Pick<DurableQuery<Metadata | undefined>, "group" | "where">
 
 /** The method of a sworm's client that is used, with erased types. */

@@ -1,6 +1,6 @@
 /**
- * Processes served to the web: messages that clients outside the cluster may send, and a server that leaves without
- * cutting them.
+ * Serves processes to clients outside the cluster, over HTTP and WebSockets. Includes a web server that shuts down
+ * gracefully.
  *
  * @module web
  */

@@ -21,27 +21,27 @@ import { exactMs } from "../../src/util/clocks.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
-/** Who may do what with the processes of one type. */
+/** The authorization and timeout options for one exposed process type. */
 export interface ServedOptions {
   /**
-   * Decides about each call before its process gets it. `headers` are those of the HTTP request, and `authorization` of the
-   * message. A call is refused if this takes over 30 seconds.
+   * Authorizes each call before it reaches the process. The call's `headers` are those of the HTTP request, plus the
+   * message's `authorization`. If this function takes more than 30 seconds, the call is rejected.
    */
   readonly allow: Allow
   /**
-   * How often `allow` is asked again for a view or stream, which ends with `NotAllowed` once it no longer agrees; `Infinity`
-   * for never. Default 15 seconds.
+   * How often `allow` runs again for an open view or stream. If it denies access, the stream ends with `NotAllowed`.
+   * `Infinity` disables rechecks. Default 15 seconds.
    */
   readonly recheckEvery?: Duration.Input | undefined
-  /** How long a call may take, also one that waits for its turn. Default: the node's `callTimeout`. */
+  /** The timeout of a call, including the time that the call is queued. Default: the node's `callTimeout`. */
   readonly timeout?: Duration.Input | undefined
 }
 
 /** How the server creates and lists processes, if `Remote.expose` has these options. */
 export interface NameOptions<Input, Args, Metadata> {
   /**
-   * Makes the args and the options of a new process from what a client has given. It may refuse with `NotAllowed`. Default:
-   * the client gives the args. Required if `Remote.expose` has other fields for `create`.
+   * Converts a client's input into the args and options of a new process, or rejects the input with `NotAllowed`.
+   * Required if `Remote.expose` declares custom fields for `create`. Default: the client passes the args.
    */
   readonly create?: Create<Input, Args, Metadata> | undefined
   /** Narrows lists to a group, or by a predicate. Default: all stored names of the process type. */
@@ -53,14 +53,14 @@ export type NameOptionsOf<T extends Process.Any, C extends Creatable, Metadata> 
   & NameOptions<CreateSchema<T, C>["Type"], T["args"]["~type.make.in"], Metadata>
   & ([C] extends [Schema.Struct.Fields] ? { readonly create: unknown } : unknown)
 
-/** A process type for `Web.layerAll`. `Self` is its sworm. Made by `served`. */
+/** A process type for `Web.layerAll`, as returned by `Web.served`. `Self` is the type's sworm. */
 export interface Served<out Self> {
   readonly sworm: Effect.Effect<unknown, never, Self>
   readonly exposed: AnyExposed
   readonly options: ServedOptions & NameOptions<never, unknown, never>
 }
 
-/** Gives `Web.layerAll` a process type, with its sworm and its rules. */
+/** Combines an exposed process type with its sworm and access rules, for `Web.layerAll`. */
 export const served = <
   Self,
   Id extends string,

@@ -22,18 +22,18 @@ import { withClosingClock } from "../../src/util/closingClock.ts"
 export interface ServerOptions {
   /** The address to listen on, `host:port`; port 0 picks a free one. Default `127.0.0.1:8080`. */
   readonly listen?: string | undefined
-  /** The path that tells balancers whether to send requests here. Default `/ready`. */
+  /** The path of the readiness check for load balancers. Default `/ready`. */
   readonly readyPath?: `/${string}` | undefined
   /**
-   * How long a leaving server still accepts requests, so that balancers notice. It doesn't wait if nobody has asked for
-   * `readyPath`. Default 5 seconds.
+   * How long the server keeps accepting requests after shutdown begins, so that load balancers can notice. The server
+   * skips this delay if `readyPath` was never requested. Default 5 seconds.
    */
   readonly notice?: Duration.Input | undefined
-  /** How long a leaving server waits for responses that are under way. Default 30 seconds. */
+  /** How long the server waits for requests in flight during shutdown. Default 30 seconds. */
   readonly leaveTimeout?: Duration.Input | undefined
   /**
-   * How long a connection stays open without a request. Keep it above the idle timeout of your balancer, or a request that
-   * meets the close fails. Default 75 seconds.
+   * How long an idle connection stays open. Keep this above your load balancer's idle timeout. Otherwise a request
+   * fails if it arrives just as the connection closes. Default 75 seconds.
    */
   readonly idleTimeout?: Duration.Input | undefined
   /**
@@ -41,7 +41,7 @@ export interface ServerOptions {
    * the exposed messages if that is more.
    */
   readonly maxMessageBytes?: number | undefined
-  /** The maximum number of connections; further ones are refused. Default 10,000. */
+  /** The maximum number of connections. Additional connections are rejected. Default 10,000. */
   readonly maxConnections?: number | undefined
 }
 
@@ -106,7 +106,8 @@ const make = Effect.fnUntraced(function* (
 })
 
 /**
- * A web server for any routes of effect, whose clients don't notice that it restarts.
+ * Provides a web server for any Effect HTTP routes. The server shuts down gracefully, so that clients don't notice a
+ * restart.
  *
  * @example
  * ```ts

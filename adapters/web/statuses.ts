@@ -36,7 +36,7 @@ const ofOtherErrors = new Map<unknown, number>([
   ["Unavailable", 503]
 ])
 
-/** The HTTP status for an error of Sworm, in routes of your own; 500 for any other error. */
+/** Returns the HTTP status for a Sworm error, for use in your own routes. Returns 500 for any other error. */
 export const httpStatus = (error: unknown): number =>
   error instanceof KeyReused
     ? CONFLICT

@@ -35,38 +35,38 @@ export type { Right, VisitorOptions } from "./visitors.ts"
 /** The options of `WebSocketTransport.layer`. */
 export interface WebSocketOptions extends Omit<Node.NodeOptions, "host"> {
   /**
-   * The address to listen on, `host:port`; port 0 picks a free one. `false`: this node only dials others. Default
-   * `127.0.0.1:4100`, or the address that `sworm run` sets.
+   * The `host:port` to listen on. Port 0 selects a free port. With `false`, this node makes only outgoing connections.
+   * Default `127.0.0.1:4100`, or the address that `sworm run` sets.
    */
   readonly listen?: string | false | undefined
   /**
-   * The address at which others reach this node; without a port, the port on which it listens. Default: `listen`, or
-   * the host's name if it listens on all interfaces.
+   * The address at which other nodes reach this node. If you omit the port, the listening port is used. Default:
+   * `listen`, or the hostname if the node listens on all interfaces.
    */
   readonly advertise?: string | undefined
   /**
-   * The secret of the cluster, the same on all nodes. Required unless the node listens on loopback. To change it
-   * without downtime, set both: `[new, old]`.
+   * The cluster's secret, which must be the same on all nodes. Required unless the node listens on loopback. To rotate
+   * the secret without downtime, pass `[new, old]`.
    *
-   * Two nodes connect if they have one secret in common. A line break at the end, as in files, is ignored.
+   * Two nodes connect if they share at least one secret. A trailing newline is ignored.
    */
   readonly secret?: Secret | ReadonlyArray<Secret> | undefined
   /**
-   * Visitors: nodes with secrets of their own, which may look up names and call, but not run, register, move or end
-   * anything. The key names the kind of visitor. Must be the same on all members. Default: only nodes with the
-   * cluster's secret are admitted.
+   * The kinds of visitors to admit, by name. A visitor is a node with its own secret that can look up and call
+   * processes, but can't run, register, move or delete them. Must be the same on all members. Default: only nodes with
+   * the cluster's secret are admitted.
    */
   readonly visitors?: Readonly<Record<string, VisitorOptions>> | undefined
   /**
-   * This node is a visitor: it looks up names and calls, but is no member of the cluster, and does not listen. Its
-   * `secret` is one of those in the members' `visitors`, or the cluster's. Default `false`.
+   * Makes this node a visitor, which looks up and calls processes without joining the cluster or listening on a port.
+   * Its `secret` must be the cluster's secret, or one from the members' `visitors`. Default `false`.
    */
   readonly visitor?: boolean | undefined
   /**
-   * Encrypts connections between nodes, and admits only nodes with a certificate of the cluster. Must be set on all
-   * nodes or none. `tlsFiles` reads it from files; an effect is evaluated every 5 seconds, so that a renewed
-   * certificate is used without a restart. Default: no TLS, so anybody who controls the network can read and change all
-   * traffic.
+   * Encrypts connections between nodes, and admits only nodes with one of the cluster's certificates. Set it on all
+   * nodes or on none. Use `tlsFiles` to read the settings from files. If you pass an effect, it runs every 5 seconds,
+   * so a renewed certificate takes effect without a restart. Default: no TLS, so anybody who controls the network can
+   * read and change all traffic.
    */
   readonly tls?: Tls | Effect.Effect<Tls, unknown> | undefined
   /**
@@ -81,15 +81,18 @@ export interface WebSocketOptions extends Omit<Node.NodeOptions, "host"> {
    * The maximum size of a frame. A higher limit allows larger payloads and costs memory per connection. Default 1 MiB.
    */
   readonly maxFrameBytes?: number | undefined
-  /** A slow peer is disconnected when more than this is queued for it. Default 64 MiB. */
+  /** Disconnects a slow peer when more than this many bytes are queued for it. Default 64 MiB. */
   readonly maxBufferedBytes?: number | undefined
-  /** The maximum number of connections, of which visitors can have three quarters; further ones are refused. Default 1,024. */
+  /**
+   * The maximum number of connections, of which visitors can use three quarters. Additional connections are rejected.
+   * Default 1,024.
+   */
   readonly maxConnections?: number | undefined
-  /** Timeout for dialling and the handshake. Default 2 seconds. */
+  /** The timeout for connecting and completing the handshake. Default 2 seconds. */
   readonly handshakeTimeout?: Duration.Input | undefined
   /**
-   * How long a connection that is in use may be silent before it is closed and dialled again: a firewall may have
-   * dropped it without notice. Raise it for nodes or links that stall for longer. Default 4 seconds.
+   * How long an active connection can be silent before the node reconnects. This detects connections that a firewall
+   * has silently dropped. Increase it if your nodes or links stall for longer. Default 4 seconds.
    */
   readonly silenceTimeout?: Duration.Input | undefined
 }

@@ -18,16 +18,17 @@ export interface Tls {
   readonly cert: string
   /** The private key of `cert`. */
   readonly key: string | Redacted.Redacted
-  /** The authority that signs the cluster's certificates; several while one is being replaced. */
+  /** The certificate of the CA that signs the cluster's certificates. Include both CAs while you replace one. */
   readonly ca: string
   /**
-   * A DNS name that all certificates of the cluster contain, such as `prod.sworm`. It needn't resolve: it only shows
-   * that a node belongs to the cluster, wherever it runs.
+   * A DNS name that all of the cluster's certificates contain, such as `prod.sworm`. The name does not have to resolve,
+   * because it only proves that a node belongs to the cluster.
    */
   readonly name: string
   /**
-   * For the introduction of TLS in a running cluster: connections to nodes without TLS are not encrypted. Anybody who
-   * controls the network can then pretend to be such a node, so only the secret protects. Default `false`.
+   * Allows unencrypted connections to nodes without TLS, so that you can introduce TLS in a running cluster. Anybody
+   * who controls the network can then pose as such a node, which leaves the secret as the only protection. Default
+   * `false`.
    */
   readonly optional?: boolean | undefined
 }

@@ -7,13 +7,13 @@ import { type Secret, secretsOf } from "./secrets.ts"
 
 export type { Right } from "../../src/protocol/rules/visitors.ts"
 
-/** A kind of visitor: its secret and its rights. */
+/** The secret and permissions of one kind of visitor. */
 export interface VisitorOptions {
-  /** The secret of these visitors, also known to all members. While it is being changed, both: `[new, old]`. */
+  /** The secret that these visitors share with all members. To rotate it, pass `[new, old]`. */
   readonly secret: Secret | ReadonlyArray<Secret>
   /**
-   * `"find"`: may look up names. `"call"`: may also call processes. Either one right for all sworms, or one per sworm,
-   * with no access to the others. Default `"call"`.
+   * What these visitors can do: `"find"` allows lookups, and `"call"` also allows calls. Pass one permission for all
+   * sworms, or an object with one permission per sworm, which denies access to unlisted sworms. Default `"call"`.
    */
   readonly may?: Right | Readonly<Record<string, Right>> | undefined
 }

@@ -11,61 +11,67 @@ export interface ExecutionEntry {
   readonly id: string
   readonly status: ExecutionStatus
   readonly startedMs: number | undefined
-  /** When it got its status. */
+  /** When the execution entered its current status. */
   readonly sinceMs: number | undefined
-  /** Why it is stuck; after its end, its defect or its failed compensation. */
+  /** Why the execution is stuck. For a finished execution, this describes its defect or failed compensation. */
   readonly reason: string | undefined
-  /** The first 200 characters of its idempotency key, if its workflow has `ShowsKey`. */
+  /** The first 200 characters of the idempotency key, if the workflow has the `ShowsKey` annotation. */
   readonly key?: string
 }
 
 /** Selects the executions that `list` returns. */
 export interface ExecutionQuery {
   readonly status?: ExecutionStatus | undefined
-  /** Only ids after this one, to go on with a list. */
+  /** Selects ids after this one. Pass the last id of the previous page to continue a listing. */
   readonly after?: string | undefined
 }
 
 /** A step for which an execution waits. */
 export interface PendingStep {
   readonly kind: "activity" | "clock" | "deferred" | "child"
-  /** The name of the step; of a child, the workflow and the id with a `/` between them. */
+  /** The name of the step. For a child workflow, the name is `<workflow>/<id>`. */
   readonly name: string
-  /** When a clock rings, in ms since 1970. */
+  /** When the step's clock fires, in ms since 1970. */
   readonly untilMs?: number
 }
 
 /** A step that an execution has recorded, with its outcome. */
 export interface FinishedStep extends Pick<PendingStep, "kind" | "name"> {
-  /** The attempt of an activity, from 1. */
+  /** The attempt number of an activity, starting at 1. */
   readonly attempt?: number
-  /** `"started"`: a child that is not awaited. */
+  /** The outcome of the step. `"started"` means that a child workflow was started without being awaited. */
   readonly outcome: "succeeded" | "failed" | "started"
-  /** When it was stored, in ms since 1970. */
+  /** When the step was stored, in ms since 1970. */
   readonly atMs: number
 }
 
 /** The result of `describe`: an execution's status, its finished steps, and the pending ones. */
 export interface ExecutionDetails {
   readonly status: ExecutionStatus
-  /** Why it is stuck; after its end, its defect or its failed compensation; otherwise empty. */
+  /**
+   * Why the execution is stuck. For a finished execution, this describes its defect or failed compensation. Otherwise
+   * it is empty.
+   */
   readonly reason: string
   /** The number of finished steps. */
   readonly count: number
-  /** Up to 1,000 of them, in the order in which they were stored. */
+  /** Up to 1,000 finished steps, in the order in which they were stored. */
   readonly steps: ReadonlyArray<FinishedStep>
-  /** The activities that run, or all that a suspended execution waits for. */
+  /** The running activities, or everything that a suspended execution is waiting for. */
   readonly pending: ReadonlyArray<PendingStep>
 }
 
 /** Lists the executions of workflows, and describes their steps. */
 export interface Executions {
-  /** The executions of a workflow, in the order of their ids. It wakes none, and reads the names of all to filter them. */
+  /** Lists the executions of a workflow, sorted by id, without waking them. Filtering reads the names of all executions. */
   readonly list: (
     workflow: Workflow.Any | string,
     query?: ExecutionQuery
   ) => Stream.Stream<ExecutionEntry, SwormError.Unavailable>
-  /** The steps of an execution, from the index `from` on; none if it doesn't exist, or has expired. */
+  /**
+   * Describes an execution and its steps, starting at the index `from`. Returns `None` if the execution does not exist
+   * or has expired.
+   */
   readonly describe: (
     workflow: Workflow.Any | string,
     id: string,
@@ -73,7 +79,7 @@ export interface Executions {
   ) => Effect.Effect<Option.Option<ExecutionDetails>, SwormError.Unavailable>
 }
 
-/** Both layers of the engine provide it. */
+/** The key of the service, which both `Workflows.layer` and `Workflows.layerClient` provide. */
 export const Executions: Context.Service<Executions, Executions> = Context.Service<Executions>(
   "sworm/workflow/Executions"
 )

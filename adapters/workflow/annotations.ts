@@ -2,8 +2,8 @@
 import { Context } from "effect"
 
 /**
- * How many activities of a workflow run at once on a node; the others wait. Nested activities and clocks take no slot. Default:
- * no limit.
+ * Limits how many of a workflow's activities run concurrently on a node. Additional activities wait. Nested activities
+ * and clocks don't count toward the limit. Default: no limit.
  */
 export const ActivityConcurrency: Context.Reference<number> = Context.Reference("sworm/workflow/ActivityConcurrency", {
   defaultValue: () => Infinity

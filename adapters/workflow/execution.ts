@@ -9,12 +9,15 @@ import { HiddenText, JournalLog } from "./hidden.ts"
 import { SecretPaths } from "./secrets.ts"
 import { TimelinePage, TimelineQuery } from "./timelineSchema.ts"
 
-/** The statuses of executions, as lists filter by them. */
+/** The execution statuses by which you can filter a list. */
 export const statuses = ["NotStarted", "Running", "Suspended", "Stuck", "Succeeded", "Failed", "Interrupted"] as const
 
 /**
- * `NotStarted`: a deferred was completed before `execute`. `Suspended`: waits for a clock, a deferred or a child. `Stuck`: waits
- * for `resume` or `interrupt`, or for the end of a quarantine. The last three are final.
+ * The status of an execution. The last three values of `statuses` are final.
+ *
+ * - `NotStarted`: a deferred was completed before `execute` was called.
+ * - `Suspended`: the execution is waiting for a clock, a deferred or a child workflow.
+ * - `Stuck`: the execution is waiting for `resume` or `interrupt`, or for a quarantine to end.
  */
 export type ExecutionStatus = typeof statuses[number]
 

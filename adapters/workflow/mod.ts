@@ -65,20 +65,23 @@ import { DEFAULT_FINISH_MS, DURABLE_QUEUE, jobsOn } from "./runningJobs.ts"
 /** The options of `Workflows.layer`. */
 export interface WorkflowOptions {
   /**
-   * How long an execution is kept after its end, at least a minute; `Infinity` for ever. After that, `execute` with the same key
-   * starts a new one. Default 7 days.
+   * How long a finished execution is kept: at least one minute, or forever with `Infinity`. After this time, `execute`
+   * with the same key starts a new execution. Default 7 days.
    */
   readonly keepFor?: Duration.Input | undefined
-  /** How long a node that leaves waits for its running activities and jobs. Those that take longer run again. Default 20 seconds. */
+  /**
+   * How long a leaving node waits for its running activities and jobs. An activity or job that takes longer is executed
+   * again. Default 20 seconds.
+   */
   readonly finishWithin?: Duration.Input | undefined
   /** Decides where executions run, among the nodes that have their workflow. Default `Placement.rendezvous`. */
   readonly placement?: Placement.Placement | undefined
 }
 
-/** The services of both layers of the engine. */
+/** The services that `layer` and `layerClient` provide. */
 export type WorkflowServices = WorkflowEngine.WorkflowEngine | Executions
 
-/** The services of both layers of queues. */
+/** The services that `layerQueues` and `layerQueuesClient` provide. */
 export type QueueServices = PersistedQueue.PersistedQueueFactory | PersistedQueue.PersistedQueueStore
 
 /** A caller that waits asks again after 30 seconds at most, and must still find the result. */
@@ -100,7 +103,10 @@ const engineWith = (
     return Context.add(Context.make(WorkflowEngine.WorkflowEngine, engine), Executions, makeExecutions(clients))
   }))
 
-/** An engine that runs the workflows whose layers it is provided to, and can start and signal all others. */
+/**
+ * Provides a workflow engine. Provide it to the layers of the workflows that this node should run. The engine can also
+ * start and signal workflows that run on other nodes.
+ */
 export const layer = (
   { finishWithin = DEFAULT_FINISH_MS, keepFor = "7 days", placement, ...others }: WorkflowOptions = {}
 ): Layer.Layer<WorkflowServices, never, Sworm.Backend> => {
@@ -112,7 +118,10 @@ export const layer = (
   }))
 }
 
-/** An engine that starts, signals, polls and lists executions, and runs none. Its backend needs no store. */
+/**
+ * Provides a workflow engine that starts, signals, polls and lists executions, but does not run any. The node's backend
+ * needs no store.
+ */
 export const layerClient: Layer.Layer<WorkflowServices, never, Sworm.Backend> = engineWith(Effect.undefined)
 
 const makeFactory = Effect.gen(function* () {
@@ -138,7 +147,10 @@ const queuesWith = (
       ))
   )
 
-/** The queues of `DurableQueue` and `PersistedQueue`, in the backend's store. This node keeps some of their items. */
+/**
+ * Provides the queues for `DurableQueue` and `PersistedQueue`, kept in the backend's store. This node hosts a share of
+ * the queued items.
+ */
 export const layerQueues: Layer.Layer<QueueServices, never, Sworm.Backend> = queuesWith((insisting) =>
   Layer.unwrap(Effect.map(
     Effect.context<Sworm.Backend>(),
@@ -146,5 +158,5 @@ export const layerQueues: Layer.Layer<QueueServices, never, Sworm.Backend> = que
   ))
 )
 
-/** The same queues for a node that offers or works, and keeps no items. Its backend needs no store. */
+/** Like `layerQueues`, for a node that produces or consumes items but hosts none. The node's backend needs no store. */
 export const layerQueuesClient: Layer.Layer<QueueServices, never, Sworm.Backend> = queuesWith(() => Queues.layerClient)

@@ -30,9 +30,9 @@ type Limit = readonly [what: string, limit: string]
 const ofNames = (): ReadonlyArray<Limit> => [
   ["a name, alias or group", `${bytes("src/node/attempts.ts", "MAX_NAME_BYTES")} of UTF-8; not empty`],
   [
-    "args of a process; its metadata; its groups",
+    "the args, metadata, groups and aliases of a process",
     `a quarter of a frame each, ${bytes("src/membership/options.ts", /deltaBytes: Math\.min\(([^,]+),/)} at most; ` +
-    "its aliases half of that"
+    "half as much for aliases"
   ],
   [
     "timers of a process",
@@ -42,23 +42,25 @@ const ofNames = (): ReadonlyArray<Limit> => [
   ],
   ["cron jobs of a sworm that a node wakes after a deploy", count("src/storage/names/cronJobs.ts", "MAX_CRON_JOBS")],
   [
-    "casts of `init` and hooks that wait in the background",
+    "casts from `init` and hooks that are queued in the background",
     `${count("src/messaging/calls/caster.ts", "MAX_DEFERRED")} per receiver`
   ],
   ["the id of a timer", bytes("src/process/timers/api.ts", "MAX_ID_BYTES")],
   ["the period of a timer", `at least ${time("src/protocol/rules/claimExtras.ts", "SHORTEST_PERIOD_MS")}`],
   ["processes in a link", count("src/services/supervisor.ts", "MAX_LINKED")],
-  ["given-up processes that a node remembers", count("src/supervisor/givenUp.ts", "MAX")],
-  ["ends of one name that are remembered", count("src/protocol/rules/transitions.ts", "MAX_ENDS")],
+  ["permanently failed processes that a node records", count("src/supervisor/givenUp.ts", "MAX")],
+  ["deletions recorded for one name", count("src/protocol/rules/transitions.ts", "MAX_ENDS")],
   [
-    "changes, events or moves that wait for a slow reader",
-    `${count("src/node/directory/parts.ts", /Topic\.make<RegistryChange>\((\w+)\)/)}; then it misses the oldest`
+    "changes, events or moves buffered for a slow reader",
+    `${
+      count("src/node/directory/parts.ts", /Topic\.make<RegistryChange>\((\w+)\)/)
+    }; beyond that, the oldest are dropped`
   ]
 ]
 
 const ofCalls = (): ReadonlyArray<Limit> => [
   [
-    "answers to keyed messages that a process keeps in memory",
+    "responses for idempotency keys that a process keeps in memory",
     `${count("src/protocol/rules/keyedAnswers.ts", "MAX_ANSWERS")}, and ` +
     `${bytes("src/supervisor/processOwner.ts", "MAX_ANSWER_BYTES")} or a quarter of \`maxStateBytes\``
   ],
@@ -67,7 +69,7 @@ const ofCalls = (): ReadonlyArray<Limit> => [
     `${count("src/util/lane.ts", "MAX_WAITING")}, or as many as fit their deadlines; then \`Overloaded\``
   ],
   [
-    "refused calls that a node remembers",
+    "rejected calls that a node records",
     `${count("src/protocol/rules/refusedCalls.ts", "MAX_REFUSED")}, for ${
       time("src/protocol/rules/refusedCalls.ts", "LATE_MS")
     }`
@@ -77,13 +79,16 @@ const ofCalls = (): ReadonlyArray<Limit> => [
     `${count("src/protocol/rules/casts.ts", "MAX_EARLY")}, for ${time("src/protocol/rules/casts.ts", "GAP_MS")}`
   ],
   [
-    "casts per node that wait for a name that has just left memory",
+    "casts per node that wait for a process that has just gone to sleep",
     `${count("src/messaging/calls/castsToWake.ts", "MAX_WAITING")}, for ${
       time("src/Dispatch.ts", "DEFAULT_TIMEOUT_MS")
     }`
   ],
-  ["chunks of a stream that wait for a slow reader", count("src/messaging/calls/streams.ts", "WINDOW")],
-  ["streaming to a node that confirms nothing", time("src/messaging/calls/streams.ts", "GONE_MS")],
+  ["chunks of a stream buffered for a slow reader", count("src/messaging/calls/streams.ts", "WINDOW")],
+  [
+    "how long a stream waits for an acknowledgement from the reader's node",
+    time("src/messaging/calls/streams.ts", "GONE_MS")
+  ],
   [
     "nesting of a payload from the web, or to a process that stores each turn",
     `${count("src/protocol/wire/nesting.ts", "MAX_NESTING")} levels`
@@ -99,23 +104,24 @@ const ofSends = (): ReadonlyArray<Limit> => [
   ["payload and args of one send", bytes("src/protocol/rules/sends.ts", "MAX_SEND_BYTES")],
   [
     "the error of a send's handler",
-    `${bytes("src/storage/sends/receiving.ts", "MAX_ERROR_BYTES")}; a larger one counts as a death of the handler`
+    `${bytes("src/storage/sends/receiving.ts", "MAX_ERROR_BYTES")}; a larger error counts as a defect in the handler`
   ],
   [
-    "deaths of a send's handler, or failed starts of its receiver",
-    `${count("src/storage/sends/deaths.ts", "MAX_TRIES")}; then it comes back`
+    "defects in a send's handler, or failed starts of its receiver",
+    `${count("src/storage/sends/deaths.ts", "MAX_TRIES")}; then the send is returned`
   ],
   [
-    "a chain of processes that have no room for more sends, where A waits for B, B for C, and so on",
-    `${count("src/protocol/rules/sends.ts", "MAX_WAITING_OUTBOXES")}; then the send comes back`
+    "a chain of processes with full outboxes, where A waits for B, B for C, and so on",
+    `${count("src/protocol/rules/sends.ts", "MAX_WAITING_OUTBOXES")}; then the send is returned`
   ],
-  ["the pause between two deliveries of a send", `up to ${time("src/storage/sends/post.ts", "MAX_PAUSE_MS")}`],
+  ["the delay between two attempts to deliver a send", `up to ${time("src/storage/sends/post.ts", "MAX_PAUSE_MS")}`],
   [
-    "recent senders that a receiver remembers",
-    `${count("src/protocol/rules/sends.ts", "MAX_SENDERS")}; further ones wait`
+    "recent senders that a receiver tracks",
+    `${count("src/protocol/rules/sends.ts", "MAX_SENDERS")}; additional senders wait`
   ]
 ]
 
+const PATIENCE = "src/node/patience.ts"
 const COLLECTIONS = "src/protocol/rules/collections.ts"
 
 const ofStores = (): ReadonlyArray<Limit> => [
@@ -125,21 +131,35 @@ const ofStores = (): ReadonlyArray<Limit> => [
   ],
   ["entries that one `list` or `getAll` returns", count(COLLECTIONS, "MAX_PAGE_ENTRIES")],
   [
-    "one request to the store for a page, a `getAll`, a scan or states that wake",
+    "one request to the store for a page, a `getAll`, a scan or the states of waking processes",
     `${bytes("src/model/rows/pages.ts", "MAX_REQUEST_BYTES")}, and one more value`
   ],
   [
     "writes of one turn to collections",
     `${count(COLLECTIONS, "MAX_TURN_WRITES")}, of ${bytes(COLLECTIONS, "MAX_TURN_BYTES")} together`
   ],
-  ["a request to the snapshot store", time("src/storage/snapshots/storeRequests.ts", "TIMEOUT_MS")],
+  [
+    "the timeout of a request to the snapshot store",
+    `${time("src/storage/snapshots/storeRequests.ts", "TIMEOUT_MS")}, growing to ` +
+    `${time(PATIENCE, "LONGEST_MS")} while the store is slow`
+  ],
+  [
+    "the timeout of the write that commits a call",
+    `${time(PATIENCE, "LONGEST_MS")}, or ${time(PATIENCE, "LONGEST_QUEUED_MS")} while the store's queue makes progress`
+  ],
   ["a state in the PostgreSQL snapshot store", bytes("adapters/sql/GroupCommit.ts", "POSTGRES_ROW_BYTES_MAX")],
-  ["the end of a durable name is remembered", time("src/protocol/rules/durableNames.ts", "KEEP_ENDS_MS")],
+  [
+    "how long the tombstone of a deleted durable process is kept",
+    time("src/protocol/rules/durableNames.ts", "KEEP_ENDS_MS")
+  ],
   [
     "failovers per node that read the snapshot store",
-    `${count("src/supervisor/takeoverLine.ts", "PLACES")} at a time, and as many more that callers wait for`
+    `${count("src/supervisor/takeoverLine.ts", "PLACES")} at a time, plus as many for processes with waiting callers`
   ],
-  ["names that a node wakes for timers and groups", `${count("src/storage/names/pacedWaking.ts", "PLACES")} at a time`],
+  [
+    "processes that a node wakes for timers and groups",
+    `${count("src/storage/names/pacedWaking.ts", "PLACES")} at a time`
+  ],
   ["names that `stored` reads", `${count("src/storage/names/listing.ts", "MAX_PAGE")} at a time`],
   ["a wait for a lock in PostgreSQL", `${count("adapters/postgres/tables.ts", /lock_timeout = '(\d+)s'/)} s`]
 ]
@@ -147,7 +167,9 @@ const ofStores = (): ReadonlyArray<Limit> => [
 const ofViews = (): ReadonlyArray<Limit> => [
   [
     "a value of a view",
-    `a frame; at least ${time("src/process/views/viewMessages.ts", "MIN_EVERY_MS")} after the one before`
+    `must fit in one frame; sent at least ${
+      time("src/process/views/viewMessages.ts", "MIN_EVERY_MS")
+    } after the previous value`
   ],
   ["followers on a node", count("src/process/views/followedViews.ts", "MAX_FOLLOWERS")],
   [
@@ -155,19 +177,19 @@ const ofViews = (): ReadonlyArray<Limit> => [
     `${count("src/process/views/publishedViews.ts", "MAX_READERS")}; with middleware ` +
     `${count("src/process/views/publishedViews.ts", "MAX_GUARDED_READERS")} followers; then \`MailboxFull\``
   ],
-  ["calls of one connection at a time", count("adapters/web/connections.ts", "MAX_RUNNING")],
+  ["concurrent calls on one connection", count("adapters/web/connections.ts", "MAX_RUNNING")],
   [
     "silence on a web client's connection",
     `${time("adapters/remote/frames.ts", "HEARTBEAT_MS", valueIn("adapters/remote/webSocket.ts", "SILENT_TICKS"))}; ` +
     `a heartbeat comes every ${time("adapters/remote/frames.ts", "HEARTBEAT_MS")}`
   ],
   ["a part of a large message to a web client", `${count("adapters/web/heartbeats.ts", "PART_LENGTH")} characters`],
-  ["`allow`", `${time("adapters/web/allowing.ts", "ALLOW_TIMEOUT_MS")}; then \`MailboxFull\``],
+  ["the timeout of `allow`", `${time("adapters/web/allowing.ts", "ALLOW_TIMEOUT_MS")}; then \`MailboxFull\``],
   [
     "names in one page of `list`",
     `${count("adapters/remote/exposed.ts", /const limit = .*maximum: (\w+)/)}, by default ` +
     `${count("adapters/web/listing.ts", "USUAL_LIMIT")}; the server reads up to ` +
-    `${count("adapters/web/listing.ts", "MAX_READ")} for it`
+    `${count("adapters/web/listing.ts", "MAX_READ")} names to fill a page`
   ]
 ]
 
@@ -178,17 +200,17 @@ const ofNodes = (): ReadonlyArray<Limit> => [
     `${count("src/services/services.ts", "MAX_LABEL_CHARACTERS")} characters in all`
   ],
   ["a message of the handshake", bytes("adapters/websocket/handshake.ts", "MAX_HELLO_BYTES")],
-  ["a source of peers answers", `within ${time("adapters/discovery/combine.ts", "LOOK_MS")}`],
+  ["the response of a discovery source", `within ${time("adapters/discovery/combine.ts", "LOOK_MS")}`],
   [
-    "a joining node waits for members that don't answer",
+    "how long a joining node waits for unresponsive members",
     time("src/services/readiness.ts", "LOOK_MS", valueIn("src/services/readiness.ts", "LOOKS"))
   ],
   [
-    "a leaving node waits for one that joins, if no other can take its processes",
+    "how long a leaving node waits for a joining node, if no other node can take its processes",
     time("src/handoff/leaving.ts", "TARGET_MS")
   ],
   [
-    "what a node records for its dashboard",
+    "the metric history that a node keeps for its dashboard",
     `${count("src/process/recordedCalls.ts", "RECORDED_MINUTES")} min, a point every ` +
     time("src/services/inspection/recorder.ts", "POINT_MS")
   ],
@@ -197,7 +219,7 @@ const ofNodes = (): ReadonlyArray<Limit> => [
     `the last ${count("src/node/eventLog.ts", "MAX_ENTRIES")}, and as many important ones for a day`
   ],
   [
-    "the history of names, for `explain`",
+    "the history of processes, for `explain`",
     `${
       count("src/node/directory/processNotes.ts", "HISTORY_SIZE")
     } lines each of timers, other events and changes per node; from ` +
@@ -213,8 +235,8 @@ const tableOf = (subject: string, limits: ReadonlyArray<Limit>): string =>
 /** The heading and the tables of the limits. */
 export const limits = (): ReadonlyArray<string> => [
   "## Limits",
-  "No option changes these. A request beyond one fails with a typed error, unless its row says otherwise;\n" +
-  "a handler that exceeds one dies.",
+  "These limits are not configurable. Unless its row says otherwise, a request that exceeds a limit fails with a typed\n" +
+  "error. A handler that exceeds a limit dies.",
   tableOf("names and processes", ofNames()),
   tableOf("calls", ofCalls()),
   tableOf("sends", ofSends()),

@@ -10,19 +10,20 @@ export const ofSwormService = (): string => tableOf("src/Sworm.ts", ["SwormOptio
 /** Headings, paragraphs and tables, in the order of the page. */
 export const sections = (): ReadonlyArray<string> => [
   "## Setup",
-  "[`Setup.layer` and `Setup.start`](./setup.md) take these; `signals` is for `start` only.",
+  "[`Setup.layer` and `Setup.start`](./setup.md) take the following options. `signals` applies only to `Setup.start`.",
   tableOf("adapters/setup/options.ts", ["SetupOptions", "SetupStartOptions"]),
   "They also take [the options of their layers](./setup.md#the-layers-that-it-stands-for), such as `cluster`, `labels` and `expect`.",
 
   "## Process.make",
-  "`Process.make(name, options)` declares a [process type](./processes.md).",
+  "`Process.make(name, options)` declares a [process type](./processes.md). Below, a [turn](./concepts.md) is one\n" +
+  "handler run together with the commit of its changes.",
   ofProcessMake(),
   '`snapshot` is `"eachCall"`, or an object with these fields.',
   tableOf("src/Process.ts", ["SnapshotOptions"]),
 
   "## toLayer",
   "`toLayer(type, implementation)` of a sworm implements a process type. With `toLayer(type, acquire, implementation)`,\n" +
-  "`acquire` opens what the process needs on its node, and handlers get the result as `held`.",
+  "`acquire` opens a resource on the process's node, and handlers receive that resource as `held`.",
   tableOf("src/Process.ts", ["Implementation"]),
   "A timer (`timers.after`, `every`, `at` and `cron`) takes `id`, and `Process.commit` takes `timeout`:",
   tableOf("src/Process.ts", ["TimerOptions", "CommitOptions"]),
@@ -34,7 +35,7 @@ export const sections = (): ReadonlyArray<string> => [
   "## Collections",
   "[`Collection.of`](./collections.md) takes:",
   tableOf("src/Collection.ts", ["CollectionOptions"]),
-  "Its `list` and `removeRange` take these, and `count` the first three:",
+  "A collection's `list` and `removeRange` take the following options. `count` takes `prefix`, `after` and `before`.",
   tableOf("src/Collection.ts", ["KeyBounds", "ListOptions"]),
   "[`Index.find` and `Index.count`](./indexes.md) take:",
   tableOf("src/Index.ts", ["FindOptions"]),
@@ -45,15 +46,15 @@ export const sections = (): ReadonlyArray<string> => [
   "`Sworm.Service<Self>()(id, options)` declares a sworm. It also takes the options of [`Process.make`](#processmake) from\n" +
   "`restart` to `snapshot`, as defaults for all its process types.",
   ofSwormService(),
-  "`Sworm.singleton` and `Sworm.daemons` take these; `size` is for `daemons` only.",
+  "`Sworm.singleton` and `Sworm.daemons` take the following options. `size` applies only to `Sworm.daemons`.",
   tableOf("src/Daemons.ts", ["DaemonsOptions", "DaemonOptions"]),
 
   "## Registrations",
-  "`register`, `whereisOrRegister`, `registerAll`, `ensure` and `ensureAll` take these, and for this one process `restart`,\n" +
-  "`restartLimit`, `startTimeout`, `mailboxCapacity`, `handoff`, `shutdownTimeout` and `idleTimeout` of\n" +
-  "[`Process.make`](#processmake).",
+  "`register`, `whereisOrRegister`, `registerAll`, `ensure` and `ensureAll` take the options in the table below.\n" +
+  "They can also override these options of [`Process.make`](#processmake) for a single process: `restart`,\n" +
+  "`restartLimit`, `startTimeout`, `mailboxCapacity`, `handoff`, `shutdownTimeout` and `idleTimeout`.",
   tableOf("src/Registry.ts", ["AdoptOptions"]),
-  "`adopt` takes those two, and:",
+  "`adopt` takes `metadata`, `lease` and the following options:",
   tableOf("src/Registry.ts", ["ReplaceOptions"]),
   "`link` takes:",
   tableOf("src/Supervisor.ts", ["LinkOptions"]),
@@ -75,50 +76,50 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("src/SwormError.ts", ["RetryOptions"]),
 
   "## Every backend",
-  "`Gossip.layer`, `Postgres.layer` and `Etcd.layer` take these. The strict backends lack `maxTombs` and `onReturn`, since\n" +
-  "a node that was away never runs what others have taken over; and `stopWithin` and `settleTimeout`, since they have no\n" +
-  "sides of a split to stop or to merge.",
+  "`Gossip.layer`, `Postgres.layer` and `Etcd.layer` take the following options. The strict backends (PostgreSQL and\n" +
+  "etcd) have no `maxTombs` or `onReturn`, because a returning node never runs processes that have failed over. They also\n" +
+  "have no `stopWithin` or `settleTimeout`, because a network partition leaves no independent sides to stop or merge.",
   tableOf("src/membership/options.ts", ["EngineOptions"]),
 
   "## Gossip",
-  "`Gossip.layer` takes these, too.",
+  "`Gossip.layer` takes the options of [every backend](#every-backend), and the following options:",
   tableOf("adapters/gossip/Options.ts", ["GossipOptions"]),
-  "`Memory.layerNode` takes the options of gossip; `id`, `cluster` and `labels` as under [WebSockets](#websockets); and:",
+  "`Memory.layerNode` takes the gossip options, the [node options](#websockets) `id`, `cluster` and `labels`, and:",
   tableOf("adapters/memory/mod.ts", ["MemoryOptions"]),
 
   "## Strict backends",
-  'PostgreSQL and etcd take the options of [every backend](#every-backend), and these. "The store" is the backend\'s\n' +
-  "database here.",
+  "PostgreSQL and etcd take the options of [every backend](#every-backend), and the following options. In this table,\n" +
+  '"the store" means the PostgreSQL or etcd database.',
   tableOf("src/membership/strict/options.ts", ["StoreOptions"]),
 
   "## PostgreSQL",
-  "`Postgres.layer` takes the options of the [strict backends](#strict-backends), and these. `layerClient` takes neither `url`\n" +
-  "nor `ssl`. Clusters with different `prefix` can share the tables; with different `tablePrefix` they don't wait for each\n" +
-  "other.",
+  "`Postgres.layer` takes the options of the [strict backends](#strict-backends), and the following options.\n" +
+  "`Postgres.layerClient` takes the same options, except `url` and `ssl`. Clusters can share tables if each has its own\n" +
+  "`prefix`. Give each cluster its own `tablePrefix` to keep the clusters from blocking each other.",
   tableOf("adapters/postgres/Options.ts", ["PostgresServerOptions", "StoreClientOptions"]),
   "`Postgres.layerSqlClient` takes `url`, `ssl` and:",
   tableOf("adapters/postgres/Options.ts", ["SqlClientOptions"]),
-  "`ssl` as an object has these fields. Certificates and keys are texts in the format PEM.",
+  "An `ssl` object has the following fields. Certificates and keys are strings in PEM format.",
   tableOf("adapters/postgres/Options.ts", ["PostgresSsl"]),
 
   "## Etcd",
-  "`Etcd.layer` takes the options of the [strict backends](#strict-backends), those of the client, and these.",
+  "`Etcd.layer` takes the options of the [strict backends](#strict-backends), the client options below, and:",
   tableOf("adapters/etcd/Options.ts", ["BackendOptions", "EtcdBackendOptions"]),
-  "The client, also by itself as `Etcd.layerEtcdClient`:",
+  "Both `Etcd.layer` and `Etcd.layerEtcdClient` take the client options:",
   tableOf("adapters/etcd/client.ts", ["EtcdOptions", "EtcdLimits"]),
   "`tls` has these fields:",
   tableOf("adapters/internal/httpClient/fetch.ts", ["TlsOptions"]),
 
   "## WebSockets",
-  "`WebSocketTransport.layer` makes a node.",
+  "`WebSocketTransport.layer` provides a node's identity and transport. It takes:",
   joined(tableOf("src/Node.ts", ["NodeOptions"], ["host"]), tableOf("adapters/websocket/mod.ts", ["WebSocketOptions"])),
-  "`tls` has these fields. `tlsFiles` takes the same, with paths for `cert`, `key` and `ca`.",
+  "`tls` has these fields. `tlsFiles` takes the same fields, with file paths for `cert`, `key` and `ca`.",
   tableOf("adapters/websocket/tls.ts", ["Tls"]),
-  "Each kind of `visitors` has these:",
+  "Each entry of `visitors` has these fields:",
   tableOf("adapters/websocket/visitors.ts", ["VisitorOptions"]),
 
   "## Discovery",
-  "`Discover.dns` takes these; `dnsSrv` only `servers`, and `host` only `port`.",
+  "`Discover.dns` takes both options below. `Discover.dnsSrv` takes only `servers`, and `Discover.host` only `port`.",
   tableOf("adapters/discovery/dns.ts", ["DnsOptions"]),
   "`Discover.kubernetes` needs either `labelSelector` or `service`.",
   tableOf("adapters/discovery/kubernetes.ts", ["KubernetesOptions"]),
@@ -130,7 +131,7 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/discovery/etcd.ts", ["EtcdSourceOptions"]),
 
   "## Stores",
-  "`Sql.layer` takes the first two, and `Sql.layerSqlite` the third:",
+  "`Sql.layer` takes `prefix` and `schema`, and `Sql.layerSqlite` takes `file`:",
   tableOf("adapters/sql/mod.ts", ["SqlOptions", "SqliteOptions"]),
   "`Sql.backup` takes:",
   tableOf("adapters/sql/backup.ts", ["BackupOptions"]),
@@ -142,8 +143,9 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/workflow/mod.ts", ["WorkflowOptions"]),
 
   "## Web",
-  "`Web.layer` takes the next two tables; `Web.layerAll` the first, and `Web.served` the second.",
+  "`Web.layer` and `Web.layerAll` take the options of a path:",
   tableOf("adapters/web/layer.ts", ["PathOptions"]),
+  "`Web.layer` and `Web.served` take the options of a process type:",
   tableOf("adapters/web/served.ts", ["ServedOptions", "NameOptions"]),
   "`Web.layerServer` takes:",
   tableOf("adapters/web/server.ts", ["ServerOptions"]),
@@ -151,7 +153,7 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/remote/exposed.ts", ["ExposeOptions"]),
   "`Remote.connect` and `Remote.client` take:",
   tableOf("adapters/remote/link.ts", ["ConnectOptions"]),
-  "`Remote.client` has its own form of `headers`. Its calls take a `signal`, and views a pace:",
+  "`Remote.client` has its own form of `headers`. Its calls take `waitForViews` and `signal`, and its views take `atMost`:",
   joined(
     tableOf("adapters/remote/promises.ts", ["PromiseClientOptions", "PromiseCallOptions"]),
     tableOf("adapters/remote/promising.ts", ["AbortOptions"]),

@@ -14,7 +14,10 @@ import type { Announcement, MemberRecord } from "../protocol/rules/members.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { ProcessRef, Unavailable } from "../SwormError.ts"
 
-/** The interface that the engine needs of a backend: who is in the cluster, and what each node claims. */
+/**
+ * The interface that the engine requires of a backend. A backend tracks the cluster's members, and the names that each
+ * member claims.
+ */
 export interface Backend {
   readonly members: Members
   readonly sections: Sections
@@ -42,14 +45,15 @@ export interface View {
 export interface Members {
   readonly view: () => View
   /**
-   * Earlier views within `joinGrace`, latest first: their registrars may know registrations that others do not know yet.
+   * Returns the earlier views within `joinGrace`, latest first. Their registrars may hold registrations that have not
+   * been replicated yet.
    */
   readonly previous: () => ReadonlyArray<View>
   readonly member: (id: string) => MemberRecord | undefined
   readonly everyone: () => ReadonlyArray<MemberRecord>
   readonly isGone: (section: SectionId) => boolean
   readonly self: () => MemberRecord
-  /** Why this node stays outside its cluster, if it does: another run has its id, for example. */
+  /** Returns why this node can't join its cluster, if it can't. For example, another running node may have the same id. */
   readonly outside?: (() => string | undefined) | undefined
   /** Publishes a change of this node's own member entry. */
   readonly announce: (change: Announcement) => void
@@ -67,16 +71,20 @@ export interface Sections {
   /** Whether this node has caught up with the cluster, or formed it. */
   readonly synced: boolean
   /**
-   * Writes into the own section; sent to the others at the end of this turn. `undefined` erases. Returns the new version.
+   * Writes to this node's section, and returns the new version. The write is sent to other nodes at the end of this
+   * turn. A value of `undefined` deletes the key.
    */
   readonly write: (key: string, value: unknown) => number
-  /** Like `write`, by `Replica.writeCold`. Absent if the backend needs an object for each entry. */
+  /** Like `write`, but uses `Replica.writeCold`. Absent if the backend needs an object for each entry. */
   readonly writeCold?: ((sworm: string, name: string, entry: NameEntry) => number | undefined) | undefined
   /** Sends pending writes now. */
   readonly flush: () => void
-  /** Waits until own writes up to `version` are stored outside this node. */
+  /** Waits until this node's writes up to `version` are stored outside this node. */
   readonly stored: (version: number, operation: string) => Effect.Effect<void, Unavailable>
-  /** Waits until this node has a section up to `version`. `teller`: a node that has it, if not its writer. */
+  /**
+   * Waits until this node has a section up to `version`. `teller` names a node that has that version, if it is not the
+   * section's writer.
+   */
   readonly have: (
     section: SectionId,
     version: number,
@@ -89,24 +97,27 @@ export interface Sections {
   readonly wake: () => void
   /** Drops the section of a dead node that nothing depends on. */
   readonly bury: (section: SectionId) => void
-  /** Whether this node has the last writes of a dead one: only then its names are taken over. */
+  /** Whether this node has received a dead node's last writes. The dead node's processes fail over only after that. */
   readonly isSettled: (section: SectionId) => boolean
 }
 
-/** This node's knowledge of the others' copies: entries are dropped only when nobody can need them. */
+/** Tracks what other nodes have replicated, so that entries are dropped only when no node can need them. */
 export interface Convergence {
   /** Settings of the backend that should be equal on all nodes. */
   readonly settings: { readonly preset: string; readonly forgetAfterMs: number }
   /** Whether every member, dead ones included, has this version of a section. */
   readonly seenByAll: (section: SectionId, version: number) => boolean
   /**
-   * Whether every member has reported since `sinceMs` to have these versions of all living sections, and nothing that
-   * this node lacks.
+   * Whether every member has reported, since `sinceMs`, that it has these versions of all live sections and nothing
+   * that this node lacks.
    */
   readonly haveAll: (wanted: VersionVector, sinceMs: number, isLiving: (section: SectionId) => boolean) => boolean
   /** Whether the tombstones of a dead section have been copied to living ones. */
   readonly isDischarged: (section: SectionId) => boolean
-  /** Whether a peer has found all claims of a dead section superseded, and this node knows all that the peer knew. */
+  /**
+   * Whether a peer has found all claims in a dead node's section to be superseded, and this node has caught up with
+   * that peer.
+   */
   readonly isSuperseded: (section: SectionId) => boolean
   /** Whether every member has dropped a section. */
   readonly isBuriedByAll: (section: SectionId) => boolean
@@ -116,16 +127,19 @@ export interface Convergence {
   readonly raiseFloor: (epoch: number) => void
   /** Whether a section belongs to an evicted run. */
   readonly isForgotten: (section: SectionId) => boolean
-  /** Evicts the member that has been dead the longest, if that is at least this long (R11); returns its id. */
+  /**
+   * Evicts the member that has been dead the longest, if it has been dead for at least `leastMs` (R11). Returns the
+   * member's id.
+   */
   readonly forgetLongestDead: (leastMs: number) => string | undefined
   /**
-   * Drops the copies of all foreign sections and rejoins the cluster (R11); done when this node is synced. `isLast`: all other
-   * members have just rejoined, too, so none of them has kept its data.
+   * Drops the replicas of all other nodes' sections and rejoins the cluster (R11). Completes when this node is synced.
+   * `isLast` means that all other members have also just rejoined, so none of them has kept its data.
    */
   readonly rejoin: () => Effect.Effect<{ readonly isLast: boolean }>
 }
 
-/** Revisions that are attached to requests and responses, so that their receiver knows at least what the sender knew. */
+/** Attaches revisions to requests and responses, so that a receiver is at least as up to date as the sender was. */
 export interface Causality {
   /** The revision that this node has applied. */
   readonly known: () => number
@@ -164,7 +178,7 @@ export interface NotKept {
   readonly detail: string
 }
 
-/** An external store that owns the names: only the node that is named there runs a process. */
+/** An external store that assigns names to nodes. Only the assigned node runs a process. */
 export interface Authority {
   /** Name of the store, for messages. */
   readonly store: string
@@ -172,15 +186,19 @@ export interface Authority {
   readonly letsSleep: boolean
   /** Whether this node has its lease, and may run processes. Checked before each message. */
   readonly holds: () => boolean
-  /** When this node has last failed to get or to renew its lease, by the steady clock. */
+  /** When this node last failed to acquire or renew its lease, on the monotonic clock. */
   readonly failedMs?: number
-  /** The last transaction that has failed, by the steady clock. A lock on a table can cause that while leases are renewed. */
+  /**
+   * The last failed transaction, with its time on the monotonic clock. A table lock can make transactions fail while
+   * lease renewals still succeed.
+   */
   readonly lastFailure?: { readonly text: string; readonly atMs: number } | undefined
   /** Acquires a name for this node, before its process starts. */
   readonly acquire: (sworm: string, name: string, epoch: number) => Effect.Effect<Acquired, Unowned>
   /**
-   * Runs `use` while this node owns the name and knows all that happened to it before, so that nothing stored of the name can
-   * change. `acquire` answers at once meanwhile. Afterwards the name is released, unless it has a claim here.
+   * Runs `use` while this node owns the name and has all earlier changes to it, so the name's stored data can't change.
+   * During that time, `acquire` returns immediately. Afterwards the name is released, unless this node has a claim on
+   * it.
    */
   readonly owning: <A, E>(
     sworm: string,
@@ -189,21 +207,30 @@ export interface Authority {
     use: Effect.Effect<A, E>
   ) => Effect.Effect<A, E | Unowned>
   /**
-   * Returns a test for use within a later `owning`: whether it is certain that the name has had no owner between this call and
-   * that acquisition. What was read of the name meanwhile is then still current.
+   * Returns a predicate to call within a later `owning`. The predicate is true if the name certainly had no owner
+   * between this call and that acquisition, in which case data read in between is still current.
    */
   readonly watchVacancy?: (sworm: string, name: string) => () => boolean
   /** Releases an acquired name whose process did not start. */
   readonly release: (sworm: string, name: string) => void
-  /** Whether this node owns the name. If not, the process serves, or is closed, once that is decided. */
+  /**
+   * Whether this node owns the process's name. If not, the process starts serving or is closed once ownership is
+   * decided.
+   */
   readonly admits: (process: LocalProcess, epoch: number) => boolean
-  /** Whether another registered process has this name or alias than the one named `of` (`""`: any), as far as this node knows. */
+  /**
+   * Whether this node's replica assigns the name or alias to a process other than `of`. If `of` is `""`, any process
+   * counts.
+   */
   readonly isOthers: (sworm: string, alias: string, of: string) => boolean
   /** Whether a process waits for its name. */
   readonly awaits: (process: LocalProcess) => boolean
-  /** Waits for the store's decision about own writes up to `version`; `false` if they were rejected and reverted. */
+  /**
+   * Waits for the store to decide on this node's writes up to `version`. Returns `false` if they were rejected and
+   * rolled back.
+   */
   readonly accepted: (version: number) => Effect.Effect<boolean>
-  /** Stores the state of a process during a move, with its answers to messages with a key. */
+  /** Stores a process's state during a move, together with its responses for idempotency keys. */
   readonly keep: (
     sworm: string,
     name: string,
@@ -211,13 +238,13 @@ export interface Authority {
     state: unknown,
     answers?: Uint8Array
   ) => Effect.Effect<void, NotKept>
-  /** Removes that state once the process serves at its target. */
+  /** Removes the state that `keep` stored, once the process is serving on the target node. */
   readonly forget: (sworm: string, name: string) => void
-  /** Reads from the store who has a name. */
+  /** Reads the holder of a name from the store. */
   readonly registered: (sworm: string, name: string) => Effect.Effect<Holder, Unavailable>
   /** Runs an operation, and fails it once this node has been cut off from the store for longer than its lease. */
   readonly unlessAway: <A, E>(operation: string, effect: Effect.Effect<A, E>) => Effect.Effect<A, E | Unavailable>
-  /** Reads from the store who has a name; waits while the name is registered and nobody has it. */
+  /** Reads the holder of a name from the store, and waits while the name is registered but has no holder. */
   readonly lookup: (sworm: string, name: string) => Effect.Effect<ProcessRef | undefined, Unavailable>
 }
 
@@ -228,13 +255,13 @@ export interface EngineEvents {
   /** An entry of a section has changed. */
   readonly onEntry: (section: SectionId, key: string, value: unknown) => void
   /**
-   * Prepares for many names of another node: those that nothing here depends on are stored without `onEntry`. `expected`:
-   * the number of keys that this node is about to receive, while it joins.
+   * Prepares to receive many names from another node. Names on which nothing here depends are stored without calling
+   * `onEntry`. `expected` is the number of keys that this node is about to receive while it joins.
    */
   readonly arrivals: (section: SectionId, sworm: string, expected?: number) => Arrivals | undefined
   /** This node has caught up with the cluster. */
   readonly onCaughtUp: () => void
-  /** Decisions may differ now: sections are settled, or the store has granted a lease. */
+  /** Asks the engine to reevaluate its decisions, because sections have settled or the store has granted a lease. */
   readonly lookAgain: () => void
   /** To be called every `syncInterval`, for periodic cleanup. */
   readonly tend: () => void
@@ -242,7 +269,7 @@ export interface EngineEvents {
   readonly isTending: () => boolean
   /** This node was wrongly declared dead: it takes nothing over until it has caught up (R14). */
   readonly thoughtDead: () => void
-  /** This node was evicted while it was away (R11). */
+  /** This node was evicted while it was unreachable (R11). */
   readonly onForgotten: () => void
   /** This node comes back, since the run that had replaced it is gone (R15). */
   readonly onReplaced: () => void
@@ -260,13 +287,16 @@ export interface EngineEvents {
   readonly isNeeded: () => boolean
   /** Runs an effect in the background, while the node lives. */
   readonly fork: (effect: Effect.Effect<unknown>) => void
-  /** Absent if the transport doesn't tell versions. */
+  /** Checks the releases of other nodes. Absent if the transport does not report versions. */
   readonly releases?: ReleaseChecks | undefined
-  /** Asks a node of a strict backend whether it lists this one as a member, as of a revision. `false` if it doesn't answer. */
+  /**
+   * Asks a node of a strict backend whether it lists this node as a member at a revision. Returns `false` if the node
+   * does not respond.
+   */
   readonly isListedBy?: ((node: string, revision: number) => Effect.Effect<boolean>) | undefined
 }
 
-/** Whether a node's release mixes with this one; `"silent"` if the node has not answered. */
+/** Whether a node's release is compatible with this one, or `"silent"` if the node has not responded. */
 export type ReleaseVerdict = "compatible" | "older" | "silent"
 
 /** Finds the nodes of older releases, whose cluster a backend must not join. */
@@ -275,6 +305,6 @@ export interface ReleaseChecks {
   readonly isCurrent: (node: string) => boolean
   /** Returns the latest verdict on a member; `undefined` before the first one. */
   readonly verdictOn: (member: MemberRecord) => ReleaseVerdict | undefined
-  /** Asks a node, which need not be known as a member. */
+  /** Checks the release of a node, which does not have to be a known member. */
   readonly probe: (node: MemberRecord) => Effect.Effect<ReleaseVerdict>
 }

@@ -4,97 +4,105 @@ import { always, atLeast, interval, type Rules, time, timer, unlessNaN } from ".
 
 /** Options that every backend has. */
 export interface EngineOptions {
-  /** How long this node's calls wait for their responses, unless they have a `timeout`. Default 5 seconds. */
+  /**
+   * The timeout of this node's calls, unless a call sets its own `timeout`. `Setup` raises the default to 20 seconds.
+   * Default 5 seconds.
+   */
   readonly callTimeout?: Duration.Input | undefined
   /**
-   * How long a leaving node may take to hand over its processes. Those that remain start elsewhere from their snapshots
-   * or args. Default: 20 seconds in total, or 10 without progress. Give a node 10 seconds more than that before you
-   * kill it.
+   * How long a leaving node can take to hand off its processes. Any remaining processes restart on other nodes from
+   * their snapshots or args. Wait 10 seconds longer than this timeout before you kill a node. Default: 20 seconds in
+   * total, or 10 without progress.
    */
   readonly shutdownTimeout?: Duration.Input | undefined
-  /** How long each step of a move may take before the move is undone. Default 10 seconds. */
+  /** How long each step of a move can take before the move is rolled back. Default 10 seconds. */
   readonly handoffTimeout?: Duration.Input | undefined
   /**
-   * How many processes move away from this node at a time. More is faster, but delays more callers.
-   * A node that leaves uses at least 64. Default 64.
+   * How many processes can move away from this node concurrently. A higher value finishes sooner, but delays more
+   * callers at a time. A leaving node uses at least 64. Default 64.
    */
   readonly concurrentMoves?: number | undefined
   /**
-   * The largest state that can move or be merged, encoded, in bytes. With a larger one the move fails with
-   * `HandoffError`, and the process carries on where it is. Should be the same on all nodes. Default 16 MiB.
+   * The maximum encoded size in bytes of a state that is moved or merged. If the state is larger, the move fails with
+   * `HandoffError` and the process keeps running where it is. Should be the same on all nodes. Default 16 MiB.
    *
-   * A state that doesn't fit into a frame is sent in chunks, of which a node buffers up to twice this size for each peer.
+   * A state that doesn't fit into one frame is sent in chunks. A node buffers up to twice this limit for each peer.
    */
   readonly maxStateBytes?: number | undefined
   /**
-   * How many moves of redistribution this node starts per second. A lower limit spreads the work over time; processes
-   * keep running where they are until they move. It does not apply to leaving, `move` and `drain`. Default: no limit.
+   * How many rebalancing moves this node starts per second. A lower limit spreads the work over time, and processes
+   * keep running until they move. The limit does not apply to shutdown, `move` or `drain`. Default: no limit.
    */
   readonly movesPerSecond?: number | undefined
   /**
-   * How long redistribution leaves a process alone after it has started or arrived. This keeps processes from moving
-   * twice in a row, but a new node gets its share later. Default: 0.
+   * How long a process is exempt from rebalancing after it starts or moves. This prevents two moves in quick
+   * succession, but a new node receives its share later. Default: 0.
    */
   readonly minResidence?: Duration.Input | undefined
   /**
-   * How long redistribution waits after members have changed. A node that joins and leaves again within this time
-   * attracts no processes. Default 50 ms.
+   * The delay between a membership change and rebalancing. A node that joins and leaves within this time receives no
+   * processes. Default 50 ms.
    */
   readonly redistributeAfter?: Duration.Input | undefined
   /**
-   * Starts the node cordoned: it gets no processes until `Handoff.uncordon`, for example while it loads data. Default
-   * `false`.
+   * Starts the node cordoned, so that it receives no processes until you call `Handoff.uncordon`. Use this if the node
+   * has to load data first. Default `false`.
    */
   readonly cordoned?: boolean | undefined
   /** How often this node compares its copy of the registry with a peer's. Default 1 second. */
   readonly syncInterval?: Duration.Input | undefined
   /**
-   * How long the copy that ends after a split tries to hand its state to the one that stays. Then it ends without that, and
-   * the event `StateLost` reports it. Default 60 seconds.
+   * After a network partition, how long the losing instance of a process tries to send its state to the surviving
+   * instance. After this timeout the losing instance stops anyway, and Sworm emits `StateLost`. Default 60 seconds.
    *
-   * It can't hand it over without a connection, or if the state exceeds `maxStateBytes`.
+   * The transfer fails if the nodes are not connected, or if the state exceeds `maxStateBytes`.
    */
   readonly settleTimeout?: Duration.Input | undefined
   /**
-   * How many ended names the cluster remembers while a node is dead, so that the node can't bring them back when it
-   * returns. Each takes about 800 bytes on every node. Should be the same on all nodes. Default 100,000. Beyond it, the
-   * cluster forgets the node that has been dead the longest, and reports `Forgotten`.
+   * How many tombstones of deleted processes the cluster keeps while a node is dead. Tombstones prevent a returning
+   * node from reviving those processes, and each takes about 800 bytes on every node. Above this limit, the cluster
+   * evicts the node that has been dead the longest, and emits `Forgotten`. Should be the same on all nodes. Default
+   * 100,000.
    */
   readonly maxTombs?: number | undefined
   /**
-   * What happens to the processes of a node that returns after it was forgotten. `"register"` (default) registers them
-   * again; `"stop"` stops them. With `"register"`, processes that were unregistered in the meantime run again, too. If
-   * another process has the name by now, the returning one is always stopped, and its state is lost.
+   * What happens to the processes of a node that returns after its eviction. `"register"` (default) registers them
+   * again, including those that were unregistered in the meantime. `"stop"` stops them. In both cases, a returning
+   * process whose name has been taken is stopped, and its state is lost.
    */
   readonly onReturn?: "register" | "stop" | undefined
   /**
-   * How long the end of a name is remembered at least; it is also remembered until every node knows. Default 5 minutes.
-   * Must exceed the longest `startTimeout`, so that a late retry of a registration that has ended is recognised.
+   * The minimum time for which the tombstone of a deleted process is kept. A tombstone is also kept until every node
+   * has received it. Must exceed the longest `startTimeout`, so that Sworm recognizes a late retry of a deleted
+   * registration. Default 5 minutes.
    */
   readonly tombAge?: Duration.Input | undefined
   /**
-   * How long the side of a split that has to stop goes on after its last contact with enough nodes. A higher value
-   * tolerates longer stalls; a lower one moves names sooner. Must be the same on all nodes. Default 2 seconds. Applies
-   * if a placement decides which side goes on (`quorum`, `keepMajority`, `keepOldest`, `downAll`).
+   * How long the losing side of a network partition keeps running after its last contact with enough nodes. Applies to
+   * the placements `quorum`, `keepMajority`, `keepOldest` and `downAll`. A higher value tolerates longer stalls, and a
+   * lower value makes failover faster. Must be the same on all nodes. Default 2 seconds.
    *
-   * The names of a dead node start elsewhere after 1.25 times this time. With gossip the default is 4 probe intervals,
-   * which are 2 seconds with the preset `"lan"`.
+   * The processes of a dead node fail over after 1.25 times this duration. With gossip, the default is 4 probe
+   * intervals, which is 2 seconds with the `"lan"` preset.
    */
   readonly stopWithin?: Duration.Input | undefined
   /**
-   * How much memory a node uses for snapshots of other nodes, in bytes. Beyond that it refuses them, and other nodes
-   * are asked to keep them. Default 256 MiB.
+   * How many bytes of memory this node uses for other nodes' snapshots. Above this limit, the node rejects snapshots,
+   * and they are sent to other nodes instead. Default 256 MiB.
    */
   readonly snapshotBytes?: number | undefined
   /**
-   * How much memory the program may take, in bytes, as `sworm top` shows it. Above that the node starts no more
-   * processes and takes none over from others: `register` goes to other nodes, or fails with `TooManyProcesses`.
-   * Default: 95 % of what the machine or container allows. Set it where the runtime sets no limit, as on Bun. The node
-   * also stops at 85 % of the heap that Node or Deno allow (`--max-old-space-size`); `Infinity`: at neither. Needs
-   * `Setup`, or a transport over sockets.
+   * The program's memory limit in bytes, measured as in `sworm top`. Above this limit, the node neither starts nor
+   * takes over processes, so `register` uses other nodes or fails with `TooManyProcesses`. The same happens at 85% of
+   * the heap limit of Node or Deno (`--max-old-space-size`). `Infinity` disables both checks. Set this option if the
+   * runtime has no limit of its own, as on Bun. Requires `Setup` or a socket transport. Default: 95% of the memory of
+   * the machine or container.
    */
   readonly maxMemoryBytes?: number | undefined
-  /** For how long after a change of members a new registrar checks with its predecessor. Default 2 seconds. */
+  /**
+   * For how long after a membership change a name's new registrar checks with the previous one. The registrar is the
+   * node that serializes the registrations of a name. Default 2 seconds.
+   */
   readonly joinGrace?: Duration.Input | undefined
 }
 

@@ -55,7 +55,7 @@ export {
   type StartOptions
 } from "./conformance/Harness.ts"
 
-/** All cases; those with `slow` take many seconds each. */
+/** All conformance cases. Cases marked `slow` take many seconds each. */
 export const cases: ReadonlyArray<ConformanceCase> = [
   ...membership,
   ...registration,

@@ -1,7 +1,7 @@
 /**
- * Deterministic simulation: several nodes in one program, in virtual time, with a network, stores and machines that fail as a
- * seed determines. A seed has the same history on every runtime. After FoundationDB's simulator (Zhou et al., SIGMOD
- * 2021).
+ * Deterministic simulation runs several nodes in one program, in virtual time. A seed determines how the network, the
+ * stores and the machines fail, and the same seed produces the same history on every runtime. The design follows
+ * FoundationDB's simulator (Zhou et al., SIGMOD 2021).
  *
  * @module
  */

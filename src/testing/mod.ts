@@ -1,6 +1,6 @@
 /**
- * For testing programs that use Sworm, and for testing backends of Sworm: a network in one program with delay, loss and
- * cuts, the cases that every backend must pass, and a simulation of several nodes under seeded faults.
+ * Tools for testing Sworm programs and backends: an in-memory network with delays, loss and partitions, a conformance
+ * suite that every backend must pass, and a deterministic cluster simulation with seeded faults.
  *
  * @module testing
  */

@@ -11,13 +11,13 @@ import { mayBeSet } from "../../../src/util/environment.ts"
 /** The certificates for connections to an `https` server. */
 export interface TlsOptions {
   /**
-   * PEM: authorities that sign the server's certificate; the issuing one is enough. Default: those that the runtime
-   * trusts.
+   * The CA certificates that sign the server's certificate, in PEM format. The issuing CA is sufficient. Default: those
+   * that the runtime trusts.
    */
   readonly ca?: string | undefined
-  /** PEM: the client's certificate, if the server requires one (etcd's `--client-cert-auth`); with `key`. */
+  /** The client certificate in PEM format, if the server requires one (etcd's `--client-cert-auth`). Requires `key`. */
   readonly cert?: string | undefined
-  /** PEM: the private key of `cert`. */
+  /** The private key of `cert`, in PEM format. */
   readonly key?: string | undefined
 }
 

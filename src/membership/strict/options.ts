@@ -3,37 +3,38 @@ import { Duration } from "effect"
 import { type EngineOptions, engineRules } from "../options.ts"
 import { always, atLeast, type Rules } from "../../util/numericOptions.ts"
 
-/** The engine's options, without those that only matter if no store decides who owns a name. */
+/** The options of a strict backend (PostgreSQL or etcd). They omit the engine options that apply only to gossip. */
 export interface StoreOptions extends Omit<EngineOptions, "maxTombs" | "onReturn" | "stopWithin" | "settleTimeout"> {
   /**
-   * All keys start with it. Clusters with different prefixes know nothing of each other. Must end with "/", and be the
-   * same on all nodes. Default: `sworm/<cluster>/`.
+   * The prefix of all keys in the store. Clusters with different prefixes are independent. Must end with "/", and be
+   * the same on all nodes. Default: `sworm/<cluster>/`.
    */
   readonly prefix?: string | undefined
   /**
-   * How long a node that can't reach the store keeps its place, in whole seconds, at least 2. May differ between nodes.
-   * Default 5 seconds. The node stops its processes after four fifths of this time, and when it is over, others take
-   * them over. A longer lease tolerates longer problems of the store; with a shorter one, others take over sooner after
-   * the loss of a node.
+   * The duration of this node's lease, in whole seconds and at least 2. A node that can't reach the store stops its
+   * processes after four fifths of this time, and other nodes take them over when the lease expires. A longer lease
+   * tolerates longer store outages, and a shorter lease makes failover faster. May differ between nodes. Default 5
+   * seconds.
    *
    * `register` fails with `Unavailable` on a node that has had no lease for this long.
    */
   readonly leaseTtl?: Duration.Input | undefined
   /**
-   * Also ends the lease of a member that is only suspected to be dead: its connection has ended, its port refuses, and it has given the
-   * store no sign of life for half a second. If it lives behind a firewall that rejects, its reads, side effects and `run` can overlap with
-   * those of its successor until its lease would have ended. Durable writes stay fenced.
-   * Takes effect while all members have it. Default `false`.
+   * Revokes the lease of a member that is only suspected to be dead: its connection has closed, its port refuses
+   * connections, and it has not contacted the store for half a second. If that member is actually alive behind a
+   * rejecting firewall, its reads, side effects and `run` can overlap with those of its successor until the lease would
+   * have expired. Durable writes remain fenced. Takes effect only while all members enable it. Default `false`.
    */
   readonly evictOnSuspicion?: boolean | undefined
   /**
-   * The largest state that can move, encoded, in bytes, because the store keeps it during the move. With a larger one the
-   * move fails with `HandoffError`, and the process carries on where it is. Default 1 MiB.
+   * The maximum encoded size in bytes of a state that the store holds during a move. If the state is larger, the move
+   * fails with `HandoffError` and the process keeps running where it is. Default 1 MiB.
    */
   readonly maxKeptBytes?: number | undefined
   /**
-   * Lets idle processes with durable names leave memory and this store, as on gossip. Their hosts need a store of names, and
-   * `registered` no longer has all names: `stored` does. Takes effect while all members have it. Default `false`.
+   * Lets idle processes with durable names sleep, as they do on gossip, which removes them from memory and from the
+   * backend's store. Nodes that host them need a `NameStore`. `registered` omits sleeping processes, but `list` and
+   * `stored` include them. Takes effect only while all members enable it. Default `false`.
    */
   readonly sleepingNames?: boolean | undefined
 }

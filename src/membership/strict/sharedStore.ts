@@ -5,13 +5,13 @@
  */
 import type { Effect, Stream } from "effect"
 
-/** A linearizable store with leases, transactions and watches. `Engine.layerOnStore` makes a strict backend of it. */
+/** A linearizable store with leases, transactions and watches. Pass it to `layerOnStore` to create a strict backend. */
 export interface SharedStore {
   /** Name for errors and the log, like `etcd`. */
   readonly name: string
-  /** Creates a lease of so many seconds, a whole number. */
+  /** Creates a lease that lasts the given whole number of seconds. */
   readonly grant: (ttlSeconds: number) => Effect.Effect<Lease, StoreError>
-  /** Restarts the time of a lease. Fails with `LeaseNotFound` if it has ended. */
+  /** Renews a lease. Fails with `LeaseNotFound` if the lease has expired or was revoked. */
   readonly keepAlive: (lease: string) => Effect.Effect<Lease, StoreError>
   /** Ends a lease, and deletes all keys that were put with it. */
   readonly revoke: (lease: string) => Effect.Effect<void, StoreError>
@@ -24,8 +24,9 @@ export interface SharedStore {
 }
 
 /**
- * A request has failed, or its result is unknown. Three reasons have a meaning: `LeaseNotFound`, and `TooLarge` and
- * `Invalid` for requests that the store will never accept. After any other the request is repeated.
+ * A request failed, or its outcome is unknown. Sworm interprets three reasons: `LeaseNotFound` means that the lease is
+ * gone, and `TooLarge` and `Invalid` mean that the store will never accept the request. For any other reason, Sworm
+ * retries the request.
  */
 export interface StoreError {
   readonly reason: string
@@ -38,7 +39,7 @@ export interface Lease {
   readonly ttlSeconds: number
 }
 
-/** A range of keys, without `to`. Keys are ordered by the bytes of their UTF-8. */
+/** A range of keys that excludes `to`. Keys are sorted in UTF-8 byte order. */
 export interface Keys {
   readonly from: string
   readonly to: string
@@ -99,7 +100,7 @@ export interface StepResult {
 
 /** The size of a page of keys, and the revision at which it is read. */
 export interface RangeOptions {
-  /** Limit of keys. A store that always returns all of them is never asked for an earlier revision. */
+  /** The maximum number of keys. If a store always returns all keys, Sworm never requests an earlier revision. */
   readonly limit: number
   /** Reads as of this revision. Default: the current one. */
   readonly revision?: number | undefined
@@ -120,7 +121,7 @@ export type WatchEvent =
   | { readonly type: "put"; readonly kv: KeyValue }
   | { readonly type: "delete"; readonly key: string; readonly revision: number }
 
-/** All events of one or more whole revisions. Without events nothing has happened up to `revision`. */
+/** All events of one or more complete revisions. An empty batch means that nothing has changed up to `revision`. */
 export interface WatchBatch {
   /** All events up to this revision were delivered. */
   readonly revision: number

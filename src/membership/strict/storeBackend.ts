@@ -51,13 +51,16 @@ const REVISION_TIMEOUT_MS = 2000
 /** Interval of checks whether the watch has delivered this node's own announcement. */
 const ANNOUNCED_LOOK_MS = 10
 
-/** Differences between stores. */
+/** Optional details that are specific to one kind of store. */
 export interface StoreHints {
   /** Advice on how to make the store accept larger values, as a part of a sentence. */
   readonly raiseLimit?: string | undefined
   /** Runs when this node has joined, to check the configuration of the store. */
   readonly check?: Effect.Effect<void> | undefined
-  /** Tells this backend from others in the mark of a snapshot store; the same on all nodes. Default: the store's name. */
+  /**
+   * The name by which a snapshot store records that this backend uses it. Must be the same on all nodes. Default: the
+   * store's name.
+   */
   readonly nameInMark?: string | undefined
 }
 

@@ -3,15 +3,15 @@ import { seededRandom } from "../../protocol/rules/random.ts"
 import { ALIVE_MS } from "../../protocol/rules/runs.ts"
 import type { Peer, TransportEvents } from "../../Transport.ts"
 
-/** Behaviour of the network's links. Shares are 0 to 1. */
+/** The simulated conditions of the network's links. Fractions range from 0 to 1. */
 export interface Weather {
-  /** Frames take between `minMs` and `maxMs`; those of one link stay in order. Default none. */
+  /** Delays each frame by between `minMs` and `maxMs`. Frames on the same link stay in order. Default none. */
   readonly delay?: { readonly minMs: number; readonly maxMs: number } | undefined
-  /** The share of frames that never arrive. Default 0. */
+  /** The fraction of frames that are lost. Default 0. */
   readonly loss?: number | undefined
-  /** The share of frames that arrive twice; needs a delay. Default 0. */
+  /** The fraction of frames that arrive twice. Requires `delay`. Default 0. */
   readonly duplication?: number | undefined
-  /** The share of frames that others may overtake; needs a delay. Default 0. */
+  /** The fraction of frames that later frames can overtake. Requires `delay`. Default 0. */
   readonly reordering?: number | undefined
 }
 

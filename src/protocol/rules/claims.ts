@@ -128,7 +128,7 @@ export const MAX_PLAUSIBLE_EPOCH = 9e15
  */
 export const latestEpoch = (wallMs: number): number => wallMs + MAX_PLAUSIBLE_EPOCH
 
-/** Why a registration ended for good. */
+/** Why a registration was deleted. */
 export type EndReason = "Unregistered" | "Ended" | "Crashed" | "GivenUp" | "LeaseExpired" | "OwnerGone"
 
 /** Tombstone: registrations of a name that have ended for good. */

@@ -2,8 +2,8 @@
 import { hash32 } from "./hash.ts"
 
 /**
- * The status of a member. One that stops answering is `"suspect"`, then `"dead"`; one that shuts down is `"leaving"`,
- * then `"left"`.
+ * The status of a member. A member that stops responding becomes `"suspect"` and then `"dead"`. A member that shuts
+ * down becomes `"leaving"` and then `"left"`.
  */
 export type Status = "alive" | "leaving" | "suspect" | "dead" | "left"
 

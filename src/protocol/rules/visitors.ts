@@ -6,7 +6,7 @@ import { CALL, CAST } from "../wire/callFrames.ts"
 import { parseKey, parseUndecodableKey } from "../wire/entries.ts"
 import type { Delta } from "./deltas.ts"
 
-/** Rights of a visitor: to look up names, or also to call processes. */
+/** The permission of a visitor: `"find"` allows lookups, and `"call"` also allows calls. */
 export type Right = "find" | "call"
 
 /** A visitor and its rights. */

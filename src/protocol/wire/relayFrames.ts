@@ -14,7 +14,7 @@ import type { MemberRecord } from "../rules/members.ts"
 /** A node at the end of a route, as the node that is connected to it knows it. */
 export type RelayPeer = Pick<MemberRecord, "address" | "boot" | "id">
 
-/** Priority of frames that wait for one peer: the protocol's own never queue behind user traffic. */
+/** The priority of a queued frame. Protocol frames never wait behind user traffic to the same peer. */
 export type Lane = "protocol" | "user"
 
 const lane = indexed<Lane>("protocol", "user")

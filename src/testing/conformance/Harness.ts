@@ -16,8 +16,8 @@ export interface BackendNode {
   readonly id: string
   readonly services: Context.Context<BackendServices>
   /**
-   * Kills the node: nothing that it sends or writes from now on reaches others. Must not wait until others notice.
-   * Missing if the backend can't do that: give the reason in `missing`.
+   * Kills the node, so that none of its later messages or writes reach other nodes. It must not wait for other nodes to
+   * notice. If the backend can't kill nodes, omit this and give the reason in `missing`.
    */
   readonly kill?: Effect.Effect<void> | undefined
 }
@@ -35,8 +35,8 @@ export interface StartOptions {
 }
 
 /**
- * Capabilities that a case may need beyond the services. `kill`: nodes can be killed. `reliable`: every frame between two
- * living nodes arrives, so that durations depend on the services only; otherwise frames may be sent again later.
+ * A capability that a case may require of the harness. `kill` means that nodes can be killed. `reliable` means that
+ * every frame between two live nodes arrives, so timings are not affected by retransmissions.
  */
 export type Capability = "kill" | "reliable"
 
@@ -48,7 +48,7 @@ export interface Harness {
   readonly missing?: Missing | undefined
   /** Whether `start` provides its option `stores` to the backend. Otherwise the cases about durable names must be skipped. */
   readonly takesStores?: boolean | undefined
-  /** Whether idle durable names leave memory. Cases then require that, and wake them from the stores. */
+  /** Whether idle durable processes sleep. If so, the cases check that they leave memory, and wake them from the stores. */
   readonly sleepingNames?: boolean | undefined
 }
 
@@ -57,16 +57,16 @@ export type Missing = { readonly [C in Capability]?: string }
 
 /** One test of the conformance suite, which any test runner can run on a harness. */
 export interface ConformanceCase {
-  /** The promise, as a sentence that is unique in the suite. */
+  /** The guarantee that the case checks, as a sentence that is unique in the suite. */
   readonly name: string
   /** The topic, for runners with groups. */
   readonly group: string
   /** Whether the case takes many seconds, as for a nightly run. */
   readonly slow: boolean
   readonly needs: ReadonlyArray<Capability>
-  /** Whether the case needs a harness with `takesStores`. On any other, skip it: it fails. */
+  /** Whether the case requires a harness with `takesStores`. Skip the case on other harnesses, where it would fail. */
   readonly needsStores?: boolean | undefined
-  /** Fails or dies if the backend breaks the promise. Ends within a minute. */
+  /** Runs the case, and fails or dies if the backend violates the guarantee. Finishes within a minute. */
   readonly effect: (harness: Harness) => Effect.Effect<void, unknown, Scope.Scope>
 }
 

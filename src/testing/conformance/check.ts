@@ -2,7 +2,7 @@
 import { Cause, Clock, Duration, Effect, Equal, Exit, type Fiber, Ref, type Scope, Stream } from "effect"
 import type { CallError } from "../../SwormError.ts"
 
-/** The backend has broken the promise of a case. */
+/** The backend violated the guarantee that a case checks. */
 export class ConformanceFailure extends Error {
   override readonly name = "ConformanceFailure"
 }

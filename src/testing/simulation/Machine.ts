@@ -65,12 +65,12 @@ export class Machine {
     return this.#heldSinceMs !== undefined
   }
 
-  /** Total time for which it was suspended. */
+  /** The total time for which the machine was suspended. */
   get heldMs(): number {
     return this.#heldMs + (this.#heldSinceMs === undefined ? 0 : this.nowMs - this.#heldSinceMs)
   }
 
-  /** Number of waiting timers and tasks: 0 when everything on it has ended. */
+  /** The number of pending timers and tasks. It is 0 when everything on the machine has finished. */
   get pending(): number {
     return this.#tasks.length + this.#sleepers
   }

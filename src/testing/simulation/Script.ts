@@ -6,7 +6,7 @@ import type { StoreCondition, StoreScope } from "./StoreLinks.ts"
 import { FAIR, type World } from "./World.ts"
 import type { Weather } from "../../VirtualNetwork.ts"
 
-/** Faults, and their repairs. */
+/** A fault to inject, or the repair of a fault. */
 export type Fault =
   /** Kills a node, like SIGKILL. `Start` starts it again with the same id. */
   | { readonly _tag: "Crash"; readonly node: string }
@@ -63,12 +63,12 @@ export class Dice {
     this.#random = random
   }
 
-  /** A number from `min` up to below `max`. */
+  /** Returns a number from `min` (inclusive) to `max` (exclusive). */
   between(min: number, max: number): number {
     return min + this.#random() * (max - min)
   }
 
-  /** An integer from 0 up to below `count`. */
+  /** Returns an integer from 0 (inclusive) to `count` (exclusive). */
   below(count: number): number {
     return Math.floor(this.#random() * count)
   }
@@ -89,7 +89,7 @@ export class Dice {
   }
 }
 
-/** The nodes, length and kinds of faults of a storm. */
+/** The options of `storm`, which generates a random sequence of faults. */
 export interface StormOptions {
   readonly nodes: ReadonlyArray<string>
   /** Faults begin and mostly end within this time. */
@@ -222,7 +222,7 @@ export const inflict = <A, E>(
   }
 }
 
-/** Repairs links, weather, stores and suspended nodes. Stopped nodes stay away. */
+/** Restores links, network conditions and stores, and resumes suspended nodes. Stopped nodes are not restarted. */
 export const calm = <A, E>(world: World<A, E>): void => {
   world.network.heal()
   world.network.change(FAIR)

@@ -9,24 +9,30 @@ import { weigh } from "../../protocol/wire/weigh.ts"
 import type { Machine } from "./Machine.ts"
 import type { Timeline } from "./Timeline.ts"
 
-/** A simulated store: that of states, that of names, or that of a strict backend. */
+/** Identifies a simulated store: the snapshot store, the name store, or the store of a strict backend. */
 export type StoreKind = "snapshots" | "names" | "strict"
 
 /** How a store behaves. `{}` is a healthy one. */
 export interface StoreCondition {
-  /** The time that a request takes to the store, and its answer back. Default: 0.5 to 5 ms each. */
+  /** The one-way latency of requests and responses. Default: 0.5 to 5 ms each. */
   readonly delay?: { readonly minMs: number; readonly maxMs: number } | undefined
-  /** Noisy latencies, as on a cloud's disk: this share of the answers, from 0 to 1, takes `extraMs` longer. */
+  /**
+   * Simulates latency spikes, as on a cloud disk. The fraction `share` of responses, from 0 to 1, takes `extraMs`
+   * longer.
+   */
   readonly outliers?: { readonly share: number; readonly extraMs: number } | undefined
-  /** The share of requests, from 0 to 1, that fail and are not executed. */
+  /** The fraction of requests, from 0 to 1, that fail without being executed. */
   readonly failures?: number | undefined
-  /** The share of requests, from 0 to 1, that are executed and fail all the same. */
+  /** The fraction of requests, from 0 to 1, that are executed but reported as failed. */
   readonly lostAnswers?: number | undefined
-  /** No request is executed: each fails at once (`"refusing"`), or after ten seconds (`"silent"`). */
+  /**
+   * Makes the store unavailable. Every request fails without being executed, either immediately (`"refusing"`) or after
+   * ten seconds (`"silent"`).
+   */
   readonly away?: "refusing" | "silent" | undefined
   /**
-   * What the store can do in a second. All requests under this condition wait in one queue, and the bytes of their answers count,
-   * too. Renewals of leases don't wait, as on a connection of their own. Default: no limit.
+   * The store's throughput per second, which also counts the bytes of responses. All requests under this condition
+   * share one queue. Lease renewals bypass the queue, as if they had their own connection. Default: no limit.
    */
   readonly capacity?: { readonly requests?: number | undefined; readonly bytes?: number | undefined } | undefined
 }

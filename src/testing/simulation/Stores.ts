@@ -25,7 +25,7 @@ export interface NodeStores {
   /** The same store without conditional writes. */
   readonly unfencedSnapshots: SnapshotStore.SnapshotStore
   readonly names: NameStore.NameStore
-  /** A store for `Engine.layerOnStore`. Its leases end by the true time. */
+  /** A store for `layerOnStore`. Its leases expire by the simulation's time, regardless of the machines' clocks. */
   readonly strict: SharedStore
 }
 
@@ -82,8 +82,8 @@ export class Stores {
   }
 
   /**
-   * Sets how stores behave, in place of an earlier condition with the same scope; `undefined` removes that. Of several
-   * conditions that apply to a request, the latest counts.
+   * Sets how stores behave, replacing any earlier condition with the same scope. Pass `undefined` to remove the
+   * condition. If several conditions match a request, the latest applies.
    */
   change(condition: StoreCondition | undefined, scope: StoreScope = {}): void {
     this.#links.change(condition, scope)
@@ -94,7 +94,7 @@ export class Stores {
     this.#links.heal()
   }
 
-  /** Calls a function for each request that reaches a store; returns a function that ends this. */
+  /** Calls the listener for each request that reaches a store. Returns a function that unsubscribes. */
   observe(listener: (arrival: StoreArrival) => void): () => void {
     this.#links.listeners.add(listener)
     return () => void this.#links.listeners.delete(listener)

@@ -51,7 +51,10 @@ export class Timeline {
     }
   }
 
-  /** Lets no time pass until work on another thread is done, and then calls `run`, in the order of these calls. */
+  /**
+   * Stops virtual time until work on another thread is done, and then calls `run`. Callbacks run in the order in which
+   * they were registered.
+   */
   after(work: Promise<unknown>, run: () => void): void {
     const settled = Promise.allSettled([work])
     this.#awaited.push(() => settled.then(run))

@@ -18,7 +18,10 @@ import { reportOptions } from "../../util/mistakes.ts"
 export interface WorldOptions<A, E> {
   /** The seed of all random choices. */
   readonly seed: number
-  /** The layer of a node's program, above the given network. `seeds`: ids of nodes to join; `stores`: the world's. */
+  /**
+   * Returns the layer of a node's program, which runs on the simulated network. `seeds` are the ids of the nodes to
+   * join, and `stores` are the world's shared stores.
+   */
   readonly node: (
     id: string,
     seeds: ReadonlyArray<string>,
@@ -35,8 +38,8 @@ export interface WorldOptions<A, E> {
    */
   readonly promises?: boolean | undefined
   /**
-   * Whether the stores write a state, its name's record and its items by one request, `commit`, as the `Sql` stores do.
-   * Default `false`: they behave like stores of your own.
+   * Whether the stores write a state, its name record and its items in a single `commit` request, as the `Sql` stores
+   * do. With `false`, they behave like custom stores. Default `false`.
    */
   readonly transactions?: boolean | undefined
 }
@@ -54,9 +57,9 @@ export interface NodeRun<A> {
   readonly id: string
   readonly machine: Machine
   readonly scope: Scope.Closeable
-  /** The services of its layer, once built. */
+  /** The services of the node's layer, once the layer is built. */
   services: Context.Context<A> | undefined
-  /** Its graceful stop, once requested. */
+  /** The node's graceful shutdown, once it has been requested. */
   leaving: Running<void, never> | undefined
 }
 
@@ -97,7 +100,7 @@ export class World<A, E = never> {
 
   // ---- nodes
 
-  /** Running nodes, suspended ones included, without those that leave. */
+  /** The running nodes, including suspended nodes but excluding leaving ones. */
   get running(): ReadonlyArray<NodeRun<A>> {
     return [...this.nodes.values()].filter((node) => !node.machine.isDead && node.leaving === undefined)
   }
@@ -107,7 +110,7 @@ export class World<A, E = never> {
     return this.running.filter((node) => node.services !== undefined)
   }
 
-  /** Starts a node, or starts it again after its end. */
+  /** Starts a node, or restarts a node that has stopped. */
   start(id: string, seeds: ReadonlyArray<string>): NodeRun<A> {
     this.#retire(id)
     this.trace.note(this.timeline.nowMs, `start ${id}`)
