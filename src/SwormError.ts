@@ -1,6 +1,6 @@
 /**
- * Every failure that Sworm reports, typed. Each is a schema, so it crosses nodes and logs as data; each message says what
- * went wrong and what to do.
+ * The typed errors of Sworm, and helpers to catch and retry failed calls. Every error is also a schema, so you can send
+ * it between nodes or log it as structured data.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { dual } from "effect/Function"
 import { asMayHaveRun, hasNotRun } from "./util/mayHaveRun.ts"
 import { type ErrorClass, TaggedError } from "./util/readable.ts"
 
-/** A process as it was when it was looked up: which node ran it, at which epoch. */
+/** A reference to a process. It records the node and the epoch that the process had at the time of the lookup. */
 export interface ProcessRef {
   readonly sworm: string
   readonly name: string
@@ -17,7 +17,7 @@ export interface ProcessRef {
   readonly epoch: number
 }
 
-/** The schema of a reference to a process, for payloads and states. */
+/** The schema of `ProcessRef`. Use it to put a reference into a payload or a state. */
 export const ProcessRef: Schema.Codec<ProcessRef> = Schema.Struct({
   sworm: Schema.String,
   name: Schema.String,
@@ -33,7 +33,10 @@ const NameTakenBase: ErrorClass<
   NameTaken
 >()("NameTaken", { ref: ProcessRef, detail: Schema.optionalKey(Schema.String) })
 
-/** The name is registered already; `ref` is the process that has it. `detail` is set if that does not run at present. */
+/**
+ * The name is already registered. `ref` refers to the process that has the name. If that process is not currently
+ * running, `detail` says why.
+ */
 export class NameTaken extends NameTakenBase {
   override get message(): string {
     const { epoch, name, node, sworm } = this.ref
@@ -48,7 +51,10 @@ const StartFailedBase: ErrorClass<
   { readonly name: Schema.String; readonly node: Schema.String; readonly detail: Schema.String }
 > = TaggedError<StartFailed>()("StartFailed", { name: Schema.String, node: Schema.String, detail: Schema.String })
 
-/** The process did not start: its `init` failed, died or took longer than `startTimeout`; or its args do not decode. */
+/**
+ * The process could not start. Either its `init` failed, raised a defect or exceeded `startTimeout`, or its args could
+ * not be decoded.
+ */
 export class StartFailed extends StartFailedBase {
   override get message(): string {
     return `Cannot start ${this.name === "" ? "the process" : `"${this.name}" on "${this.node}"`}: ${this.detail}`
@@ -61,7 +67,7 @@ const InvalidInputBase: ErrorClass<
   { readonly what: Schema.String; readonly detail: Schema.String }
 > = TaggedError<InvalidInput>()("InvalidInput", { what: Schema.String, detail: Schema.String })
 
-/** A name, args, group or option that is not acceptable; nothing was done. */
+/** An input, such as a name, args, a group or an option, is invalid. Nothing was changed. */
 export class InvalidInput extends InvalidInputBase {
   override get message(): string {
     return `Invalid ${this.what}: ${this.detail}`
@@ -74,7 +80,7 @@ const NotRegisteredBase: ErrorClass<
   { readonly sworm: Schema.String; readonly name: Schema.String }
 > = TaggedError<NotRegistered>()("NotRegistered", { sworm: Schema.String, name: Schema.String })
 
-/** No process has the name. */
+/** No process is registered under this name. */
 export class NotRegistered extends NotRegisteredBase {
   override get message(): string {
     return `"${this.name}" is not registered in "${this.sworm}": register it first, or use whereisOrRegister`
@@ -87,7 +93,10 @@ const UnregisteredBase: ErrorClass<
   { readonly sworm: Schema.String; readonly name: Schema.String }
 > = TaggedError<Unregistered>()("Unregistered", { sworm: Schema.String, name: Schema.String })
 
-/** The registration was made and ended again (by `unregister`, or by its process) before `register` could answer. */
+/**
+ * The process was registered, but was deleted before `register` returned, either by `unregister` or by the process
+ * itself.
+ */
 export class Unregistered extends UnregisteredBase {
   override get message(): string {
     return `"${this.name}" in "${this.sworm}" was unregistered while it was being registered: register it again if you want it`
@@ -98,7 +107,7 @@ const NotOwnerBase: ErrorClass<NotOwner, "NotOwner", { readonly ref: typeof Proc
   NotOwner
 >()("NotOwner", { ref: ProcessRef })
 
-/** Only the node that holds the name can do this. */
+/** The operation is allowed only on the node that owns the process. `ref.node` is the id of that node. */
 export class NotOwner extends NotOwnerBase {
   override get message(): string {
     return `"${this.ref.name}" is held by "${this.ref.node}": do this there, from a handler for instance, or use setMetadata`
@@ -122,8 +131,8 @@ const TooManyProcessesBase: ErrorClass<
 })
 
 /**
- * No node that may run the process has room for it: each has `maxChildren` processes of the sworm already, or has little
- * memory left (`isOutOfMemory`). `node` is the one that placement picked first. Nothing was registered.
+ * The process was not registered because every eligible node is full. A node is full if it already runs `maxChildren`
+ * processes of the sworm, or if it is low on memory (`isOutOfMemory`). `node` is the placement's first choice.
  */
 export class TooManyProcesses extends TooManyProcessesBase {
   override get message(): string {
@@ -142,8 +151,9 @@ const UnavailableBase: ErrorClass<
 > = TaggedError<Unavailable>()("Unavailable", { operation: Schema.String, detail: Schema.String })
 
 /**
- * The cluster could not do it within the time limit: no node hosts the sworm, this node has not joined yet, or nodes
- * could not be reached. It may or may not have happened; asking again is safe.
+ * The cluster could not complete an operation before the timeout. For example, no node hosts the sworm, this node has
+ * not joined the cluster yet, or other nodes are unreachable. The operation may or may not have taken effect, and is
+ * safe to retry.
  */
 export class Unavailable extends UnavailableBase {
   override get message(): string {
@@ -151,23 +161,23 @@ export class Unavailable extends UnavailableBase {
   }
 }
 
-/** Why a call was not answered by its handler. */
+/** The reason why a call got no response from its handler. */
 export type CallFailure =
-  /** No process has the name. */
+  /** No process is registered under this name. */
   | "NotRegistered"
-  /** The process's mailbox is full: slow down, or raise `mailboxCapacity`. */
+  /** The process's mailbox is full. Make fewer concurrent calls, or raise `mailboxCapacity`. */
   | "MailboxFull"
-  /** No answer within the deadline. A running handler has been interrupted. */
+  /** No response arrived before the timeout. If the handler was running, it was interrupted. */
   | "Timeout"
-  /** The node died, or the process was restarted, with the call under way: it may have been executed. */
+  /** The node died or the process restarted during the call. The handler may have run. */
   | "OutcomeUnknown"
-  /** The handler died; the process is restarted as its policy says. */
+  /** The handler raised a defect. The process restarts according to its restart policy. */
   | "Crashed"
-  /** The process ended before it handled the call, or its node has lost the quorum or its lease. */
+  /** The process stopped before it handled the call, or its node has lost its quorum or lease. */
   | "Stopped"
   /** The process called itself, directly or through other processes. */
   | "Reentrant"
-  /** Payload, reply or error does not fit its schema. */
+  /** The payload, the response or the error does not match its schema. */
   | "Encoding"
   /** The process type has no such message. */
   | "UnknownMessage"
@@ -196,7 +206,7 @@ const CallErrorBase: ErrorClass<
   { readonly name: Schema.String; readonly reason: typeof CallFailure; readonly detail: Schema.String }
 > = TaggedError<CallError>()("CallError", { name: Schema.String, reason: CallFailure, detail: Schema.String })
 
-/** Messages of errors without a more exact detail. */
+/** The default message for each reason, which is used if an error has no `detail`. */
 const meanings: Readonly<Record<CallFailure, string>> = {
   NotRegistered: "no process has this name. Register it first, or call it by ensure",
   MailboxFull: "too many messages wait",
@@ -216,19 +226,22 @@ const advice: Readonly<Partial<Record<CallFailure, string>>> = {
 }
 
 /**
- * A call that no handler answered. Errors that the protocol declares come back as themselves, never as this.
+ * A call failed without a response from its handler. Errors that a message declares reach the caller unchanged, and are
+ * never wrapped in a `CallError`.
  *
- * `code` and `mayHaveRun` reach callers on other nodes and in browsers. They are not fields of the schema, so they don't affect
- * how an error is encoded or compared, and an error that you decode yourself has their defaults.
+ * Sworm passes `code` and `mayHaveRun` to callers on other nodes and in browsers. These two properties are not fields
+ * of the schema, so they don't affect how an error is encoded or compared. If you decode an error yourself, both have
+ * their default values.
  */
 export class CallError extends CallErrorBase {
   /** The code of a subclass that is more exact than its reason. @internal */
   static readonly defaultCode: CallCode | undefined
-  /** The exact cause. A newer node may send a code that this release doesn't know: fall back on `reason` then. */
+  /** The exact cause. A newer node may send a code that this release doesn't know. In that case, use `reason`. */
   declare readonly code: CallCode | (string & Record<never, never>)
   /**
-   * `false` guarantees that no handler has begun this call, or will begin it. Only a message with `Process.Reads` may have been
-   * begun and interrupted. The default is `true`.
+   * Whether the handler may have run. `false` guarantees that no handler has started this call or will start it. The
+   * only exception is a read-only message (`Process.Reads`), whose handler may have started and been interrupted. The
+   * default is `true`.
    */
   declare readonly mayHaveRun: boolean
 
@@ -269,8 +282,8 @@ export class CallError extends CallErrorBase {
 }
 
 /**
- * The node of the process is overloaded, and has not executed the call. Its `reason` is `"MailboxFull"`, so code that
- * handles that reason handles this error, too.
+ * The call was rejected without running because the process's node is overloaded. The `reason` is `"MailboxFull"`, so
+ * code that handles a full mailbox also handles this error.
  */
 export class Overloaded extends CallError {
   /** @internal */
@@ -282,9 +295,9 @@ export class Overloaded extends CallError {
 }
 
 /**
- * The name is durable, and a store that has its record or its state has not answered until the call's deadline. Its `reason`
- * is `"Timeout"`, so code that handles that reason handles this error, too. If the message has a primary key, the error is also
- * an instance of `Repeatable`.
+ * A call to a durable process timed out because the store that holds the registration or the state did not respond. The
+ * `reason` is `"Timeout"`, so code that handles timeouts also handles this error. If the message has an idempotency key
+ * (`primaryKey`), the error is also an instance of `Repeatable`.
  */
 export class StoreUnavailable extends CallError {
   /** @internal */
@@ -295,7 +308,7 @@ export class StoreUnavailable extends CallError {
   }
 }
 
-/** This node is a visitor, which may not call the process. Its `reason` is `"UnknownMessage"`. */
+/** The calling node is a visitor without permission to call the process. The `reason` is `"UnknownMessage"`. */
 export class Forbidden extends CallError {
   /** @internal */
   static override readonly defaultCode: CallCode = "Forbidden"
@@ -306,11 +319,11 @@ export class Forbidden extends CallError {
 }
 
 /**
- * Nobody can tell whether the call was executed, and its message has a primary key: repeat it, and it is executed once.
- * `reason` says what has happened.
+ * The outcome of the call is unknown, but a retry is safe. The message has an idempotency key (`primaryKey`), so the
+ * call takes effect only once. `reason` describes the original failure.
  */
 export class Repeatable extends CallError {
-  /** `instanceof` also accepts the `StoreUnavailable` of a message with a key, which can extend only one of both classes. */
+  /** Makes `instanceof Repeatable` also match a `StoreUnavailable` error whose message has an idempotency key. */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return Function.prototype[Symbol.hasInstance].call(this, value) ||
       (this === Repeatable && value instanceof StoreUnavailable && "isRepeatable" in value)
@@ -324,8 +337,9 @@ export class Repeatable extends CallError {
 }
 
 /**
- * The message demands the same payload for a key (`Process.SamePayload`), and the key was used before with another one. This
- * call was not executed, and the first answer stays. Its `reason` is `"Encoding"`, as for other payloads that don't fit.
+ * The idempotency key was already used with a different payload, which `Process.SamePayload` forbids. The handler did
+ * not run, and the saved response to the first call is unchanged. The `reason` is `"Encoding"`, as for other invalid
+ * payloads.
  */
 export class KeyReused extends CallError {
   /** @internal */
@@ -356,7 +370,7 @@ export const catchCode: {
   recover: (error: unknown) => Effect.Effect<unknown, unknown>
 ) => Effect.catchIf(self, (error) => error instanceof CallError && [code].flat().includes(error.code), recover))
 
-/** The reasons that can pass by themselves. A call that fails with `Crashed` without having run has found its process paused. */
+/** The reasons of transient failures. `Crashed` is included because a paused process rejects calls with that reason. */
 const TRANSIENT: ReadonlyArray<CallFailure> = ["MailboxFull", "Stopped", "Timeout", "Crashed"]
 
 /**
@@ -378,9 +392,10 @@ const backoff = (): Schedule.Schedule<unknown> =>
   Schedule.jittered(Schedule.min([Schedule.exponential("100 millis"), Schedule.spaced("5 seconds")]))
 
 /**
- * Retries a call while its error `isRetryable`. The final error has `mayHaveRun: false` only if no attempt has run.
+ * Retries a call as long as `isRetryable` accepts the error. The final error has `mayHaveRun: false` only if no attempt
+ * has run.
  *
- * Apply it to a single call. A retry of a larger effect would also repeat the calls that have succeeded.
+ * Apply this function to a single call. Retrying a larger effect would also run its successful calls again.
  */
 export const retrySafely: {
   (options?: RetryOptions): <A, E, R>(self: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
@@ -398,21 +413,21 @@ export const retrySafely: {
     })
 )
 
-/** Why a connection or a frame between nodes failed. */
+/** The reason why communication between two nodes failed. */
 export type TransportFailure =
-  /** The port to listen on is in use, or not permitted. */
+  /** The port is in use, or the program is not permitted to listen on it. */
   | "Listen"
-  /** No program listens there. */
+  /** Nothing is listening at the address. */
   | "Refused"
-  /** No answer in time. */
+  /** The other node did not respond in time. */
   | "Timeout"
-  /** The other side is of another cluster, protocol or hash, or did not prove that it knows the secret. */
+  /** The other node has a different cluster name, protocol or hash function, or did not prove that it knows the secret. */
   | "Handshake"
-  /** The connection ended. */
+  /** The connection was closed. */
   | "Closed"
-  /** The address is this node's own. */
+  /** The address belongs to this node. */
   | "Self"
-  /** An address or option that cannot be used. */
+  /** An address or an option is invalid. */
   | "Configuration"
 
 /** The schema of the reasons of a `TransportError`. */
@@ -430,32 +445,32 @@ const TransportErrorBase: ErrorClass<
   detail: Schema.String
 })
 
-/** A failure of listening, dialling or sending. */
+/** A node could not listen on its address, connect to another node, or send data. */
 export class TransportError extends TransportErrorBase {
   override get message(): string {
     return `Transport failure (${this.reason}) at "${this.address}": ${this.detail}`
   }
 }
 
-/** Why a process was not moved. */
+/** The reason why a process could not be moved. */
 export type HandoffFailure =
-  /** Another operation on the process is under way, or the current message takes too long: try again. */
+  /** Another operation on the process is in progress, or the current handler is taking too long. Retry the move. */
   | "Busy"
-  /** The process does not run on the asked node, has ended meanwhile, or was adopted. */
+  /** The process is not running on the source node, has stopped in the meantime, or was registered with `adopt`. */
   | "NotRunning"
   /** There is no other node with this id. */
   | "UnknownNode"
-  /** The process type answered that the process stays. */
+  /** The process declined to move: its `beginHandoff` hook returned `Handoff.ignore`. */
   | "Ignored"
-  /** The state does not encode, or does not decode on the other node: only different code helps. */
+  /** The state can't be encoded, or the target node can't decode it. Retrying won't help until the code changes. */
   | "Encoding"
-  /** The state is larger than `maxStateBytes`, here or on the other node. */
+  /** The state exceeds `maxStateBytes` on the source node or the target node. */
   | "StateTooLarge"
-  /** The other node refused the process: it leaves, is full, its `init` failed, or it has a newer claim. */
+  /** The target node is leaving, is full, could not run `init`, or knows a newer claim to the name. */
   | "Refused"
-  /** No answer from the other node in time. */
+  /** The target node did not respond in time. */
   | "Unreachable"
-  /** `beginHandoff` died. */
+  /** The `beginHandoff` hook raised a defect. */
   | "Died"
 
 const handoffFailures = [
@@ -489,7 +504,7 @@ const HandoffErrorBase: ErrorClass<
   detail: Schema.String
 })
 
-/** A process was not moved; it continues where it was, with its state. */
+/** A process could not be moved. The process keeps running on its current node with its state intact. */
 export class HandoffError extends HandoffErrorBase {
   override get message(): string {
     return `"${this.name}" was not moved to "${this.node}" (${this.reason}): ${this.detail}`
@@ -497,24 +512,24 @@ export class HandoffError extends HandoffErrorBase {
 }
 
 /**
- * Reads the reason that another node gave; an unknown one counts as a refusal.
+ * Decodes the reason that another node sent. An unknown reason becomes `"Refused"`.
  *
  * @internal
  */
 export const asHandoffFailure = (reason: unknown): HandoffFailure =>
   handoffFailures.find((known) => known === reason) ?? "Refused"
 
-/** Errors of `register`. */
+/** The errors with which `register` can fail. */
 export type RegisterError = NameTaken | StartFailed | TooManyProcesses | InvalidInput | Unregistered | Unavailable
 
 let union: Schema.Codec<RegisterError, unknown> | undefined
 
-/** Built at its first use, so that bundlers leave these errors out of a browser's client. */
+/** The schema is built on first use, so that bundlers can omit these errors from the browser client. */
 const registerErrorSchema = (): Schema.Codec<RegisterError, unknown> =>
   union ??= Schema.Union([NameTaken, StartFailed, TooManyProcesses, InvalidInput, Unregistered, Unavailable])
 
 /**
- * Plain data for an error that crosses nodes.
+ * Encodes an error as plain data for another node.
  *
  * @internal
  */
@@ -545,8 +560,10 @@ const SnapshotStoreErrorBase: ErrorClass<
 })
 
 /**
- * A snapshot store failed; the next snapshot is the retry. `isDamaged`: the store works, but the snapshot that was to be read
- * is damaged. A replica's state or `reset` replaces that one.
+ * A request to the snapshot store failed. Sworm retries a failed write with the next snapshot.
+ *
+ * If `isDamaged` is set, the store is working, but the requested snapshot is corrupted. The state from a replica, or a
+ * `reset`, replaces the corrupted snapshot.
  */
 export class SnapshotStoreError extends SnapshotStoreErrorBase {
   override get message(): string {
@@ -567,7 +584,10 @@ const IndexUnavailableBase: ErrorClass<
   detail: Schema.String
 })
 
-/** An index can't give a complete answer now. Only `"UnreadableState"` needs more than time, or the end of a deploy. */
+/**
+ * An index can't currently return complete results. The reason `"UnreadableState"` requires you to fix a state or the
+ * program. The other reasons resolve with time, or when a deploy finishes.
+ */
 export class IndexUnavailable extends IndexUnavailableBase {
   override get message(): string {
     return `The index "${this.index}" of "${this.sworm}" can't be queried (${this.reason}): ${this.detail}`
@@ -580,7 +600,7 @@ const FencedStoreErrorBase: ErrorClass<
   { readonly detail: Schema.String }
 > = TaggedError<FencedStoreError>()("FencedStoreError", { detail: Schema.String })
 
-/** A process's own storage could not be read or written. */
+/** A process could not read from or write to its fenced storage. */
 export class FencedStoreError extends FencedStoreErrorBase {
   override get message(): string {
     return `The fenced store failed: ${this.detail}`
@@ -599,7 +619,10 @@ const StaleTokenBase: ErrorClass<
   { readonly name: Schema.String; readonly token: typeof Token; readonly newer: typeof Token }
 > = TaggedError<StaleToken>()("StaleToken", { name: Schema.String, token: Token, newer: Token })
 
-/** A later copy of the process has written already: this one has lost its name, and is ended soon. Nothing was written. */
+/**
+ * A write was rejected because a newer instance of the process has already written. This instance has lost ownership of
+ * the name, and will be stopped soon.
+ */
 export class StaleToken extends StaleTokenBase {
   override get message(): string {
     const { epoch, node } = this.newer

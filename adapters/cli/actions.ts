@@ -17,7 +17,7 @@ export const move = Command.make(
     yield* post("/move", { sworm: yield* swormOf(sworm, name), name, node })
     return done(`"${name}" runs on "${node}" now`)
   })
-).pipe(Command.withDescription("Moves a process with its state to a node"))
+).pipe(Command.withDescription("Moves a process and its state to another node"))
 
 const makeAction = <Name extends string>(action: Name, description: string, what: string) =>
   Command.make(
@@ -29,10 +29,14 @@ const makeAction = <Name extends string>(action: Name, description: string, what
     })
   ).pipe(Command.withDescription(description))
 
-export const end = makeAction("end", "Ends a process for good, and frees its name", "has ended, and its name is free")
+export const end = makeAction(
+  "end",
+  "Deletes a process and its data permanently, and frees its name",
+  "has ended, and its name is free"
+)
 export const restart = makeAction(
   "restart",
-  "Restarts a process as if it had crashed; ends its pause or quarantine, or fires its kept timers",
+  "Restarts a process as if it had crashed, resumes a paused or quarantined process, or retries its failed timers",
   "is restarted, as after a crash"
 )
 
@@ -48,7 +52,8 @@ export const call = Command.make(
     const sworm = yield* swormOf(given.sworm, given.name)
     const payload = yield* Effect.try({
       try: () => Option.isNone(given.payload) ? undefined : JSON.parse(given.payload.value) as unknown,
-      catch: () => new CommandError({ code: Code.usage, message: `That is no JSON; write for example '{"by":1}'` })
+      catch: () =>
+        new CommandError({ code: Code.usage, message: `The payload is not valid JSON; write for example '{"by":1}'` })
     })
     const { answer } = yield* post<{ readonly answer: unknown }>("/call", {
       sworm,
@@ -58,7 +63,7 @@ export const call = Command.make(
     })
     return { json: answer, text: JSON.stringify(answer, null, 2) }
   })
-).pipe(Command.withDescription("Calls a process, and shows its reply"))
+).pipe(Command.withDescription("Calls a process and prints the response"))
 
 const node = Argument.String("node").pipe(
   Argument.withDescription("Default: the node at --url"),
@@ -76,7 +81,7 @@ const makeCordon = (name: "cordon" | "uncordon", description: string, what: stri
   ).pipe(Command.withDescription(description))
 
 const seconds = Flag.Finite("seconds").pipe(
-  Flag.withDescription("Time limit; processes that are left then stay"),
+  Flag.withDescription("The timeout. Processes that have not moved by then stay on the node"),
   Flag.optional
 )
 
@@ -110,14 +115,18 @@ export const drain = Command.make(
         message: `${last.left} processes stay where they are\n${stays}`
       })
     }))
-).pipe(Command.withDescription("Moves all processes of a node away, so that it can be stopped"))
+).pipe(Command.withDescription("Moves all processes off a node, so that the node can be stopped"))
 
-export const cordon = makeCordon("cordon", "Gives a node no new processes", "The node gets no new processes")
-export const uncordon = makeCordon("uncordon", "Ends a cordon or a drain", "The node gets new processes again")
+export const cordon = makeCordon("cordon", "Stops placing new processes on a node", "The node gets no new processes")
+export const uncordon = makeCordon(
+  "uncordon",
+  "Lets a cordoned or drained node receive processes again",
+  "The node gets new processes again"
+)
 
 const IF_IT_RUNS =
-  "If it still runs behind a partition, it joins as a new node later: states that only it has can be lost " +
-  "then, and names that have ended meanwhile can come back"
+  "If the node still runs behind a partition, it later joins as a new node: states that only it has can be lost " +
+  "then, and processes that were deleted in the meantime can come back"
 
 export const forget = Command.make(
   "forget",
@@ -128,7 +137,7 @@ export const forget = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    `Forgets a dead node that never returns, so that idle names leave memory again. ${IF_IT_RUNS}`
+    `Evicts a dead node that will never return, so that sleeping processes can leave memory again. ${IF_IT_RUNS}`
   ),
-  Command.withShortDescription("Forgets a dead node that never returns")
+  Command.withShortDescription("Evicts a dead node that will never return")
 )

@@ -7,7 +7,7 @@ import { good } from "./output.ts"
 import { Code, CommandError } from "./request.ts"
 
 const file = Argument.String("file").pipe(Argument.withDescription("The SQLite file"))
-const copy = Argument.String("copy").pipe(Argument.withDescription("The copy, which must not exist yet"))
+const copy = Argument.String("copy").pipe(Argument.withDescription("The path of the backup, which must not exist yet"))
 
 const USAGE = "Give the paths of a SQLite file and of its copy. For PostgreSQL, use pg_dump"
 
@@ -22,5 +22,5 @@ const run = Effect.fnUntraced(function* (given: BackupOptions) {
 })
 
 export const backupStore = Command.make("backup", { file, copy }, run).pipe(
-  Command.withDescription("Copies a store in a SQLite file while nodes use it, and checks the copy")
+  Command.withDescription("Backs up a SQLite database while nodes are using it, and verifies the backup")
 )

@@ -18,15 +18,15 @@ const nodes = Flag.Int("nodes").pipe(
   Flag.withDefault(availableParallelism())
 )
 const port = Flag.Int("port").pipe(
-  Flag.withDescription("The first node's port for other nodes; further nodes count up"),
+  Flag.withDescription("The cluster port of the first node. The other nodes use the following ports"),
   Flag.withDefault(4100)
 )
 const shownAt = Flag.Int("shown-at").pipe(
-  Flag.withDescription("The first node's port for the dashboard"),
+  Flag.withDescription("The dashboard port of the first node"),
   Flag.withDefault(4180)
 )
 const watch = Flag.Boolean("watch").pipe(
-  Flag.withDescription("Renews the nodes when a file of the program is saved; processes keep their states"),
+  Flag.withDescription("Restarts the nodes one by one when a source file changes. Processes keep their state"),
   Flag.withDefault(false)
 )
 
@@ -39,12 +39,12 @@ const runNodes = Command.make("run", {
   watch
 }, run).pipe(
   Command.withDescription(
-    "Runs a program as several local nodes, and restarts those that end; SIGHUP renews them"
+    "Runs a program as several local nodes, and restarts nodes that exit. SIGHUP starts a rolling restart"
   )
 )
 
 export const sworm = Command.make("sworm").pipe(
-  Command.withDescription("Shows a Sworm cluster, and acts on it, through any of its nodes"),
+  Command.withDescription("Inspects and manages a Sworm cluster through any of its nodes"),
   Command.withSubcommands([
     status,
     doctor,

@@ -72,5 +72,5 @@ export const copy = Command.make("copy", {
   ),
   fromPrefix: prefixFlag("from-prefix", "The prefix of the tables in the file")
 }, run).pipe(
-  Command.withDescription("Copies a store from SQLite to PostgreSQL while no node runs, and verifies the copy")
+  Command.withDescription("Copies Sworm's data from SQLite to PostgreSQL, and verifies the copy. Stop all nodes first")
 )

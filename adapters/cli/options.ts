@@ -57,7 +57,7 @@ export const reporting =
 // ---- names
 
 export const ofSworm = Flag.String("sworm").pipe(
-  Flag.withDescription("Which sworm; needed only if several have the name"),
+  Flag.withDescription("The sworm to use. Required only if the name exists in several sworms"),
   Flag.optional
 )
 
@@ -73,7 +73,7 @@ export const swormOf = (sworm: Option.Option<string>, name: string): Effect.Effe
     if (found.length === 1) return found[0]!
     const message = found.length === 0
       ? `The name "${name}" is not registered`
-      : `Several sworms have the name "${name}", ${found.join(" and ")}: say which by --sworm`
+      : `Several sworms have the name "${name}", ${found.join(" and ")}: choose one with --sworm`
     return yield* new CommandError({ code: Code.refused, message })
   })
 

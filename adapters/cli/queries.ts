@@ -39,7 +39,7 @@ export const members = Command.make(
   })
 ).pipe(Command.withDescription("Lists the nodes of the cluster"))
 
-const once = Flag.Boolean("once").pipe(Flag.withDefault(false), Flag.withDescription("Prints once, and ends"))
+const once = Flag.Boolean("once").pipe(Flag.withDefault(false), Flag.withDescription("Prints one report and exits"))
 const TOP_EVERY = "2 seconds"
 
 export const top = Command.make(
@@ -77,7 +77,7 @@ const swormRows = (sworms: SwormsResponse): string =>
     : table(["SWORM", "NAMES"], sworms.map(({ names, sworm }) => [sworm, names]))
 
 const from = Flag.Int("from").pipe(Flag.withDescription("Skips this many names"), Flag.withDefault(0))
-const limit = Flag.Int("limit").pipe(Flag.withDescription("Lists at most this many"), Flag.withDefault(100))
+const limit = Flag.Int("limit").pipe(Flag.withDescription("The maximum number of results"), Flag.withDefault(100))
 
 export const ls = Command.make(
   "ls",
@@ -90,7 +90,7 @@ export const ls = Command.make(
     const hint = asleep === 0 ? "" : `\n${faint(`And ${asleep} asleep, which sworm stored lists`)}`
     return { json: page, text: nameRows(page) + hint }
   })
-).pipe(Command.withDescription("Lists the sworms, or the names of one"))
+).pipe(Command.withDescription("Lists the sworms, or the names that are registered in one sworm"))
 
 const ASLEEP = "asleep"
 
@@ -148,7 +148,9 @@ export const find = Command.make(
       isBad: names.length === 0
     }
   })
-).pipe(Command.withDescription("Finds names that contain a text; those that are asleep, if they begin with it"))
+).pipe(
+  Command.withDescription("Finds processes whose name contains a string. Sleeping processes are matched by prefix only")
+)
 
 const isoOf = (ms: number): string => new Date(ms).toISOString()
 
@@ -204,12 +206,12 @@ export const explain = Command.make(
       ].join("\n")
     }
   })
-).pipe(Command.withDescription("Shows where a name runs, why there, and its history"))
+).pipe(Command.withDescription("Shows where a process runs, why it was placed there, and its history"))
 
 // ---- what happens
 
 const follow = Flag.Boolean("follow").pipe(
-  Flag.withDescription("Continues with new events until you stop it"),
+  Flag.withDescription("Keeps printing new events until you stop the command"),
   Flag.withDefault(false)
 )
 
@@ -236,4 +238,4 @@ export const events = Command.make(
         }
       )
     })))
-).pipe(Command.withDescription("Shows recent events of members and of the node's processes"))
+).pipe(Command.withDescription("Shows recent membership changes, and recent events of the node's processes"))

@@ -37,7 +37,7 @@ const send = (path: string, body?: unknown): Effect.Effect<Response, CommandErro
     const { token, url } = yield* Target
     const target = urlOf(url, path)
     if (target === undefined) {
-      const message = `"${url}" is no address of a node: write it as "http://127.0.0.1:4180"`
+      const message = `"${url}" is not a valid node address: write it as "http://127.0.0.1:4180"`
       return yield* new CommandError({ code: Code.usage, message })
     }
     if (token !== undefined && !isShowable(token)) {

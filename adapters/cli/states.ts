@@ -24,7 +24,7 @@ const getState = Command.make(
     const shown = yield* get<ShownState>("/state", { sworm: yield* swormOf(sworm, name), name })
     return { json: shown, text: JSON.stringify(shown, null, 2) }
   })
-).pipe(Command.withDescription("Prints the stored state of a name as JSON, without waking it"))
+).pipe(Command.withDescription("Prints the stored state of a process as JSON, without waking the process"))
 
 const decodeFile = Schema.decodeUnknownEffect(
   Schema.Struct({ sworm: Schema.String, name: Schema.String, revision: Schema.String, state: Schema.Unknown })
@@ -52,7 +52,7 @@ const readCorrection = Effect.fnUntraced(function* (file: string) {
   })
   const data = yield* Effect.try({
     try: (): unknown => JSON.parse(text),
-    catch: (error) => misused(`${source} is no JSON: ${textOf(error)}`)
+    catch: (error) => misused(`${source} is not valid JSON: ${textOf(error)}`)
   })
   return yield* Effect.mapError(
     decodeFile(data),
@@ -77,15 +77,19 @@ const setState = Command.make(
     yield* post("/state", correction)
     return { json: { done: true }, text: good(`"${name}" has its new state`) }
   })
-).pipe(Command.withDescription('Replaces a state by the corrected output of "get", unless it has changed since'))
+).pipe(
+  Command.withDescription(
+    'Replaces a state with the edited output of "sworm state get". Fails if the state has changed in the meantime'
+  )
+)
 
 export const state = Command.make("state").pipe(
-  Command.withDescription("Shows or corrects the stored state of a name"),
+  Command.withDescription("Shows or corrects the stored state of a process"),
   Command.withSubcommands([getState, setState])
 )
 
 const dropState = Flag.Boolean("drop-state").pipe(
-  Flag.withDescription("Deletes its state, logs and collections, and starts it from its args"),
+  Flag.withDescription("Deletes the process's state, logs and collections, and starts the process from its args"),
   Flag.withDefault(false)
 )
 
@@ -99,7 +103,8 @@ export const reset = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Starts a process that pauses or was given up; one whose state is unreadable starts from its args"
+    "Starts a process that is paused or has failed permanently. If its state is unreadable, " +
+      "the process discards that state and starts from its args"
   )
 )
 
@@ -141,8 +146,10 @@ const exportAll = Effect.fnUntraced(function* (sworm: string, prefix: string | u
 
 export const exportStates = Command.make(
   "export",
-  { ...common, sworm: Argument.String("sworm"), prefix: optional("prefix", "Only names that begin with this") },
+  { ...common, sworm: Argument.String("sworm"), prefix: optional("prefix", "Only names with this prefix") },
   (given) => withTarget(given)(whileRead(exportAll(given.sworm, given.prefix)))
 ).pipe(
-  Command.withDescription("Prints the stored states, collections and logs of a sworm as JSON lines; it wakes no name")
+  Command.withDescription(
+    "Prints the stored states, collections and logs of a sworm as JSON lines, without waking any process"
+  )
 )

@@ -61,7 +61,11 @@ export const status = Command.make(
       yield* get<ReadonlyArray<Finding>>("/doctor")
     )
   })
-).pipe(Command.withDescription("Shows whether the cluster is well, and its problems; with any, the exit code is 1"))
+).pipe(
+  Command.withDescription(
+    "Shows whether the cluster is healthy and lists its problems. Exits with code 1 if there are any"
+  )
+)
 
 const findingLines = (finding: Finding): string => {
   const { advice, isNotice, isWell } = finding
@@ -82,4 +86,4 @@ export const doctor = Command.make(
   reporting(function* () {
     return doctorOf(yield* get<ReadonlyArray<Finding>>("/doctor"))
   })
-).pipe(Command.withDescription("Finds problems, and says what to do about them"))
+).pipe(Command.withDescription("Diagnoses problems and suggests how to fix them"))

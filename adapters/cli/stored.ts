@@ -49,13 +49,18 @@ function* list(given: StoredOptions): Steps {
 export const stored = Command.make("stored", {
   ...common,
   sworm: Argument.String("sworm"),
-  prefix: optional("prefix", "Only names that begin with this"),
+  prefix: optional("prefix", "Only names with this prefix"),
   group: optional("group", "Only members of this group"),
   type: optional("type", "Only processes of this type"),
   metadata: optional("metadata", `Only names whose metadata contain this JSON, like {"status":"open"}`),
   after: optional("after", "Only names after this one"),
-  count: Flag.Boolean("count").pipe(Flag.withDescription("Prints their number instead"), Flag.withDefault(false)),
-  limit: Flag.Int("limit").pipe(Flag.withDescription("Lists at most this many"), Flag.withDefault(100))
+  count: Flag.Boolean("count").pipe(
+    Flag.withDescription("Prints the number of matches instead of listing them"),
+    Flag.withDefault(false)
+  ),
+  limit: Flag.Int("limit").pipe(Flag.withDescription("The maximum number of results"), Flag.withDefault(100))
 }, reporting(list)).pipe(
-  Command.withDescription("Lists or counts the durable names of a sworm, also those that are asleep; it wakes none")
+  Command.withDescription(
+    "Lists or counts the durable processes of a sworm, including sleeping processes, without waking them"
+  )
 )

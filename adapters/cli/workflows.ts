@@ -75,7 +75,7 @@ function* show(given: WorkflowsOptions): Steps {
 }
 
 const idOrKey = Argument.String("id").pipe(
-  Argument.withDescription("Its id, or its idempotency key"),
+  Argument.withDescription("The id or the idempotency key of the execution"),
   Argument.optional
 )
 
@@ -86,7 +86,7 @@ const makePoke = (action: "resume" | "interrupt", done: string, description: str
       ...common,
       workflow: Argument.String("workflow"),
       id: idOrKey,
-      stuck: Flag.Boolean("stuck").pipe(Flag.withDescription("All executions that are stuck"), Flag.withDefault(false))
+      stuck: Flag.Boolean("stuck").pipe(Flag.withDescription("Selects all stuck executions"), Flag.withDefault(false))
     },
     reporting(function* ({ id, stuck, workflow }) {
       if (Option.isSome(id) === stuck) {
@@ -110,11 +110,11 @@ const makePoke = (action: "resume" | "interrupt", done: string, description: str
     })
   ).pipe(Command.withDescription(description))
 
-export const resume = makePoke("resume", "resumed", "Resumes an execution of a workflow, or all that are stuck")
+export const resume = makePoke("resume", "resumed", "Resumes one execution of a workflow, or all stuck executions")
 export const interrupt = makePoke(
   "interrupt",
   "interrupted",
-  "Interrupts an execution, or all that are stuck, with compensations"
+  "Interrupts one execution of a workflow, or all stuck executions, and runs their compensations"
 )
 
 export const workflows = Command.make("workflows", {
@@ -123,7 +123,7 @@ export const workflows = Command.make("workflows", {
   id: idOrKey,
   status: optional("status", "Only executions with this status, such as Running, Suspended, Stuck or Failed"),
   after: optional("after", "Only ids after this one"),
-  limit: Flag.Int("limit").pipe(Flag.withDescription("Lists at most this many"), Flag.withDefault(100))
+  limit: Flag.Int("limit").pipe(Flag.withDescription("The maximum number of results"), Flag.withDefault(100))
 }, reporting(show)).pipe(
-  Command.withDescription("Lists the workflows, the executions of one, or the steps of an execution")
+  Command.withDescription("Lists the workflows, the executions of one workflow, or the steps of an execution")
 )

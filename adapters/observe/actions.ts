@@ -102,7 +102,8 @@ export const actions = Layer.effectDiscard(Effect.gen(function* () {
     "/restart",
     withBody(
       Schema.Struct(named),
-      ({ name, sworm }) => done(inside?.restart(sworm, name) ?? Effect.fail("not by this backend"))
+      ({ name, sworm }) =>
+        done(inside?.restart(sworm, name) ?? Effect.fail("this backend does not support the operation"))
     )
   )
   yield* add(
@@ -117,7 +118,7 @@ export const actions = Layer.effectDiscard(Effect.gen(function* () {
     "/forget",
     withBody(
       Schema.Struct({ node: text }),
-      ({ node }) => done(inside?.forget(node) ?? Effect.fail("not by this backend"))
+      ({ node }) => done(inside?.forget(node) ?? Effect.fail("this backend does not support the operation"))
     )
   )
   yield* add("POST", "/drain", drain(handoff))

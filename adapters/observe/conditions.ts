@@ -62,14 +62,14 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
     advice: {
       quarantine:
         "it keeps its data, and is tried again after a growing pause. Correct the cause; then sworm restart " +
-        "resumes it, or sworm end ends it"
+        "resumes it, or sworm end deletes it"
     }
   },
   StartsFail: {
     of: "processes",
     advice: {
       "failing starts": "that node is not ready: roll its deploy back, or give it what its processes need",
-      "waiting name": "correct the cause, which sworm explain shows; the name then starts by itself"
+      "waiting name": "correct the cause, which sworm explain shows; the process then starts automatically"
     }
   },
   DeadNodeAwaited: {
@@ -84,7 +84,7 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
       "hanging timer": "give the handler a timeout, or move its work into run",
       "spent timer": "let its handler retry or handle the failure, since no caller gets it",
       "skipping timer": "correct the clocks, and then let the process cancel the timer and set it again",
-      "overdue name": "remove the cause; the name then wakes by itself, and its timers fire"
+      "overdue name": "remove the cause; the process then wakes automatically, and its timers fire"
     }
   },
   SendsWait: {

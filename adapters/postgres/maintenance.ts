@@ -175,7 +175,7 @@ class Attendant {
       if (this.#isWarned) return false
       this.#isWarned = true
       yield* warn(
-        `No notification of PostgreSQL arrives: a pooler between may swallow them. This node looks for changes every ` +
+        `No notification of PostgreSQL arrives: a connection pooler may be dropping them. This node polls for changes every ` +
           `${this.#settings.pollMs} ms instead. Advice: give it the server's own address, or a pooler in session mode`
       )
       return false

@@ -22,7 +22,10 @@ export const makeSqlClient = (
 ): Effect.Effect<SqlClient.SqlClient, InvalidInput | PostgresError, Scope.Scope> =>
   Effect.gen(function* () {
     if (!Number.isInteger(maxConnections) || maxConnections < 1) {
-      return yield* new InvalidInput({ what: "maxConnections", detail: `${maxConnections} is no whole number above 0` })
+      return yield* new InvalidInput({
+        what: "maxConnections",
+        detail: `${maxConnections} is not a whole number above 0`
+      })
     }
     const servers = yield* serversAt([url].flat(), ssl)
     const pg = yield* loadPg

@@ -28,7 +28,7 @@ const READ_MS_MAX = 60_000
 const PRUNE_MS_MAX = 30_000
 const LOST =
   "PostgreSQL has lost changes that it had confirmed, as after a failover to a standby that lagged behind. This " +
-  "node takes its names anew; until then, some may run twice. Advice: use a synchronous standby"
+  "node registers its names again; until then, some processes may run twice. Advice: use a synchronous standby"
 
 /** Changes that a watch reads at a time. */
 const CHANGES = 2000

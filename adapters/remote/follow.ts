@@ -20,6 +20,13 @@ export interface ViewFollower {
   readonly onBreak?: ((error: unknown) => void) | undefined
 }
 
+/** A view executes nothing, so its message omits the advice about retrying a call. */
+class ViewUnreachable extends Unreachable {
+  override get message(): string {
+    return `The view of "${this.name}" got no answer: ${this.detail}`
+  }
+}
+
 const reasonOf = (error: unknown): string | undefined =>
   error instanceof Unreachable ? error._tag : error instanceof CallError ? error.reason : undefined
 
@@ -55,8 +62,12 @@ export const followView = (
         return onValue(value!)
       }
       const error = yield* Effect.match(send(name, { everyMs, ...onBreak && { whileReachable: true } }, take), {
-        onFailure: (error) => error,
-        onSuccess: () => new Unreachable({ name, mayHaveRun: true, detail: "the server has ended the stream" })
+        // A server that shuts down ends all streams with one error, which has no name.
+        onFailure: (error) =>
+          error instanceof Unreachable
+            ? new ViewUnreachable({ name, mayHaveRun: error.mayHaveRun, detail: error.detail })
+            : error,
+        onSuccess: () => new ViewUnreachable({ name, mayHaveRun: true, detail: "the server has ended the stream" })
       })
       const reason = reasonOf(error)
       if (reason === "Encoding") return yield* Effect.fail(error)

@@ -26,7 +26,7 @@ const FORMS =
 
 export const databaseOf = (given: unknown): DatabaseLocation | InvalidInput => {
   const value = Redacted.isRedacted(given) ? Redacted.value(given) : given ?? ""
-  if (typeof value !== "string") return invalid("database", `it is not a text. ${FORMS}`)
+  if (typeof value !== "string") return invalid("database", `it is not a string. ${FORMS}`)
   const location = locationOf(value)
   return location._tag === "Fault" ? invalid("database", `${location.detail} ${FORMS}`) : location
 }

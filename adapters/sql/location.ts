@@ -52,7 +52,7 @@ const atPath = (path: string): DatabaseLocation | LocationFault => {
 
 const atUrl = ([, scheme, slashes, encoded = "", query = ""]: RegExpExecArray): DatabaseLocation | LocationFault => {
   const mode = new URLSearchParams(query).get("mode") ?? "rwc"
-  if (mode !== "rwc") return fault('its URL has a "mode", which Sworm would not keep to: leave it out.')
+  if (mode !== "rwc") return fault('its URL has a "mode", which Sworm does not support: leave it out.')
   const path = unescaped(encoded).replace(DRIVE, "$1").replace(/^\/(?=\.\.?\/|:memory:$)/, "")
   if (path === "") return fault("its URL has no path.")
   if (scheme!.toLowerCase() !== "file" && slashes !== undefined && mayBeRelative(path)) {

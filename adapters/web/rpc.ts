@@ -29,7 +29,10 @@ export const readJson = ({ arrayBuffer }: HttpRequest, maxBytes: number): Effect
     Effect.mapError(() => refuse(413, `the body can't be read, or has more than ${maxBytes} bytes`)),
     // JSON has no other encoding, whatever a charset says: RFC 8259, 8.1 and 11
     Effect.flatMap((bytes) =>
-      Effect.try({ try: () => utf8.decode(bytes), catch: () => refuse(415, "the body is not UTF-8: encode it so") })
+      Effect.try({
+        try: () => utf8.decode(bytes),
+        catch: () => refuse(415, "the body is not UTF-8: encode it as UTF-8")
+      })
     ),
     Effect.flatMap((text) => {
       if (text === "") return Effect.undefined
@@ -83,7 +86,10 @@ export const overWebSocket = (
   return Effect.matchEffect(Effect.provideService(request.upgrade, NeededMessageBytes, calls.maxBytes), {
     onFailure: () =>
       Effect.succeed(
-        refuse(426, "open a WebSocket here, or POST. If you did: this server can't, but Web.layerServer can")
+        refuse(
+          426,
+          "open a WebSocket here, or POST. If this was a WebSocket request, this server doesn't support WebSockets: use Web.layerServer"
+        )
       ),
     onSuccess: (socket) =>
       Effect.as(

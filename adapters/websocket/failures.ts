@@ -21,7 +21,7 @@ export const dialFailure = (error: Error): readonly [TransportError["reason"], s
   if (is("ETIMEDOUT", /timed out|timeout/i)) return ["Timeout", "no answer in time"]
   if (is("ENOTFOUND", /getaddrinfo|failed to lookup/i)) return ["Closed", unresolved]
   if (is("", /server response|101 status/i)) {
-    return ["Closed", `something else than a node answers there: check the port (${text})`]
+    return ["Closed", `something other than a node answers there: check the port (${text})`]
   }
   return ["Closed", text]
 }

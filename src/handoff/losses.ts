@@ -56,7 +56,7 @@ export const reportLastLosses = (core: Core, processes: ReadonlyArray<LocalProce
     const unexpected = lost.filter(({ hosted }) => hosted.durable !== false)
     if (unexpected.length === 0 || core.parts.isOneProgram) return Effect.void
     const advice = unexpected.every(({ hosted }) => hosted.durable === true)
-      ? "The store has not got their first snapshots: stop nodes only while the store works"
+      ? "Their first snapshots were not stored: stop nodes only while the store is available"
       : "If other nodes run, they are in another cluster. Declare the sworm with durable: true to keep its states, " +
         "or with durable: false if this loss is expected"
     return warn(`The last node of this cluster leaves, and ${lostStates(unexpected)}. ${advice}`)

@@ -75,7 +75,7 @@ const freezeAndEncode = (
     const gone = process.isFrozen ? "it ends" : "it crashed with its current message"
     if (!isReady(process)) return Exit.fail(failed(process, target, "NotRunning", gone))
     if (process.snapshots?.isStoreUnread === true) {
-      return Exit.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was away"))
+      return Exit.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was unavailable"))
     }
     const stillHolds = first?._tag === "Resume" && Object.is(first.state, Ref.getUnsafe(process.state))
     if (stillHolds) return encode(core, process, target, first)

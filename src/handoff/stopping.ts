@@ -21,7 +21,8 @@ const skipFirstWrites = (processes: ReadonlyArray<LocalProcess>): ReadonlySet<Lo
   const skipped = processes.filter(({ isAtomic, isFree, snapshots, type }) =>
     isAtomic && isFree && snapshots!.packed === undefined && type.implementation?.run === undefined
   ).slice(MAX_FIRST_WRITES)
-  const text = `The states of ${skipped.length} processes that have had no turn are not stored: init makes them again`
+  const text =
+    `The states of ${skipped.length} processes that have had no turn are not stored: init will create them again`
   skipped[0]?.warn(text, "first writes")
   return new Set(skipped)
 }

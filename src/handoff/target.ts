@@ -75,7 +75,7 @@ export class MoveTarget {
     // only the first offer of a batch has the floors, and the others need them even if that one is rejected
     if (isShared) applyFloors(this.#core.parts, handled.floors)
     return this.#core.operations.run(sworm, name, () => this.#prepare(`${from.boot}/${from.id}`, offered, handled)) ??
-      refuse("Busy", "another change of it is under way there")
+      refuse("Busy", "another operation on the process is in progress on that node")
   }
 
   #prepare(source: SectionId, offered: Offered, handled: HandledTable): Effect.Effect<Prepared> {
@@ -92,7 +92,7 @@ export class MoveTarget {
     const mine = core.names.entry(sworm, name)?.claim
     const heir = view.claims.find(({ section }) => section === mine?.successor)
     if (mine?.mode === "released" && heir?.claim.mode === "prepared" && !members.isGone(heir.section)) {
-      return refuse("Busy", "that node has just given it away, and its next holder does not serve yet")
+      return refuse("Busy", "that node has just handed the process off, and the new owner is not ready yet")
     }
     if (view.highestEpoch >= epoch || processes.get(sworm, name) !== undefined) return refuse("Refused", NEWER)
     // a decoded state takes more memory than an encoded one

@@ -21,12 +21,12 @@ const ofGossip: ForeignOptions = {
   forgetAfter: FORGOTTEN,
   maxTombs: FORGOTTEN,
   onReturn: FORGOTTEN,
-  settleTimeout: "a name never has two copies"
+  settleTimeout: "a process never has two instances"
 }
 
 const ofStrict: ForeignOptions = {
   leaseTtl: "nodes have no leases, and the preset decides when one counts as dead",
-  evictOnSuspicion: "nodes have no leases, and one whose port refuses is declared dead anyway",
+  evictOnSuspicion: "nodes have no leases, and a node whose port refuses connections is declared dead anyway",
   maxKeptBytes: "no store keeps a state while it moves, and maxStateBytes limits it",
   prefix: "the option cluster of the node keeps clusters apart",
   sleepingNames: "idle durable names always leave memory"

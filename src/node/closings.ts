@@ -118,7 +118,7 @@ export class Closings {
   /** The reason why the name is not free, for the error of a timeout. */
   whyNotFree(sworm: string, name: string): string | undefined {
     const node = this.at(sworm, name)
-    return node === undefined ? undefined : `the copy before it is still closing on "${node}" (see shutdownTimeout)`
+    return node === undefined ? undefined : `its previous instance is still closing on "${node}" (see shutdownTimeout)`
   }
 
   /** Waits until no copy of the name is closing, for at most `WAIT_MS`; the caller then retries. */

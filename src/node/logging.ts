@@ -45,7 +45,7 @@ export const lineOf = (event: SupervisorEvent, store = ""): LogLine | undefined 
     case "StartFailed":
       return { kind: `${event._tag} ${event.sworm}`, text: `${event.detail}. Trying again` }
     case "LeaseLost": {
-      const text = `This node has lost its lease in ${store}: it runs nothing on it until it has another`
+      const text = `This node has lost its lease in ${store}: its processes stop until the node has a new lease`
       return { kind: event._tag, text }
     }
     default:

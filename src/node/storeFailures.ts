@@ -34,7 +34,10 @@ export class StoreFailures {
       return this.#warn(`${this.#queue.open} requests of this node wait: ${STORE_OVERLOADED}`, "overloaded store")
     }
     this.#last.set(store, { store, text, atMs: this.#nowMs() })
-    this.#warn(TIMED_OUT.test(text) ? `${text}. What needs the store waits: ${STORE_ADVICE}` : text, kind)
+    this.#warn(
+      TIMED_OUT.test(text) ? `${text}. Operations that need the store are waiting: ${STORE_ADVICE}` : text,
+      kind
+    )
   }
 
   /** The last failure of each store within this time. A success ends none: a locked database still answers reads. */

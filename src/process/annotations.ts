@@ -37,7 +37,7 @@ export const keyCallerOf = ({ annotations }: Rpc.AnyWithProps): Effect.Effect<st
 export const needsSamePayload = ({ annotations }: Rpc.AnyWithProps): boolean => Context.get(annotations, SamePayload)
 
 const NEEDS_KEY =
-  "has no effect: it needs a message with a primaryKey that neither only reads nor is answered by a stream"
+  "has no effect: it needs a message with a primaryKey that is not read-only and does not return a stream"
 
 /** Describes the parts of a declaration that have no effect, one line each. */
 export const withoutEffect = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [

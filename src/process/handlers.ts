@@ -269,7 +269,9 @@ export class ProcessHandlers {
   read(envelope: Envelope): void {
     const reads = (this.#concurrent ??= new Concurrent()).reads ??= new Map()
     if (reads.size >= concurrencyLimit(this.#process)) {
-      return envelope.answer(refusedCall(this.#process, "MailboxFull", `${reads.size} messages read already`))
+      return envelope.answer(
+        refusedCall(this.#process, "MailboxFull", `${reads.size} read-only messages are already running`)
+      )
     }
     if (isStackDeep()) return queueMicrotask(() => this.#process.receive(envelope))
     this.#launch(envelope, this.#hasRead, reads)
@@ -292,11 +294,13 @@ export class ProcessHandlers {
     const process = this.#process
     const nested = (this.#concurrent ??= new Concurrent()).nested ??= new Map()
     if (nested.size >= concurrencyLimit(process)) {
-      return envelope.answer(refusedCall(process, "MailboxFull", `${nested.size} calls of its own are under way`))
+      return envelope.answer(refusedCall(process, "MailboxFull", `${nested.size} reentrant calls are already running`))
     }
     // its commit would include the changes of the waiting handler
     if (process.image.turns.some((turn) => turn.error !== undefined)) {
-      return envelope.answer(refusedCall(process, "Reentrant", "the handler that waits for this call will be undone"))
+      return envelope.answer(
+        refusedCall(process, "Reentrant", "the handler that waits for this call will be rolled back")
+      )
     }
     if (!process.isResident) return envelope.answer(refusedCall(process, "Stopped", ""))
     if (isStackDeep()) return queueMicrotask(() => this.beginNested(envelope, ready))

@@ -52,7 +52,7 @@ const RETRY_MS = 1000
 const LARGE_BYTES = 1024 * 1024
 const NO_MEMORY = "this node has too little memory for the result of a read: ask for fewer entries at once"
 const UNCHANGED = ". This message has changed nothing"
-const NOT_CONFIRMED = "the snapshot store has not confirmed that this is the latest copy of its process"
+const NOT_CONFIRMED = "the snapshot store has not confirmed that this is the latest instance of the process"
 const NOT_SHARED =
   "its collections can't be changed while a host of its sworm has another store, or has not reached this one"
 

@@ -413,7 +413,7 @@ export class ProcessImage {
     this.#goBack(checkpoint, { ...decoded ?? checkpoint.image, answers: this.#parts.answers }, writer)
     if (decoded === undefined) return
     // The waiting handlers may hold the objects that have just been replaced.
-    const why = "a reentrant call was undone after it had changed the state in place. Replace the state instead"
+    const why = "a reentrant call was rolled back after it had changed the state in place. Replace the state instead"
     for (const turn of this.turns) if (turn !== writer) turn.fail(why)
   }
 
@@ -441,7 +441,7 @@ export class ProcessImage {
     if (state !== image.state && stored !== undefined && packed !== undefined && haveSameState(packed, stored.packed)) {
       this.#history.stored = { ...stored, image: { ...stored.image, state, form } }
     }
-    this.#reportRemoved(version, "it was undone with the turn that ran meanwhile", true, cause)
+    this.#reportRemoved(version, "it was rolled back together with a concurrent turn", true, cause)
   }
 
   /** Tells the authors of the changes after a version that these are gone, except for the writer that has caused that. */
@@ -505,7 +505,9 @@ export class ProcessImage {
   replace({ agenda, answers, form, lastWrite, ledger, state }: Image, dropsOwn: boolean): void {
     setUnwatched(this.ref, state)
     this.#set({ answers, form, lastWrite, ledger, ...this.#process.isAtomic && { agenda } })
-    if (dropsOwn) this.#reportRemoved(this.stored?.version ?? 0, "it continues with the state of another copy", false)
+    if (dropsOwn) {
+      this.#reportRemoved(this.stored?.version ?? 0, "it continues with the state of another instance", false)
+    }
   }
 }
 
@@ -608,7 +610,9 @@ export class Turn extends Writer {
   }
 
   undone(): void {
-    this.fail("a reentrant call was undone, and with it what a fork of this handler had changed meanwhile")
+    this.fail(
+      "a reentrant call was rolled back, together with the concurrent changes of a fiber that this handler had forked"
+    )
   }
 
   /** Aborts a running turn that has lost changes. */

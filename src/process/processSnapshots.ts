@@ -599,7 +599,7 @@ export class TurnCommits {
         equal(packSavepoint(this.#latest!), before)
       return isUnchanged
         ? Exit.succeed(this.#turns.length)
-        : refusal("another copy of it runs behind a network partition, which the store keeps")
+        : refusal("the store rejected the write, because another instance behind a network partition owns this process")
     })
   }
 

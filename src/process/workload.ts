@@ -83,7 +83,7 @@ export class Workload {
     this.#stallEndedMs = endedMs
     this.#parts.warn(
       "blocked",
-      `This node was ${text}. It has answered nobody meanwhile. Move long computations to a worker, or split them with ` +
+      `This node was ${text}. It could not respond during that time. Move long computations to a worker, or split them with ` +
         "Effect.yieldNow; otherwise look for a paused machine, swapping, or a limit on its processor"
     )
   }

@@ -149,7 +149,9 @@ export class Registering {
       if (fiber.getRef(CurrentProcess)?.status === "starting") return begin()
       const why = this.#whyRefused(wanted.registration, fiber.getRef(IsAdmitted))
       if (why !== undefined) {
-        return Exit.fail(new Unavailable({ operation: operationOf(wanted), detail: `${why}. Make fewer at a time` }))
+        return Exit.fail(
+          new Unavailable({ operation: operationOf(wanted), detail: `${why}. Register fewer processes at a time` })
+        )
       }
       const { store } = this.#core.parts.workload
       return Effect.flatMap(this.#line.take, (free) => {

@@ -50,13 +50,14 @@ const grouping: Grouping<ToEnd, HolderAnswer> = {
 }
 
 const HAS_SENDS =
-  "it has pending sends, or senders that are not done with it, and stays registered. Repeat this when their " +
-  "other ends are back, or drop them by reset with dropState"
+  "it has pending sends, or senders that are not done with it, and stays registered. Retry when those " +
+  "processes are available, or drop the sends by reset with dropState"
 
-const NOT_CONFIRMED = "its node or the store has not confirmed the end, so it may go on. Repeat this when both are back"
+const NOT_CONFIRMED =
+  "its node or the store has not confirmed the end, so the process may still be running. Retry when both are available"
 const UNKNOWN_END = "it has ended, but the answer was lost: nobody knows whether this call ended it"
 const LIVES_AGAIN =
-  "the process that this node knew has ended, but the name is registered again. Repeat this to end that one, too"
+  "the process that this node knew has ended, but the name is registered again. Call unregister again to delete the new process, too"
 
 interface UnregisteringParts extends Pick<DurableParts, "lives" | "storedEnds" | "waking"> {
   readonly ends: Ends
@@ -129,7 +130,7 @@ export class Unregistering {
     }
     const why = (): string | undefined => {
       const { name, sworm } = ending
-      if (this.#parts.ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is there to store the end`
+      if (this.#parts.ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is available to store the deletion`
       const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
       const needsStore = hasLife(claim) || this.#core.parts.authority !== undefined
       return claim?.extras?.hasSends === true ? HAS_SENDS : needsStore ? NOT_CONFIRMED : undefined

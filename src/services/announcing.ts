@@ -46,10 +46,12 @@ const countOf = (membership: Membership): Effect.Effect<number> =>
 
 export const endLine = (id: string, others: number, { processes, states }: ReturnType<Inside["ended"]>): string => {
   if (processes === 0) return `"${id}" has left the cluster`
-  const lost = states === 0 ? "" : `, and ${states} states that nothing keeps`
+  const lost = states === 0 ? "" : `, and ${states} ${states === 1 ? "state is" : "states are"} lost`
+  const left = processes === 1 ? "1 process was" : `${processes} processes were`
+  const stopped = processes === 1 ? "1 process has" : `${processes} processes have`
   return others > 0
-    ? `"${id}" has left the cluster: ${processes} processes were not handed over${lost}`
-    : `"${id}" has left the cluster as its last node: ${processes} processes have stopped with it${lost}`
+    ? `"${id}" has left the cluster: ${left} not handed over${lost}`
+    : `"${id}" has left the cluster as its last node: ${stopped} stopped with it${lost}`
 }
 
 const logEnd = (id: string, membership: Membership): Effect.Effect<void> =>

@@ -92,7 +92,7 @@ export class UnmetOptions {
     const other = hosts.of(id).find(({ section }) => directory.storeOf(id, section) === undefined)
     return other === undefined
       ? undefined
-      : `Option names: "durable" of sworm "${id}" is not met on "${other.id}", which hosts it without: names that begin ` +
+      : `Option names: "durable" of sworm "${id}" is not met on "${other.id}", which lacks that option: names that begin ` +
         "or end there are not stored. Give all its hosts the option, and the same store"
   }
 

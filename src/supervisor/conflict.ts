@@ -245,11 +245,11 @@ export class ConflictResolver {
     if (isRecalled && process.snapshots?.current !== undefined) return
     const { ref } = process
     const why = isGivenUp
-      ? "it could not be handed to the copy that stays within settleTimeout"
-      : "it does not fit its schema, and could not be handed to the copy that stays"
+      ? "it could not be handed to the surviving instance within settleTimeout"
+      : "it does not fit its schema, and could not be handed to the surviving instance"
     this.#core.reports.emit(
       isRecalled
-        ? { _tag: "StateDropped", ref, detail: `${why}. That has merged its last snapshot` }
+        ? { _tag: "StateDropped", ref, detail: `${why}. That instance has merged the last snapshot instead` }
         : { _tag: "StateLost", ref, detail: why }
     )
   }

@@ -107,7 +107,9 @@ export class Merging {
       const isRaised = process !== undefined && this.#raised.get(process)?.has(theirs.section) === true
       if (undecodable !== undefined && !isRaised) return Exit.succeed({ ...NOT_NOW, undecodable })
       if (undecodable !== undefined) {
-        const detail = `this copy continues without what "${nodeOf(theirs.section)}" had, which can't be read here: `
+        const detail = `this instance continues without the state from "${
+          nodeOf(theirs.section)
+        }", which can't be read here: `
         core.reports.emit({ _tag: "StateLost", ref: process!.ref, detail: detail + undecodable })
       }
       return Effect.flatMapEager(process?.lifecycle.freeze("merge") ?? Exit.void, (): Effect.Effect<MergeReply> => {

@@ -91,7 +91,7 @@ class ProcessProbation implements Probation {
     const next = type.implementation?.quarantine?.instead !== undefined
       ? ""
       : `. It keeps its data and answers calls; its timers, its run and sends to it wait for ${pause}, and then go on. ` +
-        "If it is the cause, correct that; sworm restart resumes it sooner, and sworm end ends it"
+        "If it is the cause, correct that; sworm restart resumes it sooner, and sworm end deletes it"
     parts.core.parts.fork(
       about(process, logWarning(`"${name}" of "${sworm}" is in quarantine: ${this.quarantine}${next}`))
     )

@@ -277,7 +277,8 @@ export class Reconciler {
         const isLost = mine!.mode === "adopted"
         // The state of a life is its row, which no other copy can have ended unseen.
         if (mine!.mode === "live" && process?.type.hasState === true && !hasLife(mine)) {
-          const detail = `its name has ended on another node (${reason}), as on the other side of a split`
+          const detail =
+            `its name has ended on another node (${reason}), for example on the other side of a network partition`
           core.reports.emit({ _tag: "StateDropped", ref: process.ref, detail })
         }
         return this.#close(slot, process, "Unregistered", isLost ? { before: mine } : undefined)

@@ -43,17 +43,19 @@ const whyNowhere = (
   const { placement } = hosted
   if (!quorum.holds(hosted)) {
     return count < (placement.quorum ?? 0)
-      ? `${count} nodes host "${sworm}", its quorum is ${placement.quorum}: it starts when there are as many`
+      ? `${count} nodes host "${sworm}", its quorum is ${placement.quorum}: it starts when the quorum is reached`
       : "this node is not in contact with enough members, or has no lease: it starts on a node that is"
   }
-  if (!quorum.mayStart(hosted)) return "a dead member may still run it: it starts when that has certainly stopped"
+  if (!quorum.mayStart(hosted)) {
+    return "a dead member may still run it: it starts when that member has certainly stopped"
+  }
   if (type === undefined) return undefined
   if (placement.isSticky !== true && placing.home(hosted, name, type) === undefined) {
-    return `${placement.name} accepts none of the ${count} nodes that host it: it starts when one comes that it accepts`
+    return `${placement.name} accepts none of the ${count} nodes that host it: it starts when an eligible node joins`
   }
   // a full node is chosen only if there is no other
   const next = placing.target(hosted, name, type, "")?.id
   return next !== undefined && hosts.at(sworm, next)?.hasRoom === false
-    ? `no node that may run it has room: it starts when one has, or when one more hosts "${sworm}"`
+    ? `no node that may run it has room: it starts when a node has room, or when another node hosts "${sworm}"`
     : undefined
 }

@@ -11,7 +11,7 @@ export const noticeRebuilding = (layer: string): Effect.Effect<void> => {
   return Effect.suspend(() =>
     ++builds === SUSPICIOUS
       ? warn(
-        `${layer} has been built ${builds} times in this program. Each time is a node of its own, which knows nothing of what ` +
+        `${layer} has been built ${builds} times in this program. Each build is a separate node, which knows nothing of what ` +
           "the others registered. If this happens for each request, build it once: const runtime = ManagedRuntime.make(App), " +
           "then runtime.runPromise(…). In tests, use Memory.layerTest"
       )

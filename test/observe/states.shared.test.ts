@@ -107,7 +107,7 @@ describe("stored states", () => {
       const mistakes = [
         [text.replace('"ada"', "1"), 1, /doesn't fit the schema.*owner/],
         [text.replace(ONE, "two"), 2, /has the state of "two"/],
-        [text.slice(0, -5), 2, /no JSON/],
+        [text.slice(0, -5), 2, /not valid JSON/],
         [JSON.stringify(shownCard), 2, /must be the output/],
         [Buffer.from(text.replace("ada", "Zoë"), "latin1"), 2, /save it as UTF-8/]
       ] as const

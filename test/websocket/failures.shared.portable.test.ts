@@ -31,7 +31,7 @@ describe("a dial that fails", () => {
         socket.once("data", () => socket.end("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi"))
       })
       const error = yield* Effect.flip(node.transport.connect(address))
-      assert.match(error.detail, /something else than a node.*port/)
+      assert.match(error.detail, /something other than a node.*port/)
     }))
 })
 

@@ -193,7 +193,11 @@ export class Eviction {
     if (!succeeded) return
     yield* Effect.sleep(ANSWER_MS)
     if (this.#connected().has(section)) return
-    yield* this.#evict(section, { ...presence, revision }, "its port refuses, and it has given no sign of life")
+    yield* this.#evict(
+      section,
+      { ...presence, revision },
+      "its port refuses connections, and it has given no sign of life"
+    )
     this.#disconnected.delete(section)
   })
 

@@ -46,9 +46,9 @@ export class EntryCoder {
 
   key(key: EntryKey): string {
     if (this.#declared.keys === "integer") {
-      if (!Number.isSafeInteger(key)) throw new UnfitEntry(`the key ${shown(key)} is no safe integer`)
+      if (!Number.isSafeInteger(key)) throw new UnfitEntry(`the key ${shown(key)} is not a safe integer`)
     } else if (typeof key !== "string" || !key.isWellFormed()) {
-      throw new UnfitEntry(`the key ${shown(key)} is no well-formed text`)
+      throw new UnfitEntry(`the key ${shown(key)} is not a well-formed string`)
     } else if (3 * key.length > MAX_KEY_BYTES && encoder.encode(key).length > MAX_KEY_BYTES) {
       throw new UnfitEntry(`the key that begins with ${shown(key)} takes more than ${MAX_KEY_BYTES} bytes`)
     }

@@ -29,13 +29,13 @@ const itsOwn = harmless(ITS_OWN)
 export const optionRules = {
   placement: warning(
     "The nodes disagree on where names belong: processes move needlessly, and with a quorum on some nodes only, " +
-      "both sides of a split may run a name"
+      "both sides of a network partition may run the same process"
   ),
   "placement's choice": warning(
     "The placements have the same name, but select different nodes: processes move needlessly",
     "Give a changed function a new name, and all nodes the same function"
   ),
-  stopWithin: warning("During a split both sides may run a name at the same time"),
+  stopWithin: warning("During a network partition, both sides may run the same process concurrently"),
   maxFrameBytes: warning(
     "A frame that is larger than the lower value ends the connection: calls and registrations fail",
     "Give all nodes the same value, and send nothing that needs a higher one before all have it"
@@ -45,12 +45,12 @@ export const optionRules = {
     "How often a state is saved depends on the node that runs the process: after a move, a failure may lose more of it"
   ),
   handoff: warning("Whether a process keeps its state when it moves depends on the node that it leaves"),
-  preset: harmless("Some nodes take a silent node for dead sooner than others do"),
-  forgetAfter: harmless("A node that is away for longer than the lowest value is forgotten, and has to rejoin"),
-  maxTombs: harmless("The lowest value decides when a dead node is forgotten early"),
+  preset: harmless("Some nodes declare an unresponsive node dead sooner than others do"),
+  forgetAfter: harmless("A node that is unreachable for longer than the lowest value is evicted, and has to rejoin"),
+  maxTombs: harmless("The lowest value decides when a dead node is evicted early"),
   syncInterval: harmless("Updates that were lost in transit reach some nodes later than others"),
-  redistribution: harmless(`Processes leave nodes with "active" for a new home, and stay on the others`),
-  restart: harmless("A process restarts by the value of the node that registers it"),
+  redistribution: harmless(`Only nodes with the value "active" rebalance their processes`),
+  restart: harmless("A process uses the restart policy of the node that registers it"),
   replicas: itsOwn,
   restartLimit: itsOwn,
   startTimeout: itsOwn,

@@ -133,7 +133,9 @@ export const known = (
     holder,
     status,
     why: stays && status === "running"
-      ? `"${holder!.node}" is cordoned and keeps what it has: it stays there until that is drained or uncordoned`
+      ? `"${
+        holder!.node
+      }" is cordoned and keeps its processes: this process stays there until the node is drained or uncordoned`
       : status === "waiting"
       ? whyWaiting(core, takeovers, sworm, primary)
       : why(core, sworm, status, holder?.node, home),
@@ -174,7 +176,7 @@ const why = (core: Core, sworm: string, status: Explanation["status"], holder?: 
       ? `"${home}" is the only node that hosts "${sworm}"`
       : `${wanted}, of ${hosts} that host "${sworm}"`
   }
-  if (isFull(core, sworm, home)) return `${wanted}, which is full: it stays where it is while that has no room`
+  if (isFull(core, sworm, home)) return `${wanted}, which is full: it stays where it is until that node has room`
   return hosted.redistribution === "passive"
     ? `${wanted}, but redistribution is passive: it stays where it is`
     : `${wanted}: it is about to move, unless its process type keeps it`

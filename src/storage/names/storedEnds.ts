@@ -29,8 +29,8 @@ const ERASE_RETRIES = 10
 /** The longest pause before a strict backend's decision is awaited again. */
 const ACCEPT_PAUSE_MS = 1000
 
-const NOT_ERASED =
-  "it has ended, but the snapshot store has not taken that yet: until it does, a copy behind a network partition may answer calls"
+const NOT_ERASED = "it has ended, but the snapshot store has not recorded the deletion yet: until it does, " +
+  "an instance behind a network partition may answer calls"
 
 const notStored = (ended: ReadonlyArray<EndedName>): Unavailable =>
   new Unavailable({

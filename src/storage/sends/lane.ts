@@ -225,8 +225,7 @@ export class SendLane {
   /** Goes on with a receiver that has no record of this sender, unless an earlier process of its name may have had the send. */
   #unlessEndedWith(send: Rules.StoredSend, copy: string, goOn: () => LaneStep): LaneStep {
     if (this.#outbox.own(send)?.mayHaveArrived === false) return goOn()
-    const detail =
-      "its name was ended or reset while it still had senders on record, and this send may have been among them"
+    const detail = "the receiver was deleted or reset, and this send may have arrived before that"
     return Effect.matchEffect(this.#parts.post.mayHaveEndedWith(send), {
       onFailure: wait,
       onSuccess: (mayHave) => mayHave ? this.#takeBack(send, { reason: "OutcomeUnknown", detail }, copy) : goOn()

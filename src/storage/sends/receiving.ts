@@ -104,7 +104,7 @@ const handleOne = (
     const obstacle = exit._tag === "Success" ? undefined : full ?? failureOf(process.name, message, exit, countDeath)
     if (obstacle?._tag === "Died") {
       const text =
-        `The send "${tag}" of "${from.name}" to "${process.name}" of "${process.sworm}" has died, and is undone`
+        `The send "${tag}" of "${from.name}" to "${process.name}" of "${process.sworm}" has died, and is rolled back`
       process.warn(`${text}: ${obstacle.detail}`, `send died ${process.sworm}`)
     } else if (obstacle === undefined || obstacle._tag === "Refused") {
       const record = { sworm: from.sworm, name: from.name, series, number, to, refusal: obstacle?.refusal }

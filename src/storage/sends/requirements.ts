@@ -37,7 +37,7 @@ export const whySendsAreRefused = (sworms: ReadonlyArray<Hosted>, isFenced: bool
           whyTypeIsUnfit(receiver.sworm, receiver.isDurable, hosted ?? receiver.type) ??
           (isFenced ? undefined : NOT_FENCED) ??
           (type.implementation?.returned === undefined
-            ? "it has no handler for those that come back. Add returned"
+            ? "it has no handler for sends that come back. Add returned"
             : undefined)
         if (why !== undefined) return `"${type.name}" of "${id}" sends to "${receiver.type.name}", but ${why}`
       }

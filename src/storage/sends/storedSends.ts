@@ -154,7 +154,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       whyUnfit(process, this.#parts.isFenced) ??
         (process.isServing
           ? lanes.get(keyOf(send.sworm, send.name))?.whyPending(send)
-          : "its sender doesn't run now: it moves, restarts or pauses")
+          : "its sender is moving, restarting or paused")
     return { process, pending: outbox.pending, why }
   }
 

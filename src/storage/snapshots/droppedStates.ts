@@ -15,8 +15,8 @@ const isAllStored = ({ parts }: Core, { type }: Merged, kept: Copy, dropped: Cop
 
 const report = (core: Core, process: Merged, kept: Copy & Pick<Side, "epoch">, dropped: Copy): void => {
   const { name, sworm } = process
-  const detail = `it ran twice: what "${nodeOf(kept.section)}" had stays, and replaces what ` +
-    `"${nodeOf(dropped.section)}" had. A resolveConflict can keep both`
+  const detail = `it ran twice: the state from "${nodeOf(kept.section)}" is kept, and replaces the state from ` +
+    `"${nodeOf(dropped.section)}". A resolveConflict can keep both`
   core.reports.emit({ _tag: "StateDropped", ref: { sworm, name, node: core.parts.node.id, epoch: kept.epoch }, detail })
 }
 

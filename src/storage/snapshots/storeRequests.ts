@@ -71,7 +71,7 @@ export class StoreRequests {
     try {
       return Exit.succeed(decode())
     } catch (error) {
-      const detail = `The snapshot store has something else than ${what}: ${String(error)}`
+      const detail = `The snapshot store has unexpected data instead of ${what}: ${String(error)}`
       if (process === undefined) this.#core.reports.warn(detail)
       else this.#core.reports.warnAbout(process, detail)
       return Exit.fail({ detail, isDamaged: true })

@@ -19,8 +19,13 @@ describe("log lines of a node that has left", () => {
   const cases: ReadonlyArray<readonly [Parameters<typeof endLine>, string]> = [
     [["a", 0, { processes: 0, states: 0 }], `"a" has left the cluster`],
     [
+      ["a", 0, { processes: 1, states: 1 }],
+      `"a" has left the cluster as its last node: 1 process has stopped with it, and 1 state is lost`
+    ],
+    [["a", 2, { processes: 1, states: 0 }], `"a" has left the cluster: 1 process was not handed over`],
+    [
       ["a", 0, { processes: 5, states: 3 }],
-      `"a" has left the cluster as its last node: 5 processes have stopped with it, and 3 states that nothing keeps`
+      `"a" has left the cluster as its last node: 5 processes have stopped with it, and 3 states are lost`
     ],
     [
       ["a", 0, { processes: 5, states: 0 }],
@@ -28,7 +33,7 @@ describe("log lines of a node that has left", () => {
     ],
     [
       ["a", 2, { processes: 5, states: 3 }],
-      `"a" has left the cluster: 5 processes were not handed over, and 3 states that nothing keeps`
+      `"a" has left the cluster: 5 processes were not handed over, and 3 states are lost`
     ]
   ]
   for (const [given, line] of cases) it(line, () => assert.strictEqual(endLine(...given), line))

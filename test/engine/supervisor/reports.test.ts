@@ -93,7 +93,7 @@ describe("an event, a metric and a log line report", () => {
     await cluster.heal()
     await cluster.pass(2000)
     assert.deepStrictEqual(namesIn("StateDropped"), ["one@a"])
-    assert.lengthOf(lines(/"one@a" .* what "a" had stays, and replaces what "b" had/), 1)
+    assert.lengthOf(lines(/"one@a" .* the state from "a" is kept, and replaces the state from "b"/), 1)
   })
 
   it("a state that refuses to leave with its node", async () => {

@@ -155,7 +155,7 @@ describe("a change outside a turn", () => {
     const { losses, pass, world } = await started({ act: forked(change) })
     world.run("a", Effect.timeout(call("Hang"), 500))
     await pass(1000)
-    assert.include(losses(), "undone")
+    assert.include(losses(), "rolled back")
   })
 
   it.each(["Idle", "Shutdown"])("is stored or logged if the hook for %s commits it", async (reason) => {

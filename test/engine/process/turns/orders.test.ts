@@ -29,7 +29,7 @@ describe("a process whose state is in the store", () => {
     await books.done("a", "+kept")
     await Effect.runPromise(books.stores.snapshots.put("Bank", NAME, Uint8Array.of(1, 2, 3)))
     await books.restart()
-    assert.match(textOf(await books.do("a", "+over")), /something else than a snapshot/)
+    assert.match(textOf(await books.do("a", "+over")), /unexpected data instead of a snapshot/)
     assert.deepStrictEqual(await Effect.runPromise(books.stores.snapshots.get("Bank", NAME)), Uint8Array.of(1, 2, 3))
     await books.cluster.get("a", (bank) => bank.reset(NAME))
     assert.deepStrictEqual(await books.do("a", "+anew"), Exit.succeed(["anew"]))

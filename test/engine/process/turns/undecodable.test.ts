@@ -110,7 +110,7 @@ describe("a stored state that can't be decoded", () => {
     await books.done("a", "+kept")
     await change(books, () => ({ state: new Uint8Array(msgpack.encode([[], new Uint8Array(), "no references"])) }))
     await books.restart()
-    assert.match(textOf(await books.do("a", "+over")), /something else than/)
+    assert.match(textOf(await books.do("a", "+over")), /unexpected data instead of/)
     await books.cluster.get("a", (bank) => bank.reset(NAME))
     assert.deepStrictEqual(await books.do("a", "+anew"), Exit.succeed(["anew"]))
   })

@@ -200,10 +200,10 @@ describe("a collection refuses", () => {
       Effect.forEach(upTo(count), (n) => numbers.set(self, n, "x".repeat(bytes)))
     const refused: ReadonlyArray<readonly [Code<unknown>, RegExp]> = [
       [(self) => texts.set(self, "é".repeat(257), ""), /more than 512 bytes/],
-      [(self) => texts.get(self, "\ud800"), /no well-formed text/],
-      [(self) => texts.remove(self, 1 as never), /no well-formed text/],
+      [(self) => texts.get(self, "\ud800"), /not a well-formed string/],
+      [(self) => texts.remove(self, 1 as never), /not a well-formed string/],
       [(self) => texts.set(self, "a", 1 as never), /"a" does not encode/],
-      ...[0.5, NaN, 2 ** 53].map((key) => [(self: Self) => numbers.get(self, key), /no safe integer/] as const),
+      ...[0.5, NaN, 2 ** 53].map((key) => [(self: Self) => numbers.get(self, key), /not a safe integer/] as const),
       ...[0, 1.5, 1001].map((limit) => [(self: Self) => texts.list(self, { limit }), /from 1 to 1000/] as const),
       [(self) => numbers.getAll(self, upTo(1001)), /at most 1000 keys/],
       [many(1, 128 * 1024), /more than 131072/],

@@ -13,7 +13,7 @@ itVirtual("unregister fails, and ends nothing, until a host can store the end", 
   Effect.gen(function* () {
     yield* Effect.provide(Effect.flatMap(Lamps, (lamps) => lamps.register("hall", Lamp, {})), host)
     const unregister = (yield* Registry.Registry).unregister("Lamps", "hall")
-    assert.include((yield* Effect.flip(unregister)).message, 'no node that hosts "Lamps" is there')
+    assert.include((yield* Effect.flip(unregister)).message, 'no node that hosts "Lamps" is available')
     yield* Effect.provide(unregister, host)
     assert.isEmpty(yield* (yield* NameStore.NameStore).list("Lamps", { limit: 1 }))
   }).pipe(Effect.provide(Layer.provideMerge(Memory.layer, NameStore.layerMemory))))

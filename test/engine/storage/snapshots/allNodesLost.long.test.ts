@@ -305,7 +305,10 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
       await Effect.runPromise(store.put("Books", ONE, Uint8Array.from(bytes)))
       const cluster = await form(store, "a", "b")
       const refused = await cluster.ask("b", (books) => books.register(ONE, Ledger, {}))
-      assert.match(String(Exit.isFailure(refused) && refused.cause), /something else than a snapshot.*remove it/s)
+      assert.match(
+        String(Exit.isFailure(refused) && refused.cause),
+        /unexpected data instead of a snapshot.*remove it/s
+      )
       assert.deepStrictEqual(await Effect.runPromise(store.get("Books", ONE)), Uint8Array.from(bytes))
     }
   )

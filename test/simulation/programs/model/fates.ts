@@ -123,7 +123,7 @@ export class Fates {
     const precedesCleanStop = faults.length === 1 && STOPPING.includes(faults[0]!.kind) &&
       startMs < faults[0]!.startMs &&
       this.#facts.crashesOf(run.name).length === 0 && run.place !== "stop"
-    const excuse = precedesCleanStop ? /undone with the turn/ : /outside a turn|may be lost/
+    const excuse = precedesCleanStop ? /rolled back together with a concurrent turn/ : /outside a turn|may be lost/
     return this.#facts.isReported(run.name, startMs, excuse)
   }
 
