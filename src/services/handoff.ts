@@ -66,7 +66,8 @@ const move = Effect.fnUntraced(function* (
 ): Effect.fn.Return<ProcessRef, NotRegistered | HandoffError | Unavailable> {
   const { directory, members, node, options, requests } = engine.core.parts
   const known = directory.ref(sworm, name)
-  const ref = known ?? Option.getOrUndefined((yield* engine.lookups.lookup(sworm, name)).ref)
+  // The local registry may lag behind an earlier move, so another node has to confirm that it is the host.
+  const ref = known?.node === node.id ? known : Option.getOrUndefined((yield* engine.lookups.lookup(sworm, name)).ref)
   if (ref === undefined) return yield* Effect.fail(new NotRegistered({ sworm, name }))
   if (ref.node === target) return ref
   if (ref.node === node.id) return yield* moveHere(engine, sworm, ref.name, target)
