@@ -7,13 +7,14 @@ import { root } from "./run.ts"
 export const mainPath: ReadonlyArray<string> = [
   "install",
   "start",
+  "services",
+  "essentials",
   "concepts",
   "processes",
   "calls",
   "names",
   "state",
   "timers",
-  "services",
   "testing",
   "setup",
   "deploy",
@@ -55,7 +56,20 @@ export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
     "load",
     "troubleshooting"
   ],
-  "Reference": ["guarantees", "other-setups", "options", "command", "performance", "glossary", "coming-from"]
+  "Reference": [
+    "guarantees",
+    "process-reference",
+    "data-reference",
+    "workflow-reference",
+    "web-reference",
+    "cluster-reference",
+    "other-setups",
+    "options",
+    "command",
+    "performance",
+    "glossary",
+    "coming-from"
+  ]
 }
 
 export const textOf = (page: string): string => readFileSync(join(root, "docs", `${page}.md`), "utf8")

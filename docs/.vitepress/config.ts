@@ -46,6 +46,7 @@ const working: Array<Item> = [
     text: "Working on Sworm",
     items: [
       page("Contributing", "/project/contributing"),
+      page("Development", "/internals/development"),
       page("The code", "/internals/code"),
       page("Protocol", "/internals/protocol"),
       page("Protocol of storage", "/internals/storage"),

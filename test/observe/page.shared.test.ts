@@ -123,6 +123,11 @@ needing(withChromium).describe("the page of a node", () => {
       yield* shows(page, "main header", "b cordoned 0 processes")
       yield* Scope.close(visit, Exit.void)
       yield* shows(page, "main", "The cluster has no node “b”")
+      yield* goTo(page, "#/")
+      yield* until(
+        page,
+        String.raw`/\+ [^−]*b[^−]* joined[^]*− .*b.* left/.test(document.querySelector(".marks")?.innerText)`
+      )
 
       yield* goTo(page, "#/events")
       yield* shows(page, "main", "Events All")
