@@ -24,7 +24,6 @@ import { asRepeatable } from "./repeatable.ts"
 import type { Callee } from "../../Dispatch.ts"
 import {
   CALL,
-  CALL_ERROR,
   CANCEL,
   type Forwarded,
   isRefusal,
@@ -235,9 +234,8 @@ export class Caller {
       const resume = (reply: Reply): void => {
         this.#deadlines.cancel(deadline)
         if (reply._tag === "Answer") {
-          const mayHaveRun = reply.kind === CALL_ERROR && this.#mayHaveMoved(seq, sworm, at)
           this.#pending.delete(seq)
-          return done(this.#readAnswer(seq, at.name, message, reply, mayHaveRun))
+          return done(this.#readAnswer(seq, at.name, message, reply, false))
         }
         const tried = { sentTo: this.#mayHaveRun(seq, reply) ? at : undefined, missed: attemptAt(at) }
         done(this.#lookAndSend(seq, call, encoded, deadlineMs, { ...tried, name: at.name }))
@@ -386,10 +384,7 @@ export class Caller {
       if (isAnswered && sentTo !== undefined && sentTo.section !== at.section && isRefusal(reply)) {
         return yield* Effect.fail(callError(name, "OutcomeUnknown", NEXT_OVERLOADED))
       }
-      if (isAnswered) {
-        const mayHaveRun = sentTo !== undefined || this.#mayHaveMoved(seq, sworm, at)
-        return yield* this.#readAnswer(seq, name, message, reply, mayHaveRun)
-      }
+      if (isAnswered) return yield* this.#readAnswer(seq, name, message, reply, sentTo !== undefined)
       if (this.#mayHaveRun(seq, reply)) sentTo ??= at
       if (sentTo !== undefined) holders.add(at.section)
       else holders.clear()
@@ -409,11 +404,6 @@ export class Caller {
    */
   #mayHaveRun(seq: number, reply: Reply): boolean {
     return reply._tag === "Lost" || this.#pending.isUncertain(seq)
-  }
-
-  /** Whether a move may have taken an earlier copy of the call to another node, of which this holder knows nothing. */
-  #mayHaveMoved(seq: number, sworm: string, at: Location): boolean {
-    return this.#pending.isUncertain(seq) && this.#parts.directory.find(sworm, at.name)?.epoch !== at.epoch
   }
 
   #awaitReply(

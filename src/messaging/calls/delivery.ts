@@ -103,6 +103,7 @@ export class CallDelivery {
   ): void {
     const { caller, deadlineMs, seq } = forwarded
     if (seq !== undefined) {
+      if (isMoved) this.calls.noteMoved(caller, seq)
       const known = this.calls.receive(caller, seq, `${process.sworm}\n${process.name}`, deadlineMs)
       if (known?._tag === "Answered") {
         if (this.#unstored.defers(caller, seq)) return
@@ -148,6 +149,7 @@ export class CallDelivery {
         if (seq !== undefined) {
           this.#ran(caller, seq)
           this.calls.forget(caller, seq)
+          this.calls.noteMoved(caller, seq)
         }
         return forwarded
       },
@@ -281,7 +283,9 @@ export class CallDelivery {
   }
 
   /** Sends a response. If the response is too large, sends an error instead, and returns its detail. */
-  reply(caller: SectionId, seq: number, kind: number, value: unknown): string | undefined {
+  reply(caller: SectionId, seq: number, kind: number, given: unknown): string | undefined {
+    // A refusal by this node proves nothing about a copy of the call on another node.
+    const value = kind === Frame.CALL_ERROR && this.calls.mayHaveMoved(caller, seq) ? Frame.withoutNotRun(given) : given
     const { caller: own, node, transport } = this.#parts
     if (caller === node.section) {
       own.onReply(node.id, seq, Frame.readReply(kind, value))

@@ -39,6 +39,8 @@ interface CallerRecord {
   readonly calls: Map<number, StoredCall>
   /** Low watermark: the caller waits for no call below it. */
   floor: number
+  /** The highest number among the calls that have left or reached this node together with their process. */
+  lastMoved: number
   /** Watermarks of single processes above `floor`. Their responses are dropped when they are next looked at. */
   readonly open: Map<string, { readonly calls: OpenCalls; readonly deadlineMs: number }>
   /** Since when nothing but the watermark is known of the caller. */
@@ -91,7 +93,8 @@ export class CallTable {
   #caller(id: SectionId): CallerRecord {
     let caller = this.#callers.get(id)
     if (caller === undefined) {
-      this.#callers.set(id, caller = { calls: new Map(), floor: 0, open: new Map(), emptySinceMs: undefined })
+      caller = { calls: new Map(), floor: 0, lastMoved: 0, open: new Map(), emptySinceMs: undefined }
+      this.#callers.set(id, caller)
     }
     return caller
   }
@@ -141,6 +144,17 @@ export class CallTable {
   /** Remembers an unknown call as refused, so that no later copy of it is executed. */
   refuse(caller: SectionId, seq: number): void {
     this.#refused.add(caller, seq)
+  }
+
+  /** Records that a call leaves or reaches this node together with its process. */
+  noteMoved(caller: SectionId, seq: number): void {
+    const record = this.#caller(caller)
+    record.lastMoved = Math.max(record.lastMoved, seq)
+  }
+
+  /** Whether another node may have had a copy of the call. To keep one number per caller, earlier calls count as moved, too. */
+  mayHaveMoved(caller: SectionId, seq: number): boolean {
+    return seq <= (this.#callers.get(caller)?.lastMoved ?? 0)
   }
 
   /** Receives a call. Returns what is known about it; an unknown call is recorded as running, and is to be executed. */
