@@ -6,7 +6,7 @@
  */
 import { Effect, Equal, Hash, Schedule, Schema } from "effect"
 import { dual } from "effect/Function"
-import { asMayHaveRun, hasNotRun } from "./util/mayHaveRun.ts"
+import { asMayHaveRun, hasNotRun, withMayHaveRun } from "./util/mayHaveRun.ts"
 import { type ErrorClass, TaggedError } from "./util/readable.ts"
 
 /** A reference to a process. It records the node and the epoch that the process had at the time of the lookup. */
@@ -258,7 +258,9 @@ export class CallError extends CallErrorBase {
   ) {
     super(props as never, options)
     const code = props.code ?? new.target.defaultCode ?? props.reason
-    for (const [key, value] of Object.entries({ code, mayHaveRun: props.mayHaveRun !== false })) {
+    // An error that is made from another error may be about another call.
+    const mayHaveRun = props instanceof CallError || props.mayHaveRun !== false
+    for (const [key, value] of Object.entries({ code, mayHaveRun })) {
       // A program's subclass may have a member of the same name.
       if (!(key in this)) Object.defineProperty(this, key, { value, configurable: true, writable: true })
     }
@@ -272,6 +274,13 @@ export class CallError extends CallErrorBase {
   /** Equal errors have the same message. */
   [Hash.symbol](): number {
     return Hash.string(this.message)
+  }
+
+  /** The result has one of Sworm's classes, since a program's subclass may have any constructor. @internal */
+  [withMayHaveRun](): CallError {
+    const subclasses = [Overloaded, StoreUnavailable, Forbidden, KeyReused, Repeatable]
+    const { code, detail, name, reason } = this
+    return new (subclasses.find((one) => this instanceof one) ?? CallError)({ name, reason, detail, code })
   }
 
   override get message(): string {

@@ -1,6 +1,7 @@
 /** Errors of the way between a client and the cluster. What the cluster answers itself is a `CallError`. */
 import { Schema } from "effect"
 import { type ErrorClass, TaggedError } from "../../src/util/readable.ts"
+import { withMayHaveRun } from "../../src/util/mayHaveRun.ts"
 
 const UnreachableBase: ErrorClass<
   Unreachable,
@@ -21,6 +22,11 @@ const UnreachableBase: ErrorClass<
  * Read-only messages and messages with a `primaryKey` are retried automatically before they fail with this error.
  */
 export class Unreachable extends UnreachableBase {
+  /** Returns this error for a call that may have run. @internal */
+  [withMayHaveRun](): Unreachable {
+    return new Unreachable({ name: this.name, mayHaveRun: true, detail: this.detail })
+  }
+
   override get message(): string {
     const { detail, mayHaveRun, name } = this
     const hint = mayHaveRun ? "It may have been executed: check before you repeat it" : "It was not executed"

@@ -165,7 +165,10 @@ export const makeSender = (
       onSuccess: (own) => {
         const headers = merge(Fiber.getCurrent()!.getRef(CurrentHeaders), fromInput(own))
         const sent = wrapped({ _tag: "Request", id: lastId, tag, payload, headers, ...trace } as never)
-        return Effect.mapError(sent, (error) => unrefused > 0 ? asMayHaveRun(error) : error)
+        return Effect.mapError(sent, (error) => {
+          if (unrefused === 0) return error
+          return error instanceof Repeatable && !isKeyed ? new CallError(error) : asMayHaveRun(error)
+        })
       }
     })
   }

@@ -3,7 +3,6 @@ import { Cause, type Duration, Effect, Exit } from "effect"
 import type { Headers } from "effect/http"
 import { warn } from "../../src/util/log.ts"
 import { refusedRequest } from "../remote/frames.ts"
-import { asMayHaveRun } from "../../src/util/mayHaveRun.ts"
 
 /** A remote client's call, which `allow` receives. */
 export interface RemoteCall {
@@ -52,8 +51,10 @@ export const requireAllowed = (allow: Allow, call: RemoteCall): Effect.Effect<vo
     (is) => is ? Effect.void : Effect.fail({ _tag: "NotAllowed", name: call.name, tag: call.tag })
   )
 
+const ofBegunStream = (error: object): object => "mayHaveRun" in error ? { ...error, mayHaveRun: true } : error
+
 /** Fails with an encoded error once `allow` no longer agrees. */
 export const withdrawal = (allow: Allow, call: RemoteCall, every: Duration.Duration): Effect.Effect<never, object> =>
   // The check is built when it is due, so that a waiting stream doesn't keep its closures.
   Effect.flatMap(Effect.sleep(every), () =>
-    Effect.andThen(Effect.mapError(requireAllowed(allow, call), asMayHaveRun), withdrawal(allow, call, every)))
+    Effect.andThen(Effect.mapError(requireAllowed(allow, call), ofBegunStream), withdrawal(allow, call, every)))

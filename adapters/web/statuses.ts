@@ -8,7 +8,6 @@ import { declaredErrorsOf } from "../remote/exposed.ts"
 import { SHORT_OF_MEMORY } from "../../src/process/workload.ts"
 import { callError, type FromServer, isKeyReused } from "../remote/frames.ts"
 import { type HttpResponse, NOT_BEGUN } from "./access.ts"
-import { hasNotRun } from "../../src/util/mayHaveRun.ts"
 
 /** HTTP status of each `CallError`. */
 export const statuses: Readonly<Record<CallFailure, number>> = {
@@ -48,6 +47,7 @@ export interface EncodedError {
   readonly _tag?: string
   readonly reason?: CallFailure
   readonly detail?: string
+  readonly mayHaveRun?: boolean
 }
 
 const statusOf = (error: EncodedError): number => {
@@ -70,7 +70,8 @@ export const errorResponses = (rpc: Rpc.AnyWithProps): (error: EncodedError) => 
   const isDeclared = Schema.is(Schema.toEncoded(plainSchema(Schema.Union(declaredErrorsOf(rpc)))))
   return (error) => {
     const status = statusOf(error)
-    const headers = hasNotRun(error) || (status === NOT_ALLOWED && !isDeclared(error)) ? NOT_BEGUN : {}
+    const isRefused = error._tag === "CallError" && error.mayHaveRun === false
+    const headers = isRefused || (status === NOT_ALLOWED && !isDeclared(error)) ? NOT_BEGUN : {}
     // Thousands of idle connections would use up the memory that is left.
     const closing = error.detail === SHORT_OF_MEMORY && { connection: "close" }
     return HttpServerResponse.jsonUnsafe(error, { status, headers: { ...headers, ...closing } })

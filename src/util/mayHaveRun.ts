@@ -1,14 +1,17 @@
 /** `CallError` and the web client's `Unreachable` promise with `mayHaveRun: false` that no handler has begun a call. */
 
-/** Whether an error makes that promise. The error may be encoded. */
-export const hasNotRun = (error: unknown): boolean => {
-  const { _tag, mayHaveRun } = Object(error) as { readonly _tag?: unknown; readonly mayHaveRun?: unknown }
-  return mayHaveRun === false && (_tag === "CallError" || _tag === "Unreachable")
+/** The key of the method by which such an error creates its counterpart with `mayHaveRun: true`. */
+export const withMayHaveRun: unique symbol = /* @__PURE__ */ Symbol("sworm/withMayHaveRun")
+
+interface CallOutcomeError<E> {
+  readonly mayHaveRun: boolean
+  [withMayHaveRun](): E
 }
 
+/** Whether an error makes that promise. A program's own error never does, even if it has the same tag and fields. */
+export const hasNotRun = (error: unknown): boolean =>
+  withMayHaveRun in Object(error) && (error as CallOutcomeError<unknown>).mayHaveRun === false
+
 /** Returns the error without that promise. The result is a copy, since the promise still holds for the original's own attempt. */
-export const asMayHaveRun = <E>(error: E): E => {
-  if (!hasNotRun(error)) return error
-  const copy = Object.create((error as object).constructor.prototype, Object.getOwnPropertyDescriptors(error))
-  return Object.assign(copy, { mayHaveRun: true })
-}
+export const asMayHaveRun = <E>(error: E): E =>
+  hasNotRun(error) ? (error as CallOutcomeError<E>)[withMayHaveRun]() : error

@@ -7,6 +7,7 @@ import { readAnswer } from "../../src/messaging/calls/responses.ts"
 import { OwnTurn } from "../../src/process/ownTurns.ts"
 import { CALL_ERROR } from "../../src/protocol/wire/callFrames.ts"
 import { errorOf } from "../../src/util/done.ts"
+import { passedOn } from "../../src/process/untaken.ts"
 
 const { CallError, catchCode, Overloaded, Repeatable, retrySafely } = SwormError
 const full = { name: "a", reason: "MailboxFull", detail: "" } as const
@@ -56,7 +57,7 @@ it.live("retrySafely retries only what is safe and transient", () =>
       [new Remote.Unreachable({ name: "a", detail: "", mayHaveRun: true }), 1],
       [new Overloaded(full), 1],
       [new CallError({ ...full, reason: "Encoding", mayHaveRun: false }), 1],
-      [{ _tag: "Declared", mayHaveRun: false }, 1]
+      [{ _tag: "Unreachable", mayHaveRun: false }, 1]
     ]
     for (const [error, expected] of cases) {
       let attempts = 0
@@ -74,3 +75,19 @@ it.live("a refused retry doesn't hide an attempt that may have run", () =>
     assert.include(error, { name: "a", code: "Overloaded", mayHaveRun: true })
     assert.isFalse(refused.mayHaveRun)
   }))
+
+it("a program's own errors are passed on unchanged", () => {
+  class Unreachable extends Schema.TaggedError<Unreachable>()("Unreachable", { mayHaveRun: Schema.Boolean }) {}
+  class Wrapped extends CallError {}
+  for (const own of [new Unreachable({ mayHaveRun: false }), new Wrapped(refused)]) {
+    assert.strictEqual(passedOn(own), own)
+  }
+})
+
+it("a refusal that is passed on keeps its class and fields, and may have run", () => {
+  const { Forbidden, KeyReused, StoreUnavailable } = SwormError
+  for (const Class of [CallError, Overloaded, Forbidden, KeyReused, StoreUnavailable, Remote.Unreachable]) {
+    const error = passedOn(new Class({ ...full, detail: "why", mayHaveRun: false })) as object
+    assert.include(error, { constructor: Class, name: "a", detail: "why", mayHaveRun: true })
+  }
+})

@@ -72,8 +72,19 @@ it("close lets a call finish, refuses later ones, and removes its listeners", as
   const { ada, node, seen } = await started(true)
   expect(process.listenerCount("SIGTERM")).toBe(listeners + 1)
   await Promise.all([ada.Wait({ ms: 100 }), node.close(), node.close(), seen("closed")])
-  await expect(ada.Balance()).rejects.toMatchObject({ reason: "Stopped" })
+  await expect(ada.Balance()).rejects.toMatchObject({ reason: "Stopped", mayHaveRun: false })
   expect(process.listenerCount("SIGTERM")).toBe(listeners)
+})
+
+it("a stream that is read again after close may have run", async () => {
+  const { ada, node } = await started()
+  const values = ada.Watch()[Symbol.asyncIterator]()
+  await values.next()
+  await node.close()
+  const rest = async (): Promise<void> => {
+    while (!(await values.next()).done);
+  }
+  await expect(rest()).rejects.toMatchObject({ reason: "Stopped", mayHaveRun: true })
 })
 
 it("rejects with the error of the layer, and names a sworm that it lacks", async () => {

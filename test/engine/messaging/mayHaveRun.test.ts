@@ -86,3 +86,11 @@ it("a call that is refused after a lost attempt may have run", async () => {
   transports.get("b")!.disconnect("a", "reset")
   assert.include(Effect.runSync(await cluster.ended(calling)), { code: "MailboxFull", mayHaveRun: true })
 }, TIMEOUT_MS)
+
+it("a publish does not pass on the promise of a single refused cast", async () => {
+  const { cluster, failure, relays } = await start("a")
+  await cluster.get("a", () => relays.join("all", name))
+  const payload = { cents: 0.5 }
+  assert.include(await failure(relays.cast(Relay, name, "Pay", payload)), { code: "Encoding", mayHaveRun: false })
+  assert.include(await failure(relays.publish(Relay, "all", "Pay", payload)), { code: "Encoding", mayHaveRun: true })
+}, TIMEOUT_MS)
