@@ -12,7 +12,6 @@ import { explained } from "../../src/model/schemas/misfits.ts"
 import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
 import { CallError, KeyReused } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
-import { warn } from "../../src/util/log.ts"
 import {
   type AnyExposed,
   errorsOf,
@@ -24,7 +23,7 @@ import {
 } from "../remote/exposed.ts"
 import { callError, CREATE, KEY_REUSED_PREFIX, refusedRequest } from "../remote/frames.ts"
 import type { CallTurn, CallTurns } from "../remote/callOrder.ts"
-import { type Allow, isAllowed, type RemoteCall, requireAllowed, withdrawal } from "./allowing.ts"
+import { type AllowRules, isAllowed, type RemoteCall, requireAllowed, withdrawal } from "./allowing.ts"
 import { type Create, createProcess, type CreatingSworm } from "./creating.ts"
 import { type ListFilter, type ListingSworm, listNames } from "./listing.ts"
 import type { CallHandler, RunningRequest } from "./runningRequest.ts"
@@ -42,8 +41,7 @@ export interface CalledSworm extends CreatingSworm, ListingSworm {
   readonly call: (type: Process.Any, key: unknown, tag: string, payload: unknown, options: CallOptions) => RemoteResult
 }
 
-export interface CallRules {
-  readonly allow: Allow
+export interface CallRules extends AllowRules {
   readonly create?: Create<unknown, unknown, unknown> | undefined
   readonly list?: ListFilter<unknown> | undefined
   readonly timeout?: Duration.Input | undefined
@@ -73,7 +71,7 @@ export const makeHandlers = (
   exposed: AnyExposed,
   rules: CallRules
 ): ReadonlyArray<readonly [Rpc.AnyWithProps, CallHandler["run"]]> => {
-  const { allow, lookup, recheckEvery, timeout, turns } = rules
+  const { lookup, recheckEvery, timeout, turns, warnAbout } = rules
   // the client side of a middleware has run at the client
   const options = { timeout, clientMiddleware: false }
   const handlerOf = (rpc: Rpc.AnyWithProps): CallHandler["run"] => {
@@ -105,7 +103,7 @@ export const makeHandlers = (
       if (encoded?._tag === "Success") return Effect.fail(encoded.value as object)
       if (Cause.hasInterruptsOnly(cause)) return Effect.interrupt
       return Effect.andThen(
-        warn(`A client's "${tag}" to "${name}" failed: ${Cause.pretty(cause)}`),
+        warnAbout(name, `A client's "${tag}" to "${name}" failed: ${Cause.pretty(cause)}`),
         Effect.fail(callError(name, "Crashed"))
       )
     }
@@ -126,7 +124,7 @@ export const makeHandlers = (
     const listed = (call: RemoteCall, query: ListQuery): RemoteResult => {
       const isVisible = (name: string) =>
         Effect.mapError(
-          isAllowed(allow, { ...call, name }),
+          isAllowed(rules, { ...call, name }),
           () => new CallError({ name: call.name, reason: "Timeout", detail: "" })
         )
       return listNames(callee, exposed, query, isVisible, rules)
@@ -135,7 +133,7 @@ export const makeHandlers = (
     /** Returns the call, once it is admitted and its turn has come. */
     const admitted = Effect.fnUntraced(function* (call: RemoteCall, payload: unknown, turn: CallTurn) {
       const { headers, name } = call
-      yield* requireAllowed(allow, call)
+      yield* requireAllowed(rules, call)
       const decoded = payloads.decode(payload)
       if (decoded._tag === "Failure") {
         return yield* Effect.fail(refusedRequest(name, "Encoding", String(Cause.squash(decoded.cause))))
@@ -177,7 +175,7 @@ export const makeHandlers = (
       request: RunningRequest
     ): Effect.Effect<null, object> => {
       const recheck = Effect.catch(
-        withdrawal(allow, call, recheckEvery),
+        withdrawal(rules, call, recheckEvery),
         (error) => Effect.sync(() => request.fail(error))
       )
       const sent = Stream.runForEachArray(elements, (values) => request.emit(Arr.map(values, encode)))

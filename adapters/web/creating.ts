@@ -4,8 +4,8 @@ import type { Headers } from "effect/http"
 import type * as Process from "../../src/Process.ts"
 import type { RegisterOptions } from "../../src/SwormClient.ts"
 import { CallError, type CallFailure, type RegisterError } from "../../src/SwormError.ts"
-import { warn } from "../../src/util/log.ts"
 import type { NotAllowed } from "../remote/errors.ts"
+import type { AllowRules } from "./allowing.ts"
 
 /** A client's request to create a process, after `allow` has accepted it. */
 export interface CreateRequest<out Input> {
@@ -53,7 +53,7 @@ export const createProcess = (
   type: Process.Any,
   key: unknown,
   request: CreateRequest<unknown>,
-  { create = asGiven, timeout = "5 seconds" }: {
+  { create = asGiven, timeout = "5 seconds", warnAbout }: Pick<AllowRules, "warnAbout"> & {
     readonly create?: Create<unknown, unknown, unknown> | undefined
     readonly timeout?: Duration.Input | undefined
   }
@@ -66,7 +66,7 @@ export const createProcess = (
         onSuccess: () => Effect.succeed(true),
         onFailure: (error) =>
           error._tag === "NameTaken" ? Effect.succeed(false) : Effect.andThen(
-            warn(`A client could not create a "${type.name}": ${error.message}`),
+            warnAbout(request.name, `A client could not create a "${type.name}": ${error.message}`),
             failed(reasons[error._tag])
           )
       })

@@ -1,5 +1,5 @@
 /** The process types at one path, and the handlers that answer the requests to all of them. */
-import { Duration, Effect, type Schema, type Scope, Tracer } from "effect"
+import { Context, Duration, Effect, Option, type Schema, type Scope, Tracer } from "effect"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
 import { rejectsConnection } from "../../src/messaging/calls/client.ts"
@@ -20,6 +20,8 @@ import { afterInScope, Alarms } from "../../src/util/alarms.ts"
 import { exactMs } from "../../src/util/clocks.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
+import { Node } from "../../src/Node.ts"
+import { about, warn } from "../../src/util/log.ts"
 
 /** The authorization and timeout options for one exposed process type. */
 export interface ServedOptions {
@@ -117,9 +119,12 @@ export const serveCalls = <Self>(
     const handlers = new Map<string, CallHandler>()
     const limits = new Map<unknown, number>()
     const streams = new Set<string>()
+    const node = Option.getOrUndefined(yield* Effect.serviceOption(Node))?.id
     for (const { exposed, options, sworm } of types) {
       const recheckEvery = Duration.fromInputUnsafe(options.recheckEvery ?? "15 seconds")
-      const rules = { ...options, lookup, recheckEvery, turns: new CallTurns() } as CallRules
+      const id = Context.isKey(sworm) ? sworm.key : ""
+      const warnAbout = (name: string, text: string) => about({ sworm: id, name, node }, warn(text))
+      const rules = { ...options, lookup, recheckEvery, warnAbout, turns: new CallTurns() } as CallRules
       for (const [rpc, run] of makeHandlers((yield* sworm) as CalledSworm, exposed, rules)) {
         const long = qualified(exposed.type.name, rpc._tag)
         const own = isShared ? long : rpc._tag

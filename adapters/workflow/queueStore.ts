@@ -4,7 +4,7 @@
  */
 import { Cause, Clock, Duration, Effect, type Exit, Latch, Option, Random, type Scope, Stream } from "effect"
 import { PersistedQueue } from "effect/persistence"
-import { type Registry, SwormError } from "../../mod.ts"
+import { Node, type Registry, SwormError } from "../../mod.ts"
 import { holdingSuspension } from "./holding.ts"
 import { type Insisting, orAbsent, type Trouble } from "./retry.ts"
 import { BACKLOG_ADVICE, Item, type ItemListed, LEASE_MS, Queues, type QueueSworm } from "./queueItem.ts"
@@ -13,7 +13,7 @@ import { begunKey, deferredKey } from "./entries.ts"
 import { DURABLE_QUEUE } from "./runningJobs.ts"
 import { currentPass } from "./steps.ts"
 import { beforeNewStep } from "./undoing.ts"
-import { warn } from "./warn.ts"
+import { about, warn } from "./warn.ts"
 
 /** How often a watch begins anew, which brings back items that a worker has asked in vain. */
 const REWATCH_MS = 60_000
@@ -82,7 +82,12 @@ const settlementOf = Effect.fnUntraced(
 const castIfRefused = <A, E>(call: Effect.Effect<A, E>, cast: Effect.Effect<unknown, unknown>): Effect.Effect<A, E> =>
   Effect.tapError(call, (error) => error instanceof SwormError.Overloaded ? Effect.ignore(cast) : Effect.void)
 
-const makeTake = (queues: QueuesClient, insisting: Insisting, scope: Scope.Scope): QueueStoreService["take"] => {
+const makeTake = (
+  queues: QueuesClient,
+  insisting: Insisting,
+  scope: Scope.Scope,
+  node: string | undefined
+): QueueStoreService["take"] => {
   const watched = new Map<string, ReadyItems>()
   const readyOf = (queue: string): Effect.Effect<ReadyItems> =>
     Effect.suspend(() => {
@@ -110,8 +115,9 @@ const makeTake = (queues: QueuesClient, insisting: Insisting, scope: Scope.Scope
         }
         if (taken._tag === "None" || taken.value === null) continue
         const { attempts, element } = taken.value
+        const subject = { sworm: Queues.key, name, node }
         yield* Effect.addFinalizer((exit) =>
-          Effect.flatMap(settlementOf(name, exit, attempts, options), (settlement) => {
+          Effect.flatMap(about(subject, settlementOf(name, exit, attempts, options)), (settlement) => {
             const payload = { token, ...settlement }
             const settle = insisting.call(
               () => `item "${name}"`,
@@ -193,6 +199,7 @@ export const makeQueueStore = Effect.fnUntraced(function* (
   insisting: Insisting
 ): Effect.fn.Return<QueueStoreService, never, QueueSworm | Scope.Scope> {
   const queues = yield* Queues
+  const node = Option.getOrUndefined(yield* Effect.serviceOption(Node.Node))?.id
   const offer = makeOffer(queues, insisting)
   return {
     offer: (item) =>
@@ -203,7 +210,7 @@ export const makeQueueStore = Effect.fnUntraced(function* (
             ? pass.timeouts.step(begunKey(jobKey(item.name, item.id)), offer(item))
             : offer(item)
       ),
-    take: makeTake(queues, insisting, yield* Effect.scope),
+    take: makeTake(queues, insisting, yield* Effect.scope, node),
     cleanup: makeCleanup(queues)
   }
 })

@@ -11,7 +11,8 @@ const escape = (control: string): string =>
 export const warn = (text: string): Effect.Effect<void> => Effect.logWarning(text.replace(CONTROLS, escape))
 
 /** Adds the annotations `sworm`, `name` and `node` of an execution or a queue item to a line. */
-export const about = (
-  { name, node, sworm }: Readonly<Record<"name" | "node" | "sworm", string>>,
-  line: Effect.Effect<void>
-): Effect.Effect<void> => Effect.annotateLogs(line, { sworm, name: name.replace(CONTROLS, escape), node })
+export const about = <A>(
+  { name, node, sworm }: { readonly name: string; readonly node: string | undefined; readonly sworm: string },
+  line: Effect.Effect<A>
+): Effect.Effect<A> =>
+  Effect.annotateLogs(line, { sworm, name: name.replace(CONTROLS, escape), ...node !== undefined && { node } })

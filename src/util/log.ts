@@ -56,14 +56,19 @@ export const warn = (text: string, cause?: Cause.Cause<unknown>): Effect.Effect<
 export interface LogSubject {
   readonly sworm: string
   readonly name: string
-  readonly node: string
+  /** A web server doesn't know its node if the program provides only a sworm to it. */
+  readonly node: string | undefined
 }
 
 /** Adds the annotations `sworm`, `name` and `node` to a line, so that operators can filter by them. */
 export const about = (subject: LogSubject | undefined, line: Effect.Effect<void>): Effect.Effect<void> => {
   if (subject === undefined) return line
   const { name, node, sworm } = subject
-  return Effect.annotateLogs(line, { sworm: asLine(sworm), name: asLine(name), node: asLine(node) })
+  return Effect.annotateLogs(line, {
+    sworm: asLine(sworm),
+    name: asLine(name),
+    ...node !== undefined && { node: asLine(node) }
+  })
 }
 
 /** A fact about the setup of this program, which `sworm doctor` shows for as long as it holds. */

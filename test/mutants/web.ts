@@ -51,7 +51,7 @@ export const webMutants: ReadonlyArray<Mutant> = [
     id: "allow-asked-once",
     what: "a view goes on after `allow` has withdrawn the right",
     rule: "access",
-    edits: edit(calls, "withdrawal(allow, call, recheckEvery)", "Effect.never"),
+    edits: edit(calls, "withdrawal(rules, call, recheckEvery)", "Effect.never"),
     test: [rights, "once allow no longer agrees"]
   },
   {

@@ -7,10 +7,14 @@ import { Activity, Workflow } from "effect/workflow"
 import { Memory, Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
 import * as Workflows from "@sworm/sworm/workflow"
+import * as Remote from "@sworm/sworm/remote"
+import * as Web from "@sworm/sworm/web"
+import { HttpRouter, HttpServerRequest } from "effect/http"
+import { PersistedQueue } from "effect/persistence"
 
 const Lamp = Process.make("Lamp", { protocol: [Rpc.make("Break")] })
 class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp] }) {}
-const LampsLive = Lamps.layer.pipe(Layer.provide([
+const LampsLive = Lamps.layer.pipe(Layer.provideMerge([
   Lamps.toLayer(Lamp, {
     init: () => Effect.void,
     stop: () => Effect.die("stuck"),
@@ -56,4 +60,35 @@ it.effect("a workflow's warning names the execution", () =>
     const [found] = yield* annotationsOf("has died", Effect.provide(Effect.exit(Order.execute({ id: "1" })), OrderLive))
     assert.include(found, { name: yield* Order.executionId({ id: "1" }), node: "one" })
     assert.include(String(found!["sworm"]), "Order")
+  }))
+
+it.effect("a worker names the queue item that it gives up", () =>
+  Effect.gen(function* () {
+    const work = Effect.gen(function* () {
+      const queue = yield* PersistedQueue.make({ name: "mails", schema: Schema.String, maxAttempts: 1 })
+      yield* queue.offer("hello", { id: "first" })
+      yield* Effect.exit(queue.take(() => Effect.fail("no address")))
+    })
+    const queues = Layer.provide(Workflows.layerQueues, Setup.layer({ database: ":memory:", id: "one" }))
+    const [found] = yield* annotationsOf("no address", Effect.provide(work, queues))
+    assert.include(found, { sworm: "workflow-queues", node: "one" })
+    assert.include(String(found!["name"]), "first")
+  }))
+
+it.effect("a web server names the process for which allow has failed", () =>
+  Effect.gen(function* () {
+    const routes = Web.layer(Lamps, Remote.expose(Lamp, ["Break"]), {
+      path: "/lamps",
+      allow: () => Effect.die("no rules")
+    })
+    const request = new Request("http://here/lamps/a/Break", {
+      method: "POST",
+      headers: { host: "here", "content-type": "application/json" },
+      body: "{}"
+    })
+    const serve = Effect.flatten(HttpRouter.toHttpEffect(Layer.provide(routes, LampsLive))).pipe(
+      Effect.provideService(HttpServerRequest.HttpServerRequest, HttpServerRequest.fromWeb(request)),
+      Effect.scoped
+    )
+    assert.deepStrictEqual(yield* annotationsOf("no rules", serve), [{ sworm: "Lamps", name: "a", node: "memory" }])
   }))
