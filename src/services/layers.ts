@@ -54,13 +54,13 @@ export const layerHandoff: Layer.Layer<Handoff, never, Engine> = layerOf(Handoff
 export const layerDispatch: Layer.Layer<Dispatch, never, Engine> = layerOf(Dispatch, ({ dispatch }) => dispatch)
 
 /** Provides the four services and `Dispatch`. */
-export const layerServices: Layer.Layer<Services, never, Engine> = Layer.mergeAll(
+export const layerServices: Layer.Layer<Services, never, Engine> = Layer.fresh(Layer.mergeAll(
   layerRegistry,
   layerSupervisor,
   layerMembership,
   layerHandoff,
   layerDispatch
-)
+))
 
 /**
  * Starts one of Sworm's backends, and provides only its engine. The layer dies with `InvalidInput` if the given services are

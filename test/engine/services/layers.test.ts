@@ -1,9 +1,11 @@
 // Each service has a layer of its own, so that a program can wrap or replace one of them.
 import { assert, describe, it } from "@effect/vitest"
+import { Discovery, Handoff, Membership, Memory, Node, Process, Registry, Supervisor, Sworm } from "@sworm/sworm"
+import { Dispatch, Engine } from "@sworm/sworm/backend"
+import * as Gossip from "@sworm/sworm/gossip"
+import { VirtualNetwork } from "@sworm/sworm/testing"
 import { Context, Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Handoff, Membership, Memory, Process, Registry, Supervisor, Sworm } from "@sworm/sworm"
-import { Dispatch, Engine } from "@sworm/sworm/backend"
 
 const Counter = Process.make("Counter", { state: Schema.Int, protocol: [Rpc.make("Add", { success: Schema.Int })] })
 class Visits extends Sworm.Service<Visits>()("Visits", { processes: [Counter] }) {}
@@ -39,6 +41,20 @@ describe("the layer of a service", () => {
       const onEngine = () => noting().pipe(Layer.provide(layerRegistry), Layer.provide(Layer.fresh(engine)))
       yield* Layer.build(Layer.mergeAll(onEngine(), onEngine()))
       assert.strictEqual(found.size, 2)
+    }))
+
+  it.live("is not shared between two backends of one program", () =>
+    Effect.gen(function* () {
+      const ids: Array<string> = []
+      const noteId = Membership.Membership.use(({ self }) => Effect.map(self, ({ id }) => ids.push(id)))
+      const onNode = (id: string) =>
+        Layer.effectDiscard(noteId).pipe(
+          Layer.provide(Gossip.layer()),
+          Layer.provide([VirtualNetwork.layerTransportOn(id), Discovery.layer({ addresses: Effect.succeed([]) })]),
+          Layer.provide(Node.layer({ id }))
+        )
+      yield* Layer.build(Layer.provide(Layer.merge(onNode("a"), onNode("b")), VirtualNetwork.layer()))
+      assert.sameMembers(ids, ["a", "b"])
     }))
 
   it.effect("can be wrapped: registrations pass through Supervisor, and calls through Dispatch", () =>
