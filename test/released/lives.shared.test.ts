@@ -225,6 +225,31 @@ onBothBackends(
   (setup) => upgradeAfterFullStop(setup, "22978dd", "kill")
 )
 
+needing(withPostgres).live(
+  `${latest} wakes and takes over processes that have never committed`,
+  () =>
+    Effect.gen(function* () {
+      const { add } = yield* makeCluster("postgres")
+      const [today, released] = [yield* add("today"), yield* add(latest)]
+      const register = (prefix: string) =>
+        Effect.forEach(
+          Arr.makeBy(10, (at) => `${prefix} ${at}`),
+          (name) => Effect.as(today.ask("register", { name, value: 1 }), name),
+          { concurrency: "unbounded" }
+        )
+      const asleep = yield* register("asleep")
+      for (const name of asleep) yield* fallsAsleep(today, name)
+      const awake = yield* register("awake")
+      yield* today.kill
+      yield* becomes("one host is left", Effect.map(released.ask("hosts", undefined), ({ length }) => length), 1)
+      for (const name of [...awake, ...asleep]) {
+        assert.deepStrictEqual(yield* released.ask("append", { name, value: 2 }), boxOf(1, 2), name)
+      }
+      assert.strictEqual(released.stderr(), "")
+    }),
+  timeout_ms
+)
+
 it.for<readonly [fault: string, ...history: ReadonlyArray<readonly [Kind, Answer]>]>([
   ["a lost append", ["ensure", boxOf(0, 0)], ["read", boxOf(0)]],
   ["a lost entry", ["ensure", { ...boxOf(0, 0), entries: [] }]],
