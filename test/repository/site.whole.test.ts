@@ -164,6 +164,23 @@ describe("the site", () => {
     assert.notMatch(errors, /codeRegisterError|asHandoffFailure/)
   })
 
+  it("begins the reference of a sworm's client with `ensure`", () => {
+    assert.strictEqual(/<h3 id="([^"]+)"/.exec(built("api/sworm/namespaces/SwormClient"))?.[1], "ensure")
+  })
+
+  it("links the names in a guide to the API reference", () => {
+    assert.include(built("processes"), 'href="/api/sworm/namespaces/Process#make"')
+    assert.include(built("essentials"), 'href="/api/sworm/namespaces/SwormClient#ensure"')
+  })
+
+  needing(withChromium).it("shows the type of a name in an example when the pointer is over it", async () => {
+    const page = await open("/", {})
+    await page.until(isAlive)
+    await page.evaluate(`[...document.querySelectorAll(".twoslash-hover")].find((one) => one.innerText === "Greet")
+      .dispatchEvent(new MouseEvent("mouseenter"))`)
+    await page.until(`/Greet.*Effect<string/s.test(document.querySelector(".v-popper__popper--shown")?.innerText)`)
+  }, LOOK_MS)
+
   needing(withChromium).it("fits a wide screen and a phone, light and dark, without an error", async () => {
     const moved = targetsByPage()
     const paths = readdirSync(SITE, { recursive: true, encoding: "utf8" }).map((path) => path.replaceAll("\\", "/"))
@@ -241,7 +258,11 @@ describe("the site", () => {
     ["graceful shutdown", "/shutdown"],
     ["authentication", "/security"],
     ["outbox", "/sends"],
-    ["dead letter", "/sends"]
+    ["dead letter", "/sends"],
+    ["persistence", "/state"],
+    ["deactivate", "/state"],
+    ["sharding", "/placement"],
+    ["rebalance", "/placement"]
   ] as const
   for (const [term, path] of terms) {
     needing(withChromium).it(`finds ${path} first for "${term}"`, async () => {
