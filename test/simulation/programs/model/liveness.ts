@@ -17,7 +17,7 @@ const SENTENCES: Readonly<Record<Expectation, Rule["cites"]>> = {
   expiry: ["names", "is deleted if nobody calls renew(name) for that long."],
   schedule: [
     "timers",
-    "A job that your nodes start with whereisOrRegister switches within a minute after the last old node has left"
+    "these jobs follow the new schedule within a minute after the last old node has left"
   ],
   cleanup: [
     "guarantees",
