@@ -29,7 +29,7 @@ export interface Callee {
   readonly register?: Effect.Effect<boolean> | undefined
 }
 
-/** Registers the name if nobody has it; `true` if that was necessary. */
+/** Registers the name if it is free. Returns `true` if a registration was necessary. */
 export interface EnsuredCallee extends Callee {
   readonly start: Effect.Effect<boolean, unknown>
 }

@@ -12,7 +12,7 @@
  *
  * const program = Effect.gen(function* () {
  *   const handoff = yield* Handoff.Handoff
- *   // before maintenance: take no new processes, and give away the others
+ *   // Before maintenance, move all processes to other nodes.
  *   const last = yield* Stream.runLast(handoff.drain({ deadline: "30 seconds" }))
  *   console.log(`left: ${Option.getOrThrow(last).left}`) // prints: left: 0
  *   yield* handoff.uncordon()

@@ -574,7 +574,7 @@ export interface Implementation<
    */
   readonly resolveConflict?: ((mine: State, theirs: State, context: ConflictContext) => State) | undefined
   /**
-   * A hook that runs before the process's scope closes. It runs every time the process sleeps or moves, not only when
+   * A hook that runs before the process's scope closes. It also runs when an active process sleeps or moves, not only when
    * the process is deleted, so check the reason. It is skipped if the process is stopped during its first `init` on a
    * node.
    */

@@ -118,7 +118,7 @@ export interface StoredNames {
   readonly page: (sworm: string, query?: StoredQuery) => Effect.Effect<ReadonlyArray<DurableEntry>, Unavailable>
   /** Returns all stored names after `after`. On a strict backend this is much faster than asking for each page. */
   readonly all: (sworm: string, query?: Omit<StoredQuery, "limit">) => Stream.Stream<DurableEntry, Unavailable>
-  /** Returns all members of a group, whether a node runs them or not. Waits a limited time for a store that is away. */
+  /** Returns all members of a group, including sleeping processes. Waits a limited time if the store is unavailable. */
   readonly members: (sworm: string, group: string) => Effect.Effect<ReadonlyArray<string>, Unavailable>
   /**
    * Wakes names, a bounded number at a time, and runs `use` with the outcome of each as soon as it is known. `isUrgent`:

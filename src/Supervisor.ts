@@ -192,7 +192,7 @@ export interface Explanation {
   readonly candidates: ReadonlyArray<{ readonly node: string; readonly load: number }>
   /** The node that serializes registrations of the name. */
   readonly registrar: string | undefined
-  /** Nodes that keep a copy of its state, if its process type asks for snapshots. */
+  /** The nodes that keep a replica of the process's state, if the process type uses snapshots. */
   readonly keptBy: ReadonlyArray<string>
   /** The node to which the process is about to move. */
   readonly pendingMove: string | undefined

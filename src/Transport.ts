@@ -44,7 +44,7 @@ export interface TransportEvents {
  * most once, and in order within its lane. Callers that need reliable delivery must use their own acknowledgements.
  */
 export interface Transport {
-  /** The address that others dial; empty if this node does not listen. */
+  /** The address to which other nodes connect, or an empty string if this node does not listen. */
   readonly address: string
   /** The largest frame, in bytes. */
   readonly maxFrameBytes: number
@@ -93,7 +93,7 @@ export interface Transport {
 export interface DeathProofs {
   /** Describes this node's port for `isAbandoned` on other nodes; `undefined` if they can't examine it. */
   readonly describePort: () => string | undefined
-  /** Whether the program that had the described port has certainly ended. */
+  /** Whether the program that had the described port has certainly exited. */
   readonly isAbandoned: (port: string) => Effect.Effect<boolean>
   /** Removes what a dead program has left behind for that proof. */
   readonly forget: (port: string) => void

@@ -13,7 +13,7 @@ export interface ViewSnapshot<out A, out E> {
    * - `"live"`: the value follows the process's state.
    * - `"reconnecting"`: the server or the process is unreachable, so the value may be stale. The store reconnects
    *   automatically.
-   * - `"ended"`: a permanent error occurred, or the client was closed. Call `retry` to subscribe again.
+   * - `"ended"`: an error occurred that is not retried automatically, or the client was closed. Call `retry` to subscribe again.
    */
   readonly connection: "connecting" | "live" | "reconnecting" | "ended"
 }

@@ -33,7 +33,7 @@ export interface PathOptions {
    */
   readonly headers?: ReadonlyArray<string> | undefined
   /**
-   * The rate limit for lookups of names that are unknown to this node, each of which may query the database. Calls
+   * The maximum number of lookups per second for names that are unknown to this node. Each may query the database. Calls
    * above the limit wait up to 2 seconds, and are then rejected. Default 1,000.
    */
   readonly lookupsPerSecond?: number | undefined

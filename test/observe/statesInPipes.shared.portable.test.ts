@@ -43,7 +43,7 @@ it.live("a correction comes from standard input, and leaves other fields alone",
     expect((yield* set(`<<'END'\n${edited}END`)).err).toBe("exit 0\n")
     const { data: [bytes, ...others], title } = yield* run(program.get())
     expect([title, [...bytes], others]).toEqual(["Zoë", [1, 2], [5n, new Date(7)]])
-    expect((yield* set("< /dev/null")).err).toMatch(/^standard input is no JSON.*\nexit 2\n$/)
+    expect((yield* set("< /dev/null")).err).toMatch(/^standard input is not valid JSON.*\nexit 2\n$/)
   }))
 
 it.live("an export hides the payloads, steps and results of workflows, and the jobs of queues", () =>

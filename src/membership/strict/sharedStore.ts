@@ -5,7 +5,7 @@
  */
 import type { Effect, Stream } from "effect"
 
-/** A linearizable store with leases, transactions and watches. Pass it to `layerOnStore` to create a strict backend. */
+/** A linearizable store with leases, transactions and watches. Pass it to `Engine.layerOnStore` to create a strict backend. */
 export interface SharedStore {
   /** Name for errors and the log, like `etcd`. */
   readonly name: string

@@ -25,7 +25,7 @@ export interface NodeStores {
   /** The same store without conditional writes. */
   readonly unfencedSnapshots: SnapshotStore.SnapshotStore
   readonly names: NameStore.NameStore
-  /** A store for `layerOnStore`. Its leases expire by the simulation's time, regardless of the machines' clocks. */
+  /** A store for `Engine.layerOnStore`. Its leases expire by the simulation's time, regardless of the machines' clocks. */
   readonly strict: SharedStore
 }
 
