@@ -16,6 +16,7 @@ import {
   unreachable
 } from "../remote/frames.ts"
 import { type CallHandler, type RequestOwner, RunningRequest } from "./runningRequest.ts"
+import { webConnections } from "../../src/messaging/calls/webConnections.ts"
 
 /** Requests of one connection that may be executed at the same time; further ones are refused. */
 const MAX_RUNNING = 1000
@@ -85,7 +86,12 @@ export class Connections {
     return Effect.contextWith((context: Context.Context<Scope.Scope>) => {
       const services = Context.merge(this.parts.services, context)
       const connection = new ClientConnection(this, this.#lastId++, sink, { headers, services })
-      const close = (): Effect.Effect<void> => Effect.sync(() => connection.close())
+      webConnections.modifyUnsafe(1, this.parts.services)
+      const close = (): Effect.Effect<void> =>
+        Effect.sync(() => {
+          webConnections.modifyUnsafe(-1, this.parts.services)
+          connection.close()
+        })
       return Effect.as(Scope.addFinalizerExit(Context.get(context, Scope.Scope), close), connection)
     })
   }

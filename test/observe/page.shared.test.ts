@@ -67,7 +67,7 @@ needing(withChromium).describe("the page of a node", () => {
       const visit = yield* Scope.make()
       yield* Scope.provide(visit)(start({ id: "b", join: [a.nodeAddress] }))
       yield* click(page, "b", "main table")
-      yield* shows(page, "main", "b alive 0 processes")
+      yield* shows(page, "main", "b alive 0 processes 0 web connections")
       yield* click(page, "Cordon")
       yield* confirm(page, "Give b no new processes?", "Cordon")
       yield* shows(page, "main header", "b cordoned")

@@ -2,7 +2,8 @@
  * Health of each node, and its view of the members, for the page and the command. Requested from all nodes when somebody
  * looks. Members answer members only, so visitors have no health data.
  */
-import { Duration, Effect } from "effect"
+import { Duration, Effect, Metric } from "effect"
+import { webConnections } from "../../messaging/calls/webConnections.ts"
 import { sectionOf } from "../../membership/views.ts"
 import { isGone, type MemberRecord } from "../../protocol/rules/members.ts"
 import { Method } from "../../messaging/requests/table.ts"
@@ -45,29 +46,32 @@ export type Conditions = ReadonlyArray<Condition | SilentNode>
 
 type OwnCondition = Omit<Condition, "node" | "answeredInMs" | "clockAheadMs" | "newsBehind">
 
-const own = (engine: InspectedParts, withProblems: boolean): OwnCondition => {
-  const { parts } = engine.core
-  let [count, waiting] = [0, 0]
-  let busiest: Array<Busy> = []
-  for (const { id: sworm } of parts.processes.sworms()) {
-    for (const { name, queued: { length } } of parts.processes.of(sworm)) {
-      count++
-      waiting += length
-      if (length <= (busiest[BUSIEST - 1]?.waiting ?? 0)) continue
-      busiest = [...busiest, { sworm, name, waiting: length }].sort((a, b) => b.waiting - a.waiting).slice(0, BUSIEST)
+const own = Effect.fnUntraced(
+  function* (engine: InspectedParts, withProblems: boolean): Effect.fn.Return<OwnCondition> {
+    const { parts } = engine.core
+    let [count, waiting] = [0, 0]
+    let busiest: Array<Busy> = []
+    for (const { id: sworm } of parts.processes.sworms()) {
+      for (const { name, queued: { length } } of parts.processes.of(sworm)) {
+        count++
+        waiting += length
+        if (length <= (busiest[BUSIEST - 1]?.waiting ?? 0)) continue
+        busiest = [...busiest, { sworm, name, waiting: length }].sort((a, b) => b.waiting - a.waiting).slice(0, BUSIEST)
+      }
+    }
+    return {
+      ...usage(),
+      memoryFull: parts.memory.fullness(),
+      processes: count,
+      waiting,
+      busiest,
+      sees: Object.fromEntries(parts.members.everyone().map(({ id, status }) => [id, status])),
+      times: nodeTimesOf(parts.timings.recent, SLOWEST),
+      problems: withProblems ? problemsOf(engine) : undefined,
+      webConnections: (yield* Metric.value(webConnections)).value
     }
   }
-  return {
-    ...usage(),
-    memoryFull: parts.memory.fullness(),
-    processes: count,
-    waiting,
-    busiest,
-    sees: Object.fromEntries(parts.members.everyone().map(({ id, status }) => [id, status])),
-    times: nodeTimesOf(parts.timings.recent, SLOWEST),
-    problems: withProblems ? problemsOf(engine) : undefined
-  }
-}
+)
 
 export interface ConditionRequests {
   /** Health of all nodes, and their views of the members. */
@@ -83,13 +87,13 @@ export const makeConditions = (engine: InspectedParts): ConditionRequests => {
   requests.answer(
     Method.condition,
     (withProblems) =>
-      Effect.sync(() => ({ wallMs: wallMs(), version: versionOfOwn(), condition: own(engine, withProblems) }))
+      Effect.map(own(engine, withProblems), (condition) => ({ wallMs: wallMs(), version: versionOfOwn(), condition }))
   )
   const ask = Effect.fnUntraced(
     function* (member: MemberRecord, withProblems: boolean): Effect.fn.Return<Condition | SilentNode> {
       const { id } = member
       if (id === node.id) {
-        return { node: id, answeredInMs: 0, clockAheadMs: 0, newsBehind: 0, ...own(engine, withProblems) }
+        return { node: id, answeredInMs: 0, clockAheadMs: 0, newsBehind: 0, ...yield* own(engine, withProblems) }
       }
       const beganMs = nowMs()
       const reply = yield* Effect.result(requests.ask(id, Method.condition, withProblems, TIMEOUT_MS))

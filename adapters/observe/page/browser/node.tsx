@@ -56,6 +56,8 @@ export const Node = ({ id, minutes, overview }: NodeProps) => {
   if (summary === undefined) return <p class="empty">The cluster has no node “{id}”</p>
   const { level, node, status } = summary
   const isAway = node.status !== "alive"
+  const reported = conditions.data?.find(({ node }) => node === id)
+  const webConnections = reported === undefined || "error" in reported ? undefined : reported.webConnections
   return (
     <>
       <section aria-labelledby="node">
@@ -63,6 +65,7 @@ export const Node = ({ id, minutes, overview }: NodeProps) => {
           <h2 id="node">{id}</h2>
           <Status level={level}>{status}</Status>
           <span>{countOf(node.names, "process", "processes")}</span>
+          {webConnections === undefined ? null : <span>{countOf(webConnections, "web connection")}</span>}
           <Period minutes={minutes} />
         </header>
         {node.isSilent && !isAway

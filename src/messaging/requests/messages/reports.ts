@@ -77,7 +77,9 @@ export const condition = fields({
   problems: omissible(fields({
     obstacles: list(fields({ kind: text, count, text })),
     warnings: mapped(texts, (all): ReadonlyArray<string> => all.slice(-MAX_WARNINGS), (all) => all)
-  }))
+  })),
+  /** The open connections of web clients to its program. */
+  webConnections: omissible(count)
 })
 
 export type SentCondition = ValueOf<typeof condition>
