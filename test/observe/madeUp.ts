@@ -127,10 +127,13 @@ const happenedOf = (cluster: MadeUp): HappenedResponse => {
   }
 }
 
-const responseOf = (cluster: MadeUp, path: string): unknown => {
+const responseOf = (cluster: MadeUp, { pathname: path, searchParams }: URL): unknown => {
   if (path === "/overview") return overviewOf(cluster)
   if (path === "/messages") return messagesOf(cluster)
-  if (path === "/happened") return happenedOf(cluster)
+  if (path === "/happened") {
+    const kinds = searchParams.get("kinds")?.split(",")
+    return { events: happenedOf(cluster).events.filter(({ kind }) => kinds?.includes(kind) ?? true) }
+  }
   return path === "/find" ? { names: [], matches: 0, isPartial: false } : []
 }
 
@@ -143,8 +146,8 @@ const PAGE: Readonly<Record<string, readonly [type: string, body: string]>> = {
 /** Serves the page of a made-up cluster at a free port of this machine. */
 export const serveMadeUp = async (cluster: MadeUp): Promise<{ readonly url: string; readonly server: Server }> => {
   const server = createServer((request, response) => {
-    const path = request.url!.split("?")[0]!
-    const [type, body] = PAGE[path] ?? ["application/json", JSON.stringify(responseOf(cluster, path))]
+    const url = new URL(request.url!, "http://page")
+    const [type, body] = PAGE[url.pathname] ?? ["application/json", JSON.stringify(responseOf(cluster, url))]
     response.setHeader("content-type", type).end(body)
   })
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve))

@@ -1,6 +1,7 @@
 // Failures that no caller sees are conditions, and end with their causes.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Latch } from "effect"
+import { transactionsOf } from "../../src/model/rows/transactions.ts"
 import type { ConditionName } from "../../adapters/observe/conditions.ts"
 import { TIMEOUT_MS } from "../engine/support.ts"
 import { add, Cart, cart, Carts, WatchedCluster } from "./watchedCluster.ts"
@@ -39,10 +40,12 @@ describe("a condition is caused by", { timeout: TIMEOUT_MS }, () => {
 
   it("a due name whose record is damaged", async () => {
     let damage = {}
-    const cluster = await withSleeper(({ names, names: { read } }) => {
-      const damaged: typeof read = (...asked) =>
-        Effect.map(read(...asked), (records) => records.map((record) => record && { ...record, ...damage }))
-      Object.assign(names, { read: damaged })
+    const cluster = await withSleeper(({ snapshots }) => {
+      const transactions = transactionsOf(snapshots)!
+      const lookUp = transactions.lookUp!
+      const damaged: typeof lookUp = (...asked) =>
+        Effect.map(lookUp(...asked), (found) => ({ ...found, own: found.own && { ...found.own, ...damage } }))
+      Object.assign(transactions, { lookUp: damaged })
     })
     damage = { data: Uint8Array.of(255, 1) }
     await comesAndGoes(

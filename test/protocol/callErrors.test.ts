@@ -8,6 +8,7 @@ import { OwnTurn } from "../../src/process/ownTurns.ts"
 import { CALL_ERROR } from "../../src/protocol/wire/callFrames.ts"
 import { errorOf } from "../../src/util/done.ts"
 import { passedOn } from "../../src/process/untaken.ts"
+import { itVirtual } from "../support/virtualTime.ts"
 
 const { CallError, catchCode, Overloaded, Repeatable, retrySafely } = SwormError
 const full = { name: "a", reason: "MailboxFull", detail: "" } as const
@@ -48,7 +49,7 @@ it("catchCode catches only its codes", () => {
   catchCode(call, "Overload", () => Effect.void)
 })
 
-it.live("retrySafely retries only what is safe and transient", () =>
+itVirtual("retrySafely retries only what is safe and transient", () =>
   Effect.gen(function* () {
     const cases: ReadonlyArray<readonly [error: unknown, attempts: number]> = [
       [refused, 6],
@@ -67,7 +68,7 @@ it.live("retrySafely retries only what is safe and transient", () =>
     }
   }))
 
-it.live("a refused retry doesn't hide an attempt that may have run", () =>
+itVirtual("a refused retry doesn't hide an attempt that may have run", () =>
   Effect.gen(function* () {
     const errors = [repeatable, refused]
     const error = yield* Effect.failSync(() => errors.shift()!).pipe(retrySafely({ times: 1 }), Effect.flip)

@@ -63,7 +63,7 @@ describe("a process that is moved", () => {
       yield* a.things.register("other@a", Thing, { start: 0 }, { idleTimeout: "1 hour" })
       yield* a.things.register("one@a", Thing, { start: 5 })
       yield* stage.happened("at closing")
-      const move = yield* Effect.forkScoped(b.handoff.move("Things", "one@a", "b"))
+      const move = yield* Effect.forkScoped(a.handoff.move("Things", "one@a", "b"))
       const call = yield* Effect.forkScoped(
         b.things.client(Thing, "one@a", { timeout: "20 seconds" }).Add({ by: 1 }).pipe(
           Effect.tap(stage.note("answered"))

@@ -6,6 +6,7 @@ import * as Gossip from "@sworm/sworm/gossip"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { Context, Effect, Exit, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
+import { itVirtual } from "../../support/virtualTime.ts"
 
 const Counter = Process.make("Counter", { state: Schema.Int, protocol: [Rpc.make("Add", { success: Schema.Int })] })
 class Visits extends Sworm.Service<Visits>()("Visits", { processes: [Counter] }) {}
@@ -43,7 +44,7 @@ describe("the layer of a service", () => {
       assert.strictEqual(found.size, 2)
     }))
 
-  it.live("is not shared between two backends of one program", () =>
+  itVirtual("is not shared between two backends of one program", () =>
     Effect.gen(function* () {
       const ids: Array<string> = []
       const noteId = Membership.Membership.use(({ self }) => Effect.map(self, ({ id }) => ids.push(id)))

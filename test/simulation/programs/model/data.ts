@@ -136,7 +136,8 @@ export const dataRules: ReadonlyArray<Rule> = [{
   id: "loose-change-lost",
   cites: [
     "guarantees",
-    "stored within a second, or after the turn or restart that is in progress at that time. It is also stored before the process sleeps or the node shuts down gracefully."
+    "stored within a second, or after the turn or restart that is in progress at that time. " +
+    "It is also stored before the process sleeps or the node shuts down gracefully."
   ],
   needs: "stored turns",
   check: changesWhere(
