@@ -28,8 +28,10 @@ try {
   // the charts show values of every five seconds
   await sleep(6000)
   const browser = await Browser.start()
-  const page = await browser.open(`${address}/`, { width: 1200, height: 880 })
-  await page.until(`document.querySelector("main table")`)
+  const page = await browser.open(`${address}/`, { width: 1200, height: 860 })
+  await page.until(`document.querySelector(".marks span")`)
+  // the charts draw their marks in the frame after the legend
+  await page.evaluate("new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))")
   await page.screenshot(join(root, "docs/public/look.png"))
   await browser.close()
 } finally {

@@ -47,6 +47,8 @@ const optionsOf = (
 ): uPlot.Options => ({
   width,
   height: HEIGHT,
+  // room for the last label of the time axis
+  padding: [null, 30, null, null],
   legend: { show: false },
   cursor: { sync: { key: "time" }, drag: { x: false, y: false }, y: false },
   scales: { y: { range: (_, __, max) => [0, Math.max(max ?? 0, MIN_TOP) * 1.1] } },

@@ -36,7 +36,7 @@ export const Charts = (props: ChartsProps) => {
       />
       <Chart
         {...shared}
-        title="Latency on the host"
+        title="Host latency"
         format={formatMs}
         lines={[
           { label: "p50", values: series.p50, color: "--line-1" },
