@@ -78,8 +78,8 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     rule: "reports",
     edits: edit(
       "src/services/inspection/conditions.ts",
-      "condition: own(engine, withProblems)",
-      "condition: own(engine, false)"
+      "Effect.map(own(engine, withProblems)",
+      "Effect.map(own(engine, false)"
     ),
     test: ["test/engine/process/turns/operating.test.ts", "is reported by another node"]
   },
