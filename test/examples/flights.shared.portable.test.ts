@@ -50,12 +50,18 @@ describe("the calls of the flights example", () => {
       const request = () =>
         Effect.flatMap(Clock.currentTimeMillis, (nowMs) =>
           madeMs.push(nowMs) < 4
-            ? Effect.fail(new SwormError.Overloaded({ name: "ORD", reason: "MailboxFull", detail: "" }))
+            ? Effect.fail(
+              new SwormError.Overloaded({ name: "ORD", reason: "MailboxFull", detail: "", mayHaveRun: false })
+            )
             : Effect.void)
       const made = yield* Effect.forkChild(calls.make(request))
       yield* TestClock.adjust("1 second")
       yield* Fiber.join(made)
-      assert.deepStrictEqual(madeMs, [0, 100, 300, 700])
+      assert.lengthOf(madeMs, 4)
+      // each delay has a jitter of 20%
+      for (const [at, ms] of [0, 100, 300, 700].entries()) {
+        assert.closeTo(madeMs[at]!, ms, ms * 0.2)
+      }
       assert.deepStrictEqual([calls.repeated, calls.failed], [0, 0])
     }))
 

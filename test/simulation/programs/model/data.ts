@@ -272,14 +272,17 @@ export const dataRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "state-lost",
-  cites: ["other-setups", "One that survives has every acknowledged change: each one that a caller got an answer for."],
+  cites: ["other-setups", "every change for which a caller received a response."],
   needs: "intact database",
   check: (facts) =>
     (P.storesEachTurn(facts.program) ? [] : lostMarks(facts)).filter((mark) => !mayBeLost(facts, mark))
       .map((at) => ({ at, text: "the change is lost, although no fault allows that" }))
 }, {
   id: "silent-loss",
-  cites: ["other-setups", "Whenever a running process loses its state, an event and a log line say so"],
+  cites: [
+    "other-setups",
+    "Whenever a running process loses its state, its current node or its next node logs the loss"
+  ],
   needs: "always",
   *check(facts) {
     // A killed node can't report its losses.

@@ -4,7 +4,7 @@ import type { Rule } from "./rule.ts"
 
 const SENTENCES: Readonly<Record<Expectation, Rule["cites"]>> = {
   quiet: ["internals/programs", "Every wait ends"],
-  shutdown: ["shutdown", "Allow 30 seconds before SIGKILL"],
+  shutdown: ["shutdown", "Allow 30 seconds between SIGTERM and SIGKILL"],
   response: ["guarantees", "The processes of a dead node run again on other nodes."],
   sleep: ["state", "After passivation, a durable process is unloaded from memory: it sleeps."],
   balance: ["placement", "Every node computes the same home, and a process moves when its home changes."],

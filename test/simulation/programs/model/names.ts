@@ -123,7 +123,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   id: "naming",
   cites: [
     "other-setups",
-    "The name, with its metadata, groups, aliases and timers, survives unless it is given up or all nodes are lost."
+    "with its metadata, groups, aliases and timers, survives unless the process fails permanently or all nodes are lost."
   ],
   needs: "intact database",
   *check(facts) {

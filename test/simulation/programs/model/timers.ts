@@ -40,7 +40,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "unstored-timer-lost",
-  cites: ["other-setups", "Setting or cancelling a timer takes effect at once."],
+  cites: ["other-setups", "Setting or cancelling a timer takes effect immediately."],
   needs: "intact database",
   check: each(P.TIMER_SETS, (set, facts) => {
     const isSure = set.outcome === "ok" && isComplete(set.run) && set.run.place !== "stop" &&
