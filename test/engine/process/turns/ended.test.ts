@@ -74,6 +74,10 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     Object.assign(delays, { remove: 1000, fence: 1900 })
     await close(books, "b")
     assert.notStrictEqual(textOf(await books.do("a", "+posthumous")), "")
+    // After a rejected write the copy reads the row, and only the marker tells it of the end.
+    await books.cluster.pass(5000)
+    assert.notStrictEqual(textOf(await books.do("a", "+again")), "")
+    assert.deepStrictEqual(books.cluster.running("a"), [])
   })
 
   it.each(["unregister", "stop"])("a slow removal after %s takes nothing from the next registration", async (how) => {
