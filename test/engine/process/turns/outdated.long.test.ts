@@ -177,6 +177,8 @@ it("a copy that crashes before it has stored a merge restarts with it", async ()
   cluster.world.crash("b")
   await cluster.until("its epoch has risen", () => cluster.epoch("a", NAME)! > epoch)
   await books.do("a", "die")
+  // The restart waits up to 5 seconds for the commit of the merge, so the write has to be held for longer.
+  await cluster.pass(10_000)
   held.writesOf = ""
   await cluster.pass(5000)
   assert.deepStrictEqual(await books.lines("a"), ["before", "there"])
