@@ -67,7 +67,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     what: "a returning node writes the timers of a lost turn",
     rule: "stores",
     edits: edit("src/membership/strict/sections.ts", "hasLife(entry?.claim) ? before : ", ""),
-    test: ["test/engine/storage/lives/lostTurns.test.ts", "A returning node forgets a lost timer"]
+    test: ["test/engine/storage/lives/lostTurns.test.ts", "A returning node forgets a lost first timer"]
   },
   {
     id: "lost-end-rewritten",

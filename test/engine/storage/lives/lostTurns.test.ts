@@ -3,6 +3,7 @@ import { it } from "@effect/vitest"
 import { assertForgotten } from "./lostTurns.ts"
 
 it("A returning node forgets a lost timer", () => assertForgotten("a timer", "all stay"))
+it("A returning node forgets a lost first timer", () => assertForgotten("a first timer", "only the holder stays"))
 it("A returning node forgets a lost end", () => assertForgotten("an end without a life", "all stay"))
 it("A node forgets the lost writes of a dead one", () => assertForgotten("a second life", "the holder dies"))
 it("A running process that goes back to its row forgets a lost timer", () => assertForgotten("a timer", "unnoticed"))

@@ -9,7 +9,7 @@ import { makeWorld } from "../../../support/world.ts"
 import { steer } from "../../support.ts"
 import { standbyOf } from "./standby.ts"
 
-const [ADA, BOB, NEW, BELL] = ["ada@a", "bob@b", "new@a", "bell@a"]
+const [ADA, BOB, EVE, NEW, BELL] = ["ada@a", "bob@b", "eve@a", "new@a", "bell@a"]
 const TIMER_MS = 10_000
 
 const payload = { text: Schema.String }
@@ -69,6 +69,8 @@ const register = (bank: Bank["Service"], name: string, text: string) =>
 
 export const lostTurns = {
   "a timer": (bank) => ada(bank).Set(),
+  // The row has no timers, so those of the claim count. The alias makes the node write its claim.
+  "a first timer": (bank) => Effect.andThen(bank.client(Account, EVE).Set(), bank.alias("lost", EVE)),
   "a cancelled timer": (bank) => ada(bank).Cancel(),
   "a keyed answer": (bank) => ada(bank).NoteOnce({ text: "once" }),
   "an entry": (bank) => ada(bank).Enter({ text: "lost" }),
@@ -90,7 +92,7 @@ const everything = Effect.gen(function* () {
   const get = (name: string) => shown(bank.client(Account, name).Get())
   yield* shown(ada(bank).NoteOnce({ text: "once" }))
   return yield* Effect.all({
-    kept: Effect.forEach([ADA, "kept", BOB], get),
+    kept: Effect.forEach([ADA, "kept", BOB, EVE], get),
     lost: Effect.forEach([NEW, "lost"], get),
     bell: Effect.isSuccess(bank.client(Bell, BELL).Ring()),
     index: Stream.runCollect(Stream.map(Index.find(Bank, byNotes), ({ key, name }) => `${name} ${key}`))
@@ -98,7 +100,13 @@ const everything = Effect.gen(function* () {
 })
 
 /** The course of a failover. In the last two, the nodes keep their leases. */
-export type Failover = "all stay" | "the holder dies" | "the holder has restarted" | "unnoticed" | "found by a read"
+export type Failover =
+  | "all stay"
+  | "only the holder stays"
+  | "the holder dies"
+  | "the holder has restarted"
+  | "unnoticed"
+  | "found by a read"
 
 export const assertForgotten = async (turn: keyof typeof lostTurns, failover: Failover): Promise<void> => {
   const { form, pass, run, world } = makeWorld<Bank | Memory.Services, unknown>({
@@ -125,9 +133,12 @@ export const assertForgotten = async (turn: keyof typeof lostTurns, failover: Fa
   await take((bank) => Effect.all([register(bank, ADA, "ada"), register(bank, BOB, "bob")]))
   await take((bank) => Effect.all([bank.alias("kept", ADA), bank.register(BELL, Bell, {})]))
   isFirstStart = false
+  await take((bank) => register(bank, EVE, "eve"))
   standby.lag()
   await take(lostTurns[turn])
   if (failover === "the holder dies") world.crash("a")
+  // No other node can take the names before their holder returns.
+  if (failover === "only the holder stays") world.crash("b")
   if (failover === "the holder has restarted") {
     const left = world.leave("a")!
     await pass(60_000, () => left.exit !== undefined)
@@ -146,10 +157,10 @@ export const assertForgotten = async (turn: keyof typeof lostTurns, failover: Fa
   await pass(TIMER_MS + 6000)
   for (const { id } of world.running) {
     assert.deepStrictEqual(await run(id, everything), {
-      kept: ["ada,init,once", "ada,init,once", "bob,init"],
+      kept: ["ada,init,once", "ada,init,once", "bob,init", "eve"],
       lost: ["NotRegistered", "NotRegistered"],
       bell: true,
-      index: [`${BOB} 1`, `${ADA} 2`]
+      index: [`${EVE} 0`, `${BOB} 1`, `${ADA} 2`]
     })
   }
 }

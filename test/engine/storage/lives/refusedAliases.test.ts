@@ -22,8 +22,11 @@ const open = async () => {
 
 describe("an alias that is refused at first", () => {
   it("leaves the timers as they are", async () => {
-    const { barks, cluster } = await open()
-    await cluster.pass(16_000)
+    const { barks, cluster, shown } = await open()
+    await cluster.pass(14_000)
+    // Inspection reads the timers of the claim, whereas those of the image fire.
+    assert.deepStrictEqual(await shown(), ["early", "watch"])
+    await cluster.pass(2000)
     assert.deepStrictEqual(barks, ["early 15000"])
   })
 
