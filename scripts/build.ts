@@ -24,8 +24,8 @@ const renameImports = (): void => {
 const withoutClone = (readme: string): string =>
   readme
     .replace(/^In a clone, .*?^```\n/ms, "")
-    .replace(/^Sworm is not on npm yet.*?\.\s+(?=In a folder)/ms, "")
-    .replace(/ \(with \[a `deno\.json`.*?\)\)/s, "")
+    .replace(/^Sworm is not on npm yet.*?\.\s+Run them/ms, "Run these commands")
+    .replace(/ Deno needs .*?`mod\.ts`\./s, "")
     .replace(/^deno run /m, "deno add npm:@sworm/sworm npm:effect && $&")
     .replaceAll(/"git\+file:.*" effect/g, "@sworm/sworm effect")
     .replace(/ `npm run demo -- --look`.*?\.png\)/s, "")
