@@ -71,6 +71,7 @@ export const lostTurns = {
   "a timer": (bank) => ada(bank).Set(),
   // The row has no timers, so those of the claim count. The alias makes the node write its claim.
   "a first timer": (bank) => Effect.andThen(bank.client(Account, EVE).Set(), bank.alias("lost", EVE)),
+  "a deferred first timer": (bank) => bank.client(Account, EVE).Set(),
   "a cancelled timer": (bank) => ada(bank).Cancel(),
   "a keyed answer": (bank) => ada(bank).NoteOnce({ text: "once" }),
   "an entry": (bank) => ada(bank).Enter({ text: "lost" }),
@@ -149,6 +150,7 @@ export const assertForgotten = async (turn: keyof typeof lostTurns, failover: Fa
     standby.promoteAtOnce()
     // a process finds the loss by its next commit
     await take((bank) => Effect.ignore(ada(bank).Enter({ text: "ada" })))
+    await take((bank) => Effect.ignore(bank.client(Account, EVE).Enter({ text: "eve" })))
   } else if (failover === "found by a read") {
     standby.promoteAtOnce()
     const shown = await run("b", Effect.flatMap(Bank, (bank) => Effect.orElseSucceed(ada(bank).Get(), () => [])))
