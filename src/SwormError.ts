@@ -18,7 +18,7 @@ export interface ProcessRef {
 }
 
 /** The schema of `ProcessRef`. Use it to put a reference into a payload or a state. */
-export const ProcessRef: Schema.Codec<ProcessRef> = Schema.Struct({
+export const ProcessRef: Schema.Codec<ProcessRef> = /* @__PURE__ */ Schema.Struct({
   sworm: Schema.String,
   name: Schema.String,
   node: Schema.String,
@@ -29,9 +29,9 @@ const NameTakenBase: ErrorClass<
   NameTaken,
   "NameTaken",
   { readonly ref: typeof ProcessRef; readonly detail: Schema.optionalKey<Schema.String> }
-> = TaggedError<
+> = /* @__PURE__ */ TaggedError<
   NameTaken
->()("NameTaken", { ref: ProcessRef, detail: Schema.optionalKey(Schema.String) })
+>()("NameTaken", { ref: ProcessRef, detail: /* @__PURE__ */ Schema.optionalKey(Schema.String) })
 
 /**
  * The name is already registered. `ref` refers to the process that has the name. If that process is not currently
@@ -49,7 +49,11 @@ const StartFailedBase: ErrorClass<
   StartFailed,
   "StartFailed",
   { readonly name: Schema.String; readonly node: Schema.String; readonly detail: Schema.String }
-> = TaggedError<StartFailed>()("StartFailed", { name: Schema.String, node: Schema.String, detail: Schema.String })
+> = /* @__PURE__ */ TaggedError<StartFailed>()("StartFailed", {
+  name: Schema.String,
+  node: Schema.String,
+  detail: Schema.String
+})
 
 /**
  * The process could not start. Either its `init` failed, raised a defect or exceeded `startTimeout`, or its args could
@@ -65,7 +69,7 @@ const InvalidInputBase: ErrorClass<
   InvalidInput,
   "InvalidInput",
   { readonly what: Schema.String; readonly detail: Schema.String }
-> = TaggedError<InvalidInput>()("InvalidInput", { what: Schema.String, detail: Schema.String })
+> = /* @__PURE__ */ TaggedError<InvalidInput>()("InvalidInput", { what: Schema.String, detail: Schema.String })
 
 /** An input, such as a name, args, a group or an option, is invalid. Nothing was changed. */
 export class InvalidInput extends InvalidInputBase {
@@ -78,7 +82,7 @@ const NotRegisteredBase: ErrorClass<
   NotRegistered,
   "NotRegistered",
   { readonly sworm: Schema.String; readonly name: Schema.String }
-> = TaggedError<NotRegistered>()("NotRegistered", { sworm: Schema.String, name: Schema.String })
+> = /* @__PURE__ */ TaggedError<NotRegistered>()("NotRegistered", { sworm: Schema.String, name: Schema.String })
 
 /** No process is registered under this name. */
 export class NotRegistered extends NotRegisteredBase {
@@ -91,7 +95,7 @@ const UnregisteredBase: ErrorClass<
   Unregistered,
   "Unregistered",
   { readonly sworm: Schema.String; readonly name: Schema.String }
-> = TaggedError<Unregistered>()("Unregistered", { sworm: Schema.String, name: Schema.String })
+> = /* @__PURE__ */ TaggedError<Unregistered>()("Unregistered", { sworm: Schema.String, name: Schema.String })
 
 /**
  * The process was registered, but was deleted before `register` returned, either by `unregister` or by the process
@@ -103,7 +107,7 @@ export class Unregistered extends UnregisteredBase {
   }
 }
 
-const NotOwnerBase: ErrorClass<NotOwner, "NotOwner", { readonly ref: typeof ProcessRef }> = TaggedError<
+const NotOwnerBase: ErrorClass<NotOwner, "NotOwner", { readonly ref: typeof ProcessRef }> = /* @__PURE__ */ TaggedError<
   NotOwner
 >()("NotOwner", { ref: ProcessRef })
 
@@ -123,11 +127,11 @@ const TooManyProcessesBase: ErrorClass<
     readonly max: Schema.Number
     readonly isOutOfMemory: Schema.optionalKey<Schema.Boolean>
   }
-> = TaggedError<TooManyProcesses>()("TooManyProcesses", {
+> = /* @__PURE__ */ TaggedError<TooManyProcesses>()("TooManyProcesses", {
   sworm: Schema.String,
   node: Schema.String,
   max: Schema.Number,
-  isOutOfMemory: Schema.optionalKey(Schema.Boolean)
+  isOutOfMemory: /* @__PURE__ */ Schema.optionalKey(Schema.Boolean)
 })
 
 /**
@@ -148,7 +152,7 @@ const UnavailableBase: ErrorClass<
   Unavailable,
   "Unavailable",
   { readonly operation: Schema.String; readonly detail: Schema.String }
-> = TaggedError<Unavailable>()("Unavailable", { operation: Schema.String, detail: Schema.String })
+> = /* @__PURE__ */ TaggedError<Unavailable>()("Unavailable", { operation: Schema.String, detail: Schema.String })
 
 /**
  * The cluster could not complete an operation before the timeout. For example, no node hosts the sworm, this node has
@@ -195,7 +199,7 @@ const callFailures = [
 ] as const
 
 /** The schema of the reasons of a `CallError`. */
-export const CallFailure: Schema.Literals<typeof callFailures> = Schema.Literals(callFailures)
+export const CallFailure: Schema.Literals<typeof callFailures> = /* @__PURE__ */ Schema.Literals(callFailures)
 
 /** The codes of a `CallError` that this release knows. Later releases may add codes. */
 export type CallCode = CallFailure | "Overloaded" | "StoreUnavailable" | "Forbidden" | "KeyReused"
@@ -204,7 +208,11 @@ const CallErrorBase: ErrorClass<
   CallError,
   "CallError",
   { readonly name: Schema.String; readonly reason: typeof CallFailure; readonly detail: Schema.String }
-> = TaggedError<CallError>()("CallError", { name: Schema.String, reason: CallFailure, detail: Schema.String })
+> = /* @__PURE__ */ TaggedError<CallError>()("CallError", {
+  name: Schema.String,
+  reason: CallFailure,
+  detail: Schema.String
+})
 
 /** The default message for each reason, which is used if an error has no `detail`. */
 const meanings: Readonly<Record<CallFailure, string>> = {
@@ -442,13 +450,13 @@ export type TransportFailure =
 /** The schema of the reasons of a `TransportError`. */
 export const TransportFailure: Schema.Literals<
   readonly ["Listen", "Refused", "Timeout", "Handshake", "Closed", "Self", "Configuration"]
-> = Schema.Literals(["Listen", "Refused", "Timeout", "Handshake", "Closed", "Self", "Configuration"])
+> = /* @__PURE__ */ Schema.Literals(["Listen", "Refused", "Timeout", "Handshake", "Closed", "Self", "Configuration"])
 
 const TransportErrorBase: ErrorClass<
   TransportError,
   "TransportError",
   { readonly reason: typeof TransportFailure; readonly address: Schema.String; readonly detail: Schema.String }
-> = TaggedError<TransportError>()("TransportError", {
+> = /* @__PURE__ */ TaggedError<TransportError>()("TransportError", {
   reason: TransportFailure,
   address: Schema.String,
   detail: Schema.String
@@ -495,7 +503,7 @@ const handoffFailures = [
 ] as const
 
 /** The schema of the reasons of a `HandoffError`. */
-export const HandoffFailure: Schema.Literals<typeof handoffFailures> = Schema.Literals(handoffFailures)
+export const HandoffFailure: Schema.Literals<typeof handoffFailures> = /* @__PURE__ */ Schema.Literals(handoffFailures)
 
 const HandoffErrorBase: ErrorClass<
   HandoffError,
@@ -506,7 +514,7 @@ const HandoffErrorBase: ErrorClass<
     readonly reason: typeof HandoffFailure
     readonly detail: Schema.String
   }
-> = TaggedError<HandoffError>()("HandoffError", {
+> = /* @__PURE__ */ TaggedError<HandoffError>()("HandoffError", {
   name: Schema.String,
   node: Schema.String,
   reason: HandoffFailure,
@@ -563,9 +571,9 @@ const SnapshotStoreErrorBase: ErrorClass<
   SnapshotStoreError,
   "SnapshotStoreError",
   { readonly detail: Schema.String; readonly isDamaged: Schema.optionalKey<Schema.Boolean> }
-> = TaggedError<SnapshotStoreError>()("SnapshotStoreError", {
+> = /* @__PURE__ */ TaggedError<SnapshotStoreError>()("SnapshotStoreError", {
   detail: Schema.String,
-  isDamaged: Schema.optionalKey(Schema.Boolean)
+  isDamaged: /* @__PURE__ */ Schema.optionalKey(Schema.Boolean)
 })
 
 /**
@@ -586,10 +594,10 @@ const IndexUnavailableBase: ErrorClass<
   IndexUnavailable,
   "IndexUnavailable",
   Record<"sworm" | "index" | "detail", Schema.String> & { readonly reason: Schema.Literals<typeof indexFailures> }
-> = TaggedError<IndexUnavailable>()("IndexUnavailable", {
+> = /* @__PURE__ */ TaggedError<IndexUnavailable>()("IndexUnavailable", {
   sworm: Schema.String,
   index: Schema.String,
-  reason: Schema.Literals(indexFailures),
+  reason: /* @__PURE__ */ Schema.Literals(indexFailures),
   detail: Schema.String
 })
 
@@ -607,7 +615,7 @@ const FencedStoreErrorBase: ErrorClass<
   FencedStoreError,
   "FencedStoreError",
   { readonly detail: Schema.String }
-> = TaggedError<FencedStoreError>()("FencedStoreError", { detail: Schema.String })
+> = /* @__PURE__ */ TaggedError<FencedStoreError>()("FencedStoreError", { detail: Schema.String })
 
 /** A process could not read from or write to its fenced storage. */
 export class FencedStoreError extends FencedStoreErrorBase {
@@ -616,17 +624,18 @@ export class FencedStoreError extends FencedStoreErrorBase {
   }
 }
 
-const Token: Schema.Codec<{ readonly epoch: number; readonly node: string; readonly boot: number }> = Schema.Struct({
-  epoch: Schema.Number,
-  node: Schema.String,
-  boot: Schema.Number
-})
+const Token: Schema.Codec<{ readonly epoch: number; readonly node: string; readonly boot: number }> =
+  /* @__PURE__ */ Schema.Struct({
+    epoch: Schema.Number,
+    node: Schema.String,
+    boot: Schema.Number
+  })
 
 const StaleTokenBase: ErrorClass<
   StaleToken,
   "StaleToken",
   { readonly name: Schema.String; readonly token: typeof Token; readonly newer: typeof Token }
-> = TaggedError<StaleToken>()("StaleToken", { name: Schema.String, token: Token, newer: Token })
+> = /* @__PURE__ */ TaggedError<StaleToken>()("StaleToken", { name: Schema.String, token: Token, newer: Token })
 
 /**
  * A write was rejected because a newer instance of the process has already written. This instance has lost ownership of
