@@ -3,8 +3,6 @@ import { availableParallelism } from "node:os"
 import { fileURLToPath } from "node:url"
 import { defineConfig } from "vitest/config"
 import { BaseSequencer, type TestSpecification } from "vitest/node"
-import { currentSelection } from "./scripts/test/selection.ts"
-import { testFiles } from "./test/suites.ts"
 
 // "@sworm/sworm" is the source of this checkout, as it is for the runtimes and for TypeScript
 const { exports } = JSON.parse(readFileSync(new URL("package.json", import.meta.url), "utf8")) as {
@@ -15,19 +13,10 @@ const alias = Object.entries(exports).map(([subpath, file]) => ({
   replacement: fileURLToPath(new URL(file, import.meta.url))
 }))
 
-/** Runs the files in the order of `test/suites.ts`, each with its selected tests. */
+/** Runs the files in the order of their paths, so that a run can be repeated. By default, earlier runs decide the order. */
 class InOrder extends BaseSequencer {
   override sort(files: Array<TestSpecification>): Promise<Array<TestSpecification>> {
-    const [order, selection] = [testFiles(), currentSelection()]
-    const placeOf = ({ moduleId }: TestSpecification): number =>
-      order.findIndex((path) => moduleId.endsWith(`/${path}`))
-    const selected = (file: TestSpecification): TestSpecification => {
-      const pattern = selection[order[placeOf(file)]!]
-      return pattern === undefined
-        ? file
-        : file.project.createSpecification(file.moduleId, { testNamePattern: new RegExp(pattern) })
-    }
-    return Promise.resolve(files.toSorted((a, b) => placeOf(a) - placeOf(b)).map(selected))
+    return Promise.resolve(files.toSorted((a, b) => a.moduleId < b.moduleId ? -1 : 1))
   }
 }
 

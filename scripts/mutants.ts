@@ -3,11 +3,9 @@
 // caught. docs/internals/testing.md says how.
 //   --list         what there is            --only A,B  these only
 //   --jobs N       at a time (default 2)
-//   --share 3/8    every eighth, from the third on
 //   --search N     number of seeds that are tried for a mutant that is not caught (default 100)
 import process from "node:process"
 import { parseArgs } from "node:util"
-import { isInShare, parseShare } from "../test/support/share.ts"
 import { mutants as all } from "../test/mutants/all.ts"
 import { removeCopies } from "../test/mutants/copy.ts"
 import { endChildren, Judge, type Verdict } from "../test/mutants/judge.ts"
@@ -18,8 +16,7 @@ const { values } = parseArgs({
     list: { type: "boolean", default: false },
     only: { type: "string" },
     jobs: { type: "string", default: "2" },
-    search: { type: "string", default: "100" },
-    share: { type: "string", default: "1/1" }
+    search: { type: "string", default: "100" }
   }
 })
 
@@ -37,8 +34,7 @@ const chosen = (): ReadonlyArray<Mutant> => {
   const wanted = values.only?.split(",")
   const unknown = wanted?.find((id) => !all.some((mutant) => mutant.id === id))
   if (unknown !== undefined) return stop(`there is no mutant "${unknown}"; --list says what there is`)
-  const share = parseShare(values.share)
-  return all.filter(({ id }, at) => isInShare(share, at) && (wanted?.includes(id) ?? true))
+  return all.filter(({ id }) => wanted?.includes(id) ?? true)
 }
 
 const width = Math.max(...all.map(({ id }) => id.length))

@@ -73,7 +73,7 @@ export const tryNoRun = async (
         problems.set(snippet, await runInVitest(pathOf(snippet)))
         break
       case "etcd":
-        // test/etcd/manual.shared.test.ts runs these, and fails for one that it doesn't know
+        // test/etcd/manual.real.test.ts runs these, and fails for one that it doesn't know
         problems.set(snippet, [])
         break
       case "browser":

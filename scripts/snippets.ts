@@ -5,7 +5,7 @@
 //   ```ts no-run layers    needs servers or other machines: its layers are built without a network
 //   ```ts no-run stays-up  never ends: it is started without a network, and its layers are built
 //   ```ts no-run vitest    a test file: vitest runs it
-//   ```ts no-run etcd      needs a real etcd: test/etcd/manual.shared.test.ts runs it
+//   ```ts no-run etcd      needs a real etcd: test/etcd/manual.real.test.ts runs it
 //   ```ts no-run browser   the code of a page: only its types and imports are checked
 //
 // A first line `// file: counter.ts` names the block, and the page's other blocks may import "./counter.ts".

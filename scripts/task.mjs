@@ -20,6 +20,8 @@ const tasks = {
   sworm: ["adapters/cli/main.ts"],
   bench: ["bench/run.ts"],
   test: ["scripts/test.ts", "quick"],
+  "test:long": ["scripts/test.ts", "long"],
+  "test:real": ["scripts/test.ts", "real"],
   "test:ci": ["scripts/test.ts", "ci"],
   "test:all": ["scripts/test.ts", "all"],
   "test:node": ["scripts/test.ts", "node"],

@@ -1,19 +1,17 @@
-// `node scripts/test.ts COMMAND [PATH …] [OPTION …]` runs tests. Paths select test files from all there are; options go to
-// vitest. The last line is `N passed, N failed`, with `, N skipped` if there are any.
-//   quick             `npm test`
-//   ci                what `.ci/run` adds to that; `SWORM_SHARE=3/32` repeats the share of another commit
-//   all               everything
-//   node, deno, bun   every test file on that runtime
-import { execFileSync } from "node:child_process"
+// `node scripts/test.ts COMMAND [PATH …] [OPTION …]` runs tests. Paths select the test files that contain them, and options
+// go to vitest. The last line is `N passed, N failed`, with `, N skipped` if there are any.
+//   quick             the quick suite, or the selected files of any suite; this is `npm test`
+//   long, real        that suite
+//   ci                the tests that `.ci/run` adds to `npm test`
+//   all               all suites and the simulations, or the selected files on all runtimes
+//   node, deno, bun   all suites on that runtime
 import process from "node:process"
-import { currentShare } from "../test/support/share.ts"
-import { testFiles } from "../test/suites.ts"
-import { root, toolRuntime } from "./run.ts"
+import { suiteOf, suites, testFiles } from "../test/suites.ts"
+import { toolRuntime } from "./run.ts"
 import { runtimeNames } from "./runtimes.ts"
-import { allPlan, ciPlan, filesPlan, leftOutBy, quickPlan, SHARES, type Stage, withoutNode } from "./test/plans.ts"
+import { allPlan, ciPlan, type Stage, stagesOn, withoutNode } from "./test/plans.ts"
 import type { Result } from "./test/result.ts"
 import { runStage } from "./test/stages.ts"
-import { changedPaths, MAX_TOUCHED, touchedBy } from "./test/touched.ts"
 
 const stop = (message: string): never => {
   console.error(`test: ${message}`)
@@ -28,27 +26,17 @@ const matches = (file: string, path: string): boolean => file.includes(path.repl
 const files = testFiles().filter((file) => paths.length === 0 || paths.some((path) => matches(file, path)))
 for (const path of paths) if (!files.some((file) => matches(file, path))) stop(`no test file has "${path}" in its path`)
 
-const planOfCommit = (): ReadonlyArray<Stage> => {
-  const commit = execFileSync("git", ["rev-parse", "HEAD"], { cwd: root, encoding: "utf8" })
-  const number = parseInt(commit.slice(0, 7), 16)
-  const share = "SWORM_SHARE" in process.env ? currentShare() : { index: number % SHARES, of: SHARES }
-  const touched = touchedBy(changedPaths(), files, number)
-  if (touched.length > MAX_TOUCHED) {
-    console.log(
-      `The change concerns more tests than fit into this run. Also run: npm test -- ${
-        touched.slice(MAX_TOUCHED).join(" ")
-      }`
-    )
-  }
-  return ciPlan(files, share, number, touched.slice(0, MAX_TOUCHED))
-}
+const runtime = runtimeNames.find((name) => name === command)
 
 const planOf = (): ReadonlyArray<Stage> => {
-  if (command === "quick") return paths.length === 0 ? quickPlan(files) : filesPlan(files, ["node"])
-  if (command === "all") return paths.length === 0 ? allPlan(files) : filesPlan(files, runtimeNames)
-  if (command === "ci") return planOfCommit()
-  const runtime = runtimeNames.find((name) => name === command)
-  return runtime === undefined ? stop(`there is no command "${command}"`) : filesPlan(files, [runtime])
+  if (runtime !== undefined) return stagesOn(runtime, files)
+  if (command === "ci") return ciPlan(files)
+  if (command === "all") {
+    return paths.length === 0 ? allPlan(files) : runtimeNames.flatMap((name) => stagesOn(name, files))
+  }
+  if (command === "quick" && paths.length > 0) return stagesOn("node", files)
+  if (!suites.some((suite) => suite === command)) return stop(`there is no command "${command}"`)
+  return stagesOn("node", files.filter((file) => suiteOf(file) === command))
 }
 
 const titleOf = (stage: Stage): string => "runtime" in stage ? `${stage.runtime}, ${stage.title}` : stage.title
@@ -68,7 +56,7 @@ const printCounts = (title: string, reasons: ReadonlyArray<string>): void => {
 }
 
 const substitute = toolRuntime().name
-const replacesNode = substitute !== "node" && ["quick", "ci", "all"].includes(command)
+const replacesNode = substitute !== "node" && runtime === undefined
 const stages = replacesNode ? withoutNode(planOf(), substitute) : planOf()
 const plan = stages.filter((stage) => !("files" in stage) || stage.files.length > 0)
 const results: Array<Result & { readonly title: string; readonly seconds: number }> = []
@@ -82,7 +70,9 @@ for (const stage of plan) {
 for (const { failures, title } of results) {
   for (const failure of new Set(failures)) console.log(`\nFailed (${title}): ${failure}`)
 }
-printCounts("Files left out:", leftOutBy(plan, files))
+const planned = new Set(plan.flatMap((stage) => "files" in stage ? stage.files : []))
+const leftOut = files.filter((file) => !planned.has(file))
+printCounts('Files left out, which "npm run test:all" runs:', leftOut.map((file) => `in the ${suiteOf(file)} suite`))
 printCounts("Tests skipped:", results.flatMap(({ skipped }) => skipped))
 if (replacesNode) console.log(`\nSkipped: all runs on Node, which need 22.18 or later. The tests ran on ${substitute}.`)
 console.log()

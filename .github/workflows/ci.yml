@@ -16,7 +16,7 @@ jobs:
     container:
       image: node:20-bookworm
       options: --init --shm-size 2g
-    timeout-minutes: 90
+    timeout-minutes: 40
     steps:
       - uses: actions/checkout@v5
         with:
@@ -29,5 +29,3 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: .ci/run
-        env:
-          SWORM_BASE: ${{ github.event.pull_request.base.sha || (!github.event.created && github.event.before) || 'HEAD~1' }}

@@ -10,6 +10,10 @@ permissions:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        script: ["test:all", "test:deno", "test:bun", "sim:mutants"]
     runs-on: ubuntu-latest
     # .ci/servers needs Debian's packages and root. The init process reaps the programs that tests kill.
     container:
@@ -29,4 +33,4 @@ jobs:
           init-shell: none
       - run: .ci/servers >> "$GITHUB_PATH"
       - run: npm run check
-      - run: npm run test:all
+      - run: npm run ${{ matrix.script }}

@@ -2,7 +2,6 @@
 import { writeFileSync } from "node:fs"
 import process from "node:process"
 import type { Reporter, TestCase, TestModule } from "vitest/node"
-import { currentSelection } from "./selection.ts"
 
 export interface Result {
   readonly passed: number
@@ -27,7 +26,6 @@ const reasonOf = (test: TestCase, note: string | undefined): string =>
 
 export default class ResultReporter implements Reporter {
   onTestRunEnd(modules: ReadonlyArray<TestModule>, unhandled: ReadonlyArray<Thrown>): void {
-    const selection = currentSelection()
     let passed = 0
     const failures = unhandled.map((error) => failure("outside of the tests", [error]))
     const skipped: Array<string> = []
@@ -38,8 +36,6 @@ export default class ResultReporter implements Reporter {
       }
       for (const test of module.children.allTests()) {
         const result = test.result()
-        // the plan reports such a file as left out
-        if (result.state === "skipped" && file in selection) continue
         if (result.state === "passed") passed++
         else if (result.state === "skipped") skipped.push(reasonOf(test, result.note))
         else failures.push(failure(`${file} > ${test.fullName}`, result.errors ?? [{ message: "it has not ended" }]))

@@ -2,14 +2,13 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"
-import { ALL, formatShare } from "../../test/support/share.ts"
 import { root, run, runScript } from "../run.ts"
 import { findRuntime } from "../runtimes.ts"
-import type { ScriptStage, Stage, TestStage } from "./plans.ts"
+import type { SimulationStage, Stage, TestStage } from "./plans.ts"
 import type { Result } from "./result.ts"
 
 /** Timeout of a stage: several times the duration of the longest on two busy cores. */
-const LIMIT_MS = 90 * 60_000
+const LIMIT_MS = 240 * 60_000
 
 const reports = join(root, ".reports")
 
@@ -37,12 +36,7 @@ const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Pr
   ])
   const { code } = await run(runtime.command, stage.runtime === "bun" ? ["--bun", ...args] : args, {
     timeout: LIMIT_MS,
-    env: {
-      ...caches,
-      SWORM_RESULT: file,
-      SWORM_SHARE: formatShare(stage.share ?? ALL),
-      SWORM_SELECTION: JSON.stringify(stage.selection ?? {})
-    }
+    env: { ...caches, SWORM_RESULT: file }
   })
   if (!existsSync(file)) return failed("vitest ended without a result")
   const result = JSON.parse(readFileSync(file, "utf8")) as Result
@@ -50,7 +44,8 @@ const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Pr
   return code === 0 || result.failures.length > 0 ? result : { ...result, failures: [`vitest ended with ${code}`] }
 }
 
-const runCounting = async ({ args, script }: ScriptStage): Promise<Result> => {
+const runSimulation = async ({ args }: SimulationStage): Promise<Result> => {
+  const script = "scripts/sim.ts"
   const { code, stdout = "" } = await runScript(script, args, {
     capture: true,
     echo: true,
@@ -63,4 +58,4 @@ const runCounting = async ({ args, script }: ScriptStage): Promise<Result> => {
 }
 
 export const runStage = (stage: Stage, vitestArgs: ReadonlyArray<string>): Promise<Result> =>
-  "files" in stage ? runTests(stage, vitestArgs) : runCounting(stage)
+  "files" in stage ? runTests(stage, vitestArgs) : runSimulation(stage)

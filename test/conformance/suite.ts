@@ -1,10 +1,9 @@
 // Runs the conformance cases of `@sworm/sworm/testing` under vitest, with any harness.
-import { describe } from "@effect/vitest"
+import { describe, it } from "@effect/vitest"
 import { Cause, Effect, Layer, Logger, type Scope } from "effect"
 import { Memory } from "@sworm/sworm"
 import { Conformance, VirtualNetwork } from "@sworm/sworm/testing"
 import { type Need, needing } from "../support/needs.ts"
-import { currentShare, isInShare } from "../support/share.ts"
 import { inVirtualTime } from "../support/virtualTime.ts"
 
 /** For a case that hangs: on a busy machine all take many times as long. */
@@ -72,14 +71,9 @@ export const conformanceInVirtualTime = (
 const isHeavy = ({ group, name }: Case): boolean =>
   ["races", "storms", "crowds", "manyAtOnce"].includes(group) || name.includes("a chain of 2,000 processes")
 
-/** Runs the cases of this run's share in real time. Most of them only wait, so several run at once. */
+/** Runs the cases in real time. Most of them only wait, so several run at once. */
 export const conformanceInRealTime = (backend: string, harness: MakeHarness): void => {
-  const share = currentShare()
-  const define = (one: Case): void => {
-    const isMet = isInShare(share, Conformance.cases.indexOf(one))
-    needing({ isMet, otherwise: "a conformance case of another share" })
-      .live(one.name, () => runCase(one, harness), caseTimeout_ms)
-  }
+  const define = (one: Case): void => it.live(one.name, () => runCase(one, harness), caseTimeout_ms)
   describe(backend, { concurrent: true }, () => byGroup(Conformance.cases.filter((one) => !isHeavy(one)), define))
   describe(`${backend}, one case at a time`, () => byGroup(Conformance.cases.filter(isHeavy), define))
 }

@@ -130,7 +130,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a caller that a reply resumes overtakes the mailbox",
     rule: "order of messages",
     edits: edit("src/process/mailbox.ts", "!isStackDeep() && waiting === 0", "!isStackDeep()"),
-    test: ["test/engine/process/fairness.long.test.ts", "take turns"]
+    test: ["test/engine/process/fairness.test.ts", "take turns"]
   },
   {
     id: "context-of-last-caller",

@@ -3,7 +3,6 @@ import { type ChildProcess, spawn } from "node:child_process"
 import { readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { toolRuntime } from "../../scripts/run.ts"
-import { patternOf } from "../../scripts/test/selection.ts"
 import { apply, type Copy, copyOf, restore, whyNot } from "./copy.ts"
 import { type Mutant, shapeOf } from "./mutant.ts"
 import type { Probed } from "./probe.ts"
@@ -63,6 +62,10 @@ interface Tested {
   /** The title of the first failed test. */
   readonly failed: string | undefined
 }
+
+/** Matches the titles that contain one of these texts. */
+const patternOf = (texts: ReadonlyArray<string>): string =>
+  texts.map((text) => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")).join("|")
 
 const VITEST = "node_modules/vitest/vitest.mjs"
 const REPORT = ".mutant-report.json"

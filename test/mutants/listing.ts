@@ -10,7 +10,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     what: "on a strict backend, names in cold storage are not listed",
     rule: "lists",
     edits: edit("src/node/directory/directory.ts", "yield* this.#options.cold().coldNamesOnly(sworm)", ""),
-    test: ["test/etcd/stored.long.test.ts", "has the order of UTF-8, pages, filters and counts"]
+    test: ["test/etcd/stored.test.ts", "has the order of UTF-8, pages, filters and counts"]
   },
   {
     id: "stored-data-listed",

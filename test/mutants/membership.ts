@@ -14,7 +14,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "if (suspicion.observers.size >= 2 || this.#roster.helpers(id).length === 0) return this.declareDead(id, now)",
       "if (suspicion.observers.size >= 0) return this.declareDead(id, now)"
     ),
-    test: ["test/gossip/swim.long.test.ts", "[H19]"]
+    test: ["test/gossip/swim.test.ts", "[H19]"]
   },
   {
     id: "refused-once-is-dead",
@@ -25,14 +25,14 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "const isSeenByTwo = probe.refusedThere || this.#suspicions.hasOtherObserver(id, this.#roster.self.id)",
       "const isSeenByTwo = probe.refusedHere"
     ),
-    test: ["test/gossip/swim.long.test.ts", "[H19]"]
+    test: ["test/gossip/swim.test.ts", "[H19]"]
   },
   {
     id: "no-refutation",
     what: "a node doesn't refute its own death",
     rule: "R14, H9",
     edits: edit(swim, "    this.#restate({ ...self, incarnation: update.incarnation + 1 })\n", ""),
-    test: ["test/gossip/swim.long.test.ts", "[P77] that receives an update that says"]
+    test: ["test/gossip/swim.test.ts", "[P77] that receives an update that says"]
   },
   {
     id: "pause-outlives-peers",
@@ -69,7 +69,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "updates about an earlier boot of a node are applied",
     rule: "H8, H9",
     edits: edit("src/protocol/rules/members.ts", "? b.boot > a.boot", "? b.boot !== a.boot"),
-    test: ["test/gossip/swim.long.test.ts", "[H8]"]
+    test: ["test/gossip/swim.test.ts", "[H8]"]
   },
   {
     id: "lower-incarnation-believed",
@@ -80,7 +80,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "? b.incarnation > a.incarnation",
       "? b.incarnation !== a.incarnation"
     ),
-    test: ["test/gossip/swim.long.test.ts", "[P76]"]
+    test: ["test/gossip/swim.test.ts", "[P76]"]
   },
   {
     id: "warming-skipped",
@@ -154,7 +154,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "    if (lag <= 2 * expectedMs) return 0\n",
       "    if (lag >= 0 * expectedMs) return 0\n"
     ),
-    test: ["test/gossip/swim.long.test.ts", "extends its current probe and suspicion by the same time"]
+    test: ["test/gossip/swim.test.ts", "extends its current probe and suspicion by the same time"]
   },
   {
     id: "views-never-compared",
@@ -166,7 +166,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "if (message.digest !== this.digest) break"
     ),
     test: [
-      "test/gossip/swim.long.test.ts",
+      "test/gossip/swim.test.ts",
       ": bring updates that were lost to all nodes soon, also if nothing else changes"
     ]
   },
@@ -180,7 +180,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "`${0 * incarnation}/${status}`"
     ),
     test: [
-      "test/gossip/swim.long.test.ts",
+      "test/gossip/swim.test.ts",
       "[P78] have the same digest for the same members, in whatever order updates came, and another one otherwise"
     ]
   },
@@ -190,7 +190,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "SWIM",
     edits: edit(swim, "if (now < this.#nextExchange) return", "if (now < this.#nextExchange - 1e9) return"),
     test: [
-      "test/gossip/swim.long.test.ts",
+      "test/gossip/swim.test.ts",
       "[P78] exchange differences when a probe is answered, but not with each answer"
     ]
   },
@@ -204,7 +204,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "else this.#goneAt.set(member.id, now)"
     ),
     test: [
-      "test/gossip/swim.long.test.ts",
+      "test/gossip/swim.test.ts",
       "[R11] make all nodes forget a dead one together, also those that learned of its death late"
     ]
   },
@@ -224,7 +224,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R14",
     edits: edit(swim, 'this.#out.push({ _tag: "Seen", id })', "void id"),
     test: [
-      "test/gossip/swim.long.test.ts",
+      "test/gossip/swim.test.ts",
       "[T2] make a node dial a member at once that it takes for dead and another reports as alive"
     ]
   },
@@ -267,7 +267,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "other.peer.boot === boot && !other.pulse.isDoubted",
       "other.peer.boot > boot && !other.pulse.isDoubted"
     ),
-    test: ["test/websocket/dials.live.portable.test.ts", "have one connection each time, which isn't replaced"]
+    test: ["test/websocket/dials.real.portable.test.ts", "have one connection each time, which isn't replaced"]
   },
   {
     id: "dials-never-given-up",
@@ -278,7 +278,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "return Effect.sync(giveUp)",
       "return Effect.sync(() => void giveUp)"
     ),
-    test: ["test/websocket/dials.live.portable.test.ts", "is undone at once if it is interrupted"]
+    test: ["test/websocket/dials.real.portable.test.ts", "is undone at once if it is interrupted"]
   },
   {
     id: "contested-moves",

@@ -57,7 +57,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "|| hasRoom(choice, first.id)) return first",
       ") return first\n    if (first !== undefined) return first"
     ),
-    test: ["test/engine/node/placement/fullNodes.long.test.ts", "when a node is lost"]
+    test: ["test/engine/node/placement/fullNodes.test.ts", "when a node is lost"]
   },
   {
     id: "not-reserved",
@@ -114,7 +114,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "if (asked.size >= 0 ||"
     ),
     test: [
-      "test/engine/registry/lostAnswers.long.test.ts",
+      "test/engine/registry/lostAnswers.test.ts",
       "[H12] isn't refused because of an earlier registration whose end its caller can't learn of"
     ]
   },

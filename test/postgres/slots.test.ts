@@ -1,4 +1,4 @@
-// The rules of a slot, without a server. `sessions.shared.test.ts` has what they mean for one.
+// The rules of a slot, without a server. `sessions.real.test.ts` has what they mean for one.
 import { assert, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import type { Logins } from "../../adapters/postgres/Logins.ts"

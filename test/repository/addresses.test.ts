@@ -1,5 +1,5 @@
 // Old addresses of the docs lead to pages and headings that exist, and so do the paths in errors, log lines and comments.
-// test/repository/site.whole.test.ts follows them in the built site.
+// test/repository/site.real.test.ts follows them in the built site.
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { describe, expect, it } from "vitest"

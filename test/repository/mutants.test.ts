@@ -1,13 +1,10 @@
-// The mutants of `npm run sim:mutants` still apply to the sources, and `npm test` has the tests that catch them.
+// The mutants of `npm run sim:mutants` still apply to the sources, and the tests that catch them exist.
 import { assert, it } from "@effect/vitest"
 import { readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { fileURLToPath } from "node:url"
-import { quickPlan } from "../../scripts/test/plans.ts"
 import { mutants } from "../mutants/all.ts"
 import { suiteOf, testFiles } from "../suites.ts"
-
-const quick = quickPlan(testFiles())[0]!
 
 it.each(mutants.map((mutant) => [mutant.id, mutant] as const))("%s", (_, { edits, seeds, test }) => {
   for (const { file, find, replace } of edits) {
@@ -18,8 +15,6 @@ it.each(mutants.map((mutant) => [mutant.id, mutant] as const))("%s", (_, { edits
   }
   if (test === undefined) return assert.isNotEmpty(seeds ?? [], "a test or a seed that catches it")
   const [file, title] = test
-  assert.include(quick.files, file, `${file} catches a mutant, so it belongs into "npm test"`)
-  assert.match(title, new RegExp(quick.selection?.[file] ?? ""))
   assert.include(withCases(file), title, "a title of the file, or a part of one")
   assert.notMatch(title, /%[sdifj]|\$\{/, "a placeholder is not in the title of any test that runs")
 })

@@ -1,4 +1,4 @@
-// A program with two transports that disconnect and close: run by ending.shared.portable.test.ts.
+// A program with two transports that disconnect and close: run by ending.real.portable.test.ts.
 import { Effect } from "effect"
 import { open, waitUntil } from "./support.ts"
 

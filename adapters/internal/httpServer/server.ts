@@ -1,6 +1,6 @@
 /**
  * The `HttpServer` of effect on `node:http`, which all three runtimes have. It serves the routes of `web` and of `observe`.
- * `@effect/platform-node` needs a later Node than Sworm does; `test/web/contract.shared.portable.test.ts` compares the two servers.
+ * `@effect/platform-node` needs a later Node than Sworm does; `test/web/contract.real.portable.test.ts` compares the two servers.
  */
 import { Context, Effect, Fiber, Scope } from "effect"
 import { HttpEffect, HttpServer, HttpServerError, HttpServerRequest, HttpServerResponse } from "effect/http"

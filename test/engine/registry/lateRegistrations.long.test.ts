@@ -98,7 +98,7 @@ describe("[H15] a former registrar", () => {
 })
 
 describe("[H14] a registrar that doesn't see its own registration yet", () => {
-  // about every fifth of these seeds fails if the registrar frees the name too early; `npm test` has the first ten
+  // about every fifth of these seeds fails if the registrar frees the name too early; its mutant runs the first ten
   it.each(Array.from({ length: 40 }, (_, i) => [i + 1, i < 10 ? "of the first ten" : "of the others"] as const))(
     "[H14] lets one of several requests succeed if frames are lost (seed %i, %s)",
     async (seed) => {

@@ -58,7 +58,7 @@ needing(onNode, withEtcd).describe("the manual's examples on etcd", () => {
         const [, command] = new RegExp(`sh \\[${runtime}\\]\n(.+)`).exec(page)!
         writeDenoConfig(folder)
         const adapted = command!
-          // docs.always.test.ts checks the types
+          // docs.real.test.ts checks the types
           .replace("deno test", "deno test --no-check")
           .replace("bun test", "bun test --timeout=30000")
         assertThreePass(adapted.split(" "), join(folder, "docs/services"))

@@ -34,7 +34,7 @@ const isWhole = Effect.gen(function* () {
   same(yield* listed, [`${name} ${site}`, ...inOslo(NAMES.slice(2)), "1001 rome"])
 })
 
-/** Counts the requests and the items that a query for 50 names reads. `plans.shared.test.ts` has the cost of such a request. */
+/** Counts the requests and the items that a query for 50 names reads. `plans.real.test.ts` has the cost of such a request. */
 const readsAmong = Effect.fnUntraced(function* (count: number) {
   const transactions = transactionsOf(yield* SnapshotStore.SnapshotStore)!
   const prefix = indexPrefix("Fleet", "Twin", "bySite")

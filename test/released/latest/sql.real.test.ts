@@ -1,8 +1,9 @@
-// The SQL stores of the first release that has them. `unfinished.always.test.ts` and `../sql.shared.test.ts` read those of later ones.
+// The SQL stores of every release that has them.
 import { afterAll, assert, describe } from "@effect/vitest"
 import { survivors } from "../../cluster/harness.ts"
 import { describeSqlStoresOf } from "../sqlStores.ts"
+import { releasesSince } from "../version.ts"
 
-describe("[U2] SQL stores", () => describeSqlStoresOf("7371b6d"))
+describe.for(releasesSince("7371b6d"))("[U2] SQL stores", describeSqlStoresOf)
 
 afterAll(() => assert.deepStrictEqual(survivors(), [], "processes left behind"))

@@ -138,9 +138,9 @@ const age = async (backend: string): Promise<void> => {
 }
 
 for (const backend of ["a strict backend", "gossip"]) {
-  needing(onNode).live(
+  needing(onNode).it(
     `rows, bytes and heap end a month as on its twentieth day, on ${backend}`,
-    () => Effect.promise(() => age(backend)),
+    () => age(backend),
     600_000
   )
 }

@@ -1,4 +1,4 @@
-// The README's example compiles, runs and prints what it says. `docs.always.test.ts` has the examples of all other pages.
+// The README's example compiles, runs and prints what it says. `docs.real.test.ts` has the examples of all other pages.
 import { describe, expect, it } from "vitest"
 import { currentRuntimeName } from "../../scripts/runtimes.ts"
 import { findSnippets } from "../../scripts/snippets.ts"

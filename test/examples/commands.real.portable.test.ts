@@ -1,4 +1,4 @@
-// Starts each example as its header says, on the runtime of this test: `npm test` covers all three.
+// Starts each example as its header says, on the runtime of this test.
 import { describe, it } from "@effect/vitest"
 import { join } from "node:path"
 import { assert } from "vitest"

@@ -5,12 +5,12 @@ import { createServer, type Server } from "node:http"
 import type { AddressInfo } from "node:net"
 import { extname, join } from "node:path"
 import { runInNewContext } from "node:vm"
-import { afterAll, assert, beforeAll, describe, it } from "vitest"
+import { afterAll, assert, beforeAll, it } from "vitest"
 import { contents, titleOf } from "../../scripts/manual.ts"
 import { readMoves, targetsByPage } from "../../scripts/redirects.ts"
 import { root, runScript } from "../../scripts/run.ts"
 import { Browser, chromium, type Page, withChromium } from "../support/browser.ts"
-import { needing } from "../support/needs.ts"
+import { needing, onNode } from "../support/needs.ts"
 
 const SITE = join(root, "docs/.vitepress/dist")
 const BUILD_MS = 900_000
@@ -61,7 +61,7 @@ const serve = async (): Promise<Server> => {
   return server
 }
 
-describe("the site", () => {
+needing(onNode).describe("the site", () => {
   let server: Server
   let browser: Browser | undefined
   const open = (path: string, view: Parameters<Browser["open"]>[1]): Promise<Page> =>

@@ -1,4 +1,4 @@
-// The suite of transactions in memory and on SQLite. PostgreSQL is in commits.shared.test.ts.
+// The suite of transactions in memory and on SQLite. PostgreSQL is in commits.real.test.ts.
 import { Effect } from "effect"
 import { join } from "node:path"
 import * as Sql from "@sworm/sworm/sql"

@@ -1,0 +1,192 @@
+// Installs Sworm from a clone and from the repository's URL, and runs the package with the oldest supported runtimes and
+// the oldest supported effect. Needs npm's registry.
+import { assert, beforeAll, it } from "vitest"
+import { spawnSync } from "node:child_process"
+import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { root } from "../../scripts/run.ts"
+import { needing, onNode } from "../support/needs.ts"
+import { folderOfNode, withNode } from "../support/oldNodes.ts"
+import { blocksOf, counter, fromPackage, PRINTS_42, timeout_ms, tsc, tsconfig, useProjects } from "./projects.ts"
+
+const { assertCounts, folder, installPackage, place, sh, writeTutorial } = useProjects()
+
+const onNode20 = needing(withNode("20"))
+
+const [, fromUrl = ""] = blocksOf("README.md", "Install")
+const [forDeno = "", forBun = ""] = blocksOf("docs/install.md", "Import mod.ts")
+/** `npm install`, as it stands in a block. */
+const installOf = (block: string): string => block.split("\n").find((line) => line.startsWith("npm install"))!
+
+/** The oldest release that the package allows. This repository is developed with the newest, which people get. */
+const oldest = (JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
+  readonly peerDependencies: Readonly<Record<string, string>>
+}).peerDependencies["effect"]!.replace("^", "")
+
+const byPath = (program: string): string =>
+  program.replace('"@sworm/sworm"', '"../sworm/mod.ts"').replace(
+    /"@sworm\/sworm\/(\w+)"/g,
+    '"../sworm/adapters/$1/mod.ts"'
+  )
+
+for (const clone of ["fresh", "installed"]) {
+  needing(onNode).describe(`mod.ts, from outside a clone that is ${clone}`, () => {
+    beforeAll(() => {
+      sh("", `git clone --quiet "file://${root}" ${clone}/sworm`)
+      if (clone === "installed") {
+        symlinkSync(join(root, "node_modules"), join(place, clone, "sworm/node_modules"))
+      }
+    }, timeout_ms)
+
+    it("runs in Deno, with one copy of effect and no type errors", () => {
+      const app = `${clone}/deno`
+      writeTutorial(app, byPath)
+      sh(app, `${forDeno}deno check one.ts readme.ts`)
+      assertCounts(app, "deno run -A one.ts", "deno run -A one.ts")
+    }, timeout_ms)
+
+    it("runs in Bun likewise, and warns of the second copy that an import by path loads", () => {
+      const app = `${clone}/bun`
+      writeTutorial(app)
+      writeFileSync(join(place, app, "tsconfig.json"), tsconfig)
+      sh(app, `${forBun}node ${tsc}`)
+      assert.match(sh(app, `bun -p 'require.resolve("@sworm/sworm")'`), /sworm\/mod\.ts$/m)
+      assertCounts(app, "bun one.ts", "bun one.ts")
+      writeFileSync(join(place, app, "readme.ts"), byPath(counter))
+      assert.include(sh(app, "bun readme.ts"), "two copies of the package effect")
+    }, timeout_ms)
+
+    it.each([
+      ["deno", `${forDeno}deno check all.ts 2>&1`, "deno bundle --platform browser --minify page.ts --output page.js"],
+      [
+        "bun",
+        `bun init -y\n${forBun.replace(/^echo .*/, "")}bun add react @types/react preact\nnode ${tsc}`,
+        "bun build --minify page.ts --outfile page.js"
+      ]
+    ])("has types for the default settings of %s, and bundles a page without the server", (runtime, check, bundle) => {
+      const app = folder(`${clone}/all-${runtime}`)
+      const { exports } = JSON.parse(readFileSync(join(root, "deno.json"), "utf8")) as { readonly exports: object }
+      const all = Object.keys(exports).map((path, at) => `export * as entry${at} from "@sworm/sworm${path.slice(1)}"`)
+      const page = [
+        'import { Process } from "@sworm/sworm"',
+        'import * as Remote from "@sworm/sworm/remote"',
+        "console.log(Process.make, Remote.client)"
+      ]
+      writeFileSync(join(place, app, "all.ts"), all.join("\n"))
+      writeFileSync(join(place, app, "page.ts"), page.join("\n"))
+      assert.notInclude(sh(app, check), "Linked package ignored")
+      sh(app, bundle)
+      assert.notInclude(readFileSync(join(place, app, "page.js"), "utf8"), "sworm_states_lost")
+    }, timeout_ms)
+  })
+}
+
+needing(onNode).describe("[U6] the installed package", () => {
+  beforeAll(installPackage, timeout_ms)
+
+  onNode20.it("runs compiled and bundled on Node 20, and names the required version on older ones", () => {
+    const esbuild = `${join(root, "node_modules/.bin/esbuild")} --format=esm --platform=node`
+    copyFileSync(join(root, "test/package/pair.ts"), join(place, "package/pair.ts"))
+    sh("package", `${esbuild} counter.ts --outfile=counter.mjs && ${esbuild} --bundle pair.ts --outfile=../pair.mjs`)
+    const node = folderOfNode("20")
+    assert.match(sh("package", "node --version", node), /^v20\./)
+    assert.match(sh("package", "node counter.mjs", node), PRINTS_42)
+    assert.match(sh("", "node pair.mjs", node), /^2 members$/m)
+    assert.include(sh("sworm", "node scripts/task.mjs sim -- --seeds 1", node), "1 passed, 0 failed")
+    // an older one is imitated: all that Sworm asks for is its version
+    const older =
+      `--import 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "18.20.4" })'`
+    for (const program of ["package/counter.mjs", "pair.mjs"]) {
+      const said = sh("", `node ${older} ${program} 2>&1 || true`, node)
+      assert.match(said, /Invalid runtime: Node 18\.20\.4 is too old: use 20 or later$/m)
+    }
+  }, timeout_ms)
+
+  it("runs on the first releases of Deno 2 and Bun 1.2", () => {
+    copyFileSync(join(root, "test/package/pair.ts"), join(place, "package/pair.ts"))
+    sh(folder("oldest"), "npm init -y && npm install deno@2.0.0 bun@1.2.0")
+    const oldest = join(place, "oldest/node_modules/.bin")
+    for (const command of ["deno run -A", "bun"]) {
+      assert.match(sh("package", `${command} pair.ts`, oldest), /^2 members$/m, command)
+    }
+  }, timeout_ms)
+
+  it("runs it on Bun", () => {
+    folder("bun")
+    sh("bun", installOf(fromPackage).replace("npm install", "bun add"))
+    assert.match(sh("bun", "bun counter.ts"), PRINTS_42)
+  }, timeout_ms)
+
+  it("runs it on Deno, which takes the sources", () => {
+    folder("deno")
+    sh("deno", forDeno)
+    assert.match(sh("deno", "deno run -A --quiet counter.ts"), PRINTS_42)
+  }, timeout_ms)
+
+  it("is built by npm when it is installed from the repository's URL", () => {
+    assert.match(sh(folder("url"), fromUrl), /^42$/m)
+    assert.match(sh("url", "npx --no-install sworm --version"), /^sworm v/)
+  }, timeout_ms)
+
+  onNode20.it("is built likewise with Node 20, which runs no TypeScript", () => {
+    const line = `npm init -y && ${installOf(fromUrl)}\nnpx --no-install sworm --version`
+    assert.match(sh(folder("url20"), line, folderOfNode("20")), /^sworm v/m)
+  }, timeout_ms)
+
+  it("is installed from the repository's URL by Bun", () => {
+    folder("bun-url")
+    sh("bun-url", installOf(fromUrl).replace("npm install", "bun add"))
+    assert.match(sh("bun-url", "bun counter.ts"), PRINTS_42)
+  }, timeout_ms)
+
+  it("isn't packed if it would not run", () => {
+    const { status, stderr } = spawnSync("npm", ["pack"], { cwd: join(place, "sworm"), encoding: "utf8" })
+    assert.notStrictEqual(status, 0)
+    assert.include(stderr, "npm pack ./dist")
+  }, timeout_ms)
+
+  it("[U7] has correct types, and works with the newest and the oldest supported effect", () => {
+    const program = "test/types/api.test-d.ts"
+    copyFileSync(join(root, program), join(place, "package/api.ts"))
+    copyFileSync(join(root, "test/package/conform.ts"), join(place, "package/conform.ts"))
+    sh("package", "npm install --save-dev @types/node@24")
+    const everyWay = [["nodenext", "nodenext"], ["esnext", "bundler"]]
+    for (const [version, settings] of [["latest", everyWay], [oldest, everyWay.slice(0, 1)]] as const) {
+      sh("package", `npm install effect@${version}`)
+      for (const [module, moduleResolution] of settings) {
+        const compilerOptions = {
+          ...{
+            target: "es2022",
+            module,
+            moduleResolution,
+            lib: ["es2023", "esnext.disposable", "dom"],
+            types: ["node"]
+          },
+          ...{ strict: true, noEmit: true, skipLibCheck: false, allowImportingTsExtensions: true }
+        }
+        writeFileSync(
+          join(place, "package/tsconfig.json"),
+          JSON.stringify({ compilerOptions, include: ["*.ts"] })
+        )
+        sh("package", `node ${tsc} --project .`)
+      }
+    }
+    // all other tests run with the newest
+    assert.match(sh("package", "node conform.ts"), /^\d{2} passed, 0 failed$/m)
+  }, timeout_ms)
+
+  it("runs workflows with the oldest effect that the manual names for them", () => {
+    const manual = readFileSync(join(root, "docs/workflows.md"), "utf8")
+    const [, version] = /needs `effect`\s+([\d.]+) or later/.exec(manual)!
+    sh("package", `npm install effect@${version}`)
+    const programs = [...manual.matchAll(/^```ts\n(.*?)^```/gms)].map(([, program]) => program!)
+    const printed = programs.flatMap((program) => {
+      const [, expected] = /\/\/ prints: (.*)/.exec(program) ?? []
+      if (expected === undefined) return []
+      writeFileSync(join(place, "package/workflow.mts"), program)
+      return [[sh("package", "node workflow.mts").trim().split("\n").at(-1), expected]]
+    })
+    assert.isAbove(printed.length, 1)
+    for (const [actual, expected] of printed) assert.strictEqual(actual, expected)
+  }, timeout_ms)
+})

@@ -1,0 +1,108 @@
+/** Projects of users, in a temporary folder outside the checkout, which follow the commands of the manual. */
+import { afterAll, assert, beforeAll } from "vitest"
+import { spawnSync } from "node:child_process"
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { delimiter, join } from "node:path"
+import process from "node:process"
+import { root } from "../../scripts/run.ts"
+import { findRuntime, type RuntimeName } from "../../scripts/runtimes.ts"
+
+export const timeout_ms = 600_000
+
+/** The code blocks of a section. */
+export const blocksOf = (page: string, title: string): ReadonlyArray<string> => {
+  const section = new RegExp(`^#+ ${title}\n(.*?)(?:^## |(?!.))`, "ms").exec(
+    readFileSync(join(root, page), "utf8")
+  )![1]!
+  return [...section.matchAll(/```[^\n]*\n(.*?)```/gs)].map(([, text]) => text!)
+}
+export const counter = /```ts\n(\/\/ file: counter\.ts\n.*?)```/s.exec(
+  readFileSync(join(root, "README.md"), "utf8")
+)![1]!
+export const [fromPackage = ""] = blocksOf("docs/install.md", "Build the package once")
+export const [tsconfig = ""] = blocksOf("docs/install.md", "Check the types")
+const [counting = ""] = blocksOf("docs/start.md", "Use it in one program")
+
+export const [declared = ""] = blocksOf("docs/start.md", "Declare a process type")
+
+/** The output of the first example: the setup's one line, and the count. */
+export const PRINTS_42 = /^.*Sworm runs as one node.*\n42\n$/
+
+export const tsc = join(root, "node_modules/ts7/bin/tsc")
+
+export const commandOf = (name: RuntimeName): string => findRuntime(name)!.command
+
+export interface Projects {
+  /** The folder that contains all projects. */
+  readonly place: string
+  /** A folder with links to the three runtimes. */
+  readonly runtimes: string
+  /**
+   * Runs a command line in a folder, and returns its output. `node`, `deno` and `bun` are the runtimes of these tests.
+   */
+  readonly sh: (folder: string, line: string, path?: string) => string
+  /** A new folder with the first example in it. */
+  readonly folder: (name: string) => string
+  /** Writes the tutorial's first program, which here kills itself after one call, and the README's. */
+  readonly writeTutorial: (folder: string, edit?: (text: string) => string) => void
+  /** Each command continues the count of the one before, and logs no warning. */
+  readonly assertCounts: (folder: string, ...commands: ReadonlyArray<string>) => void
+  /** Clones the repository into `sworm`, packs it, and installs the package in the project `package`. */
+  readonly installPackage: () => void
+}
+
+/** Provides a folder for the tests of one file, and removes it after them. */
+export const useProjects = (): Projects => {
+  const place = join(tmpdir(), `sworm-install-${crypto.randomUUID()}`)
+  const runtimes = join(place, "bin")
+
+  const sh = (folder: string, line: string, path = runtimes): string => {
+    const { error, status, stderr, stdout } = spawnSync("sh", ["-ec", line], {
+      cwd: join(place, folder),
+      encoding: "utf8",
+      timeout: timeout_ms,
+      // uses cached metadata of the registry, since requests take most of the time
+      env: { ...process.env, npm_config_prefer_offline: "true", PATH: `${path}${delimiter}${process.env["PATH"]}` }
+    })
+    assert.strictEqual(status, 0, `${line}\n${stdout}\n${stderr}\n${error ?? ""}`)
+    return stdout
+  }
+
+  const folder = (name: string): string => {
+    mkdirSync(join(place, name))
+    writeFileSync(join(place, name, "counter.ts"), counter)
+    return name
+  }
+
+  const writeTutorial = (folder: string, edit = (text: string): string => text): void => {
+    const killed = counting.replace(/yield\* Effect\.sleep.*/, 'process.kill(process.pid, "SIGKILL")')
+    mkdirSync(join(place, folder))
+    for (const [name, text] of Object.entries({ "counter.ts": declared, "one.ts": killed, "readme.ts": counter })) {
+      writeFileSync(join(place, folder, name), edit(text))
+    }
+  }
+
+  const assertCounts = (folder: string, ...commands: ReadonlyArray<string>): void =>
+    commands.forEach((command, at) => {
+      const output = sh(folder, `NO_COLOR=1 ${command} || test $? = 137`)
+      assert.match(output, new RegExp(`^${at + 1} \\(try`, "m"), command)
+      assert.notInclude(output, "WARN", command)
+    })
+
+  const installPackage = (): void => {
+    sh("", `git clone --quiet "file://${root}" sworm`)
+    // as `npm ci` would leave it
+    symlinkSync(join(root, "node_modules"), join(place, "sworm/node_modules"))
+    sh(folder("package"), `npm init -y && npm pkg set type=module && ${fromPackage}`)
+  }
+
+  beforeAll(() => {
+    mkdirSync(runtimes, { recursive: true })
+    for (const name of ["node", "deno", "bun"] as const) symlinkSync(commandOf(name), join(runtimes, name))
+  })
+
+  afterAll(() => rmSync(place, { recursive: true, force: true }), timeout_ms)
+
+  return { assertCounts, folder, installPackage, place, runtimes, sh, writeTutorial }
+}
