@@ -7,7 +7,7 @@ import { BYTES, type Database, type Dialect, filledUp, rowsOf, type SqlRows } fr
 import { isAboutRows } from "./errors.ts"
 import { GroupRead } from "./GroupRead.ts"
 import { selectWithData, SLICE_BYTES } from "./largeRows.ts"
-import { ALIAS, recordOf } from "./names.ts"
+import { ALIAS, ownerOfAlias, recordOf } from "./names.ts"
 import type { Tables } from "./tables.ts"
 import { toBytes } from "./text.ts"
 
@@ -56,11 +56,7 @@ const partsOfNames = ({ keys, names, snapshots }: Tables, dialect: Dialect, coun
     dialect === "pg"
       ? `v, LATERAL (SELECT * FROM ${table} WHERE sworm = v.column2 AND name = ${name} OFFSET 0) n`
       : `v CROSS JOIN ${table} n ON n.sworm = v.column2 AND n.name = ${name}`
-  // With `=`, the index by name would have this order as well, and a plan for a small table would read all of that index.
-  const owners = `SELECT k.name FROM ${keys} k WHERE k.sworm = v.column2 AND k.key BETWEEN v.column4 AND v.column4
-    ORDER BY k.key, k.name`
-  // SQLite takes the first row by itself. With `LIMIT`, PostgreSQL would need a transaction (see `readInPostgres`)
-  const owner = dialect === "pg" ? `(${owners} FETCH FIRST ROW ONLY)` : `(${owners})`
+  const owner = ownerOfAlias(keys, dialect, "v.column2", "v.column4")
   const record = "n.name, n.revision, n.keys, n.due, n.ended, n.data"
   const share = Math.min(SLICE_BYTES, MAX_REQUEST_BYTES / count)
   return `(WITH v AS (${rowsOf(["BIGINT", bytes, bytes, bytes, "BIGINT"], count)})

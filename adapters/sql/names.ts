@@ -28,6 +28,18 @@ const READ_AT_ONCE = 256
 /** Names that end are deleted in parts of this size, so that others don't wait for long. */
 const FORGOTTEN_AT_ONCE = 1_000
 
+/**
+ * A subquery for the first name that has an alias. In a join, PostgreSQL would expect as many names for an alias as the
+ * average group has.
+ */
+export const ownerOfAlias = (keys: string, dialect: Dialect, sworm: string, key: string): string => {
+  // With `=`, the index by name would have this order as well, and a plan for a small table would read all of that index.
+  const owners = `SELECT k.name FROM ${keys} k WHERE k.sworm = ${sworm} AND k.key BETWEEN ${key} AND ${key}
+    ORDER BY k.key, k.name`
+  // SQLite takes the first row by itself. With `LIMIT`, PostgreSQL would need a transaction (see `readInPostgres`).
+  return dialect === "pg" ? `(${owners} FETCH FIRST ROW ONLY)` : `(${owners})`
+}
+
 export const makeNames = (database: Database, queue: GroupCommit, tables: Tables, id: string): NameStore => {
   const { keys, names } = tables
   const writing = writeNames(tables, database)
@@ -48,8 +60,8 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
   const bytes = BYTES[database.dialect]
   const byName = (pairs: number): string => `SELECT * FROM ${valuesOf([bytes, bytes], pairs)}`
   const ofKey = `SELECT sworm, name FROM ${keys} WHERE sworm = ${OPAQUE[database.dialect]} AND key = ?`
-  // not a join: PostgreSQL would expect as many names for an alias as the average group has
-  const byAlias = (pairs: number): string => `SELECT * FROM (${ofKey}${` UNION ALL ${ofKey}`.repeat(pairs - 1)}) v`
+  const owner = ownerOfAlias(keys, database.dialect, "v.column1", "v.column2")
+  const byAlias = (pairs: number): string => `SELECT v.column1, ${owner} FROM ${valuesOf([bytes, bytes], pairs)}`
   const withAliases = (sworm: string, aliases: ReadonlyArray<string>) =>
     Effect.map(selectEach(sworm, aliases.map((alias) => ALIAS + alias), byAlias), (found) => {
       found.sort((a, b) => compareUtf8(a.name, b.name))

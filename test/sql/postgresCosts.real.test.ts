@@ -116,6 +116,17 @@ needing(withPostgres).describe("the costs of the stores in PostgreSQL", () => {
       }))
   }
 
+  logging("a generic plan finds the only alias beside a large group in a few pages", () =>
+    Effect.gen(function* () {
+      const { names, pagesOf, sql } = yield* open(yield* aDatabase())
+      yield* names.write(Array.makeBy(10_000, (at) => nameOf(`${at * 7919 % 10_000}`, 1, { groups: ["all"] })))
+      yield* names.write([nameOf("last", 1, { aliases: ["boss"] })])
+      yield* sql`vacuum analyze`
+      yield* sql.unsafe(CONFIGURE_IF_DIRECT.replace("$1", "pg_backend_pid()"))
+      assert.strictEqual((yield* names.withAlias("S", "boss"))?.name, "last")
+      assert.isBelow(yield* pagesOf(names.withAlias("S", "boss")), 30)
+    }))
+
   const LONG_TRANSACTION = ["begin isolation level repeatable read", "select 1"]
 
   logging("deletions in parts visit each row about once beside a long transaction", () =>
