@@ -1,4 +1,5 @@
 /** Closes nodes on SIGTERM and SIGINT. They share one listener, so that the program exits only when all have closed. */
+import { constants } from "node:os"
 import process from "node:process"
 
 const SIGNALS = ["SIGTERM", "SIGINT"] as const
@@ -12,6 +13,7 @@ const DUPLICATE_MS = 1000
 
 const closers = new Set<() => Promise<void>>()
 let signalledMs: number | undefined
+let shutdown: Promise<void> | undefined
 
 /**
  * Counts the listeners of the package signal-exit (versions 3 and 4), which many dependencies load. They don't end the program
@@ -33,11 +35,14 @@ const closeAll = async (signal: EndSignal): Promise<void> => {
 /** Removes Sworm's listeners. If no others remain, raises the signal again, which kills the program. */
 const passOn = (signal: EndSignal): void => {
   stopListening()
-  if (process.listenerCount(signal) === 0) process.kill(process.pid, signal)
+  if (process.listenerCount(signal) > 0) return
+  // Linux discards a signal to the first process of a container, unless that process listens for it.
+  if (process.pid === 1) process.exit(128 + constants.signals[signal])
+  process.kill(process.pid, signal)
 }
 
 const onSignal = (signal: EndSignal): void => {
-  if (signalledMs === undefined) void closeAll(signal)
+  if (signalledMs === undefined) shutdown = closeAll(signal)
   else if (performance.now() - signalledMs >= DUPLICATE_MS) passOn(signal)
 }
 
@@ -65,3 +70,6 @@ export const closeOnSignals = (close: () => Promise<void>): () => void => {
     if (closers.size === 0) stopListening()
   }
 }
+
+/** Waits until the last signal has closed all nodes. Unless the application listens for that signal, the program exits first. */
+export const awaitShutdown = (): Promise<void> => shutdown ?? Promise.resolve()

@@ -1,10 +1,10 @@
 /** Runs a node for a program that uses promises. */
-import { Context, Effect, Exit, FiberSet, Layer, Scope, Stream } from "effect"
+import { Context, Effect, Exit, Fiber, FiberSet, Layer, Scope, Stream } from "effect"
 import { type ConvertResult, mapClient } from "../../src/messaging/calls/mapClient.ts"
 import { hasTracer } from "../../src/util/traceContext.ts"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
-import { CallError, InvalidInput } from "../../src/SwormError.ts"
+import { CallError, InvalidInput, Unavailable } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { refusalOf } from "../../src/util/mistakes.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
@@ -12,7 +12,7 @@ import { type AbortOptions, type CallPromise, iterableOf, type PromiseOf, promis
 import { layer, type SetupServices } from "./layers.ts"
 import type { SetupStartOptions } from "./options.ts"
 import type { PromisedSworm } from "./promised.ts"
-import { closeOnSignals } from "./signals.ts"
+import { awaitShutdown, closeOnSignals } from "./signals.ts"
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 
 /** A running node. `Provided` are the services of the program's layer. */
@@ -48,12 +48,34 @@ export const start = async <Provided, E>(
   const { signals = false, ...setup } = { ...options }
   const scope = Scope.makeUnsafe()
   const opened = Effect.all([Layer.build(Layer.provideMerge(program, layer(setup))), FiberSet.make(), FiberSet.make()])
-  const [services, calls, pulls] = await Effect.runPromise(
+  const opening = Effect.runFork(
     Effect.onError(Scope.provide(opened, scope), (cause) => Scope.close(scope, Exit.failCause(cause)))
   )
+
+  // A node may host processes before all layers are built, so a signal must close it during the start, too.
+  let closing: Promise<void> | undefined
+  const shutDown = Effect.gen(function* () {
+    opening.interruptUnsafe()
+    const exit = yield* Fiber.await(opening)
+    if (Exit.isFailure(exit)) return
+    const [, calls] = exit.value
+    yield* Effect.timeoutOption(FiberSet.awaitEmpty(calls), FINISH_MS)
+    yield* Scope.close(scope, Exit.void)
+  })
+  const close = (): Promise<void> => closing ??= Effect.runPromise(shutDown).finally(stopListening)
+  const stopListening = signals ? closeOnSignals(close) : undefined
+
+  const [services, calls, pulls] = await Effect.runPromise(Fiber.join(opening)).catch(async (error: unknown) => {
+    if (closing === undefined) {
+      stopListening?.()
+      throw error
+    }
+    // An unhandled rejection would end the program while its other nodes are still closing.
+    await awaitShutdown()
+    throw new Unavailable({ operation: "start the node", detail: "a signal has closed it" })
+  })
   const fork = Effect.runForkWith(Context.add(services, Scope.Scope, scope))
 
-  let closing: Promise<void> | undefined
   const promisingIn = (fibers: FiberSet.FiberSet): PromiseOf =>
     promising({
       isOpen: () => closing === undefined,
@@ -86,12 +108,6 @@ export const start = async <Provided, E>(
     const effect = result as Effect.Effect<unknown, unknown>
     return call(what, isTraced ? Effect.withSpan(effect, `sworm.${what}`) : effect, abort)
   }
-
-  const close = (): Promise<void> => {
-    const finished = Effect.timeoutOption(FiberSet.awaitEmpty(calls), FINISH_MS)
-    return closing ??= Effect.runPromise(Effect.andThen(finished, Scope.close(scope, Exit.void))).finally(stopListening)
-  }
-  const stopListening = signals ? closeOnSignals(close) : undefined
 
   const clients = new Map<object, object>()
   return {

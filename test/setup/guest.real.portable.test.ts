@@ -99,6 +99,11 @@ describe("SIGTERM during a call", () => {
     })
   }
 
+  needing(onLinux).it("closes a node that is still starting", async () => {
+    const { by, output } = await (await signalled("starting", 600_000)).ended
+    expect([by, output.match(/^closed$/gm)], output).toEqual([0, ["closed", "closed"]])
+  })
+
   needing(onLinux).it("closes all nodes although a parent forwards a signal, too", async () => {
     const { ended, signal } = await signalled("none", 500)
     signal("SIGINT")

@@ -1,4 +1,8 @@
-/** A program with two nodes and a server's open handle. Its arguments are another listener for signals, and a call's length. */
+/**
+ * A program with two nodes and a server's open handle. Its arguments are another listener for signals, and a call's length.
+ * With `starting` instead of a listener, a third node makes the call while it starts.
+ */
+import { Layer } from "effect"
 import process from "node:process"
 import * as Setup from "../../adapters/setup/mod.ts"
 import { Account, Bank, bankNoting } from "./bank.ts"
@@ -26,5 +30,9 @@ if (listener === "SIGINT" || listener === "SIGTERM") {
 }
 
 await nodes[0].sworm(Bank).register("idle", Account, {})
+if (listener === "starting") {
+  const slowLayer = Layer.effectDiscard(Bank.use((bank) => bank.ensure(Account, "busy", {}).Wait({ ms: Number(ms) })))
+  await Setup.start(Layer.provide(slowLayer, bankNoting(console.log)), { database: ":memory:", signals: true })
+}
 await nodes[1].sworm(Bank).ensure(Account, "busy", {}).Wait({ ms: Number(ms) })
 console.log("answered")
