@@ -133,7 +133,11 @@ export class ProcessHandlers {
   /** Postpones a rollback while a reentrant call within that turn is running, since the call builds on the turn's changes. */
   #postpones(envelope: Envelope, exit: HandlerEnd, ended: AfterHandler): boolean {
     if (this.#concurrent?.nested === undefined || envelope.turn?.isCutShort(exit) !== true) return false
-    if (this.running.findLast(({ hasBegun }) => hasBegun)!.envelope === envelope) return false
+    // A call that only waits for its commit is part of this turn's checkpoint already.
+    const innermost = this.running.findLast(({ envelope: { turn }, fiber, hasBegun }) =>
+      turn === undefined ? hasBegun && fiber?.pollUnsafe() === undefined : this.#process.image.turns.includes(turn)
+    )
+    if (innermost?.envelope === envelope) return false
     return this.#concurrent.postponed.push(() => ended.call(this, envelope, exit)) > 0
   }
 
@@ -331,6 +335,11 @@ export class ProcessHandlers {
     image.splitTurns(envelope.turn)
     const waits = snapshots && this.#commit(envelope, exit, this.#finishNested)
     if (waits === undefined) this.#finishNested(envelope, exit)
+    else this.#endPostponed()
+  }
+
+  #endPostponed(): void {
+    for (const end of this.#concurrent!.postponed.splice(0)) end()
   }
 
   #finishNested(envelope: Envelope, exit: HandlerEnd): void {
@@ -342,7 +351,7 @@ export class ProcessHandlers {
     if (!isLast) concurrent.crashAfter ??= crashOf(exit)
     answer(process, envelope, exit, isLast ? crashOf(exit) : undefined)
     if (concurrent.crashAfter !== undefined) this.#fiber?.interruptUnsafe()
-    for (const end of concurrent.postponed.splice(0)) end()
+    this.#endPostponed()
     process.existing.followers?.handled()
     if (process.status === "frozen" && process.isFree) process.lifecycle.handlersEnded()
     process.pump()

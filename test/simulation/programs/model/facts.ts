@@ -165,12 +165,7 @@ export class Facts {
     )
     return this.nestedIn(turn).some((nested) =>
       (!isComplete(nested) || this.mayFailWithNested(nested)) &&
-      (nested.steps.some((step) => is(step, "mutate")) || changes.some((change) =>
-        // The rollback of a call that has timed out may follow a moment after its handler has ended.
-        overlap(change, nested) ||
-        (nested.cause!.error === "Timeout" && change.id > nested.id && change.startMs === nested.endMs &&
-          this.nestedIn(nested).length > 0)
-      ))
+      (nested.steps.some((step) => is(step, "mutate")) || changes.some((change) => overlap(change, nested)))
     )
   }
 
