@@ -179,7 +179,7 @@ export class ProcessSnapshots {
     return this.#isReset
   }
 
-  /** Whether the store has refused a turn, and has accepted nothing since. */
+  /** Whether the store has refused a turn, and has not accepted both the row and the record since. */
   get isRefused(): boolean {
     return this.#isRefused
   }
@@ -385,7 +385,8 @@ export class ProcessSnapshots {
       this.#unsureDueMs = Infinity
       this.#confirmed = expired
       if (isChanged || this.#isChangeDue) this.#changedAt = this.#lastId
-      this.#isChangeDue = this.#isInDoubt = this.#isRefused = false
+      this.#isChangeDue = this.#isInDoubt = false
+      if (this.#isRefused) this.schedule(0)
       this.#process.stored()
       this.settleAwaited(true)
       return Exit.succeed(STORED)
@@ -449,9 +450,19 @@ export class ProcessSnapshots {
       if (outcome === FAILED) this.schedule(RETRY_MS)
       else if (outcome._tag === "Refused") this.schedule(REFUSED_RETRY_MS)
       else if (image.hasLooseChange || hasRun) this.scheduleLooseChange()
-      return isNew
-        ? about(this.#process, warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${unfit}`))
-        : Effect.void
+      if (isNew) {
+        return about(this.#process, warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${unfit}`))
+      }
+      return outcome === STORED && this.#isRefused ? this.#liftRefusal() : Effect.void
+    })
+  }
+
+  /** A store that accepts the row may still have the record of another copy, and would then refuse the next turn, too. */
+  #liftRefusal(): Effect.Effect<void> {
+    return Effect.map(this.storage.awaitRecord(this.#process), (outcome) => {
+      if (outcome !== STORED || !this.#isCurrent) return this.schedule(RETRY_MS)
+      this.#isRefused = false
+      this.#process.stored()
     })
   }
 }
