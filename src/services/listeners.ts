@@ -92,7 +92,10 @@ const backendListener = (
       quorum.hurry()
     },
     thoughtDead: () => reconciler.pauseTakeovers(),
-    onCaughtUp: () => reconciler.resumeTakeovers(),
+    onCaughtUp: () => {
+      recall.parked.joined()
+      reconciler.resumeTakeovers()
+    },
     onForgotten: () => rejoin(options.onReturn),
     onReplaced: () => rejoin("merge"),
     onForgets: (id, deadMs) => reports.emit({ _tag: "Forgotten", node: id, deadMs }),

@@ -59,6 +59,8 @@ export class ParkedStates {
   #answers = 0
   /** When this node last had no lease. */
   #lapsedMs = -Infinity
+  /** When this node has last joined, which includes its first lease. */
+  #joinedMs = -Infinity
 
   constructor(core: Core) {
     this.#core = core
@@ -76,6 +78,10 @@ export class ParkedStates {
       const isLoss = process.isServing && !process.isAtomic && !process.options.handoff
       if (isLoss) reportAbandoned(this.#core, process, "its node has lost its lease")
     }
+  }
+
+  joined(): void {
+    this.#joinedMs = this.#core.parts.nowMs()
   }
 
   leaseRegained(): void {
@@ -129,19 +135,32 @@ export class ParkedStates {
 
   /** The last claim of a name, if its node may have parked the state. */
   holderOf({ name, sworm, view }: Slot): Held | undefined {
-    const { authority, node, processes } = this.#core.parts
+    const { authority, members, node, processes } = this.#core.parts
     const last = authority === undefined ? undefined : view.claims.find(({ claim }) => claim.mode !== "prepared")
     const type = last && processes.hosted(sworm)?.types.get(last.claim.spec?.type ?? "")
     if (last === undefined || type === undefined || !isParkable(this.#core, type)) return undefined
     if (last.section === node.section) return this.#parked.has(keyOf(sworm, name)) ? last : undefined
+    // A node can't release a claim without a lease, so a stranger's released claim is that of a graceful stop.
+    if (last.claim.mode === "released" && members.member(nodeOf(last.section)) === undefined) return undefined
     return this.#mayAnswer(last.section) ? last : undefined
   }
 
   #mayAnswer(section: SectionId): boolean {
     const { members, nowMs } = this.#core.parts
     const member = members.member(nodeOf(section))
-    const mayRun = member !== undefined && sectionOf(member) === section && member.status !== "left"
+    const mayRun = member === undefined
+      ? nowMs() < this.#returnsUntilMs(section)
+      : sectionOf(member) === section && member.status !== "left"
     return mayRun && nowMs() >= (this.#skippedUntilMs.get(section) ?? 0)
+  }
+
+  /**
+   * Until when a node may still be coming back from an outage of the store. A node that has started during the outage
+   * knows neither of the outage nor of the earlier members, so it waits for those that it has never seen.
+   */
+  #returnsUntilMs(section: SectionId): number {
+    const isKnown = this.#core.parts.members.member(nodeOf(section)) !== undefined
+    return (isKnown ? this.#lapsedMs : this.#joinedMs) + TOGETHER_MS
   }
 
   /** Gets the parked state of a name. Without one, it asks the replicas that have no lease, and so count as gone. */
@@ -169,7 +188,8 @@ export class ParkedStates {
     body: BodyOf<typeof method>
   ): Effect.Effect<ReadonlyArray<Snapshot>> {
     const { nowMs, requests } = this.#core.parts
-    const isTogether = (): boolean => nowMs() - this.#lapsedMs < TOGETHER_MS
+    const untilMs = this.#returnsUntilMs(section)
+    const isTogether = (): boolean => nowMs() < Math.max(untilMs, this.#returnsUntilMs(section))
     const ask: Effect.Effect<ReadonlyArray<Snapshot>, unknown> = Effect.catchIf(
       Effect.suspend(() => requests.ask(nodeOf(section), method, body, ASK_MS)),
       isTogether,
