@@ -209,11 +209,9 @@ export class Listing {
     })
   }
 
-  /** Whether a strict backend has the end of a stored claim, which the store is about to get. */
+  /** Whether the registry has the end of a stored claim. The store is about to get that end, or has lost it. */
   #hasEnded(sworm: string, name: string, claim: Claim | undefined): boolean {
-    const { authority, directory } = this.#core.parts
-    return authority !== undefined && claim !== undefined &&
-      areEnded(claim.registrations, directory.view(sworm, name).tombed)
+    return claim !== undefined && areEnded(claim.registrations, this.#core.parts.directory.view(sworm, name).tombed)
   }
 
   #ask(host: Host, sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<Listed>, string> {
