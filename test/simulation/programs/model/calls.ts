@@ -47,6 +47,8 @@ const occupantsOf = ({ runs }: Facts, request: Step): ReadonlyArray<Run> =>
     (run.place !== "run" || run.steps.some((step) => step.isFinalizer || is(step, "uninterruptible")))
   )
 
+const holdsMailbox = (run: Run): boolean => isTurn(run) || P.isOneOf(run.place, ["acquire", "init", "stop"])
+
 const busyMs = (runs: ReadonlyArray<Run>): number => runs.reduce((sum, { endMs, startMs }) => sum + endMs - startMs, 0)
 
 /** Whether the target of a request is ending, and waits for the delivery of a send to a receiver that is busy. */
@@ -76,9 +78,9 @@ const isOwnError = (facts: Facts, request: Step): boolean => {
     case "Reentrant":
       return run.place !== "client"
     case "MailboxFull":
-      // A process estimates the wait in its mailbox from its earlier turns.
+      // A process estimates the wait in its mailbox from its earlier turns, and from the restarts between them.
       return mailboxCapacity !== undefined || isSlow ||
-        busyMs(facts.turns.filter((turn) => turn.name === target && turn.end < end)) > 10_000
+        busyMs(facts.runs.filter((one) => one.name === target && one.end < end && holdsMailbox(one))) > 10_000
     case "StartFailed":
       return hasCrashed || mayEnd || startTimeout !== undefined
     case "Crashed":
@@ -141,7 +143,12 @@ export const callRules: ReadonlyArray<Rule> = [{
   needs: "intact database",
   check: each(["call", "uninterruptibleCall", "guardedCall", "keyedCall", "cast", "commit"], (call, facts) => {
     const turns = call.runs.filter(isTurn)
-    if (turns.length > 1 && !facts.isNear(call, ROUGH)) return "its handler has run twice without a fault"
+    // A node that shuts down rolls back a turn that takes too long, and the next node may then handle the call.
+    const isRolledBack = (turn: Run): boolean =>
+      P.storesEachTurn(facts.program) && turn.outcome === "interrupted" && facts.isNear(turn, STOPPING)
+    if (!turns.slice(0, -1).every(isRolledBack) && !facts.isNear(call, ROUGH)) {
+      return "its handler has run twice without a fault"
+    }
     return P.storesEachTurn(facts.program) && turns.filter((turn) => facts.fates.hasEffect(turn)).length > 1 &&
       "it has taken effect twice"
   })

@@ -1,0 +1,187 @@
+/** Shrunk programs of failed seeds, as `npm run sim -- --programs` has printed them. */
+import { expect, it } from "@effect/vitest"
+import { violationsOf } from "./judge.ts"
+import type { Program } from "./program.ts"
+
+const holds = (title: string, program: Program): void =>
+  it(title, async () => expect(await violationsOf(program)).toEqual([]))
+
+holds("a node that has started during a database outage fetches the parked states", {
+  seed: 140304,
+  backend: "strict",
+  durable: false,
+  nodes: 3,
+  storeMs: 2,
+  names: ["u", "v"],
+  options: { reentrant: true, ensure: true },
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 60,
+    body: [{
+      kind: "call",
+      target: "u",
+      body: [{
+        kind: "guardedCall",
+        target: "self",
+        body: [],
+        also: [{
+          kind: "call",
+          target: "u",
+          body: [{ kind: "mark" }, {
+            kind: "fork",
+            variant: "detached",
+            body: [{ kind: "call", target: "v", body: [] }]
+          }]
+        }, {
+          kind: "call",
+          target: "self",
+          body: [{ kind: "fault", target: "self", fault: { kind: "databaseOutage", forMs: 15000 } }, {
+            kind: "fault",
+            target: "self",
+            ms: 7500,
+            fault: { kind: "addNode", forMs: 500 }
+          }]
+        }]
+      }]
+    }]
+  }]
+})
+
+holds("the rollback of a reentrant call that has timed out spares the later changes of its caller", {
+  seed: 201539,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 20,
+  names: ["r"],
+  options: { reentrant: true },
+  hooks: [],
+  clients: [{
+    node: 1,
+    atMs: 0,
+    body: [{
+      kind: "call",
+      target: "r",
+      body: [
+        {
+          kind: "call",
+          target: "r",
+          body: [{
+            kind: "call",
+            target: "r",
+            body: [{ kind: "call", target: "self", ms: 6, body: [{ kind: "call", target: "r", body: [] }] }, {
+              kind: "call",
+              target: "self",
+              body: []
+            }]
+          }]
+        },
+        { kind: "mark" },
+        { kind: "leave", target: "r", key: 0 }
+      ]
+    }]
+  }]
+})
+
+holds("the rollback of a reentrant call that has timed out spares a later stream", {
+  seed: 200717,
+  backend: "gossip",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["p"],
+  options: { reentrant: true, snapshot: { every: "call", groupCommit: true } },
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 1500,
+    body: [{
+      kind: "call",
+      target: "p",
+      body: [{
+        kind: "after",
+        key: 1,
+        ms: 300,
+        body: [{
+          kind: "call",
+          target: "p",
+          ms: 1,
+          body: [{
+            kind: "call",
+            target: "p",
+            body: [{ kind: "stream", target: "p", variant: "pull", count: 1, ms: 5, body: [{ kind: "mark" }] }]
+          }]
+        }, {
+          kind: "stream",
+          target: "p",
+          variant: "pull",
+          count: 1,
+          ms: 0,
+          body: [{ kind: "after", key: 0, ms: 5, body: [] }],
+          also: [{ kind: "sleep", ms: 0 }]
+        }]
+      }]
+    }]
+  }]
+})
+
+holds("list and exists agree about a name whose deletion the database has lost", {
+  seed: 201010,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["u"],
+  options: { reentrant: true },
+  hooks: [{
+    place: "run",
+    times: 1,
+    body: [{
+      kind: "call",
+      target: "self",
+      body: [{ kind: "read", target: "self", body: [{ kind: "call", target: "u", body: [] }] }]
+    }]
+  }],
+  clients: [{
+    node: 0,
+    atMs: 10,
+    body: [{
+      kind: "call",
+      target: "u",
+      body: [{ kind: "call", target: "self", body: [{ kind: "unregister", target: "self" }] }]
+    }, { kind: "fault", target: "self", fault: { kind: "lostWrites", forMs: 40000 } }]
+  }]
+})
+
+holds("a timer doesn't run again while the store has the record of another instance", {
+  seed: 203832,
+  backend: "gossip",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["p"],
+  options: { idleTimeout: 8000 },
+  hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }, {
+    place: "stop",
+    times: 2,
+    body: [{ kind: "cast", target: "p", body: [] }, {
+      kind: "fault",
+      target: "self",
+      fault: { kind: "offline", forMs: 15000 }
+    }, { kind: "fault", target: "p", fault: { kind: "deployIndex", forMs: 3000 } }]
+  }],
+  clients: [{
+    node: 1,
+    atMs: 1500,
+    body: [{
+      kind: "call",
+      target: "p",
+      body: [{
+        kind: "cast",
+        target: "self",
+        body: [{ kind: "after", key: 0, ms: 35000, body: [{ kind: "send", target: "self", body: [], also: [] }] }]
+      }]
+    }]
+  }]
+})
