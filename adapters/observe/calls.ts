@@ -128,9 +128,12 @@ export class CallCounter implements CallObserver {
     return counts
   }
 
-  /** In the order in which the messages were first used. */
+  /**
+   * The program's messages, in the order in which they were first used. The internal calls of sends are left out: Sworm retries
+   * them, and reports a send that stays pending.
+   */
   get totals(): ReadonlyArray<MessageTotals> {
-    return Array.from(this.#counts.values(), ({ totals }) => totals)
+    return [...this.#counts].flatMap(([{ isOfSends }, { totals }]) => isOfSends === true ? [] : [totals])
   }
 
   readonly flush: Effect.Effect<void> = Effect.sync(() => {
