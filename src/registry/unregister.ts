@@ -119,25 +119,33 @@ export class Unregistering {
     return { sworm, name, registrations, mayHaveEnded: false }
   }
 
-  /** `responded`: the first response, if it came with those of other names. */
+  /**
+   * Asks the holder for `CHANGE_TIMEOUT_MS`, and then still waits for the answer to the last request, because the holder goes on
+   * without its caller. `responded`: the first response, if it came with those of other names.
+   */
   #begin(ending: Ending, responded?: Responded<ToEnd, HolderAnswer>): Effect.Effect<WritePosition, EndError> {
+    const { nowMs } = this.#core.parts
+    const untilMs = nowMs() + CHANGE_TIMEOUT_MS
     let first = responded
     const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, EndError> => {
-      if (first === undefined) return this.#attempt(ending)
+      if (first === undefined) {
+        return nowMs() < untilMs ? this.#attempt(ending) : Exit.fail(unavailable(ending, this.#whyNotEnded(ending)))
+      }
       const { response } = first
       first = undefined
       return this.#answered(ending, ending.firstAsked!, answerOf(response))
     }
-    const why = (): string | undefined => {
-      const { name, sworm } = ending
-      if (this.#parts.ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is available to store the deletion`
-      const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
-      const needsStore = hasLife(claim) || this.#core.parts.authority !== undefined
-      return claim?.extras?.hasSends === true ? HAS_SENDS : needsStore ? NOT_CONFIRMED : undefined
-    }
+    const limitMs = CHANGE_TIMEOUT_MS + ASK_TIMEOUT_MS
     // each request has a timeout of its own
     return this.#parts.changes.refuseOwn(ending.sworm, ending.name, operationOf(ending), true) ??
-      retryingUntilKept(this.#core, operationOf(ending), CHANGE_TIMEOUT_MS, attempt, () => true, why)
+      retryingUntilKept(this.#core, operationOf(ending), limitMs, attempt, () => true, () => NOT_CONFIRMED)
+  }
+
+  /** Explains a failure while no request is under way. The name is known to stay only if the holder has refused every request. */
+  #whyNotEnded({ mayHaveEnded, name, sworm }: Ending): string {
+    if (this.#parts.ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is available to store the deletion`
+    const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
+    return claim?.extras?.hasSends === true && !mayHaveEnded ? HAS_SENDS : NOT_CONFIRMED
   }
 
   #attempt(ending: Ending): Effect.Effect<WritePosition | typeof AGAIN, EndError> {
