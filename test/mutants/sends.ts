@@ -313,14 +313,14 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-full-as-death",
     what: "a send to a receiver with a full outbox counts as a death",
     rule: "sends: bounds",
-    edits: edit(receiving, "isOverloaded ? Rules.whenFull(depths()) : undefined", "undefined"),
+    edits: edit(receiving, "isOverloaded ? Rules.whenFull(waits().map(({ depth }) => depth)) : undefined", "undefined"),
     test: [bounds, "wait for room"]
   },
   {
     id: "send-circle-waits",
     what: "full outboxes in a circle wait for ever",
     rule: "sends: bounds",
-    edits: edit(lane, "attempts.depth = obstacle.depth", ""),
+    edits: edit(lane, "attempts.wait = { depth: obstacle.depth, ends: [] }", ""),
     test: [bounds, "in a circle"]
   },
   {

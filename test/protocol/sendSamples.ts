@@ -53,6 +53,6 @@ export const receipts: ReadonlyArray<Receipt> = ([
   { _tag: "Later", detail: "busy" },
   { _tag: "Doubted", proof: { continuity: 9, ticket: undefined } },
   { _tag: "Alias", name: "bo" },
-  { _tag: "Ending" },
+  { _tag: "Ending", wait: undefined },
   { _tag: "Full", depth: 2 }
 ] as const).map((obstacle) => ({ handled: 1, obstacle }))

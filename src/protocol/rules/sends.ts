@@ -29,6 +29,8 @@ export const MAX_SEND_BYTES = 256 * 1024
 export const MAX_SENDERS = 1000
 /** Limit of the full outboxes that wait for each other in a row. A circle of them counts up to it, as in distance-vector routing. */
 export const MAX_WAITING_OUTBOXES = 8
+/** Limit of the stopping processes that wait for each other in a row. A longer chain is treated as a cycle. */
+export const MAX_WAITING_ENDS = 32
 const MAX_DELIVERED = 100
 
 const NUMBERS_PER_MS = 1000
@@ -228,6 +230,29 @@ export const whenFull = (depths: ReadonlyArray<number>): SendObstacle | undefine
   return { _tag: "Refused", refusal: { reason: "Crashed", detail } }
 }
 
+/** What a pending send waits for. Receipts pass this on from receiver to sender, so that a deadlock is detected. */
+export interface SendWait {
+  /** The number of full outboxes that wait for each other in a row. */
+  readonly depth: number
+  /** A chain of copies of stopping processes, each of which waits for the deletion of the next. */
+  readonly ends: ReadonlyArray<string>
+}
+
+export const NO_WAIT: SendWait = { depth: 0, ends: [] }
+
+/**
+ * Returns what the deletion of a stopping process waits for, given the waits of its pending sends. One chain is enough: in a
+ * deadlock every process has a chain, so following the first chain of each process leads into a cycle.
+ */
+export const waitOfEnd = (copy: string, waits: ReadonlyArray<SendWait>): SendWait => ({
+  depth: Math.max(0, ...waits.map(({ depth }) => depth)),
+  ends: [copy, ...waits.find(({ ends }) => ends.length > 0)?.ends ?? []].slice(0, MAX_WAITING_ENDS)
+})
+
+/** Whether the deletion of a receiver may be waiting for the deletion of this copy of a sender. */
+export const mayWaitFor = (wait: SendWait | undefined, copy: string): boolean =>
+  wait === undefined || wait.ends.includes(copy) || wait.ends.length >= MAX_WAITING_ENDS
+
 /** The ledger of a state that is dropped. */
 export const emptied = (ledger: Ledger): Ledger => withoutRecords({ ...ledger, pending: [] }, () => true)
 
@@ -258,8 +283,8 @@ export type SendObstacle =
   /** The send may have come before: the sender has to make a fenced write, and to deliver it with this proof. */
   | { readonly _tag: "Doubted"; readonly proof: Proof }
   | { readonly _tag: "Alias"; readonly name: string }
-  /** The process has called `stop`, and takes no new sends. */
-  | { readonly _tag: "Ending" }
+  /** The process has called `stop`, and takes no new sends. A node of an earlier release doesn't report `wait`. */
+  | { readonly _tag: "Ending"; readonly wait: SendWait | undefined }
 
 export interface Receipt {
   /** How many sends of the delivery have changed the receiver, now or before. */

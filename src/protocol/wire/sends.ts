@@ -125,7 +125,7 @@ const obstacles = {
   Later: { detail: Wire.text },
   Doubted: { proof: proofFormat },
   Alias: { name: Wire.text },
-  Ending: { filler: Wire.constant(null) },
+  Ending: { wait: Wire.maybe(Wire.fields({ depth: Wire.count, ends: Wire.texts })) },
   Full: { depth: Wire.count }
 }
 

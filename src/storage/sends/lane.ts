@@ -8,6 +8,7 @@
  *   repetition, so an outdated copy repeats nothing.
  * - The handler fails, or dies `MAX_TRIES` times, or nobody has the name: the send comes back, in a turn of the sender.
  * - The receiver's own outbox is full: the send waits, unless full outboxes wait for each other in a circle.
+ * - The receiver is stopping: a send with `start` waits for the deletion, unless that deletion waits for the sender's own.
  * - The receiver can't read the send, or `returned` dies: the send is kept and reported, and those after it wait.
  */
 import { Effect, Exit } from "effect"
@@ -37,8 +38,8 @@ class Attempts {
   starts = 0
   doubts = 0
   failedStarts = 0
-  /** From the last receipt; 0 unless that was `Full`. */
-  depth = 0
+  /** From the last receipt; empty unless that was `Full` or `Ending`. */
+  wait: Rules.SendWait = Rules.NO_WAIT
   why: string | undefined
 
   constructor(send: Rules.StoredSend, sinceMs: number) {
@@ -85,9 +86,9 @@ export class SendLane {
     return this.#attempts !== undefined && Rules.isSameSend(this.#attempts.send, send) ? this.#attempts.why : undefined
   }
 
-  /** Number of full outboxes that this lane waits for, in a row. */
-  get depth(): number {
-    return this.#attempts?.depth ?? 0
+  /** The full outboxes and the deletions that this lane waits for. */
+  get wait(): Rules.SendWait {
+    return this.#attempts?.wait ?? Rules.NO_WAIT
   }
 
   get #sends(): ReadonlyArray<Rules.StoredSend> {
@@ -146,7 +147,7 @@ export class SendLane {
     }
     const called = this.#parts.post.call({ sworm: first.sworm, name: delivery.name }, Deliver, delivery, this.#isLate)
     return Effect.flatMap(called, (reached) => {
-      attempts.depth = 0
+      attempts.wait = Rules.NO_WAIT
       switch (reached._tag) {
         case "Absent":
           return this.#absent(attempts, first, copy, reached.isAdopted)
@@ -179,7 +180,7 @@ export class SendLane {
       case "Later":
         return wait(obstacle.detail)
       case "Full":
-        attempts.depth = obstacle.depth
+        attempts.wait = { depth: obstacle.depth, ends: [] }
         return wait("its receiver has no room for the sends that its handler makes")
       case "Doubted": {
         const isAgain = attempts.doubts++ > 1
@@ -196,10 +197,13 @@ export class SendLane {
           ? this.#inTurn(PinAlias, { ...this.#to, pinned: obstacle.name })
           : this.#unlessEndedWith(send, copy, () => gone(`"${send.pinned}" has become an alias`))
       case "Ending":
-        // a sender that is ending can't wait for the next process of that name: each may be waiting for the other
-        return send.start === undefined || this.#outbox.process.image.isStopping
-          ? this.#unlessEndedWith(send, copy, () => gone("it has called stop"))
-          : wait("its receiver is ending, and is started again after that")
+        if (send.start === undefined) return this.#unlessEndedWith(send, copy, () => gone("it has called stop"))
+        if (this.#outbox.process.image.isStopping && Rules.mayWaitFor(obstacle.wait, copy)) {
+          const detail = "it has called stop, and its deletion may be waiting for the deletion of the sender"
+          return this.#unlessEndedWith(send, copy, () => gone(detail))
+        }
+        attempts.wait = obstacle.wait ?? Rules.NO_WAIT
+        return wait("its receiver is ending, and is started again after that")
     }
   }
 

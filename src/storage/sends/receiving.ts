@@ -24,8 +24,10 @@ export interface ReceiverFacts {
   readonly continuity: number
   /** Why the process can't take part in sends. */
   readonly unfit: string | undefined
-  /** For each of its own pending sends, the number of full outboxes that it waits for. */
-  readonly depths: () => ReadonlyArray<number>
+  /** Identifies this copy of the process. */
+  readonly copy: () => string
+  /** What each of its own pending sends waits for. */
+  readonly waits: () => ReadonlyArray<Rules.SendWait>
   readonly deaths: SendDeaths
 }
 
@@ -34,7 +36,7 @@ const later = (detail: string): Rules.SendObstacle => ({ _tag: "Later", detail }
 /** Returns why a process takes no new send of this delivery. */
 const obstacleOf = (
   process: LocalProcess,
-  { continuity, unfit }: ReceiverFacts,
+  { continuity, copy, unfit, waits }: ReceiverFacts,
   { series, name, proof, sends, to, type }: Rules.SendBatch
 ): Rules.SendObstacle | undefined => {
   const ledger = process.image.parts.ledger ?? Rules.EMPTY_LEDGER
@@ -44,7 +46,9 @@ const obstacleOf = (
     // an outdated copy must not send it back: a later process of this name may have handled it
     if (unfit === undefined) process.image.changeLedger(Rules.touched)
     const detail = `it is a "${process.type.name}", not a "${type}"`
-    return isOtherType ? { _tag: "Refused", refusal: { reason: "NotRegistered", detail } } : { _tag: "Ending" }
+    return isOtherType
+      ? { _tag: "Refused", refusal: { reason: "NotRegistered", detail } }
+      : { _tag: "Ending", wait: Rules.waitOfEnd(copy(), waits()) }
   }
   if (unfit !== undefined) return later(`it can't receive sends: ${unfit}`)
   // while it has sends of its own, their receivers may be waiting for it in the same way
@@ -82,7 +86,7 @@ const failureOf = (
 
 const handleOne = (
   process: LocalProcess,
-  { deaths, depths }: ReceiverFacts,
+  { deaths, waits }: ReceiverFacts,
   envelope: Envelope,
   steps: TurnSteps,
   { from, isLastTry, series, sends, to }: Rules.SendBatch,
@@ -100,7 +104,7 @@ const handleOne = (
   const traced = span === undefined ? handle : () => inOwnSpan(process, message, { parent: span }, handle)
   const countDeath = (): boolean => deaths.add({ series, number }) || (isLastTry && send === sends[0])
   return steps.run(traced, (exit, isOverloaded) => {
-    const full = isOverloaded ? Rules.whenFull(depths()) : undefined
+    const full = isOverloaded ? Rules.whenFull(waits().map(({ depth }) => depth)) : undefined
     const obstacle = exit._tag === "Success" ? undefined : full ?? failureOf(process.name, message, exit, countDeath)
     if (obstacle?._tag === "Died") {
       const text =

@@ -84,11 +84,11 @@ class Office {
     return process.isDraining || process.nowMs() < this.settledMs + SETTLE_MS
   }
 
-  /** The `depth` of the lane of each pending send. */
-  get depths(): ReadonlyArray<number> {
+  /** The `wait` of the lane of each pending send. */
+  get waits(): ReadonlyArray<Rules.SendWait> {
     this.outbox.applyReceipts()
     const { pending } = this.outbox.process.image.parts.ledger ?? Rules.EMPTY_LEDGER
-    return pending.map(({ name, sworm }) => this.lanes.get(keyOf(sworm, name))?.depth ?? 0)
+    return pending.map(({ name, sworm }) => this.lanes.get(keyOf(sworm, name))?.wait ?? Rules.NO_WAIT)
   }
 }
 
@@ -203,8 +203,10 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     if (unfit === undefined) beginLedger(process)
     if (message === Deliver) {
       const continuity = this.#parts.core.names.entry(process.sworm, process.name)?.claim?.continuity ?? 0
-      const depths = (): ReadonlyArray<number> => this.#officeOf(process).depths
-      return receive(process, { continuity, unfit, depths, deaths: this.#deaths }, envelope, payload as Rules.SendBatch)
+      const copy = (): string => this.#officeOf(process).outbox.copy
+      const waits = (): ReadonlyArray<Rules.SendWait> => this.#officeOf(process).waits
+      const facts = { continuity, unfit, copy, waits, deaths: this.#deaths }
+      return receive(process, facts, envelope, payload as Rules.SendBatch)
     }
     if (message === IsDone) {
       const query = payload as DoneQuery

@@ -3,6 +3,7 @@ import { describeSpan, type History } from "./history.ts"
 import { knownFailures } from "./knownFailures.ts"
 import { callRules } from "./model/calls.ts"
 import { dataRules } from "./model/data.ts"
+import { deletionRules } from "./model/deletions.ts"
 import { Facts } from "./model/facts.ts"
 import { livenessRules } from "./model/liveness.ts"
 import { nameRules } from "./model/names.ts"
@@ -11,7 +12,14 @@ import { timerRules } from "./model/timers.ts"
 import { play } from "./play.ts"
 import { type Program, storesEachTurn } from "./program.ts"
 
-export const rules: ReadonlyArray<Rule> = [...dataRules, ...timerRules, ...nameRules, ...callRules, ...livenessRules]
+export const rules: ReadonlyArray<Rule> = [
+  ...dataRules,
+  ...timerRules,
+  ...nameRules,
+  ...deletionRules,
+  ...callRules,
+  ...livenessRules
+]
 
 export interface Judged extends Violation {
   /** The id of the known failure that explains it. */

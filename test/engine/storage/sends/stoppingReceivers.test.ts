@@ -1,0 +1,66 @@
+// A send with `start` waits for the deletion of a stopping receiver, unless that would deadlock.
+import { assert, describe, it } from "@effect/vitest"
+import * as Rules from "../../../../src/protocol/rules/sends.ts"
+import { receipt } from "../../../../src/protocol/wire/sends.ts"
+import { ADA, BO, CY, openAlone, Tellers } from "./tellers.ts"
+
+/** Lets each process take its step and stop, all at the same time, and waits until all are deleted. */
+const stopTogether = async (steps: Readonly<Record<string, string>>): Promise<Tellers> => {
+  const names = Object.keys(steps)
+  const bank = await new Tellers("gossip").open(["a", "b"], ...names)
+  for (const name of names) await bank.done("a", name, `after 1 wait door;${steps[name]};stop`)
+  await bank.begins("wait door", names.length)
+  bank.opened.add("door")
+  await bank.until("all have stopped", () => bank.told("Stopped") >= names.length, 120_000)
+  return bank
+}
+
+describe("stopping processes that send with start", () => {
+  it("deliver all sends of a chain", async () => {
+    const bank = await stopTogether({ [ADA]: `>>${BO} +1`, [BO]: `>>${CY} +1`, [CY]: ">>last sleep 3000" })
+    assert.deepStrictEqual([bank.count("+1"), bank.told("SendReturned")], [2, 0])
+  })
+
+  it.each([1, 2, 3])("break a cycle of %i, and deliver a send from outside the cycle", async (size) => {
+    const names = [ADA, BO, CY].slice(0, size)
+    const cycle = Object.fromEntries(names.map((name, at) => [name, `>>${names[(at + 1) % size]} +1`]))
+    const bank = await stopTogether({ ...cycle, outsider: `>>${ADA} +outside` })
+    assert.isAbove(bank.told("SendReturned"), 0)
+    assert.deepStrictEqual([bank.count("+1") + bank.told("SendReturned"), bank.count("+outside")], [size, 1])
+  })
+
+  it("break a cycle that includes a full outbox", async () => {
+    const bank = await new Tellers("gossip").open(["a"], ADA, BO, CY)
+    await bank.done("a", CY, `after 1 wait door;${Rules.MAX_PENDING_SENDS}* >>${ADA} sleep 0`)
+    await bank.begins("wait door")
+    await bank.done("a", BO, `>${CY} >${ADA} +1`, "stop")
+    await bank.done("a", ADA, `>>${BO} +last`, "stop")
+    bank.opened.add("door")
+    await bank.until("the last send has arrived", () => bank.count("+last") === 1, 300_000)
+    assert.match(bank.details("SendReturned").join(), /in a circle/)
+  })
+})
+
+it("a handler replaces its receiver with two sends", async () => {
+  const bank = await openAlone()
+  await bank.done("a", ADA, `>${BO} +old`, `>${BO} stop`, `>>${BO} +new`)
+  await bank.settled()
+  assert.deepStrictEqual(await bank.lines("a", BO), ["new"])
+})
+
+describe("the chain in a receipt", () => {
+  it("takes the place that earlier releases ignore, and counts as a cycle if it is missing", () => {
+    const obstacle = { _tag: "Ending", wait: Rules.waitOfEnd("receiver", []) } as const
+    assert.deepStrictEqual(receipt.encode({ handled: 0, obstacle }), [0, [5, [0, ["receiver"]]]])
+    assert.isTrue(Rules.mayWaitFor(undefined, "sender"))
+  })
+
+  it("is bounded, and counts as a cycle at its bound", () => {
+    let wait = Rules.NO_WAIT
+    for (let length = 1; length < 2 * Rules.MAX_WAITING_ENDS; length++) {
+      wait = Rules.waitOfEnd(`${length}`, [Rules.NO_WAIT, wait])
+      assert.strictEqual(Rules.mayWaitFor(wait, "sender"), length >= Rules.MAX_WAITING_ENDS)
+    }
+    assert.lengthOf(wait.ends, Rules.MAX_WAITING_ENDS)
+  })
+})

@@ -1,0 +1,52 @@
+/** The rules for deletions that have to wait for sends. */
+import type { Run, Step } from "../history.ts"
+import type { Facts } from "./facts.ts"
+import { each, type Rule } from "./rule.ts"
+import { is, isComplete } from "./terms.ts"
+
+const startsReceiver = ({ operation }: Step): boolean => operation.variant === "start"
+
+/** Whether the receiver of a returned send may have waited for the sender, through sends with `start` between stopping processes. */
+const mayBeInCycle = (facts: Facts, send: Step, returned: Run): boolean => {
+  const waiting = facts.steps("send").filter((one) =>
+    startsReceiver(one) && one.id < returned.id && facts.mayEnd(one.run.name, returned.id)
+  )
+  const reached = new Set([send.target])
+  for (const name of reached) for (const { run, target } of waiting) if (run.name === name) reached.add(target)
+  return waiting.includes(send) && reached.has(send.run.name)
+}
+
+const mayFailToStart = ({ runs }: Facts, send: Step, returned: Run): boolean =>
+  runs.some(({ end, id, name, outcome, place }) =>
+    name === send.target && (place === "init" || place === "acquire") && outcome !== "ok" && end > send.id &&
+    id < returned.id
+  )
+
+const saysItStays = (step: Step): boolean => step.detail?.includes("stays registered") === true
+
+export const deletionRules: ReadonlyArray<Rule> = [{
+  id: "start-returned",
+  cites: [
+    "sends",
+    "If the existing receiver has run self.stop, the send waits until that process is deleted, and then starts a new one."
+  ],
+  needs: "stored turns",
+  check: each(["send"], (send, facts) => {
+    const returned = send.runs.find((run) => run.reason === "NotRegistered" && facts.fates.ofTurn(run) !== false)
+    return startsReceiver(send) && returned !== undefined && !mayBeInCycle(facts, send, returned) &&
+      !mayFailToStart(facts, send, returned) && "it has come back instead of starting its receiver"
+  })
+}, {
+  id: "deleted-anyway",
+  cites: ["sends", "unregister fails with Unavailable, and the process resumes."],
+  needs: "stored turns",
+  check: each(["unregister"], (refused, facts) => {
+    const { id, target } = refused
+    if (!saysItStays(refused) || facts.mayEndByOptions(target, Infinity)) return false
+    const hasOtherEnd = facts.endsOf(target, facts.history.calmTick).some((end) =>
+      is(end, "stop") || (isComplete(end) ? end.end > id : !saysItStays(end))
+    )
+    const turn = facts.turns.findLast((run) => run.name === target && run.id < refused.end)
+    return !hasOtherEnd && turn !== undefined && !facts.survives(turn) && "the process is deleted despite this error"
+  })
+}]
