@@ -1,12 +1,12 @@
 /** The implementation of the process type: each handler and hook runs its script of the program. */
 import { Effect, Layer, Queue, Stream } from "effect"
-import type { Process } from "@sworm/sworm"
+import { type Process, SwormError } from "@sworm/sworm"
 import { type ActorSelf, type Declined, Guard } from "./declarations.ts"
 import type { ActorState, Run, Shown, Step } from "./history.ts"
 import type { Frame, Interpreter } from "./interpreter.ts"
 import type { Hook, Script } from "./program.ts"
 
-/** A repeated timer cancels itself in this firing, so that the program comes to rest. */
+/** By default, a repeated timer cancels itself in this firing, so that the program comes to rest. */
 const LAST_FIRING = 3
 
 interface Payload {
@@ -37,8 +37,8 @@ const handlersOf = (interpreter: Interpreter) => {
   const causeOf = ({ step }: Payload): Step => environment.history.steps.get(step)!
   const handler = (place: Run["place"]) => (payload: Payload, self: ActorSelf) => {
     const cause = causeOf(payload)
-    const { body, key, kind } = cause.operation
-    const isLast = (kind === "every" || kind === "cron") && cause.runs.length + 1 >= LAST_FIRING
+    const { body, count = LAST_FIRING, key, kind } = cause.operation
+    const isLast = (kind === "every" || kind === "cron") && cause.runs.length + 1 >= count
     return interpreter.execute(
       () => interpreter.enter(place, self, { cause }),
       isLast ? [{ kind: "cancel", key }] : body
@@ -53,13 +53,19 @@ const handlersOf = (interpreter: Interpreter) => {
       const elements = (variant === "pull" ? pulled : pushed)(interpreter, frame, body)
       return Stream.onExit(elements, (exit) => Effect.ensuring(finalizer, interpreter.leave(frame, exit)))
     })
+  const timer = (payload: Payload, self: ActorSelf) => {
+    const handled = handler("timer")(payload, self)
+    return causeOf(payload).operation.variant === "callError"
+      ? Effect.mapError(handled, () => new SwormError.CallError({ name: "other", reason: "Timeout", detail: "" }))
+      : handled
+  }
   const call = handler("call")
   const calls = { call, uninterruptibleCall: call, guardedCall: call, keyedCall: call }
   return {
     ...calls,
     read: handler("read"),
     cast: handler("cast"),
-    timer: handler("timer"),
+    timer,
     send: handler("send"),
     stream
   }
@@ -110,8 +116,11 @@ export const layerActors = (interpreter: Interpreter) => {
     )
     return Effect.andThen(Effect.ignore(before), handler)
   })
+  // Each instance holds the same value, as it would with a path or a pooled client.
+  const acquire = (context: Parameters<ReturnType<typeof start>>[0]) =>
+    Effect.as(start("acquire")(context), context.name)
   const actor = has("acquire")
-    ? Actors.toLayer(Sender, start("acquire"), implementation)
+    ? Actors.toLayer(Sender, acquire, implementation)
     : Actors.toLayer(Sender, implementation)
   return Actors.layer.pipe(Layer.provide(actor), Layer.provide(guard))
 }

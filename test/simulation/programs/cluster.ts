@@ -47,7 +47,8 @@ export class Cluster implements Environment {
       if (method === "fenced.put" && args[1] === "store id") this.#storeIdMs ??= Math.ceil(this.nowMs) + 1
     })
     this.#applyConditions()
-    this.#add(program.nodes)
+    const ids = this.#add(program.nodes)
+    ids.forEach((id, at) => this.world.nodes.get(id)!.machine.jump(program.clocksAheadMs?.[at] ?? 0))
   }
 
   // ---- nodes

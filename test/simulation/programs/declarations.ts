@@ -2,7 +2,7 @@
 import { Cron, Effect, Layer, Schedule, Schema } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
-import { Collection, Index, Placement, Process, Sends, Sworm, Versions, View } from "@sworm/sworm"
+import { Collection, Index, Placement, Process, Sends, Sworm, SwormError, Versions, View } from "@sworm/sworm"
 import { type FaultKind, leaseOf, operationsOf, type Program, storesEachTurn } from "./program.ts"
 
 /** The deploys whose changes the code of a node has. */
@@ -21,7 +21,7 @@ const message = { payload: { step: Schema.Int }, success: Shown, error: Declined
 const protocol = [
   Rpc.make("call", message),
   Rpc.make("cast", message),
-  Rpc.make("timer", message),
+  Rpc.make("timer", { ...message, error: Schema.Union([Declined, SwormError.CallError]) }),
   Rpc.make("send", message),
   Rpc.make("uninterruptibleCall", message).annotate(ClusterSchema.Uninterruptible, true),
   Rpc.make("guardedCall", message).middleware(Guard),

@@ -2,9 +2,10 @@
  * Makes a program from a seed. Each seed enables a random subset of the operations and options, so that rare combinations are
  * frequent within some seeds (Groce et al., "Swarm Testing", 2012). Faults are operations, too, so they strike inside handlers.
  */
-import { Effect, Random } from "effect"
 import type { Process } from "@sworm/sworm"
+import { Dice } from "./dice.ts"
 import * as P from "./program.ts"
+import { scenarioOf, SCENARIOS } from "./scenarios.ts"
 
 type Kinds = ReadonlyArray<P.OperationKind>
 
@@ -107,26 +108,7 @@ const OPTIONS: { readonly [Name in keyof P.Options]-?: readonly [number, ...Arra
 }
 
 const MAX_DEPTH = 5
-
-class Dice {
-  readonly #random: Random.Random
-
-  constructor(seed: number) {
-    this.#random = Effect.runSync(Random.withSeed(Random.Random, seed))
-  }
-
-  chance(share: number): boolean {
-    return this.#random.nextDoubleUnsafe() < share
-  }
-
-  below(limit: number): number {
-    return Math.floor(this.#random.nextDoubleUnsafe() * limit)
-  }
-
-  pick<const A>(values: ReadonlyArray<A>): A {
-    return values[this.below(values.length)]!
-  }
-}
+const SCENARIO_SHARE = 0.08
 
 type Setup = Omit<P.Program, "hooks" | "clients">
 
@@ -317,6 +299,9 @@ class ScriptWriter {
 }
 
 export const generate = (seed: number): P.Program => {
+  // These choices have their own dice, so that a new scenario doesn't change the programs of the other seeds.
+  const scenarioDice = new Dice(`scenario ${seed}`)
+  if (scenarioDice.chance(SCENARIO_SHARE)) return scenarioOf(scenarioDice.pick(Object.values(SCENARIOS)), seed)
   const dice = new Dice(seed)
   const setup = setupOf(seed, dice)
   const writer = new ScriptWriter(setup, dice)

@@ -57,6 +57,8 @@ export interface Run extends Span {
   readonly cause: Step | undefined
   /** The reason that a `stop` hook or a returned send was given. */
   readonly reason: Process.StopReason | string | undefined
+  /** The value of `self.held` at its beginning. */
+  readonly held?: unknown
   readonly steps: Array<Step>
 }
 
@@ -146,7 +148,9 @@ export class History {
     return { id: ++this.ticks, end: Infinity, startMs: this.activeMs, endMs: Infinity, outcome: "open" }
   }
 
-  beginRun(given: Pick<Run, "place" | "name" | "node" | "state"> & Partial<Pick<Run, "cause" | "reason">>): Run {
+  beginRun(
+    given: Pick<Run, "place" | "name" | "node" | "state"> & Partial<Pick<Run, "cause" | "reason" | "held">>
+  ): Run {
     const state = { ...given.state, marks: [...given.state.marks] }
     const run: Run = { ...this.#span(), cause: undefined, reason: undefined, ...given, state, steps: [] }
     this.runs.push(run)

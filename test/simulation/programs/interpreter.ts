@@ -59,6 +59,7 @@ export class Interpreter {
       name: self.name,
       node: this.node,
       state: Ref.getUnsafe(self.state),
+      held: "held" in self ? self.held : undefined,
       ...origin
     })
     return { run, self, timers: self.timers }

@@ -5,6 +5,7 @@ import { callRules } from "./model/calls.ts"
 import { dataRules } from "./model/data.ts"
 import { deletionRules } from "./model/deletions.ts"
 import { Facts } from "./model/facts.ts"
+import { instanceRules } from "./model/instances.ts"
 import { livenessRules } from "./model/liveness.ts"
 import { nameRules } from "./model/names.ts"
 import type { Rule, Violation } from "./model/rule.ts"
@@ -17,6 +18,7 @@ export const rules: ReadonlyArray<Rule> = [
   ...timerRules,
   ...nameRules,
   ...deletionRules,
+  ...instanceRules,
   ...callRules,
   ...livenessRules
 ]

@@ -69,10 +69,10 @@ export interface Operation {
   readonly key?: number | undefined
   /** A delay, a duration or a timeout. */
   readonly ms?: number | undefined
-  /** How often `die` or `interrupt` strikes, how many elements a reader takes, or how many keys a range has. */
+  /** How often `die` or `interrupt` strikes or a timer repeats, how many elements a reader takes, or how many keys a range has. */
   readonly count?: number | undefined
-  /** The way in which a stream produces, a fiber is forked, a send starts its receiver, or an adoption takes its name. */
-  readonly variant?: "pull" | "push" | "scoped" | "child" | "detached" | "start" | "replace" | undefined
+  /** How a stream produces, a fiber is forked, a send starts its receiver, an adoption takes its name, or a timer fails. */
+  readonly variant?: "pull" | "push" | "scoped" | "child" | "detached" | "start" | "replace" | "callError" | undefined
   readonly fault?: { readonly kind: FaultKind; readonly forMs: number } | undefined
   /** The handler of a message or a timer, or the code within a combinator. */
   readonly body?: Script | undefined
@@ -132,6 +132,8 @@ export interface Program {
   readonly nodes: number
   /** The longest time that a request takes to the database, or its response back. */
   readonly storeMs: number
+  /** How far the clock of each of the first nodes is ahead. */
+  readonly clocksAheadMs?: ReadonlyArray<number>
   readonly names: ReadonlyArray<string>
   readonly options: Options
   readonly hooks: ReadonlyArray<Hook>

@@ -70,6 +70,11 @@ export class Facts {
     return this.faultsNear(span).some(({ kind }) => kinds.includes(kind))
   }
 
+  /** Whether no fault has struck, and no process has crashed. */
+  get isUneventful(): boolean {
+    return this.history.faults.length === 0 && this.crashes.length === 0
+  }
+
   hasHad(kinds: ReadonlyArray<P.FaultKind>): boolean {
     return this.history.faults.some(({ kind }) => kinds.includes(kind))
   }

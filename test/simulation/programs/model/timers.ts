@@ -8,6 +8,11 @@ import { each, type Rule } from "./rule.ts"
 /** Clocks count whole ms. */
 const ROUNDING_MS = 2
 const TRIES = 7
+const FIRST_RETRY_MS = 1000
+/** An idle process takes at most this long to act on a timer or a request. */
+const REACTION_MS = 10_000
+
+const clockErrorMs = ({ program }: Facts): number => ROUNDING_MS + Math.max(0, ...program.clocksAheadMs ?? [])
 
 /** The other steps that set or cancel the same timer. */
 const rivalsOf = (set: Step, facts: Facts): ReadonlyArray<Step> =>
@@ -97,9 +102,67 @@ export const timerRules: ReadonlyArray<Rule> = [{
   check: each(
     ["after", "every"],
     (set, facts) =>
-      set.runs.some(({ startMs }) => startMs < set.startMs + set.operation.ms! - ROUNDING_MS) &&
+      set.runs.some(({ startMs }) => startMs < set.startMs + set.operation.ms! - clockErrorMs(facts)) &&
       !(set.isLoose && rivalsOf(set, facts).some(({ id }) => id < set.id)) && "it has fired early"
   )
+}, {
+  id: "timer-backoff",
+  cites: ["guarantees", "A timer whose handler dies is retried after 1, 2, 4, 8, 16 and 32 seconds."],
+  needs: "stored turns",
+  check: each(["after", "every"], (set, facts) => {
+    const { runs, target } = set
+    const hasOtherCrash = facts.crashesOf(target).some((crash) => crash.place !== "stop" && !runs.includes(crash))
+    if (facts.history.faults.length > 0 || hasOtherCrash || facts.mayEnd(target, Infinity)) return false
+    const early = runs.slice(1, TRIES).find((retry, at) =>
+      runs.slice(0, at + 1).every((firing) => firing.outcome === "died" && !facts.mayBeSplit(firing)) &&
+      rivalsOf(set, facts).every(({ id }) => id > retry.id) &&
+      retry.startMs < runs[at]!.endMs + FIRST_RETRY_MS * 2 ** at - clockErrorMs(facts)
+    )
+    return early && `the attempt #${early.id} has come too early`
+  })
+}, {
+  id: "timer-error-silent",
+  cites: ["guarantees", "Sworm reports the error with TimerFailed."],
+  needs: "stored turns",
+  check: each(P.TIMER_SETS, ({ runs, target }, facts) =>
+    facts.isUneventful && !facts.mayEnd(target, Infinity) &&
+    runs.some((firing) =>
+      firing.outcome === "failed" && facts.fates.ofTurn(firing) &&
+      !facts.isReported(target, firing.startMs, /^TimerFailed/)
+    ) && "its error was not reported")
+}, {
+  id: "timer-postponed",
+  cites: [
+    "guarantees",
+    "if init sets an overdue timer again, or run does so between turns, the overdue timer still fires"
+  ],
+  needs: "stored turns",
+  check: each(["after"], (set, facts) => {
+    const [again, next] = rivalsOf(set, facts).filter(({ id }) => id > set.id)
+    if (again === undefined || !is(again, "after") || !P.isOneOf(again.run.place, ["init", "run"])) return false
+    const isWokenByTimer = Math.abs(set.startMs + set.operation.ms! - again.startMs) < clockErrorMs(facts) &&
+      facts.allSteps.every(({ endMs, id }) => id >= again.id || endMs < again.startMs - REACTION_MS)
+    return facts.isUneventful && isWokenByTimer && next?.run !== again.run && facts.fates.of(set) &&
+      set.runs.length === 0 &&
+      `it has woken its process, and #${again.id} has replaced it`
+  })
+}, {
+  id: "first-tick-skipped",
+  cites: ["guarantees", "A timer that comes due while no node runs the process fires as soon as a node does."],
+  needs: "stored turns",
+  check: each(["every"], (set, facts) => {
+    const [first] = set.runs
+    if (first === undefined || facts.history.faults.some(({ kind }) => kind !== "kill")) return false
+    const before = facts.runs.filter(({ id, name, place }) =>
+      name === set.target && place !== "client" && id < first.id
+    )
+    const readyMs = Math.max(
+      set.startMs + set.operation.ms!,
+      ...[...before, ...facts.history.faults].map(({ endMs }) => endMs)
+    )
+    return facts.crashes.length === 0 && before.at(-1)?.place === "init" && first.startMs > readyMs + 2 * REACTION_MS &&
+      "its first tick was skipped"
+  })
 }, {
   id: "timer-replaced",
   cites: ["guarantees", "Replacing or cancelling a timer drops its waiting message."],

@@ -1,0 +1,115 @@
+/**
+ * Situations that need so many coincidences that random scripts hardly ever reach them. A scenario fixes the outline of a
+ * program, and the seed chooses its backend, its timings and its variants.
+ */
+import { Dice } from "./dice.ts"
+import * as P from "./program.ts"
+
+type Scenario = (dice: Dice) => Partial<P.Program>
+
+const MARK: P.Operation = { kind: "mark" }
+/** A process leaves memory while it waits for a timer of this delay. */
+const LONG_MS = 60_000
+
+const sleep = (ms: number): P.Operation => ({ kind: "sleep", ms })
+const call = (target: string, ...body: P.Script): P.Operation => ({ kind: "call", target, body })
+const fault = (kind: P.FaultKind, ms: number): P.Operation => ({ kind: "fault", ms, fault: { kind, forMs: 3000 } })
+const oneClient = (...body: P.Script): ReadonlyArray<P.Client> => [{ node: 0, atMs: 0, body }]
+
+/** Runs a script in a turn of a process, whose message is of any kind. */
+const inAnyTurn = (dice: Dice, target: string, ...body: P.Script): P.Operation =>
+  dice.pick<P.Operation>([
+    call(target, { kind: "after", key: 0, ms: 50, body }),
+    call(target, { kind: "send", target, body }),
+    { kind: "keyedCall", target, key: 0, body }
+  ])
+
+export const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  "a process is idle between the attempts of a timer": (dice) => ({
+    options: { idleTimeout: dice.pick([30, 1000]) },
+    clients: oneClient(
+      call("x", {
+        kind: dice.pick(["every", "every", "after"]),
+        key: 0,
+        ms: LONG_MS,
+        count: 7,
+        body: [{ kind: "die", count: 5 }]
+      })
+    )
+  }),
+  "a process is idle while its end is stored": (dice) => ({
+    storeMs: 100,
+    options: { idleTimeout: 30 },
+    clients: oneClient(
+      inAnyTurn(dice, "x", { kind: "stop" }),
+      call("y", { kind: "send", target: "z", body: [sleep(dice.pick([0, 1200]))] }, { kind: "stop" })
+    )
+  }),
+  "a timer wakes a process that sets it again, and the clocks differ": (dice) => ({
+    backend: dice.pick(["strict", "gossip"]),
+    nodes: 3,
+    clocksAheadMs: Array.from({ length: 3 }, () => dice.pick([0, 0, 1500, 4000])),
+    names: [dice.pick([..."pqrstuvwxyz"])],
+    options: { idleTimeout: dice.pick([1000, 8000]) },
+    hooks: [{
+      place: dice.pick(["init", "run"]),
+      times: 3,
+      body: [{ kind: "after", key: 0, ms: LONG_MS, body: [MARK] }]
+    }]
+  }),
+  "a stop hook ends during the next instance": (dice) => ({
+    options: { idleTimeout: 8000, shutdownTimeout: 1000 },
+    hooks: [{ place: "acquire", times: 1, body: [] }, { place: "stop", times: 1, body: [sleep(3000)] }],
+    clients: oneClient(
+      call("x"),
+      dice.pick([sleep(8500), call("x", { kind: "die", count: 1 })]),
+      call("x"),
+      sleep(4000),
+      call("x")
+    )
+  }),
+  "the nodes stop while a process wakes": (dice) => ({
+    names: ["x"],
+    options: { idleTimeout: 1000 },
+    hooks: [{
+      place: "stop",
+      reason: "Idle",
+      times: 1,
+      body: [MARK, { kind: "cast", target: "self" }, fault("restartAll", dice.pick([100, 2000])), sleep(3000)]
+    }],
+    clients: oneClient(call("x", MARK))
+  }),
+  "more processes have background work than may be resident": (dice) => ({
+    options: { maxResident: dice.pick([1, 2]) },
+    hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }]
+  }),
+  "the nodes stop while a turn waits for a call": (dice) => {
+    const [caller, callee] = dice.pick([["x", "y"], ["x", "z"], ["z", "y"]])
+    const slow = call(callee, fault("restartAll", 100), sleep(dice.pick([2000, 15_000])))
+    return { clients: oneClient(inAnyTurn(dice, caller, slow, MARK)) }
+  },
+  "a timer passes on the error of a call": (dice) => ({
+    clients: oneClient(
+      call("x", {
+        kind: dice.pick(P.TIMER_SETS),
+        key: 0,
+        ms: 1000,
+        variant: "callError",
+        body: [MARK, { kind: "fail" }]
+      })
+    )
+  }),
+  "a node is killed just before the first turn of a timer": (dice) => ({
+    names: ["x"],
+    options: { idleTimeout: P.NEVER_MS },
+    hooks: [{ place: "init", times: 1, body: [{ kind: "every", key: 0, ms: LONG_MS, body: [MARK] }] }],
+    clients: oneClient(sleep(LONG_MS - dice.pick([1500, 3000])), fault("kill", 0))
+  })
+}
+
+export const scenarioOf = (scenario: Scenario, seed: number): P.Program => {
+  const dice = new Dice(seed)
+  const backend = dice.pick(["alone", "strict", "gossip"])
+  const setup = { seed, backend, durable: true, nodes: backend === "alone" ? 1 : 2, storeMs: dice.pick([2, 20]) }
+  return { ...setup, names: ["x", "y", "z"], options: {}, hooks: [], clients: [], ...scenario(dice) }
+}
