@@ -9,7 +9,7 @@
  * - while a member still has the section of a dead node that this one has dropped, which may contain such an entry;
  *   for a limited time, since a large cluster whose nodes are replaced often always has one;
  * - while a member can't live with that (`sleepAbility.ts`);
- * - if it has a link or a lease, or a timer that is due soon;
+ * - if it has a link or a lease, or a timer that is overdue or due soon;
  * - while its state is followed, since its followers would wake it again;
  * - while its `stop` hook and its finalizers run, which may change the state;
  * - until it has been idle for a second, so that a node which has woken it still finds it;
@@ -19,6 +19,7 @@ import { Effect, Iterable } from "effect"
 import { extrasOf, withExtras } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { dueAt } from "../../protocol/rules/durableNames.ts"
+import { earliestMs } from "../../protocol/rules/timers.ts"
 import { expireAnswers } from "../../process/keyedCalls.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
@@ -111,7 +112,8 @@ export class LeavingMemory {
     if (process.probation?.quarantine !== undefined) return false
     const { leaseMs, link } = extrasOf(claim)
     const nowMs = this.#core.parts.wallMs()
-    const dueMs = dueAt(claim, nowMs) ?? Infinity
+    // `dueAt` skips the overdue tick of a repeated timer, whose attempts are counted only in memory.
+    const dueMs = Math.min(dueAt(claim, nowMs) ?? Infinity, earliestMs(process.image.committedTimers))
     return leaseMs === undefined && link === undefined && dueMs - nowMs > SOON_MS &&
       !this.#core.operations.isUnderWay(sworm, name)
   }
