@@ -376,10 +376,11 @@ export class LocalProcess {
     if (this.options.idleTimeoutMs !== undefined || this.hosted.maxResident !== Infinity) this.owner.used(this)
   }
 
-  /** Whether nothing keeps it from sleeping. */
+  /** Whether nothing keeps it from sleeping. Only a process with an `idleTimeout` expects a sleep to interrupt its `run`. */
   get isIdle(): boolean {
     return this.status === "running" && this.isFree && this.waiting === 0 && this.handlerFibers.length === 0 &&
-      !this.code.hasReadStreams && !this.timetable.isBusy
+      !this.code.hasReadStreams && !this.timetable.isBusy && !this.isEnding && !this.isDraining &&
+      (!this.hasRun || this.options.idleTimeoutMs !== undefined)
   }
 
   /** Like `lifecycle.close`, but begins only when the effect is run. */
