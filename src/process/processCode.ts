@@ -305,11 +305,11 @@ export class ProcessCode {
       Scope.closeUnsafe(resources.scope, Exit.void)
       return Effect.void
     }
-    const [{ held }, { self }] = [this, process]
+    const { self } = process
     const stopped = Effect.suspend(() => stop?.(reason, self) ?? Effect.void)
     const hook = Effect.map(Effect.exit(Effect.provideContext(stopped, resources.context)), (exit) => {
-      // the process may have restarted meanwhile, and hold something new
-      if (this.#held === held) this.#held = undefined
+      // An instance that has started meanwhile has another `self`.
+      if (process.self === self) this.#held = undefined
       if (exit._tag === "Success") return
       const { name, sworm } = process
       process.warn(`The stop hook of "${name}" of "${sworm}" has failed: ${describe(exit)}`, `stop hook ${sworm}`)

@@ -30,7 +30,7 @@ export class ProcessSelf implements Self<unknown, never> {
   readonly #stateToRead: Ref.Ref<unknown> | undefined
   #args: unknown
   /** Set once the process has started again without waiting for the hooks that have this `self`. */
-  #retired: Pick<Self<unknown, never>, "state" | "timers"> & { readonly held: unknown } | undefined
+  #retired: Pick<Self<unknown, never>, "epoch" | "state" | "timers" | "token"> & { readonly held: unknown } | undefined
 
   constructor(process: OwnProcess, stateToRead?: Ref.Ref<unknown>) {
     this.#stateToRead = stateToRead
@@ -40,7 +40,7 @@ export class ProcessSelf implements Self<unknown, never> {
 
   /** Binds a `self` to the instance that is closing, so that its overdue hooks can't reach the next one. */
   static retire(self: ProcessSelf): void {
-    self.#retired = { held: self.held, state: self.state, timers: self.timers }
+    self.#retired = { epoch: self.epoch, held: self.held, state: self.state, timers: self.timers, token: self.token }
   }
 
   get sworm(): string {
@@ -56,11 +56,11 @@ export class ProcessSelf implements Self<unknown, never> {
   }
 
   get epoch(): number {
-    return this.#process.epoch
+    return (this.#retired ?? this.#process).epoch
   }
 
   get token(): FencingToken {
-    return this.#process.token
+    return (this.#retired ?? this.#process).token
   }
 
   get state(): Ref.Ref<unknown> {
