@@ -126,7 +126,7 @@ const closeHere = (core: Core, process: LocalProcess, mayCommit = false): Effect
     const { name, sworm } = process
     const { processes } = core.parts
     if (processes.get(sworm, name) !== process) return Effect.void
-    const hasState = process.isMovable || (process.isYetToStart && process.late?.state !== undefined)
+    const hasState = process.isYetToStart ? process.late!.state !== undefined : process.isServing
     const closing = Effect.gen(function* () {
       if (mayCommit && hasState && needsLastCommit(process)) yield* process.lifecycle.freeze("shutdown")
       yield* process.close("Shutdown")

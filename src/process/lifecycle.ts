@@ -174,8 +174,11 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
    * The caller checks `isStopped` afterwards, since a process that starts can't freeze, and a crash overtakes a freeze.
    */
   freeze(cause: Status.FreezeCause): Effect.Effect<void> {
-    if (this.#status !== "frozen" && !this.#process.isMovable && !this.#process.isYetToStart) return Exit.void
-    if (this.#process.late !== undefined) this.#starting?.interruptUnsafe()
+    const { isMovable, isServing, isYetToStart } = this.#process
+    // Other operations try again after a wake, but a shutdown is the last chance to store the image.
+    const mayFreeze = cause === "shutdown" ? isServing : isMovable || isYetToStart
+    if (this.#status !== "frozen" && !mayFreeze) return Exit.void
+    if (this.#status === "waking") this.#starting?.interruptUnsafe()
     return this.#advance(this.#begin(cause, cause === "shutdown" ? "Shutdown" : "Moved"))
   }
 
@@ -464,6 +467,8 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
       // A finalizer may have called `stop`, or changed the state.
       if (process.isStopDue) return process.ending.stop()
       const image = late !== undefined ? late.state : process.type.hasState ? process.image.capture() : undefined
+      // A snapshot during `init` must not see what an overdue hook writes to the previous `Ref`.
+      if (late === undefined && image !== undefined) process.image.start(image)
       const exit = yield* Effect.exit(code.start(image))
       if (this.#status !== "waking") return yield* code.closeNow("Superseded")
       if (exit._tag === "Success") {

@@ -62,7 +62,6 @@ export interface SnapshottedProcess extends ImageOwner {
   readonly isFree: boolean
   readonly isServing: boolean
   readonly isMovable: boolean
-  readonly isYetToStart: boolean
   cancel(envelope: Envelope): boolean
   /** Called when a new image is stored. */
   stored(): void
@@ -429,8 +428,8 @@ export class ProcessSnapshots {
 
   /** Called when the scheduled time has come. */
   takeScheduled(): Effect.Effect<void> {
-    const { isFree, isMovable, isYetToStart } = this.#process
-    if (!isMovable && !isYetToStart) return Effect.void
+    const { isFree, isServing } = this.#process
+    if (!isServing) return Effect.void
     this.#isOverdue = !isFree
     return this.#followUp(this.commit)
   }
