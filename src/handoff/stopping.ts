@@ -1,5 +1,6 @@
 /** Stops processes that may not continue on this node, and releases their names. */
 import { Effect } from "effect"
+import { deferringReplies } from "../process/callStack.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
@@ -109,7 +110,21 @@ export const closeInOrder = (core: Core, processes: ReadonlyArray<LocalProcess>)
       Effect.forEach(line, (process) => closeHere(core, process, !skipped.has(process)), { discard: true }),
       () => abandon(line)
     )
-  return Effect.forEach(lines.values(), closeLine, { concurrency: "unbounded", discard: true })
+  return Effect.suspend(() => {
+    deferringReplies(() => lines.forEach(interruptTurns))
+    return Effect.forEach(lines.values(), closeLine, { concurrency: "unbounded", discard: true })
+  })
+}
+
+/**
+ * Interrupts the turns that can be rolled back. This precedes every close, since a turn would otherwise commit with the error of a
+ * callee that has closed first. The later processes of a line go on taking messages, for the hooks of the earlier ones.
+ */
+const interruptTurns = (line: ReadonlyArray<LocalProcess>): void => {
+  for (const process of line.filter(({ isAtomic, isFree }) => isAtomic && !isFree)) {
+    if (process === line[0]) process.ending.drain(true)
+    for (const { fiber } of process.handlers.running) fiber?.interruptUnsafe()
+  }
 }
 
 /** Releases the claim of the process, unless a later copy has replaced it. */
