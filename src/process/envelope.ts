@@ -52,6 +52,8 @@ export interface Envelope {
   readonly firing?: Timer | undefined
   /** When the handler of that timer began, in ms since 1970. The next run of a repeated timer follows this time. */
   firingSinceMs?: number | undefined
+  /** The exit of the handler that has consumed that timer. The reply doesn't show whether a `CallError` is the handler's own. */
+  firingExit?: Exit.Exit<unknown, unknown> | undefined
   /** Set while its handler runs, if that can be undone. */
   turn?: Turn | undefined
   /** Whether the message was queued at the source of a move, and came with the process. */

@@ -158,7 +158,7 @@ export class ProcessHandlers {
     if (turn !== undefined) image.endTurn(turn)
     if (!isServing || turn?.isVoid === true) return reply
     const commits = reply === undefined && !Exit.hasDies(exit)
-    if (firing !== undefined && (commits || !isAtomic)) process.timetable.hasFired(envelope)
+    if (firing !== undefined && (commits || !isAtomic)) process.timetable.hasFired(envelope, exit)
     if (commits && process.isEnding) image.markStopping()
     if (commits && image.parts.ledger !== undefined) process.owner.sends?.beforeCommit(process)
     return reply

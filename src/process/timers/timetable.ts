@@ -25,9 +25,9 @@ import * as Retries from "./retries.ts"
 /** Repeated timers of this period or longer can outlast a stay in memory, so the claim follows their ticks. */
 const LONG_PERIOD_MS = 30_000
 
-/** Whether a handler or a middleware has failed with an error of the program, which no caller gets. */
-const isRefusal = (exit: Exit.Exit<unknown, unknown>): exit is Exit.Failure<unknown, unknown> =>
-  exit._tag === "Failure" && !(Cause.squash(exit.cause) instanceof CallError) && Cause.hasFails(exit.cause)
+/** Whether a handler or a middleware has failed with an error, which no caller gets. */
+const isRefusal = (exit: Exit.Exit<unknown, unknown> | undefined): exit is Exit.Failure<unknown, unknown> =>
+  exit?._tag === "Failure" && !Cause.hasDies(exit.cause) && Cause.hasFails(exit.cause)
 
 /** Whether a turn was undone by its own fault, which no waiting mends: it has exceeded a limit, or was interrupted. */
 const isOwnFault = (exit: Exit.Failure<unknown, unknown>): boolean => {
@@ -255,15 +255,15 @@ export class Timetable<P extends TimedProcess<P>> {
   }
 
   /** Pauses a timer whose message was refused, interrupted or not stored, and sets the alarms again. */
-  #answered({ firing, turn }: Envelope, exit: Exit.Exit<unknown, unknown>): void {
+  #answered({ firing, firingExit, turn }: Envelope, exit: Exit.Exit<unknown, unknown>): void {
     const [process, timer] = [this.#process, firing!]
     if (this.#isCommitted(timer)) {
       const hasFailed = exit._tag === "Failure" && (isOwnFault(exit) || turn?.error?.reason === "OutcomeUnknown")
       if (hasFailed) this.#failed(timer, "has had its turn undone", describe(exit), true)
       Retries.pause(process, timer, process.wallMs())
     } else {
-      if (isRefusal(exit)) {
-        this.#report(timer, `was answered with an error, and is not tried again: ${describe(exit)}`, true)
+      if (isRefusal(firingExit)) {
+        this.#report(timer, `was answered with an error, and is not tried again: ${describe(firingExit)}`, true)
       }
       Retries.forget(process, timer, process.image.committedTimers)
     }
@@ -286,7 +286,8 @@ export class Timetable<P extends TimedProcess<P>> {
   }
 
   /** Consumes the timer of a message whose handler has ended. */
-  hasFired(envelope: Envelope): void {
+  hasFired(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): void {
+    envelope.firingExit = exit
     const { image, isAtomic } = this.#process
     const timers = this.#consumedBy(envelope) ?? image.timers
     const mark = envelope.turn?.isHalfDone === true ? List.halfDoneMark(envelope.firing!) : undefined
