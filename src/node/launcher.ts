@@ -143,7 +143,7 @@ export class Launcher {
     countProcess()
     const process = new LocalProcess(owner.part, hosted, hostedType, name, spec, epoch)
     process.image.inherit(move?.attachments ?? handoff ?? {})
-    process.timetable.inherit(timers ?? [], move !== undefined)
+    process.timetable.inherit(timers ?? [], move !== undefined ? "move" : handoff !== undefined ? "snapshot" : "args")
     processes.add(process)
     this.#core.parts.listener.part.made(process)
     const { isBusy } = this.#core.parts.workload.pacer

@@ -58,14 +58,17 @@ export class Timetable<P extends TimedProcess<P>> {
   // ---- the claim and the alarms
 
   /** Gives a new copy the timers of the earlier claim, unless its image has its own. */
-  inherit(claimed: List.TimerList, isMoved: boolean): void {
+  inherit(claimed: List.TimerList, origin: "args" | "snapshot" | "move"): void {
     const { image, isAtomic, snapshots } = this.#process
     if (image.parts.agenda === undefined) {
       if (List.withoutWake(claimed).length === 0) return
-      image.setAgenda(agendaOfClaim(claimed, this.#process.wallMs()))
+      const wallMs = this.#process.wallMs()
+      // A tick would have left a snapshot, so the claim's times are those of the first ticks.
+      const isUnticked = isAtomic && origin === "args"
+      image.setAgenda(agendaOfClaim(isUnticked ? List.withMissedTicks(claimed, 0, wallMs) : claimed, wallMs))
     } else if (isAtomic) snapshots!.mayBeDue(List.earliestMs([...claimed, ...image.timers]))
     // The image of a move may have a turn that was never stored. Its source has listed the timers that were.
-    image.commitTimers(isMoved ? List.withoutWake(claimed) : image.timers)
+    image.commitTimers(origin === "move" ? List.withoutWake(claimed) : image.timers)
     this.#process.owner.checkTimers?.(this.#process)
   }
 
