@@ -190,6 +190,8 @@ export const Method = {
   wake: request(34, fields({ ...named, timeoutMs: omissible(millis) }), woken, allowed),
   /** node that has found a sleeping name → its next holder: wake it yourself */
   wakeOwn: request(34, fields({ ...named, tag: constant("own") }), woken, allowed),
+  /** node that has found a due name → the hosts of the sworm: what time is it by your clock? */
+  clock: request(47, empty(null), millis),
   /** node that wakes a name → its last holder: is it still in your registry? */
   claimed: request(
     34,

@@ -11,6 +11,7 @@ import { endOf, KEEP_ENDS_MS } from "../../protocol/rules/durableNames.ts"
 import type { Core } from "../../node/core.ts"
 import type { WakeOutcome } from "../../Registry.ts"
 import type { DurableNames } from "./durableNames.ts"
+import { HostClocks } from "./hostClocks.ts"
 import type { PacedWaking } from "./pacedWaking.ts"
 import type { RowEnd } from "../../protocol/rules/rows.ts"
 import { repeatWhile } from "../../util/loops.ts"
@@ -58,6 +59,7 @@ interface PendingName {
 /** The progress of this node with the due names of a sworm. */
 interface DueSearch {
   cursor: Cursor
+  readonly clocks: HostClocks
   readonly pending: Map<string, PendingName>
   /** The earliest time of a name for which `pending` had no room. */
   overflowMs: number
@@ -133,7 +135,13 @@ export class DueNames {
     if (!this.#durable.isKeeper(sworm)) return Effect.sync(() => void this.#searches.delete(sworm))
     const nowMs = this.#core.parts.nowMs()
     const search: DueSearch = this.#searches.get(sworm) ??
-      { cursor: START, pending: new Map(), overflowMs: Infinity, rewoundMs: nowMs }
+      {
+        clocks: new HostClocks(this.#core, () => this.#durable.keepers(sworm)),
+        cursor: START,
+        pending: new Map(),
+        overflowMs: Infinity,
+        rewoundMs: nowMs
+      }
     this.#searches.set(sworm, search)
     const untilMs = this.#core.parts.wallMs()
     // A cursor in the future shows that the clock has been set back.
@@ -188,12 +196,17 @@ export class DueNames {
   }
 
   #begin(sworm: string, search: DueSearch, { dueMs, name }: Cursor): Effect.Effect<void> {
-    const { directory, nowMs } = this.#core.parts
+    const { directory, nowMs, wallMs } = this.#core.parts
     if (search.pending.has(name) || directory.isClaimed(sworm, name)) return Effect.void
     const pending = { sinceMs: nowMs(), retryAtMs: Infinity }
     if (search.pending.size < MAX_PENDING) search.pending.set(name, pending)
     else search.overflowMs = Math.min(search.overflowMs, dueMs)
-    return this.#attempt(sworm, search, name, pending)
+    return Effect.flatMap(search.clocks.lagMs(), (lagMs) => {
+      const earlyMs = dueMs + lagMs - wallMs()
+      if (earlyMs <= 0) return this.#attempt(sworm, search, name, pending)
+      pending.retryAtMs = nowMs() + earlyMs
+      return Effect.void
+    })
   }
 
   #retry(sworm: string): Effect.Effect<void> {

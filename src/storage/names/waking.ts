@@ -105,6 +105,7 @@ export class Waking {
       ({ name, sworm }) =>
         Exit.succeed(directory.isClaimed(sworm, name) || processes.get(sworm, name)?.status === "starting")
     )
+    requests.answer(Method.clock, () => Exit.succeed(core.parts.wallMs()))
     requests.answer(Method.letsSleep, () => Exit.succeed(authority?.letsSleep === true))
   }
 

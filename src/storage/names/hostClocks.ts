@@ -1,0 +1,42 @@
+/**
+ * Measures how far the clocks of a sworm's hosts are behind that of this node. A process must not be woken for a timer that its host
+ * doesn't yet consider due, since `init` or `run` could then replace that timer before it fires.
+ */
+import { Effect, Exit } from "effect"
+import { Method } from "../../messaging/requests/table.ts"
+import type { Core } from "../../node/core.ts"
+import type { Host } from "../../node/placement/hosts.ts"
+import { MAX_SKEW_MS } from "../../process/timers/cron.ts"
+
+const TIMEOUT_MS = 500
+const FRESH_MS = 10_000
+
+export class HostClocks {
+  readonly #core: Core
+  readonly #hosts: () => ReadonlyArray<Host>
+  #lagMs = 0
+  #measuredMs = -Infinity
+
+  constructor(core: Core, hosts: () => ReadonlyArray<Host>) {
+    this.#core = core
+    this.#hosts = hosts
+  }
+
+  /** Returns the lag of the slowest clock. A host that doesn't answer, or whose clock is plainly wrong, holds up no timer. */
+  lagMs(): Effect.Effect<number> {
+    const { node, nowMs, requests, wallMs } = this.#core.parts
+    if (nowMs() - this.#measuredMs < FRESH_MS) return Exit.succeed(this.#lagMs)
+    const others = this.#hosts().filter(({ id }) =>
+      id !== node.id && requests.peers.can(id, Method.clock.number) !== false
+    )
+    const measure = ({ id }: Host): Effect.Effect<number> =>
+      Effect.match(requests.ask(id, Method.clock, undefined, TIMEOUT_MS), {
+        onFailure: () => 0,
+        onSuccess: (theirMs) => wallMs() - theirMs
+      })
+    return Effect.map(Effect.forEach(others, measure, { concurrency: "unbounded" }), (lags) => {
+      this.#measuredMs = nowMs()
+      return this.#lagMs = Math.max(0, ...lags.filter((lagMs) => lagMs <= MAX_SKEW_MS))
+    })
+  }
+}
