@@ -64,10 +64,10 @@ describe.each(["strict", "gossip"] as const)("on %s,", (backend) => {
 })
 
 describe.each(["sleep", "crash"])("a stop hook that outlives shutdownTimeout after a %s", (cause) => {
-  const outlive = async (late: Code) => {
+  const outlive = async (late: Code, early: Code = () => Effect.void) => {
     let phase = "serving"
     const enter = (next: string): Code => () => Effect.sync(() => phase = next)
-    const hook = inOrder(enter("stopping"), sleep(2000), late, enter("done"))
+    const hook = inOrder(enter("stopping"), early, sleep(2000), late, enter("done"))
     const stop = onlyAt(1, (self, tools) => Effect.uninterruptible(hook(self, tools)))
     const { ask, cluster, words } = await openDiaries({ idleTimeout: 5000, shutdownTimeout: 500, stop, work: die })
     if (cause === "crash") await ask(({ client }) => client.Work())
@@ -85,6 +85,13 @@ describe.each(["sleep", "crash"])("a stop hook that outlives shutdownTimeout aft
     ["stop", (self) => self.stop]
   ])("can't reach the next instance through self.%s", async (_, late) => {
     expect(await outlive(late)).toBe("next")
+  })
+
+  it("keeps the epoch and the token of its own instance", async () => {
+    const seen: Array<unknown> = []
+    const look: Code = ({ epoch, token }) => Effect.sync(() => seen.push({ epoch, token }))
+    await outlive(look, look)
+    expect(seen).toEqual([seen[0], seen[0]])
   })
 
   it("keeps the resource of its own instance", async () => {

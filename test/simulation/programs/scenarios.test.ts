@@ -1,0 +1,22 @@
+/** Each scenario, with seeds that once broke a rule of the model. */
+import { expect, it } from "@effect/vitest"
+import { violationsOf } from "./judge.ts"
+import { scenarioOf, SCENARIOS } from "./scenarios.ts"
+
+it.each([
+  ["a process is idle between the attempts of a timer", 822],
+  ["a process is idle while its end is stored", 182],
+  ["a timer wakes a process that sets it again, and the clocks differ", 391],
+  ["a timer wakes a process that sets it again, and the clocks differ", 974],
+  ["a stop hook ends during the next instance", 599],
+  ["the nodes stop while a process wakes", 70],
+  ["the nodes stop while a process wakes", 1137],
+  ["more processes have background work than may be resident", 48],
+  ["the nodes stop while a turn waits for a call", 55],
+  ["the nodes stop while a turn waits for a call", 191],
+  ["the nodes stop while a turn waits for a call", 228],
+  ["a timer passes on the error of a call", 214],
+  ["a node is killed just before the first turn of a timer", 280]
+])("the rules hold when %s (seed %i)", async (title, seed) => {
+  expect(await violationsOf(scenarioOf(SCENARIOS[title]!, seed))).toEqual([])
+})
