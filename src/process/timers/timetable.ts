@@ -59,13 +59,14 @@ export class Timetable<P extends TimedProcess<P>> {
 
   /** Gives a new copy the timers of the earlier claim, unless its image has its own. */
   inherit(claimed: List.TimerList, origin: "args" | "snapshot" | "move"): void {
-    const { image, isAtomic, snapshots } = this.#process
+    const { hosted, image, isAtomic, snapshots } = this.#process
     if (image.parts.agenda === undefined) {
       if (List.withoutWake(claimed).length === 0) return
       const wallMs = this.#process.wallMs()
-      // A tick would have left a snapshot, so the claim's times are those of the first ticks.
-      const isUnticked = isAtomic && origin === "args"
-      image.setAgenda(agendaOfClaim(isUnticked ? List.withMissedTicks(claimed, 0, wallMs) : claimed, wallMs))
+      // A claim has the time of the next tick if a tick would have left a snapshot, or if the claim follows the ticks.
+      const isExact = ({ everyMs = Infinity }: Timer): boolean =>
+        isAtomic ? origin === "args" : hosted.durable === true && origin !== "move" && everyMs >= LONG_PERIOD_MS
+      image.setAgenda(agendaOfClaim(List.withMissedTicks(claimed, 0, wallMs, isExact), wallMs))
     } else if (isAtomic) snapshots!.mayBeDue(List.earliestMs([...claimed, ...image.timers]))
     // The image of a move may have a turn that was never stored. Its source has listed the timers that were.
     image.commitTimers(origin === "move" ? List.withoutWake(claimed) : image.timers)

@@ -5,7 +5,7 @@
  * any epoch, and so does the first of two registrations. An expiry holds only up to its epoch.
  */
 import { extrasOf, nextAt, withExtras } from "./claimExtras.ts"
-import { wakeAt, withMissedTicks } from "./timers.ts"
+import { madeExact, wakeAt, withMissedTicks } from "./timers.ts"
 import { type Claim, type Replicas, union } from "./claims.ts"
 import { msgpack } from "../wire/codec.ts"
 import { decodeClaim, encodeClaim } from "../wire/entries.ts"
@@ -129,7 +129,7 @@ export const claimToWake = (claim: Claim, dueMs: number | undefined, wallMs: num
   const { timers } = extrasOf(claim)
   return dueMs === undefined || timers.length === 0
     ? claim
-    : withExtras(claim, { timers: withMissedTicks(timers, dueMs, wallMs) })
+    : withExtras(claim, { timers: madeExact(withMissedTicks(timers, dueMs, wallMs), wallMs) })
 }
 
 /** Combines a write with a later one of the same node that has not been sent yet. */

@@ -109,10 +109,15 @@ export const madeExact = (timers: TimerList, wallMs: number): TimerList =>
     timer.everyMs === undefined ? timer : { ...timer, atMs: nextAt(timer.atMs, timer.everyMs, wallMs) }
   )
 
-/** Adds one message for each repeated timer that has had a tick since `sinceMs`, while its process was asleep. */
-export const withMissedTicks = (timers: TimerList, sinceMs: number, wallMs: number): TimerList => [
+/** Adds one message for each repeated timer that has had a tick since `sinceMs`, while no node ran its process. */
+export const withMissedTicks = (
+  timers: TimerList,
+  sinceMs: number,
+  wallMs: number,
+  counts: (timer: Timer) => boolean = () => true
+): TimerList => [
   ...timers,
-  ...timers.flatMap((timer) => {
+  ...timers.filter(counts).flatMap((timer) => {
     if (timer.everyMs === undefined || hasFired(timers, timer)) return []
     const tickMs = nextAt(timer.atMs, timer.everyMs, sinceMs - 1)
     return tickMs <= wallMs ? [fired(timer, tickMs)] : []
