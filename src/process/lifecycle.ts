@@ -38,6 +38,7 @@ const COMMIT_MS = 5000
 interface LivingProcess<P> extends ProcessBasics {
   readonly owner: OwnerOf<P>
   readonly late: Late | undefined
+  readonly isYetToStart: boolean
   readonly probation: Probation | undefined
   readonly code: ProcessCode
   readonly handlers: ProcessHandlers
