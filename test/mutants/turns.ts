@@ -414,7 +414,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move lists the timers of an unstored turn in its claim",
     rule: "rule 2",
     edits: [
-      ...edit("src/process/timers/timetable.ts", "isMoved ? List.withoutWake(claimed) : ", ""),
+      ...edit("src/process/timers/timetable.ts", 'origin === "move" ? List.withoutWake(claimed) : ', ""),
       ...edit("src/process/processSnapshots.ts", "isUndone: storage.hasStore", "isUndone: false")
     ],
     test: [outdated, "if it moves first"]
