@@ -29,8 +29,8 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     rule: "sends: turn",
     edits: edit(
       "src/storage/sends/storedSends.ts",
-      "process.image.ifOpen(fiber.getRef(CurrentWriter))",
-      "fiber.getRef(CurrentWriter)"
+      "process.image.ifOpen(writer)",
+      "writer"
     ),
     test: [sends, "has outlived its handler"]
   },

@@ -167,8 +167,10 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   send(process: LocalProcess, request: SendArguments): Effect.Effect<void> {
     return Effect.withFiber((fiber) => {
-      if (fiber.getRef(CurrentWriter)?.isVoid === true) return Effect.void
-      const turn = process.image.ifOpen(fiber.getRef(CurrentWriter))
+      const writer = fiber.getRef(CurrentWriter)
+      // A void writer ignores the send, but must learn of it: a stream that has lost a change fails.
+      if (writer?.isVoid === true) return Exit.succeed(writer.write(() => {}))
+      const turn = process.image.ifOpen(writer)
       const span = Context.getOrUndefined(fiber.context, Tracer.ParentSpan)
       const unfit = whyUnfit(process, this.#parts.isFenced)
       if (unfit !== undefined) throw invalidSend(unfit)
