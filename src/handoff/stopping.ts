@@ -47,19 +47,26 @@ export const minorityOf = (core: Core): Minority => {
 
   /** Processes that are closing. Running operations on their names are not waited for: other nodes are about to start them. */
   const ending = new WeakSet<LocalProcess>()
-  const beginEnding = (process: LocalProcess): boolean => {
-    if (ending.has(process)) return false
+
+  /** Marks a process as ending, and returns the effect that ends it. `close` is how it ends if there is no time for a commit. */
+  const end = (process: LocalProcess, close: Effect.Effect<void>): Effect.Effect<void> => {
+    if (ending.has(process)) return closeHere(core, process)
     ending.add(process)
     // A node that has lost its lease parks its states for their next holders.
     const isLoss = (process.isServing || process.isFrozen) && core.parts.authority?.holds() !== false
-    if (isLoss) reportAbandoned(core, process, "its sworm has lost its quorum")
-    return true
+    const report = (): void => void (isLoss && reportAbandoned(core, process, "its sworm has lost its quorum"))
+    if (needsLastCommit(process) && core.parts.hasSnapshotStore && core.quorum.isDeserted(process.hosted)) {
+      return Effect.map(closeHere(core, process, true), report)
+    }
+    report()
+    return close
   }
+
   /** Has no breaks: when the store accepts this node again, none of them may answer. */
   const endAway = (): void => {
     for (const process of outvoted().flatMap((hosted) => [...startedOf(hosted)])) {
-      if (!beginEnding(process)) continue
-      core.parts.fork(Effect.andThen(process.close("Shutdown"), closeHere(core, process)))
+      if (ending.has(process)) continue
+      core.parts.fork(end(process, Effect.andThen(process.close("Shutdown"), closeHere(core, process))))
     }
   }
 
@@ -68,7 +75,7 @@ export const minorityOf = (core: Core): Minority => {
     Effect.suspend(() =>
       forkInSlices(
         startedOf(hosted),
-        (process) => (beginEnding(process), closeHere(core, process)),
+        (process) => end(process, closeHere(core, process)),
         core.quorum.withhold(hosted)
       )
     )

@@ -141,6 +141,13 @@ export class Quorum {
       this.#suffices(hosted, new Set(this.#parts.members.view().present.map(({ id }) => id)))
   }
 
+  /** Whether too few members remain because the others have left, so that no other side can take this node's names over. */
+  isDeserted(hosted: Hosted): boolean {
+    const { authority, members } = this.#parts
+    return authority?.holds() !== false && !this.isBigEnough(hosted) &&
+      members.everyone().every(({ status }) => status !== "dead" && status !== "suspect")
+  }
+
   /**
    * Whether this node can start names in a moment: all members thought alive are a quorum, and it only waits for their
    * answers, or for a dead member to have stopped.

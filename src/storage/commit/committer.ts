@@ -78,7 +78,9 @@ export class Committer implements StorageOwner<LocalProcess> {
     const { core, lives, replication, rows, sharing } = this.#parts
     // step 3: the replicas, if it has any. A partition side without quorum acknowledges nothing
     const claim = core.names.claimOf(process)
-    if (claim === undefined || taken.isVoid() || !core.quorum.isBigEnough(process.hosted)) return failed
+    const mayCommit = core.quorum.isBigEnough(process.hosted) ||
+      (core.parts.hasSnapshotStore && core.quorum.isDeserted(process.hosted))
+    if (claim === undefined || taken.isVoid() || !mayCommit) return failed
     const snapshot = this.#snapshotOf(process, claim, taken)
     const replicas = replication.replicasOf(process)
     const replicate = (): CommitStep => replication.replicate(process, replicas, snapshot, taken)

@@ -185,3 +185,82 @@ holds("a timer doesn't run again while the store has the record of another insta
     }]
   }]
 })
+
+holds("a stream whose send is discarded after a restart fails", {
+  seed: 210737,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["u"],
+  options: {},
+  hooks: [],
+  clients: [{
+    node: 1,
+    atMs: 1500,
+    body: [{ kind: "stream", target: "u", variant: "pull", count: 1, ms: 0, body: [] }, {
+      kind: "stream",
+      target: "u",
+      variant: "pull",
+      count: 2,
+      ms: 0,
+      body: [{ kind: "send", target: "u", body: [], also: [] }]
+    }]
+  }, {
+    node: 0,
+    atMs: 1500,
+    body: [{ kind: "call", target: "u", body: [] }, { kind: "call", target: "u", body: [{ kind: "die", count: 1 }] }]
+  }]
+})
+
+holds("a graceful stop that costs the quorum stores the last changes, on a strict backend", {
+  seed: 200869,
+  backend: "strict",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["y", "z"],
+  options: { reentrant: true, snapshot: { every: 500 }, placement: "quorum" },
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 0,
+    body: [{
+      kind: "call",
+      target: "y",
+      body: [{
+        kind: "call",
+        target: "z",
+        body: [{
+          kind: "call",
+          target: "y",
+          body: [{ kind: "fault", target: "self", fault: { kind: "restartAll", forMs: 3000 } }]
+        }]
+      }, { kind: "call", target: "self", body: [{ kind: "mark" }] }]
+    }]
+  }]
+})
+
+holds("a graceful stop that costs the quorum stores the last changes, on gossip", {
+  seed: 208631,
+  backend: "gossip",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["u"],
+  options: { reentrant: true, snapshot: { every: 500 }, placement: "quorum" },
+  hooks: [],
+  clients: [{
+    node: 2,
+    atMs: 300,
+    body: [{
+      kind: "call",
+      target: "u",
+      body: [{ kind: "fault", target: "self", fault: { kind: "restartAll", forMs: 40000 } }, {
+        kind: "call",
+        target: "self",
+        body: [{ kind: "mark" }]
+      }]
+    }]
+  }]
+})
