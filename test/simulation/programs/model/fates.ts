@@ -5,7 +5,7 @@
 import type { Run, Step } from "../history.ts"
 import * as P from "../program.ts"
 import type { Facts } from "./facts.ts"
-import { is, isComplete, ROUGH, STOPPING } from "./terms.ts"
+import { is, isComplete, overlap, ROUGH, STOPPING } from "./terms.ts"
 
 export type Verdict = boolean | undefined
 
@@ -46,7 +46,10 @@ export class Fates {
     const { run } = change
     if (change.isLoose) return Infinity
     if (run.place !== "stream") {
-      const later = this.#facts.nestedIn(run)
+      const nested = this.#facts.nestedIn(run)
+      // The rollback of a nested call removes the concurrent change of a fork, and fails the turn.
+      const mayBeRemoved = nested.some((one) => !isComplete(one) && overlap(one, change))
+      const later = (mayBeRemoved ? [] : nested)
         .filter(({ end, node, place, state }) =>
           place === "call" && node === run.node && end > change.end && end < run.end && state.life === run.state.life
         )
