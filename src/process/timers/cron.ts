@@ -37,11 +37,18 @@ export const nextRunMs = (timer: Timer, afterMs: number): number => {
 /** The clocks of nodes may differ this much before a timer counts as set by a wrong one. */
 export const MAX_SKEW_MS = 60_000
 
-/** Lets a new schedule begin with the run that has just woken its process, if both schedules have that run. */
+const withoutZone = (schedule: string): string => schedule.replace(/"zone":"[^"]*"/, "")
+
+/**
+ * Lets a new schedule begin with the run that has just woken its process, if both schedules have that run. The run may be of any
+ * age if only the zone differs, since versions of effect give one zone different names.
+ */
 export const withSharedRun = (timers: TimerList, timer: Timer): Timer => {
   const { atMs = 0, cron } = timers.find(({ id }) => id === timer.id) ?? {}
-  const lateMs = cron && timer.cron && cron.schedule !== timer.cron.schedule ? timer.cron.sinceMs - atMs : -1
-  return lateMs >= 0 && lateMs < MAX_SKEW_MS && nextRunMs(timer, atMs - 1) === atMs ? { ...timer, atMs } : timer
+  if (cron === undefined || timer.cron === undefined || cron.schedule === timer.cron.schedule) return timer
+  const lateMs = timer.cron.sinceMs - atMs
+  const limitMs = withoutZone(cron.schedule) === withoutZone(timer.cron.schedule) ? Infinity : MAX_SKEW_MS
+  return lateMs >= 0 && lateMs < limitMs && nextRunMs(timer, atMs - 1) === atMs ? { ...timer, atMs } : timer
 }
 
 /**

@@ -9,6 +9,8 @@ import { MAX_SKEW_MS, whySkipping } from "./cron.ts"
 interface Armed extends Alarm {
   readonly process: LocalProcess
   readonly id: string
+  /** The time of the timer. The alarm rings later if the process could not take the message then. */
+  readonly dueMs: number
 }
 
 /** Delay before a timer is tried again if its process can't take the message. */
@@ -57,8 +59,8 @@ export class TimerQueue {
     for (const process of this.#of.keys()) this.#pacer.background.add({ run: () => checkTimers(process) })
   }
 
-  #set(process: LocalProcess, id: string, atMs: number): void {
-    const armed: Armed = { process, id, atMs, isCancelled: false, ring: this.#ring }
+  #set(process: LocalProcess, id: string, atMs: number, dueMs = atMs): void {
+    const armed: Armed = { process, id, dueMs, atMs, isCancelled: false, ring: this.#ring }
     this.#of.set(process, (this.#of.get(process) ?? new Map()).set(id, armed))
     this.#alarms.set(armed)
   }
@@ -70,8 +72,14 @@ export class TimerQueue {
   }
 
   #fire(armed: Armed): void {
-    const { id, process } = armed
-    if (!process.timetable.takesTimer()) return this.#set(process, id, this.#nowMs() + RETRY_MS)
+    const { dueMs, id, process } = armed
+    if (!process.timetable.takesTimer()) return this.#set(process, id, this.#nowMs() + RETRY_MS, dueMs)
+    // A timer must not overtake an earlier one that has had to wait, so all return to their times.
+    const all = [...this.#of.get(process)?.values() ?? []]
+    if (all.some((other) => other.atMs !== other.dueMs && other.dueMs < dueMs)) {
+      this.#forget(armed)
+      return this.replace(process, new Map(all.map((other) => [other.id, other.dueMs])))
+    }
     this.#forget(armed)
     process.timetable.fire(id)
   }

@@ -19,6 +19,8 @@ const MAX_PAUSE_MS = 10_000
 interface TimerAttempts {
   timer: Timer
   failures: number
+  /** The failures of the current run, and when the next run replaces it. Only a cron timer has more than one run. */
+  run?: { failures: number; readonly untilMs: number }
   refusals: number
   isUnreadable?: true
   /** In ms since 1970. */
@@ -84,7 +86,10 @@ export const countFailure = (
   persists: boolean
 ): Readonly<TimerAttempts> => {
   const one = open(process, timer)
-  const failures = ++one.failures
+  one.failures++
+  one.refusals = 0
+  if (one.run === undefined || wallMs >= one.run.untilMs) one.run = { failures: 0, untilMs: nextRunMs(timer, wallMs) }
+  const failures = ++one.run.failures
   const slowMs = persists ? Math.min(MINUTE_MS * 2 ** (failures - QUICK_TRIES), DAY_MS) : Infinity
   one.untilMs = wallMs + (failures < QUICK_TRIES ? FIRST_RETRY_MS * 2 ** (failures - 1) : timer.everyMs ?? slowMs)
   one.untilMs = Math.min(one.untilMs, nextRunMs(timer, wallMs))

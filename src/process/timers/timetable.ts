@@ -186,11 +186,11 @@ export class Timetable<P extends TimedProcess<P>> {
 
   // ---- firing
 
-  /** Whether a timer may fire now; a full mailbox or a restart delays it. */
+  /** Whether a timer may fire now; a full mailbox, a restart or a pending deletion delays it. */
   takesTimer(): boolean {
-    const { existing: { arrival }, isServing, queued } = this.#process
+    const { existing: { arrival }, isDraining, isServing, queued } = this.#process
     // overdue timers wait for the messages that were queued at the source of a move: one of these may cancel them
-    return isServing && queued.length < mailboxLimit(this.#process) &&
+    return isServing && !isDraining && queued.length < mailboxLimit(this.#process) &&
       arrival?.awaitsCommit(this.#process.nowMs()) !== true
   }
 

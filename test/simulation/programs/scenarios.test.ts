@@ -5,6 +5,7 @@ import { scenarioOf, SCENARIOS } from "./scenarios.ts"
 
 it.each([
   ["a process is idle between the attempts of a timer", 822],
+  ["several runs of a cron timer fail", 1],
   ["a process is idle while its end is stored", 182],
   ["a timer wakes a process that sets it again, and the clocks differ", 391],
   ["a timer wakes a process that sets it again, and the clocks differ", 974],

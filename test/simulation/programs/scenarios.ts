@@ -37,6 +37,11 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       })
     )
   }),
+  "several runs of a cron timer fail": (dice) => ({
+    clients: oneClient(
+      call("x", { kind: "cron", key: 0, ms: 5000, count: 9, body: [{ kind: "die", count: dice.pick([5, 8]) }] })
+    )
+  }),
   "a process is idle while its end is stored": (dice) => ({
     storeMs: 100,
     options: { idleTimeout: 30 },

@@ -139,7 +139,7 @@ describe("a cron timer", () => {
     const { cluster, job, ran, seconds } = await open(true, "a handler")
     await cluster.get("a", (jobs) => jobs.client(Job, NAME).Set({ cron: "*/5 * * * * *" }))
     job.dies = true
-    await ran(13)
+    await ran(26)
     assert.includeMembers(seconds(), [25, 30, 35, 40, 45])
   })
 

@@ -1,5 +1,5 @@
 /** The rules for timers and sends, whose messages are stored with a turn. */
-import { isTurn, type Step } from "../history.ts"
+import { isTurn, type Run, type Step } from "../history.ts"
 import * as P from "../program.ts"
 import type { Facts } from "./facts.ts"
 import { is, isComplete, ISOLATING, lifeOf, overlap, ROUGH } from "./terms.ts"
@@ -119,6 +119,20 @@ export const timerRules: ReadonlyArray<Rule> = [{
       retry.startMs < runs[at]!.endMs + FIRST_RETRY_MS * 2 ** at - clockErrorMs(facts)
     )
     return early && `the attempt #${early.id} has come too early`
+  })
+}, {
+  id: "run-not-retried",
+  cites: ["guarantees", "Each run begins again with the shortest delay."],
+  needs: "stored turns",
+  check: each(["cron"], (set, facts) => {
+    const { operation, runs, target } = set
+    const hasOtherWork = facts.program.hooks.length > 0 || facts.program.options.backoff !== undefined ||
+      facts.turns.some((turn) => turn.id > set.id && turn.id < facts.history.calmTick && !runs.includes(turn))
+    if (facts.history.faults.length > 0 || hasOtherWork || facts.mayEnd(target, Infinity)) return false
+    const isOnlyAttempt = (firing: Run, at: number): boolean =>
+      firing.outcome === "died" && !facts.mayBeSplit(firing) &&
+      (runs[at + 1]?.startMs ?? 0) - firing.endMs > Math.max(operation.ms! - 500, 2 * FIRST_RETRY_MS)
+    return runs.some(isOnlyAttempt) && "a run has failed, and was not retried before the next run"
   })
 }, {
   id: "timer-error-silent",
