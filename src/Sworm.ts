@@ -78,7 +78,7 @@ export interface SwormOptions<Processes extends ReadonlyArray<Process.Any>> exte
   readonly maxChildren?: number | undefined
   /**
    * If a node has more processes than this, Sworm passivates the least recently used idle ones, as it does after
-   * `idleTimeout`. Default: no limit.
+   * `idleTimeout`. A process with an active `run` counts as idle only if it has an `idleTimeout`. Default: no limit.
    */
   readonly maxResident?: number | undefined
   /**

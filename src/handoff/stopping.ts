@@ -6,6 +6,7 @@ import type { Core } from "../node/core.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import { forkInSlices } from "../util/slices.ts"
 import { reportAbandoned } from "../storage/snapshots/droppedStates.ts"
+import { mayCommitWithoutQuorum } from "../storage/commit/committer.ts"
 
 /** Retry delay. */
 export const SETTLE_MS = 50
@@ -50,14 +51,13 @@ export const minorityOf = (core: Core): Minority => {
 
   /** Marks a process as ending, and returns the effect that ends it. `close` is how it ends if there is no time for a commit. */
   const end = (process: LocalProcess, close: Effect.Effect<void>): Effect.Effect<void> => {
-    if (ending.has(process)) return closeHere(core, process)
+    const mayCommit = needsLastCommit(process) && mayCommitWithoutQuorum(core, process)
+    if (ending.has(process)) return closeHere(core, process, mayCommit)
     ending.add(process)
     // A node that has lost its lease parks its states for their next holders.
     const isLoss = (process.isServing || process.isFrozen) && core.parts.authority?.holds() !== false
     const report = (): void => void (isLoss && reportAbandoned(core, process, "its sworm has lost its quorum"))
-    if (needsLastCommit(process) && core.parts.hasSnapshotStore && core.quorum.isDeserted(process.hosted)) {
-      return Effect.map(closeHere(core, process, true), report)
-    }
+    if (mayCommit) return Effect.map(closeHere(core, process, true), report)
     report()
     return close
   }

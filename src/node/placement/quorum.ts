@@ -141,11 +141,11 @@ export class Quorum {
       this.#suffices(hosted, new Set(this.#parts.members.view().present.map(({ id }) => id)))
   }
 
-  /** Whether too few members remain because the others have left, so that no other side can take this node's names over. */
+  /** Whether too few members remain because the others have left or stopped, so that no other side can take names over. */
   isDeserted(hosted: Hosted): boolean {
     const { authority, members } = this.#parts
-    return authority?.holds() !== false && !this.isBigEnough(hosted) &&
-      members.everyone().every(({ status }) => status !== "dead" && status !== "suspect")
+    return authority?.holds() !== false && !this.isBigEnough(hosted) && this.#notStopped().length === 0 &&
+      members.everyone().every(({ status }) => status !== "suspect")
   }
 
   /**

@@ -326,8 +326,10 @@ export class Timetable<P extends TimedProcess<P>> {
     const repeated = this.#process.image.committedTimers.find((timer) =>
       List.isRepeated(timer) && List.isSameMessage(timer, firing)
     )
-    const { failures, untilMs } = Retries.countFailure(this.#process, repeated ?? firing, nowMs, persists)
+    const { failures, run, untilMs } = Retries.countFailure(this.#process, repeated ?? firing, nowMs, persists)
     if (failures < Retries.QUICK_TRIES) return
+    // A later run of a cron timer is reported once it has used up its own quick attempts.
+    if (run!.failures < Retries.QUICK_TRIES && untilMs < run!.untilMs) return
     const next = untilMs === Infinity
       ? "a move, or a restart of its node"
       : Duration.format(Duration.millis(untilMs - nowMs))

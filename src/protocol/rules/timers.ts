@@ -2,7 +2,8 @@
  * The list of a process's timers. A timer that is due stays in the list until its message has been handled, so it fires again
  * if its node is lost meanwhile.
  *
- * The time of a repeated timer is _exact_ in an image, where each tick advances it. In a claim alone it only gives the phase.
+ * The time of a repeated timer is _exact_ in an image, where each tick advances it. In a claim alone it only gives the phase,
+ * except for the cases that `Timetable.inherit` lists.
  */
 import { nextAt } from "./claimExtras.ts"
 import type { Timer } from "./claims.ts"

@@ -16,6 +16,8 @@ it.each([
   ["the nodes stop while a turn waits for a call", 55],
   ["the nodes stop while a turn waits for a call", 191],
   ["the nodes stop while a turn waits for a call", 228],
+  ["a leaving node ends the quorum while a turn waits for a call", 1],
+  ["a leaving node ends the quorum while a turn waits for a call", 4],
   ["a timer passes on the error of a call", 214],
   ["a node is killed just before the first turn of a timer", 280]
 ])("the rules hold when %s (seed %i)", async (title, seed) => {

@@ -93,6 +93,16 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     const slow = call(callee, fault("restartAll", 100), sleep(dice.pick([2000, 15_000])))
     return { clients: oneClient(inAnyTurn(dice, caller, slow, MARK)) }
   },
+  "a leaving node ends the quorum while a turn waits for a call": (dice) => {
+    const [caller, callee, other] = dice.pick([["x", "y", "z"], ["y", "x", "z"], ["z", "x", "y"], ["z", "y", "x"]])
+    const slow = call(callee, { ...fault("restartNode", 100), target: other }, sleep(2000))
+    return {
+      backend: dice.pick(["strict", "gossip"]),
+      nodes: 2,
+      options: { placement: "quorum" },
+      clients: oneClient(inAnyTurn(dice, caller, slow, MARK))
+    }
+  },
   "a timer passes on the error of a call": (dice) => ({
     clients: oneClient(
       call("x", {

@@ -107,12 +107,19 @@ const isDisturbed = (facts: Facts, span: Step | Run): boolean => facts.isNear(sp
 const waitsByChoice = (step: Step): boolean =>
   is(step, "sleep", "call") || (is(step, ...P.NAMING) && (step.target !== step.run.name || step.run.place === "stop"))
 
+/** A stop waits for `run` up to `shutdownTimeout`, as it does for a hook. */
+const resistsStop = ({ outcome, place, steps }: Run): boolean =>
+  place === "run" && outcome === "interrupted" && steps.some((step) => step.isFinalizer || is(step, "uninterruptible"))
+
 /** Whether a process starts or stops slowly by its own sleeps and requests, so that changes of its name have to wait. */
 const meetsSlowHook = ({ runs }: Facts, step: Step): boolean =>
-  busyMs(runs.filter((run) =>
-    P.isOneOf(run.place, ["acquire", "init", "stop"]) && overlap(run, step) &&
-    run.steps.some((one) => waitsByChoice(one) && one !== step && one.endMs - one.startMs > 1000)
-  )) > 1000
+  busyMs(
+    runs.filter((run) =>
+      (P.isOneOf(run.place, ["acquire", "init", "stop"]) || (run.name === step.target && resistsStop(run))) &&
+      overlap(run, step) &&
+      run.steps.some((one) => waitsByChoice(one) && one !== step && one.endMs - one.startMs > 1000)
+    )
+  ) > 1000
 
 /** "`init` and `stop` can't change their own registration." */
 const changesOwnNameInStop = (step: Step): boolean =>

@@ -16,6 +16,10 @@ const hasOnlyRestart = ({ crashes, history: { faults }, program }: Facts): boole
 const resistsInterruption = ({ cause, steps }: Run): boolean =>
   is(cause!, "uninterruptibleCall") || steps.some((step) => is(step, "uninterruptible", "ensuring", "fork"))
 
+const hasOnlyLostQuorum = ({ crashes, history: { faults }, program }: Facts): boolean =>
+  P.hasQuorum(program) && program.nodes === 2 && crashes.length === 0 && faults.length === 1 &&
+  faults[0]!.kind === "restartNode"
+
 export const instanceRules: ReadonlyArray<Rule> = [{
   id: "end-says-idle",
   cites: ["processes", "The process ran self.stop."],
@@ -63,7 +67,8 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   cites: ["guarantees", "A graceful shutdown interrupts the remaining turns of a sworm together"],
   needs: "stored turns",
   check: each(P.CALLS, ({ error, isLoose, run, runs, target }, facts) => {
-    const isCleanStop = hasOnlyRestart(facts) && !facts.mayEnd(target, Infinity) && !facts.isLinked(Infinity)
+    const isCleanStop = (hasOnlyRestart(facts) || hasOnlyLostQuorum(facts)) && !facts.mayEnd(target, Infinity) &&
+      !facts.isLinked(Infinity)
     const isCutOff = error === "OutcomeUnknown" && target !== run.name &&
       runs.some(({ node, outcome }) => node === run.node && outcome === "interrupted")
     return isCleanStop && isCutOff && !isLoose && isTurn(run) && !resistsInterruption(run) && facts.fates.ofTurn(run) &&
