@@ -49,7 +49,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   needs: "intact database",
   check: each(P.TIMER_SETS, (set, facts) => {
     const isSure = set.outcome === "ok" && isComplete(set.run) && set.run.place !== "stop" &&
-      !facts.outlivesInstance(set) &&
+      !facts.outlivesInstance(set) && !facts.mayFailWithNested(set.run) &&
       (isTurn(set.run) || facts.faultsNear(set).length === 0)
     const isAtRisk = facts.mayEnd(set.target, Infinity) || facts.crashesOf(set.target).length > 0 ||
       facts.hasHad([...ROUGH, "restartAll"])
