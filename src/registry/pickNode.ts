@@ -24,7 +24,7 @@ export class Targets {
   /** Applies the placement without nodes that have refused. A node that does not host the sworm asks one that does. */
   of(request: BodyOf<typeof Method.home>): Effect.Effect<string | typeof AGAIN | undefined> {
     const { caller, name, refused, sworm, type } = request
-    const { node, processes, requests } = this.#core.parts
+    const { members, node, processes, requests } = this.#core.parts
     const hosted = processes.hosted(sworm)
     if (hosted !== undefined) {
       // waits until processes of a dead node have certainly stopped
@@ -32,7 +32,11 @@ export class Targets {
       return Effect.succeed(this.#core.placing.target(hosted, name, type, caller, refused)?.id)
     }
     const host = this.#core.hosts.of(sworm).find(({ id }) => id !== node.id)
-    if (host === undefined) return Effect.succeed(undefined)
+    if (host === undefined) {
+      // When nodes start together, the first host may be a member that is still joining.
+      const isAnyJoining = members.view().present.some(({ status, synced }) => status === "alive" && !synced)
+      return Effect.succeed(isAnyJoining ? AGAIN : undefined)
+    }
     const ask = (): Effect.Effect<string, NoAnswer | typeof AGAIN | typeof NOWHERE> =>
       Effect.flatMap(
         requests.ask(host.id, Method.home, request, ASK_TIMEOUT_MS),

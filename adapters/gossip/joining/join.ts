@@ -90,8 +90,12 @@ export const catchUp = Effect.fnUntraced(function* (
   hasDialled: Latch.Latch = Latch.makeUnsafe(true)
 ) {
   const now = steadyMs(clock)
-  // without a `formDelay` no time needs to pass here: a test's clock may stand still
-  if (options.formDelayMs === 0) yield* Effect.raceFirst(hasDialled.await, Effect.sleep(STEP_MS))
+  // Without a `formDelay`, no time passes after the first dial: a test's clock may stand still, or the next node may be starting.
+  const step = Effect.suspend(() =>
+    options.formDelayMs === 0 && !hasDialled.isOpen()
+      ? Effect.raceFirst(hasDialled.await, Effect.sleep(STEP_MS))
+      : Effect.sleep(STEP_MS)
+  )
   let othersBefore = 0
   let since = now()
   let exchangedAt = 0
@@ -119,7 +123,7 @@ export const catchUp = Effect.fnUntraced(function* (
       break
     }
     const stepAt = now()
-    yield* Effect.sleep(STEP_MS)
+    yield* step
     since += Math.max(0, now() - stepAt - STEP_MAX_MS)
   }
   members.announce({ synced: true })
