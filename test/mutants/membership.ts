@@ -233,8 +233,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     what: "nodes that flap together leave too few to run the processes",
     rule: "H19",
     edits: edit("adapters/gossip/failover/flapDamping.ts", " && !this.#areTooManyOut()", ""),
-    seeds: [1005387],
-    shape: { nodes: 5, steps: 60 }
+    test: ["test/engine/membership/damping.test.ts", "too few nodes remain"]
   },
   {
     id: "flapping-dialled-at-once",

@@ -52,8 +52,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a prepared copy closes for the other side's copy before the claim of its source has arrived",
     rule: "R6, R7",
     edits: edit("src/supervisor/reconciler.ts", "decision.isPresumed === true &&", "false &&"),
-    seeds: [1004615],
-    shape: { nodes: 5, steps: 60 }
+    test: ["test/engine/handoff/unknownSource.test.ts", "and no sooner"]
   },
   {
     id: "late-offer-waited-for",

@@ -48,6 +48,18 @@ describe("[P79] a node that flaps", () => {
     await cluster.until("the process runs again", () => cluster.running().length === 1, 10_000)
   }, TIMEOUT_MS)
 
+  it("returns early if another node has stepped back, too, and too few nodes remain", async () => {
+    const cluster = new TestCluster(thingsOf(new Stage()))
+    await cluster.form("a", "b", "c", "d")
+    for (let times = 1; times <= 3; times++) {
+      for (const id of ["c", "d"]) await flap(cluster, id, ["a", "b"])
+    }
+    await cluster.untilLasting("c and d step back", () => cluster.syncedOn("a").join() === "a,b")
+    cluster.world.crash("b")
+    await cluster.until("b is dead", () => cluster.status("a", "b") === "dead")
+    await cluster.until("a second node takes part", () => cluster.syncedOn("a").length >= 2, 3000)
+  }, TIMEOUT_MS)
+
   it("keeps running what no other node could", async () => {
     const cluster = new TestCluster(thingsOf(new Stage()), { seed: 4 })
     await cluster.form("a", "b")
