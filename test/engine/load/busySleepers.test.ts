@@ -22,15 +22,18 @@ const start = async (ids: string, count: number, thenMs: number) => {
 }
 
 describe("an overloaded store with names that sleep", { timeout: TIMEOUT_MS }, () => {
-  it("answers the calls that wake, with about one read and one write each", async () => {
+  it.each([
+    [15, 1.5],
+    [10, 1.3]
+  ])("answers the calls that wake, with about one read and one write each (capacity %i)", async (requests, writes) => {
     const { names, plant, rows } = await start("ab", 100, IDLE_MS + 2000)
-    plant.world.stores.change({ capacity: { requests: 15 } })
+    plant.world.stores.change({ capacity: { requests } })
     const { answered, failed } = await offer(plant, 5, 20, (n) => add(names[n]!)).finally(() => plant.pass(18_000))
     assert.isAbove(answered, 30)
     assert.isBelow(failed, 10)
     assert.isBelow(rows.reads, 1.1 * (answered + failed))
-    // Each wake writes twice until the overload is noticed, which takes up to half of the calls.
-    assert.isBelow(rows.writes, 1.5 * (answered + failed))
+    // Each wake writes twice until the overload is noticed, which happens sooner at a lower capacity.
+    assert.isBelow(rows.writes, writes * (answered + failed))
     assert.notMatch(plant.log, /fail|lease/)
   })
 
