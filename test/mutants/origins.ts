@@ -25,7 +25,7 @@ export const originMutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "forwarded-not-begun",
-    what: "the error of a handler's own call is marked as a refusal over plain HTTP",
+    what: "a handler's own `NotAllowed` is marked as a refusal over plain HTTP",
     rule: "at most once",
     edits: edit("adapters/web/statuses.ts", " && !isDeclared(error)", ""),
     test: ["test/web/plain.test.ts", "that no handler has seen"]

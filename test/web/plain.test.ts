@@ -62,6 +62,7 @@ itVirtual("Only requests that no handler has seen are marked as not begun", () =
       [ask("POST /feeds/a/Clear"), 204, undefined],
       [ask("POST /feeds/a/Post", { body: { text: "" } }), 422, undefined],
       [ask("POST /feeds/a/Forward"), 404, undefined],
+      [ask("POST /feeds/a/Deny"), 403, undefined],
       [ask("POST /feeds/a/Break"), 500, undefined]
     ] as const
     for (const [request, ...expected] of outcomes) {

@@ -21,6 +21,7 @@ export const Feed = Process.make("Feed", {
       .annotate(Process.SamePayload, true),
     Rpc.make("Break"),
     Rpc.make("Forward", { error: SwormError.CallError }),
+    Rpc.make("Deny", { error: Remote.NotAllowed }),
     Rpc.make("Find", { payload: { topics, max: Schema.optionalKey(Schema.Int) }, success: topics })
       .annotate(Process.Reads, true),
     Rpc.make("Events", { payload: { topics }, success: Schema.String, stream: true }),
@@ -32,7 +33,7 @@ export const Feed = Process.make("Feed", {
 })
 const Count = View.of(Feed, "Count", Schema.Int, (count) => count)
 const tags = ["Clear", "Post", "Pay", "Break", "Find", "Events", "Filtered", "Quiet", "Failing", "Guarded"] as const
-const FeedApi = Remote.expose(Feed, [...tags, "Forward"], { views: [Count] })
+const FeedApi = Remote.expose(Feed, [...tags, "Forward", "Deny"], { views: [Count] })
 
 export class Feeds extends Sworm.Service<Feeds>()("Feeds", { processes: [Feed] }) {}
 
@@ -54,6 +55,7 @@ export const startFeeds: Effect.Effect<StartedFeeds, unknown, Scope.Scope> = Eff
       Pay: () => Effect.void,
       Break: () => Effect.die("broken"),
       Forward: () => Effect.fail(new SwormError.CallError({ name: "b", reason: "NotRegistered", detail: "" })),
+      Deny: () => Effect.fail(new Remote.NotAllowed({ name: "b", tag: "Clear" })),
       Find: ({ max, topics }) => Effect.succeed(topics.slice(0, max)),
       Events: ({ topics }) => (runs++, Stream.fromIterable(topics)),
       Filtered: ({ filter }) => Stream.fromIterable(filter.topics),
