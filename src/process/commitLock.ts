@@ -12,6 +12,10 @@ export class CommitLock {
   /** Closed while there are readers. */
   #gate: Latch.Latch | undefined
 
+  get isBusy(): boolean {
+    return this.#queue.length > 0
+  }
+
   write<A>(commit: () => Effect.Effect<A>): Effect.Effect<A> {
     const alone = this.#inOrder(commit)
     return this.#readers === 0 ? alone : this.#gate!.whenOpen(alone)

@@ -384,6 +384,8 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     if (image !== "commit if needed") return image === "commit"
     // Until its first commit, its claim doesn't list its predecessors, and the target would take their row for that of a rival.
     if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstDue && snapshots.storage.hasStore)) return true
+    // The same holds for the row of a write that is still under way.
+    if (isAtomic && snapshots.storage.hasStore && snapshots.lock.isBusy) return true
     // Loose changes travel with the image, but the entries that a stream has written don't.
     return hasUnstored && this.#process.image.authorsSince(0).some((author) => typeof author !== "string")
   }

@@ -264,3 +264,23 @@ holds("a graceful stop that costs the quorum stores the last changes, on gossip"
     }]
   }]
 })
+
+holds("a move waits for a write that is under way, so that the first call at its target succeeds", {
+  seed: 219415,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 20,
+  names: ["w", "x", "y"],
+  options: { snapshot: { every: "call", replicas: 1 }, ensure: true, index: true },
+  hooks: [{ place: "run", times: 2, body: [{ kind: "call", target: "self", body: [] }] }],
+  clients: [{ node: 1, atMs: 15, body: [{ kind: "call", target: "w", body: [{ kind: "mark" }] }] }, {
+    node: 1,
+    atMs: 0,
+    body: [{ kind: "call", target: "y", body: [{ kind: "sleep", ms: 5 }] }, { kind: "inspect", target: "x" }, {
+      kind: "call",
+      target: "y",
+      body: [{ kind: "fault", target: "self", fault: { kind: "addNode", forMs: 3000 } }, { kind: "mark" }]
+    }]
+  }]
+})
