@@ -24,7 +24,7 @@ describe("a large minority", () => {
         })
       for (let i = 0; i < 3 * SLICE; i++) {
         const name = `thing-${i}`
-        processes.set(name, { sworm: "Things", name, status: "running", close: () => close(name) })
+        processes.set(name, { sworm: "Things", name, hosted, status: "running", close: () => close(name) })
       }
       const parts = {
         authority: undefined,
