@@ -187,11 +187,16 @@ export class ParkedStates {
     method: typeof Method.parked,
     body: BodyOf<typeof method>
   ): Effect.Effect<ReadonlyArray<Snapshot>> {
-    const { nowMs, requests } = this.#core.parts
+    const { members, nowMs, requests } = this.#core.parts
     const untilMs = this.#returnsUntilMs(section)
     const isTogether = (): boolean => nowMs() < Math.max(untilMs, this.#returnsUntilMs(section))
     const ask: Effect.Effect<ReadonlyArray<Snapshot>, unknown> = Effect.catchIf(
-      Effect.suspend(() => requests.ask(nodeOf(section), method, body, ASK_MS)),
+      // A node that this one has never seen as a member may belong to the original of a copied store.
+      Effect.suspend((): Effect.Effect<ReadonlyArray<Snapshot>, unknown> =>
+        members.member(nodeOf(section)) === undefined
+          ? Effect.fail("no member")
+          : requests.ask(nodeOf(section), method, body, ASK_MS)
+      ),
       isTogether,
       () => Effect.delay(ask, RETRY_MS)
     )
