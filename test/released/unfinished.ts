@@ -212,6 +212,8 @@ export const finishesWorkOf = Effect.fnUntraced(function* (release: Release, bac
   yield* Effect.forEach(kinds, ({ write }) => Effect.gen(() => write(old)), { concurrency: "unbounded" })
   yield* old.kill
   const today = yield* start("today", "new", { aheadMs: DELAY_MS })
+  // On a busy machine, a call would time out while it waits for the failover. A pending send shows that the failover has happened.
+  yield* haveBegun(today, "bo: third from ada")
   yield* Effect.forEach(kinds, ({ read }) => Effect.gen(() => read(today)), { concurrency: "unbounded" })
   assert.deepStrictEqual(yield* today.terminate, { code: 0, signal: null })
   assert.strictEqual(today.stderr(), "")

@@ -254,7 +254,8 @@ const cleanUp = (cluster: Cluster, { durable, names }: Program): Promise<void> =
         groups: Effect.map(client.groups, (all) => all.length)
       }))
     return Object.entries(left).filter(([, count]) => count > 0).map(([what, count]) => `${count} ${what} are left`)
-  }, 0)
+    // Lost writes can bring back a send, whose handler then delays the deletion.
+  }, hasFault(cluster.history.program, "lostWrites") ? 60_000 : 0)
 
 export const play = async (program: Program): Promise<History> => {
   const cluster = new Cluster(program)
