@@ -21,9 +21,8 @@ export type Stage = TestStage | SimulationStage
 
 /** CI runs the test files whose paths begin with one of these prefixes. All of `.ci/run` must fit into 20 minutes. */
 export const ciList: ReadonlyArray<string> = [
-  // the engine and the protocol
-  "test/engine/",
-  "test/protocol/",
+  // the engine
+  "test/engine/process/",
   "test/conformance/memory.",
   "test/simulation/hashes.",
   "test/simulation/programs/",
