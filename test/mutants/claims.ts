@@ -249,7 +249,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "H20",
     edits: edit(fence, "if (!Quorum.usesQuorum(hosted)) return true", "if (hosted !== undefined) return true"),
     seeds: [15],
-    test: ["test/engine/node/placement/majority.test.ts", "[D3]"]
+    test: ["test/engine/node/placement/majority.long.test.ts", "[D3]"]
   },
   {
     id: "minority-runs-on",

@@ -1,7 +1,7 @@
 /** A fault for each of the seven rules of commits. */
 import { edit, type Mutant } from "./mutant.ts"
 
-const rules = "test/engine/storage/commit/rules.test.ts"
+const rules = "test/engine/storage/commit/rules.long.test.ts"
 
 export const commitMutants: ReadonlyArray<Mutant> = [
   {

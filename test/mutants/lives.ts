@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const rules = "test/engine/storage/lives/rules.test.ts"
-const lateEnds = "test/engine/storage/lives/lateEnds.test.ts"
+const lateEnds = "test/engine/storage/lives/lateEnds.long.test.ts"
 const lateErasures = "test/engine/storage/lives/lateErasures.test.ts"
 
 export const lifeMutants: ReadonlyArray<Mutant> = [
@@ -18,28 +18,28 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a handler's change of its name waits for the move that waits for the handler",
     rule: "H28",
     edits: edit("src/process/lifecycle.ts", 'this.step === "handlers" || ', ""),
-    test: ["test/engine/handoff/ownChanges.test.ts", "waits for it"]
+    test: ["test/engine/handoff/ownChanges.long.test.ts", "waits for it"]
   },
   {
     id: "finalizer-waits-for-move",
     what: "a change by a finalizer of run waits for the move that waits for the finalizer",
     rule: "H28",
     edits: edit("src/process/lifecycle.ts", ' || this.step === "run"', ""),
-    test: ["test/engine/handoff/ownChanges.test.ts", "waits for it"]
+    test: ["test/engine/handoff/ownChanges.long.test.ts", "waits for it"]
   },
   {
     id: "own-end-waits-for-move",
     what: "a handler's unregister waits for the move that waits for the handler",
     rule: "H28",
     edits: edit("src/registry/ends.ts", "process?.lifecycle.cancelFreeze()", ""),
-    test: ["test/engine/handoff/ownChanges.test.ts", "ends"]
+    test: ["test/engine/handoff/ownChanges.long.test.ts", "ends"]
   },
   {
     id: "hook-waits-for-itself",
     what: "a change by init or stop waits for the operation that waits for that hook",
     rule: "H28",
     edits: edit("src/registry/changes.ts", "isAwaited || isStopping", "false"),
-    test: ["test/engine/handoff/ownChanges.test.ts", "is refused"]
+    test: ["test/engine/handoff/ownChanges.long.test.ts", "is refused"]
   },
   {
     id: "waiting-renewal-is-late",

@@ -315,7 +315,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "within one lineage, a copy that has changed nothing replaces one with acknowledged changes",
     rule: "R7",
     edits: edit("src/process/image/merge.ts", "mine.continuity ? isBehind :", "mine.continuity ? false :"),
-    test: ["test/engine/storage/snapshots/fastForward.test.ts", "if the other side has only read it"]
+    test: ["test/engine/storage/snapshots/fastForward.long.test.ts", "if the other side has only read it"]
   },
   {
     id: "fast-forward-over-changes",
@@ -326,7 +326,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       "if (isChanged || this.#isChangeDue) this.#changedAt = this.#lastId",
       ""
     ),
-    test: ["test/engine/storage/snapshots/fastForward.test.ts", "has the changes of the other side"]
+    test: ["test/engine/storage/snapshots/fastForward.long.test.ts", "has the changes of the other side"]
   },
   {
     id: "groups-not-merged",
@@ -340,7 +340,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "each sworm has the whole `shutdownTimeout`",
     rule: "R6",
     edits: edit("src/handoff/leaveBudget.ts", "steps > 0 ? -1 : 1", "1"),
-    test: ["test/engine/handoff/severalSworms.test.ts", "busy handlers"]
+    test: ["test/engine/handoff/severalSworms.long.test.ts", "busy handlers"]
   },
   {
     id: "closing-stops-deadlines",

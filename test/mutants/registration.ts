@@ -57,7 +57,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "|| hasRoom(choice, first.id)) return first",
       ") return first\n    if (first !== undefined) return first"
     ),
-    test: ["test/engine/node/placement/fullNodes.test.ts", "when a node is lost"]
+    test: ["test/engine/node/placement/fullNodes.long.test.ts", "when a node is lost"]
   },
   {
     id: "not-reserved",

@@ -339,7 +339,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "const isAgreed = this.others().every(({ id }) => this.#agreed.has(id))",
       "const isAgreed = true"
     ),
-    test: ["test/gossip/forgotten.test.ts", "keeps tombstones until all nodes know of the eviction"]
+    test: ["test/gossip/forgotten.long.test.ts", "keeps tombstones until all nodes know of the eviction"]
   },
   {
     id: "forgotten-by-few",
@@ -357,7 +357,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "if (roster.hasStayed(id, now)) return true",
       "if (id !== undefined) return true"
     ),
-    test: ["test/gossip/forgotten.test.ts", "makes only a node rejoin whose own data is old"]
+    test: ["test/gossip/forgotten.long.test.ts", "makes only a node rejoin whose own data is old"]
   },
   {
     id: "company-of-the-forgotten",

@@ -68,7 +68,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23",
     edits: edit("src/storage/snapshots/replication.ts", "    this.#compare(process, nodes)\n", ""),
     test: [
-      "test/engine/storage/snapshots/promises.test.ts",
+      "test/engine/storage/snapshots/promises.long.test.ts",
       "has one copy with its state after the sides have met"
     ]
   },

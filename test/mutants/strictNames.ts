@@ -51,7 +51,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
       "Math.max(record.epoch, firstEpochOf(revision))",
       "record.epoch"
     ),
-    test: ["test/engine/membership/strict/rules.test.ts", "each start has a higher epoch"]
+    test: ["test/engine/membership/strict/rules.long.test.ts", "each start has a higher epoch"]
   },
   {
     id: "old-tombstone-frees",

@@ -13,9 +13,9 @@ const recall = "src/storage/snapshots/recall.ts"
 const orders = "test/engine/process/turns/orders.test.ts"
 const atomic = "test/engine/process/turns/atomic.long.test.ts"
 const undone = "test/engine/process/turns/undone.test.ts"
-const outdated = "test/engine/process/turns/outdated.test.ts"
+const outdated = "test/engine/process/turns/outdated.long.test.ts"
 const failingTimers = "test/engine/process/turns/failingTimers.long.test.ts"
-const timers = "test/engine/process/turns/timers.test.ts"
+const timers = "test/engine/process/turns/timers.long.test.ts"
 
 const withoutUndo = edit(commits, "isUndone: storage.hasStore", "isUndone: false")
 
@@ -252,7 +252,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a copy is refused for ever by the snapshot of a rival that is lost",
     rule: "rule 5",
     edits: edit("src/storage/commit/rowWriter.ts", "outdated.refusedByRow(process, row)", ""),
-    test: ["test/engine/process/turns/outdated.test.ts", "goes on from the rival's stored state"]
+    test: ["test/engine/process/turns/outdated.long.test.ts", "goes on from the rival's stored state"]
   },
   {
     id: "unstored-merged",
@@ -380,7 +380,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "an outdated copy waits for a side that is lost",
     rule: "rule 5",
     edits: edit("src/supervisor/outdatedCopies.ts", "if (snapshot === quiet?.snapshot) return true", ""),
-    test: ["test/engine/process/turns/ordered.test.ts", "goes on from the store if the other side is lost"]
+    test: ["test/engine/process/turns/ordered.long.test.ts", "goes on from the store if the other side is lost"]
   },
   {
     id: "stale-after-merge",

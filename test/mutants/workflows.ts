@@ -40,7 +40,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
       "this.writeItems(change.items)",
       "this.writeItems([...change.items, ...change.parts])"
     ),
-    test: ["test/engine/storage/commit/rules.test.ts", "writes no part of a log"]
+    test: ["test/engine/storage/commit/rules.long.test.ts", "writes no part of a log"]
   },
   {
     id: "unstored-part-sealed",

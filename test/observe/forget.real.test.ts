@@ -1,4 +1,4 @@
-// The route and the command that forget a node. The eviction itself is in test/engine/load/deploys.test.ts.
+// The route and the command that forget a node. The eviction itself is in test/engine/load/deploys.long.test.ts.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { timeout_ms } from "../cluster/wait.ts"

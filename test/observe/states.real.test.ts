@@ -1,4 +1,4 @@
-// `sworm state`, `export` and `reset` against real nodes. `test/engine/storage/data/corrections.test.ts` has the races.
+// `sworm state`, `export` and `reset` against real nodes. `test/engine/storage/data/corrections.long.test.ts` has the races.
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Redacted, Schema } from "effect"
 import { Buffer } from "node:buffer"

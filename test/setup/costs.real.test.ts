@@ -11,7 +11,7 @@ import { type Counts, startLockstep } from "./lockstep.ts"
 
 /**
  * Everything counts: the driver's fibers, `BEGIN` and `COMMIT`, the feed of changes, and what follows the answer at once.
- * `test/engine/costs/trips.test.ts` has the round trips that a caller waits for.
+ * `test/engine/costs/trips.long.test.ts` has the round trips that a caller waits for.
  */
 const COSTS = {
   "a call": { fibers: 2, statements: 1, trips: 1 },
