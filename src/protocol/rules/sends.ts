@@ -230,7 +230,7 @@ export const whenFull = (depths: ReadonlyArray<number>): SendObstacle | undefine
   return { _tag: "Refused", refusal: { reason: "Crashed", detail } }
 }
 
-/** What a pending send waits for. Receipts pass this on from receiver to sender, so that a deadlock is detected. */
+/** The obstacles of a pending send. Receipts pass them on from receiver to sender, so that a deadlock is detected. */
 export interface SendWait {
   /** The number of full outboxes that wait for each other in a row. */
   readonly depth: number

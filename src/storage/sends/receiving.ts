@@ -26,7 +26,7 @@ export interface ReceiverFacts {
   readonly unfit: string | undefined
   /** Identifies this copy of the process. */
   readonly copy: () => string
-  /** What each of its own pending sends waits for. */
+  /** Returns the obstacles of each of the receiver's own pending sends. */
   readonly waits: () => ReadonlyArray<Rules.SendWait>
   readonly deaths: SendDeaths
 }

@@ -299,7 +299,7 @@ class ScriptWriter {
 }
 
 export const generate = (seed: number): P.Program => {
-  // These choices have their own dice, so that a new scenario doesn't change the programs of the other seeds.
+  // The choice of a scenario has its own dice, so that a new scenario doesn't change the programs of the other seeds.
   const scenarioDice = new Dice(`scenario ${seed}`)
   if (scenarioDice.chance(SCENARIO_SHARE)) return scenarioOf(scenarioDice.pick(Object.values(SCENARIOS)), seed)
   const dice = new Dice(seed)
