@@ -35,11 +35,15 @@ export const ensured = (
       return Exit.isSuccess(exit)
     })
   })
-  const late = (tries: number): Effect.Effect<never, CallError> => {
-    const detail = `its process ended each time: ${tries} attempts within ${timeoutMs} ms`
-    return Effect.fail(notRun(name, "Stopped", detail))
+  /** Fails a call whose time is over. If its only attempt has not found the name, no process has ended. */
+  const late = (attempts: number, { detail, reason }: CallError): Effect.Effect<never, CallError> => {
+    if (attempts === 1 && reason === "NotRegistered") {
+      return Effect.fail(notRun(name, "Timeout", `its process was not found within ${timeoutMs} ms`))
+    }
+    const ended = `its process ended each time: ${attempts} attempts within ${timeoutMs} ms`
+    return Effect.fail(notRun(name, "Stopped", detail === "" ? ended : `${ended}. The last cause: ${detail}`))
   }
-  const startAgain = (tries: number): CallEffect =>
+  const startAgain = (tries: number, refusal: CallError): CallEffect =>
     Effect.gen(function* () {
       const isStarted = started !== undefined && (yield* started)
       if (tries > 0) {
@@ -47,12 +51,16 @@ export const ensured = (
         yield* Effect.sleep(yield* Random.nextIntBetween(1, pauseMs))
       }
       if (isStarted) {
-        yield* Effect.timeoutOrElse(start, { duration: Math.max(0, deadlineMs - nowMs()), orElse: () => late(tries) })
+        yield* Effect.timeoutOrElse(start, {
+          duration: Math.max(0, deadlineMs - nowMs()),
+          orElse: () => late(tries + 1, refusal)
+        })
       } else if (!(yield* register)) return yield* started!
       const leftMs = deadlineMs - nowMs()
-      if (leftMs <= 0) return yield* late(tries + 1)
+      if (leftMs <= 0) return yield* late(tries + 1, refusal)
       return yield* attempt(call({ sworm, name, timeoutMs: leftMs }), tries + 1)
     })
-  const attempt = (one: CallEffect, tries: number) => Effect.catchIf(one, isUntaken, () => startAgain(tries))
+  const attempt = (one: CallEffect, tries: number) =>
+    Effect.catchIf(one, isUntaken, (refusal) => startAgain(tries, refusal))
   return attempt(first ?? call({ sworm, name, timeoutMs, register }), 0)
 }
