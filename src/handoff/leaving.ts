@@ -66,6 +66,10 @@ const evict = ({ evicted, refusedWithRun, staying }: Core, process: LocalProcess
   if (refusedWithRun.delete(process)) staying.delete(process)
 }
 
+/** Whether only its close will show if the process loses a state: its start may yet succeed, and so may its last commit. */
+const isLossUndecided = (core: Core, process: LocalProcess): boolean =>
+  !process.lifecycle.hasServed || (needsLastCommit(process) && isLost(core, process) && core.parts.hasSnapshotStore)
+
 export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway, moveAll, next }: Ways): GiveAway => {
   const { memory, nowMs, options, processes } = core.parts
   return Effect.fnUntraced(function* (sworm?: string) {
@@ -113,11 +117,8 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
     const moves = inTime((limitMs) => Effect.raceFirst(rounds(limitMs), standstill), MOVES_OVERTIME_MS)
     yield* Effect.ensuring(moves, Effect.sync(() => sworm !== undefined && givenAway.delete(sworm)))
     const left = rest()
-    // Only its last commit decides whether a process that has no snapshot yet loses its state.
-    const unstored = new Set(
-      left.filter((process) => needsLastCommit(process) && isLost(core, process) && core.parts.hasSnapshotStore)
-    )
-    const others = left.filter((process) => !unstored.has(process))
+    const undecided = new Set(left.filter((process) => isLossUndecided(core, process)))
+    const others = left.filter((process) => !undecided.has(process))
     const lost = others.filter((process) => !core.staying.has(process))
     const isLast = stayingMembers(core).length === 0
     if (!isLast) {
@@ -127,7 +128,7 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
     // processes without a time limit for closing are not waited for beyond the time that the node has
     const closed = Effect.andThen(closeInOrder(core, left), core.closings.over(sworm))
     yield* inTime(() => Effect.timeoutOption(closed, options.standstillMs))
-    yield* (isLast ? reportLastLosses : reportLosses)(core, [...unstored])
+    yield* (isLast ? reportLastLosses : reportLosses)(core, [...undecided])
   })
 }
 

@@ -14,10 +14,9 @@ const MAX_NAMED = 3
 
 /** Whether the state of a process is lost with this node: no other node and no store has a snapshot of it. */
 export const endsHere = (core: Core, process: LocalProcess): boolean => {
-  const { options, snapshots, status, type } = process
+  const { lifecycle, options, snapshots, type } = process
   const { hasSnapshotStore, members } = core.parts
-  // the state of a copy that has not served yet is still where it came from
-  if (!type.hasState || !options.handoff || status === "starting" || status === "prepared") return false
+  if (!type.hasState || !options.handoff || !lifecycle.hasServed) return false
   if (hasSnapshotStore && snapshots?.isEachCall === true) return false
   if (snapshots?.packed === undefined) return true
   return !hasSnapshotStore && replicasOf(core, process).every(members.isGone)

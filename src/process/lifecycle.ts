@@ -55,6 +55,8 @@ interface LivingProcess<P> extends ProcessBasics {
 /** One run of the stop sequence. */
 interface Stop {
   readonly plan: Status.StopPlan
+  /** The status before the stop. */
+  readonly from: Status.ProcessStatus
   /** The reason that the `stop` hook and the readers of streams get. */
   readonly reason: StopReason
   /** The limit of the wait for the hooks, besides `shutdownTimeout`. */
@@ -92,6 +94,12 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     }
     this.#status = status
     this.#stop = stop
+  }
+
+  /** Whether the process has ever served on this node. Until then, its state is still where it came from. */
+  get hasServed(): boolean {
+    const status = this.#stop?.from ?? this.#status
+    return status !== "starting" && status !== "prepared"
   }
 
   get stopReason(): StopReason | undefined {
@@ -264,7 +272,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   /** Closes admission. Timers and commits leave the mailbox, since they are repeated wherever the process serves next. */
   #begin(cause: Status.StopCause, reason: StopReason, limitMs = Infinity): Stop {
     const [process, plan] = [this.#process, Status.STOP_PLANS[cause]]
-    const stop: Stop = { plan, reason, limitMs, step: "rollback" }
+    const stop: Stop = { plan, from: this.#status, reason, limitMs, step: "rollback" }
     const overtaken = this.#stop?.handlersEnded
     this.#become(plan.status, stop)
     if (overtaken !== undefined) queueMicrotask(() => Deferred.doneUnsafe(overtaken, Exit.void))
