@@ -6,7 +6,6 @@ import type { Core } from "../node/core.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import { forkInSlices } from "../util/slices.ts"
 import { reportAbandoned } from "../storage/snapshots/droppedStates.ts"
-import { mayCommitWithoutQuorum } from "../storage/commit/committer.ts"
 
 /** Retry delay. */
 export const SETTLE_MS = 50
@@ -49,36 +48,46 @@ export const minorityOf = (core: Core): Minority => {
   /** Processes that are closing. Running operations on their names are not waited for: other nodes are about to start them. */
   const ending = new WeakSet<LocalProcess>()
 
-  /** Marks a process as ending, and returns the effect that ends it. `close` is how it ends if there is no time for a commit. */
-  const end = (process: LocalProcess, close: Effect.Effect<void>): Effect.Effect<void> => {
-    const mayCommit = needsLastCommit(process) && mayCommitWithoutQuorum(core, process)
-    if (ending.has(process)) return closeHere(core, process, mayCommit)
+  const hasLease = (): boolean => core.parts.authority?.holds() !== false
+
+  /** Marks a process as ending, and returns the function that reports its loss. Without a lease, the node parks the state instead. */
+  const markEnding = (process: LocalProcess): () => void => {
     ending.add(process)
-    // A node that has lost its lease parks its states for their next holders.
-    const isLoss = (process.isServing || process.isFrozen) && core.parts.authority?.holds() !== false
-    const report = (): void => void (isLoss && reportAbandoned(core, process, "its sworm has lost its quorum"))
-    if (mayCommit) return Effect.map(closeHere(core, process, true), report)
-    report()
-    return close
+    const isLoss = (process.isServing || process.isFrozen) && hasLease()
+    return () => void (isLoss && reportAbandoned(core, process, "its sworm has lost its quorum"))
   }
 
-  /** Has no breaks: when the store accepts this node again, none of them may answer. */
+  /** If leaving nodes have ended the quorum, no other side can start the names, so stored processes stop as at a shutdown. */
+  const shutDownIfDeserted = (hosted: Hosted): void => {
+    if (!core.parts.hasSnapshotStore || !core.quorum.isDeserted(hosted)) return
+    const stored = [...startedOf(hosted)].filter((process) => needsLastCommit(process) && !ending.has(process))
+    const reports = stored.map(markEnding)
+    core.parts.fork(Effect.map(closeInOrder(core, stored), () => reports.forEach((report) => report())))
+  }
+
+  /** Ends a process without a last commit, unless it is ending already. */
+  const abandon = (process: LocalProcess): Effect.Effect<void> => {
+    if (ending.has(process)) return Effect.void
+    markEnding(process)()
+    return closeHere(core, process)
+  }
+
+  /** Has no breaks: when the store accepts this node again, none of them may answer. A lost lease cuts a shutdown short. */
   const endAway = (): void => {
-    for (const process of outvoted().flatMap((hosted) => [...startedOf(hosted)])) {
-      if (ending.has(process)) continue
-      core.parts.fork(end(process, Effect.andThen(process.close("Shutdown"), closeHere(core, process))))
+    const sworms = outvoted()
+    sworms.forEach(shutDownIfDeserted)
+    for (const process of sworms.flatMap((hosted) => [...startedOf(hosted)])) {
+      if (ending.has(process) && (hasLease() || process.status === "closed")) continue
+      core.parts.fork(Effect.andThen(process.close("Shutdown"), abandon(process)))
     }
   }
 
   /** If the quorum returns meanwhile, it counts only once all processes are closing: other nodes may have started them. */
   const stop = (hosted: Hosted): Effect.Effect<void> =>
-    Effect.suspend(() =>
-      forkInSlices(
-        startedOf(hosted),
-        (process) => end(process, closeHere(core, process)),
-        core.quorum.withhold(hosted)
-      )
-    )
+    Effect.suspend(() => {
+      shutDownIfDeserted(hosted)
+      return forkInSlices(startedOf(hosted), abandon, core.quorum.withhold(hosted))
+    })
 
   const stopMinority = Effect.suspend(() =>
     core.parts.authority === undefined

@@ -78,7 +78,8 @@ export class Committer implements StorageOwner<LocalProcess> {
     const { core, lives, replication, rows, sharing } = this.#parts
     // step 3: the replicas, if it has any. A partition side without quorum acknowledges nothing
     const claim = core.names.claimOf(process)
-    const mayCommit = core.quorum.isBigEnough(process.hosted) || mayCommitWithoutQuorum(core, process)
+    const mayCommit = core.quorum.isBigEnough(process.hosted) ||
+      (this.hasStore && core.quorum.isDeserted(process.hosted))
     if (claim === undefined || taken.isVoid() || !mayCommit) return failed
     const snapshot = this.#snapshotOf(process, claim, taken)
     const replicas = replication.replicasOf(process)
@@ -170,10 +171,3 @@ export class Committer implements StorageOwner<LocalProcess> {
     return this.#records.isOutdated(process)
   }
 }
-
-/**
- * Whether a process may store its last periodic snapshot after leaving nodes have ended the quorum. A process that stores each turn
- * needs no such snapshot, and must not commit a turn that the closing of other processes has cut short.
- */
-export const mayCommitWithoutQuorum = ({ parts, quorum }: Core, { hosted, isAtomic }: LocalProcess): boolean =>
-  !isAtomic && parts.hasSnapshotStore && quorum.isDeserted(hosted)

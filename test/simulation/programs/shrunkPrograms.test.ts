@@ -284,3 +284,113 @@ holds("a move waits for a write that is under way, so that the first call at its
     }]
   }]
 })
+
+holds("the last node reports the lost state of a process that was starting when it began to leave", {
+  seed: 250775,
+  backend: "gossip",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["s", "t"],
+  options: { ensure: true },
+  hooks: [{ place: "init", times: 2, body: [{ kind: "sleep", ms: 100 }] }],
+  clients: [{
+    node: 1,
+    atMs: 1500,
+    body: [{ kind: "fault", target: "t", fault: { kind: "restartAll", forMs: 3000 } }, {
+      kind: "call",
+      target: "s",
+      body: [{ kind: "mark" }]
+    }]
+  }]
+})
+
+holds("a full stop of a sworm with a quorum stores a change made outside a turn", {
+  seed: 250333,
+  backend: "strict",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["x"],
+  options: { placement: "quorum" },
+  hooks: [],
+  clients: [{
+    node: 1,
+    atMs: 900,
+    body: [{ kind: "fault", target: "self", fault: { kind: "restartAll", forMs: 40000 } }]
+  }, {
+    node: 1,
+    atMs: 15,
+    body: [{
+      kind: "call",
+      target: "x",
+      body: [{ kind: "sleep", ms: 50 }, { kind: "sleep", ms: 50 }, {
+        kind: "fork",
+        variant: "scoped",
+        body: [{ kind: "mark" }]
+      }]
+    }]
+  }]
+})
+
+holds("a call by ensure whose look-up uses up its time fails with Timeout", {
+  seed: 251326,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["w", "x", "y"],
+  options: { idleTimeout: 30, ensure: true },
+  hooks: [{ place: "init", times: 4, body: [{ kind: "sleep", ms: 1200 }] }, {
+    place: "run",
+    times: 4,
+    body: [{ kind: "sleep", ms: 100 }, {
+      kind: "stream",
+      target: "self",
+      variant: "push",
+      count: 2,
+      ms: 0,
+      body: [{
+        kind: "stream",
+        target: "self",
+        variant: "push",
+        count: 99,
+        ms: 0,
+        body: [{
+          kind: "race",
+          body: [{ kind: "stream", target: "x", variant: "pull", count: 99, ms: 0, body: [], also: [] }],
+          also: []
+        }]
+      }]
+    }]
+  }],
+  clients: [
+    {
+      node: 0,
+      atMs: 1500,
+      body: [{
+        kind: "stream",
+        target: "y",
+        variant: "push",
+        count: 99,
+        ms: 100,
+        body: [{ kind: "call", target: "w", body: [{ kind: "mark" }] }],
+        also: [{ kind: "call", target: "x", body: [] }]
+      }]
+    },
+    { node: 0, atMs: 30, body: [{ kind: "stream", target: "y", variant: "pull", count: 1, ms: 100, body: [] }] },
+    {
+      node: 0,
+      atMs: 10,
+      body: [{
+        kind: "stream",
+        target: "w",
+        variant: "pull",
+        count: 99,
+        ms: 10,
+        body: [{ kind: "sleep", ms: 1200 }, { kind: "sleep", ms: 1200 }, { kind: "call", target: "x", ms: 1, body: [] }]
+      }]
+    },
+    { node: 0, atMs: 0, body: [{ kind: "call", target: "y", body: [{ kind: "mark" }] }] }
+  ]
+})
