@@ -90,7 +90,8 @@ export const catchUp = Effect.fnUntraced(function* (
   hasDialled: Latch.Latch = Latch.makeUnsafe(true)
 ) {
   const now = steadyMs(clock)
-  // Without a `formDelay`, no time passes after the first dial: a test's clock may stand still, or the next node may be starting.
+  // Without a `formDelay`, a step ends as soon as the first dial has finished: a test's clock may stand still, or the next node
+  // may be starting.
   const step = Effect.suspend(() =>
     options.formDelayMs === 0 && !hasDialled.isOpen()
       ? Effect.raceFirst(hasDialled.await, Effect.sleep(STEP_MS))

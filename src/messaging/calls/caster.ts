@@ -21,7 +21,7 @@ const UNSENT = Effect.succeed(false)
 
 /** Limit of the casts of hooks that wait in the background for one name. */
 const MAX_DEFERRED = 1000
-/** How long a hook waits for a receiver to start. This node can't tell whether a receiver on another node waits for that hook. */
+/** How long a hook waits for a receiver to start. The receiver's `init` may be waiting for that hook in any way. */
 const HOOK_WAIT_MS = 250
 
 /** A cast, as its sender makes it. */
@@ -102,7 +102,7 @@ export class Caster {
       // A closed process keeps no other from starting, and its node may end right after its hooks.
       const to = processes.get(sworm, known?.name ?? name)
       const isLate = from?.status !== "closed" && nowMs() - sinceMs >= HOOK_WAIT_MS
-      const mayDeadlock = to === undefined ? isLate || name === from?.name : this.#castingHooks.has(to)
+      const mayDeadlock = isLate || (to === undefined ? name === from?.name : this.#castingHooks.has(to))
       if (isInHook(from) && mayDeadlock) return this.#defer(sent, encoded, deadline + from.options.startTimeoutMs)
       yield* caller.awaitChange(sworm, name, looks++)
     }

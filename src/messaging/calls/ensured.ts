@@ -40,7 +40,7 @@ export const ensured = (
     if (attempts === 1 && reason === "NotRegistered") {
       return Effect.fail(notRun(name, "Timeout", `its process was not found within ${timeoutMs} ms`))
     }
-    const ended = `its process ended each time: ${attempts} attempts within ${timeoutMs} ms`
+    const ended = `its process ended each time within ${timeoutMs} ms (attempts: ${attempts})`
     return Effect.fail(notRun(name, "Stopped", detail === "" ? ended : `${ended}. The last cause: ${detail}`))
   }
   const startAgain = (tries: number, refusal: CallError): CallEffect =>
