@@ -300,8 +300,9 @@ export class ProcessHandlers {
     if (nested.size >= concurrencyLimit(process)) {
       return envelope.answer(refusedCall(process, "MailboxFull", `${nested.size} reentrant calls are already running`))
     }
-    // its commit would include the changes of the waiting handler
-    if (process.image.turns.some((turn) => turn.error !== undefined)) {
+    // A restart would drop the changes of this call, and its commit would include those of a failed turn.
+    const isOvertaken = process.status === "restarting" && !process.isFree
+    if (isOvertaken || process.image.turns.some((turn) => turn.error !== undefined)) {
       return envelope.answer(
         refusedCall(process, "Reentrant", "the handler that waits for this call will be rolled back")
       )

@@ -394,3 +394,84 @@ holds("a call by ensure whose look-up uses up its time fails with Timeout", {
     { node: 0, atMs: 0, body: [{ kind: "call", target: "y", body: [{ kind: "mark" }] }] }
   ]
 })
+
+holds("a cast from init doesn't wait for a receiver whose init waits for the sender", {
+  seed: 254440,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["s", "t"],
+  options: { idleTimeout: 1000 },
+  hooks: [{
+    place: "init",
+    times: 2,
+    body: [{ kind: "join", target: "s", key: 1 }, { kind: "publish", key: 1, body: [] }]
+  }],
+  clients: [{ node: 0, atMs: 0, body: [{ kind: "join", target: "t", key: 1 }] }, {
+    node: 0,
+    atMs: 3600,
+    body: [{ kind: "join", target: "t", key: 0 }]
+  }]
+})
+
+holds("a handler that a restart has overtaken can't make a reentrant call", {
+  seed: 254999,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["r", "s", "t"],
+  options: { reentrant: true, snapshot: { every: 500 } },
+  hooks: [],
+  clients: [{
+    node: 1,
+    atMs: 0,
+    body: [{ kind: "stream", target: "t", variant: "push", count: 99, ms: 0, body: [{ kind: "emit" }] }, {
+      kind: "call",
+      target: "r",
+      body: [{
+        kind: "uninterruptible",
+        body: [{ kind: "link", key: 0 }, { kind: "call", target: "self", body: [{ kind: "mark" }] }]
+      }]
+    }]
+  }, {
+    node: 1,
+    atMs: 0,
+    body: [{ kind: "link", key: 0 }, { kind: "call", target: "s", body: [{ kind: "die", count: 1 }] }]
+  }]
+})
+
+holds("a middleware that a restart has overtaken can't set a timer by a reentrant call", {
+  seed: 257826,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["r", "s"],
+  options: { reentrant: true },
+  hooks: [],
+  clients: [
+    { node: 2, atMs: 1200, body: [{ kind: "call", target: "r", body: [{ kind: "die", count: 1 }] }] },
+    { node: 0, atMs: 0, body: [{ kind: "call", target: "s", body: [] }] },
+    { node: 2, atMs: 15, body: [{ kind: "link", key: 0 }] },
+    {
+      node: 0,
+      atMs: 1200,
+      body: [{
+        kind: "guardedCall",
+        target: "s",
+        body: [],
+        also: [{ kind: "call", target: "s", body: [{ kind: "sleep", ms: 100 }] }, {
+          kind: "call",
+          target: "self",
+          body: [{
+            kind: "call",
+            target: "self",
+            body: [{ kind: "cron", key: 0, ms: 5000, body: [] }, { kind: "mark" }]
+          }]
+        }]
+      }]
+    }
+  ]
+})
