@@ -34,6 +34,8 @@ import type { Timetable } from "./timers/timetable.ts"
 
 /** How long a crash or a shutdown waits for a commit that is under way. The last commit of a shutdown gets the same time. */
 const COMMIT_MS = 5000
+/** How long a move waits for a write that is under way. A store that doesn't answer must not keep the image on a leaving node. */
+const LATE_WRITE_MS = 1000
 
 interface LivingProcess<P> extends ProcessBasics {
   readonly owner: OwnerOf<P>
@@ -193,7 +195,9 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
 
   /** Whether `freeze` would have nothing to wait for. */
   freezesAtOnce(cause: Status.FreezeCause): boolean {
-    return this.#process.isFree && !this.endsBackgroundWork(cause) && !this.#needsCommit(Status.STOP_PLANS[cause])
+    const plan = Status.STOP_PLANS[cause]
+    return this.#process.isFree && !this.endsBackgroundWork(cause) && !this.#needsCommit(plan) &&
+      this.#lateWrite(plan) === undefined
   }
 
   /** Whether `freeze` would end `run` or a stream. */
@@ -317,7 +321,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
         if (plan.run === "end in time") return code.finishRun(options.shutdownTimeoutMs)
         return plan.run === "end" && code.hasRun ? code.stopRun() : undefined
       case "commit":
-        return this.#needsCommit(plan) ? this.#commit(stop) : undefined
+        return this.#needsCommit(plan) ? this.#commit(stop) : this.#lateWrite(plan)
       case "hooks":
         return plan.status === "frozen" ? undefined : code.closeNow(reason, limitMs)
       default:
@@ -392,10 +396,17 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     if (image !== "commit if needed") return image === "commit"
     // Until its first commit, its claim doesn't list its predecessors, and the target would take their row for that of a rival.
     if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstDue && snapshots.storage.hasStore)) return true
-    // The same holds for the row of a write that is still under way.
-    if (isAtomic && snapshots.storage.hasStore && snapshots.lock.isBusy) return true
     // Loose changes travel with the image, but the entries that a stream has written don't.
     return hasUnstored && this.#process.image.authorsSince(0).some((author) => typeof author !== "string")
+  }
+
+  /** Returns the wait for a write that is under way before a move, since the target would take a late row for that of a rival. */
+  #lateWrite({ image }: Status.StopPlan): Effect.Effect<unknown> | undefined {
+    if (image !== "commit if needed" || !this.#process.isAtomic) return undefined
+    const { lock, storage } = this.#process.snapshots!
+    return storage.hasStore && lock.isBusy
+      ? Effect.timeoutOption(lock.write(() => Exit.void), LATE_WRITE_MS)
+      : undefined
   }
 
   #commit(stop: Stop): Effect.Effect<unknown> {
