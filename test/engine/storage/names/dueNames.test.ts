@@ -2,6 +2,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { NameStore } from "@sworm/sworm"
+import { Method } from "../../../../src/messaging/requests/table.ts"
+import { msgpack } from "../../../../src/protocol/wire/codec.ts"
+import { Channel } from "../../../../src/protocol/wire/wire.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { leaveBehind, namesOf, warningsOf, withLine } from "./crowds.ts"
 import { clusterOn, startLater, Stores } from "./rooms.ts"
@@ -20,6 +23,27 @@ describe("due names", { timeout: TIMEOUT_MS }, () => {
     stores.cut.clear()
     await cluster.pass(8000)
     assert.deepStrictEqual(withLine(stores, names, "rang"), names)
+  })
+
+  it("don't need more requests for the clocks of their hosts if they are ten times as many", async () => {
+    const countRequests = async (size: number): Promise<number> => {
+      const stores = new Stores()
+      const names = namesOf(size)
+      await leaveBehind(stores, names, 60_000)
+      const cluster = clusterOn(stores, { seed: 2 })
+      let requests = 0
+      cluster.world.network.trace(({ body, channel }) => {
+        if (channel !== Channel.request) return
+        const messages = (msgpack.decode(body) as ReadonlyArray<ReadonlyArray<unknown>>).slice(1)
+        requests += messages.filter(([kind, , method]) => kind === 0 && method === Method.clock.number).length
+      })
+      await cluster.form("a", "b")
+      await cluster.until("all have rung", () => withLine(stores, names, "rang").length === size, 120_000)
+      return requests
+    }
+    const few = await countRequests(5)
+    assert.isAbove(few, 0)
+    assert.isAtMost(await countRequests(50), few)
   })
 
   it("don't wait for those whose records can't be read in time", async () => {
