@@ -7,6 +7,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { mayReturn } from "../storage/snapshots/formerHolders.ts"
 import { warn } from "../util/log.ts"
+import { endsName } from "../process/status.ts"
 
 /** Maximum number of events in one go: a subscriber that is 4,096 behind misses the oldest. */
 const BATCH = 1000
@@ -16,7 +17,7 @@ const MAX_NAMED = 3
 export const endsHere = (core: Core, process: LocalProcess): boolean => {
   const { lifecycle, options, snapshots, type } = process
   const { hasSnapshotStore, members } = core.parts
-  if (!type.hasState || !options.handoff || !lifecycle.hasServed) return false
+  if (!type.hasState || !options.handoff || !lifecycle.hasServed || endsName(lifecycle.stopReason)) return false
   if (hasSnapshotStore && snapshots?.isEachCall === true) return false
   if (snapshots?.packed === undefined) return true
   return !hasSnapshotStore && replicasOf(core, process).every(members.isGone)

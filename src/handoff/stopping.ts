@@ -50,35 +50,44 @@ export const minorityOf = (core: Core): Minority => {
 
   const hasLease = (): boolean => core.parts.authority?.holds() !== false
 
-  /** Marks a process as ending, and returns the function that reports its loss. Without a lease, the node parks the state instead. */
-  const markEnding = (process: LocalProcess): () => void => {
-    ending.add(process)
-    const isLoss = (process.isServing || process.isFrozen) && hasLease()
-    return () => void (isLoss && reportAbandoned(core, process, "its sworm has lost its quorum"))
-  }
+  /** Whether a close would drop the state. A node that has lost its lease parks its states for their next holders instead. */
+  const holdsState = (process: LocalProcess): boolean => (process.isServing || process.isFrozen) && hasLease()
 
-  /** If leaving nodes have ended the quorum, no other side can start the names, so stored processes stop as at a shutdown. */
+  const report = (process: LocalProcess): void => reportAbandoned(core, process, "its sworm has lost its quorum")
+
+  /**
+   * If leaving nodes have ended the quorum, no other side can start the names, so stored processes get a last commit. Linked
+   * processes don't wait for each other, since new nodes may form another side meanwhile.
+   */
   const shutDownIfDeserted = (hosted: Hosted): void => {
     if (!core.parts.hasSnapshotStore || !core.quorum.isDeserted(hosted)) return
     const stored = [...startedOf(hosted)].filter((process) => needsLastCommit(process) && !ending.has(process))
-    const reports = stored.map(markEnding)
-    core.parts.fork(Effect.map(closeInOrder(core, stored), () => reports.forEach((report) => report())))
+    for (const process of stored) ending.add(process)
+    const skipped = skipFirstWrites(stored)
+    const shutDown = (process: LocalProcess): Effect.Effect<void> => {
+      const closed = closeHere(core, process, !skipped.has(process))
+      return holdsState(process) ? Effect.map(closed, () => report(process)) : closed
+    }
+    deferringReplies(() => stored.forEach((process) => interruptTurns([process])))
+    core.parts.fork(forkInSlices(stored, shutDown, core.quorum.withhold(hosted)))
   }
 
-  /** Ends a process without a last commit, unless it is ending already. */
-  const abandon = (process: LocalProcess): Effect.Effect<void> => {
-    if (ending.has(process)) return Effect.void
-    markEnding(process)()
-    return closeHere(core, process)
+  /** Marks a process as ending without a last commit, and reports that. Returns `false` if it is ending already. */
+  const giveUp = (process: LocalProcess): boolean => {
+    if (ending.has(process)) return false
+    ending.add(process)
+    if (holdsState(process)) report(process)
+    return true
   }
 
-  /** Has no breaks: when the store accepts this node again, none of them may answer. A lost lease cuts a shutdown short. */
+  /** Takes no breaks, since no process may answer when the store accepts this node again. A lost lease also ends last commits. */
   const endAway = (): void => {
     const sworms = outvoted()
     sworms.forEach(shutDownIfDeserted)
     for (const process of sworms.flatMap((hosted) => [...startedOf(hosted)])) {
-      if (ending.has(process) && (hasLease() || process.status === "closed")) continue
-      core.parts.fork(Effect.andThen(process.close("Shutdown"), abandon(process)))
+      if (giveUp(process) || (!hasLease() && process.status !== "closed")) {
+        core.parts.fork(Effect.andThen(process.close("Shutdown"), closeHere(core, process)))
+      }
     }
   }
 
@@ -86,7 +95,8 @@ export const minorityOf = (core: Core): Minority => {
   const stop = (hosted: Hosted): Effect.Effect<void> =>
     Effect.suspend(() => {
       shutDownIfDeserted(hosted)
-      return forkInSlices(startedOf(hosted), abandon, core.quorum.withhold(hosted))
+      const close = (process: LocalProcess) => giveUp(process) ? closeHere(core, process) : Effect.void
+      return forkInSlices(startedOf(hosted), close, core.quorum.withhold(hosted))
     })
 
   const stopMinority = Effect.suspend(() =>
@@ -134,9 +144,10 @@ export const closeInOrder = (core: Core, processes: ReadonlyArray<LocalProcess>)
 
 /**
  * Interrupts the turns that can be rolled back. This precedes every close, since a turn would otherwise commit with the error of a
- * callee that has closed first. The later processes of a line go on taking messages, for the hooks of the earlier ones.
+ * callee that has closed first. The later processes of a line go on taking calls and casts, for the hooks of the earlier ones.
  */
 const interruptTurns = (line: ReadonlyArray<LocalProcess>): void => {
+  for (const process of line.slice(1)) if (process.isAtomic) process.ending.awaitShutdown()
   for (const process of line.filter(({ isAtomic, isFree }) => isAtomic && !isFree)) {
     if (process === line[0]) process.ending.drain(true)
     for (const { fiber } of process.handlers.running) fiber?.interruptUnsafe()

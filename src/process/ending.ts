@@ -20,6 +20,7 @@ interface EndingProcess<P> extends ProcessBasics {
 export class OwnEnd<P extends EndingProcess<P>> {
   readonly #process: P
   #isDraining = false
+  #awaitsShutdown = false
   /** Commits the end after a `stop`, and returns whether it holds. */
   #committing: Fiber.Fiber<boolean> | undefined
   #waitingAnswer: MovedCall | undefined
@@ -59,7 +60,17 @@ export class OwnEnd<P extends EndingProcess<P>> {
     this.#committing?.interruptUnsafe()
   }
 
-  // ---- its sends
+  // ---- admission
+
+  /** Whether the process serves only until the processes that depend on it have shut down. */
+  get awaitsShutdown(): boolean {
+    return this.#awaitsShutdown
+  }
+
+  /** Leaves timers and sends to the next instance, since their only turn could fail because a callee has closed. */
+  awaitShutdown(): void {
+    this.#awaitsShutdown = true
+  }
 
   get isDraining(): boolean {
     return this.#isDraining
@@ -71,8 +82,12 @@ export class OwnEnd<P extends EndingProcess<P>> {
 
   /** A process that drains takes only the internal messages of sends, and none while its end is committed. */
   admits(envelope: Envelope | undefined): boolean {
-    return !this.#isDraining || (!this.isCommitting && envelope?.message.isOfSends === true)
+    const isOfSends = envelope?.message.isOfSends === true
+    if (this.#awaitsShutdown && (isOfSends || envelope?.firing !== undefined)) return false
+    return !this.#isDraining || (!this.isCommitting && isOfSends)
   }
+
+  // ---- its sends
 
   /** Makes the process stay for its sends, if it has any, and end after them wherever it runs next. */
   staysForSends(): boolean {

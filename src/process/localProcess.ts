@@ -291,6 +291,10 @@ export class LocalProcess {
     return this.image.parts.isStopDue === true
   }
 
+  get awaitsShutdown(): boolean {
+    return this.#existing.ending?.awaitsShutdown === true
+  }
+
   get isDraining(): boolean {
     return this.#existing.ending?.isDraining === true
   }

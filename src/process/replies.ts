@@ -21,6 +21,7 @@ type ReplyExit = Exit.Exit<unknown, unknown>
 
 export interface RefusingProcess extends ProcessBasics {
   readonly owner: { readonly timings: Timings }
+  readonly awaitsShutdown: boolean
 }
 
 export interface ReplyingProcess extends RefusingProcess {
@@ -41,7 +42,9 @@ export const endTiming = (process: RefusingProcess, { message }: Envelope, timin
 
 /** Answers a message that the process may not handle. */
 export const refuse = (process: RefusingProcess, envelope: Envelope): void =>
-  envelope.answer(refusedCall(process, "Stopped", process.isDraining ? DRAINING : FENCED))
+  envelope.answer(
+    refusedCall(process, "Stopped", process.isDraining ? DRAINING : process.awaitsShutdown ? "Shutdown" : FENCED)
+  )
 
 /** Converts the exit of a handler to the reply for its sender. */
 export const replyOf = (process: ReplyingProcess, envelope: Envelope, exit: ReplyExit): ReplyExit => {
@@ -53,7 +56,7 @@ export const replyOf = (process: ReplyingProcess, envelope: Envelope, exit: Repl
   if (isTimed) process.owner.timings.failed(process.sworm, envelope.message, isOfTimer)
   if (hasDied) return callError(process, "Crashed", describe(exit))
   const isRunning = process.status === "running" || (process.status === "frozen" && !process.isDraining)
-  return callError(process, isRunning ? "Timeout" : "OutcomeUnknown", "it was interrupted")
+  return callError(process, isRunning && !process.awaitsShutdown ? "Timeout" : "OutcomeUnknown", "it was interrupted")
 }
 
 /**

@@ -93,6 +93,13 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     const slow = call(callee, fault("restartAll", 100), sleep(dice.pick([2000, 15_000])))
     return { clients: oneClient(inAnyTurn(dice, caller, slow, MARK)) }
   },
+  "the nodes stop while a turn of a linked process waits for a call": (dice) => {
+    const slow = call(dice.pick(["y", "z"]), fault("restartAll", 100), sleep(4000))
+    return {
+      hooks: [{ place: "stop", reason: "Shutdown", times: 3, body: [sleep(dice.pick([1200, 3000]))] }],
+      clients: oneClient({ kind: "link", key: 0 }, inAnyTurn(dice, "x", slow, MARK))
+    }
+  },
   "a leaving node ends the quorum while a turn waits for a call": (dice) => {
     const [caller, callee, other] = dice.pick([["x", "y", "z"], ["y", "x", "z"], ["z", "x", "y"], ["z", "y", "x"]])
     const slow = call(callee, { ...fault("restartNode", 100), target: other }, sleep(2000))

@@ -67,8 +67,9 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   cites: ["guarantees", "A graceful shutdown interrupts the remaining turns of a sworm together"],
   needs: "stored turns",
   check: each(P.CALLS, ({ error, isLoose, run, runs, target }, facts) => {
-    const isCleanStop = (hasOnlyRestart(facts) || hasOnlyLostQuorum(facts)) && !facts.mayEnd(target, Infinity) &&
-      !facts.isLinked(Infinity)
+    const isCleanStop = (hasOnlyRestart(facts) || hasOnlyLostQuorum(facts)) && !facts.mayEnd(target, Infinity)
+    // A linked process handles calls and casts until the processes that depend on it have closed.
+    if (facts.isLinked(Infinity) && run.place !== "timer" && run.place !== "send") return false
     const isCutOff = error === "OutcomeUnknown" && target !== run.name &&
       runs.some(({ node, outcome }) => node === run.node && outcome === "interrupted")
     return isCleanStop && isCutOff && !isLoose && isTurn(run) && !resistsInterruption(run) && facts.fates.ofTurn(run) &&

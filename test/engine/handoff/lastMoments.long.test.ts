@@ -1,0 +1,122 @@
+/** Tests events that coincide with the end of a process on a leaving node, or with the end of a quorum. */
+import { expect, it } from "@effect/vitest"
+import { Placement, Process, Sworm } from "@sworm/sworm"
+import { Effect, Latch, Layer, Ref, Schema, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { TestCluster } from "../testCluster.ts"
+
+const Job = Process.make("Job", {
+  state: Schema.Int,
+  protocol: [Rpc.make("Increment", { success: Schema.Int }), Rpc.make("Hang")]
+})
+
+interface Setup {
+  readonly durable: boolean
+  readonly placement?: Placement.Placement
+  readonly initMs?: number
+  readonly stopMs?: number
+  readonly run?: (state: Ref.Ref<number>, name: string) => Effect.Effect<void>
+}
+
+const open = async (nodes: ReadonlyArray<string>, { initMs = 0, run, stopMs = 0, ...options }: Setup) => {
+  class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], ...options }) {}
+  const layer = Jobs.toLayer(Job, {
+    init: () => Effect.as(Effect.sleep(initMs), 0),
+    run: ({ name, state }) => run?.(state, name) ?? Effect.void,
+    stop: () => Effect.sleep(stopMs),
+    handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1), Hang: () => Effect.never }
+  })
+  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
+    transactions: true,
+    settings: { shutdownTimeout: undefined }
+  })
+  await cluster.form(...nodes)
+  // Names are placed on both nodes once the grace period of the join is over.
+  await cluster.pass(5000)
+  const registerOnA = async (count: number): Promise<ReadonlyArray<string>> => {
+    const names: Array<string> = []
+    for (let index = 0; names.length < count; index++) {
+      const { name, node } = await cluster.get("a", (jobs) => jobs.register(`job-${index}`, Job, {}))
+      if (node === "a") names.push(name)
+      else await cluster.get("a", (jobs) => jobs.unregister(name))
+    }
+    return names
+  }
+  return { cluster, registerOnA }
+}
+
+it("a linked process never runs twice if new nodes form another side after a quorum has ended", async () => {
+  const running: Array<string> = []
+  const run: Setup["run"] = (_, name) =>
+    Effect.acquireUseRelease(
+      Effect.sync(() => running.push(name)),
+      () => Effect.never,
+      () => Effect.sync(() => running.splice(running.indexOf(name), 1))
+    )
+  const setup = { durable: true, placement: Placement.quorum(2), stopMs: 4000, run }
+  const { cluster, registerOnA } = await open(["a", "b"], setup)
+  const names = await registerOnA(8)
+  await cluster.get("a", (jobs) => jobs.link({ strategy: "one_for_all", names }))
+  await cluster.pass(1000)
+  cluster.world.leave("b")
+  await cluster.pass(1000)
+  await cluster.form("b", "c")
+  await cluster.pass(500)
+  cluster.world.network.partition(["a"], ["b", "c"])
+  await cluster.always("no name runs twice", () => new Set(running).size === running.length, 60_000)
+  expect(running).toHaveLength(names.length)
+})
+
+it("a leaving node hands a change over while its store doesn't answer the write of that change", async () => {
+  const trigger = Latch.makeUnsafe()
+  const run: Setup["run"] = (state) => trigger.whenOpen(Effect.andThen(trigger.close, Ref.set(state, 10)))
+  const { cluster, registerOnA } = await open(["a", "b"], { durable: true, run })
+  const [name] = await registerOnA(1)
+  await cluster.get("a", (jobs) => jobs.client(Job, name!).Increment())
+  cluster.world.stores.change({ away: "silent" }, { node: "a", store: "snapshots" })
+  await cluster.get("a", () => trigger.open)
+  await cluster.pass(2000)
+  const leaving = cluster.world.leave("a")
+  await cluster.until("a has left", () => leaving?.exit !== undefined)
+  expect(await cluster.get("b", (jobs) => jobs.client(Job, name!).Increment())).toBe(11)
+})
+
+it.each([
+  ["is called", 1],
+  ["is deleted", 0]
+])("a process that starts while the last node leaves, and %s, causes %i reports of a loss", async (next, count) => {
+  const { cluster } = await open(["a"], { durable: false, initMs: 1010 })
+  const events: Array<string> = []
+  await cluster.get("a", (jobs) =>
+    Effect.gen(function* () {
+      yield* Effect.forkDetach(Stream.runForEach(jobs.events, ({ _tag }) => Effect.sync(() => events.push(_tag))))
+      yield* Effect.forkDetach(Effect.gen(function* () {
+        yield* jobs.register("x", Job, {})
+        yield* next === "is called" ? jobs.client(Job, "x").Increment() : jobs.unregister("x")
+        events.push(next)
+      }))
+    }))
+  await cluster.pass(200)
+  const leaving = cluster.world.leave("a")
+  await cluster.until("a has left", () => leaving?.exit !== undefined)
+  expect(events).toContain(next)
+  expect(events.filter((event) => event === "StateLost")).toHaveLength(count)
+})
+
+it("the caller of a linked process gets OutcomeUnknown if a shutdown interrupts the handler", async () => {
+  const { cluster, registerOnA } = await open(["a"], { durable: true, stopMs: 2000 })
+  const names = await registerOnA(2)
+  await cluster.get("a", (jobs) => jobs.link({ strategy: "one_for_all", names }))
+  const reasons: Array<string> = []
+  for (const name of names) {
+    await cluster.get(
+      "a",
+      (jobs) =>
+        Effect.forkDetach(Effect.map(Effect.flip(jobs.client(Job, name).Hang()), ({ reason }) => reasons.push(reason)))
+    )
+  }
+  await cluster.pass(200)
+  cluster.world.leave("a")
+  await cluster.until("both calls have failed", () => reasons.length === 2)
+  expect(reasons).toEqual(["OutcomeUnknown", "OutcomeUnknown"])
+})
