@@ -18,6 +18,7 @@ it.each([
   ["the nodes stop while a turn waits for a call", 228],
   ["a leaving node ends the quorum while a turn waits for a call", 1],
   ["a leaving node ends the quorum while a turn waits for a call", 4],
+  ["the nodes stop while a turn of a linked process waits for a call", 10],
   ["a timer passes on the error of a call", 214],
   ["a node is killed just before the first turn of a timer", 280]
 ])("the rules hold when %s (seed %i)", async (title, seed) => {

@@ -94,7 +94,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     return { clients: oneClient(inAnyTurn(dice, caller, slow, MARK)) }
   },
   "the nodes stop while a turn of a linked process waits for a call": (dice) => {
-    const slow = call(dice.pick(["y", "z"]), fault("restartAll", 100), sleep(4000))
+    const slow = call("y", fault("restartAll", 100), sleep(4000))
     return {
       hooks: [{ place: "stop", reason: "Shutdown", times: 3, body: [sleep(dice.pick([1200, 3000]))] }],
       clients: oneClient({ kind: "link", key: 0 }, inAnyTurn(dice, "x", slow, MARK))

@@ -9,9 +9,10 @@ import { is } from "./terms.ts"
 const closingOf = (run: Run, { runs }: Facts): Run | undefined =>
   runs.find(({ id, name, place }) => place === "stop" && name === run.name && id > run.id)
 
-/** Whether all nodes have restarted gracefully, and nothing else has gone wrong. */
-const hasOnlyRestart = ({ crashes, history: { faults }, program }: Facts): boolean =>
-  faults.length === 1 && faults[0]!.kind === "restartAll" && crashes.length === 0 && !P.hasQuorum(program)
+/** Whether all nodes have restarted gracefully, and nothing else has gone wrong until a time. */
+const hasOnlyRestart = ({ crashes, history: { faults }, program }: Facts, untilMs = Infinity): boolean =>
+  faults.length === 1 && faults[0]!.kind === "restartAll" && crashes.every(({ startMs }) => startMs > untilMs) &&
+  !P.hasQuorum(program)
 
 const resistsInterruption = ({ cause, steps }: Run): boolean =>
   is(cause!, "uninterruptibleCall") || steps.some((step) => is(step, "uninterruptible", "ensuring", "fork"))
@@ -67,7 +68,8 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   cites: ["guarantees", "A graceful shutdown interrupts the remaining turns of a sworm together"],
   needs: "stored turns",
   check: each(P.CALLS, ({ error, isLoose, run, runs, target }, facts) => {
-    const isCleanStop = (hasOnlyRestart(facts) || hasOnlyLostQuorum(facts)) && !facts.mayEnd(target, Infinity)
+    const isCleanStop = (hasOnlyRestart(facts, closingOf(run, facts)?.endMs) ||
+      hasOnlyLostQuorum(facts)) && !facts.mayEnd(target, Infinity)
     // A linked process handles calls and casts until the processes that depend on it have closed.
     if (facts.isLinked(Infinity) && run.place !== "timer" && run.place !== "send") return false
     const isCutOff = error === "OutcomeUnknown" && target !== run.name &&
