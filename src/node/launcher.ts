@@ -26,6 +26,9 @@ export interface UndecodableState {
   readonly undecodable: string
 }
 
+/** The node has lost its quorum or its lease during a start. That says nothing about the process, which may start elsewhere. */
+export class StartOutvoted extends StartFailed {}
+
 export type StartFailure = StartFailed | TooManyProcesses | Refused | Unavailable | UndecodableState
 
 /** An adopted name: something that runs here and was not started by Sworm. */
@@ -227,7 +230,7 @@ export class Launcher {
     if (handoff === undefined && indexesOf(process.type).length > 0) process.snapshots?.begin()
     if (!this.#core.quorum.holds(hosted)) {
       const detail = "its sworm lost its quorum while the process started"
-      return Effect.andThen(process.close("Shutdown"), Exit.fail(new StartFailed({ name, node: node.id, detail })))
+      return Effect.andThen(process.close("Shutdown"), Exit.fail(new StartOutvoted({ name, node: node.id, detail })))
     }
     // closed during `init`, because the node left or stopped hosting the sworm
     if (process.status === "closed" || processes.get(sworm, name) !== process) {

@@ -13,6 +13,7 @@ import { known } from "./knownOutcome.ts"
 import { sectionOf } from "../membership/views.ts"
 import type { Registered, Registration } from "../messaging/requests/messages/registration.ts"
 import { Method } from "../messaging/requests/table.ts"
+import { withHolder } from "../util/holderOf.ts"
 
 export class LostAnswers {
   readonly #core: Core
@@ -105,7 +106,7 @@ export class LostAnswers {
       const silent = [...asked].map((section) => `"${nodeOf(section)}"`).join(", ")
       const detail =
         `${silent} may have registered it, but does not answer; meanwhile it runs on "${node}" at epoch ${epoch}`
-      return yield* Effect.fail(new Unavailable({ operation: `register "${name}"`, detail }))
+      return yield* Effect.fail(withHolder(new Unavailable({ operation: `register "${name}"`, detail }), refusal.ref))
     })
   }
 

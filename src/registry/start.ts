@@ -22,6 +22,7 @@ import { joinedRegistrations, type RowEnd } from "../protocol/rules/rows.ts"
 import { withLife } from "../protocol/rules/lives.ts"
 import { indexesOf, whyUnindexable } from "../model/hosted/indexes.ts"
 import { LOST } from "../protocol/rules/durableNames.ts"
+import { StartOutvoted } from "../node/launcher.ts"
 
 /** A registrar's request to start a process, or to claim an adopted name. */
 export interface StartCommand {
@@ -255,9 +256,9 @@ export class Starter {
     return Exit.fail(new Unregistered({ sworm, name }))
   }
 
-  /** A failure because of a lost lease says nothing about the process: the registrar tries again. */
+  /** A failure because of a lost lease or quorum says nothing about the process: the registrar tries again. */
   readonly #unlessLost = <E>(error: E): Effect.Effect<typeof AGAIN, E> =>
-    this.#core.parts.authority?.holds() === false ? again : Effect.fail(error)
+    error instanceof StartOutvoted || this.#core.parts.authority?.holds() === false ? again : Effect.fail(error)
 
   /** Minimum epoch of the claim. It is computed again after `init`: the name may have been used and ended meanwhile. */
   #above({ epoch, registration: { name, sworm } }: StartCommand): number {

@@ -26,6 +26,7 @@ import { withClientMiddleware } from "./clientMiddleware.ts"
 import * as Known from "../../util/knownOptions.ts"
 import { reportOptions } from "../../util/mistakes.ts"
 import { notRun } from "../../process/untaken.ts"
+import { holderOf } from "../../util/holderOf.ts"
 
 /** The parts that a client is made from. */
 export interface ClientParts {
@@ -185,7 +186,10 @@ export const makeClient = (parts: ClientParts): Erased & WithDispatch => {
       : checked(() => supervisor.start(requestOf(key, type, args, options)))
 
   const registerOrFind: Register<EnsureError> = (key, type, args, options) =>
-    Effect.catchTag(register(key, type, args, options), "NameTaken", ({ ref }) => Effect.succeed(ref))
+    Effect.catch(register(key, type, args, options), (error) => {
+      const holder = holderOf(error)
+      return holder === undefined ? Effect.fail(error as EnsureError) : Effect.succeed(holder)
+    })
 
   const whereisOrRegister: Register<EnsureError> = (key, type, args, options) =>
     checked(() => {

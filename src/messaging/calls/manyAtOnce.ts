@@ -6,6 +6,7 @@ import type { StartRequest, Supervisor } from "../../Supervisor.ts"
 import { InvalidInput, type ProcessRef, type RegisterError } from "../../SwormError.ts"
 import type { Outcome, RegisterOptions, ToRegister } from "../../SwormClient.ts"
 import { mapInSlices } from "../../util/slices.ts"
+import { holderOf } from "../../util/holderOf.ts"
 
 export interface ManyParts {
   readonly sworm: string
@@ -45,7 +46,7 @@ const withAll = <Item, Read, A, E>(
 /** The process that has refused a registration, or else its outcome. */
 export const foundBy = (exit: Exit.Exit<ProcessRef, RegisterError>): ProcessRef | EnsureOutcome => {
   const error = Option.getOrUndefined(Exit.findErrorOption(exit))
-  return error?._tag === "NameTaken" ? error.ref : exit as EnsureOutcome
+  return (error && holderOf(error)) ?? exit as EnsureOutcome
 }
 
 /** A registry that is not the engine's is taken at its word. */
