@@ -21,8 +21,10 @@ const UNSENT = Effect.succeed(false)
 
 /** Limit of the casts of hooks that wait in the background for one name. */
 const MAX_DEFERRED = 1000
-/** How long a hook waits for a receiver to start. The receiver's `init` may be waiting for that hook in any way. */
-const HOOK_WAIT_MS = 250
+/** How long a hook waits for a receiver on another node to start. This node can't tell whether the receiver waits for that hook. */
+const REMOTE_WAIT_MS = 250
+/** The same limit for a local receiver that doesn't wait in a cast itself. Such a receiver is more likely to be merely slow. */
+const LOCAL_WAIT_MS = 2500
 
 /** A cast, as its sender makes it. */
 interface OutgoingCast extends CallOrCast {
@@ -101,7 +103,8 @@ export class Caster {
       if (isFound !== undefined) return isFound
       // A closed process keeps no other from starting, and its node may end right after its hooks.
       const to = processes.get(sworm, known?.name ?? name)
-      const isLate = from?.status !== "closed" && nowMs() - sinceMs >= HOOK_WAIT_MS
+      const waitMs = to === undefined ? REMOTE_WAIT_MS : LOCAL_WAIT_MS
+      const isLate = from?.status !== "closed" && nowMs() - sinceMs >= waitMs
       const mayDeadlock = isLate || (to === undefined ? name === from?.name : this.#castingHooks.has(to))
       if (isInHook(from) && mayDeadlock) return this.#defer(sent, encoded, deadline + from.options.startTimeoutMs)
       yield* caller.awaitChange(sworm, name, looks++)
@@ -113,7 +116,9 @@ export class Caster {
   #defer(sent: OutgoingCast, encoded: unknown, deadline: number): boolean {
     const key = keyOf(sent.sworm, sent.name)
     const waiting = this.#deferred.get(key) ?? new Map<OutgoingCast, unknown>()
-    if (waiting.size >= MAX_DEFERRED) return this.#drop(sent)
+    if (waiting.size >= MAX_DEFERRED) {
+      return this.#drop(sent, `${MAX_DEFERRED} casts of hooks wait for its start already`)
+    }
     this.#deferred.set(key, waiting.set(sent, encoded))
     if (waiting.size > 1) return true
     const settle = Effect.sync(() => {
@@ -126,9 +131,10 @@ export class Caster {
     return true
   }
 
-  #drop({ message, name, sworm }: OutgoingCast): false {
+  #drop({ message, name, sworm }: OutgoingCast, cause?: string): false {
     const { directory, drops } = this.#parts
-    const why = directory.trouble?.(sworm, name) ?? directory.whyNot?.(sworm, name) ?? "no node ran its process in time"
+    const why = cause ?? directory.trouble?.(sworm, name) ?? directory.whyNot?.(sworm, name) ??
+      "no node ran its process in time"
     drops.add(sworm, name, message.tag, why)
     return false
   }

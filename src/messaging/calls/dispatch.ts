@@ -77,6 +77,7 @@ export const make = Effect.fnUntraced(function* (
   const inScope = yield* forkInScope
   const warn = rareWarnings(nowMs, inScope)
   const drops = new DroppedCasts(node.id, inScope, onDropped)
+  yield* Effect.addFinalizer(() => drops.flush)
   const refuse = makeRefuse(nowMs, inScope)
   const receiver = new CallReceiver({ ...parts, drops, fork: inScope, caller, forkStream: fork, warn, refuse })
   const { delivery } = receiver

@@ -59,7 +59,8 @@ export class DroppedCasts {
     if (!this.#isLogging) this.#fork(this.#logAll)
   }
 
-  readonly #log = Effect.suspend(() => {
+  /** Logs the casts that are not logged yet. The node also runs this when it ends. */
+  readonly flush: Effect.Effect<void> = Effect.suspend(() => {
     const count = this.#unlogged
     this.#unlogged = 0
     if (count === 0) return Effect.void
@@ -67,9 +68,9 @@ export class DroppedCasts {
     return about(this.#subject, warn(`${what} ${this.#last}`))
   })
 
-  /** Logs the first cast at once, and later ones together: also when the node ends. */
+  /** Logs the first cast at once, and later ones together. */
   readonly #logAll = repeatWhile(
     () => this.#isLogging = this.#unlogged > 0,
-    () => Effect.andThen(this.#log, Effect.sleep(LOG_EVERY_MS))
-  ).pipe(Effect.onInterrupt(() => this.#log))
+    () => Effect.andThen(this.flush, Effect.sleep(LOG_EVERY_MS))
+  )
 }
