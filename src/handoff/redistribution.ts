@@ -217,7 +217,7 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
     return moved
   })
 
-  const { endAway, stopMinority } = minorityOf(core)
+  const { endAway, endLastCommits, stopMinority } = minorityOf(core)
 
   let failures = 0
   const clusterChanged = (): void => {
@@ -225,6 +225,7 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
     balanced.refresh()
     // at once: the store has given the names away, even if it accepts this node again a moment later
     if (core.parts.authority?.holds() === false) endAway()
+    endLastCommits()
     changed.openUnsafe()
     wanted.openUnsafe()
   }

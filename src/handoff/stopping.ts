@@ -31,6 +31,8 @@ const skipFirstWrites = (processes: ReadonlyArray<LocalProcess>): ReadonlySet<Lo
 interface Minority {
   /** Begins to close processes whose names the store has given to other nodes, in the background. */
   readonly endAway: () => void
+  /** Closes the processes that still wait for a last commit, although other nodes could start their names by now. */
+  readonly endLastCommits: () => void
   readonly stopMinority: Effect.Effect<void>
 }
 
@@ -47,29 +49,43 @@ export const minorityOf = (core: Core): Minority => {
 
   /** Processes that are closing. Running operations on their names are not waited for: other nodes are about to start them. */
   const ending = new WeakSet<LocalProcess>()
-
-  const hasLease = (): boolean => core.parts.authority?.holds() !== false
+  /** The ending processes that wait for their last commits. */
+  const committing = new Set<LocalProcess>()
 
   /** Whether a close would drop the state. A node that has lost its lease parks its states for their next holders instead. */
-  const holdsState = (process: LocalProcess): boolean => (process.isServing || process.isFrozen) && hasLease()
+  const holdsState = (process: LocalProcess): boolean =>
+    (process.isServing || process.isFrozen) && core.parts.authority?.holds() !== false
 
   const report = (process: LocalProcess): void => reportAbandoned(core, process, "its sworm has lost its quorum")
 
   /**
-   * If leaving nodes have ended the quorum, no other side can start the names, so stored processes get a last commit. Linked
+   * If leaving nodes have ended the quorum, no other side can start the names yet, so stored processes get a last commit. Linked
    * processes don't wait for each other, since new nodes may form another side meanwhile.
    */
   const shutDownIfDeserted = (hosted: Hosted): void => {
     if (!core.parts.hasSnapshotStore || !core.quorum.isDeserted(hosted)) return
     const stored = [...startedOf(hosted)].filter((process) => needsLastCommit(process) && !ending.has(process))
-    for (const process of stored) ending.add(process)
-    const skipped = skipFirstWrites(stored)
-    const shutDown = (process: LocalProcess): Effect.Effect<void> => {
-      const closed = closeHere(core, process, !skipped.has(process))
-      return holdsState(process) ? Effect.map(closed, () => report(process)) : closed
+    for (const process of stored) {
+      ending.add(process)
+      committing.add(process)
     }
+    const skipped = skipFirstWrites(stored)
+    const withState = new Set(stored.filter(holdsState))
+    const shutDown = (process: LocalProcess): Effect.Effect<void> =>
+      Effect.map(closeHere(core, process, !skipped.has(process)), () => {
+        committing.delete(process)
+        if (withState.has(process)) report(process)
+      })
     deferringReplies(() => stored.forEach((process) => interruptTurns([process])))
     core.parts.fork(forkInSlices(stored, shutDown, core.quorum.withhold(hosted)))
+  }
+
+  const endLastCommits = (): void => {
+    if (committing.size === 0) return
+    const contested = new Set([...processes.sworms()].filter((hosted) => !core.quorum.isDeserted(hosted)))
+    for (const process of committing) {
+      if (contested.has(process.hosted) && committing.delete(process)) core.parts.fork(process.close("Shutdown"))
+    }
   }
 
   /** Marks a process as ending without a last commit, and reports that. Returns `false` if it is ending already. */
@@ -80,14 +96,12 @@ export const minorityOf = (core: Core): Minority => {
     return true
   }
 
-  /** Takes no breaks, since no process may answer when the store accepts this node again. A lost lease also ends last commits. */
+  /** Takes no breaks, since no process may answer when the store accepts this node again. */
   const endAway = (): void => {
     const sworms = outvoted()
     sworms.forEach(shutDownIfDeserted)
     for (const process of sworms.flatMap((hosted) => [...startedOf(hosted)])) {
-      if (giveUp(process) || (!hasLease() && process.status !== "closed")) {
-        core.parts.fork(Effect.andThen(process.close("Shutdown"), closeHere(core, process)))
-      }
+      if (giveUp(process)) core.parts.fork(Effect.andThen(process.close("Shutdown"), closeHere(core, process)))
     }
   }
 
@@ -105,7 +119,7 @@ export const minorityOf = (core: Core): Minority => {
       : Effect.sync(endAway)
   )
 
-  return { endAway, stopMinority }
+  return { endAway, endLastCommits, stopMinority }
 }
 
 /**
@@ -147,7 +161,7 @@ export const closeInOrder = (core: Core, processes: ReadonlyArray<LocalProcess>)
  * callee that has closed first. The later processes of a line go on taking calls and casts, for the hooks of the earlier ones.
  */
 const interruptTurns = (line: ReadonlyArray<LocalProcess>): void => {
-  for (const process of line.slice(1)) if (process.isAtomic) process.ending.awaitShutdown()
+  for (const process of line.slice(1)) if (process.isAtomic) process.ending.announceShutdown()
   for (const process of line.filter(({ isAtomic, isFree }) => isAtomic && !isFree)) {
     if (process === line[0]) process.ending.drain(true)
     for (const { fiber } of process.handlers.running) fiber?.interruptUnsafe()

@@ -67,8 +67,8 @@ export class OwnEnd<P extends EndingProcess<P>> {
     return this.#awaitsShutdown
   }
 
-  /** Leaves timers and sends to the next instance, since their only turn could fail because a callee has closed. */
-  awaitShutdown(): void {
+  /** Leaves timers and sends to the next instance, since a turn would consume them even if its callee had closed. */
+  announceShutdown(): void {
     this.#awaitsShutdown = true
   }
 
@@ -80,7 +80,10 @@ export class OwnEnd<P extends EndingProcess<P>> {
     this.#isDraining = isDraining || this.isCommitting
   }
 
-  /** A process that drains takes only the internal messages of sends, and none while its end is committed. */
+  /**
+   * A process that awaits its shutdown takes no timers or sends. A process that drains takes only the internal messages of sends,
+   * and none while its end is committed.
+   */
   admits(envelope: Envelope | undefined): boolean {
     const isOfSends = envelope?.message.isOfSends === true
     if (this.#awaitsShutdown && (isOfSends || envelope?.firing !== undefined)) return false

@@ -45,6 +45,7 @@ const isMessageOf = (envelope: Envelope | undefined, timer: Timer): boolean =>
 interface TimedProcess<P> extends ProcessBasics {
   readonly owner: Pick<OwnerOf<P>, "armTimers" | "checkTimers" | "listTimers" | "timerFailed" | "timerFired">
   readonly probation: Probation | undefined
+  readonly awaitsShutdown: boolean
   readonly existing: { readonly arrival: Arrival | undefined }
 }
 
@@ -186,11 +187,11 @@ export class Timetable<P extends TimedProcess<P>> {
 
   // ---- firing
 
-  /** Whether a timer may fire now; a full mailbox, a restart or a pending deletion delays it. */
+  /** Whether a timer may fire now; a full mailbox, a restart, a shutdown or a pending deletion delays it. */
   takesTimer(): boolean {
-    const { existing: { arrival }, isDraining, isServing, queued } = this.#process
+    const { awaitsShutdown, existing: { arrival }, isDraining, isServing, queued } = this.#process
     // overdue timers wait for the messages that were queued at the source of a move: one of these may cancel them
-    return isServing && !isDraining && queued.length < mailboxLimit(this.#process) &&
+    return isServing && !isDraining && !awaitsShutdown && queued.length < mailboxLimit(this.#process) &&
       arrival?.awaitsCommit(this.#process.nowMs()) !== true
   }
 

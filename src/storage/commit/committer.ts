@@ -78,9 +78,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     const { core, lives, replication, rows, sharing } = this.#parts
     // step 3: the replicas, if it has any. A partition side without quorum acknowledges nothing
     const claim = core.names.claimOf(process)
-    const mayCommit = core.quorum.isBigEnough(process.hosted) ||
-      (this.hasStore && core.quorum.isDeserted(process.hosted))
-    if (claim === undefined || taken.isVoid() || !mayCommit) return failed
+    if (claim === undefined || taken.isVoid() || !this.#mayCommit(process)) return failed
     const snapshot = this.#snapshotOf(process, claim, taken)
     const replicas = replication.replicasOf(process)
     const replicate = (): CommitStep => replication.replicate(process, replicas, snapshot, taken)
@@ -105,6 +103,17 @@ export class Committer implements StorageOwner<LocalProcess> {
         return isListed || sharing.isCached(process) ? stored : failed
       })
     })
+  }
+
+  /**
+   * A sworm whose quorum has left may still store its last changes. It commits no more turns, since their calls may have been
+   * refused for the lack of the quorum.
+   */
+  #mayCommit(process: LocalProcess): boolean {
+    const { quorum } = this.#parts.core
+    if (quorum.isBigEnough(process.hosted)) return true
+    return this.hasStore && (!process.isAtomic || process.lifecycle.step === "commit") &&
+      quorum.isDeserted(process.hosted)
   }
 
   /** Its state is added where that is sent or stored whole. */

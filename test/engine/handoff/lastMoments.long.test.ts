@@ -1,30 +1,35 @@
 /** Tests events that coincide with the end of a process on a leaving node, or with the end of a quorum. */
 import { expect, it } from "@effect/vitest"
 import { Placement, Process, Sworm } from "@sworm/sworm"
-import { Effect, Latch, Layer, Ref, Schema, Stream } from "effect"
+import { Effect, Latch, Layer, Ref, Schema, type Scope, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { TestCluster } from "../testCluster.ts"
 
 const Job = Process.make("Job", {
   state: Schema.Int,
-  protocol: [Rpc.make("Increment", { success: Schema.Int }), Rpc.make("Hang")]
+  protocol: [Rpc.make("Increment", { success: Schema.Int }), Rpc.make("Hang"), Rpc.make("Work")]
 })
 
 interface Setup {
   readonly durable: boolean
   readonly placement?: Placement.Placement
-  readonly initMs?: number
+  readonly init?: (name: string) => Effect.Effect<unknown, never, Scope.Scope>
+  readonly work?: (state: Ref.Ref<number>) => Effect.Effect<void>
   readonly stopMs?: number
   readonly run?: (state: Ref.Ref<number>, name: string) => Effect.Effect<void>
 }
 
-const open = async (nodes: ReadonlyArray<string>, { initMs = 0, run, stopMs = 0, ...options }: Setup) => {
+const open = async (nodes: ReadonlyArray<string>, { init, run, stopMs = 0, work, ...options }: Setup) => {
   class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], ...options }) {}
   const layer = Jobs.toLayer(Job, {
-    init: () => Effect.as(Effect.sleep(initMs), 0),
+    init: ({ name }) => Effect.as(init?.(name) ?? Effect.void, 0),
     run: ({ name, state }) => run?.(state, name) ?? Effect.void,
     stop: () => Effect.sleep(stopMs),
-    handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1), Hang: () => Effect.never }
+    handlers: {
+      Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1),
+      Hang: () => Effect.never,
+      Work: (_, { state }) => work!(state)
+    }
   })
   const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
     transactions: true,
@@ -85,7 +90,7 @@ it.each([
   ["is called", 1],
   ["is deleted", 0]
 ])("a process that starts while the last node leaves, and %s, causes %i reports of a loss", async (next, count) => {
-  const { cluster } = await open(["a"], { durable: false, initMs: 1010 })
+  const { cluster } = await open(["a"], { durable: false, init: () => Effect.sleep(1010) })
   const events: Array<string> = []
   await cluster.get("a", (jobs) =>
     Effect.gen(function* () {
@@ -120,3 +125,68 @@ it("the caller of a linked process gets OutcomeUnknown if a shutdown interrupts 
   await cluster.until("both calls have failed", () => reasons.length === 2)
   expect(reasons).toEqual(["OutcomeUnknown", "OutcomeUnknown"])
 })
+
+it.each([0, 10, 30])(
+  "no turn commits a refusal when two nodes leave %i ms apart, and end the quorum",
+  async (gapMs) => {
+    const work: Setup["work"] = (state) => Effect.andThen(Ref.set(state, 100), callUntilRefused)
+    const { cluster, registerOnA } = await open(["a", "b", "c"], {
+      durable: true,
+      placement: Placement.quorum(2),
+      work
+    })
+    const [caller, callee] = await registerOnA(2)
+    const client = await cluster.get("a", (jobs) => Effect.succeed(jobs.client(Job, callee!)))
+    const callUntilRefused: Effect.Effect<void> = Effect.ignore(Effect.forever(Effect.delay(client.Increment(), 3)))
+    cluster.begin("a", (jobs) => jobs.client(Job, caller!).Work())
+    await cluster.pass(100)
+    cluster.world.leave("c")
+    await cluster.pass(gapMs)
+    cluster.world.leave("b")
+    await cluster.pass(10_000)
+    await cluster.form("b")
+    expect(await cluster.get("a", (jobs) => jobs.client(Job, caller!, { timeout: "30 seconds" }).Increment())).toBe(1)
+  }
+)
+
+it("a process gives up its last commit before another side starts its name", async () => {
+  let instances = 0
+  const init = () => Effect.acquireRelease(Effect.sync(() => instances++), () => Effect.sync(() => instances--))
+  const { cluster, registerOnA } = await open(["a", "b"], { durable: true, placement: Placement.quorum(2), init })
+  const [name] = await registerOnA(1)
+  await cluster.get("a", (jobs) => jobs.client(Job, name!).Increment())
+  cluster.world.stores.change({ away: "silent" }, { node: "a", store: "snapshots" })
+  cluster.begin("a", (jobs) => jobs.client(Job, name!).Increment())
+  await cluster.pass(100)
+  cluster.world.leave("b")
+  await cluster.pass(500)
+  expect(instances).toBe(1)
+  cluster.start("b", "c")
+  await cluster.until("the process has closed", () => instances === 0, 2000)
+})
+
+it.each([2000, 60_000])(
+  "a cast from init to a process that starts within %i ms isn't lost silently",
+  async (initMs) => {
+    let startMs = 0
+    const init = (name: string): Effect.Effect<unknown> =>
+      name === "receiver" ? Effect.sleep(startMs) : Effect.orDie(jobs.cast(Job, "receiver", "Increment"))
+    const { cluster } = await open(["a"], { durable: true, init })
+    const restart = async (): Promise<string> => {
+      const { machine } = cluster.world.nodes.get("a")!
+      await cluster.ended(cluster.world.leave("a")!)
+      await cluster.form("a")
+      return machine.warnings.join()
+    }
+    await cluster.get("a", (jobs) => jobs.register("receiver", Job, {}))
+    await restart()
+    startMs = initMs
+    const jobs = await cluster.get("a", Effect.succeed)
+    await cluster.get("a", () => jobs.register("sender", Job, {}))
+    await cluster.pass(100)
+    startMs = 0
+    const warnings = await restart()
+    const count = await cluster.get("a", (jobs) => jobs.client(Job, "receiver").Increment())
+    expect([count, warnings.includes("A cast was dropped")]).toEqual(initMs === 2000 ? [2, false] : [1, true])
+  }
+)

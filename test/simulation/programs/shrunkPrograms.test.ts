@@ -475,3 +475,72 @@ holds("a middleware that a restart has overtaken can't set a timer by a reentran
     }
   ]
 })
+
+holds("ensure uses a running process although its registrar has left without answering", {
+  seed: 261202,
+  backend: "gossip",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["x", "y"],
+  options: { ensure: true },
+  hooks: [{
+    place: "init",
+    times: 4,
+    body: [{
+      kind: "after",
+      key: 0,
+      ms: 0,
+      body: [{ kind: "fault", target: "self", fault: { kind: "restartNode", forMs: 15000 } }]
+    }]
+  }],
+  clients: [{ node: 0, atMs: 0, body: [{ kind: "call", target: "y", body: [] }] }, {
+    node: 1,
+    atMs: 0,
+    body: [{ kind: "call", target: "x", body: [] }]
+  }, { node: 2, atMs: 0, body: [{ kind: "call", target: "x", body: [] }] }]
+})
+
+holds("a registration is retried if its host loses the quorum during init", {
+  seed: 262620,
+  backend: "strict",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["x"],
+  options: { ensure: true, placement: "quorum" },
+  hooks: [{
+    place: "acquire",
+    times: 4,
+    body: [{ kind: "fault", target: "self", fault: { kind: "stall", forMs: 3000 } }]
+  }, { place: "init", times: 1, body: [{ kind: "sleep", ms: 5 }] }],
+  clients: [{ node: 0, atMs: 0, body: [{ kind: "call", target: "x", body: [] }] }]
+})
+
+holds("the calls of a later instance acknowledge nothing of a handler that has outlived its own", {
+  seed: 263525,
+  backend: "strict",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["t", "u"],
+  options: { idleTimeout: 30, reentrant: true, ensure: true, index: true },
+  hooks: [],
+  clients: [{ node: 1, atMs: 1500, body: [{ kind: "call", target: "t", body: [] }] }, {
+    node: 1,
+    atMs: 0,
+    body: [{
+      kind: "call",
+      target: "t",
+      body: [{ kind: "mark" }, {
+        kind: "ensuring",
+        body: [{
+          kind: "call",
+          target: "t",
+          body: [{ kind: "fault", target: "self", fault: { kind: "offline", forMs: 15000 } }]
+        }],
+        also: [{ kind: "call", target: "u", body: [] }]
+      }]
+    }]
+  }]
+})

@@ -25,7 +25,7 @@ describe("due names", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(withLine(stores, names, "rang"), names)
   })
 
-  it("don't need more requests for the clocks of their hosts if they are ten times as many", async () => {
+  it("cause no more clock requests when there are ten times as many names", async () => {
     const countRequests = async (size: number): Promise<number> => {
       const stores = new Stores()
       const names = namesOf(size)

@@ -49,7 +49,12 @@ export class Fates {
       const nested = this.#facts.nestedIn(run)
       // The rollback of a nested call removes the concurrent change of a fork, and fails the turn.
       const mayBeRemoved = nested.some((one) => !isComplete(one) && overlap(one, change))
+      // An uninterruptible handler can outlive its instance, and the calls of the next instance commit nothing of it.
+      const next = this.#facts.runs.find(({ id, name, node, place }) =>
+        place === "init" && name === run.name && node === run.node && id > run.id
+      )
       const later = (mayBeRemoved ? [] : nested)
+        .filter(({ id }) => id < (next?.id ?? Infinity))
         .filter(({ end, node, place, state }) =>
           place === "call" && node === run.node && end > change.end && end < run.end && state.life === run.state.life
         )
