@@ -31,6 +31,7 @@ import { polling } from "../../util/loops.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 
 const LOOK_MS = 250
+/** A process stays in memory for this long after its last use, so that the retry of a request that has woken it finds it. */
 const MIN_IDLE_MS = 1000
 /** How many processes are looked at at a time. Those that have to stay take turns. */
 const MAX_LOOKS = 2000
@@ -92,7 +93,9 @@ export class LeavingMemory {
       const { sinceMs } = period
       const isSafe = isSteady && (away.length === 0 || this.#sharing.isCached(process))
       const hasClosed = process.code.endsAtOnce || nowMs() - sinceMs >= process.options.shutdownTimeoutMs
-      const isDue = sinceMs <= latestMs && nowMs() - sinceMs + (process.options.idleTimeoutMs ?? 0) >= MIN_IDLE_MS
+      // `maxResident` can passivate a process long before its `idleTimeout`.
+      const idleBeforeMs = process.hosted.maxResident === Infinity ? process.options.idleTimeoutMs ?? 0 : 0
+      const isDue = sinceMs <= latestMs && nowMs() - sinceMs + idleBeforeMs >= MIN_IDLE_MS
       if (isDue && isSafe && hasClosed && this.#mayLeave(process)) leaving.push(process)
     }
     if (leaving.length === 0) return Effect.void
