@@ -392,7 +392,9 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   #needsCommit({ image }: Status.StopPlan): boolean {
     const { image: { hasUnstored }, isAtomic, snapshots } = this.#process
     if (snapshots === undefined) return false
-    if (image === "commit with retries") return hasUnstored || !isAtomic || snapshots.current === undefined
+    if (image === "commit with retries") {
+      return hasUnstored || !isAtomic || snapshots.row.orders.length > 0 || snapshots.current === undefined
+    }
     if (image !== "commit if needed") return image === "commit"
     // Until its first commit, its claim doesn't list its predecessors, and the target would take their row for that of a rival.
     if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstDue && snapshots.storage.hasStore)) return true

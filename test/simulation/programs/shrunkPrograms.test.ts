@@ -544,3 +544,77 @@ holds("the calls of a later instance acknowledge nothing of a handler that has o
     }]
   }]
 })
+
+holds("a shutdown stores a join whose write is under way", {
+  seed: 265444,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["p", "q"],
+  options: {},
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 0,
+    body: [{
+      kind: "call",
+      target: "p",
+      body: [{ kind: "fault", target: "q", fault: { kind: "restartAll", forMs: 15000 } }, {
+        kind: "send",
+        target: "self",
+        variant: "start",
+        body: [],
+        also: []
+      }]
+    }]
+  }, { node: 0, atMs: 0, body: [{ kind: "join", target: "p", key: 1 }, { kind: "join", target: "p", key: 1 }] }]
+})
+
+holds("an alias that is removed while its write is under way leaves the store", {
+  seed: 266319,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 20,
+  names: ["t"],
+  options: {},
+  hooks: [],
+  clients: [{
+    node: 1,
+    atMs: 0,
+    body: [{
+      kind: "call",
+      target: "t",
+      body: [{ kind: "sleep", ms: 100 }, { kind: "unalias", target: "t", key: 0 }, {
+        kind: "unalias",
+        target: "self",
+        key: 0
+      }]
+    }]
+  }, { node: 1, atMs: 100, body: [{ kind: "alias", target: "t", key: 0 }] }]
+})
+
+holds("a change reaches a process that maxResident passivates as soon as it wakes", {
+  seed: 268280,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 100,
+  names: ["q", "r", "s"],
+  options: { maxResident: 1 },
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 50,
+    body: [{
+      kind: "stream",
+      target: "q",
+      variant: "pull",
+      count: 1,
+      ms: 0,
+      body: [{ kind: "call", target: "q", body: [{ kind: "sleep", ms: 300 }] }, { kind: "unlink", target: "r" }],
+      also: []
+    }]
+  }, { node: 0, atMs: 0, body: [{ kind: "adopt", target: "connection", ms: 0, variant: "replace" }] }]
+})
