@@ -281,7 +281,9 @@ export const play = async (program: Program): Promise<History> => {
     if (operationsOf(program).some(({ kind }) => kind === "link")) await cluster.pass(30_000)
   }
   await callAll(cluster, "call")
-  await eventually(cluster, "agreement", () => findWrongQueries(cluster, findWrongPages), 0)
+  // A node that finds that the database has lost the ticket of a host builds the index again.
+  const rebuildMs = hasFault(program, "lostWrites") ? 30_000 : 0
+  await eventually(cluster, "agreement", () => findWrongQueries(cluster, findWrongPages), rebuildMs)
   await cleanUp(cluster, program)
   return history
 }

@@ -115,7 +115,12 @@ const mayBeLost = (facts: Facts, mark: Step): boolean => {
   const losesReplicas = (kind: P.FaultKind): boolean =>
     !durable && (kind === "restartAll" || faults.length > 1 || (ISOLATING.includes(kind) && losesNode(kind)))
   const splits = (kind: P.FaultKind): boolean => backend === "gossip" && ISOLATING.includes(kind)
-  return facts.dropsOnMove ||
+  // A link restarts the other processes only after the backoff of the crashed one.
+  const followsEarlierCrash = options.backoff !== undefined && facts.crashesOf(mark.target).length > 0 &&
+    facts.history.reports.some(({ atMs, name, tag }) =>
+      tag === "Followed" && name === mark.target && atMs >= mark.startMs && isUnsavedAt(atMs)
+    )
+  return facts.dropsOnMove || followsEarlierCrash ||
     facts.crashesOf(mark.target).some(({ end, startMs }) => end > mark.run.id && isUnsavedAt(startMs)) ||
     faults.some(({ kind, startMs }) => splits(kind) || losesReplicas(kind) || (losesNode(kind) && isUnsavedAt(startMs)))
 }
