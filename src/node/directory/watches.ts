@@ -9,7 +9,12 @@ import { claimId, originOf, replacementAt, type SectionId, sectionOfClaim } from
 import type { DownReason, Entry, MonitorEvent, WatchEvent, WatchTarget } from "../../Registry.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 import { entryOf, type Slot } from "./nameEntries.ts"
-import { overlap } from "../../protocol/rules/lives.ts"
+import { areEnded, overlap } from "../../protocol/rules/lives.ts"
+import { OrderedMap } from "../../protocol/table/orderedMap.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
+
+/** The number of sleeping processes whose last claims are kept for the watchers of a sworm. */
+const MAX_SLEEPERS = 10_000
 
 /** The index that is watched. */
 export interface NameIndex {
@@ -41,21 +46,44 @@ interface Watcher {
 export class Watches {
   readonly #names: NameIndex
   readonly #watchers = new Map<string, Set<Watcher>>()
+  /** The last claims of watched processes that have recently left memory, by sworm and name. */
+  readonly #sleepers = new Map<string, OrderedMap<string, Held>>()
 
   constructor(names: NameIndex) {
     this.#names = names
   }
 
-  changed(slot: Slot, before: Held | undefined): void {
+  changed(slot: Slot, last: Held | undefined): void {
     const watchers = this.#watchers.get(slot.sworm)
     if (watchers === undefined) return
+    const before = this.#takeEndedSleeper(slot) ?? last
     for (const watcher of watchers) {
       const { process, target } = watcher
       if (process?.name !== slot.name && !matches(target, slot, before) && !matches(target, slot, slot.top)) continue
+      if (process === undefined && before !== undefined && this.#isAsleep(slot)) this.#noteSleeper(slot, before)
       const endsAsleep = before?.claim.mode === "released" && watcher.pending.get(slot) === undefined
       if (endsAsleep || !watcher.pending.has(slot)) watcher.pending.set(slot, before)
       watcher.resume?.()
     }
+  }
+
+  #noteSleeper({ name, sworm }: Slot, last: Held): void {
+    const sleepers = getOrInsert(this.#sleepers, sworm, () => new OrderedMap())
+    sleepers.set(name, last)
+    if (sleepers.size > MAX_SLEEPERS) sleepers.delete(sleepers.oldest![0])
+  }
+
+  /**
+   * Returns the last claim of a sleeping process that has just ended. A node that was cut off can end its instance, and then
+   * brings only the tombstone, which doesn't describe the process.
+   */
+  #takeEndedSleeper(slot: Slot): Held | undefined {
+    const sleepers = this.#sleepers.get(slot.sworm)
+    const last = sleepers?.get(slot.name)
+    if (last === undefined) return undefined
+    const hasEnded = slot.first === undefined && areEnded(last.claim.registrations, slot.view.tombed)
+    if (hasEnded || slot.first !== undefined) sleepers!.delete(slot.name)
+    return hasEnded ? last : undefined
   }
 
   /** Whether a watcher has yet to report a change of the name. */
@@ -98,7 +126,9 @@ export class Watches {
       const unsubscribe = Effect.sync(() => {
         const watchers = this.#watchers.get(sworm)
         watchers?.delete(watcher)
-        if (watchers?.size === 0) this.#watchers.delete(sworm)
+        if (watchers?.size !== 0) return
+        this.#watchers.delete(sworm)
+        this.#sleepers.delete(sworm)
       })
       const { first, next } = yield* Effect.acquireRelease(subscribe, () => unsubscribe)
       const more = Effect.callback<ReadonlyArray<A>>((resume) => {

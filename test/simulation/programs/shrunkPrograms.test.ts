@@ -618,3 +618,18 @@ holds("a change reaches a process that maxResident passivates as soon as it wake
     }]
   }, { node: 0, atMs: 0, body: [{ kind: "adopt", target: "connection", ms: 0, variant: "replace" }] }]
 })
+
+holds("a watch reports that a node which was cut off has ended a sleeping process", {
+  seed: 277422,
+  backend: "strict",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["v"],
+  options: { restart: "temporary", idleTimeout: 8000, snapshot: { every: 500 } },
+  hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }],
+  clients: [
+    { node: 2, atMs: 10, body: [{ kind: "fault", target: "self", fault: { kind: "offline", forMs: 40000 } }] },
+    { node: 2, atMs: 1500, body: [{ kind: "watch" }] }
+  ]
+})
