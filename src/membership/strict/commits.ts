@@ -102,6 +102,8 @@ export class Commits {
   readonly #knowledge: StoreKnowledge
   readonly #queue: Array<StoreChange> = []
   readonly #work = Latch.makeUnsafe(false)
+  /** The aliases in the batch that is being written. */
+  #aliasesUnderWay: StoreChange["requests"] = []
   /** Number of transactions that the store has answered. */
   answered = 0
 
@@ -122,6 +124,13 @@ export class Commits {
     this.#work.openUnsafe()
   }
 
+  /** Returns the aliases of a name that the store has, or may have once the current batch is written. */
+  possibleAliases(name: string): ReadonlyArray<string> {
+    const stored = this.#parts.mirror.aliasesOf(name)
+    const sent = this.#aliasesUnderWay.filter(([, request]) => request._tag === "Alias" && request.of === name)
+    return sent.length === 0 ? stored : [...new Set([...stored, ...sent.map(([alias]) => alias)])]
+  }
+
   /** Drops all queued changes, and returns them: they have to be made anew. */
   clear(): ReadonlyArray<StoreChange> {
     return this.#queue.splice(0)
@@ -130,6 +139,7 @@ export class Commits {
   /** Writes queued changes. To be run while the node has a session. */
   readonly drive: Effect.Effect<never> = Effect.forever(Effect.suspend(() => {
     const batch = this.#take()
+    this.#aliasesUnderWay = batch.flatMap(({ requests }) => requests.filter(([, { _tag }]) => _tag === "Alias"))
     if (batch.length > 0) return this.#write(batch)
     this.#work.closeUnsafe()
     // changes of one moment share a transaction, and a claim that is replaced at once is never sent

@@ -57,8 +57,6 @@ export class StoreSections implements Contract {
    * result.
    */
   readonly #pending = new Map<string, Array<number>>()
-  /** The aliases in each name's pending versions, with the last such version. The store may have them before the mirror does. */
-  readonly #pendingAliases = new Map<string, Map<string, number>>()
   /** All pending versions, in ascending order. */
   readonly #unsettled = new Set<number>()
   /** The last accepted entry of each name. */
@@ -90,12 +88,8 @@ export class StoreSections implements Contract {
     const entry: Step = value === undefined
       ? { deleteRange: { key: layout.entry(own, key) } }
       : { put: layout.entry(own, key), value: encodeEntry(key, version, value) }
-    const requests = key.startsWith("n") ? this.#requestsOf(key, value as NameEntry | undefined) : []
-    for (const [name, { _tag }] of requests) {
-      if (_tag === "Alias") getOrInsert(this.#pendingAliases, key, () => new Map()).set(name, version)
-    }
     commits.add({
-      requests,
+      requests: key.startsWith("n") ? this.#requestsOf(key, value as NameEntry | undefined) : [],
       writes: [entry, { put: layout.version(own), value: encodeVersion(version) }],
       isWanted: () => this.#isLatest(key, version),
       onDone: (_, deleted) => {
@@ -120,8 +114,7 @@ export class StoreSections implements Contract {
       return [[key, { _tag: "Pass", to: claim.successor ?? "", epoch: claim.epoch }]]
     }
     const unaliased = (kept: ReadonlyArray<string>) =>
-      [...new Set([...this.#parts.mirror.aliasesOf(key), ...this.#pendingAliases.get(key)?.keys() ?? []])]
-        .filter((name) => !kept.includes(name))
+      this.#parts.commits.possibleAliases(key).filter((name) => !kept.includes(name))
         .map((name) => [name, { _tag: "Unalias", of: key }] as const)
     if (claim === undefined) {
       const tombstone = entry?.tombstone === mine?.tombstone ? undefined : entry?.tombstone
@@ -180,9 +173,6 @@ export class StoreSections implements Contract {
     const later = pending.filter((one) => one > version)
     if (later.length === 0) this.#pending.delete(key)
     else this.#pending.set(key, later)
-    const aliases = this.#pendingAliases.get(key)
-    for (const [alias, last] of aliases ?? []) if (last <= version) aliases!.delete(alias)
-    if (aliases?.size === 0) this.#pendingAliases.delete(key)
     this.wake()
   }
 
@@ -280,7 +270,6 @@ export class StoreSections implements Contract {
         : [...this.#lapsed, { from: first, to }].slice(-MAX_LAPSED)
     }
     this.#pending.clear()
-    this.#pendingAliases.clear()
     this.#unsettled.clear()
     this.wake()
   }
