@@ -103,7 +103,9 @@ export class Caster {
       if (isFound !== undefined) return isFound
       // A closed process keeps no other from starting, and its node may end right after its hooks.
       const to = processes.get(sworm, known?.name ?? name)
-      const waitMs = to === undefined ? REMOTE_WAIT_MS : LOCAL_WAIT_MS
+      const waitMs = this.#deferred.has(keyOf(sworm, name))
+        ? 0
+        : Math.min(to === undefined ? REMOTE_WAIT_MS : LOCAL_WAIT_MS, (deadline - sinceMs) / 2)
       const isLate = from?.status !== "closed" && nowMs() - sinceMs >= waitMs
       const mayDeadlock = isLate || (to === undefined ? name === from?.name : this.#castingHooks.has(to))
       if (isInHook(from) && mayDeadlock) return this.#defer(sent, encoded, deadline + from.options.startTimeoutMs)
