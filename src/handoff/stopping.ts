@@ -10,6 +10,9 @@ import { reportAbandoned } from "../storage/snapshots/droppedStates.ts"
 /** Retry delay. */
 export const SETTLE_MS = 50
 
+/** How long a last commit continues without a quorum after a node has joined. That node counts only once it has answered. */
+const FIRST_CONTACT_MS = 250
+
 /** More first writes would keep the store from the changes of other processes. */
 const MAX_FIRST_WRITES = 1000
 
@@ -31,7 +34,10 @@ const skipFirstWrites = (processes: ReadonlyArray<LocalProcess>): ReadonlySet<Lo
 interface Minority {
   /** Begins to close processes whose names the store has given to other nodes, in the background. */
   readonly endAway: () => void
-  /** Closes the processes that still wait for a last commit, although other nodes could start their names by now. */
+  /**
+   * Gives up the last commits in sworms that are no longer deserted: if another side could start the names, or if the returning
+   * quorum would commit a turn whose calls were refused.
+   */
   readonly endLastCommits: () => void
   readonly stopMinority: Effect.Effect<void>
 }
@@ -82,9 +88,14 @@ export const minorityOf = (core: Core): Minority => {
 
   const endLastCommits = (): void => {
     if (committing.size === 0) return
-    const contested = new Set([...processes.sworms()].filter((hosted) => !core.quorum.isDeserted(hosted)))
-    for (const process of committing) {
-      if (contested.has(process.hosted) && committing.delete(process)) core.parts.fork(process.close("Shutdown"))
+    const { parts: { authority, fork }, quorum } = core
+    for (const hosted of [...processes.sworms()].filter((hosted) => !quorum.isDeserted(hosted))) {
+      const waiting = [...committing].filter((process) => process.hosted === hosted)
+      const close = (process: LocalProcess): void =>
+        void (committing.delete(process) && fork(process.close("Shutdown")))
+      waiting.filter(({ isAtomic, isFree }) => authority?.holds() === false || (isAtomic && !isFree)).forEach(close)
+      const closeIfOutvoted = (): void => void (quorum.holds(hosted) || waiting.forEach(close))
+      if (!quorum.holds(hosted)) fork(Effect.map(Effect.sleep(FIRST_CONTACT_MS), closeIfOutvoted))
     }
   }
 

@@ -31,7 +31,7 @@ import { polling } from "../../util/loops.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 
 const LOOK_MS = 250
-/** A process stays in memory for this long after its last use, so that the retry of a request that has woken it finds it. */
+/** A process stays in memory for at least this long after its last use, so that the retry of a request that has woken it finds it. */
 const MIN_IDLE_MS = 1000
 /** How many processes are looked at at a time. Those that have to stay take turns. */
 const MAX_LOOKS = 2000

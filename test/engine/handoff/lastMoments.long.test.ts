@@ -15,11 +15,12 @@ interface Setup {
   readonly placement?: Placement.Placement
   readonly init?: (name: string) => Effect.Effect<unknown, never, Scope.Scope>
   readonly work?: (state: Ref.Ref<number>) => Effect.Effect<void>
+  readonly callTimeout?: number
   readonly stopMs?: number
   readonly run?: (state: Ref.Ref<number>, name: string) => Effect.Effect<void>
 }
 
-const open = async (nodes: ReadonlyArray<string>, { init, run, stopMs = 0, work, ...options }: Setup) => {
+const open = async (nodes: ReadonlyArray<string>, { callTimeout, init, run, stopMs = 0, work, ...options }: Setup) => {
   class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], ...options }) {}
   const layer = Jobs.toLayer(Job, {
     init: ({ name }) => Effect.as(init?.(name) ?? Effect.void, 0),
@@ -33,7 +34,7 @@ const open = async (nodes: ReadonlyArray<string>, { init, run, stopMs = 0, work,
   })
   const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
     transactions: true,
-    settings: { shutdownTimeout: undefined }
+    settings: { callTimeout, shutdownTimeout: undefined }
   })
   await cluster.form(...nodes)
   // Names are placed on both nodes once the grace period of the join is over.
@@ -149,7 +150,7 @@ it.each([0, 10, 30])(
   }
 )
 
-it("a process gives up its last commit before another side starts its name", async () => {
+it("a process with an uncommitted turn closes as soon as its quorum returns", async () => {
   let instances = 0
   const init = () => Effect.acquireRelease(Effect.sync(() => instances++), () => Effect.sync(() => instances--))
   const { cluster, registerOnA } = await open(["a", "b"], { durable: true, placement: Placement.quorum(2), init })
@@ -188,5 +189,39 @@ it.each([2000, 60_000])(
     const warnings = await restart()
     const count = await cluster.get("a", (jobs) => jobs.client(Job, "receiver").Increment())
     expect([count, warnings.includes("A cast was dropped")]).toEqual(initMs === 2000 ? [2, false] : [1, true])
+  }
+)
+
+it("a last commit continues if the quorum returns", async () => {
+  const run: Setup["run"] = (state) => Effect.onInterrupt(Effect.never, () => Effect.delay(Ref.set(state, 100), 3000))
+  const { cluster, registerOnA } = await open(["a", "b"], { durable: true, placement: Placement.quorum(2), run })
+  const [name] = await registerOnA(1)
+  await cluster.get("a", (jobs) => jobs.client(Job, name!).Increment())
+  cluster.world.leave("b")
+  await cluster.pass(500)
+  await cluster.form("b")
+  await cluster.pass(5000)
+  expect(await cluster.get("b", (jobs) => jobs.client(Job, name!).Increment())).toBe(101)
+})
+
+it.each([2000, 5000])(
+  "init waits only once for a slow receiver, and loses no cast, with a timeout of %i ms",
+  async (callTimeout) => {
+    let startMs = 0
+    const init = (name: string): Effect.Effect<unknown> =>
+      name === "receiver"
+        ? Effect.sleep(startMs)
+        : Effect.orDie(Effect.replicateEffect(jobs.cast(Job, "receiver", "Increment"), 5))
+    const { cluster } = await open(["a"], { durable: true, init, callTimeout })
+    await cluster.get("a", (jobs) => jobs.register("receiver", Job, {}))
+    await cluster.ended(cluster.world.leave("a")!)
+    await cluster.form("a")
+    startMs = 8000
+    const jobs = await cluster.get("a", Effect.succeed)
+    const sinceMs = cluster.nowMs
+    await cluster.get("a", () => jobs.register("sender", Job, {}))
+    expect(cluster.nowMs - sinceMs).toBeLessThan(callTimeout)
+    await cluster.pass(startMs)
+    expect(await cluster.get("a", () => jobs.client(Job, "receiver").Increment())).toBe(6)
   }
 )

@@ -116,7 +116,8 @@ const mayBeLost = (facts: Facts, mark: Step): boolean => {
     !durable && (kind === "restartAll" || faults.length > 1 || (ISOLATING.includes(kind) && losesNode(kind)))
   const splits = (kind: P.FaultKind): boolean => backend === "gossip" && ISOLATING.includes(kind)
   // A link restarts the other processes only after the backoff of the crashed one.
-  const followsEarlierCrash = options.backoff !== undefined && facts.crashesOf(mark.target).length > 0 &&
+  const followsEarlierCrash = options.backoff !== undefined &&
+    facts.crashesOf(mark.target).some(({ endMs, id }) => id < mark.id && mark.startMs < endMs + 5000) &&
     facts.history.reports.some(({ atMs, name, tag }) =>
       tag === "Followed" && name === mark.target && atMs >= mark.startMs && isUnsavedAt(atMs)
     )
