@@ -166,10 +166,13 @@ export class Quorum {
   }
 
   #suffices({ id, placement: { quorum = 0, survives } }: Hosted, side: ReadonlySet<string>): boolean {
-    const { hosts, members } = this.#parts
+    const { authority, hosts, members } = this.#parts
     if (hosts.of(id).filter((one) => side.has(one.id)).length < quorum) return false
     if (survives === undefined) return true
-    const all = members.everyone().filter(({ status }) => status !== "left")
+    // On a strict backend, a dead member has no lease and can't be part of another side. Nothing would ever evict it, either.
+    const all = authority === undefined
+      ? members.everyone().filter(({ status }) => status !== "left")
+      : members.view().present
     return survives(side, all.map(({ boot, id }) => ({ id, boot })))
   }
 

@@ -633,3 +633,37 @@ holds("a watch reports that a node which was cut off has ended a sleeping proces
     { node: 2, atMs: 1500, body: [{ kind: "watch" }] }
   ]
 })
+
+holds("a node that has missed the departure of other nodes regains its majority", {
+  seed: 281689,
+  backend: "strict",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["p", "q"],
+  options: { placement: "keepMajority" },
+  hooks: [],
+  clients: [{
+    node: 2,
+    atMs: 1500,
+    body: [{
+      kind: "call",
+      target: "q",
+      body: [{
+        kind: "call",
+        target: "p",
+        body: [{
+          kind: "send",
+          target: "q",
+          body: [{ kind: "fault", target: "self", fault: { kind: "deploySchedule", forMs: 15000 } }, {
+            kind: "fault",
+            target: "q",
+            ms: 7500,
+            fault: { kind: "offline", forMs: 15000 }
+          }],
+          also: []
+        }]
+      }]
+    }]
+  }]
+})
