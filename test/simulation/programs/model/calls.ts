@@ -144,6 +144,11 @@ const stalls = (step: Step, facts: Facts): boolean =>
   // The changes of a stream wait for the handler that is running.
   !(step.run.place === "stream" && busyMs(occupantsOf(facts, step).filter(isTurn)) > 3000)
 
+/** An interruption that arrives during a finalizer takes effect only after the read has recorded its own outcome. */
+const isInterruptedRead = (run: Run, facts: Facts): boolean =>
+  run.place === "read" &&
+  (run.outcome === "interrupted" || (isDisturbed(facts, run) && run.steps.some(({ isFinalizer }) => isFinalizer)))
+
 export const callRules: ReadonlyArray<Rule> = [{
   id: "call-twice",
   cites: ["guarantees", "A call takes effect at most once, even if the process moves."],
@@ -175,9 +180,9 @@ export const callRules: ReadonlyArray<Rule> = [{
     "If a call fails with mayHaveRun: false, no handler has begun it, except for a read that was interrupted."
   ],
   needs: "always",
-  check: each(REQUESTS, ({ mayHaveRun, runs }) =>
+  check: each(REQUESTS, ({ mayHaveRun, runs }, facts) =>
     mayHaveRun === false &&
-    runs.some(({ outcome, place }) => place !== "middleware" && !(place === "read" && outcome === "interrupted")) &&
+    runs.some((run) => run.place !== "middleware" && !isInterruptedRead(run, facts)) &&
     "its handler has begun")
 }, {
   id: "key-twice",
