@@ -94,7 +94,9 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
         for (const process of rest()) evict(core, process)
         const moving = movable()
         if (moving.length === 0) {
-          if (nowMs() >= targetUntilMs || !awaitsTarget()) return
+          // The source of a prepared copy is about to drop its own image, so that copy must serve before it can close.
+          const awaitsSource = rest().some(({ status }) => status === "prepared")
+          if (!awaitsSource && (nowMs() >= targetUntilMs || !awaitsTarget())) return
           yield* Effect.sleep(SETTLE_MS)
           continue
         }

@@ -39,6 +39,7 @@ const refusal = (reason: HandoffFailure, detail: string): Prepared => ({ ok: fal
 const refuse = (reason: HandoffFailure, detail: string): Effect.Effect<Prepared> =>
   Exit.succeed(refusal(reason, detail))
 
+const LEAVING = "that node is leaving"
 const NEWER = "that node knows a newer claim of the name"
 
 export class MoveTarget {
@@ -84,7 +85,7 @@ export class MoveTarget {
     const { answered, attachments: encoded, claim, epoch, name, state, sworm, tried, withState } = offered
     const { spec } = claim
     const view = directory.view(sworm, name)
-    if (members.self().status !== "alive") return refuse("Refused", "that node is leaving")
+    if (members.self().status !== "alive") return refuse("Refused", LEAVING)
     if (spec === undefined) return refuse("NotRunning", "it was adopted, so it can't move")
     if (core.placing.isClosedTo(sworm, name, spec.type)) {
       return refuse("Refused", "that node is cordoned: uncordon it first")
@@ -133,11 +134,12 @@ export class MoveTarget {
         if (type?.implementation !== undefined) core.firstStarts.failed({ sworm, name }, error.detail)
         return refuse("Refused", error.message)
       },
-      // another node may have claimed the name while the process started
-      onSuccess: (process) =>
-        directory.view(sworm, name).highestEpoch < epoch
-          ? Exit.succeed(prepared(process))
-          : Effect.andThen(core.launcher.abandon(process), refuse("Refused", NEWER))
+      // While the process started, another node may have claimed the name, or this node may have begun to leave.
+      onSuccess: (process) => {
+        const isNewest = directory.view(sworm, name).highestEpoch < epoch
+        if (isNewest && core.hosts.own(sworm) !== undefined) return Exit.succeed(prepared(process))
+        return Effect.andThen(core.launcher.abandon(process), refuse("Refused", isNewest ? LEAVING : NEWER))
+      }
     })
   }
 

@@ -225,3 +225,19 @@ it.each([2000, 5000])(
     expect(await cluster.get("a", () => jobs.client(Job, "receiver").Increment())).toBe(6)
   }
 )
+
+it("a change survives if the target of its move begins to leave during init", async () => {
+  let starts = 0
+  const init = () => Effect.sleep(++starts === 2 ? 1010 : 0)
+  const run: Setup["run"] = (state) => Effect.onInterrupt(Effect.never, () => Ref.set(state, 100))
+  const { cluster, registerOnA } = await open(["a", "b"], { durable: true, init, run, stopMs: 500 })
+  const [name] = await registerOnA(1)
+  await cluster.get("a", (jobs) => jobs.client(Job, name!).Increment())
+  starts = 1
+  const leaving = cluster.world.leave("a")!
+  await cluster.pass(200)
+  await cluster.ended(cluster.world.leave("b")!)
+  await cluster.ended(leaving)
+  await cluster.form("a")
+  expect(await cluster.get("a", (jobs) => jobs.client(Job, name!).Increment())).toBe(101)
+})

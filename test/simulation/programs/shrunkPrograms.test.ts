@@ -667,3 +667,27 @@ holds("a node that has missed the departure of other nodes regains its majority"
     }]
   }]
 })
+
+holds("a leaving node lets a prepared copy serve before it closes that copy", {
+  seed: 299085,
+  backend: "strict",
+  durable: true,
+  nodes: 3,
+  storeMs: 20,
+  names: ["u", "v"],
+  options: {},
+  hooks: [],
+  clients: [{
+    node: 1,
+    atMs: 1500,
+    body: [{
+      kind: "call",
+      target: "v",
+      body: [{
+        kind: "fork",
+        variant: "scoped",
+        body: [{ kind: "fault", target: "v", fault: { kind: "restartAll", forMs: 15000 } }, { kind: "mark" }]
+      }]
+    }]
+  }]
+})
