@@ -163,15 +163,25 @@ export class Facts {
       (this.nestedIn(turn).length > 0 || this.steps(...P.CALLS, "stream").some(comesBack))
   }
 
+  /** Whether a fork has made a change during the middleware of a nested call, and that call was then rolled back. */
+  isUndoneWithMiddleware(change: Step): boolean {
+    return this.program.options.reentrant === true && !change.isLoose &&
+      this.runs.some((run) =>
+        run.place === "middleware" && run.name === change.run.name && run.id > change.run.id && overlap(run, change) &&
+        !run.cause!.runs.every(isComplete)
+      )
+  }
+
   /** Whether the rollback of a nested call may have failed a turn: by a change in place, or by removing the change of a fork. */
   mayFailWithNested(turn: Run): boolean {
     const changes = turn.steps.filter((step) =>
       is(step, ...P.MARKS, ...P.ENTRY_WRITES, ...P.TIMER_CHANGES, "send", "stop")
     )
-    return this.nestedIn(turn).some((nested) =>
-      (!isComplete(nested) || this.mayFailWithNested(nested)) &&
-      (nested.steps.some((step) => is(step, "mutate")) || changes.some((change) => overlap(change, nested)))
-    )
+    return changes.some((change) => this.isUndoneWithMiddleware(change)) ||
+      this.nestedIn(turn).some((nested) =>
+        (!isComplete(nested) || this.mayFailWithNested(nested)) &&
+        (nested.steps.some((step) => is(step, "mutate")) || changes.some((change) => overlap(change, nested)))
+      )
   }
 
   /** Whether an earlier call with the key of this request was cut short after a nested call or a stream could commit a part of it. */

@@ -48,10 +48,8 @@ export class Fates {
     if (run.place !== "stream") {
       const nested = this.#facts.nestedIn(run)
       // The rollback of a nested call removes the concurrent change of a fork, and fails the turn.
-      const guards = this.#facts.runs.filter(({ id, name, place }) =>
-        place === "middleware" && name === run.name && id > run.id
-      )
-      const mayBeRemoved = [...nested, ...guards].some((one) => !isComplete(one) && overlap(one, change))
+      const mayBeRemoved = this.#facts.isUndoneWithMiddleware(change) ||
+        nested.some((one) => !isComplete(one) && overlap(one, change))
       // An uninterruptible handler can outlive its instance, and the calls of the next instance commit nothing of it.
       const next = this.#facts.runs.find(({ id, name, node, place }) =>
         place === "init" && name === run.name && node === run.node && id > run.id
