@@ -4,6 +4,7 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import { type Alarm, Alarms, later } from "../util/alarms.ts"
+import type { StoreName, StoreRequestKind } from "../util/storeQueue.ts"
 import { outlive, within } from "../util/timeLimit.ts"
 import type { CoreParts } from "./parts.ts"
 import { attempted } from "../util/done.ts"
@@ -23,12 +24,14 @@ export class Patience {
   readonly #parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">
   readonly #leastMs: number
   readonly #alarms: Alarms
+  readonly #kinds: { readonly read: StoreRequestKind; readonly write: StoreRequestKind }
   #slowest = { tookMs: 0, atMs: 0 }
   /** Writes that go on without their callers, by record. One late read does so, too, to learn how long it takes. */
   readonly #late = new Map<string | undefined, Deferred.Deferred<void>>()
 
-  constructor(parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">, leastMs: number) {
+  constructor(parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">, store: StoreName, leastMs: number) {
     this.#parts = parts
+    this.#kinds = { read: `${store} read`, write: `${store} write` }
     this.#leastMs = leastMs
     this.#alarms = new Alarms(parts.nowMs, (millis, run) => parts.fork(later(millis, run)))
   }
@@ -122,7 +125,7 @@ export class Patience {
     const tookMs = atMs - sinceMs
     const { store } = this.#parts.workload
     // a busy node reads its answers late, which proves no overload of the store. Nor may it hide one that is proven
-    store.answered(store.isOverloaded ? tookMs : tookMs - blockedMs, atMs, kind)
+    store.answered(store.isOverloaded ? tookMs : tookMs - blockedMs, atMs, this.#kinds[kind])
     if (TIMES * tookMs > this.limitMs && !this.#hasStalledSince(sinceMs)) this.#slowest = { tookMs, atMs }
     // an answer that is nearly as slow keeps the limit up
     else if (2 * tookMs > this.#slowest.tookMs) this.#slowest.atMs = atMs

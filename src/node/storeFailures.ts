@@ -1,7 +1,5 @@
 /** Logs the failures of this node's stores with advice, and keeps the last of each for `explain` and `sworm doctor`. */
-import { STORE_OVERLOADED, type StoreQueue } from "../util/storeQueue.ts"
-
-export type FailedStore = "snapshots" | "names"
+import { STORE_OVERLOADED, type StoreName, type StoreQueue } from "../util/storeQueue.ts"
 
 export const STORE_ADVICE: string =
   "look for a lock that another program holds on the database, a slow or full disk, or a server that can't be reached"
@@ -10,7 +8,7 @@ export const STORE_ADVICE: string =
 const TIMED_OUT = /no answer within \d+ ms$/
 
 export interface StoreFailure {
-  readonly store: FailedStore
+  readonly store: StoreName
   readonly text: string
   readonly atMs: number
 }
@@ -19,7 +17,7 @@ export class StoreFailures {
   readonly #nowMs: () => number
   readonly #warn: (text: string, kind: string) => void
   readonly #queue: StoreQueue
-  readonly #last = new Map<FailedStore, StoreFailure>()
+  readonly #last = new Map<StoreName, StoreFailure>()
 
   constructor(nowMs: () => number, queue: StoreQueue, warn: (text: string, kind: string) => void) {
     this.#queue = queue
@@ -28,7 +26,7 @@ export class StoreFailures {
   }
 
   /** Reports a failure; its log line is rate-limited by `kind`. */
-  report(store: FailedStore, text: string, kind = ""): void {
+  report(store: StoreName, text: string, kind = ""): void {
     if (this.#queue.isLong && TIMED_OUT.test(text)) {
       this.#queue.overloadedMs = this.#nowMs()
       return this.#warn(`${this.#queue.open} requests of this node wait: ${STORE_OVERLOADED}`, "overloaded store")

@@ -7,8 +7,12 @@
  * call that would be late proves an overload, during which the queue is kept short.
  *
  * A few slow answers among many quick ones inflate that estimate, and each refusal prolongs the overload. So the estimate counts
- * only while measurements confirm it: most reads or most writes must have waited.
+ * only while measurements confirm it: most reads or most writes of one store must have waited. Two slow batches can win that
+ * vote, so the estimate is also discarded when the queue drains, and the overload ends when the store keeps up without refusals.
  */
+
+/** The two stores that share the queue. */
+export type StoreName = "snapshots" | "names"
 
 /** A quicker answer has not been queued. */
 const SLOW_MS = 100
@@ -57,7 +61,8 @@ class QueueVote {
   }
 }
 
-const newVotes = () => ({ read: new QueueVote(), write: new QueueVote() })
+/** Each kind has its own vote: reads may bypass a queue of writes, and one store may be slower than the other at any load. */
+export type StoreRequestKind = `${StoreName} ${"read" | "write"}`
 
 export class StoreQueue {
   /** The number of requests without an answer. */
@@ -80,8 +85,8 @@ export class StoreQueue {
   #answeredMs = 0
   /** The number of requests that were open at the last slow answer, and still have no answer. */
   #behind = 0
-  /** The votes since the first slow answer. Reads vote separately, since they may bypass a queue of writes. */
-  #votes = newVotes()
+  /** The votes since the first slow answer. */
+  readonly #votes = new Map<StoreRequestKind, QueueVote>()
   /** The overload concerns timeouts up to this one. */
   #missedTimeoutMs = 0
   #overloadedUntilMs = 0
@@ -91,12 +96,33 @@ export class StoreQueue {
     this.#onRefused = onRefused
   }
 
-  answered(tookMs: number, nowMs: number, kind: "read" | "write"): void {
+  answered(tookMs: number, nowMs: number, kind: StoreRequestKind): void {
     if (tookMs >= SLOW_MS) this.#measure(tookMs, nowMs)
     else if (nowMs - tookMs <= this.#answeredMs) this.#behind--
-    if (this.#sumMs > 0) this.#votes[kind].add(tookMs, this.#latencyMs, nowMs)
-    // the queue has drained, so the time until the next slow answer says nothing about the store's pace
-    if (this.#behind <= 0 && nowMs >= this.#overloadedUntilMs) this.#sumMs = 0
+    if (this.#sumMs > 0) this.#voteOf(kind).add(tookMs, this.#latencyMs, nowMs)
+    if (nowMs < this.#overloadedUntilMs && this.#keepsUp(nowMs - tookMs, nowMs)) this.#overloadedUntilMs = 0
+    // Past answers, and the time until the next slow one, say nothing about the pace of a later queue.
+    if (this.#hasDrained(nowMs)) this.#sumMs = 0
+  }
+
+  /** Whether the store has taken all calls for some time before a request was sent, and has built up no queue. */
+  #keepsUp(sentMs: number, nowMs: number): boolean {
+    return sentMs - this.overloadedMs > MEMORY_MS && !this.#showsQueue(nowMs)
+  }
+
+  /** During an overload, refusals may have emptied the queue, and `open` misses most requests of starts. */
+  #hasDrained(nowMs: number): boolean {
+    if (this.#behind > 0) return false
+    return nowMs >= this.#overloadedUntilMs || (this.starting === 0 && !this.#showsQueue(nowMs))
+  }
+
+  #showsQueue(nowMs: number): boolean {
+    return [...this.#votes.values()].some((vote) => vote.showsQueue(nowMs))
+  }
+
+  #voteOf(kind: StoreRequestKind): QueueVote {
+    if (!this.#votes.has(kind)) this.#votes.set(kind, new QueueVote())
+    return this.#votes.get(kind)!
   }
 
   /** Called while the wake still counts as `starting`. */
@@ -110,7 +136,7 @@ export class StoreQueue {
     const isFirst = !this.isSlow
     if (isFirst) {
       this.#wakeMs = 0
-      this.#votes = newVotes()
+      this.#votes.clear()
     }
     const intervalMs = isFirst ? 0 : nowMs - this.#answeredMs
     const kept = isFirst ? 0 : Math.exp(-intervalMs / MEMORY_MS)
@@ -162,7 +188,7 @@ export class StoreQueue {
     const limitMs = timeoutMs / requests
     const isOverloaded = nowMs < this.#overloadedUntilMs && timeoutMs <= 2 * this.#missedTimeoutMs
     const areWakesQueued = coming > this.#peak && this.#wakeMs > Math.max(limitMs / 2, START_REQUESTS * this.#latencyMs)
-    if (!areWakesQueued && !this.#votes.read.showsQueue(nowMs) && !this.#votes.write.showsQueue(nowMs)) return undefined
+    if (!areWakesQueued && !this.#showsQueue(nowMs)) return undefined
     const size = this.open + (isOverloaded || areWakesQueued ? coming : 0)
     const waitMs = (size - SPARE_REQUESTS) * this.#paceMs
     const latencyMs = Math.min(this.#latencyMs, CALL_SHARE * limitMs)

@@ -59,8 +59,36 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "drained-queue-sheds",
     what: "the time between two slow commits counts as the pace of the store",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "this.#behind <= 0 &&", "false &&"),
+    edits: edit("src/util/storeQueue.ts", "if (this.#behind > 0) return", "if (true) return"),
     test: ["test/engine/load/storeQueue.test.ts", "two slow commits"]
+  },
+  {
+    id: "overload-keeps-estimate",
+    what: "the slow answers of an overload still count after its queue has drained",
+    rule: "pacing",
+    edits: edit("src/util/storeQueue.ts", "this.starting === 0 && ", "false && "),
+    test: ["test/engine/load/storeQueue.test.ts", "a store that batches"]
+  },
+  {
+    id: "refusals-discard-estimate",
+    what: "a queue that refusals have emptied counts as a recovery",
+    rule: "pacing",
+    edits: edit("src/util/storeQueue.ts", "this.starting === 0 && !this.#showsQueue(nowMs)", "this.starting === 0"),
+    test: ["test/engine/load/storeQueue.test.ts", "times its capacity"]
+  },
+  {
+    id: "overload-outlasts-recovery",
+    what: "an overload goes on although the store keeps up with all calls",
+    rule: "pacing",
+    edits: edit("src/util/storeQueue.ts", "sentMs - this.overloadedMs > MEMORY_MS", "false"),
+    test: ["test/engine/load/storeQueue.test.ts", "a store that batches"]
+  },
+  {
+    id: "stores-share-votes",
+    what: "the latency of one store counts as a queue because the other store is quicker",
+    rule: "pacing",
+    edits: edit("src/util/storeQueue.ts", "this.#voteOf(kind).add(", 'this.#voteOf("names read").add('),
+    test: ["test/engine/load/storeQueue.test.ts", "the other store is quicker"]
   },
   {
     id: "slow-wakes-prove-nothing",

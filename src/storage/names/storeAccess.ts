@@ -23,7 +23,7 @@ export class StoreAccess {
   constructor(store: NameStore, reports: Reports, parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">) {
     this.#store = store
     this.#reports = reports
-    this.patience = new Patience(parts, TIMEOUT_MS)
+    this.patience = new Patience(parts, "names", TIMEOUT_MS)
   }
 
   get id(): string {

@@ -36,7 +36,7 @@ export class StoreRequests {
   constructor(core: Core, store: SnapshotStore) {
     this.#core = core
     this.#store = store
-    this.patience = new Patience(core.parts, TIMEOUT_MS)
+    this.patience = new Patience(core.parts, "snapshots", TIMEOUT_MS)
     this.use = new StoreUse(core, store)
   }
 

@@ -2,8 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Latch } from "effect"
 import { Patience } from "../../../src/node/patience.ts"
 import { Timings } from "../../../src/process/callLatency.ts"
-import { StoreQueue } from "../../../src/util/storeQueue.ts"
+import { StoreQueue, type StoreRequestKind } from "../../../src/util/storeQueue.ts"
 import { idleWorkload } from "../idleWorkload.ts"
+import { BatchingStore } from "./batchingStore.ts"
 
 const start = () => {
   let nowMs = 0
@@ -12,7 +13,7 @@ const start = () => {
   const refusesAfter = (seconds: number, open: number, tookMs: number): boolean => {
     queue.open = open
     return Array.from({ length: 10 * seconds }, () => {
-      queue.answered(tookMs, nowMs += 100, "write")
+      queue.answered(tookMs, nowMs += 100, "snapshots write")
       return queue.refuses(5000, 1, false) !== undefined
     }).at(-1)!
   }
@@ -32,8 +33,8 @@ describe("the queue of a store", () => {
     const { pass, queue } = start()
     for (const tookMs of [150, 1900]) {
       queue.open = behind
-      queue.answered(tookMs, pass(tookMs), "write")
-      for (let left = behind; left > 0; left--) queue.answered(20, pass(1), "write")
+      queue.answered(tookMs, pass(tookMs), "snapshots write")
+      for (let left = behind; left > 0; left--) queue.answered(20, pass(1), "snapshots write")
     }
     queue.open = 100
     assert.deepStrictEqual([queue.refuses(5000, 1, false), queue.refusesStart(5000)], [undefined, undefined])
@@ -43,6 +44,20 @@ describe("the queue of a store", () => {
     const { queue, refusesAfter } = start()
     for (const tookMs of [100, 240]) refusesAfter(1, 6, tookMs)
     assert.isUndefined(queue.refuses(5000, 18, false))
+  })
+
+  it("doesn't take the latency of one store for a queue because the other store is quicker", () => {
+    const { pass, queue } = start()
+    queue.open = 30
+    const answer = (count: number, tookMs: number, kind: StoreRequestKind): void => {
+      for (let n = 0; n < count; n++) queue.answered(tookMs, pass(10), kind)
+    }
+    answer(10, 200, "snapshots read")
+    answer(10, 5, "names read")
+    answer(10, 200, "snapshots read")
+    pass(1400)
+    answer(4, 1700, "snapshots read")
+    assert.isUndefined(queue.refusesStart(5000))
   })
 
   it.each([[300, true], [600, false]])(
@@ -77,7 +92,7 @@ describe("the queue of a store", () => {
     // the probe of a blocked event loop doesn't fire
     const timings = new Timings(() => nowMs, isBlocked ? () => {} : undefined)
     const [workload, answer] = [idleWorkload(), Latch.makeUnsafe()]
-    const patience = new Patience({ fork: () => {}, nowMs: () => nowMs, timings, workload }, 2000)
+    const patience = new Patience({ fork: () => {}, nowMs: () => nowMs, timings, workload }, "snapshots", 2000)
     const request = Effect.runPromise(patience.run(() => answer.await))
     // another request waits behind it
     workload.store.open++
@@ -93,4 +108,35 @@ describe("the queue of a store", () => {
     pass(9000)
     assert.deepStrictEqual([queue.refuses(5000, 1, false), queue.isLong], [undefined, false])
   })
+})
+
+describe.each([[1, 20], [5, 100], [50, 1000]])("a store that batches, with %i calls every %i ms", (calls, everyMs) => {
+  const seeds = Array.from({ length: 40 }, (_, at) => at + 1)
+
+  it.each([[0.02, 150], [0.1, 150], [0.02, 500], [0.01, 1500]])(
+    "rejects no call after a slow spell, although a share of %d of the rows take %i ms longer",
+    (share, extraMs) => {
+      const healthy = { calls, everyMs, rowMs: 0, outliers: { share, extraMs } }
+      const lingering = seeds.filter((seed) => {
+        const store = new BatchingStore(seed, 50)
+        store.run({ ...healthy, seconds: 5 })
+        assert.isAbove(store.run({ ...healthy, seconds: 30, rowMs: 200 }).rejected, 0)
+        // The last slow batches take ten seconds.
+        store.run({ ...healthy, seconds: 20 })
+        return store.run({ ...healthy, seconds: 30 }).rejected > 0
+      })
+      assert.deepStrictEqual(lingering, [])
+    }
+  )
+})
+
+it.each([1.2, 3, 10])("a store that batches stays busy with timely calls at %d times its capacity", (load) => {
+  const store = new BatchingStore(1, 50)
+  const calls = { calls: 10, everyMs: 20 }
+  store.run({ ...calls, rowMs: 0, seconds: 10 })
+  // Three writers at 6 ms a row would just keep up with the 500 calls a second.
+  store.run({ ...calls, rowMs: 6 * load, seconds: 200 })
+  const { inTime, late } = store.run({ ...calls, rowMs: 6 * load, seconds: 500 })
+  assert.isAbove(inTime, 0.7 * 500 * 500 / load)
+  assert.isBelow(late, 0.02 * inTime)
 })
