@@ -43,7 +43,9 @@ const ofNames = (): ReadonlyArray<Limit> => [
   ["cron jobs of a sworm that a node wakes after a deploy", count("src/storage/names/cronJobs.ts", "MAX_CRON_JOBS")],
   [
     "casts from `init` and hooks that are queued in the background",
-    `${count("src/messaging/calls/caster.ts", "MAX_DEFERRED")} per receiver`
+    `${
+      count("src/messaging/calls/caster.ts", "MAX_DEFERRED")
+    } per receiver, or the \`mailboxCapacity\` of a local receiver if that is larger`
   ],
   ["the id of a timer", bytes("src/process/timers/api.ts", "MAX_ID_BYTES")],
   ["the period of a timer", `at least ${time("src/protocol/rules/claimExtras.ts", "SHORTEST_PERIOD_MS")}`],

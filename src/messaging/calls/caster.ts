@@ -19,7 +19,7 @@ import { keyOf } from "../../util/keyOf.ts"
 const SENT = Effect.succeed(true)
 const UNSENT = Effect.succeed(false)
 
-/** Limit of the casts of hooks that wait in the background for one name. */
+/** Limit of the casts of hooks that wait in the background for one name, unless the receiver is local and has a larger mailbox. */
 const MAX_DEFERRED = 1000
 /** How long a hook waits for a receiver on another node to start. This node can't tell whether the receiver waits for that hook. */
 const REMOTE_WAIT_MS = 250
@@ -118,8 +118,9 @@ export class Caster {
   #defer(sent: OutgoingCast, encoded: unknown, deadline: number): boolean {
     const key = keyOf(sent.sworm, sent.name)
     const waiting = this.#deferred.get(key) ?? new Map<OutgoingCast, unknown>()
-    if (waiting.size >= MAX_DEFERRED) {
-      return this.#drop(sent, `${MAX_DEFERRED} casts of hooks wait for its start already`)
+    const capacity = this.#parts.processes.get(sent.sworm, sent.name)?.options.mailboxCapacity ?? 0
+    if (waiting.size >= Math.max(MAX_DEFERRED, capacity)) {
+      return this.#drop(sent, `${waiting.size} casts of hooks wait for its start already`)
     }
     this.#deferred.set(key, waiting.set(sent, encoded))
     if (waiting.size > 1) return true

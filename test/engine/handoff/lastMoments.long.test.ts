@@ -16,6 +16,7 @@ interface Setup {
   readonly init?: (name: string) => Effect.Effect<unknown, never, Scope.Scope>
   readonly work?: (state: Ref.Ref<number>) => Effect.Effect<void>
   readonly callTimeout?: number
+  readonly mailboxCapacity?: number
   readonly stopMs?: number
   readonly run?: (state: Ref.Ref<number>, name: string) => Effect.Effect<void>
 }
@@ -240,4 +241,21 @@ it("a change survives if the target of its move begins to leave during init", as
   await cluster.ended(leaving)
   await cluster.form("a")
   expect(await cluster.get("a", (jobs) => jobs.client(Job, name!).Increment())).toBe(101)
+})
+
+it("init loses no cast to a slow receiver whose mailbox has room for more than 1,000 casts", async () => {
+  let startMs = 0
+  const init = (name: string): Effect.Effect<unknown> =>
+    name === "receiver"
+      ? Effect.sleep(startMs)
+      : Effect.orDie(Effect.replicateEffect(jobs.cast(Job, "receiver", "Increment"), 1500))
+  const { cluster } = await open(["a"], { durable: true, init, mailboxCapacity: 2000 })
+  await cluster.get("a", (jobs) => jobs.register("receiver", Job, {}))
+  await cluster.ended(cluster.world.leave("a")!)
+  await cluster.form("a")
+  startMs = 3000
+  const jobs = await cluster.get("a", Effect.succeed)
+  await cluster.get("a", () => jobs.register("sender", Job, {}))
+  await cluster.pass(20_000)
+  expect(await cluster.get("a", () => jobs.client(Job, "receiver").Increment())).toBe(1501)
 })
