@@ -384,7 +384,8 @@ export const quorum = (size: number, then: Placement = rendezvous): Placement =>
  * partition.
  *
  * It receives the ids of the members on this side, including this node, and all known members. Known members include
- * dead nodes until they are evicted, but not nodes that left gracefully.
+ * dead nodes until they are evicted, but not nodes that left gracefully. On PostgreSQL and etcd, they include only nodes
+ * with a lease. While a node that has just joined has yet to respond, the policy may be asked again without that node.
  */
 export type SplitPolicy = (
   side: ReadonlySet<string>,
@@ -425,7 +426,8 @@ export const keepOldest = (then: Placement = rendezvous): Placement =>
 
 /**
  * Stops the sworm's processes on all nodes while any member is unreachable without having left. Use this if downtime is
- * preferable to running on both sides of a network partition.
+ * preferable to running on both sides of a network partition. On PostgreSQL and etcd, a member counts only while it has a
+ * lease.
  */
 export const downAll = (then: Placement = rendezvous): Placement =>
   surviving("down-all", (side, all) => all.every(({ id }) => side.has(id)), then)

@@ -252,6 +252,20 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/node/placement/majority.long.test.ts", "[D3]"]
   },
   {
+    id: "join-ends-quorum",
+    what: "a member counts as unreachable before it has had time to answer",
+    rule: "H20",
+    edits: edit(fence, "this.#joinedMs.get(id)! < since", "true"),
+    test: ["test/engine/node/placement/joins.long.test.ts", "keeps a state"]
+  },
+  {
+    id: "newcomer-never-counts",
+    what: "a member that has never answered is left out of the count forever",
+    rule: "H20",
+    edits: edit(fence, "this.#joinedMs.get(id)! < since", "this.#joinedMs.get(id) === -Infinity"),
+    test: ["test/engine/node/placement/joins.long.test.ts", "is cut off"]
+  },
+  {
     id: "minority-runs-on",
     what: "the losing side of a split counts members that it has had no contact with for long",
     rule: "H20",

@@ -9,6 +9,7 @@
  */
 import { Effect, type Scope } from "effect"
 import type { SectionId } from "../../protocol/rules/ids.ts"
+import type { MemberRecord } from "../../protocol/rules/members.ts"
 import type { Hosted } from "../../model/hosted/hosted.ts"
 import type { Authority } from "../../membership/backend.ts"
 import type { Hosts, HostsParts } from "./hosts.ts"
@@ -44,6 +45,8 @@ export class Quorum {
   readonly #sinceMs: number
   /** Send time of the last answered request, by member. */
   readonly #contact = new Map<string, number>()
+  /** When each counted member was first seen, by id. The members of the first check are no newcomers, and have `-Infinity`. */
+  #joinedMs = new Map<string, number>()
   /** Time of the last request from each member. */
   readonly #lastContact = new Map<string, number>()
   /**
@@ -52,7 +55,7 @@ export class Quorum {
   readonly #stopped = new Map<SectionId, number>()
   #known = new WeakMap<Hosted, { readonly atMs: number; readonly holds: boolean }>()
   readonly #held = new Map<string, boolean>()
-  /** Sworms that lost their quorum since the last look. */
+  /** Sworms that have lost their quorum, until a look finds that it is back. */
   readonly #lost = new Set<string>()
   /** Dead members that hold up a start. */
   readonly #awaited = new Set<SectionId>()
@@ -109,7 +112,12 @@ export class Quorum {
     const since = now - this.#stopWithinMs
     const side = new Set([self])
     for (const [id, atMs] of this.#contact) if (atMs >= since) side.add(id)
-    const holds = this.#suffices(hosted, side)
+    // A newcomer has had no time to answer. Leaving it out may prolong a quorum, but doesn't restore one.
+    const all = this.#counted()
+    this.#noteJoins(all, now)
+    const established = all.filter(({ id }) => side.has(id) || this.#joinedMs.get(id)! < since)
+    const holds = this.#suffices(hosted, side, all) ||
+      (!this.#lost.has(hosted.id) && this.#suffices(hosted, side, established))
     this.#known.set(hosted, { atMs: now, holds })
     if (!holds) this.#lost.add(hosted.id)
     return holds
@@ -165,15 +173,24 @@ export class Quorum {
     return false
   }
 
-  #suffices({ id, placement: { quorum = 0, survives } }: Hosted, side: ReadonlySet<string>): boolean {
-    const { authority, hosts, members } = this.#parts
-    if (hosts.of(id).filter((one) => side.has(one.id)).length < quorum) return false
-    if (survives === undefined) return true
+  #suffices(hosted: Hosted, side: ReadonlySet<string>, all = this.#counted()): boolean {
+    const { quorum = 0, survives } = hosted.placement
+    if (this.#parts.hosts.of(hosted.id).filter((one) => side.has(one.id)).length < quorum) return false
+    return survives === undefined || survives(side, all.map(({ boot, id }) => ({ id, boot })))
+  }
+
+  /** The members against which a side is measured. */
+  #counted(): ReadonlyArray<MemberRecord> {
+    const { authority, members } = this.#parts
     // On a strict backend, a dead member has no lease and can't be part of another side. Nothing would ever evict it, either.
-    const all = authority === undefined
+    return authority === undefined
       ? members.everyone().filter(({ status }) => status !== "left")
       : members.view().present
-    return survives(side, all.map(({ boot, id }) => ({ id, boot })))
+  }
+
+  #noteJoins(all: ReadonlyArray<MemberRecord>, nowMs: number): void {
+    const joinedMs = this.#joinedMs.size === 0 ? -Infinity : nowMs
+    this.#joinedMs = new Map(all.map(({ id }) => [id, this.#joinedMs.get(id) ?? joinedMs]))
   }
 
   #silenceOf(id: string): number {

@@ -1,0 +1,51 @@
+/** Tests that a node which joins doesn't end the quorum of the nodes that run. */
+import { expect, it } from "@effect/vitest"
+import { Placement, Process, Sworm } from "@sworm/sworm"
+import { Effect, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { TestCluster } from "../../testCluster.ts"
+
+const Job = Process.make("Job", { state: Schema.Int, protocol: [Rpc.make("Increment", { success: Schema.Int })] })
+
+const open = async (placement: Placement.Placement, isStrict: boolean, nodes: ReadonlyArray<string>) => {
+  class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable: false, placement }) {}
+  const stops: Array<string> = []
+  const layer = Jobs.toLayer(Job, {
+    init: () => Effect.succeed(0),
+    stop: (reason) => Effect.sync(() => stops.push(reason)),
+    handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
+  })
+  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, layer) }, {
+    strict: () => isStrict ? {} : undefined
+  })
+  const increment = () => cluster.get(nodes[0]!, (jobs) => jobs.client(Job, "x").Increment())
+  await cluster.form(...nodes)
+  await cluster.pass(5000)
+  await cluster.get(nodes[0]!, (jobs) => jobs.register("x", Job, {}))
+  await increment()
+  return { cluster, increment, stops }
+}
+
+const CASES = [
+  { strategy: "keepMajority", running: ["c"], joining: ["a"] },
+  { strategy: "keepOldest", running: ["a"], joining: ["b", "c"] },
+  { strategy: "downAll", running: ["a"], joining: ["b"] },
+  { strategy: "downAll", running: ["a", "b", "c"], joining: ["d"] }
+] as const
+
+it.each(CASES.flatMap((one) => [{ ...one, backend: "gossip" }, { ...one, backend: "strict" }]))(
+  "$strategy on $backend keeps a state when $joining join $running",
+  async ({ backend, joining, running, strategy }) => {
+    const { cluster, increment } = await open(Placement[strategy](), backend === "strict", running)
+    await cluster.form(...joining)
+    await cluster.pass(5000)
+    expect(await increment()).toBe(2)
+  }
+)
+
+it("downAll stops a process if a node that has joined through the store is cut off from the others", async () => {
+  const { cluster, stops } = await open(Placement.downAll(), true, ["a"])
+  cluster.world.network.partition(["a"], ["b"])
+  cluster.world.start("b", ["a"])
+  await cluster.until("the process has stopped", () => stops.includes("Shutdown"))
+})
