@@ -85,7 +85,9 @@ export class MoveTarget {
     const { answered, attachments: encoded, claim, epoch, name, state, sworm, tried, withState } = offered
     const { spec } = claim
     const view = directory.view(sworm, name)
-    if (members.self().status !== "alive") return refuse("Refused", LEAVING)
+    // A sworm closes before its node announces the departure, and would not close a copy that arrives meanwhile.
+    const isClosing = processes.hosted(sworm) !== undefined && core.hosts.own(sworm) === undefined
+    if (members.self().status !== "alive" || isClosing) return refuse("Refused", LEAVING)
     if (spec === undefined) return refuse("NotRunning", "it was adopted, so it can't move")
     if (core.placing.isClosedTo(sworm, name, spec.type)) {
       return refuse("Refused", "that node is cordoned: uncordon it first")
