@@ -141,6 +141,8 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
    * move may know more than this node: the process stays until a later round, in case the cluster has changed during the move.
    */
   const arrived: Redistribution["arrived"] = (process, how) => {
+    // A prepared copy may have outlasted the quorum, and has to stop now.
+    if (how === "moved" && core.quorum.isDeserted(process.hosted)) return void changed.openUnsafe()
     if (isOnlyHost(process.sworm) || process.hosted.redistribution !== "active") return
     const to = target(process)
     if (to !== undefined || how === "moved") balanced.delete(process.sworm)

@@ -49,8 +49,15 @@ export const minorityOf = (core: Core): Minority => {
   /** Sworms without a quorum. Names of their processes stay registered, and start again with a quorum. */
   const outvoted = (): ReadonlyArray<Hosted> => [...processes.sworms()].filter((hosted) => !core.quorum.holds(hosted))
 
-  function* startedOf({ id }: Hosted): Generator<LocalProcess> {
-    for (const process of processes.of(id)) if (process.status !== "starting") yield process
+  /**
+   * The processes that can close now. The source of a prepared copy is about to drop its own image, so that copy serves before it
+   * closes, provided that no other side can start its name.
+   */
+  function* startedOf(hosted: Hosted): Generator<LocalProcess> {
+    const awaitsSources = core.quorum.isDeserted(hosted)
+    for (const process of processes.of(hosted.id)) {
+      if (process.status !== "starting" && !(awaitsSources && process.status === "prepared")) yield process
+    }
   }
 
   /** Processes that are closing. Running operations on their names are not waited for: other nodes are about to start them. */

@@ -343,6 +343,20 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/handoff/severalSworms.long.test.ts", "busy handlers"]
   },
   {
+    id: "deserted-closes-prepared",
+    what: "a deserted sworm closes a prepared copy, which alone has the last changes",
+    rule: "R6, H20",
+    edits: edit("src/handoff/stopping.ts", "awaitsSources && process", "false && process"),
+    test: ["test/engine/handoff/quorumEndsInMove.long.test.ts", "keeps its last change"]
+  },
+  {
+    id: "arrival-outlasts-quorum",
+    what: "a prepared copy that begins to serve without a quorum keeps running",
+    rule: "R6, H20",
+    edits: edit("src/handoff/redistribution.ts", 'how === "moved" && core.quorum', "false && core.quorum"),
+    test: ["test/engine/handoff/quorumEndsInMove.long.test.ts", "stops soon"]
+  },
+  {
     id: "closing-stops-deadlines",
     what: "a closing node stops the timer of its requests, and then waits for a move's commit",
     rule: "R6",
