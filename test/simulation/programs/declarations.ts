@@ -37,6 +37,8 @@ const protocol = [
 const PLACEMENTS = {
   quorum: Placement.quorum(2),
   keepMajority: Placement.keepMajority(),
+  keepOldest: Placement.keepOldest(),
+  downAll: Placement.downAll(),
   leastLoaded: Placement.leastLoaded
 }
 

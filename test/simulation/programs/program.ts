@@ -113,7 +113,7 @@ export interface Options {
   readonly reentrant?: true
   readonly rememberKeys?: number
   readonly snapshot?: { readonly every: "call" | number; readonly replicas?: number; readonly groupCommit?: true }
-  readonly placement?: "quorum" | "keepMajority" | "leastLoaded"
+  readonly placement?: "quorum" | "keepMajority" | "keepOldest" | "downAll" | "leastLoaded"
   readonly redistribution?: "passive"
   readonly maxChildren?: number
   readonly maxResident?: number
@@ -155,7 +155,8 @@ export const isOneOf = <A>(value: A, list: ReadonlyArray<NoInfer<A>>): boolean =
 export const storesEachTurn = ({ durable, options }: Pick<Program, "durable" | "options">): boolean =>
   durable && typeof options.snapshot?.every !== "number"
 
-export const hasQuorum = ({ options }: Program): boolean => isOneOf(options.placement, ["quorum", "keepMajority"])
+export const hasQuorum = ({ options }: Program): boolean =>
+  isOneOf(options.placement, ["quorum", "keepMajority", "keepOldest", "downAll"])
 
 export const leaseOf = ({ names, options }: Program, name: string): number | undefined =>
   name === names.at(-1) ? options.lease : undefined

@@ -19,6 +19,10 @@ it.each([
   ["a leaving node ends the quorum while a turn waits for a call", 1],
   ["a leaving node ends the quorum while a turn waits for a call", 4],
   ["the nodes stop while a turn of a linked process waits for a call", 10],
+  ["a second leaving node ends the quorum during the moves of the first", 3],
+  ["a second leaving node ends the quorum during the moves of the first", 7],
+  ["a node joins a cluster that has a partition strategy", 1],
+  ["a node joins a cluster that has a partition strategy", 27],
   ["a timer passes on the error of a call", 214],
   ["a node is killed just before the first turn of a timer", 280]
 ])("the rules hold when %s (seed %i)", async (title, seed) => {

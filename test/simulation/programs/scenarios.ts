@@ -110,6 +110,29 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       clients: oneClient(inAnyTurn(dice, caller, slow, MARK))
     }
   },
+  "a second leaving node ends the quorum during the moves of the first": (dice) => {
+    const [first, second] = dice.pick([["x", "y"], ["y", "z"], ["z", "x"]])
+    const markLater: P.Operation = { kind: "fork", variant: "scoped", body: [sleep(500), MARK] }
+    return {
+      backend: dice.pick(["strict", "gossip"]),
+      nodes: 3,
+      options: { placement: "quorum" },
+      hooks: [{ place: "stop", reason: "Moved", times: 1, body: [sleep(dice.pick([20, 500]))] }],
+      clients: oneClient(call(
+        first,
+        markLater,
+        fault("restartNode", 600),
+        { ...fault("restartNode", dice.pick([605, 650, 800])), target: second }
+      ))
+    }
+  },
+  "a node joins a cluster that has a partition strategy": (dice) => ({
+    backend: dice.pick(["strict", "gossip"]),
+    durable: dice.chance(0.5),
+    nodes: dice.pick([1, 2, 3]),
+    options: { placement: dice.pick(["keepMajority", "keepOldest", "downAll"]) },
+    clients: oneClient(call("x", MARK), call("y", MARK, fault("addNode", 100), sleep(dice.pick([0, 2000])), MARK))
+  }),
   "a timer passes on the error of a call": (dice) => ({
     clients: oneClient(
       call("x", {

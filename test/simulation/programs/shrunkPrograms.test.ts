@@ -691,3 +691,132 @@ holds("a leaving node lets a prepared copy serve before it closes that copy", {
     }]
   }]
 })
+
+holds("the timeout of ensure doesn't count the start that follows a stop of its process", {
+  seed: 341108,
+  backend: "strict",
+  durable: true,
+  nodes: 3,
+  storeMs: 100,
+  names: ["u"],
+  options: { ensure: true },
+  hooks: [{ place: "acquire", times: 4, body: [{ kind: "sleep", ms: 300 }, { kind: "sleep", ms: 50 }] }],
+  clients: [{
+    node: 1,
+    atMs: 150,
+    body: [{
+      kind: "call",
+      target: "u",
+      body: [{ kind: "both", body: [{ kind: "call", target: "u", body: [] }], also: [] }]
+    }]
+  }, {
+    node: 2,
+    atMs: 1500,
+    body: [{ kind: "call", target: "u", body: [] }, {
+      kind: "call",
+      target: "u",
+      body: [{ kind: "both", body: [{ kind: "call", target: "self", body: [] }], also: [] }]
+    }]
+  }, {
+    node: 0,
+    atMs: 5,
+    body: [{ kind: "call", target: "u", body: [{ kind: "unalias", target: "u", key: 0 }] }, {
+      kind: "call",
+      target: "u",
+      body: [{ kind: "fault", target: "u", fault: { kind: "offline", forMs: 3000 } }, { kind: "mark" }]
+    }]
+  }, { node: 2, atMs: 150, body: [] }]
+})
+
+holds("a warning reports a change that an uninterruptible turn keeps from a shutdown's last commit", {
+  seed: 341834,
+  backend: "gossip",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["x"],
+  options: { reentrant: true, ensure: true },
+  hooks: [],
+  clients: [{
+    node: 1,
+    atMs: 300,
+    body: [{
+      kind: "call",
+      target: "x",
+      body: [{
+        kind: "uninterruptibleCall",
+        target: "x",
+        body: [{
+          kind: "both",
+          body: [{ kind: "stream", target: "x", variant: "pull", count: 99, ms: 1200, body: [] }],
+          also: []
+        }]
+      }]
+    }]
+  }, {
+    node: 2,
+    atMs: 0,
+    body: [{
+      kind: "call",
+      target: "x",
+      body: [{
+        kind: "send",
+        target: "x",
+        body: [{
+          kind: "fork",
+          variant: "scoped",
+          body: [{ kind: "call", target: "self", body: [] }, { kind: "call", target: "x", body: [] }, { kind: "mark" }]
+        }],
+        also: []
+      }]
+    }]
+  }, {
+    node: 1,
+    atMs: 30,
+    body: [{
+      kind: "stream",
+      target: "x",
+      variant: "push",
+      count: 2,
+      ms: 0,
+      body: [{ kind: "call", target: "x", body: [] }],
+      also: [{ kind: "fault", target: "x", fault: { kind: "deploySchedule", forMs: 3000 } }]
+    }]
+  }, {
+    node: 0,
+    atMs: 30,
+    body: [{
+      kind: "call",
+      target: "x",
+      body: [{
+        kind: "stream",
+        target: "x",
+        variant: "pull",
+        count: 99,
+        ms: 0,
+        body: [{ kind: "call", target: "x", body: [] }]
+      }]
+    }]
+  }]
+})
+
+holds("a turn fails if a call of its middleware is rolled back after a change in place", {
+  seed: 335886,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["x"],
+  options: { reentrant: true },
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 10,
+    body: [{
+      kind: "guardedCall",
+      target: "x",
+      body: [],
+      also: [{ kind: "call", target: "x", body: [{ kind: "mutate" }, { kind: "interrupt", count: 2 }] }]
+    }]
+  }]
+})

@@ -149,6 +149,14 @@ const isInterruptedRead = (run: Run, facts: Facts): boolean =>
   run.place === "read" &&
   (run.outcome === "interrupted" || (isDisturbed(facts, run) && run.steps.some(({ isFinalizer }) => isFinalizer)))
 
+/** The time that `ensure` spends on the first start after its process has stopped, which doesn't count against the timeout. */
+const restartMsOf = ({ program, runs }: Facts, call: Step): number => {
+  const during = runs.filter(({ id, name }) => name === call.target && call.id < id && id < call.end)
+  const stop = during.find(({ place }) => place === "stop")
+  const init = stop && during.find(({ id, place }) => place === "init" && id > stop.id)
+  return program.options.ensure && stop && init ? Math.min(init.endMs, call.endMs) - stop.startMs : 0
+}
+
 export const callRules: ReadonlyArray<Rule> = [{
   id: "call-twice",
   cites: ["guarantees", "A call takes effect at most once, even if the process moves."],
@@ -233,7 +241,8 @@ export const callRules: ReadonlyArray<Rule> = [{
   cites: ["guarantees", "A call gets a response or fails with a typed error by its deadline."],
   needs: "always",
   check: each(P.CALLS, (call, facts) => {
-    const isLate = call.endMs - call.startMs > (call.operation.ms ?? P.CALL_TIMEOUT_MS) + 1000
+    const isLate =
+      call.endMs - call.startMs - restartMsOf(facts, call) > (call.operation.ms ?? P.CALL_TIMEOUT_MS) + 1000
     // The timeout of `ensure` counts only after a registration.
     const mayRegister = facts.program.options.ensure &&
       (facts.isUnborn(call.target, call) || facts.mayEnd(call.target, call.end))

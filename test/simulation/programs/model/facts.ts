@@ -145,9 +145,9 @@ export class Facts {
       : []
   }
 
-  /** The reentrant calls and streams within a turn: those that begin while it waits for a request. */
+  /** The reentrant calls and streams within a turn or a middleware: those that begin while it waits for a request. */
   nestedIn(turn: Run): ReadonlyArray<Run> {
-    if (!this.program.options.reentrant || !isTurn(turn)) return []
+    if (!this.program.options.reentrant || !(isTurn(turn) || turn.place === "middleware")) return []
     const requests = turn.steps.filter((step) => is(step, ...P.CALLS, "stream"))
     return this.runs.filter((run) =>
       run.name === turn.name && P.isOneOf(run.place, ["call", "stream"]) && turn.id < run.id && run.id < turn.end &&
@@ -177,8 +177,10 @@ export class Facts {
     const changes = turn.steps.filter((step) =>
       is(step, ...P.MARKS, ...P.ENTRY_WRITES, ...P.TIMER_CHANGES, "send", "stop")
     )
+    // A turn begins with its middleware.
+    const parts = [turn, ...this.runs.filter(({ cause, place }) => place === "middleware" && cause === turn.cause)]
     return changes.some((change) => this.isUndoneWithMiddleware(change)) ||
-      this.nestedIn(turn).some((nested) =>
+      parts.flatMap((part) => this.nestedIn(part)).some((nested) =>
         (!isComplete(nested) || this.mayFailWithNested(nested)) &&
         (nested.steps.some((step) => is(step, "mutate")) || changes.some((change) => overlap(change, nested)))
       )

@@ -2,7 +2,7 @@
  * What the manual promises for each change of a process that stores each turn, and what has become of the change. All three
  * verdicts are `true` for kept, `false` for not kept, and `undefined` if either is possible.
  */
-import type { Run, Step } from "../history.ts"
+import { isTurn, type Run, type Step } from "../history.ts"
 import * as P from "../program.ts"
 import type { Facts } from "./facts.ts"
 import { is, isComplete, overlap, ROUGH, STOPPING } from "./terms.ts"
@@ -17,6 +17,9 @@ export const CHANGES: ReadonlyArray<P.OperationKind> = [
   "stop",
   "return"
 ]
+
+/** "The node leaves the cluster, and can't store the change within five seconds." */
+const LAST_COMMIT_MS = 5000
 
 const memoized = <A>(compute: (step: Step) => A): (step: Step) => A => {
   const known = new Map<Step, A>()
@@ -128,11 +131,20 @@ export class Fates {
     return { ...span, endMs: Math.max(span.endMs, ...blocking.map(({ endMs }) => endMs)) }
   }
 
-  #isWarnedOf({ run, startMs }: Step): boolean {
+  /** Whether a turn that shares the state with a change has neither ended nor yielded to the shutdown in time. */
+  #isHeldByTurn(change: Step, shutdownMs: number): boolean {
+    return this.#facts.runs.some((turn) =>
+      isTurn(turn) && turn.name === change.run.name && overlap(turn, change) && turn.outcome !== "interrupted" &&
+      turn.endMs > shutdownMs + LAST_COMMIT_MS
+    )
+  }
+
+  #isWarnedOf(change: Step): boolean {
+    const { run, startMs } = change
     // No warning excuses the loss of a change that was made before a graceful stop began, if nothing else has gone wrong.
     const { faults } = this.#facts.history
     const precedesCleanStop = faults.length === 1 && STOPPING.includes(faults[0]!.kind) &&
-      startMs < faults[0]!.startMs &&
+      startMs < faults[0]!.startMs && !this.#isHeldByTurn(change, faults[0]!.startMs) &&
       this.#facts.crashesOf(run.name).length === 0 && run.place !== "stop"
     const excuse = precedesCleanStop ? /rolled back together with a concurrent turn/ : /outside a turn|may be lost/
     return this.#facts.isReported(run.name, startMs, excuse)
