@@ -142,7 +142,7 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
    */
   const arrived: Redistribution["arrived"] = (process, how) => {
     // A prepared copy may have outlasted the quorum, and has to stop now.
-    if (how === "moved" && core.quorum.isDeserted(process.hosted)) return void changed.openUnsafe()
+    if (how === "moved" && !core.quorum.isBigEnough(process.hosted)) return void changed.openUnsafe()
     if (isOnlyHost(process.sworm) || process.hosted.redistribution !== "active") return
     const to = target(process)
     if (to !== undefined || how === "moved") balanced.delete(process.sworm)

@@ -50,7 +50,7 @@ export const minorityOf = (core: Core): Minority => {
   const outvoted = (): ReadonlyArray<Hosted> => [...processes.sworms()].filter((hosted) => !core.quorum.holds(hosted))
 
   /**
-   * The processes that can close now. The source of a prepared copy is about to drop its own image, so that copy serves before it
+   * The processes that can close now. A prepared copy may be left with the only image of its process, so that copy serves before it
    * closes, provided that no other side can start its name.
    */
   function* startedOf(hosted: Hosted): Generator<LocalProcess> {

@@ -353,7 +353,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "arrival-outlasts-quorum",
     what: "a prepared copy that begins to serve without a quorum keeps running",
     rule: "R6, H20",
-    edits: edit("src/handoff/redistribution.ts", 'how === "moved" && core.quorum', "false && core.quorum"),
+    edits: edit("src/handoff/redistribution.ts", 'how === "moved" && !core.quorum', "false && !core.quorum"),
     test: ["test/engine/handoff/quorumEndsInMove.long.test.ts", "stops soon"]
   },
   {
