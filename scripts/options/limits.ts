@@ -45,7 +45,7 @@ const ofNames = (): ReadonlyArray<Limit> => [
     "casts from `init` and hooks that are queued in the background",
     `${
       count("src/messaging/calls/caster.ts", "MAX_DEFERRED")
-    } per receiver, or the \`mailboxCapacity\` of a local receiver if that is larger`
+    } per receiver, or the \`mailboxCapacity\` of a local receiver if that is larger and the cast uses no alias`
   ],
   ["the id of a timer", bytes("src/process/timers/api.ts", "MAX_ID_BYTES")],
   ["the period of a timer", `at least ${time("src/protocol/rules/claimExtras.ts", "SHORTEST_PERIOD_MS")}`],
