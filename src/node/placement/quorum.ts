@@ -137,9 +137,9 @@ export class Quorum {
     return this.holds(hosted) && (!Quorum.usesQuorum(hosted) || this.#awaitStops().length === 0)
   }
 
-  /** Whether a member that is gone has certainly stopped its processes of a sworm. */
+  /** Whether a member that is gone has certainly stopped its processes of a sworm. In a deserted sworm, all of them have. */
   hasStopped(hosted: Hosted, section: SectionId): boolean {
-    return !Quorum.usesQuorum(hosted) ||
+    return !Quorum.usesQuorum(hosted) || this.isDeserted(hosted) ||
       (this.holds(hosted) && !this.#awaitStops().some((member) => member.section === section))
   }
 
