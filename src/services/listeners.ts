@@ -186,6 +186,8 @@ const nameListener = ({ budget, core, durable, erasure, leases, reconciler }: Ro
     const hasRow = erasure !== undefined &&
       core.parts.directory.view(sworm, name).claims.some(({ claim }) => mayHaveRow(core, sworm, claim))
     if (hasRow && reason !== "GivenUp") erasure.begin(sworm, name, { registrations, epoch })
+    // A strict backend refuses the failure of an outdated copy. The process owner writes the record once the end is accepted.
+    if (reason === "Crashed" && core.parts.authority !== undefined) return
     if (reason !== "LeaseExpired") return durable.ended(sworm, name, registrations, epoch)
     // the tombstones of a strict backend have no marks, but the record must tell an expiry from other ends
     const lapses = core.parts.authority === undefined ? registrations : registrations.map(lapseOf)
