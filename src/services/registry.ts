@@ -107,9 +107,14 @@ const monitor = (engine: EngineParts, sworm: string, name: string): Stream.Strea
           if (isRetry) yield* Effect.timeoutOption(directory.changed(sworm, name), ASK_AGAIN_MS)
           if (isRetry && directory.isClaimed(sworm, name)) return [[], Option.none()]
           const found = yield* askAsleep(engine, sworm, name)
-          if (typeof found === "object") Object.assign(process, { name: found.name, isFoundAsleep: true })
           const told = found === undefined ? [event] : isRetry ? [] : [stopped]
-          return [told, typeof found === "string" ? Option.some(true) : Option.none()]
+          if (found === undefined) return [told, Option.none()]
+          // If the store has an alias that the claim in memory lacks, one of the two is behind.
+          const isUndecided = typeof found === "string" ||
+            (directory.isClaimed(sworm, found.name) && !directory.isClaimed(sworm, name))
+          if (isUndecided) return [told, Option.some(true)]
+          Object.assign(process, { name: found.name, isFoundAsleep: true })
+          return [told, Option.none()]
         })
       )
     })
