@@ -123,7 +123,7 @@ export class StreamWriter extends Writer {
     this.#firstKept = -1
   }
 
-  /** Commits the pending changes and a `stop`. An error fails the stream. */
+  /** Commits the pending changes and a `stop`. An error fails the stream, and is logged, since the reader may leave before it. */
   #commit(stop?: Effect.Effect<void>): Effect.Effect<void, CallError> {
     const [process, isStop] = [this.#process, stop !== undefined]
     const turn = Effect.suspend(() => {
@@ -138,7 +138,10 @@ export class StreamWriter extends Writer {
       else if (process.status === "running") process.mailbox.addCommit(envelope, isStop)
       else process.receive(envelope)
     })
-    return Effect.tapError(committed, (error) => Exit.succeed(super.abort(error)))
+    return Effect.tapError(committed, (error) => {
+      process.warn(`The last changes of a stream of "${process.name}" may be lost: ${error.detail}`, "stream")
+      return Exit.succeed(super.abort(error))
+    })
   }
 
   /** Commits a `stop` at once, since the stream may never have another element. The commit outlasts the reader. */
@@ -162,9 +165,7 @@ export class StreamWriter extends Writer {
     if (this.#pending === "none") return
     // A frozen process takes no turn, so the changes become loose ones, which the stop sequence commits.
     if (process.lifecycle.step === "streams" && !this.#isDiscarded) return this.image.write(undefined, STATE, () => {})
-    const warn = ({ detail }: CallError): void =>
-      process.warn(`The last changes of a stream of "${process.name}" may be lost: ${detail}`, "stream")
-    Effect.runForkWith(process.type.context)(Effect.mapError(this.#commit(), warn))
+    Effect.runForkWith(process.type.context)(this.#commit())
   }
 
   /** Returns the error for the reader. Once the stream has changed something, no error may say that a repetition is safe. */
