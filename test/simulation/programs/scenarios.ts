@@ -133,6 +133,18 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     options: { placement: dice.pick(["keepMajority", "keepOldest", "downAll"]) },
     clients: oneClient(call("x", MARK), call("y", MARK, fault("addNode", 100), sleep(dice.pick([0, 2000])), MARK))
   }),
+  "a temporary process crashes on a node that is offline": (dice) => ({
+    backend: "strict",
+    nodes: dice.pick([2, 3]),
+    options: { restart: "temporary", ...dice.chance(0.5) && { snapshot: { every: 500 } } },
+    hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }],
+    clients: oneClient(
+      call("x", MARK),
+      { kind: "fault", target: "x", fault: { kind: "offline", forMs: dice.pick([3000, 15_000, 40_000]) } },
+      sleep(dice.pick([5000, 18_000])),
+      call("x", MARK)
+    )
+  }),
   "a timer passes on the error of a call": (dice) => ({
     clients: oneClient(
       call("x", {

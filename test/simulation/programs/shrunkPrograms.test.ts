@@ -820,3 +820,148 @@ holds("a turn fails if a call of its middleware is rolled back after a change in
     }]
   }]
 })
+
+holds("a warning reports the discarded change of a stream whose reader leaves before the error", {
+  seed: 401160,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["s"],
+  options: {},
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 0,
+    body: [{
+      kind: "stream",
+      target: "s",
+      variant: "push",
+      count: 1,
+      ms: 1200,
+      body: [{ kind: "emit" }, {
+        kind: "fork",
+        variant: "scoped",
+        body: [{
+          kind: "race",
+          body: [{ kind: "call", target: "self", body: [{ kind: "setMetadata", target: "self" }] }],
+          also: [{ kind: "mark" }]
+        }]
+      }]
+    }]
+  }]
+})
+
+holds("an alias waits for several starts that time out in a row", {
+  seed: 413328,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["x"],
+  options: { startTimeout: 1000, ensure: true, index: true },
+  hooks: [{ place: "init", times: 4, body: [{ kind: "sleep", ms: 6000 }] }],
+  clients: [{ node: 0, atMs: 15, body: [{ kind: "call", target: "x", body: [] }] }, {
+    node: 0,
+    atMs: 100,
+    body: [{ kind: "alias", target: "x", key: 0 }]
+  }, {
+    node: 0,
+    atMs: 15,
+    body: [{ kind: "call", target: "x", body: [] }, { kind: "call", target: "x", body: [] }, {
+      kind: "read",
+      target: "x",
+      body: []
+    }]
+  }, { node: 0, atMs: 0, body: [{ kind: "call", target: "x", body: [] }] }]
+})
+
+holds("the crash of a temporary process on a node without a lease doesn't delete its successor", {
+  seed: 404174,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["r", "s"],
+  options: { restart: "temporary", snapshot: { every: 500 } },
+  hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }],
+  clients: [{
+    node: 1,
+    atMs: 18000,
+    body: [{ kind: "call", target: "r", body: [] }, { kind: "call", target: "s", body: [{ kind: "mark" }] }]
+  }, { node: 0, atMs: 1500, body: [{ kind: "fault", target: "self", fault: { kind: "offline", forMs: 40000 } }] }]
+})
+
+holds("a link waits for a name that is deleted again and again", {
+  seed: 414318,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["w", "x", "y"],
+  options: { ensure: true },
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 1500,
+    body: [{
+      kind: "read",
+      target: "w",
+      body: [{
+        kind: "call",
+        target: "self",
+        body: [{ kind: "ensuring", body: [], also: [{ kind: "unregister", target: "self" }] }]
+      }]
+    }]
+  }, {
+    node: 1,
+    atMs: 1500,
+    body: [{ kind: "stream", target: "y", variant: "pull", count: 2, ms: 1200, body: [{ kind: "link", key: 0 }] }]
+  }, {
+    node: 0,
+    atMs: 0,
+    body: [{
+      kind: "call",
+      target: "y",
+      body: [{
+        kind: "after",
+        key: 0,
+        ms: 100,
+        body: [{
+          kind: "every",
+          key: 0,
+          ms: 110,
+          body: [{
+            kind: "stream",
+            target: "w",
+            variant: "push",
+            count: 99,
+            ms: 100,
+            body: [{ kind: "stream", target: "x", variant: "push", count: 2, ms: 5, body: [] }],
+            also: []
+          }]
+        }]
+      }]
+    }]
+  }]
+})
+
+holds("a monitor of an alias reports no end while the claim on its node is behind the store", {
+  seed: 404933,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["t"],
+  options: {},
+  hooks: [],
+  clients: [{ node: 0, atMs: 0, body: [{ kind: "fault", target: "self", fault: { kind: "offline", forMs: 40000 } }] }, {
+    node: 0,
+    atMs: 0,
+    body: [{
+      kind: "call",
+      target: "t",
+      body: [{ kind: "fork", variant: "scoped", body: [{ kind: "alias", target: "self", key: 1 }] }]
+    }]
+  }, { node: 1, atMs: 0, body: [{ kind: "monitor", target: "t1" }] }]
+})

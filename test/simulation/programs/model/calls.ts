@@ -117,7 +117,7 @@ const meetsSlowHook = ({ runs }: Facts, step: Step): boolean =>
     runs.filter((run) =>
       (P.isOneOf(run.place, ["acquire", "init", "stop"]) || (run.name === step.target && resistsStop(run))) &&
       overlap(run, step) &&
-      run.steps.some((one) => waitsByChoice(one) && one !== step && one.endMs - one.startMs > 1000)
+      run.steps.some((one) => waitsByChoice(one) && one !== step && one.endMs - one.startMs > 900)
     )
   ) > 1000
 
@@ -136,7 +136,9 @@ const isAnnouncement = (step: Step): boolean =>
 
 /** A read that unregisters its own name is repeated on each next life, and a change of that name finds none that lasts. */
 const meetsShortLives = ({ runs }: Facts, step: Step): boolean =>
-  runs.filter((run) => run.name === step.target && run.reason === "Unregistered" && overlap(run, step)).length >= 5
+  runs.filter((run) =>
+    (run.name === step.target || is(step, "link")) && run.reason === "Unregistered" && overlap(run, step)
+  ).length >= 5
 
 const stalls = (step: Step, facts: Facts): boolean =>
   step.endMs - step.startMs > STALL_MS && step.outcome !== "killed" && !isDisturbed(facts, step) &&

@@ -177,12 +177,16 @@ export class Facts {
     const changes = turn.steps.filter((step) =>
       is(step, ...P.MARKS, ...P.ENTRY_WRITES, ...P.TIMER_CHANGES, "send", "stop")
     )
+    const mutates = ({ steps }: Run): boolean => steps.some((step) => is(step, "mutate"))
     // A turn begins with its middleware.
-    const parts = [turn, ...this.runs.filter(({ cause, place }) => place === "middleware" && cause === turn.cause)]
-    return changes.some((change) => this.isUndoneWithMiddleware(change)) ||
-      parts.flatMap((part) => this.nestedIn(part)).some((nested) =>
+    const failsInMiddleware = this.runs.some((run) =>
+      run.place === "middleware" && run.cause === turn.cause &&
+      this.nestedIn(run).some((nested) => !isComplete(nested) && mutates(nested))
+    )
+    return failsInMiddleware || changes.some((change) => this.isUndoneWithMiddleware(change)) ||
+      this.nestedIn(turn).some((nested) =>
         (!isComplete(nested) || this.mayFailWithNested(nested)) &&
-        (nested.steps.some((step) => is(step, "mutate")) || changes.some((change) => overlap(change, nested)))
+        (mutates(nested) || changes.some((change) => overlap(change, nested)))
       )
   }
 

@@ -94,8 +94,9 @@ export const nameRules: ReadonlyArray<Rule> = [{
   needs: "intact database",
   *check(facts) {
     for (const end of unaskedEnds(facts).filter(({ name }) => P.leaseOf(facts.program, name) === undefined)) {
-      // "The process is "temporary" and has snapshots in a shared store, so its crash deletes the stored state."
-      const sharesEnd = facts.program.durable && facts.program.options.restart === "temporary"
+      // "On gossip, the process is "temporary" and has snapshots in a shared store, so its crash deletes the stored state."
+      const { backend, durable, options } = facts.program
+      const sharesEnd = durable && backend !== "strict" && options.restart === "temporary"
       const hasFailed = facts.crashesOf(end.name, end.id).some(({ name, node }) =>
         node === end.node || name !== end.name || sharesEnd
       )
