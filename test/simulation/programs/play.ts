@@ -160,6 +160,10 @@ const findStaleWatches = async (cluster: Cluster): Promise<ReadonlyArray<string>
   const awake = await ask(cluster, (client) => client.registered)
   // A watch reports no sleep, so it may keep each name that exists.
   const existing = [...awake, ...await entriesOf(cluster)].map(({ name }) => name)
+  // No node can notice that the database has lost the registration of a sleeping process.
+  const { faults, reports } = cluster.history
+  const lostMs = faults.findLast(({ kind }) => kind === "lostWrites")?.startMs ?? -Infinity
+  existing.push(...reports.flatMap(({ atMs, name, tag }) => tag === "Passivated" && atMs <= lostMs ? name! : []))
   return openObservers(cluster, "watch").flatMap(({ id, watched = new Map<string, string>() }) => {
     const isRight = awake.every(({ name, node }) => watched.get(name) === node) &&
       [...watched.keys()].every((name) => existing.includes(name))

@@ -965,3 +965,59 @@ holds("a monitor of an alias reports no end while the claim on its node is behin
     }]
   }, { node: 1, atMs: 0, body: [{ kind: "monitor", target: "t1" }] }]
 })
+
+holds("a watch may keep a sleeping process whose registration the database has lost", {
+  seed: 409274,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["r", "s"],
+  options: { idleTimeout: 30 },
+  hooks: [],
+  clients: [{ node: 0, atMs: 5, body: [{ kind: "watch" }] }, {
+    node: 0,
+    atMs: 0,
+    body: [{ kind: "sleep", ms: 1200 }, {
+      kind: "call",
+      target: "s",
+      body: [{
+        kind: "cast",
+        target: "s",
+        body: [{ kind: "fault", target: "r", fault: { kind: "lostWrites", forMs: 40000 } }]
+      }]
+    }]
+  }]
+})
+
+holds("a crash interrupts a read during its finalizer", {
+  seed: 417566,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["u"],
+  options: { restart: "temporary" },
+  hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }],
+  clients: [{
+    node: 0,
+    atMs: 1500,
+    body: [{
+      kind: "read",
+      target: "u",
+      body: [{
+        kind: "both",
+        body: [{
+          kind: "ensuring",
+          body: [{
+            kind: "call",
+            target: "self",
+            body: [{ kind: "fault", target: "self", fault: { kind: "serviceOutage", forMs: 15000 } }]
+          }],
+          also: [{ kind: "sleep", ms: 6000 }]
+        }],
+        also: [{ kind: "fail" }]
+      }]
+    }]
+  }]
+})

@@ -149,7 +149,8 @@ const stalls = (step: Step, facts: Facts): boolean =>
 /** An interruption that arrives during a finalizer takes effect only after the read has recorded its own outcome. */
 const isInterruptedRead = (run: Run, facts: Facts): boolean =>
   run.place === "read" &&
-  (run.outcome === "interrupted" || (isDisturbed(facts, run) && run.steps.some(({ isFinalizer }) => isFinalizer)))
+  (run.outcome === "interrupted" ||
+    ((isDisturbed(facts, run) || facts.isNearCrash(run)) && run.steps.some(({ isFinalizer }) => isFinalizer)))
 
 /** The time that `ensure` spends on the first start after its process has stopped, which doesn't count against the timeout. */
 const restartMsOf = ({ program, runs }: Facts, call: Step): number => {
