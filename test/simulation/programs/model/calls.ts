@@ -157,7 +157,10 @@ const restartMsOf = ({ program, runs }: Facts, call: Step): number => {
   const during = runs.filter(({ id, name }) => name === call.target && call.id < id && id < call.end)
   const stop = during.find(({ place }) => place === "stop")
   const init = stop && during.find(({ id, place }) => place === "init" && id > stop.id)
-  return program.options.ensure && stop && init ? Math.min(init.endMs, call.endMs) - stop.startMs : 0
+  if (!program.options.ensure || stop === undefined || init === undefined) return 0
+  // After an outage, the registration pauses before it finds the running process.
+  const handler = call.runs.find(({ id }) => id > init.id)
+  return Math.min(handler?.startMs ?? init.endMs, call.endMs) - stop.startMs
 }
 
 export const callRules: ReadonlyArray<Rule> = [{
