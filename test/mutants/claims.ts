@@ -255,15 +255,22 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "join-ends-quorum",
     what: "a member counts as unreachable before it has had time to answer",
     rule: "H20",
-    edits: edit(fence, "this.#joinedMs.get(id)! < since", "true"),
+    edits: edit(fence, "joinedMs.get(id)! < since", "true"),
     test: ["test/engine/node/placement/joins.long.test.ts", "keeps a state"]
   },
   {
     id: "newcomer-never-counts",
     what: "a member that has never answered is left out of the count forever",
     rule: "H20",
-    edits: edit(fence, "this.#joinedMs.get(id)! < since", "this.#joinedMs.get(id) === -Infinity"),
+    edits: edit(fence, "joinedMs.get(id)! < since", "joinedMs.get(id) === -Infinity"),
     test: ["test/engine/node/placement/joins.long.test.ts", "is cut off"]
+  },
+  {
+    id: "joiner-ignores-members",
+    what: "a node that joins takes the older members for newcomers, and leaves them out of the count",
+    rule: "H20",
+    edits: edit(fence, "this.#parts.members.self().synced ? joinedMs : undefined", "joinedMs"),
+    test: ["test/engine/node/placement/joins.long.test.ts", "joins the minority"]
   },
   {
     id: "minority-runs-on",

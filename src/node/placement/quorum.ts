@@ -2,7 +2,7 @@
  * Quorums (PROTOCOL H20), for sworms whose placement decides which side of a network partition goes on: both sides never
  * run the same name at once. A side without quorum stops `stopWithin` after its last proven contact with enough others.
  * The other side starts the names of a dead node once enough of its members have not heard from that node for longer.
- * Both count against all known members, so two such groups always share one.
+ * Both count against all known members, except for those that have only just joined, so two such groups share a member.
  *
  * Contact is proven by an answered request, and counts from when the request was sent: the other side had heard from this
  * node then.
@@ -45,8 +45,8 @@ export class Quorum {
   readonly #sinceMs: number
   /** Send time of the last answered request, by member. */
   readonly #contact = new Map<string, number>()
-  /** When each counted member was first seen, by id. The members of the first check are no newcomers, and have `-Infinity`. */
-  #joinedMs = new Map<string, number>()
+  /** When each counted member was first seen, by id. The members that this node found when it joined have `-Infinity`. */
+  #joinedMs: ReadonlyMap<string, number> | undefined
   /** Time of the last request from each member. */
   readonly #lastContact = new Map<string, number>()
   /**
@@ -114,8 +114,8 @@ export class Quorum {
     for (const [id, atMs] of this.#contact) if (atMs >= since) side.add(id)
     // A newcomer has had no time to answer. Leaving it out may prolong a quorum, but doesn't restore one.
     const all = this.#counted()
-    this.#noteJoins(all, now)
-    const established = all.filter(({ id }) => side.has(id) || this.#joinedMs.get(id)! < since)
+    const joinedMs = this.#noteJoins(all, now)
+    const established = all.filter(({ id }) => side.has(id) || joinedMs.get(id)! < since)
     const holds = this.#suffices(hosted, side, all) ||
       (!this.#lost.has(hosted.id) && this.#suffices(hosted, side, established))
     this.#known.set(hosted, { atMs: now, holds })
@@ -188,9 +188,12 @@ export class Quorum {
       : members.view().present
   }
 
-  #noteJoins(all: ReadonlyArray<MemberRecord>, nowMs: number): void {
-    const joinedMs = this.#joinedMs.size === 0 ? -Infinity : nowMs
-    this.#joinedMs = new Map(all.map(({ id }) => [id, this.#joinedMs.get(id) ?? joinedMs]))
+  #noteJoins(all: ReadonlyArray<MemberRecord>, nowMs: number): ReadonlyMap<string, number> {
+    const before = this.#joinedMs
+    const joinedMs = new Map(all.map(({ id }) => [id, before === undefined ? -Infinity : before.get(id) ?? nowMs]))
+    // Until this node has caught up, the members that it learns of may have been there for long.
+    this.#joinedMs = this.#parts.members.self().synced ? joinedMs : undefined
+    return joinedMs
   }
 
   #silenceOf(id: string): number {

@@ -1,4 +1,4 @@
-/** Tests that a node which joins doesn't end the quorum of the nodes that run. */
+/** Tests that a node which joins neither ends the quorum of the nodes that run, nor gains one in a minority. */
 import { expect, it } from "@effect/vitest"
 import { Placement, Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Ref, Schema } from "effect"
@@ -49,3 +49,23 @@ it("downAll stops a process if a node that has joined through the store is cut o
   cluster.world.start("b", ["a"])
   await cluster.until("the process has stopped", () => stops.includes("Shutdown"))
 })
+
+it.each(
+  (["keepMajority", "keepOldest"] as const).flatMap((strategy) => [0, 1000, 2500].map((ms) => ({ strategy, ms })))
+)(
+  "$strategy starts nothing on a node that joins the minority $ms ms into a partition",
+  async ({ ms, strategy }) => {
+    const { cluster } = await open(Placement[strategy](), false, ["a"])
+    await cluster.form("b", "c", "d")
+    await cluster.pass(5000)
+    cluster.world.network.partition(["a", "b", "c"], ["d", "e"])
+    await cluster.pass(ms)
+    cluster.start("e")
+    await cluster.until("the new node is ready", () => cluster.world.ready.length === 5)
+    for (let i = 0; i < 30; i++) cluster.begin("e", (jobs) => jobs.register(`job-${i}`, Job, {}))
+    for (let look = 0; look < 100; look++) {
+      await cluster.pass(100)
+      expect(cluster.running("e")).toEqual([])
+    }
+  }
+)

@@ -33,7 +33,7 @@ describe("a large minority", () => {
         stopWithinMs: 1000,
         hosts: { of: () => hosts },
         requests: { answer: () => {} },
-        members: { everyone: () => [], view: () => ({ present: [] }) },
+        members: { everyone: () => [], self: () => ({ synced: true }), view: () => ({ present: [] }) },
         processes: {
           sworms: () => [hosted],
           of: () => processes.values(),
