@@ -151,6 +151,7 @@ export class Directory {
       this.#lastName = undefined
     } else if (slot.first === undefined) this.#listener?.onVacant(slot, firstBefore)
     this.#notify(slot, before, after)
+    this.#notifyAliases(slot, aliasesBefore)
     // A watch reports no sleep, so it has to report the end of a name that was fetched from the store but never ran.
     const endsAsleep = firstBefore?.mode === "released" && slot.first === undefined && entry?.tombstone !== undefined &&
       this.isStored(sworm.id)
@@ -255,6 +256,12 @@ export class Directory {
     if (!this.changes.hasSubscribers) return
     const ref = after === undefined ? undefined : slot.ref
     this.changes.publish({ sworm, name, ref, before: before === undefined ? undefined : slot.refOf(before) })
+  }
+
+  #notifyAliases(slot: Slot, before: ReadonlyArray<string>): void {
+    for (const alias of aliasesOf(slot)) {
+      if (this.#waiters.has(slot.sworm, alias) && !before.includes(alias)) this.#waiters.wake(slot.sworm, alias)
+    }
   }
 
   // ---- one name
@@ -501,7 +508,7 @@ export class Directory {
     yield* this.#resting.slots(sworm, Math.max(0, skipped - at))
   }
 
-  /** Waits for the next change of the holder, or of a closing copy. */
+  /** Waits for the next change of the holder or of a closing copy, or until the name becomes an alias. */
   changed(sworm: string, name: string): Effect.Effect<void> {
     return Effect.callback<void>((resume) => Effect.sync(this.#waiters.add(sworm, name, () => resume(Effect.void))))
   }

@@ -1,9 +1,10 @@
-// An alias leaves no tombstone, so its monitor has to remember that it has reported the end.
+// Tests the monitors of aliases, which have neither a claim nor a tombstone of their own.
 import { assert, it } from "@effect/vitest"
-import { Effect, Layer, Stream } from "effect"
+import { Effect, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { Memory, Process, Sworm } from "@sworm/sworm"
+import { Memory, Placement, Process, type Registry, Sworm } from "@sworm/sworm"
 import { makeWorld } from "../../support/world.ts"
+import { TestCluster } from "../testCluster.ts"
 
 const Session = Process.make("Session", { protocol: [Rpc.make("Ping")] })
 class Sessions extends Sworm.Service<Sessions>()("Sessions", { processes: [Session] }) {}
@@ -30,4 +31,25 @@ it("The alias of an adopted process ends once after its node is lost", async () 
   world.crash("a")
   await pass(20_000)
   assert.strictEqual(ends, 1)
+})
+
+it("A monitor that has found an alias in the store reports the process as soon as its node learns of the alias", async () => {
+  const Account = Process.make("Account", { state: Schema.Int, protocol: [Rpc.make("Ping")] })
+  const placement = Placement.where("on-a", ({ id }) => id === "a")
+  class Stored extends Sworm.Service<Stored>()("Stored", { processes: [Account], durable: true, placement }) {}
+  const layer = Layer.provide(Stored.layer, Stored.toLayer(Account, { init: () => Effect.succeed(0), handlers }))
+  const cluster = new TestCluster({ service: Stored, layer }, { transactions: true })
+  await cluster.form("a", "b")
+  await cluster.get("a", (accounts) => accounts.register("p", Account, {}))
+  await cluster.until("both nodes know the process", () => cluster.whereis("b", "p") !== undefined)
+  cluster.world.network.partition(["a"], ["b"])
+  await cluster.get("a", (accounts) => accounts.alias("card", "p"))
+  const seen: Array<string> = []
+  const note = (event: Registry.MonitorEvent) =>
+    Effect.sync(() => seen.push(event._tag === "Down" ? event.reason : "Up"))
+  cluster.begin("b", (accounts) => Stream.runForEach(accounts.monitor("card"), note))
+  await cluster.until("the monitor has asked the store", () => seen.length > 0)
+  cluster.world.network.heal()
+  await cluster.until("the alias has arrived", () => cluster.whereis("b", "card") !== undefined)
+  assert.deepStrictEqual(seen, ["Stopped", "Up"])
 })
