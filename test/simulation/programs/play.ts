@@ -161,9 +161,12 @@ const findStaleWatches = async (cluster: Cluster): Promise<ReadonlyArray<string>
   // A watch reports no sleep, so it may keep each name that exists.
   const existing = [...awake, ...await entriesOf(cluster)].map(({ name }) => name)
   // No node can notice that the database has lost the registration of a sleeping process.
-  const { faults, reports } = cluster.history
+  const { faults, reports, runs } = cluster.history
   const lostMs = faults.findLast(({ kind }) => kind === "lostWrites")?.startMs ?? -Infinity
-  existing.push(...reports.flatMap(({ atMs, name, tag }) => tag === "Passivated" && atMs <= lostMs ? name! : []))
+  const slept = reports.flatMap(({ atMs, name, tag }) => tag === "Passivated" && atMs <= lostMs ? name! : [])
+  const hasStartedSince = (name: string): boolean =>
+    runs.some((run) => run.name === name && run.place === "init" && run.outcome === "ok" && run.startMs > lostMs)
+  existing.push(...slept.filter((name) => !hasStartedSince(name)))
   return openObservers(cluster, "watch").flatMap(({ id, watched = new Map<string, string>() }) => {
     const isRight = awake.every(({ name, node }) => watched.get(name) === node) &&
       [...watched.keys()].every((name) => existing.includes(name))

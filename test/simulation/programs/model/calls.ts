@@ -153,13 +153,14 @@ const isInterruptedRead = (run: Run, facts: Facts): boolean =>
     ((isDisturbed(facts, run) || facts.isNearCrash(run)) && run.steps.some(({ isFinalizer }) => isFinalizer)))
 
 /** The time that `ensure` spends on the first start after its process has stopped, which doesn't count against the timeout. */
-const restartMsOf = ({ program, runs }: Facts, call: Step): number => {
+const restartMsOf = (facts: Facts, call: Step): number => {
+  const { program, runs } = facts
   const during = runs.filter(({ id, name }) => name === call.target && call.id < id && id < call.end)
   const stop = during.find(({ place }) => place === "stop")
   const init = stop && during.find(({ id, place }) => place === "init" && id > stop.id)
   if (!program.options.ensure || stop === undefined || init === undefined) return 0
   // After an outage, the registration pauses before it finds the running process.
-  const handler = call.runs.find(({ id }) => id > init.id)
+  const handler = isDisturbed(facts, call) ? call.runs.find(({ id }) => id > init.id) : undefined
   return Math.min(handler?.startMs ?? init.endMs, call.endMs) - stop.startMs
 }
 
