@@ -164,6 +164,27 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     ]
   },
   {
+    id: "offline-crash-ends-successor",
+    what: "a node that returns to a strict backend deletes the successor of a process that crashed meanwhile",
+    rule: "R2",
+    edits: edit("src/membership/strict/sections.ts", "if (!ownsName && (", "if (false && ("),
+    test: ["test/engine/supervisor/offlineCrash.long.test.ts", "spares a successor"]
+  },
+  {
+    id: "offline-crash-forgotten",
+    what: "a node that returns to a strict backend forgets the crash of a process whose name it still owns",
+    rule: "R2",
+    edits: edit("src/membership/strict/sections.ts", "if (!ownsName && (", "if (true && ("),
+    test: ["test/engine/supervisor/offlineCrash.long.test.ts", "no other node has taken over"]
+  },
+  {
+    id: "new-alias-wakes-nobody",
+    what: "a monitor learns of a new alias only when it asks the store again",
+    rule: "aliases",
+    edits: edit("src/node/directory/directory.ts", "this.#notifyAliases(slot, aliasesBefore)", ""),
+    test: ["test/engine/registry/monitoredAliases.test.ts", "learns of the alias"]
+  },
+  {
     id: "end-without-tomb",
     what: "a process that ends by itself leaves no tombstone",
     rule: "R2, H26",

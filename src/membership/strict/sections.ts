@@ -297,7 +297,7 @@ export class StoreSections implements Contract {
       const isMine = record?._tag === "Held" && record.holder === own
       const latest = hasLife(entry?.claim) ? before : entry?.claim ?? before
       const claim = isMine ? latest : this.#keptClaim(key, before)
-      const isVoid = entry?.tombstone !== undefined && this.#isOutdated(key, entry.tombstone)
+      const isVoid = entry?.tombstone !== undefined && this.#isOutdated(key, entry.tombstone, isMine)
       const tombstone = (isVoid ? inStore : entry)?.tombstone
       // a stored tombstone has freed its name already, which may belong to a later registration by now
       if (inStore !== undefined && before === undefined && !isMine) this.#accepted.set(key, inStore)
@@ -307,16 +307,15 @@ export class StoreSections implements Contract {
   }
 
   /** Whether the stored tombstone counts instead of this one. */
-  #isOutdated(key: string, tombstone: Tombstone): boolean {
+  #isOutdated(key: string, tombstone: Tombstone, ownsName: boolean): boolean {
     // the database has had these ends. If it has lost them, it has their processes again
     if (hasLife(tombstone) || tombstone === (this.#accepted.get(key) as NameEntry | undefined)?.tombstone) return true
+    const { reason } = tombstone
+    // A failure ends only the copy that has failed. A successor may be asleep by now, and then has no claim to show for it.
+    if (!ownsName && (reason === "GivenUp" || reason === "Crashed")) return true
     // an end that the store never got must not drop the sends of a copy that has run since, or end its renewed lease
-    const { epoch, reason } = tombstone
-    // A failure ends only the copy that has failed.
-    const isFailure = reason === "GivenUp" || reason === "Crashed"
     return this.claimsOf(key).some(({ claim, section }) =>
-      section !== this.replica.own && (reason === "LeaseExpired" || claim.extras?.hasSends === true ||
-        (isFailure && claim.mode === "live" && claim.epoch > epoch))
+      section !== this.replica.own && (reason === "LeaseExpired" || claim.extras?.hasSends === true)
     )
   }
 

@@ -24,6 +24,7 @@ it.each([
   ["a node joins a cluster that has a partition strategy", 1],
   ["a node joins a cluster that has a partition strategy", 27],
   ["a temporary process crashes on a node that is offline", 4],
+  ["the successor of a temporary process sleeps when the node of the crash returns", 1],
   ["a timer passes on the error of a call", 214],
   ["a node is killed just before the first turn of a timer", 280]
 ])("the rules hold when %s (seed %i)", async (title, seed) => {

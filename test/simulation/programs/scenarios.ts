@@ -145,6 +145,19 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       call("x", MARK)
     )
   }),
+  "the successor of a temporary process sleeps when the node of the crash returns": (dice) => ({
+    backend: "strict",
+    nodes: 3,
+    names: ["x"],
+    options: { restart: "temporary", idleTimeout: 3000, ...dice.chance(0.7) && { snapshot: { every: 500 } } },
+    hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }],
+    clients: oneClient(
+      call("x", MARK),
+      { kind: "fault", target: "x", fault: { kind: "offline", forMs: dice.pick([40_000, 120_000]) } },
+      sleep(18_000),
+      call("x", MARK)
+    )
+  }),
   "a timer passes on the error of a call": (dice) => ({
     clients: oneClient(
       call("x", {

@@ -18,6 +18,17 @@ const unaskedEnds = (facts: Facts): ReadonlyArray<Run> =>
     place === "stop" && P.isOneOf(reason, ["Unregistered", "Ended"]) && facts.endsOf(name, id).length === 0
   )
 
+/** The `Idle` hooks of stored processes on a strict backend whose only failures were on another node, which was offline. */
+const sleepsAfterFailure = (facts: Facts): ReadonlyArray<Run> => {
+  const { history: { faults }, program, runs } = facts
+  if (!program.durable || program.backend !== "strict" || faults.length !== 1 || !facts.hasHad(["offline"])) return []
+  return runs.filter(({ id, name, node, reason }) => {
+    if (reason !== "Idle" || facts.endsOf(name).length > 0 || P.leaseOf(program, name) !== undefined) return false
+    const crashes = facts.crashesOf(name)
+    return crashes.length > 0 && crashes.every((crash) => crash.name === name && crash.node !== node && crash.end < id)
+  })
+}
+
 /** Whether a group, an alias or the metadata can have this value at the end. `changes` are the steps that set it. */
 const isPossible = (
   facts: Facts,
@@ -101,6 +112,9 @@ export const nameRules: ReadonlyArray<Rule> = [{
         node === end.node || name !== end.name || sharesEnd
       )
       if (!hasFailed) yield { at: end, text: "this instance has not failed, and nobody has asked for its end" }
+    }
+    for (const sleep of sleepsAfterFailure(facts).filter((run) => !facts.survives(run))) {
+      yield { at: sleep, text: "the failure of an earlier instance has deleted this process in its sleep" }
     }
   }
 }, {
