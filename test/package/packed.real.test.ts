@@ -1,7 +1,7 @@
 // Installs the packed package as the manual says, and runs, type-checks and bundles programs with it. Needs npm's registry.
 import { assert, beforeAll, describe, it } from "vitest"
 import { type ChildProcess, spawn } from "node:child_process"
-import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs"
+import { cpSync, existsSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs"
 import { delimiter, join } from "node:path"
 import process from "node:process"
 import { gzipSync } from "node:zlib"
@@ -110,17 +110,26 @@ needing(onNode).describe("[U6] the packed package", () => {
   }, timeout_ms)
 
   describe("the typed client in a page", () => {
-    const sizeOf = (file: string): number => gzipSync(readFileSync(join(place, "package/web", file))).byteLength
-
-    beforeAll(() => {
-      cpSync(join(root, "test/package/web"), join(place, "package/web"), { recursive: true })
+    const bundleIn = (project: string): void => {
+      const web = join(project, "web")
+      cpSync(join(root, "test/package/web"), join(place, web), { recursive: true })
       const [esbuild, rolldown] = ["esbuild", "rolldown"].map((name) => join(root, "node_modules/.bin", name))
       const bundle = `${esbuild} page.ts --bundle --minify --format=esm --platform=browser`
-      sh("package/web", `${bundle} --outfile=esbuild.js && ${bundle} --external:effect --outfile=own.js`)
-      sh("package/web", `${rolldown} page.ts --minify --format esm --platform browser --file rolldown.js`)
-    }, timeout_ms)
+      sh(web, `${bundle} --outfile=esbuild.js && ${bundle} --external:effect --outfile=own.js`)
+      sh(web, `${rolldown} page.ts --minify --format esm --platform browser --file rolldown.js`)
+    }
 
-    it("is small", () => {
+    beforeAll(() => bundleIn("package"), timeout_ms)
+
+    // Most of a page is effect, so a new release of effect would change the outcome for the same commit.
+    it("is small with the locked version of effect", () => {
+      const installed = "node_modules/@sworm/sworm"
+      cpSync(join(place, "package", installed), join(place, "locked", installed), { recursive: true })
+      for (const name of ["effect", "msgpackr", "ws"]) {
+        symlinkSync(join(root, "node_modules", name), join(place, "locked/node_modules", name))
+      }
+      bundleIn("locked")
+      const sizeOf = (file: string): number => gzipSync(readFileSync(join(place, "locked/web", file))).byteLength
       // without effect, whose `RpcClient` it does without
       assert.isBelow(sizeOf("own.js"), 15_000)
       assert.isBelow(sizeOf("esbuild.js"), 170_000)
