@@ -35,13 +35,21 @@ export const badLinks = (
     )
   )
 
+/** A build of the site may be changing these folders while a test lists the pages. */
+const BUILD_FOLDERS = ["docs/api", "docs/project", "docs/.vitepress"]
+
+/** The paths of the pages in a folder and its subfolders, except for generated pages. */
+export const pagesIn = (folder: string): Array<string> =>
+  readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = `${folder}/${entry.name}`
+    if (entry.isDirectory()) return BUILD_FOLDERS.includes(path) ? [] : pagesIn(path)
+    return path.endsWith(".md") ? [path] : []
+  }).sort()
+
 /** All pages except generated ones. */
 export const readPages = (): ReadonlyMap<string, string> => {
-  const inDocs = readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" })
-    .map((path) => `docs/${path.replaceAll("\\", "/")}`)
-    .filter((path) => path.endsWith(".md") && !/^docs\/(api|project|\.vitepress)\//.test(path))
   const others = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "examples/README.md", "bench/README.md"]
-  return new Map([...others, ...inDocs].map((path) => [path, readFileSync(join(root, path), "utf8")]))
+  return new Map([...others, ...pagesIn("docs")].map((path) => [path, readFileSync(join(root, path), "utf8")]))
 }
 
 const SITE = join(root, "docs/.vitepress/dist")

@@ -13,6 +13,7 @@
 import { randomUUID } from "node:crypto"
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
+import { pagesIn } from "./links.ts"
 import { type Outcome, root, run, runScript } from "./run.ts"
 import { currentRuntimeName, findRuntime } from "./runtimes.ts"
 
@@ -70,7 +71,7 @@ const filesIn = (folder: string, ending: string): Array<string> =>
 
 /** The blocks of README.md, of all pages except generated ones, and of the docstrings. */
 export const findSnippets = (): Array<Snippet> => {
-  const pages = filesIn("docs", ".md").filter((path) => !/^docs\/(api|project|\.vitepress)\//.test(path))
+  const pages = pagesIn("docs")
   const sources = ["mod.ts", ...filesIn("src", ".ts"), ...filesIn("adapters", ".ts")]
   return [
     ...["README.md", ...pages].flatMap((path) => snippetsOf(path, readFileSync(join(root, path), "utf8"))),
