@@ -81,7 +81,7 @@ export class Fates {
     if (this.acknowledgedAt(change) < Infinity) return true
     if (change.isLoose) return this.#promiseOutsideTurns(change)
     const isSafe = facts.survives(run) && !facts.isNear(run, ROUGH) && !facts.isNearCrash(run) &&
-      !facts.mayFailWithNested(run) &&
+      !facts.mayFailWithNested(run) && !this.#outlastsShutdown(run) &&
       // A node that leaves can take the quorum along, and the others then stop at once.
       !(P.hasQuorum(facts.program) && facts.isNear(run, STOPPING))
     if (run.place === "stream") {
@@ -129,6 +129,15 @@ export class Fates {
       run.startMs <= span.endMs + 1000
     )
     return { ...span, endMs: Math.max(span.endMs, ...blocking.map(({ endMs }) => endMs)) }
+  }
+
+  /** Whether a handler has resisted a shutdown until its process closed without it. Its caller gets no response. */
+  #outlastsShutdown(run: Run): boolean {
+    const { history: { faults }, runs } = this.#facts
+    return faults.some(({ kind, startMs }) => STOPPING.includes(kind) && run.endMs > startMs + LAST_COMMIT_MS) &&
+      runs.some(({ id, name, node, reason, startMs }) =>
+        reason === "Shutdown" && name === run.name && node === run.node && id > run.id && startMs <= run.endMs
+      )
   }
 
   /** Whether a turn that shares the state with a change has neither ended nor yielded to the shutdown in time. */
