@@ -362,5 +362,33 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit("src/util/alarms.ts", "yield* Scope.fork(yield* Effect.scope)", "yield* Effect.scope"),
     test: ["test/engine/handoff/leavingInSilence.long.test.ts", "a source whose target is silent"]
+  },
+  {
+    id: "target-not-asked",
+    what: "the parked state of a target whose live claim was never stored is not fetched",
+    rule: "R6",
+    edits: edit("src/storage/snapshots/parkedStates.ts", "[...targets, last]", "[last]"),
+    test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
+  },
+  {
+    id: "parked-below-claim",
+    what: "the state of a source that could not resume counts as older than its claim",
+    rule: "R6",
+    edits: edit("src/storage/snapshots/parkedStates.ts", "Math.max(claim.epoch, process.epoch)", "process.epoch"),
+    test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
+  },
+  {
+    id: "released-target-has-served",
+    what: "the stored state of a move is ignored once its target has released a prepared claim",
+    rule: "R6",
+    edits: edit("src/membership/strict/authority.ts", "? epoch > moveEpoch", "? epoch >= moveEpoch"),
+    test: ["test/simulation/programs/scenarios.test.ts", "the database becomes unavailable during a move"]
+  },
+  {
+    id: "served-claim-erased",
+    what: "a target that has served erases its prepared claim when it returns",
+    rule: "R6",
+    edits: edit("src/membership/strict/sections.ts", " && !this.#servedEarly.has(key)", ""),
+    test: ["test/simulation/programs/scenarios.test.ts", "the database becomes unavailable during a move"]
   }
 ]

@@ -167,14 +167,14 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     id: "offline-crash-ends-successor",
     what: "a node that returns to a strict backend deletes the successor of a process that crashed meanwhile",
     rule: "R2",
-    edits: edit("src/membership/strict/sections.ts", "if (!ownsName && (", "if (false && ("),
+    edits: edit("src/membership/strict/sections.ts", "if (!this.#owns(key) && (", "if (false && ("),
     test: ["test/engine/supervisor/offlineCrash.long.test.ts", "spares a successor"]
   },
   {
     id: "offline-crash-forgotten",
     what: "a node that returns to a strict backend forgets the crash of a process whose name it still owns",
     rule: "R2",
-    edits: edit("src/membership/strict/sections.ts", "if (!ownsName && (", "if (true && ("),
+    edits: edit("src/membership/strict/sections.ts", "if (!this.#owns(key) && (", "if (true && ("),
     test: ["test/engine/supervisor/offlineCrash.long.test.ts", "no other node has taken over"]
   },
   {

@@ -104,12 +104,22 @@ export class StoreAuthority implements Authority {
     if (owned !== undefined) return Exit.succeed({ ...owned, epoch: Math.max(epoch, owned.epoch) })
     return Effect.flatMap(this.#acquire(sworm, name, epoch), ({ before, epoch, state }): Effect.Effect<Acquired> => {
       const kept = state === undefined ? undefined : decodeState(state)
-      // a state from an epoch above the owner's: the handoff never finished, and no node has served from it
-      const isLost = kept !== undefined && before?._tag === "Held" && kept.epoch > before.epoch
+      const isLost = kept !== undefined && this.#isUnfinishedMove(nameKey(sworm, name), kept.epoch)
       if (!isLost) return Effect.succeed({ epoch, state: undefined, wasFree: before === undefined })
       const answers = this.#moving.answersOf(nameKey(sworm, name), kept.epoch)
       return Effect.map(answers, (answers) => ({ epoch, state: { encoded: kept.state, answers } }))
     })
+  }
+
+  /**
+   * Whether no claim shows that a copy has served from the state of a move to this epoch. The epoch of the name can't tell, since
+   * a start that is abandoned raises it, too. A target that loses its lease releases its prepared claim at the epoch of the move.
+   */
+  #isUnfinishedMove(key: string, moveEpoch: number): boolean {
+    const { sections } = this.#parts
+    const hasServed = ({ epoch, mode }: Claim): boolean =>
+      mode !== "prepared" && (mode === "released" ? epoch > moveEpoch : epoch >= moveEpoch)
+    return sections.isClaimed(key) && !sections.claimsOf(key).some(({ claim }) => hasServed(claim))
   }
 
   owning<A, E>(sworm: string, name: string, epoch: number, use: Effect.Effect<A, E>): Effect.Effect<A, E | Unowned> {

@@ -61,6 +61,8 @@ export class StoreSections implements Contract {
   readonly #unsettled = new Set<number>()
   /** The last accepted entry of each name. */
   readonly #accepted = new Map<string, unknown>()
+  /** Names whose prepared copies have begun to serve here, until the store has a later entry than the prepared claim. */
+  readonly #servedEarly = new Set<string>()
   /** The latest refused versions. */
   readonly #refused = new Set<number>()
   /** The latest tombstones that may have ended nothing, because the store had no such name any more. */
@@ -80,6 +82,7 @@ export class StoreSections implements Contract {
     const version = this.replica.version(this.replica.own) + 1
     const mode = key.startsWith("n") ? (value as NameEntry | undefined)?.claim?.mode : undefined
     if (mode === "live" || mode === "adopted") this.#parts.onClaimed(key)
+    if (mode === "live" && this.#isPrepared(key) && this.#owns(key)) this.#servedEarly.add(key)
     // a version is not sent if a later one replaces it before
     getOrInsert(this.#pending, key, () => []).push(version)
     this.#unsettled.add(version)
@@ -97,12 +100,22 @@ export class StoreSections implements Contract {
           if (this.#isLate(key, value as NameEntry | undefined, deleted)) remember(this.#late, version)
           if (value === undefined) this.#accepted.delete(key)
           else this.#accepted.set(key, value)
+          if (mode !== "prepared") this.#servedEarly.delete(key)
         }
         this.#settled(key, version)
       },
       onRefused: (name) => this.#refuse(key, version, name === key)
     })
     return this.replica.write(key, value)
+  }
+
+  #isPrepared(key: string): boolean {
+    return (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim?.mode === "prepared"
+  }
+
+  #owns(key: string): boolean {
+    const record = this.#parts.mirror.names.get(key)?.record
+    return record?._tag === "Held" && record.holder === this.replica.own
   }
 
   /** Returns what a claim requires of its name, and of its aliases. */
@@ -293,11 +306,10 @@ export class StoreSections implements Contract {
       const entry = value as NameEntry | undefined
       const inStore = stored.get(key) as NameEntry | undefined
       const before = inStore?.claim
-      const record = this.#parts.mirror.names.get(key)?.record
-      const isMine = record?._tag === "Held" && record.holder === own
+      const isMine = this.#owns(key)
       const latest = hasLife(entry?.claim) ? before : entry?.claim ?? before
       const claim = isMine ? latest : this.#keptClaim(key, before)
-      const isVoid = entry?.tombstone !== undefined && this.#isOutdated(key, entry.tombstone, isMine)
+      const isVoid = entry?.tombstone !== undefined && this.#isOutdated(key, entry.tombstone)
       const tombstone = (isVoid ? inStore : entry)?.tombstone
       // a stored tombstone has freed its name already, which may belong to a later registration by now
       if (inStore !== undefined && before === undefined && !isMine) this.#accepted.set(key, inStore)
@@ -307,12 +319,12 @@ export class StoreSections implements Contract {
   }
 
   /** Whether the stored tombstone counts instead of this one. */
-  #isOutdated(key: string, tombstone: Tombstone, ownsName: boolean): boolean {
+  #isOutdated(key: string, tombstone: Tombstone): boolean {
     // the database has had these ends. If it has lost them, it has their processes again
     if (hasLife(tombstone) || tombstone === (this.#accepted.get(key) as NameEntry | undefined)?.tombstone) return true
     const { reason } = tombstone
     // A failure ends only the copy that has failed. A successor may be asleep by now, and then has no claim to show for it.
-    if (!ownsName && (reason === "GivenUp" || reason === "Crashed")) return true
+    if (!this.#owns(key) && (reason === "GivenUp" || reason === "Crashed")) return true
     // an end that the store never got must not drop the sends of a copy that has run since, or end its renewed lease
     return this.claimsOf(key).some(({ claim, section }) =>
       section !== this.replica.own && (reason === "LeaseExpired" || claim.extras?.hasSends === true)
@@ -343,11 +355,12 @@ export class StoreSections implements Contract {
 
   /**
    * The claim that this node keeps in the store for a name that it doesn't own any more. The new owner may die before it
-   * writes a claim. Until a claim supersedes this one, it is the only record of what to start.
+   * writes a claim. Until a claim supersedes this one, it is the only record of what to start, and of the node with the state.
    */
   #keptClaim(key: string, claim: Claim | undefined): Claim | undefined {
     const record = this.#parts.mirror.names.get(key)?.record
-    if (claim === undefined || claim.mode === "prepared" || record?._tag !== "Held" || record.isNew) return undefined
+    if (claim === undefined || record?._tag !== "Held" || record.isNew) return undefined
+    if (claim.mode === "prepared" && !this.#servedEarly.has(key)) return undefined
     const held = { section: this.replica.own, claim }
     const isLater = (other: Held): boolean =>
       other.section !== held.section && other.claim.mode !== "prepared" && supersedes(other, held)

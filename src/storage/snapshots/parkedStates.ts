@@ -40,6 +40,8 @@ interface Parked {
   readonly process: LocalProcess
   /** The working image, unless each turn is stored. */
   readonly image: Image | undefined
+  /** The claim's epoch is above the process's if a failed move has raised it, and the process has had no lease to resume. */
+  readonly epoch: number
   readonly continuity: number
 }
 
@@ -99,6 +101,7 @@ export class ParkedStates {
     this.#parked.set(keyOf(sworm, name), {
       process,
       image: isAtomic ? undefined : image.capture(),
+      epoch: Math.max(claim.epoch, process.epoch),
       continuity: claim.continuity
     })
     this.#poll(this.#core.parts.fork)
@@ -111,7 +114,7 @@ export class ParkedStates {
     // after a stall the request may be read before the lease is looked at
     if (running !== undefined && parts.authority?.holds() === false) this.#park(running)
     const parked = this.#parked.get(keyOf(sworm, name))
-    if (parked === undefined || parked.process.epoch < epoch) return []
+    if (parked === undefined || parked.epoch < epoch) return []
     const { continuity, image, process } = parked
     const encoded = image && encodeState(process.type, image)
     const packed = encoded === undefined
@@ -119,7 +122,7 @@ export class ParkedStates {
       : encoded._tag === "Success" && packImage(encoded.value, image!)
     if (!packed) return []
     return [{
-      epoch: process.epoch,
+      epoch: parked.epoch,
       seq: LAST_SEQ,
       holder: parts.node.section,
       after: process.snapshots?.ancestry.after ?? [],
@@ -133,16 +136,22 @@ export class ParkedStates {
     }]
   }
 
-  /** The last claim of a name, if its node may have parked the state. */
-  holderOf({ name, sworm, view }: Slot): Held | undefined {
+  /**
+   * The claims of a name whose nodes may have parked the state, the latest first. The target of a move serves once the source has
+   * released the name, so the store may still have its claim as prepared.
+   */
+  holdersOf({ name, sworm, view }: Slot): ReadonlyArray<Held> {
     const { authority, members, node, processes } = this.#core.parts
     const last = authority === undefined ? undefined : view.claims.find(({ claim }) => claim.mode !== "prepared")
     const type = last && processes.hosted(sworm)?.types.get(last.claim.spec?.type ?? "")
-    if (last === undefined || type === undefined || !isParkable(this.#core, type)) return undefined
-    if (last.section === node.section) return this.#parked.has(keyOf(sworm, name)) ? last : undefined
-    // A node can't release a claim without a lease, so a stranger's released claim is that of a graceful stop.
-    if (last.claim.mode === "released" && members.member(nodeOf(last.section)) === undefined) return undefined
-    return this.#mayAnswer(last.section) ? last : undefined
+    if (last === undefined || type === undefined || !isParkable(this.#core, type)) return []
+    const targets = last.claim.mode === "released" ? view.claims.slice(0, view.claims.indexOf(last)) : []
+    return [...targets, last].filter(({ claim, section }) => {
+      if (section === node.section) return this.#parked.has(keyOf(sworm, name))
+      // A node can't release a claim without a lease, so a stranger's released claim is that of a graceful stop.
+      if (claim.mode === "released" && members.member(nodeOf(section)) === undefined) return false
+      return this.#mayAnswer(section)
+    })
   }
 
   #mayAnswer(section: SectionId): boolean {
@@ -165,20 +174,26 @@ export class ParkedStates {
 
   /** Gets the parked state of a name. Without one, it asks the replicas that have no lease, and so count as gone. */
   fetch(slot: Slot, nextEpoch: number): Effect.Effect<ReadonlyArray<Snapshot>> {
-    const { authority, hasSnapshotStore, members, node } = this.#core.parts
-    const [last, { name, sworm }] = [this.holderOf(slot), slot]
-    const parked = last === undefined
-      ? Effect.succeed([])
-      : last.section === node.section
-      ? Effect.sync(() => this.#take(sworm, name, last.claim.epoch))
-      : this.#ask(last.section, Method.parked, { sworm, name, epoch: last.claim.epoch })
-    return Effect.flatMapEager(parked, (found) => {
-      const own = found.filter(({ holder }) => holder === last!.section)
-      if (own.length > 0 || authority === undefined || hasSnapshotStore) return Effect.succeed(own)
+    const { authority, hasSnapshotStore, members } = this.#core.parts
+    const { name, sworm } = slot
+    return Effect.flatMapEager(this.#fetchLatest(slot, this.holdersOf(slot)), (parked) => {
+      if (parked.length > 0 || authority === undefined || hasSnapshotStore) return Effect.succeed(parked)
       const replicas = union(...slot.view.claims.map(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
       const absent = replicas.filter((section) => members.isGone(section) && this.#mayAnswer(section))
       const ask = (section: SectionId) => this.#ask(section, Method.recall, { sworm, name, epoch: nextEpoch })
       return Effect.map(Effect.forEach(absent, ask, { concurrency: "unbounded" }), (all) => all.flat())
+    })
+  }
+
+  #fetchLatest(slot: Slot, [latest, ...earlier]: ReadonlyArray<Held>): Effect.Effect<ReadonlyArray<Snapshot>> {
+    if (latest === undefined) return Effect.succeed([])
+    const [{ name, sworm }, { claim: { epoch }, section }] = [slot, latest]
+    const parked = section === this.#core.parts.node.section
+      ? Effect.sync(() => this.#take(sworm, name, epoch))
+      : this.#ask(section, Method.parked, { sworm, name, epoch })
+    return Effect.flatMap(parked, (found) => {
+      const own = found.filter(({ holder }) => holder === section)
+      return own.length > 0 ? Effect.succeed(own) : this.#fetchLatest(slot, earlier)
     })
   }
 
@@ -221,11 +236,13 @@ export class ParkedStates {
   #dropOutdated(): void {
     const { authority, directory, node } = this.#core.parts
     if (authority?.holds() !== true) return
-    for (const [key, { process }] of this.#parked) {
-      const [top] = directory.view(process.sworm, process.name).claims
-      if (top !== undefined && top.claim.epoch <= process.epoch) continue
+    for (const [key, { epoch, process }] of this.#parked) {
+      // The higher claim of a prepared copy proves nothing, since its move may never finish.
+      const { claims } = directory.view(process.sworm, process.name)
+      const top = claims.find(({ claim }) => claim.mode !== "prepared") ?? claims[0]
+      if (top !== undefined && top.claim.epoch <= epoch) continue
       this.#parked.delete(key)
-      const isTaken = top?.claim.merged.includes(claimId(process.epoch, node.section))
+      const isTaken = top?.claim.merged.includes(claimId(epoch, node.section))
       if (top !== undefined && !isTaken && !process.isAtomic) {
         reportAbandoned(this.#core, process, "its node was stalled or cut off")
       }

@@ -336,7 +336,7 @@ export class Recall {
 
   /** Whether any node could have a state of the name. */
   mayFind(slot: Slot, spec: Spec): boolean {
-    return this.#mayHaveSnapshot(slot, spec) || this.parked.holderOf(slot) !== undefined
+    return this.#mayHaveSnapshot(slot, spec) || this.parked.holdersOf(slot).length > 0
   }
 
   #mayHaveSnapshot(slot: Slot, spec: Spec): boolean {

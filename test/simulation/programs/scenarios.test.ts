@@ -25,6 +25,11 @@ it.each([
   ["a node joins a cluster that has a partition strategy", 27],
   ["a temporary process crashes on a node that is offline", 4],
   ["the successor of a temporary process sleeps when the node of the crash returns", 1],
+  ["the database becomes unavailable during a move", 14],
+  ["the database becomes unavailable during a move", 20],
+  ["the database becomes unavailable during a move", 36],
+  ["the database becomes unavailable during a move", 160],
+  ["the database becomes unavailable during a move", 520],
   ["a timer passes on the error of a call", 214],
   ["a node is killed just before the first turn of a timer", 280]
 ])("the rules hold when %s (seed %i)", async (title, seed) => {

@@ -158,6 +158,20 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       call("x", MARK)
     )
   }),
+  "the database becomes unavailable during a move": (dice) => ({
+    backend: "strict",
+    durable: dice.chance(0.3),
+    nodes: dice.pick([2, 3]),
+    storeMs: 100,
+    clients: oneClient(
+      call("x", MARK),
+      { ...fault("move", 0), target: "x" },
+      sleep(dice.pick([100, 200, 300, 400, 500, 600, 700, 800])),
+      { kind: "fault", fault: { kind: "databaseOutage", forMs: dice.pick([3000, 15_000, 40_000]) } },
+      sleep(dice.pick([0, 5500])),
+      call("x", MARK)
+    )
+  }),
   "a timer passes on the error of a call": (dice) => ({
     clients: oneClient(
       call("x", {

@@ -1021,3 +1021,79 @@ holds("a crash interrupts a read during its finalizer", {
     }]
   }]
 })
+
+holds("an uninterruptible handler that outlasts a shutdown is not committed", {
+  seed: 719759,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["w"],
+  options: { reentrant: true, ensure: true },
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 0,
+    body: [{
+      kind: "uninterruptibleCall",
+      target: "w",
+      body: [{
+        kind: "ensuring",
+        body: [{
+          kind: "call",
+          target: "self",
+          body: [{ kind: "fault", target: "self", fault: { kind: "restartAll", forMs: 15000 } }]
+        }, {
+          kind: "stream",
+          target: "self",
+          variant: "push",
+          count: 2,
+          ms: 300,
+          body: [{ kind: "call", target: "w", body: [] }]
+        }],
+        also: [{ kind: "mark" }]
+      }]
+    }]
+  }]
+})
+
+holds("the target of a move serves when the database becomes unavailable", {
+  seed: 722015,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 100,
+  names: ["w", "x", "y"],
+  options: {},
+  hooks: [{
+    place: "init",
+    times: 2,
+    body: [{
+      kind: "every",
+      key: 0,
+      ms: 10,
+      body: [{ kind: "fault", target: "x", ms: 3, fault: { kind: "addNode", forMs: 3000 } }]
+    }]
+  }],
+  clients: [{
+    node: 0,
+    atMs: 300,
+    body: [{
+      kind: "call",
+      target: "w",
+      body: [{
+        kind: "fork",
+        variant: "scoped",
+        body: [{ kind: "fault", target: "x", fault: { kind: "databaseOutage", forMs: 40000 } }]
+      }]
+    }]
+  }, {
+    node: 1,
+    atMs: 10,
+    body: [{ kind: "call", target: "y", body: [{ kind: "sleep", ms: 1200 }] }, {
+      kind: "call",
+      target: "w",
+      body: [{ kind: "mark" }]
+    }]
+  }]
+})
