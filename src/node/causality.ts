@@ -11,18 +11,22 @@ import { Method } from "../messaging/requests/table.ts"
 /** Longer than the receiver waits for a revision. */
 const ASK_MS = 3000
 
+/** A proof of contact refers to nothing in the store. If it waited, an outage of the store would end quorums before leases. */
+const catchUp = (causality: Causality, method: number, revision: unknown): Effect.Effect<void> =>
+  method === Method.contact.number ? Effect.void : causality.reached(asCount(revision))
+
 export const causal = (exchange: Exchange, causality: Causality): Exchange => ({
   ...exchange,
   ask: (node, method, body, timeoutMs) =>
     Effect.flatMap(Effect.suspend(() => exchange.ask(node, method, [causality.known(), body], timeoutMs)), (reply) => {
       const [revision, answer] = asArray(reply, 2)
-      return Effect.as(causality.reached(asCount(revision)), answer)
+      return Effect.as(catchUp(causality, method, revision), answer)
     }),
   answer: (method, answer) =>
     exchange.answer(method, (from, body) => {
       const [revision, asked] = asArray(body, 2)
       return Effect.andThen(
-        causality.reached(asCount(revision)),
+        catchUp(causality, method, revision),
         Effect.map(Effect.suspend(() => answer(from, asked)), (reply) => [causality.known(), reply])
       )
     })

@@ -111,7 +111,7 @@ const mayBeLost = (facts: Facts, mark: Step): boolean => {
   )
   const losesNode = (kind: P.FaultKind): boolean =>
     faults.length > 1 || P.isOneOf(kind, ["kill", "offline", "stall"]) ||
-    (STOPPING.includes(kind) ? isBusyAtLeave : P.hasQuorum(facts.program))
+    (STOPPING.includes(kind) ? isBusyAtLeave : P.hasQuorum(facts.program) && kind !== "databaseOutage")
   const losesReplicas = (kind: P.FaultKind): boolean =>
     !durable && (kind === "restartAll" || faults.length > 1 || (ISOLATING.includes(kind) && losesNode(kind)))
   const splits = (kind: P.FaultKind): boolean => backend === "gossip" && ISOLATING.includes(kind)
