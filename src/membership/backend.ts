@@ -167,8 +167,10 @@ export interface Acquired {
   readonly epoch: number
   /** Whether the name had no owner, and was not registered. */
   readonly wasFree?: boolean
-  /** The encoded state of an interrupted move that neither node has survived. */
-  readonly state: { readonly encoded: unknown; readonly answers?: Uint8Array | undefined } | undefined
+  /** The encoded state of an unfinished move, with the epoch that its target was offered. */
+  readonly state:
+    | { readonly epoch: number; readonly encoded: unknown; readonly answers?: Uint8Array | undefined }
+    | undefined
 }
 
 /** The store does not accept the state of a move. */

@@ -62,6 +62,16 @@ export interface LauncherCore {
   readonly adopted: ReadonlyMap<string, Adopted>
 }
 
+interface RecalledState extends GivenState {
+  readonly epoch: number
+  /** Whether the state contains every acknowledged call. */
+  readonly isComplete: boolean
+}
+
+/** Whether a snapshot has all changes of the state that an unfinished move has left in the store, if there is one. */
+const isLatest = (snapshot: RecalledState | undefined, { state }: Acquired): boolean =>
+  snapshot !== undefined && (snapshot.isComplete || snapshot.epoch >= (state?.epoch ?? 0))
+
 /**
  * Starts processes on this node, and stops those that have lost their name. With an external store, a start acquires the
  * name there first.
@@ -81,16 +91,16 @@ export class Launcher {
     name: string,
     spec: Spec,
     epoch: number,
-    handoff: GivenState | undefined,
+    snapshot: RecalledState | undefined,
     timers?: TimerList,
     isAnew = false
   ): Effect.Effect<LocalProcess, StartFailure> {
     const { authority } = this.#core.parts
-    if (authority === undefined) return this.startNow(sworm, name, spec, epoch, handoff, timers)
+    if (authority === undefined) return this.startNow(sworm, name, spec, epoch, snapshot, timers)
     return Effect.flatMap(authority.acquire(sworm, name, epoch), (acquired) =>
       Effect.onError(
         Effect.suspend((): Effect.Effect<LocalProcess, StartFailure> => {
-          const given = handoff ?? (isAnew ? undefined : this.#storedState(sworm, spec, acquired))
+          const given = isAnew || isLatest(snapshot, acquired) ? snapshot : this.#storedState(sworm, spec, acquired)
           if (given === undefined || "state" in given) {
             return this.startNow(sworm, name, spec, acquired.epoch, given, timers)
           }

@@ -390,5 +390,19 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit("src/membership/strict/sections.ts", " && !this.#servedEarly.has(key)", ""),
     test: ["test/simulation/programs/scenarios.test.ts", "the database becomes unavailable during a move"]
+  },
+  {
+    id: "snapshot-before-move-wins",
+    what: "a periodic snapshot is preferred to the later state of an unfinished move",
+    rule: "R6",
+    edits: edit("src/node/launcher.ts", "snapshot.epoch >= (state?.epoch ?? 0)", "true"),
+    test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
+  },
+  {
+    id: "moved-state-stays",
+    what: "the state of a finished move stays in the store if its source dies",
+    rule: "R6",
+    edits: edit("src/membership/strict/sections.ts", "[entry, ...outdated, ", "[entry, "),
+    test: ["test/engine/handoff/outageInMove.long.test.ts", "does not come back"]
   }
 ]

@@ -107,7 +107,7 @@ export class StoreAuthority implements Authority {
       const isLost = kept !== undefined && this.#isUnfinishedMove(nameKey(sworm, name), kept.epoch)
       if (!isLost) return Effect.succeed({ epoch, state: undefined, wasFree: before === undefined })
       const answers = this.#moving.answersOf(nameKey(sworm, name), kept.epoch)
-      return Effect.map(answers, (answers) => ({ epoch, state: { encoded: kept.state, answers } }))
+      return Effect.map(answers, (answers) => ({ epoch, state: { epoch: kept.epoch, encoded: kept.state, answers } }))
     })
   }
 

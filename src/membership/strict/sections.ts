@@ -91,9 +91,12 @@ export class StoreSections implements Contract {
     const entry: Step = value === undefined
       ? { deleteRange: { key: layout.entry(own, key) } }
       : { put: layout.entry(own, key), value: encodeEntry(key, version, value) }
+    // The source of a move may die before it deletes the stored state, which is outdated once the store has the live claim.
+    const endsMove = mode === "live" && (this.#accepted.get(key) as NameEntry | undefined)?.claim?.mode === "prepared"
+    const outdated = endsMove ? [layout.state(key), layout.answers(key)].map((key) => ({ deleteRange: { key } })) : []
     commits.add({
       requests: key.startsWith("n") ? this.#requestsOf(key, value as NameEntry | undefined) : [],
-      writes: [entry, { put: layout.version(own), value: encodeVersion(version) }],
+      writes: [entry, ...outdated, { put: layout.version(own), value: encodeVersion(version) }],
       isWanted: () => this.#isLatest(key, version),
       onDone: (_, deleted) => {
         if (key.startsWith("n")) {

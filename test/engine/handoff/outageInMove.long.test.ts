@@ -1,49 +1,91 @@
-/** Tests an outage of a strict backend that begins during a move. The target may serve before the store has its live claim. */
-import { expect, it } from "@effect/vitest"
-import { Handoff, Process, Sworm } from "@sworm/sworm"
+/** Tests faults at each moment of a move on a strict backend, whose target may serve before the store has its live claim. */
+import { describe, expect, it } from "@effect/vitest"
+import { Handoff, Placement, Process, Sworm } from "@sworm/sworm"
 import { Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { TestCluster } from "../testCluster.ts"
 
-const Job = Process.make("Job", { state: Schema.Int, protocol: [Rpc.make("Increment", { success: Schema.Int })] })
-class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable: false }) {}
-const JobLive = Jobs.toLayer(Job, {
-  init: () => Effect.succeed(0),
-  // The sum shows if a state is merged with its own past.
-  resolveConflict: (mine, theirs) => mine + theirs,
-  handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
+interface Setup {
+  readonly seed?: number
+  readonly snapshot?: { readonly every: number }
+  readonly placement?: Placement.Placement
+  readonly durable?: boolean
+}
+
+/** The moments of a move, in ms. */
+const MOMENTS = Array.from({ length: 16 }, (_, at) => at * 40)
+
+/** Begins to move a process whose count is 3. A periodic snapshot has a lower count. */
+const beginMove = async ({ durable = false, placement = Placement.rendezvous, seed = 1, snapshot }: Setup) => {
+  const Job = Process.make("Job", {
+    state: Schema.Int,
+    protocol: [Rpc.make("Increment", { success: Schema.Int })],
+    snapshot
+  })
+  class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable, placement }) {}
+  const JobLive = Jobs.toLayer(Job, {
+    init: () => Effect.succeed(0),
+    // The sum shows if a state is merged with its own past.
+    resolveConflict: (mine, theirs) => mine + theirs,
+    handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
+  })
+  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, {
+    seed,
+    transactions: durable,
+    strict: () => ({ sleepingNames: durable })
+  })
+  await cluster.form("a", "b", "c")
+  const { node: source } = await cluster.get("a", (jobs) => jobs.register("x", Job, {}))
+  const target = source === "a" ? "b" : "a"
+  const increment = (id = target) => cluster.ask(id, (jobs) => jobs.client(Job, "x").Increment())
+  await increment()
+  if (snapshot !== undefined) await cluster.pass(snapshot.every + 1000)
+  await increment()
+  await increment()
+  cluster.world.stores.change({ delay: { minMs: 50, maxMs: 50 } })
+  cluster.world.run(source, Handoff.Handoff.use((handoff) => handoff.move("Jobs", "x", target)))
+  return { cluster, increment, source, target }
+}
+
+const snapshot = { every: 5000 }
+const SETUPS: ReadonlyArray<readonly [string, Setup]> = [
+  ["without snapshots", {}],
+  ["without snapshots, and with another seed", { seed: 3 }],
+  ["with replicas", { snapshot }],
+  ["with replicas and a quorum", { snapshot, placement: Placement.quorum(2) }],
+  ["with stored snapshots", { snapshot, durable: true }]
+]
+
+describe.each(["for all nodes", "for the source", "for the target"])("an outage %s", (victims) => {
+  it.each(SETUPS)("loses no change of a process %s", async (_, setup) => {
+    for (const afterMs of MOMENTS) {
+      const { cluster, increment, source, target } = await beginMove(setup)
+      await cluster.pass(afterMs)
+      const scope = victims === "for all nodes" ? {} : { node: victims === "for the source" ? source : target }
+      cluster.world.stores.change({ away: "refusing" }, scope)
+      const nextCounts = Effect.runSync(Effect.match(await increment(), {
+        onSuccess: () => [5],
+        onFailure: ({ mayHaveRun }) => mayHaveRun ? [4, 5] : [4]
+      }))
+      await cluster.pass(30_000)
+      cluster.world.stores.heal()
+      await cluster.pass(15_000)
+      expect.soft(nextCounts, `after ${afterMs} ms`).toContain(Effect.runSync(await increment()))
+    }
+  })
 })
 
-const CASES = ["all nodes", "the source", "the target"].flatMap((victims) =>
-  [1, 2, 3].map((seed) => ({ victims, seed }))
-)
-
-it.each(CASES)(
-  "an outage for $victims at any moment of a move loses no change (seed $seed)",
-  async ({ seed, victims }) => {
-    for (let afterMs = 0; afterMs <= 600; afterMs += 40) {
-      const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, {
-        seed,
-        strict: () => ({})
-      })
-      const { stores } = cluster.world
-      await cluster.form("a", "b", "c")
-      const { node: source } = await cluster.get("a", (jobs) => jobs.register("x", Job, {}))
-      const target = source === "a" ? "b" : "a"
-      const increment = () => cluster.ask(target, (jobs) => jobs.client(Job, "x").Increment())
-      await increment()
-      stores.change({ delay: { minMs: 50, maxMs: 50 } })
-      cluster.world.run(source, Handoff.Handoff.use((handoff) => handoff.move("Jobs", "x", target)))
-      await cluster.pass(afterMs)
-      stores.change(
-        { away: "refusing" },
-        victims === "all nodes" ? {} : { node: victims === "the source" ? source : target }
-      )
-      const acknowledged = Exit.isSuccess(await increment()) ? 2 : 1
-      await cluster.pass(30_000)
-      stores.heal()
-      await cluster.pass(15_000)
-      expect.soft(await increment(), `after ${afterMs} ms`).toEqual(Exit.succeed(acknowledged + 1))
-    }
+it("the state of a move whose source was killed does not come back after all nodes have left", async () => {
+  for (const afterMs of MOMENTS) {
+    const { cluster, increment, source, target } = await beginMove({})
+    await cluster.pass(afterMs)
+    cluster.world.crash(source)
+    await cluster.pass(30_000)
+    await increment()
+    const host = cluster.whereis(target, "x")!
+    for (const { id } of cluster.world.running) if (id !== host) await cluster.leave(id)
+    await cluster.leave(host)
+    await cluster.form("d")
+    expect.soft(await increment("d"), `after ${afterMs} ms`).toEqual(Exit.succeed(1))
   }
-)
+})

@@ -170,7 +170,11 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       { kind: "fault", fault: { kind: "databaseOutage", forMs: dice.pick([3000, 15_000, 40_000]) } },
       sleep(dice.pick([0, 5500])),
       call("x", MARK)
-    )
+    ),
+    options: {
+      ...dice.chance(0.3) && { snapshot: { every: 500 } },
+      ...dice.chance(0.3) && { placement: "keepMajority" }
+    }
   }),
   "a timer passes on the error of a call": (dice) => ({
     clients: oneClient(
