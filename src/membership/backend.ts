@@ -169,7 +169,7 @@ export interface Acquired {
   readonly wasFree?: boolean
   /** The encoded state of an unfinished move, with the epoch that its target was offered. */
   readonly state:
-    | { readonly epoch: number; readonly encoded: unknown; readonly answers?: Uint8Array | undefined }
+    | { readonly epoch?: number; readonly encoded: unknown; readonly answers?: Uint8Array | undefined }
     | undefined
 }
 

@@ -11,6 +11,7 @@ import { describe } from "../util/describe.ts"
 import { decodeAttachments, decodeImage } from "../process/image/formats.ts"
 import type { Attachments, GivenState } from "../process/image/image.ts"
 import { momentOf } from "../protocol/rules/keyedAnswers.ts"
+import { afterAll, afterCopy } from "../protocol/rules/snapshots.ts"
 import type { Late } from "../process/arrival.ts"
 import { LocalProcess } from "../process/localProcess.ts"
 import { type ProcessRef, StartFailed, TooManyProcesses, type Unavailable } from "../SwormError.ts"
@@ -100,17 +101,34 @@ export class Launcher {
     return Effect.flatMap(authority.acquire(sworm, name, epoch), (acquired) =>
       Effect.onError(
         Effect.suspend((): Effect.Effect<LocalProcess, StartFailure> => {
-          const given = isAnew || isLatest(snapshot, acquired) ? snapshot : this.#storedState(sworm, spec, acquired)
-          if (given === undefined || "state" in given) {
-            return this.startNow(sworm, name, spec, acquired.epoch, given, timers)
-          }
+          const start = (state?: GivenState) => this.startNow(sworm, name, spec, acquired.epoch, state, timers)
+          const moved = isAnew || isLatest(snapshot, acquired) ? undefined : this.#storedState(sworm, spec, acquired)
+          if (moved === undefined) return start(snapshot)
+          if ("state" in moved) return this.#continuingMove(sworm, name, () => start(moved))
           // stored one epoch above the acquired one, so that the next node restores this same state
           const { answers, encoded } = acquired.state!
           const kept = authority.keep(sworm, name, acquired.epoch + 1, encoded, answers)
-          return Effect.andThen(Effect.ignore(kept), Effect.fail(given))
+          return Effect.andThen(Effect.ignore(kept), Effect.fail(moved))
         }),
         () => Effect.sync(() => authority.release(sworm, name))
       ))
+  }
+
+  /**
+   * Records that a process descends from the source of an unfinished move, and from the first state of its target. The source may
+   * return with a snapshot of that state, which must not be merged like that of a duplicate.
+   */
+  #continuingMove<E>(
+    sworm: string,
+    name: string,
+    start: () => Effect.Effect<LocalProcess, E>
+  ): Effect.Effect<LocalProcess, E> {
+    const past = this.#core.parts.directory.view(sworm, name).claims.flatMap(({ claim, section }) =>
+      claim.mode === "prepared"
+        ? afterAll([], [{ holder: section, epoch: claim.epoch, seq: 0 }])
+        : afterCopy([], section, claim)
+    )
+    return Effect.tap(start(), ({ snapshots }) => Effect.sync(() => snapshots?.ancestry.comesAfter(past, true)))
   }
 
   #storedState(sworm: string, { type }: Spec, { state }: Acquired): GivenState | UndecodableState | undefined {

@@ -404,5 +404,12 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit("src/membership/strict/sections.ts", "[entry, ...outdated, ", "[entry, "),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "does not come back"]
+  },
+  {
+    id: "moved-state-merged-again",
+    what: "a process that continues an unfinished move merges the state that the source has kept",
+    rule: "R6",
+    edits: edit("src/node/launcher.ts", "comesAfter(past, true)", "comesAfter([], true)"),
+    test: ["test/engine/handoff/outageInMove.long.test.ts", "its own successor"]
   }
 ]

@@ -15,7 +15,7 @@ interface Setup {
 /** The moments of a move, in ms. */
 const MOMENTS = Array.from({ length: 16 }, (_, at) => at * 40)
 
-/** Begins to move a process whose count is 3. A periodic snapshot has a lower count. */
+/** Begins to move a process whose count is 3. A periodic snapshot has a lower count, or is not due yet. */
 const beginMove = async ({ durable = false, placement = Placement.rendezvous, seed = 1, snapshot }: Setup) => {
   const Job = Process.make("Job", {
     state: Schema.Int,
@@ -39,7 +39,7 @@ const beginMove = async ({ durable = false, placement = Placement.rendezvous, se
   const target = source === "a" ? "b" : "a"
   const increment = (id = target) => cluster.ask(id, (jobs) => jobs.client(Job, "x").Increment())
   await increment()
-  if (snapshot !== undefined) await cluster.pass(snapshot.every + 1000)
+  if (snapshot !== undefined) await cluster.pass(6000)
   await increment()
   await increment()
   cluster.world.stores.change({ delay: { minMs: 50, maxMs: 50 } })
@@ -71,6 +71,31 @@ describe.each(["for all nodes", "for the source", "for the target"])("an outage 
       cluster.world.stores.heal()
       await cluster.pass(15_000)
       expect.soft(nextCounts, `after ${afterMs} ms`).toContain(Effect.runSync(await increment()))
+    }
+  })
+})
+
+describe.each([
+  ["the source", false],
+  ["the source and the target", true]
+])("the state that a source has kept is not merged with its own successor if %s return late", (_, isTargetLate) => {
+  it.each([["reachable", false], ["cut off", true]])("and the source is %s meanwhile", async (_, isCutOff) => {
+    for (const afterMs of MOMENTS) {
+      const { cluster, increment, source, target } = await beginMove({ snapshot: { every: 60_000 } })
+      const { network, stores } = cluster.world
+      const third = ["a", "b", "c"].find((id) => id !== source && id !== target)!
+      await cluster.pass(afterMs)
+      stores.change({ away: "refusing" })
+      await cluster.pass(20_000)
+      stores.heal()
+      for (const node of isTargetLate ? [source, target] : [source]) stores.change({ away: "refusing" }, { node })
+      if (isCutOff) network.partition([source], [target, third])
+      await cluster.pass(15_000)
+      const count = Effect.runSync(await increment(third))
+      stores.heal()
+      network.heal()
+      await cluster.pass(15_000)
+      expect.soft(await increment(), `after ${afterMs} ms`).toEqual(Exit.succeed(count + 1))
     }
   })
 })

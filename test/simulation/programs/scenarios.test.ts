@@ -28,6 +28,7 @@ it.each([
   ["the database becomes unavailable during a move", 14],
   ["the database becomes unavailable during a move", 20],
   ["the database becomes unavailable during a move", 36],
+  ["the database becomes unavailable during a move", 115],
   ["the database becomes unavailable during a move", 160],
   ["the database becomes unavailable during a move", 520],
   ["a timer passes on the error of a call", 214],
