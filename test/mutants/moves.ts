@@ -367,7 +367,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "target-not-asked",
     what: "the parked state of a target whose live claim was never stored is not fetched",
     rule: "R6",
-    edits: edit("src/storage/snapshots/parkedStates.ts", "[...targets, last]", "[last]"),
+    edits: edit("src/storage/snapshots/parkedStates.ts", "view.claims.filter(continues)", "[last]"),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
   },
   {

@@ -137,16 +137,17 @@ export class ParkedStates {
   }
 
   /**
-   * The claims of a name whose nodes may have parked the state, the latest first. The target of a move serves once the source has
-   * released the name, so the store may still have its claim as prepared.
+   * The claims of a name whose nodes may have parked the state, the latest first. A released claim doesn't tell which copy
+   * ran last: the target of a move may have served under a prepared claim, and a claim from a record has never served.
    */
   holdersOf({ name, sworm, view }: Slot): ReadonlyArray<Held> {
     const { authority, members, node, processes } = this.#core.parts
     const last = authority === undefined ? undefined : view.claims.find(({ claim }) => claim.mode !== "prepared")
     const type = last && processes.hosted(sworm)?.types.get(last.claim.spec?.type ?? "")
     if (last === undefined || type === undefined || !isParkable(this.#core, type)) return []
-    const targets = last.claim.mode === "released" ? view.claims.slice(0, view.claims.indexOf(last)) : []
-    return [...targets, last].filter(({ claim, section }) => {
+    const continues = ({ claim }: Held): boolean => claim.continuity === last.claim.continuity
+    const candidates = last.claim.mode === "released" ? view.claims.filter(continues) : [last]
+    return candidates.filter(({ claim, section }) => {
       if (section === node.section) return this.#parked.has(keyOf(sworm, name))
       // A node can't release a claim without a lease, so a stranger's released claim is that of a graceful stop.
       if (claim.mode === "released" && members.member(nodeOf(section)) === undefined) return false

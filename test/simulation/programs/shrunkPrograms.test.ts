@@ -1097,3 +1097,36 @@ holds("the target of a move serves when the database becomes unavailable", {
     }]
   }]
 })
+
+holds("a claim from a newer record doesn't hide the node with the parked state", {
+  seed: 1000,
+  backend: "strict",
+  durable: true,
+  nodes: 3,
+  storeMs: 100,
+  names: ["x", "y", "z"],
+  options: { snapshot: { every: 500 } },
+  hooks: [],
+  clients: [
+    {
+      node: 0,
+      atMs: 0,
+      body: [
+        { kind: "call", target: "x", body: [{ kind: "mark" }] },
+        {
+          kind: "fault",
+          ms: 0,
+          fault: { kind: "move", forMs: 3000 },
+          target: "x"
+        },
+        { kind: "sleep", ms: 200 },
+        {
+          kind: "fault",
+          fault: { kind: "databaseOutage", forMs: 15000 }
+        },
+        { kind: "sleep", ms: 5500 },
+        { kind: "call", target: "x", body: [{ kind: "mark" }] }
+      ]
+    }
+  ]
+})
