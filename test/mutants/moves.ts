@@ -379,9 +379,9 @@ export const moveMutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "released-target-has-served",
-    what: "the stored state of a move is ignored once its target has released a prepared claim",
+    what: "a target that has never served releases its claim, which hides the stored state of the move",
     rule: "R6",
-    edits: edit("src/membership/strict/authority.ts", "? epoch > moveEpoch", "? epoch >= moveEpoch"),
+    edits: edit("src/membership/strict/sections.ts", "isMine && !yieldsToSource", "isMine"),
     test: ["test/simulation/programs/scenarios.test.ts", "the database becomes unavailable during a move"]
   },
   {
@@ -400,9 +400,9 @@ export const moveMutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "moved-state-stays",
-    what: "the state of a finished move stays in the store if its source dies",
+    what: "the state of a finished move comes back if its source has died",
     rule: "R6",
-    edits: edit("src/membership/strict/sections.ts", "[entry, ...outdated, ", "[entry, "),
+    edits: edit("src/membership/strict/authority.ts", "epoch >= moveEpoch", "epoch > moveEpoch"),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "does not come back"]
   },
   {

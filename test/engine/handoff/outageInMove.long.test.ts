@@ -44,7 +44,7 @@ const beginMove = async ({ durable = false, placement = Placement.rendezvous, se
   await increment()
   cluster.world.stores.change({ delay: { minMs: 50, maxMs: 50 } })
   cluster.world.run(source, Handoff.Handoff.use((handoff) => handoff.move("Jobs", "x", target)))
-  return { cluster, increment, source, target }
+  return { Job, cluster, increment, source, target }
 }
 
 const snapshot = { every: 5000 }
@@ -113,4 +113,18 @@ it("the state of a move whose source was killed does not come back after all nod
     await cluster.form("d")
     expect.soft(await increment("d"), `after ${afterMs} ms`).toEqual(Exit.succeed(1))
   }
+})
+
+it("ten times as many moves take less than three times as many transactions", async () => {
+  const transactionsFor = async (names: number): Promise<number> => {
+    const { Job, cluster, source } = await beginMove({})
+    const register = (at: number) => cluster.begin("a", (jobs) => jobs.register(`job-${at}`, Job, {}))
+    for (const running of Array.from({ length: names }, (_, at) => register(at))) await cluster.ended(running)
+    let transactions = 0
+    cluster.world.stores.observe(({ method }) => void (method.endsWith("txn") && transactions++))
+    await cluster.leave(source)
+    return transactions
+  }
+  const [few, many] = [await transactionsFor(30), await transactionsFor(300)]
+  expect(many).toBeLessThan(3 * few)
 })
