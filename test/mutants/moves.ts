@@ -382,14 +382,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a target that has never served releases its claim, which hides the stored state of the move",
     rule: "R6",
     edits: edit("src/membership/strict/sections.ts", "isMine && !yieldsToSource", "isMine"),
-    test: ["test/simulation/programs/scenarios.test.ts", "the database becomes unavailable during a move"]
+    test: ["test/simulation/programs/scenarios.test.ts", "survives an outage during a move"]
   },
   {
     id: "served-claim-erased",
     what: "a target that has served erases its prepared claim when it returns",
     rule: "R6",
     edits: edit("src/membership/strict/sections.ts", " && !this.#servedEarly.has(key)", ""),
-    test: ["test/simulation/programs/scenarios.test.ts", "the database becomes unavailable during a move"]
+    test: ["test/simulation/programs/scenarios.test.ts", "survives an outage during a move"]
   },
   {
     id: "snapshot-before-move-wins",
