@@ -1130,3 +1130,55 @@ holds("a claim from a newer record doesn't hide the node with the parked state",
     }
   ]
 })
+
+holds("two paused instances are merged long after their partition", {
+  seed: 784712,
+  backend: "gossip",
+  durable: true,
+  nodes: 2,
+  storeMs: 20,
+  names: ["x", "y", "z"],
+  options: { snapshot: { every: "call", replicas: 1 }, ensure: true },
+  hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }],
+  clients: [{
+    node: 1,
+    atMs: 0,
+    body: [{ kind: "call", target: "x", body: [{ kind: "call", target: "y", ms: 1201, body: [] }] }]
+  }, {
+    node: 0,
+    atMs: 1500,
+    body: [{
+      kind: "call",
+      target: "z",
+      body: [{ kind: "fault", target: "z", fault: { kind: "offline", forMs: 15000 } }]
+    }]
+  }, {
+    node: 1,
+    atMs: 0,
+    body: [{ kind: "call", target: "x", body: [{ kind: "link", key: 1 }] }, {
+      kind: "call",
+      target: "x",
+      body: [{ kind: "after", key: 0, ms: 1200, body: [{ kind: "removeRange", key: 0, count: 4 }] }, {
+        kind: "put",
+        key: 1
+      }]
+    }]
+  }, {
+    node: 0,
+    atMs: 100,
+    body: [{
+      kind: "read",
+      target: "y",
+      body: [{
+        kind: "cast",
+        target: "self",
+        body: [{ kind: "read", target: "self", body: [{ kind: "call", target: "x", body: [{ kind: "mark" }] }] }, {
+          kind: "fault",
+          target: "self",
+          ms: 100,
+          fault: { kind: "serviceOutage", forMs: 40000 }
+        }]
+      }]
+    }]
+  }]
+})

@@ -164,6 +164,12 @@ const restartMsOf = (facts: Facts, call: Step): number => {
   return Math.min(handler?.startMs ?? init.endMs, call.endMs) - stop.startMs
 }
 
+/** Two instances from a partition are merged only once neither pauses. Until then, a stale one yields to the stored state. */
+const hasPausedDuplicate = ({ history: { faults, reports }, runs }: Facts, turn: Run): boolean =>
+  faults.some(({ kind, startMs }) => ISOLATING.includes(kind) && startMs < turn.startMs) &&
+  reports.some(({ atMs, name, tag }) => tag === "GivenUp" && name === turn.name && atMs < turn.startMs) &&
+  runs.some(({ id, name, reason }) => reason === "Superseded" && name === turn.name && id > turn.id)
+
 export const callRules: ReadonlyArray<Rule> = [{
   id: "call-twice",
   cites: ["guarantees", "A call takes effect at most once, even if the process moves."],
@@ -288,7 +294,7 @@ export const callRules: ReadonlyArray<Rule> = [{
       const hasLeft = run.place === "commit" ||
         (run.place === "call" && (end < run.end || error === "Timeout" || outcome === "interrupted"))
       const hasCause = hasLeft || facts.isNearCrash(run) || facts.mayEnd(run.name, run.end) ||
-        run.steps.some((step) => is(step, "interrupt"))
+        run.steps.some((step) => is(step, "interrupt")) || hasPausedDuplicate(facts, run)
       if (!hasCause) yield { at: run, text: "nothing explains its interruption" }
     }
   }
