@@ -165,10 +165,11 @@ const restartMsOf = (facts: Facts, call: Step): number => {
 }
 
 /** Two instances from a partition are merged only once neither pauses. Until then, a stale one yields to the stored state. */
-const hasPausedDuplicate = ({ history: { faults, reports }, runs }: Facts, turn: Run): boolean =>
-  faults.some(({ kind, startMs }) => ISOLATING.includes(kind) && startMs < turn.startMs) &&
-  reports.some(({ atMs, name, tag }) => tag === "GivenUp" && name === turn.name && atMs < turn.startMs) &&
-  runs.some(({ id, name, reason }) => reason === "Superseded" && name === turn.name && id > turn.id)
+const hasPausedDuplicate = ({ history: { faults, reports } }: Facts, turn: Run): boolean => {
+  const pauses = reports.filter(({ atMs, name, tag }) => tag === "GivenUp" && name === turn.name && atMs < turn.startMs)
+  return faults.some(({ kind, startMs }) => ISOLATING.includes(kind) && startMs < turn.startMs) &&
+    new Set(pauses.map(({ node }) => node)).size > 1
+}
 
 export const callRules: ReadonlyArray<Rule> = [{
   id: "call-twice",
