@@ -111,6 +111,7 @@ const encode = (
     const detail = `its state takes ${bytes} bytes, more than maxStateBytes (${maxStateBytes})`
     return Exit.fail(failed(process, target, "StateTooLarge", detail))
   }
+  process.lifecycle.noteFinalImage()
   return Exit.succeed({ withState: true, state: encoded.value, version })
 }
 

@@ -27,6 +27,7 @@ import type { GivenState } from "./image/image.ts"
 import type { OwnerOf } from "./owner.ts"
 import { OwnTurn, RECALLED } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
+import type { Checkpoint } from "./processImage.ts"
 import { RestartBudget } from "./restartBudget.ts"
 import * as Status from "./status.ts"
 import { FAILED, RETRY_MS, STORED } from "./storage.ts"
@@ -68,6 +69,8 @@ interface Stop {
   handlersEnded?: Deferred.Deferred<void>
   /** The image from which the process restarts. Without one, it starts from its args. */
   restartsFrom?: GivenState | undefined
+  /** The image that a move or a shutdown has taken. */
+  finalImage?: Checkpoint | undefined
 }
 
 export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFacts {
@@ -115,6 +118,16 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   /** Whether a freeze has completed, so that its caller may take or replace the image. */
   get isStopped(): boolean {
     return this.step === "done"
+  }
+
+  /** Called when a move or a shutdown takes the image with which the next instance starts. */
+  noteFinalImage(): void {
+    if (this.#stop !== undefined) this.#stop.finalImage = this.#process.image.checkpoint()
+  }
+
+  get isChangedTooLate(): boolean {
+    const finalImage = this.#stop?.finalImage
+    return finalImage !== undefined && this.#process.image.isChangedSince(finalImage)
   }
 
   /** Whether a freeze waits for the process's code. That code may change its name despite the lock, since the claim is read later. */
@@ -222,7 +235,8 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   close(reason: StopReason, limitMs = Infinity): Effect.Effect<void> {
     if (this.#status === "closed") return Exit.void
     const process = this.#process
-    const stop = this.#begin("close", reason, limitMs)
+    const finalImage = this.#stop?.finalImage
+    const stop = Object.assign(this.#begin("close", reason, limitMs), { finalImage })
     process.image.closed()
     process.snapshots?.abandonWrites()
     process.existing.followers?.end(reason)
@@ -416,6 +430,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     // A move continues even if the commit fails, since it takes the image along.
     if (image === "commit if needed") return commit
     if (image === "commit") return Effect.map(commit, (outcome) => outcome === STORED || (stop.step = "cancelled"))
+    this.noteFinalImage()
     const retries = { while: (outcome: unknown) => outcome === FAILED, schedule: Schedule.spaced(RETRY_MS) }
     return Effect.timeoutOption(Effect.repeat(commit, retries), COMMIT_MS)
   }

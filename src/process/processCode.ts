@@ -337,6 +337,8 @@ export class ProcessCode {
 
 /** How long a stream that has stopped its own process may go on, for its last elements. */
 const AFTER_STOP_MS = 1000
+/** How often a stream that is held back checks whether its process has resumed. */
+const RESUME_LOOK_MS = 50
 
 type ReplyStream = Stream.Stream<unknown, unknown>
 
@@ -435,7 +437,7 @@ class Resources {
       const elements = afterSteps(stream, (exit) => {
         // a fallback after a failed read can be faster than `interruptWhen`
         if (reader !== undefined && Deferred.isDoneUnsafe(reader)) return Effect.never
-        const outcome = writer?.stored(exit) ?? exit
+        const outcome = writer?.stored(exit) ?? this.#onceKept(exit)
         return outcome === exit && exit._tag === "Success" ? exit : Effect.catchCause(outcome, fail)
       })
       const grace = () => writer?.hasStopped === true ? Effect.sleep(AFTER_STOP_MS) : Effect.void
@@ -455,14 +457,26 @@ class Resources {
     })
   }
 
+  /** Holds back a step of a stream that commits nothing, while it may show a change that the next instance lacks. */
+  #onceKept<A>(exit: Exit.Exit<A, unknown>): Effect.Effect<A, unknown> {
+    const { lifecycle, name, status } = this.#process
+    if (!lifecycle.isChangedTooLate || isInterrupted(exit)) return exit
+    if (status === "closed") return closedStream(name, lifecycle.stopReason!)
+    return Effect.flatMap(Effect.sleep(RESUME_LOOK_MS), () => this.#onceKept(exit))
+  }
+
   endStreams(name: string, reason: StopReason): void {
     if (this.streamsEnded === undefined) return
-    const detail = `the stream's process was closed (${reason}): call again`
-    Deferred.doneUnsafe(this.streamsEnded, Exit.fail(new CallError({ name, reason: "Stopped", detail })))
+    Deferred.doneUnsafe(this.streamsEnded, closedStream(name, reason))
     // the process serves again if its move fails
     this.streamsEnded = Deferred.makeUnsafe()
   }
 }
+
+const closedStream = (name: string, reason: StopReason): Exit.Exit<never, CallError> =>
+  Exit.fail(
+    new CallError({ name, reason: "Stopped", detail: `the stream's process was closed (${reason}): call again` })
+  )
 
 const closedInTime = (closing: Deferred.Deferred<void> | undefined, timeoutMs: number): Effect.Effect<void> =>
   isClosed(closing) ? Effect.void : Effect.asVoid(Effect.timeoutOption(Deferred.await(closing!), timeoutMs))

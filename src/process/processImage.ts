@@ -393,6 +393,12 @@ export class ProcessImage {
     return { image: { state: Ref.getUnsafe(this.ref), form, agenda, ledger, lastWrite, isStopDue }, packed, version }
   }
 
+  /** Whether the code has made a change since a checkpoint. A change in place goes unnoticed. */
+  isChangedSince({ image }: Checkpoint): boolean {
+    return !Object.is(image.state, Ref.getUnsafe(this.ref)) ||
+      WRITTEN_PARTS.some((part) => image[part] !== this.#parts[part])
+  }
+
   /** Returns new objects for the bytes of an image. */
   decode(packed: PackedState | undefined): Image | undefined {
     const decoded = packed && unpackImage(this.#process.type, bytesOf(packed), momentOf(this.#process))

@@ -115,6 +115,8 @@ export interface LifecycleFacts {
   readonly stopReason: StopReason | undefined
   /** The step that the stop sequence of a frozen process has reached. */
   readonly step: StopStep | undefined
+  /** Whether the image has changed after a move or a shutdown took it. The change counts only if the process resumes. */
+  readonly isChangedTooLate: boolean
   /** The reply to all messages while the process pauses after too many crashes. */
   readonly refusal: Exit.Exit<never, unknown> | undefined
   /** Called when the last running handler has been answered. */

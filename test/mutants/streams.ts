@@ -63,5 +63,19 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     rule: "changes of a stream",
     edits: edit("src/handoff/packing.ts", "isPending(process.image.parts.lastWrite)", "false"),
     test: [streams, "don't move without its entries"]
+  },
+  {
+    id: "stream-outruns-move",
+    what: "a stream shows a change that was made after a move took the state",
+    rule: "changes of a stream",
+    edits: edit("src/handoff/packing.ts", "process.lifecycle.noteFinalImage()", ""),
+    test: ["test/simulation/programs/scenarios.test.ts", "a stream changes the state during a move"]
+  },
+  {
+    id: "stream-outruns-shutdown",
+    what: "a stream shows a change that was made after the last snapshot of a shutdown",
+    rule: "changes of a stream",
+    edits: edit("src/process/lifecycle.ts", "this.noteFinalImage()", ""),
+    test: ["test/engine/handoff/lateStreamChanges.test.ts", "the last node stops"]
   }
 ]

@@ -26,6 +26,7 @@ it.each([
   ["a temporary process crashes on a node that is offline", 4],
   ["the successor of a temporary process sleeps when the node of the crash returns", 1],
   ["the database becomes unavailable during a move", 115],
+  ["a stream changes the state during a move", 3],
   ["a timer passes on the error of a call", 214],
   ["a node is killed just before the first turn of a timer", 280]
 ])("the rules hold when %s (seed %i)", async (title, seed) => {

@@ -176,6 +176,19 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       ...dice.chance(0.3) && { placement: "keepMajority" }
     }
   }),
+  "a stream changes the state during a move": (dice) => ({
+    backend: dice.pick(["strict", "gossip"]),
+    durable: dice.chance(0.3),
+    nodes: 2,
+    clients: oneClient({
+      kind: "stream",
+      target: "x",
+      variant: dice.pick(["push", "pull"]),
+      count: 2,
+      ms: 0,
+      body: [{ ...fault("move", 0), target: "x" }, sleep(dice.pick([1, 2, 5, 10, 40])), MARK, { kind: "emit" }]
+    })
+  }),
   "a timer passes on the error of a call": (dice) => ({
     clients: oneClient(
       call("x", {

@@ -1182,3 +1182,37 @@ holds("two paused instances are merged long after their partition", {
     }]
   }]
 })
+
+holds("a stream shows no change that a move leaves behind", {
+  seed: 784881,
+  backend: "gossip",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["q", "r"],
+  options: {},
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 300,
+    body: [{
+      kind: "read",
+      target: "r",
+      body: [{
+        kind: "stream",
+        target: "q",
+        variant: "push",
+        count: 1,
+        ms: 0,
+        body: [{ kind: "fault", target: "self", fault: { kind: "move", forMs: 15000 } }, {
+          kind: "stream",
+          target: "q",
+          variant: "push",
+          count: 2,
+          ms: 1200,
+          body: [{ kind: "call", target: "r", body: [] }, { kind: "mark" }]
+        }]
+      }]
+    }]
+  }]
+})
