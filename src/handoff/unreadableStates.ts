@@ -34,6 +34,7 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
     const image = process.image.capture()
     const encoded = encodeState(process.type, image)
     if (!process.lifecycle.isStopped || claim?.mode !== "live" || encoded._tag === "Failure") return false
+    process.lifecycle.noteFinalImage()
     // above the epoch of the claim, and so above any snapshot of it
     const epoch = core.names.nextEpoch(sworm, name)
     const after = snapshots?.ancestry.after ?? []

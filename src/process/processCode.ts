@@ -459,8 +459,9 @@ class Resources {
 
   /** Holds back a step of a stream that commits nothing, while it may show a change that the next instance lacks. */
   #onceKept<A>(exit: Exit.Exit<A, unknown>): Effect.Effect<A, unknown> {
-    const { lifecycle, name, status } = this.#process
-    if (!lifecycle.isChangedTooLate || isInterrupted(exit)) return exit
+    const { isAtomic, lifecycle, name, status } = this.#process
+    // In an `"eachCall"` process, a stream without a writer reads only the stored state.
+    if (isAtomic || !lifecycle.isChangedTooLate || isInterrupted(exit)) return exit
     if (status === "closed") return closedStream(name, lifecycle.stopReason!)
     return Effect.flatMap(Effect.sleep(RESUME_LOOK_MS), () => this.#onceKept(exit))
   }
