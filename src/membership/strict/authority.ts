@@ -113,11 +113,12 @@ export class StoreAuthority implements Authority {
 
   /**
    * Whether no claim shows that a copy has served from the state of a move to this epoch. The epoch of the name can't tell, since
-   * a start that is abandoned raises it, too.
+   * a start that is abandoned raises it, too. A target that loses its lease releases its prepared claim at the epoch of the move.
    */
   #isUnfinishedMove(key: string, moveEpoch: number): boolean {
     const { sections } = this.#parts
-    const hasServed = ({ epoch, mode }: Claim): boolean => mode !== "prepared" && epoch >= moveEpoch
+    const hasServed = ({ epoch, mode }: Claim): boolean =>
+      mode !== "prepared" && (mode === "released" ? epoch > moveEpoch : epoch >= moveEpoch)
     return sections.isClaimed(key) && !sections.claimsOf(key).some(({ claim }) => hasServed(claim))
   }
 

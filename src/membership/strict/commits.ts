@@ -29,7 +29,7 @@ export interface StoreChange {
    * The change is written. `epochs`: the names that this node owns by it, and what the store had of them before. `deleted`:
    * names whose records it has deleted.
    */
-  readonly onDone?: (epochs: ReadonlyMap<string, OwnedName>, deleted: ReadonlyArray<string>) => void
+  readonly onDone?: (epochs: ReadonlyMap<string, OwnedName>, deleted: ReadonlyArray<string>, revision: number) => void
   /** The change is not written, because another node owns the name. */
   readonly onRefused?: (name: string, by: NameRecord) => void
 }
@@ -305,7 +305,7 @@ export class Commits {
         epochs.set(name, { epoch: now.epoch, before, state: read.get(this.#parts.layout.state(name)) })
       }
     }
-    change.onDone?.(epochs, deleted)
+    change.onDone?.(epochs, deleted, revision)
   }
 
   /**

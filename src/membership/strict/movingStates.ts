@@ -8,7 +8,7 @@ import type { Commits } from "./commits.ts"
 import { decodeState, encodeState, type Layout } from "./layout.ts"
 import type { KeyLookups } from "./lookups.ts"
 import { leaseLost, type PendingChanges } from "./pendingChanges.ts"
-import type { Step } from "./sharedStore.ts"
+import type { Compare, Step } from "./sharedStore.ts"
 import { whileAnswered } from "./whileAnswered.ts"
 import type { Alarms } from "../../util/alarms.ts"
 
@@ -27,7 +27,8 @@ export interface MovingStatesParts {
 }
 
 interface KeptForMove {
-  readonly state: Uint8Array
+  /** Holds unless a later move has stored another state. */
+  isLatest: Compare
   readonly hasAnswers: boolean
 }
 
@@ -57,7 +58,8 @@ export class MovingStates {
       { put: layout.state(key), value },
       ...hasAnswers ? [{ put: layout.answers(key), value: encodeState(epoch, answers) }] : []
     ]
-    this.#keeping.set(key, { state: value, hasAnswers })
+    const keeping: KeptForMove = { isLatest: { key: layout.state(key), value }, hasAnswers }
+    this.#keeping.set(key, keeping)
     const kept = this.#pending.send<void, NotKept>(() => notKept("Unreachable", leaseLost(store)), (done) => {
       let isWanted = true
       const detail = `${store} rejects its state: ${raiseLimit}, or lower maxKeptBytes`
@@ -65,7 +67,11 @@ export class MovingStates {
         requests: [],
         writes,
         isWanted: () => isWanted,
-        onDone: () => done(Exit.void),
+        onDone: (_owned, _deleted, revision) => {
+          // This condition also holds if the target has deleted the state. A failed one would split its transaction.
+          keeping.isLatest = { key: layout.state(key), modRevision: revision + 1, is: "<" }
+          done(Exit.void)
+        },
         onRefused: () => done(Exit.fail(notKept("StateTooLarge", detail)))
       })
       return () => void (isWanted = false)
@@ -86,8 +92,7 @@ export class MovingStates {
     const key = layout.state(moved)
     commits.add({
       requests: [],
-      // deleted only if it is still there: the next handoff may have put another state
-      when: [{ key, value: kept.state }],
+      when: [kept.isLatest],
       writes: [
         { deleteRange: { key } },
         ...kept.hasAnswers ? [{ deleteRange: { key: layout.answers(moved) } }] : []

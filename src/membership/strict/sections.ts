@@ -91,9 +91,12 @@ export class StoreSections implements Contract {
     const entry: Step = value === undefined
       ? { deleteRange: { key: layout.entry(own, key) } }
       : { put: layout.entry(own, key), value: encodeEntry(key, version, value) }
+    // The source of a move may die before it deletes the stored state, which is outdated once the store has the live claim.
+    const endsMove = mode === "live" && (this.#accepted.get(key) as NameEntry | undefined)?.claim?.mode === "prepared"
+    const outdated = endsMove ? [layout.state(key), layout.answers(key)].map((key) => ({ deleteRange: { key } })) : []
     commits.add({
       requests: key.startsWith("n") ? this.#requestsOf(key, value as NameEntry | undefined) : [],
-      writes: [entry, { put: layout.version(own), value: encodeVersion(version) }],
+      writes: [entry, ...outdated, { put: layout.version(own), value: encodeVersion(version) }],
       isWanted: () => this.#isLatest(key, version),
       onDone: (_, deleted) => {
         if (key.startsWith("n")) {
@@ -308,10 +311,7 @@ export class StoreSections implements Contract {
       const before = inStore?.claim
       const isMine = this.#owns(key)
       const latest = hasLife(entry?.claim) ? before : entry?.claim ?? before
-      // A released claim would tell that this copy has served. The claim of its source keeps the name registered.
-      const yieldsToSource = this.#hasNotServed(key, before) &&
-        this.claimsOf(key).some(({ section }) => section !== own)
-      const claim = isMine && !yieldsToSource ? latest : this.#keptClaim(key, before)
+      const claim = isMine ? latest : this.#keptClaim(key, before)
       const isVoid = entry?.tombstone !== undefined && this.#isOutdated(key, entry.tombstone)
       const tombstone = (isVoid ? inStore : entry)?.tombstone
       // a stored tombstone has freed its name already, which may belong to a later registration by now
@@ -319,10 +319,6 @@ export class StoreSections implements Contract {
       else this.#accepted.delete(key)
       this.#rewrite(key, claim, tombstone)
     }
-  }
-
-  #hasNotServed(key: string, stored: Claim | undefined): boolean {
-    return stored?.mode === "prepared" && !this.#servedEarly.has(key)
   }
 
   /** Whether the stored tombstone counts instead of this one. */
@@ -367,7 +363,7 @@ export class StoreSections implements Contract {
   #keptClaim(key: string, claim: Claim | undefined): Claim | undefined {
     const record = this.#parts.mirror.names.get(key)?.record
     if (claim === undefined || record?._tag !== "Held" || record.isNew) return undefined
-    if (this.#hasNotServed(key, claim)) return undefined
+    if (claim.mode === "prepared" && !this.#servedEarly.has(key)) return undefined
     const held = { section: this.replica.own, claim }
     const isLater = (other: Held): boolean =>
       other.section !== held.section && other.claim.mode !== "prepared" && supersedes(other, held)

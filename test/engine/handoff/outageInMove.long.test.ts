@@ -115,6 +115,18 @@ it("the state of a move whose source was killed does not come back after all nod
   }
 })
 
+it("the state of a move survives if the death of its source ends the quorum", async () => {
+  for (const afterMs of [160, 200, 240]) {
+    const { cluster, increment, source } = await beginMove({ placement: Placement.quorum(3) })
+    await cluster.pass(afterMs)
+    cluster.world.crash(source)
+    await cluster.pass(30_000)
+    cluster.start("d")
+    await cluster.pass(10_000)
+    expect.soft(await increment("d"), `after ${afterMs} ms`).toEqual(Exit.succeed(4))
+  }
+})
+
 it("ten times as many moves take less than three times as many transactions", async () => {
   const transactionsFor = async (names: number): Promise<number> => {
     const { Job, cluster, source } = await beginMove({})

@@ -248,11 +248,11 @@ describe("a name that has come to this node", () => {
         assert.isFalse(first.change.isWanted?.())
         const second = ends === "at once" ? undefined : yield* take
         mirror.learn(KEY, held(SELF, true), 12)
-        first.change.onDone!(new Map(), [])
+        first.change.onDone!(new Map(), [], 1)
         if (second === undefined) return assert.lengthOf(commits.clear(), 1)
         assert.lengthOf(commits.clear(), 0)
         first.change.onRefused!(KEY, held(OTHER))
-        second.change.onDone!(new Map(), [])
+        second.change.onDone!(new Map(), [], 1)
         yield* Fiber.join(second.taken)
         busy.add(KEY)
         names.sweep()
@@ -277,7 +277,7 @@ describe("a name that has come to this node", () => {
       const taken = yield* Effect.forkChild(names.acquire("Bells", "bell", 1), { startImmediately: true })
       const [change] = commits.clear()
       mirror.learn(KEY, held(SELF, true), 12)
-      change?.onDone?.(new Map(), [])
+      change?.onDone?.(new Map(), [], 1)
       yield* Fiber.join(taken)
       busy.add(KEY)
       names.sweep()
@@ -298,7 +298,7 @@ describe("a claim that is refused because another node has the name", () => {
       sections.write(KEY, value)
       return commits.clear()[0]
     }
-    change(mine)?.onDone?.(new Map(), [])
+    change(mine)?.onDone?.(new Map(), [], 1)
     const kvs = listing({ record: held(OTHER), others })
     mirror.reset({ kvs, count: kvs.length, revision: 9 })
     change(wanted)?.onRefused?.(KEY, held(OTHER))
@@ -383,7 +383,7 @@ describe("what was read of a name before this node acquired it", () => {
         const owning = names.owning("S", "lamp", 1, Effect.sync(names.watchVacancy("S", "lamp")))
         const fiber = yield* Effect.forkChild(owning, { startImmediately: true })
         meanwhile(mirror)
-        commits.clear()[0]!.onDone!(new Map([[nameKey("S", "lamp"), { epoch: 1, before, state: undefined }]]), [])
+        commits.clear()[0]!.onDone!(new Map([[nameKey("S", "lamp"), { epoch: 1, before, state: undefined }]]), [], 1)
         assert.strictEqual(yield* Fiber.join(fiber), holds)
       }))
   }
