@@ -31,6 +31,9 @@ const TARGET_MS = 5000
 /** How far moves may exceed `shutdownTimeout`: less than other steps, so that time is left for closing. */
 const MOVES_OVERTIME_MS = 3000
 
+/** By default, an offer times out after `standstillMs`. Its processes then get this time to move to another node. */
+const SECOND_TARGET_MS = 2000
+
 /** The other members that are not leaving. */
 export const stayingMembers = ({ parts: { members, node } }: Core): ReadonlyArray<MemberRecord> =>
   members.view().present.filter(({ id, status }) => id !== node.id && status !== "leaving")
@@ -107,12 +110,12 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
         if ((yield* moveAll(moving, { pace, hopeless })) === 0) yield* Effect.sleep(SETTLE_MS)
       }
     })
-    /** Ends when nothing has been moved for `standstillMs`. */
+    /** Ends when nothing has been moved for a while. */
     const standstill = Effect.gen(function* () {
       let left = Infinity
       while (rest().length < left) {
         left = rest().length
-        yield* Effect.sleep(options.standstillMs)
+        yield* Effect.sleep(options.standstillMs + SECOND_TARGET_MS)
       }
     })
     if (sworm !== undefined) givenAway.add(sworm)

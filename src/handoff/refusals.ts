@@ -1,11 +1,14 @@
 /**
  * Rejected offers. Other nodes are tried before a node that has rejected a process. One rejection says nothing about other nodes:
  * that node may run another version of the program, which can't read the state.
+ *
+ * A node that doesn't answer an offer is tried last for all processes. A leaving node has no time to wait once for each of them.
  */
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffFailure } from "../SwormError.ts"
 import type { Members } from "../membership/backend.ts"
+import type { Core } from "../node/core.ts"
 import { sectionOf } from "../membership/views.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
 
@@ -18,22 +21,41 @@ interface MoveRefusal {
   readonly detail: string
 }
 
+/** How long a node is tried last after an unanswered offer. By default, a node has left within this time. */
+const SILENT_MS = 20_000
+
 const NOBODY: ReadonlyArray<string> = []
 
 export class Refusals {
+  readonly #hosts: Core["hosts"]
   readonly #members: Members
+  readonly #nowMs: () => number
+  /** The time until which each node that has not answered an offer is tried last. */
+  readonly #silent = new Map<SectionId, number>()
   readonly #refused = new WeakMap<LocalProcess, Map<SectionId, MoveRefusal>>()
   /** Nodes that could not acquire the resource of a process: another try would close it where it is open. */
   readonly #unopened = new WeakMap<LocalProcess, ReadonlyArray<SectionId>>()
 
-  constructor(members: Members) {
+  constructor({ hosts, parts: { members, nowMs } }: Core) {
+    this.#hosts = hosts
     this.#members = members
+    this.#nowMs = nowMs
   }
 
   note(process: LocalProcess, by: SectionId, reason: HandoffFailure, detail: string): void {
     const isLasting = lasting.includes(reason)
     if (!isLasting && !passing.includes(reason)) return
     getOrInsert(this.#refused, process, () => new Map()).set(by, { isLasting, detail })
+    if (reason !== "Unreachable") return
+    for (const [section, untilMs] of this.#silent) if (untilMs <= this.#nowMs()) this.#silent.delete(section)
+    this.#silent.set(by, this.#nowMs() + SILENT_MS)
+  }
+
+  #silentMembers(): ReadonlyArray<string> {
+    if (this.#silent.size === 0) return NOBODY
+    return this.#members.view().present
+      .filter((member) => (this.#silent.get(sectionOf(member)) ?? -Infinity) > this.#nowMs())
+      .map(({ id }) => id)
   }
 
   noteUnopened(process: LocalProcess, by: ReadonlyArray<string>): void {
@@ -61,13 +83,18 @@ export class Refusals {
     return undefined
   }
 
-  /** Picks a target. If there is no other, members with a passing reason are tried again. */
+  /** Picks a target. If no other member has room, members with a passing reason are tried again. */
   next(process: LocalProcess, pick: (without: ReadonlyArray<string>) => string | undefined): string | undefined {
+    const hasRoom = (id: string | undefined): boolean =>
+      id !== undefined && this.#hosts.at(process.sworm, id)?.hasRoom !== false
+    const silent = this.#silentMembers()
+    const responsive = silent.length === 0 ? undefined : pick([...this.by(process), ...silent])
+    if (hasRoom(responsive)) return responsive
     const to = pick(this.by(process))
     const refused = this.#refused.get(process)
-    if (to !== undefined || refused === undefined) return to
+    if (refused === undefined || hasRoom(to)) return to
     const before = refused.size
     for (const [section, { isLasting }] of refused) if (!isLasting) refused.delete(section)
-    return refused.size === before ? undefined : pick(this.by(process))
+    return refused.size === before ? to : pick(this.by(process))
   }
 }

@@ -379,9 +379,9 @@ export const moveMutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "released-target-has-served",
-    what: "a target that has never served releases its claim, which hides the stored state of the move",
+    what: "the stored state of a move is ignored once its target has released a prepared claim",
     rule: "R6",
-    edits: edit("src/membership/strict/sections.ts", "isMine && !yieldsToSource", "isMine"),
+    edits: edit("src/membership/strict/authority.ts", "? epoch > moveEpoch", "? epoch >= moveEpoch"),
     test: ["test/simulation/programs/scenarios.test.ts", "survives an outage during a move"]
   },
   {
@@ -400,9 +400,9 @@ export const moveMutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "moved-state-stays",
-    what: "the state of a finished move comes back if its source has died",
+    what: "the state of a finished move stays in the store if its source dies",
     rule: "R6",
-    edits: edit("src/membership/strict/authority.ts", "epoch >= moveEpoch", "epoch > moveEpoch"),
+    edits: edit("src/membership/strict/sections.ts", "[entry, ...outdated, ", "[entry, "),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "does not come back"]
   },
   {
@@ -411,5 +411,33 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit("src/node/launcher.ts", "comesAfter(past, true)", "comesAfter([], true)"),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "its own successor"]
+  },
+  {
+    id: "silent-target-asked-again",
+    what: "a leaving node waits for a silent target once for each process",
+    rule: "R6",
+    edits: edit("src/handoff/refusals.ts", "SILENT_MS = 20_000", "SILENT_MS = 0"),
+    test: ["test/engine/handoff/faultyTarget.long.test.ts", "cut off from the store"]
+  },
+  {
+    id: "no-second-target",
+    what: "a leaving node gives up when its first offers time out",
+    rule: "R6",
+    edits: edit("src/handoff/leaving.ts", "SECOND_TARGET_MS = 2000", "SECOND_TARGET_MS = 0"),
+    test: ["test/engine/handoff/faultyTarget.long.test.ts", "stalls"]
+  },
+  {
+    id: "full-target-preferred",
+    what: "a leaving node prefers a full node to one that was silent",
+    rule: "R6",
+    edits: edit("src/handoff/refusals.ts", "?.hasRoom !== false", " !== undefined"),
+    test: ["test/engine/handoff/faultyTarget.long.test.ts", "the other node is full"]
+  },
+  {
+    id: "moved-state-deleted-singly",
+    what: "the source deletes the states of finished moves one by one",
+    rule: "R6",
+    edits: edit("src/membership/strict/movingStates.ts", ', is: "<"', ""),
+    test: ["test/engine/handoff/outageInMove.long.test.ts", "ten times as many moves"]
   }
 ]
