@@ -31,8 +31,8 @@ const TARGET_MS = 5000
 /** How far moves may exceed `shutdownTimeout`: less than other steps, so that time is left for closing. */
 const MOVES_OVERTIME_MS = 3000
 
-/** By default, an offer times out after `standstillMs`. Its processes then get this time to move to another node. */
-const SECOND_TARGET_MS = 2000
+/** A standstill must last this much longer than `handoffTimeout`, so that the offers to a silent target time out first. */
+const OFFER_MARGIN_MS = 2000
 
 /** The other members that are not leaving. */
 export const stayingMembers = ({ parts: { members, node } }: Core): ReadonlyArray<MemberRecord> =>
@@ -110,12 +110,17 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
         if ((yield* moveAll(moving, { pace, hopeless })) === 0) yield* Effect.sleep(SETTLE_MS)
       }
     })
+    /** Whether another node can replace a target that has not answered. */
+    const hasSecondTarget = (): boolean => {
+      const silent = mover.refusals.silentMembers()
+      return silent.length > 0 && stayingMembers(core).some(({ id }) => !silent.includes(id))
+    }
     /** Ends when nothing has been moved for a while. */
     const standstill = Effect.gen(function* () {
       let left = Infinity
-      while (rest().length < left) {
+      while (rest().length < left || hasSecondTarget()) {
         left = rest().length
-        yield* Effect.sleep(options.standstillMs + SECOND_TARGET_MS)
+        yield* Effect.sleep(Math.max(options.standstillMs, options.handoffTimeoutMs + OFFER_MARGIN_MS))
       }
     })
     if (sworm !== undefined) givenAway.add(sworm)

@@ -2,7 +2,7 @@
  * Rejected offers. Other nodes are tried before a node that has rejected a process. One rejection says nothing about other nodes:
  * that node may run another version of the program, which can't read the state.
  *
- * A node that doesn't answer an offer is tried last for all processes. A leaving node has no time to wait once for each of them.
+ * A node that doesn't answer an offer is avoided for all processes. A leaving node has no time to wait once for each of them.
  */
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -21,7 +21,7 @@ interface MoveRefusal {
   readonly detail: string
 }
 
-/** How long a node is tried last after an unanswered offer. By default, a node has left within this time. */
+/** How long a node is avoided after an unanswered offer. By default, a node has left within this time. */
 const SILENT_MS = 20_000
 
 const NOBODY: ReadonlyArray<string> = []
@@ -30,7 +30,7 @@ export class Refusals {
   readonly #hosts: Core["hosts"]
   readonly #members: Members
   readonly #nowMs: () => number
-  /** The time until which each node that has not answered an offer is tried last. */
+  /** The time until which each node that has not answered an offer is avoided. */
   readonly #silent = new Map<SectionId, number>()
   readonly #refused = new WeakMap<LocalProcess, Map<SectionId, MoveRefusal>>()
   /** Nodes that could not acquire the resource of a process: another try would close it where it is open. */
@@ -47,15 +47,18 @@ export class Refusals {
     if (!isLasting && !passing.includes(reason)) return
     getOrInsert(this.#refused, process, () => new Map()).set(by, { isLasting, detail })
     if (reason !== "Unreachable") return
-    for (const [section, untilMs] of this.#silent) if (untilMs <= this.#nowMs()) this.#silent.delete(section)
+    for (const section of this.#silent.keys()) if (!this.#isSilent(section)) this.#silent.delete(section)
     this.#silent.set(by, this.#nowMs() + SILENT_MS)
   }
 
-  #silentMembers(): ReadonlyArray<string> {
+  #isSilent(section: SectionId): boolean {
+    return (this.#silent.get(section) ?? -Infinity) > this.#nowMs()
+  }
+
+  /** Members that have recently left an offer unanswered. */
+  silentMembers(): ReadonlyArray<string> {
     if (this.#silent.size === 0) return NOBODY
-    return this.#members.view().present
-      .filter((member) => (this.#silent.get(sectionOf(member)) ?? -Infinity) > this.#nowMs())
-      .map(({ id }) => id)
+    return this.#members.view().present.filter((member) => this.#isSilent(sectionOf(member))).map(({ id }) => id)
   }
 
   noteUnopened(process: LocalProcess, by: ReadonlyArray<string>): void {
@@ -83,18 +86,20 @@ export class Refusals {
     return undefined
   }
 
-  /** Picks a target. If no other member has room, members with a passing reason are tried again. */
+  /** Picks a target. Silent members are tried again if the others are full, and all with a passing reason if there are no others. */
   next(process: LocalProcess, pick: (without: ReadonlyArray<string>) => string | undefined): string | undefined {
     const hasRoom = (id: string | undefined): boolean =>
       id !== undefined && this.#hosts.at(process.sworm, id)?.hasRoom !== false
-    const silent = this.#silentMembers()
+    const silent = this.silentMembers()
     const responsive = silent.length === 0 ? undefined : pick([...this.by(process), ...silent])
     if (hasRoom(responsive)) return responsive
     const to = pick(this.by(process))
     const refused = this.#refused.get(process)
     if (refused === undefined || hasRoom(to)) return to
     const before = refused.size
-    for (const [section, { isLasting }] of refused) if (!isLasting) refused.delete(section)
+    for (const [section, { isLasting }] of refused) {
+      if (!isLasting && (to === undefined || this.#isSilent(section))) refused.delete(section)
+    }
     return refused.size === before ? to : pick(this.by(process))
   }
 }

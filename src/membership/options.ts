@@ -129,7 +129,7 @@ export const engineRules: Rules<EngineOptions> = {
 /** Resolved options, in milliseconds. */
 export interface ResolvedOptions {
   readonly shutdownTimeoutMs: number
-  /** A leaving node gives up earlier if nothing has moved for about this long. */
+  /** A leaving node gives up earlier if nothing has moved for at least this long. */
   readonly standstillMs: number
   readonly handoffTimeoutMs: number
   readonly concurrentMoves: number

@@ -113,7 +113,8 @@ export class StoreAuthority implements Authority {
 
   /**
    * Whether no claim shows that a copy has served from the state of a move to this epoch. The epoch of the name can't tell, since
-   * a start that is abandoned raises it, too. A target that loses its lease releases its prepared claim at the epoch of the move.
+   * a start that is abandoned raises it, too. A released claim at the epoch of the move doesn't count: a target that loses its
+   * lease or its quorum releases its prepared claim, whereas a live claim would have deleted the state (`StoreSections.write`).
    */
   #isUnfinishedMove(key: string, moveEpoch: number): boolean {
     const { sections } = this.#parts

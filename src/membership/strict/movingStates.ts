@@ -27,8 +27,8 @@ export interface MovingStatesParts {
 }
 
 interface KeptForMove {
-  /** Holds unless a later move has stored another state. */
-  isLatest: Compare
+  /** The condition of its deletion, which fails if a later move has stored another state. */
+  condition: Compare
   readonly hasAnswers: boolean
 }
 
@@ -58,7 +58,7 @@ export class MovingStates {
       { put: layout.state(key), value },
       ...hasAnswers ? [{ put: layout.answers(key), value: encodeState(epoch, answers) }] : []
     ]
-    const keeping: KeptForMove = { isLatest: { key: layout.state(key), value }, hasAnswers }
+    const keeping: KeptForMove = { condition: { key: layout.state(key), value }, hasAnswers }
     this.#keeping.set(key, keeping)
     const kept = this.#pending.send<void, NotKept>(() => notKept("Unreachable", leaseLost(store)), (done) => {
       let isWanted = true
@@ -68,8 +68,8 @@ export class MovingStates {
         writes,
         isWanted: () => isWanted,
         onDone: (_owned, _deleted, revision) => {
-          // This condition also holds if the target has deleted the state. A failed one would split its transaction.
-          keeping.isLatest = { key: layout.state(key), modRevision: revision + 1, is: "<" }
+          // This condition also holds if the target has deleted the state. If it failed, its batch would be written one by one.
+          keeping.condition = { key: layout.state(key), modRevision: revision + 1, is: "<" }
           done(Exit.void)
         },
         onRefused: () => done(Exit.fail(notKept("StateTooLarge", detail)))
@@ -92,7 +92,7 @@ export class MovingStates {
     const key = layout.state(moved)
     commits.add({
       requests: [],
-      when: [kept.isLatest],
+      when: [kept.condition],
       writes: [
         { deleteRange: { key } },
         ...kept.hasAnswers ? [{ deleteRange: { key: layout.answers(moved) } }] : []

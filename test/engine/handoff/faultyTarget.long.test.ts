@@ -1,25 +1,41 @@
 /** Tests a node that leaves while its preferred target has a fault that the cluster has not noticed yet. */
 import { describe, expect, it } from "@effect/vitest"
-import { Process, Sworm } from "@sworm/sworm"
-import { Effect, Layer, Ref, Schema } from "effect"
+import { Handoff, Process, Sworm } from "@sworm/sworm"
+import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { steer } from "../support.ts"
 import { TestCluster } from "../testCluster.ts"
 
 const Job = Process.make("Job", { state: Schema.Int, protocol: [Rpc.make("Increment", { success: Schema.Int })] })
 
+interface Setup {
+  /** What `init` does on the node "b". */
+  readonly initOnB?: Effect.Effect<void>
+  /** How long `beginHandoff` takes. */
+  readonly hookMs?: number
+  readonly handoffTimeout?: number
+}
+
 /** Starts `count` processes on the node "a", which is then full. Their next choice is "b", and their last choice is "c". */
-const startJobs = async (isStrict: boolean, count: number) => {
+const startJobs = async (
+  isStrict: boolean,
+  count: number,
+  { handoffTimeout, hookMs, initOnB = Effect.void }: Setup = {}
+) => {
   class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], placement: steer, maxChildren: count }) {}
-  const JobLive = Jobs.toLayer(Job, {
-    init: () => Effect.succeed(0),
-    handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
-  })
-  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, {
+  const jobLayerOn = (id: string) =>
+    Jobs.toLayer(Job, {
+      init: () => id === "b" ? Effect.mapEager(initOnB, () => 0) : Effect.succeed(0),
+      ...hookMs !== undefined && {
+        beginHandoff: ({ state }) => Effect.map(Effect.delay(Ref.get(state), hookMs), Handoff.resume)
+      },
+      handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
+    })
+  const cluster = new TestCluster((id) => ({ service: Jobs, layer: Layer.provide(Jobs.layer, jobLayerOn(id)) }), {
     // The default of the product replaces that of the test cluster.
     settings: { shutdownTimeout: undefined },
     silenceTimeoutMs: 12_000,
-    strict: () => isStrict ? { leaseTtl: "30 seconds" } : undefined
+    strict: () => isStrict ? { leaseTtl: "30 seconds", handoffTimeout } : undefined
   })
   /** Calls all processes of a home, and returns their distinct counts. */
   const increment = async (home: string): Promise<ReadonlyArray<number>> => {
@@ -67,4 +83,22 @@ it("a leaving node tries a silent target again if the other node is full", async
   cluster.world.timeline.at(cluster.nowMs + 8000, () => cluster.world.stores.heal())
   await cluster.leave("a")
   expect(await increment("a")).toEqual([2])
+})
+
+it.each<Setup>([{ hookMs: 1200 }, { handoffTimeout: 15_000 }])(
+  "a leaving node has time for a second target with %j",
+  async (setup) => {
+    const { cluster, increment } = await startJobs(true, 3, { ...setup, initOnB: Effect.never })
+    await cluster.leave("a")
+    expect(await increment("a")).toEqual([2])
+  }
+)
+
+it("a drain ends at once if one node rejects the processes and the other is full", async () => {
+  const { cluster, increment } = await startJobs(true, 3, { initOnB: Effect.die("as the test says") })
+  await increment("c")
+  await cluster.pass(10_000)
+  const drain = cluster.world.run("a", Handoff.Handoff.use((handoff) => Stream.runDrain(handoff.drain({ node: "a" }))))!
+  await cluster.pass(2000)
+  expect(drain.exit?._tag).toBe("Success")
 })
