@@ -121,6 +121,13 @@ const meetsSlowHook = ({ runs }: Facts, step: Step): boolean =>
     )
   ) > 1000
 
+/** Whether a stop waits for an uninterruptible fiber in the scope of its process. */
+const meetsSlowFork = (facts: Facts, step: Step): boolean =>
+  facts.steps("uninterruptible").some((fork) =>
+    (fork.run.name === step.target || is(step, "link")) && fork.outcome === "interrupted" && fork.end > fork.run.end &&
+    fork.endMs - fork.startMs > STALL_MS && overlap(fork, step)
+  )
+
 /** "`init` and `stop` can't change their own registration." */
 const changesOwnNameInStop = (step: Step): boolean =>
   step.run.place === "stop" && is(step, ...P.NAMING) && step.target === step.run.name
@@ -142,7 +149,8 @@ const meetsShortLives = ({ runs }: Facts, step: Step): boolean =>
 
 const stalls = (step: Step, facts: Facts): boolean =>
   step.endMs - step.startMs > STALL_MS && step.outcome !== "killed" && !isDisturbed(facts, step) &&
-  !meetsSlowHook(facts, step) && !changesOwnNameInStop(step) && !meetsShortLives(facts, step) &&
+  !meetsSlowHook(facts, step) && !meetsSlowFork(facts, step) && !changesOwnNameInStop(step) &&
+  !meetsShortLives(facts, step) &&
   // The changes of a stream wait for the handler that is running.
   !(step.run.place === "stream" && busyMs(occupantsOf(facts, step).filter(isTurn)) > 3000)
 
