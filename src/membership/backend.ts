@@ -225,6 +225,8 @@ export interface Authority {
    * counts.
    */
   readonly isOthers: (sworm: string, alias: string, of: string) => boolean
+  /** Whether a node has acquired a free name, and the store has not confirmed its first claim yet. */
+  readonly isNew: (sworm: string, name: string) => boolean
   /** Whether a process waits for its name. */
   readonly awaits: (process: LocalProcess) => boolean
   /**

@@ -439,5 +439,19 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit("src/membership/strict/movingStates.ts", ', is: "<"', ""),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "ten times as many moves"]
+  },
+  {
+    id: "new-name-swept-early",
+    what: "a node frees a new name before its owner has returned from an outage",
+    rule: "R4",
+    edits: edit("src/membership/strict/authority.ts", "RETURN_MS = 5000", "RETURN_MS = 0"),
+    test: ["test/simulation/programs/scenarios.test.ts", "during a first start"]
+  },
+  {
+    id: "new-name-lost-silently",
+    what: "nothing reports the state of a process whose first claim was never stored",
+    rule: "R4",
+    edits: edit("src/storage/snapshots/parkedStates.ts", " || isNew)", ")"),
+    test: ["test/simulation/programs/scenarios.test.ts", "during a first start"]
   }
 ]

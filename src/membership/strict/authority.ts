@@ -28,6 +28,8 @@ import type { Alarm } from "../../util/alarms.ts"
 
 const ACQUIRE_TIMEOUT_MS = 5000
 const CATCH_UP_TIMEOUT_MS = 2000
+/** After an outage of the store, the other nodes may return this much later than this one. */
+const RETURN_MS = 5000
 
 const unstarted = (name: string, detail: string): Unavailable =>
   new Unavailable({ operation: `start "${name}"`, detail })
@@ -305,9 +307,11 @@ export class StoreAuthority implements Authority {
    * store has refused because another node had just acquired the name, or which that node has not lived to see.
    */
   #isOrphan(name: string): boolean {
-    const { mirror, sections } = this.#parts
+    const { leaseClock, mirror, sections } = this.#parts
     const known = mirror.names.get(name)
     if (known?.record._tag !== "Held" || mirror.members.has(known.record.holder)) return false
+    // The owner may have run the process already, and stores its first claim when it returns.
+    if (known.record.isNew && leaseClock.sessionMs < RETURN_MS) return false
     return mirror.applied >= known.revision && this.#isUnused(name) && !sections.isClaimed(name)
   }
 
@@ -326,6 +330,11 @@ export class StoreAuthority implements Authority {
     const record = names.get(nameKey(sworm, alias))?.record
     if (record === undefined) return false
     return record._tag === "Alias" ? record.of !== nameKey(sworm, of) && names.has(record.of) : !record.isNew
+  }
+
+  isNew(sworm: string, name: string): boolean {
+    const record = this.#parts.mirror.names.get(nameKey(sworm, name))?.record
+    return record?._tag === "Held" && record.isNew
   }
 
   awaits(process: LocalProcess): boolean {

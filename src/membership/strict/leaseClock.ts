@@ -20,6 +20,7 @@ export class LeaseClock {
   /** When a session has last ended or a renewal has failed, by the steady clock. */
   failedMs = -Infinity
   #hasBegun = false
+  #beganMs = 0
   #until: { readonly steadyMs: number; readonly wallMs: number } | undefined
 
   constructor(nowMs: () => number, wallMs: () => number) {
@@ -41,6 +42,7 @@ export class LeaseClock {
   /** This node has a lease, and has read what it needs to take part. `false` if the lease has run out meanwhile. */
   begin(): boolean {
     this.#hasBegun = true
+    this.#beganMs = this.#nowMs()
     const holds = this.holds()
     if (holds) this.renewals++
     return holds
@@ -59,6 +61,11 @@ export class LeaseClock {
   holds(): boolean {
     const until = this.#until
     return this.#hasBegun && until !== undefined && this.#nowMs() < until.steadyMs && this.#wallMs() < until.wallMs
+  }
+
+  /** How long the current session has lasted. */
+  get sessionMs(): number {
+    return this.#hasBegun ? this.#nowMs() - this.#beganMs : 0
   }
 
   get leftMs(): number {

@@ -43,6 +43,8 @@ interface Parked {
   /** The claim's epoch is above the process's if a failed move has raised it, and the process has had no lease to resume. */
   readonly epoch: number
   readonly continuity: number
+  /** Whether the store may lack its first claim. The name can then disappear although nobody has ended it. */
+  readonly isNew: boolean
 }
 
 /** Whether a process may have a state that no store has. Its replicas are no substitute, since they may have lost their leases, too. */
@@ -102,7 +104,8 @@ export class ParkedStates {
       process,
       image: isAtomic ? undefined : image.capture(),
       epoch: Math.max(claim.epoch, process.epoch),
-      continuity: claim.continuity
+      continuity: claim.continuity,
+      isNew: this.#core.parts.authority?.isNew(sworm, name) === true
     })
     this.#poll(this.#core.parts.fork)
   }
@@ -237,14 +240,14 @@ export class ParkedStates {
   #dropOutdated(): void {
     const { authority, directory, node } = this.#core.parts
     if (authority?.holds() !== true) return
-    for (const [key, { epoch, process }] of this.#parked) {
+    for (const [key, { epoch, isNew, process }] of this.#parked) {
       // The higher claim of a prepared copy proves nothing, since its move may never finish.
       const { claims } = directory.view(process.sworm, process.name)
       const top = claims.find(({ claim }) => claim.mode !== "prepared") ?? claims[0]
       if (top !== undefined && top.claim.epoch <= epoch) continue
       this.#parked.delete(key)
       const isTaken = top?.claim.merged.includes(claimId(epoch, node.section))
-      if (top !== undefined && !isTaken && !process.isAtomic) {
+      if ((top !== undefined || isNew) && !isTaken && !process.isAtomic) {
         reportAbandoned(this.#core, process, "its node was stalled or cut off")
       }
     }

@@ -27,6 +27,8 @@ it.each([
   ["the successor of a temporary process sleeps when the node of the crash returns", 1],
   ["the database becomes unavailable during a move", 115],
   ["a stream changes the state during a move", 3],
+  ["the database becomes unavailable during a first start", 2],
+  ["the database becomes unavailable during a first start", 3],
   ["a timer passes on the error of a call", 214],
   ["a node is killed just before the first turn of a timer", 280]
 ])("the rules hold when %s (seed %i)", async (title, seed) => {

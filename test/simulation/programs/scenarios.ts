@@ -189,6 +189,24 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       body: [{ ...fault("move", 0), target: "x" }, sleep(dice.pick([1, 2, 5, 10, 40])), MARK, { kind: "emit" }]
     })
   }),
+  "the database becomes unavailable during a first start": (dice) => ({
+    backend: "strict",
+    durable: dice.chance(0.3),
+    nodes: dice.pick([2, 3]),
+    names: ["x"],
+    hooks: [{
+      place: "run",
+      times: 1,
+      body: [
+        call("x", MARK),
+        {
+          kind: "fault",
+          fault: { kind: dice.pick(["databaseOutage", "offline"]), forMs: dice.pick([3000, 15_000, 40_000]) }
+        }
+      ]
+    }],
+    options: dice.chance(0.3) ? { snapshot: { every: 500 } } : {}
+  }),
   "a timer passes on the error of a call": (dice) => ({
     clients: oneClient(
       call("x", {

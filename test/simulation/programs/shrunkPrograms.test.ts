@@ -1216,3 +1216,60 @@ holds("a stream shows no change that a move leaves behind", {
     }]
   }]
 })
+
+holds("a process serves before an outage keeps its first claim from the store", {
+  seed: 815691,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["w"],
+  options: {},
+  hooks: [{
+    place: "run",
+    times: 4,
+    body: [{
+      kind: "fork",
+      variant: "scoped",
+      body: [{
+        kind: "call",
+        target: "w",
+        body: [{
+          kind: "fork",
+          variant: "detached",
+          body: [{
+            kind: "call",
+            target: "w",
+            body: [{ kind: "fault", target: "w", fault: { kind: "databaseOutage", forMs: 15000 } }, { kind: "mark" }]
+          }]
+        }]
+      }]
+    }]
+  }],
+  clients: []
+})
+
+holds("a link waits for a move that an uninterruptible fork holds up", {
+  seed: 817951,
+  backend: "strict",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["v", "w"],
+  options: {},
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 0,
+    body: [{
+      kind: "guardedCall",
+      target: "w",
+      body: [{
+        kind: "fork",
+        variant: "scoped",
+        body: [{ kind: "uninterruptible", body: [{ kind: "call", target: "w", body: [] }] }]
+      }],
+      also: [{ kind: "fault", target: "self", fault: { kind: "move", forMs: 500 } }]
+    }]
+  }, { node: 0, atMs: 0, body: [{ kind: "link", key: 1 }] }]
+})
