@@ -31,9 +31,6 @@ const TARGET_MS = 5000
 /** How far moves may exceed `shutdownTimeout`: less than other steps, so that time is left for closing. */
 const MOVES_OVERTIME_MS = 3000
 
-/** A standstill must last this much longer than `handoffTimeout`, so that the offers to a silent target time out first. */
-const OFFER_MARGIN_MS = 2000
-
 /** The other members that are not leaving. */
 export const stayingMembers = ({ parts: { members, node } }: Core): ReadonlyArray<MemberRecord> =>
   members.view().present.filter(({ id, status }) => id !== node.id && status !== "leaving")
@@ -110,17 +107,16 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
         if ((yield* moveAll(moving, { pace, hopeless })) === 0) yield* Effect.sleep(SETTLE_MS)
       }
     })
-    /** Whether another node can replace a target that has not answered. */
-    const hasSecondTarget = (): boolean => {
-      const silent = mover.refusals.silentMembers()
-      return silent.length > 0 && stayingMembers(core).some(({ id }) => !silent.includes(id))
-    }
-    /** Ends when nothing has been moved for a while. */
+    /** Whether an offer is pending or has got no answer, and another node might take the process instead. */
+    const hasSecondTarget = (): boolean =>
+      stayingMembers(core).length > 1 &&
+      (mover.refusals.silentMembers().length > 0 || rest().some(({ lifecycle }) => lifecycle.isStopped))
+    /** Ends when nothing has been moved for `standstillMs`. */
     const standstill = Effect.gen(function* () {
       let left = Infinity
       while (rest().length < left || hasSecondTarget()) {
         left = rest().length
-        yield* Effect.sleep(Math.max(options.standstillMs, options.handoffTimeoutMs + OFFER_MARGIN_MS))
+        yield* Effect.sleep(options.standstillMs)
       }
     })
     if (sworm !== undefined) givenAway.add(sworm)

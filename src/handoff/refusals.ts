@@ -86,7 +86,10 @@ export class Refusals {
     return undefined
   }
 
-  /** Picks a target. Silent members are tried again if the others are full, and all with a passing reason if there are no others. */
+  /**
+   * Picks a target. Members with a passing reason are tried again if there is no other member. If the others are only full, a
+   * drain tries just the silent members again, since its process can stay here.
+   */
   next(process: LocalProcess, pick: (without: ReadonlyArray<string>) => string | undefined): string | undefined {
     const hasRoom = (id: string | undefined): boolean =>
       id !== undefined && this.#hosts.at(process.sworm, id)?.hasRoom !== false
@@ -96,9 +99,10 @@ export class Refusals {
     const to = pick(this.by(process))
     const refused = this.#refused.get(process)
     if (refused === undefined || hasRoom(to)) return to
+    const triesAll = to === undefined || this.#hosts.own(process.sworm, process.type.name) === undefined
     const before = refused.size
     for (const [section, { isLasting }] of refused) {
-      if (!isLasting && (to === undefined || this.#isSilent(section))) refused.delete(section)
+      if (!isLasting && (triesAll || this.#isSilent(section))) refused.delete(section)
     }
     return refused.size === before ? to : pick(this.by(process))
   }

@@ -12,7 +12,7 @@ export interface EngineOptions {
   /**
    * How long a leaving node can take to hand off its processes. Any remaining processes restart on other nodes from
    * their snapshots or args. Wait 10 seconds longer than this timeout before you kill a node. Default: 20 seconds in
-   * total, or 12 without progress.
+   * total, or 10 without progress.
    */
   readonly shutdownTimeout?: Duration.Input | undefined
   /** How long each step of a move can take before the move is rolled back. Default 10 seconds. */
@@ -129,7 +129,7 @@ export const engineRules: Rules<EngineOptions> = {
 /** Resolved options, in milliseconds. */
 export interface ResolvedOptions {
   readonly shutdownTimeoutMs: number
-  /** A leaving node gives up earlier if nothing has moved for at least this long. */
+  /** A leaving node gives up earlier if nothing has moved for this long. */
   readonly standstillMs: number
   readonly handoffTimeoutMs: number
   readonly concurrentMoves: number

@@ -423,7 +423,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "no-second-target",
     what: "a leaving node gives up when its first offers time out",
     rule: "R6",
-    edits: edit("src/handoff/leaving.ts", "OFFER_MARGIN_MS = 2000", "OFFER_MARGIN_MS = 0"),
+    edits: edit("src/handoff/leaving.ts", " || hasSecondTarget()", ""),
     test: ["test/engine/handoff/faultyTarget.long.test.ts", "stalls"]
   },
   {

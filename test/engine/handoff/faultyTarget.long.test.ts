@@ -85,7 +85,7 @@ it("a leaving node tries a silent target again if the other node is full", async
   expect(await increment("a")).toEqual([2])
 })
 
-it.each<Setup>([{ hookMs: 1200 }, { handoffTimeout: 15_000 }])(
+it.each<Setup>([{ hookMs: 3000 }, { handoffTimeout: 15_000 }])(
   "a leaving node has time for a second target with %j",
   async (setup) => {
     const { cluster, increment } = await startJobs(true, 3, { ...setup, initOnB: Effect.never })
@@ -101,4 +101,14 @@ it("a drain ends at once if one node rejects the processes and the other is full
   const drain = cluster.world.run("a", Handoff.Handoff.use((handoff) => Stream.runDrain(handoff.drain({ node: "a" }))))!
   await cluster.pass(2000)
   expect(drain.exit?._tag).toBe("Success")
+})
+
+it("a leaving node repeats a rejected offer if the other node is full", async () => {
+  let failures = 3
+  const initOnB = Effect.suspend(() => failures-- > 0 ? Effect.die("as the test says") : Effect.void)
+  const { cluster, increment } = await startJobs(true, 3, { initOnB })
+  await increment("c")
+  await cluster.pass(10_000)
+  await cluster.leave("a")
+  expect(await increment("a")).toEqual([2])
 })
