@@ -44,7 +44,7 @@ interface Parked {
   readonly epoch: number
   readonly continuity: number
   /** Whether the store may lack its first claim. The name can then disappear although nobody has ended it. */
-  readonly isNew: boolean
+  isNew: boolean
 }
 
 /** Whether a process may have a state that no store has. Its replicas are no substitute, since they may have lost their leases, too. */
@@ -118,6 +118,8 @@ export class ParkedStates {
     if (running !== undefined && parts.authority?.holds() === false) this.#park(running)
     const parked = this.#parked.get(keyOf(sworm, name))
     if (parked === undefined || parked.epoch < epoch) return []
+    // The next holder has found this node by its claim.
+    parked.isNew = false
     const { continuity, image, process } = parked
     const encoded = image && encodeState(process.type, image)
     const packed = encoded === undefined
