@@ -20,7 +20,8 @@ import {
 } from "./program.ts"
 
 const MAX_BUSY_MS = 3_000_000
-const MAX_TICKS = 20_000
+/** A call by `ensure` can take 7,000 ticks if its process fails at each start. */
+const MAX_TICKS = 60_000
 /** How long a condition may take to hold once the program is quiet. */
 const SETTLE_MS = 300_000
 const REQUEST_MS = 120_000
