@@ -83,6 +83,8 @@ class ImageHistory {
   stored: StoredImage | undefined
   /** The image before the running turn, as long as no image is stored. */
   initial: Checkpoint | undefined
+  /** The image before the first turn, as long as no image is stored. */
+  first: SealedImage | undefined
   /** The bytes of the working state, unless that has been set since it was encoded. */
   packed: PackedState | undefined
   committedTimers: TimerList = NO_AGENDA.timers
@@ -278,11 +280,19 @@ export class ProcessImage {
   beginTurn(): Turn {
     const history = this.#history
     // The handler that waits for a nested call may have changed the state in place.
-    if (this.#process.isAtomic && (history.packed === undefined || history.turns.length > 0)) this.save()
+    if (this.#process.isAtomic && (history.packed === undefined || history.turns.length > 0)) this.#saveBeforeTurn()
     const turn = new Turn(this, this.#process.name)
     if (history.turns.length === 0) history.initial = history.stored === undefined ? turn.checkpoint : undefined
     history.turns = history.turns.length === 0 ? [turn] : [...history.turns, turn]
     return turn
+  }
+
+  #saveBeforeTurn(): void {
+    const saved = this.save()
+    if (this.stored !== undefined || this.turns.length > 0 || typeof saved === "string") return
+    // The changes of a turn or a stream may yet be rolled back.
+    if (this.authorsSince(0).some((author) => typeof author !== "string")) return
+    this.#history.first = { ...saved, version: ++this.#history.version }
   }
 
   endTurn(turn: Turn): void {
@@ -319,6 +329,12 @@ export class ProcessImage {
   /** The image from which the process restarts after a crash: the last stored one, or else the one that it was given. */
   get stored(): StoredImage | undefined {
     return this.#past.stored
+  }
+
+  /** The image that can be committed during a turn if none is stored yet. */
+  get first(): SealedImage | undefined {
+    const { first } = this.#past
+    return first === undefined || this.isVoid(first.version) ? undefined : first
   }
 
   /** The timers that may fire, and that the claim lists. If turns are stored, a timer counts only once it is stored. */
@@ -362,7 +378,7 @@ export class ProcessImage {
   markStored(stored: StoredImage): void {
     const history = this.#history
     history.stored = stored
-    history.initial = undefined
+    history.initial = history.first = undefined
     if (!this.#process.isAtomic) return
     // Both have the same state, and one buffer takes less memory.
     if (stored.version === history.version) history.packed = stored.packed

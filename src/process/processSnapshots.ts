@@ -321,7 +321,12 @@ export class ProcessSnapshots {
 
   #commitStored(): Effect.Effect<CommitOutcome> {
     return this.lock.write(() => {
-      const { stored } = this.#process.image
+      const { first, stored } = this.#process.image
+      // An order that waited for the end of the first turn could override a later order of another copy.
+      if (first !== undefined && this.row.orders.length > 0 && !this.isCommitting) {
+        const { image, version } = first
+        return this.#write({ image, packed: packSavepoint(first), version, takenMs: this.#process.wallMs() }, [])
+      }
       if (stored === undefined || this.#isCurrent) return Exit.succeed(STORED)
       // The store may have a later turn with its entries, which is being tried again.
       return this.#isInDoubt && this.isCommitting

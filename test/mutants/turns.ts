@@ -506,5 +506,12 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "commits",
     edits: edit("src/process/processImage.ts", "mayDecode && ", "mayDecode && this.turns.length < 2 && "),
     test: ["test/engine/process/turns/undone.test.ts", "commits nothing if"]
+  },
+  {
+    id: "order-waits-for-first-turn",
+    what: "a change of a group during the first turn is stored only after that turn",
+    rule: "orders",
+    edits: edit("src/process/processSnapshots.ts", "first !== undefined && ", "false && "),
+    test: ["test/simulation/programs/scenarios.test.ts", "a first turn changes a group"]
   }
 ]

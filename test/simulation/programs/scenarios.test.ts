@@ -29,6 +29,8 @@ it.each([
   ["a stream changes the state during a move", 3],
   ["the database becomes unavailable during a first start", 2],
   ["the database becomes unavailable during a first start", 3],
+  ["a first turn changes a group, and its successor reverts that", 1],
+  ["a first turn changes a group, and its successor reverts that", 10],
   ["a timer passes on the error of a call", 214],
   ["a node is killed just before the first turn of a timer", 280]
 ])("the rules hold when %s (seed %i)", async (title, seed) => {

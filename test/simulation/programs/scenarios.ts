@@ -207,6 +207,21 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     }],
     options: dice.chance(0.3) ? { snapshot: { every: 500 } } : {}
   }),
+  "a first turn changes a group, and its successor reverts that": (dice) => {
+    const [change, reversal] = dice.pick([["join", "leave"], ["leave", "join"], ["alias", "unalias"]] as const)
+    const isolation: P.Operation = { kind: "fault", fault: { kind: dice.pick(["stall", "partition"]), forMs: 15_000 } }
+    const end = dice.pick<P.Operation>([MARK, { kind: "die", count: 1 }, { kind: "interrupt" }])
+    const turn = [MARK, { kind: change, target: "self", key: 0 }, isolation, sleep(dice.pick([50, 12_000])), end]
+    return {
+      backend: "gossip",
+      nodes: 3,
+      names: ["x"],
+      clients: [
+        { node: 0, atMs: 0, body: [{ kind: "cast", target: "x", body: turn }] },
+        { node: dice.pick([0, 1, 2]), atMs: 9000, body: [call("x", { kind: reversal, target: "self", key: 0 })] }
+      ]
+    }
+  },
   "a timer passes on the error of a call": (dice) => ({
     clients: oneClient(
       call("x", {

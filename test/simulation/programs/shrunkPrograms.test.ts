@@ -1273,3 +1273,48 @@ holds("a link waits for a move that an uninterruptible fork holds up", {
     }]
   }, { node: 0, atMs: 0, body: [{ kind: "link", key: 1 }] }]
 })
+
+holds("a stalled node doesn't repeat the order of its first turn", {
+  seed: 822278,
+  backend: "gossip",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["s", "t"],
+  options: { idleTimeout: 30, reentrant: true },
+  hooks: [],
+  clients: [{
+    node: 1,
+    atMs: 0,
+    body: [{
+      kind: "guardedCall",
+      target: "t",
+      body: [],
+      also: [{ kind: "join", target: "self", key: 0 }, {
+        kind: "call",
+        target: "self",
+        body: [{ kind: "both", body: [], also: [{ kind: "call", target: "self", body: [] }] }]
+      }]
+    }]
+  }, {
+    node: 1,
+    atMs: 5,
+    body: [{
+      kind: "call",
+      target: "t",
+      body: [{ kind: "leave", target: "self", key: 1 }, { kind: "call", target: "s", body: [] }]
+    }]
+  }, {
+    node: 0,
+    atMs: 1500,
+    body: [{
+      kind: "call",
+      target: "t",
+      body: [{ kind: "fault", target: "self", fault: { kind: "stall", forMs: 15000 } }, {
+        kind: "alias",
+        target: "self",
+        key: 1
+      }]
+    }, { kind: "call", target: "t", body: [{ kind: "join", target: "self", key: 1 }] }]
+  }]
+})
