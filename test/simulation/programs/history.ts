@@ -77,6 +77,8 @@ export interface Step extends Span {
   readonly received: Array<Shown & { readonly tick: number }>
   /** The entries that a read of the collection has found. */
   entries?: ReadonlyMap<number, number>
+  /** How many entries a `removeRange` has removed. */
+  removed?: number
   /** The result of a `count`, or the number of processes to which a cast was sent. */
   count?: number
   indexed?: ReadonlyArray<

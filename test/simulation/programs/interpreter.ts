@@ -148,7 +148,10 @@ export class Interpreter {
       case "remove":
         return entries.remove(self, key)
       case "removeRange":
-        return entries.removeRange(self, { after: key - 1, before: key + count })
+        return Effect.map(
+          entries.removeRange(self, { after: key - 1, before: key + count }),
+          ({ removed }) => step.removed = removed
+        )
       case "clear":
         return entries.clear(self)
       case "list":

@@ -1318,3 +1318,42 @@ holds("a stalled node doesn't repeat the order of its first turn", {
     }, { kind: "call", target: "t", body: [{ kind: "join", target: "self", key: 1 }] }]
   }]
 })
+
+holds("a stream that removes an empty range has no effect", {
+  seed: 844116,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["u", "v"],
+  options: {},
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 0,
+    body: [{
+      kind: "stream",
+      target: "v",
+      variant: "pull",
+      count: 99,
+      ms: 0,
+      body: [{
+        kind: "stream",
+        target: "u",
+        variant: "pull",
+        count: 99,
+        ms: 0,
+        body: [{ kind: "removeRange", key: 2, count: 4 }, { kind: "emit" }, {
+          kind: "stream",
+          target: "self",
+          variant: "push",
+          count: 1,
+          ms: 0,
+          body: [],
+          also: [{ kind: "call", target: "self", body: [{ kind: "die", count: 1 }] }]
+        }]
+      }],
+      also: []
+    }]
+  }]
+})

@@ -198,7 +198,8 @@ export class Fates {
   /** Whether any change of a turn or a stream is known to be kept. */
   hasEffect(run: Run): boolean {
     return run.steps.some((step) =>
-      is(step, ...CHANGES) && !step.isLoose && !this.cannotBeUndone(step) && this.of(step) === true
+      is(step, ...CHANGES) && step.removed !== 0 && !step.isLoose && !this.cannotBeUndone(step) &&
+      this.of(step) === true
     )
   }
 }
