@@ -280,7 +280,8 @@ export class ProcessImage {
   beginTurn(): Turn {
     const history = this.#history
     // The handler that waits for a nested call may have changed the state in place.
-    if (this.#process.isAtomic && (history.packed === undefined || history.turns.length > 0)) this.#saveBeforeTurn()
+    const isSaved = history.packed !== undefined && history.turns.length === 0
+    if (this.#process.isAtomic && (!isSaved || history.stored === undefined)) this.#saveBeforeTurn()
     const turn = new Turn(this, this.#process.name)
     if (history.turns.length === 0) history.initial = history.stored === undefined ? turn.checkpoint : undefined
     history.turns = history.turns.length === 0 ? [turn] : [...history.turns, turn]

@@ -187,7 +187,11 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "first-turn-stays",
     what: "a change in place by the first turn is not undone",
     rule: "rule 2",
-    edits: edit("src/process/processImage.ts", "history.packed === undefined || ", ""),
+    edits: edit(
+      "src/process/processImage.ts",
+      "(!isSaved || history.stored === undefined)",
+      "history.turns.length > 0"
+    ),
     test: [undone, "if it is interrupted"]
   },
   {
