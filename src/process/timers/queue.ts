@@ -46,7 +46,8 @@ export class TimerQueue {
   /** Replaces the alarms of a process. Without `times`, it cancels them. */
   replace(process: LocalProcess, times?: ReadonlyMap<string, number>): void {
     for (const armed of this.#of.get(process)?.values() ?? []) {
-      if (times?.get(armed.id) === armed.atMs) continue
+      // A postponed alarm belongs to an earlier time, even if a new timer happens to be due when that alarm rings.
+      if (times?.get(armed.id) === armed.atMs && armed.dueMs === armed.atMs) continue
       this.#alarms.cancel(armed)
       this.#forget(armed)
     }
