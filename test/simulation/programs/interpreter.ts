@@ -140,8 +140,8 @@ export class Interpreter {
       case "mark":
         return mark()
       case "mutate":
-        // The manual allows changes in place only within turns.
-        if (step.isLoose || !isTurn(step.run)) return mark()
+        // The manual allows changes in place only within turns, and not to the uncommitted state of a reentrant call.
+        if (step.isLoose || !isTurn(step.run) || hasNestedMark(this.#history.runs, step.run)) return mark()
         return Effect.map(Ref.get(self.state), ({ marks }) => (marks as Array<number>).push(id))
       case "put":
         return entries.set(self, key, id)
@@ -314,3 +314,10 @@ export class Interpreter {
     }
   }
 }
+
+/** Whether a reentrant call within this turn has replaced the state, and is still running. */
+const hasNestedMark = (runs: ReadonlyArray<Run>, turn: Run): boolean =>
+  runs.some((run) =>
+    run.name === turn.name && run.id > turn.id && run.outcome === "open" && isTurn(run) &&
+    run.steps.some(({ operation }) => operation.kind === "mark")
+  )

@@ -1357,3 +1357,61 @@ holds("a stream that removes an empty range has no effect", {
     }]
   }]
 })
+
+holds("a timer is due exactly when the postponed alarm of its predecessor rings", {
+  seed: 854420,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["r"],
+  options: { mailboxCapacity: 0, idleTimeout: 30 },
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 0,
+    body: [{
+      kind: "call",
+      target: "r",
+      body: [{
+        kind: "every",
+        key: 1,
+        ms: 15,
+        body: [{
+          kind: "after",
+          key: 0,
+          ms: 6000,
+          body: [{ kind: "after", key: 0, ms: 100, body: [] }, { kind: "after", key: 1, ms: 5, body: [] }]
+        }]
+      }]
+    }]
+  }]
+})
+
+holds("the finalizer of a child fiber calls its own process", {
+  seed: 866998,
+  backend: "strict",
+  durable: false,
+  nodes: 3,
+  storeMs: 2,
+  names: ["s", "t"],
+  options: {},
+  hooks: [],
+  clients: [{
+    node: 1,
+    atMs: 1500,
+    body: [{
+      kind: "call",
+      target: "s",
+      body: [{
+        kind: "ensuring",
+        body: [{
+          kind: "fork",
+          variant: "child",
+          body: [{ kind: "ensuring", body: [], also: [{ kind: "call", target: "s", body: [] }] }]
+        }],
+        also: [{ kind: "leave", target: "t", key: 0 }, { kind: "fork", variant: "scoped", body: [{ kind: "mark" }] }]
+      }]
+    }]
+  }]
+})

@@ -36,7 +36,8 @@ const errorsOf = (kind: P.FaultKind, request: Step, isOnItsNode: boolean): Reado
 
 /** A turn ends only after its forks, which may resist their interruption. */
 const withResistingForks = (run: Run): Run => {
-  const last = run.steps.findLast((step) => (step.isFinalizer || is(step, "uninterruptible")) && step.end > run.end)
+  const last = run.steps.filter((step) => (step.isFinalizer || is(step, "uninterruptible")) && step.end > run.end)
+    .sort((a, b) => a.end - b.end).at(-1)
   return last === undefined ? run : { ...run, end: last.end, endMs: last.endMs }
 }
 
@@ -147,8 +148,11 @@ const meetsShortLives = ({ runs }: Facts, step: Step): boolean =>
     (run.name === step.target || is(step, "link")) && run.reason === "Unregistered" && overlap(run, step)
   ).length >= 5
 
+/** A query builds a new index itself, in five steps of several requests each. */
+const limitMsOf = (step: Step, { program }: Facts): number => STALL_MS + (is(step, "query") ? 20 * program.storeMs : 0)
+
 const stalls = (step: Step, facts: Facts): boolean =>
-  step.endMs - step.startMs > STALL_MS && step.outcome !== "killed" && !isDisturbed(facts, step) &&
+  step.endMs - step.startMs > limitMsOf(step, facts) && step.outcome !== "killed" && !isDisturbed(facts, step) &&
   !meetsSlowHook(facts, step) && !meetsSlowFork(facts, step) && !changesOwnNameInStop(step) &&
   !meetsShortLives(facts, step) &&
   // The changes of a stream wait for the handler that is running.
