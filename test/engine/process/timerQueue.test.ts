@@ -32,38 +32,42 @@ describe("the queue of timers", () => {
     ms: upTo(300)
   })
 
-  it.prop("fires the same as a list of times, and tries again for a busy process", [Schema.Array(Step)], ([steps]) => {
-    const { alarms, clock, runTo } = makeSetClock()
-    const queue = new TimerQueues.TimerQueue(alarms, () => clock.nowMs)
-    const [expected, fired]: [Array<string>, Array<string>] = [[], []]
-    const isBusy = [false, false, false]
-    const models = isBusy.map(() => new Map<string, number>())
-    const processes = isBusy.map((_, at) =>
-      processOf((id) => fired.push(`${at} ${id} ${clock.nowMs}`), () => !isBusy[at])
-    )
-    const waitUntil = (untilMs: number): void => {
-      for (const [at, model] of models.entries()) {
-        for (const [id, atMs] of [...model].filter(([, atMs]) => atMs <= untilMs)) {
-          if (isBusy[at]) model.set(id, atMs + 100 * (Math.floor((untilMs - atMs) / 100) + 1))
-          else if (model.delete(id)) expected.push(`${at} ${id} ${atMs}`)
+  it.prop(
+    "fires each timer once, in order and on time, and tries again for a busy process",
+    [Schema.Array(Step).check(Schema.isMinLength(40))],
+    ([steps]) => {
+      const { alarms, clock, runTo } = makeSetClock()
+      const queue = new TimerQueues.TimerQueue(alarms, () => clock.nowMs)
+      const problems: Array<string> = []
+      const models = [0, 1, 2].map(() => ({ due: new Map<string, number>(), busyUntilMs: -Infinity }))
+      const processes = models.map((model) =>
+        processOf((id) => {
+          const { busyUntilMs, due } = model
+          const dueMs = due.get(id) ?? Infinity
+          if (clock.nowMs < Math.max(dueMs, busyUntilMs)) problems.push(`${id} is early or cancelled`)
+          if (clock.nowMs > (dueMs > busyUntilMs ? dueMs : busyUntilMs + 100)) problems.push(`${id} is late`)
+          if (dueMs > Math.min(...due.values())) problems.push(`${id} has overtaken another timer`)
+          due.delete(id)
+        }, () => model.busyUntilMs < Infinity)
+      )
+      for (const { id, ms, process, what } of steps) {
+        const model = models[process]!
+        if (what === "wait") runTo(clock.nowMs + ms)
+        else if (what === "busy") model.busyUntilMs = model.busyUntilMs === Infinity ? clock.nowMs : Infinity
+        else {
+          if (what === "set") model.due.set(id, clock.nowMs + ms)
+          else if (what === "cancel") model.due.delete(id)
+          else model.due.clear()
+          queue.replace(processes[process]!, what === "cancel all" ? undefined : new Map(model.due))
         }
+        assert.strictEqual(alarms.nextMs < Infinity, models.some(({ due }) => due.size > 0))
       }
-      runTo(untilMs)
-    }
-    for (const { id, ms, process, what } of steps) {
-      const model = models[process]!
-      if (what === "wait") waitUntil(clock.nowMs + ms)
-      else if (what === "busy") isBusy[process] = !isBusy[process]
-      else if (what === "set") model.set(id, clock.nowMs + ms)
-      else if (what === "cancel") model.delete(id)
-      else model.clear()
-      if (what !== "wait") queue.replace(processes[process]!, what === "cancel all" ? undefined : new Map(model))
-      assert.strictEqual(alarms.nextMs, Math.min(...models.flatMap((one) => [...one.values()])))
-    }
-    isBusy.fill(false)
-    waitUntil(clock.nowMs + 500)
-    assert.sameMembers(fired, expected)
-  })
+      for (const model of models) model.busyUntilMs = Math.min(model.busyUntilMs, clock.nowMs)
+      runTo(clock.nowMs + 500)
+      assert.deepStrictEqual([problems, models.flatMap(({ due }) => [...due])], [[], []])
+    },
+    { arbitrary: { runs: 2000 } }
+  )
 
   it.effect("waits for the next alarm, also for days, and learns of earlier ones", () =>
     Effect.gen(function* () {
