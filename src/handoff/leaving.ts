@@ -111,7 +111,7 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
     const hasSecondTarget = (): boolean =>
       stayingMembers(core).length > 1 &&
       (mover.refusals.silentMembers().length > 0 || rest().some(({ lifecycle }) => lifecycle.isStopped))
-    /** Ends when nothing has been moved for `standstillMs`. */
+    /** Ends when nothing has been moved for `standstillMs`, unless a second target is worth waiting for. */
     const standstill = Effect.gen(function* () {
       let left = Infinity
       while (rest().length < left || hasSecondTarget()) {

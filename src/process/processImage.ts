@@ -83,7 +83,7 @@ class ImageHistory {
   stored: StoredImage | undefined
   /** The image before the running turn, as long as no image is stored. */
   initial: Checkpoint | undefined
-  /** The image before the first turn, as long as no image is stored. */
+  /** The last image before a turn that is safe to commit, as long as no image is stored. */
   first: SealedImage | undefined
   /** The bytes of the working state, unless that has been set since it was encoded. */
   packed: PackedState | undefined

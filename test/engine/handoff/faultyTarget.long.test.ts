@@ -9,9 +9,9 @@ import { TestCluster } from "../testCluster.ts"
 const Job = Process.make("Job", { state: Schema.Int, protocol: [Rpc.make("Increment", { success: Schema.Int })] })
 
 interface Setup {
-  /** What `init` does on the node "b". */
+  /** The effect that `init` runs on the node "b". */
   readonly initOnB?: Effect.Effect<void>
-  /** How long `beginHandoff` takes. */
+  /** The duration of `beginHandoff`. */
   readonly hookMs?: number
   readonly handoffTimeout?: number
 }
