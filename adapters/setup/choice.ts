@@ -60,7 +60,7 @@ const mistakeIn = (given: ClusterOptions): InvalidInput | undefined =>
 
 export const chooseWithoutDatabase = (options: ClusterOptions): Choice | InvalidInput =>
   "database" in Object(options)
-    ? invalid("database", "layerWithoutDatabase stores nothing. Leave the option out, or use Setup.layer")
+    ? invalid("database", "this node runs without a database. Leave the option out, or use Setup.layer or Setup.start")
     : mistakeIn(options) ?? { database: { _tag: "None" }, backend: options.etcd === undefined ? "gossip" : "etcd" }
 
 export const choose = (given: SetupOptions): Choice<DatabaseLocation> | InvalidInput => {

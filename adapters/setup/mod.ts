@@ -42,6 +42,6 @@ export {
   type SetupServices
 } from "./layers.ts"
 export { config, configWithoutDatabase } from "./config.ts"
-export type { ClusterOptions, SetupOptions, SetupStartOptions } from "./options.ts"
+export type { ClusterOptions, ClusterStartOptions, SetupOptions, SetupStartOptions } from "./options.ts"
 export type { PromisedProcess, PromisedSworm } from "./promised.ts"
-export { type SetupNode, start } from "./start.ts"
+export { type SetupNode, start, startWithoutDatabase } from "./start.ts"

@@ -82,3 +82,6 @@ export interface SetupStartOptions extends SetupOptions {
    */
   readonly signals?: boolean | undefined
 }
+
+/** The options of `Setup.startWithoutDatabase`. */
+export type ClusterStartOptions = ClusterOptions & Pick<SetupStartOptions, "signals">

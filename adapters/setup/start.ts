@@ -9,21 +9,21 @@ import * as Known from "../../src/util/knownOptions.ts"
 import { refusalOf } from "../../src/util/mistakes.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
 import { type AbortOptions, type CallPromise, iterableOf, type PromiseOf, promising } from "../remote/promising.ts"
-import { layer, type SetupServices } from "./layers.ts"
-import type { SetupStartOptions } from "./options.ts"
+import { layer, layerWithoutDatabase, type SetupError, type SetupServices } from "./layers.ts"
+import type { ClusterStartOptions, SetupStartOptions } from "./options.ts"
 import type { PromisedSworm } from "./promised.ts"
 import { awaitShutdown, closeOnSignals } from "./signals.ts"
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 
-/** A running node. `Provided` are the services of the program's layer. */
-export interface SetupNode<in Provided> {
+/** A running node. `Provided` are the services of the program's layer, and `Store` is `never` without a database. */
+export interface SetupNode<in Provided, in Store = SnapshotStore> {
   /** Returns the promise-based client of a sworm. */
   readonly sworm: <Self extends Provided, Id extends string, P extends Process.Any, Key, Metadata>(
     sworm: Sworm.ServiceClass<Self, Id, P, Key, Metadata>
   ) => PromisedSworm<P, Key, Metadata>
   /** Runs an effect with the node's services, in the node's scope. */
   readonly run: <A, E>(
-    effect: Effect.Effect<A, E, Provided | SetupServices | SnapshotStore | Scope.Scope>,
+    effect: Effect.Effect<A, E, Provided | SetupServices | Store | Scope.Scope>,
     options?: AbortOptions
   ) => CallPromise<A, E>
   /**
@@ -39,15 +39,31 @@ const FINISH_MS = 5000
  * Starts a node with your program's layer, for code that uses promises. The promise rejects if the setup or your layer
  * fails. For the `signals` option, listeners installed by the `signal-exit` package don't count as your program's own.
  */
-export const start = async <Provided, E>(
+export const start = <Provided, E>(
   program: Layer.Layer<Provided, E, SetupServices | SnapshotStore>,
   options: SetupStartOptions
-): Promise<SetupNode<Provided>> => {
+): Promise<SetupNode<Provided>> => startOn(layer, program, options)
+
+/**
+ * Like `start`, but for a cluster without a database, which `layerWithoutDatabase` describes. A sworm with
+ * `durable: true` does not start.
+ */
+export const startWithoutDatabase = <Provided, E>(
+  program: Layer.Layer<Provided, E, SetupServices>,
+  options: ClusterStartOptions = {}
+): Promise<SetupNode<Provided, never>> => startOn(layerWithoutDatabase, program, options)
+
+const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
+  layerOf: (options: Omit<Options, "signals">) => Layer.Layer<SetupServices | Store, SetupError>,
+  program: Layer.Layer<Provided, E, SetupServices | Store>,
+  options: Options
+): Promise<SetupNode<Provided, Store>> => {
   const refusal = refusalOf(mistakesIn("Setup", Known.start, options))
   if (refusal !== undefined) throw refusal
   const { signals = false, ...setup } = { ...options }
   const scope = Scope.makeUnsafe()
-  const opened = Effect.all([Layer.build(Layer.provideMerge(program, layer(setup))), FiberSet.make(), FiberSet.make()])
+  const app = Layer.provideMerge(program, layerOf(setup))
+  const opened = Effect.all([Layer.build(app), FiberSet.make(), FiberSet.make()])
   const opening = Effect.runFork(
     Effect.onError(Scope.provide(opened, scope), (cause) => Scope.close(scope, Exit.failCause(cause)))
   )

@@ -1,8 +1,11 @@
-// `Setup.layerWithoutDatabase` makes a cluster on gossip or etcd, whose states are only in the memory of its nodes.
+// `Setup.layerWithoutDatabase` and `Setup.startWithoutDatabase` make a cluster on gossip or etcd, whose states are only in
+// the memory of its nodes.
 import { assert, it } from "@effect/vitest"
 import { ConfigProvider, Context, Effect, Exit, Layer, Ref, Schedule, Schema, Scope } from "effect"
 import { Rpc } from "effect/rpc"
-import { Membership, Process, Sworm } from "@sworm/sworm"
+import process from "node:process"
+import { expect, onTestFinished, vi } from "vitest"
+import { Membership, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
 import { Live } from "./bank.ts"
 import { loggingTo } from "./support.ts"
@@ -77,3 +80,27 @@ it.live("does not start a durable sworm", () =>
     const exit = yield* Effect.exit(Layer.build(Layer.provide(Live, Setup.layerWithoutDatabase({ listen }))))
     assert.include(String(exit), "its backend has no store")
   }))
+
+it("starts nodes for promises, which hand their state over when they close", async () => {
+  const listeners = process.listenerCount("SIGINT")
+  const first = await Setup.startWithoutDatabase(VisitsLive, { listen, signals: true })
+  onTestFinished(first.close)
+  expect(process.listenerCount("SIGINT")).toBe(listeners + 1)
+  expect(await first.sworm(Visits).ensure(Counter, "home", {}).Add()).toBe(1)
+
+  const { members, self } = await first.run(Effect.service(Membership.Membership))
+  const second = await Setup.startWithoutDatabase(VisitsLive, { listen, peers: [(await first.run(self)).address] })
+  onTestFinished(second.close)
+  await vi.waitUntil(async () => (await first.run(members)).filter(({ synced }) => synced).length === 2, 30_000)
+  await first.close()
+  expect(await second.sworm(Visits).ensure(Counter, "home", {}).Add()).toBe(2)
+  // @ts-expect-error: the node has no store
+  await expect(second.run(Effect.service(SnapshotStore.SnapshotStore))).rejects.toThrow("SnapshotStore")
+})
+
+it("keeps the two ways to start apart", async () => {
+  // @ts-expect-error: the option belongs to `Setup.start`
+  await expect(Setup.startWithoutDatabase(VisitsLive, { database: "app.db" })).rejects.toThrow("Setup.start")
+  // @ts-expect-error: `database` is missing
+  await expect(Setup.start(VisitsLive, { listen })).rejects.toThrow("option database of Setup")
+})
