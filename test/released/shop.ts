@@ -1,6 +1,6 @@
 /**
- * A node with sends, logs, workflows, queues and sleeping names, which a test drives. It runs on 9e2a6c6 and on all later
- * versions. `shops.ts` starts it.
+ * A node with sends, logs, reentrant calls, workflows, queues and sleeping names, which a test drives. It runs on 9e2a6c6 and on
+ * all later versions. `shops.ts` starts it.
  */
 import { Cause, Effect, Latch, Layer, Option, Schema, Scope, Stream } from "effect"
 import { PersistedQueue } from "effect/persistence"
@@ -14,6 +14,7 @@ import * as Sql from "@sworm/sworm/sql"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
 import * as Workflows from "@sworm/sworm/workflow"
 import { type CommandsOf, Quiet, runUntilStopped, serve } from "./commands.ts"
+import { Errand, Errands, layerErrands } from "./errands.ts"
 import { Approval, layerOrders, Order } from "./orders.ts"
 import { layerWallets, type Step, Wallet, Wallets } from "./wallets.ts"
 
@@ -48,7 +49,7 @@ const backendOf = (): Layer.Layer<Gossip.Services, unknown, Layer.Services<Retur
     ? Layer.provide(Etcd.layer({ endpoints: [endpoint], sleepingNames: true }), Store)
     : Layer.provide(Gossip.layer(), Store)
 }
-const App = Layer.merge(layerWallets(step), layerOrders(step)).pipe(
+const App = Layer.mergeAll(layerWallets(step), layerErrands(step), layerOrders(step)).pipe(
   Layer.provideMerge([Workflows.layer(), Workflows.layerQueues]),
   Layer.provideMerge(backendOf()),
   Layer.provide(WebSocketTransport.layer({ id: node, listen: "127.0.0.1:0", discovery: Discovery.seeds(seeds) })),
@@ -62,9 +63,11 @@ interface Named {
 const main = Effect.gen(function* () {
   const membership = yield* Membership.Membership
   const wallets = yield* Wallets
+  const errands = yield* Errands
   const executions = yield* Workflows.Executions
   const mails = yield* PersistedQueue.make({ name: "mails", schema: Schema.String })
   const wallet = (name: string) => wallets.client(Wallet, name, { timeout: "60 seconds" })
+  const errand = (name: string) => errands.client(Errand, name, { timeout: "60 seconds" })
   const tokenOf = (id: string) => DurableDeferred.tokenFromPayload(Approval, { workflow: Order, payload: { id } })
 
   return yield* serve({
@@ -99,6 +102,11 @@ const main = Effect.gen(function* () {
       Stream.runCollect(
         Stream.map(wallets.stored({ group }), ({ isAsleep, metadata, names }) => ({ names, metadata, isAsleep }))
       ),
+
+    openErrand: (name: string) => errands.register(name, Errand, {}),
+    runErrand: ({ key, name }: Named & { readonly key: string }) => errand(name).Run({ key }),
+    runErrandByTimer: ({ key, name }: Named & { readonly key: string }) => errand(name).RunByTimer({ key }),
+    readErrand: (name: string) => errand(name).Read(),
 
     order: (id: string) => Order.execute({ id }, { discard: true }),
     approve: (id: string) =>

@@ -20,7 +20,7 @@ interface ShopOptions {
   readonly aheadMs?: number
 }
 
-const sources = sourcesOf("shop.ts", "wallets.ts", "orders.ts", "commands.ts")
+const sources = sourcesOf("shop.ts", "wallets.ts", "errands.ts", "orders.ts", "commands.ts")
 
 /** Creates an empty backend and store, and returns a function that starts a node on them. */
 export const makeShops = Effect.fnUntraced(function* (backend: Backend) {

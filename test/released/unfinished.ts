@@ -1,6 +1,7 @@
 /** Work that a released node leaves unfinished when it is killed, and the end that it must reach on this version. */
 import { assert } from "@effect/vitest"
 import { Effect, type Scope } from "effect"
+import { waitUntil } from "../cluster/harness.ts"
 import { becomes, failureOf } from "./banks.ts"
 import { DELAY_MS } from "./orders.ts"
 import { type Backend, haveBegun, haveStatus, linesOf, makeShops, type Shop } from "./shops.ts"
@@ -113,6 +114,27 @@ const cronTimers: Kind = {
   }
 }
 
+const halfDoneCalls: Kind = {
+  *write(old) {
+    for (const name of ["called", "timed"]) {
+      yield* old.ask("openErrand", name)
+      yield* old.ask("hold", `errand ${name}: old`)
+    }
+    yield* Effect.forkScoped(Effect.ignore(old.ask("runErrand", { name: "called", key: "old" })))
+    yield* old.ask("runErrandByTimer", { name: "timed", key: "old" })
+    yield* haveBegun(old, "errand called: old", "errand timed: old")
+  },
+  *read(today) {
+    assert.strictEqual(yield* failureOf(today.ask("runErrand", { name: "called", key: "old" })), "OutcomeUnknown")
+    const isReported = (line: string) => /Timer "Run" of .*"timed".* is not tried again/.test(line)
+    yield* waitUntil("the timer is reported", () => today.warnings().some(isReported))
+    for (const name of ["called", "timed"]) {
+      yield* today.ask("runErrand", { name, key: "new" })
+      assert.deepStrictEqual(yield* today.ask("readErrand", name), ["old begun", "new begun", "new finished"])
+    }
+  }
+}
+
 const shipped = (awaited: string): string => `reserve on old, ${awaited}, ship on new`
 const SHIPPED_BEFORE = "reserve on old, pack on old, ship on old"
 
@@ -207,6 +229,7 @@ const queueItems: Kind = {
 export const finishesWorkOf = Effect.fnUntraced(function* (release: Release, backend: Backend) {
   const kinds = [sends, logs, sleepingNames, workflows, queueItems]
   if (releasesSince("22978dd").includes(release)) kinds.push(cronTimers)
+  if (releasesSince("a32353db").includes(release)) kinds.push(halfDoneCalls)
   const start = yield* makeShops(backend)
   const old = yield* start(release, "old")
   yield* Effect.forEach(kinds, ({ write }) => Effect.gen(() => write(old)), { concurrency: "unbounded" })

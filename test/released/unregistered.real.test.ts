@@ -4,15 +4,15 @@ import { Effect, Layer } from "effect"
 import * as today from "@sworm/sworm"
 import { Conditions, type Feed, type Feeds, type FeedsClient, feedsOn, NAMES } from "../engine/feeds.ts"
 import { makeWorld } from "../support/world.ts"
-import { importReleased } from "./version.ts"
+import { importReleased, latest } from "./version.ts"
 
 const same = assert.deepStrictEqual
 const IDS = ["a", "b", "c", "d"]
 const [ENDED, KEPT] = [NAMES.slice(0, 6), NAMES.slice(6)]
 
-/** Starts four nodes of the last release without continuations, registers all names, and upgrades "a" and "b". */
+/** Starts four nodes of the last release, registers all names, and upgrades "a" and "b". */
 const halfUpgraded = async (seed: number) => {
-  const released = await importReleased<typeof today>("22978dd", "mod.js")
+  const released = await importReleased<typeof today>(latest, "mod.js")
   const conditions = new Conditions()
   const programs = new Map<string, ReturnType<typeof feedsOn>>()
   const { form, pass, run, world } = makeWorld<Feeds | today.Memory.Services, unknown>({
@@ -72,7 +72,7 @@ const halfUpgraded = async (seed: number) => {
   }
 }
 
-describe.each([1, 2])("in a rolling upgrade from 22978dd (seed %i), a name stays unregistered", (seed) => {
+describe.each([1, 2])(`in a rolling upgrade from ${latest} (seed %i), a name stays unregistered`, (seed) => {
   it.for([["ab", "cd", "a"], ["ab", "cd", "c"], ["ac", "bd", "d"]] as const)(
     "after a split into %s and %s, with the caller on %s",
     async ([one, other, caller]) => {
