@@ -41,7 +41,6 @@ export interface StoreTables {
   readonly read: string
   readonly renew: string
   readonly end: string
-  readonly prune: string
   readonly restore: string
 }
 
@@ -69,7 +68,6 @@ export const tablesOf = (schema: string, prefix: string): StoreTables => {
     read: named("read1"),
     renew: named("renew1"),
     end: named("end1"),
-    prune: named("prune1"),
     restore: named("restore1")
   }
 }
@@ -78,14 +76,14 @@ export const tablesOf = (schema: string, prefix: string): StoreTables => {
 export const nameInMark = ({ place }: StoreTables): string => `PostgreSQL (${place}*)`
 
 export const rightsOfBackend = (tables: StoreTables): NeededRights => {
-  const { changes, end, entries, leases, prune, read, renew, restore, revision, state, transact } = tables
+  const { changes, end, entries, leases, read, renew, restore, revision, state, transact } = tables
   return {
     [state]: ["SELECT", "UPDATE"],
     [revision]: ["SELECT", "UPDATE"],
     [entries]: READ_WRITE,
     [changes]: ["SELECT", "INSERT", "DELETE"],
     [leases]: READ_WRITE,
-    ...Object.fromEntries([transact, read, renew, end, prune, restore].map((name) => [name, ["EXECUTE" as const]]))
+    ...Object.fromEntries([transact, read, renew, end, restore].map((name) => [name, ["EXECUTE" as const]]))
   }
 }
 
@@ -115,8 +113,7 @@ export const single = (table: string): string => `(select * from ${table} limit 
 
 /** Creates what is missing, in one statement. Several nodes may run it at the same time. */
 export const creation = (tables: StoreTables): string => {
-  const { state, changes, end, entries, fenced, leases, prune, read, renew, restore, revision, schema, transact } =
-    tables
+  const { state, changes, end, entries, fenced, leases, read, renew, restore, revision, schema, transact } = tables
   return `do $setup$ begin
 perform pg_advisory_xact_lock(hashtext(${literal(`sworm ${tables.place}`)}));
 -- another node may have been first
@@ -258,14 +255,6 @@ begin${durable}
     ${announced(tables)}
   end if;
   return true;
-end $body$;
-
--- Nodes of 0.2.0 check their right to execute this function, although they never call it.
-create or replace function ${prune}(upto bigint) returns void language plpgsql volatile as $body$
-#variable_conflict use_column
-begin
-  update ${state} set pruned = upto where pruned < upto;
-  if found then delete from ${changes} where revision <= upto; end if;
 end $body$;
 
 create or replace function ${restore}(seen bigint) returns void

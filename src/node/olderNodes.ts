@@ -1,8 +1,8 @@
 /**
- * Rejects nodes of releases before 0.2.0, which could damage what later ones have stored.
+ * Rejects nodes of releases before 0.3.0, which could damage what later ones have stored.
  *
  * Closing their connections would leave two clusters on one store. So the backends keep the node that comes second from
- * joining. An older node can still get in, since a strict store and nodes of 0.2.0 admit it. Such a node is drained.
+ * joining. An older node can still get in, since a strict store and nodes of 0.3.0 admit it. Such a node is drained.
  */
 import { Effect } from "effect"
 import type { Members, ReleaseChecks, ReleaseVerdict } from "../membership/backend.ts"
@@ -92,11 +92,11 @@ export class OlderNodes implements ReleaseChecks {
     }
   })
 
-  /** A relayed connection has no version. The announcement of `living`, which 0.2.0 introduced, then identifies the release. */
+  /** A relayed connection has no version. The announcement of `clock`, which 0.3.0 introduced, then identifies the release. */
   #isCompatible({ boot, id }: MemberRecord): boolean {
     const { requests, transport } = this.#parts
     return (transport.versionWith?.(id) ?? 0) >= OLDEST_COMPATIBLE ||
-      requests.connected?.peers.runCan(sectionId(id, boot), Method.living.number) === true
+      requests.connected?.peers.runCan(sectionId(id, boot), Method.clock.number) === true
   }
 
   /** Whether answers come from this run, and not from a later one with its id. */

@@ -76,7 +76,9 @@ export const serverBed = (server: Server): Effect.Effect<Bed, never, Scope.Scope
           Effect.ignore(
             administer(
               server,
-              `select public.${tablePrefix}prune1((select revision from public.${tablePrefix}revision))`
+              `with raised as (update public.${tablePrefix}state
+                set pruned = greatest(pruned, (select revision from public.${tablePrefix}revision)) returning pruned)
+              delete from public.${tablePrefix}changes where revision <= (table raised)`
             )
           ),
           Effect.void

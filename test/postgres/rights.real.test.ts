@@ -81,8 +81,8 @@ needing(withPostgres).describe("a role in PostgreSQL", () => {
       yield* useAll(clientAt(url))
       yield* grantAll
       yield* useAll(client)
-      // a node calls these only after a minute, and after a failover
-      yield* (yield* administrator(roleUrl))("select sworm_prune1(2), sworm_restore1(1000)")
+      // a node calls this function only after a failover
+      yield* (yield* administrator(roleUrl))("select sworm_restore1(1000)")
       assert.deepStrictEqual(logged, [])
     }))
 

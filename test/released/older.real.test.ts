@@ -15,7 +15,7 @@ const names = named("name", 12)
 
 const rejectionOf = (id: string): RegExp =>
   new RegExp(
-    `"${id}" runs a release before 0\\.2\\.0.*Upgrade all nodes to 0\\.2\\.0 first, or stop all older nodes once`
+    `"${id}" runs a release before 0\\.3\\.0.*Upgrade all nodes to 0\\.3\\.0 first, or stop all older nodes once`
   )
 
 const warns = (node: Counting, id = "old") =>
@@ -147,9 +147,11 @@ const goesOnWithout = Effect.fnUntraced(function* (old: Counting, first: Countin
 
 describe.for(releases.slice(0, -1))("[U3] a node of %s", (release) => {
   const hasSql = releasesSince("7371b6d").includes(release)
+  // The marks of later releases name their backend, so only the backend's check can reject their nodes.
+  const hasOlderMark = hasSql && !releasesSince("22978dd").includes(release)
   const refusesOn = (backend: Backend): void => {
     it.live("keeps this version out of its cluster", () => olderFirst(release, backend), timeout_ms)
-    if (hasSql) {
+    if (hasOlderMark) {
       it.live("keeps this version from starting on its store", () => refusesToStart(release, backend), timeout_ms)
     }
     const bridges = backend === "gossip" ? bridgesFrom(release) : []

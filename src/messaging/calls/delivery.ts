@@ -135,7 +135,6 @@ export class CallDelivery {
     }
     const decoded = message.payload.decode(payload)
     if (decoded._tag === "Failure") return this.#refuse(process, forwarded, "Encoding", describe(decoded))
-    const timer = Frame.timerOf(forwarded)
     const envelope: Envelope = {
       message,
       payload: decoded.value,
@@ -163,7 +162,6 @@ export class CallDelivery {
       span: forwarded.span as Tracer.AnySpan | undefined,
       headers: forwarded.headers as Headers.Headers | undefined,
       isAnswered: seq !== undefined,
-      timer,
       isMoved,
       waitedMs,
       deadlineMs: seq === undefined ? undefined : forwarded.deadlineMs - waitedMs,

@@ -157,10 +157,6 @@ export class Timetable<P extends TimedProcess<P>> {
   }
 
   cancel(writer: Writer | undefined, id: string): void {
-    // A node of version 0.2 forwards the ticks that wait during a move. All other messages find their timer gone.
-    for (const tick of this.#process.queued.filter(({ firing, timer }) => timer === id && !firing)) {
-      this.#process.cancel(tick)
-    }
     this.#write(writer, id, (timers) => List.withoutTimer(timers, id))
   }
 

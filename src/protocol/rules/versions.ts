@@ -7,17 +7,21 @@ export interface Versions {
   readonly newest: number
 }
 
-/** All three versions have the same messages. They only identify the release: version 2 is 0.2.0, and version 3 is 0.3.0. */
-export const SPOKEN: Versions = { oldest: 1, newest: 3 }
+/** All versions have the same messages, and only identify the release: version 3 is 0.3.0, and version 4 is 0.4.0. */
+export const SPOKEN: Versions = { oldest: 1, newest: 4 }
 
 /** The version of the last release. Older nodes may still connect, so that `node/olderNodes.ts` can reject them. */
-export const OLDEST_COMPATIBLE = 2
+export const OLDEST_COMPATIBLE = 3
 
-const OLDER = "runs a release before 0.2.0"
+const LAST_RELEASE = "0.3.0"
+
+/** The phrase has no release number, since the command also reads the reasons of nodes that run another release. */
+const OLDER = "runs a release before"
 
 /** Why a node is refused, and what to do. */
 export const olderRelease = (node: string): string =>
-  `"${node}" ${OLDER}, which can't be in one cluster with this one. Upgrade all nodes to 0.2.0 first, or stop all older nodes once`
+  `"${node}" ${OLDER} ${LAST_RELEASE}, which can't be in one cluster with this one. ` +
+  `Upgrade all nodes to ${LAST_RELEASE} first, or stop all older nodes once`
 
 export const isOlderRelease = (reason: string): boolean => reason.includes(OLDER)
 

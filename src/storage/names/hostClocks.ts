@@ -26,9 +26,7 @@ export class HostClocks {
   lagMs(): Effect.Effect<number> {
     const { node, nowMs, requests, wallMs } = this.#core.parts
     if (nowMs() - this.#measuredMs < FRESH_MS) return Exit.succeed(this.#lagMs)
-    const others = this.#hosts().filter(({ id }) =>
-      id !== node.id && requests.peers.can(id, Method.clock.number) !== false
-    )
+    const others = this.#hosts().filter(({ id }) => id !== node.id)
     const measure = ({ id }: Host): Effect.Effect<number> =>
       Effect.match(requests.ask(id, Method.clock, undefined, TIMEOUT_MS), {
         onFailure: () => 0,
