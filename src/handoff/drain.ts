@@ -38,6 +38,7 @@ export class Draining {
     if (members.self().cordoned !== true) members.announce({ cordoned: true })
     if (this.#last !== undefined && this.#last.final === undefined) return
     const drain = this.#last = new Drain()
+    this.#mover.refusals.forget()
     // reported at once, even while running moves are being undone
     const late = later(deadlineMs, () => this.#end(drain, "no time was left for it"))
     fork(Effect.ensuring(

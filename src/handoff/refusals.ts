@@ -32,7 +32,7 @@ export class Refusals {
   readonly #nowMs: () => number
   /** The time until which each node that has not answered an offer is avoided. */
   readonly #silent = new Map<SectionId, number>()
-  readonly #refused = new WeakMap<LocalProcess, Map<SectionId, MoveRefusal>>()
+  #refused = new WeakMap<LocalProcess, Map<SectionId, MoveRefusal>>()
   /** Nodes that could not acquire the resource of a process: another try would close it where it is open. */
   readonly #unopened = new WeakMap<LocalProcess, ReadonlyArray<SectionId>>()
 
@@ -49,6 +49,11 @@ export class Refusals {
     if (reason !== "Unreachable") return
     for (const section of this.#silent.keys()) if (!this.#isSilent(section)) this.#silent.delete(section)
     this.#silent.set(by, this.#nowMs() + SILENT_MS)
+  }
+
+  /** Forgets all rejections, since an operator may have removed their causes. */
+  forget(): void {
+    this.#refused = new WeakMap()
   }
 
   #isSilent(section: SectionId): boolean {

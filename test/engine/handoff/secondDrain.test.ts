@@ -1,0 +1,23 @@
+import { expect, it } from "@effect/vitest"
+import { Handoff, Process, Sworm } from "@sworm/sworm"
+import { Effect, Layer, Schema, Stream } from "effect"
+import { steer } from "../support.ts"
+import { TestCluster } from "../testCluster.ts"
+
+const Room = Process.make("Room", { state: Schema.Int, protocol: [] })
+class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], maxChildren: 1, placement: steer }) {}
+
+it("a second drain tries a node again that has rejected a move, although another node is only full", async () => {
+  let isBroken = true
+  const cluster = new TestCluster((id) => {
+    const init = () => id === "b" && isBroken ? Effect.die("no route to the service") : Effect.succeed(0)
+    return { service: Rooms, layer: Layer.provide(Rooms.layer, Rooms.toLayer(Room, { init, handlers: {} })) }
+  })
+  await cluster.form("a", "b", "c")
+  for (const name of ["x@a", "y@c"]) await cluster.get("a", (rooms) => rooms.register(name, Room, {}))
+  await cluster.pass(2000)
+  const drain = () => Handoff.Handoff.use((handoff) => Stream.runCollect(handoff.drain({ deadline: "5 seconds" })))
+  expect((await cluster.get("a", drain)).at(-1)!.left).toBe(1)
+  isBroken = false
+  expect((await cluster.get("a", drain)).at(-1)!.left).toBe(0)
+})
