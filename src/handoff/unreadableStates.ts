@@ -5,12 +5,11 @@
 import { Effect, Ref } from "effect"
 import type { Core } from "../node/core.ts"
 import { encodeState, packImage } from "../process/image/formats.ts"
-import { encodeHandled } from "../process/image/handled.ts"
-import { bytesOf } from "../process/image/packedState.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { hash32, score } from "../protocol/rules/hash.ts"
 import { claimId, type SectionId } from "../protocol/rules/ids.ts"
 import type { Snapshot } from "../protocol/rules/snapshots.ts"
+import { finalSnapshot } from "../storage/snapshots/finalSnapshots.ts"
 import { SnapshotSender } from "../storage/snapshots/sending.ts"
 import { describe } from "../util/describe.ts"
 import { about, warn } from "../util/log.ts"
@@ -22,8 +21,8 @@ const CONCURRENCY = 16
 
 /** Has other nodes keep the state of a process, and lists them in its claim. Returns `false` if no node has kept it. */
 const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Effect.Effect<boolean> => {
-  const { dispatch, node } = core.parts
-  const { name, snapshots, sworm, type } = process
+  const { node } = core.parts
+  const { name, snapshots, sworm } = process
   const keepAt = (section: SectionId, snapshot: Snapshot): Effect.Effect<boolean> => {
     const sending = { whole: () => ({ sworm, name, snapshot }), changes: undefined, bytes: snapshot.state.byteLength }
     const isKept = Effect.map(sender.send(section, sending), ({ outcome }) => outcome === "kept")
@@ -37,22 +36,8 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
     process.lifecycle.noteFinalImage()
     // above the epoch of the claim, and so above any snapshot of it
     const epoch = core.names.nextEpoch(sworm, name)
-    const after = snapshots?.ancestry.after ?? []
-    const snapshot: Snapshot = {
-      epoch,
-      seq: 1,
-      holder: node.section,
-      after,
-      takenMs: process.wallMs(),
-      continuity: claim.continuity,
-      isComplete: true,
-      type: type.name,
-      state: bytesOf(packImage(encoded.value, image)),
-      handled: encodeHandled(core.parts, sworm, name, process, {
-        floors: [...dispatch.calls.floors()],
-        isForLoss: true
-      })
-    }
+    const id = { epoch, continuity: claim.continuity, holder: node.section }
+    const snapshot = finalSnapshot(core, process, "entrusted", packImage(encoded.value, image), id)
     const hash = hash32(name)
     const others = core.hosts.of(sworm).filter(({ id }) => id !== node.id)
       .sort((a, b) => score(hash, b.hash) - score(hash, a.hash))
@@ -63,8 +48,8 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
     }
     if (nodes.length === 0 || core.names.entry(sworm, name)?.claim?.mode !== "live") return false
     // without snapshots of its type, nothing else would mark this one as superseded later
-    const spent = snapshots === undefined ? [claimId(epoch, node.section)] : after
-    const change = { _tag: "Kept", replicas: { epoch, seq: 1, nodes, after: spent } } as const
+    const spent = snapshots === undefined ? [claimId(epoch, node.section)] : snapshot.after
+    const change = { _tag: "Kept", replicas: { epoch, seq: snapshot.seq, nodes, after: spent } } as const
     core.names.apply(sworm, name, { _tag: "Change", change })
     return true
   })

@@ -7,30 +7,20 @@ import { isDone } from "../util/done.ts"
 import { countProcess, onExitOfBegun } from "../util/effectInternals.ts"
 import type { Hosted, HostedType } from "../model/hosted/hosted.ts"
 import { indexesOf } from "../model/hosted/indexes.ts"
-import { describe } from "../util/describe.ts"
-import { decodeAttachments, decodeImage } from "../process/image/formats.ts"
 import type { Attachments, GivenState } from "../process/image/image.ts"
-import { momentOf } from "../protocol/rules/keyedAnswers.ts"
-import { afterAll, afterCopy } from "../protocol/rules/snapshots.ts"
 import type { Late } from "../process/arrival.ts"
 import { LocalProcess } from "../process/localProcess.ts"
 import { type ProcessRef, StartFailed, TooManyProcesses, type Unavailable } from "../SwormError.ts"
 import type { Quorum } from "./placement/quorum.ts"
 import { keyOf } from "../util/keyOf.ts"
-import type { Acquired, Refused } from "../membership/backend.ts"
+import type { Refused } from "../membership/backend.ts"
 import type { CoreParts } from "./parts.ts"
 import type { Reports } from "./reports.ts"
-
-/** The store's state does not decode here. */
-export interface UndecodableState {
-  readonly _tag: "Undecodable"
-  readonly undecodable: string
-}
 
 /** The node has lost its quorum or its lease during a start. That says nothing about the process, which may start elsewhere. */
 export class StartOutvoted extends StartFailed {}
 
-export type StartFailure = StartFailed | TooManyProcesses | Refused | Unavailable | UndecodableState
+export type StartFailure = StartFailed | TooManyProcesses | Refused | Unavailable
 
 /** An adopted name: something that runs here and was not started by Sworm. */
 export interface Adopted {
@@ -63,16 +53,6 @@ export interface LauncherCore {
   readonly adopted: ReadonlyMap<string, Adopted>
 }
 
-interface RecalledState extends GivenState {
-  readonly epoch: number
-  /** Whether the state contains every acknowledged call. */
-  readonly isComplete: boolean
-}
-
-/** Whether a snapshot has all changes of the state that an unfinished move has left in the store, if there is one. */
-const isLatest = (snapshot: RecalledState | undefined, { state }: Acquired): boolean =>
-  snapshot !== undefined && (snapshot.isComplete || snapshot.epoch >= (state?.epoch ?? 0))
-
 /**
  * Starts processes on this node, and stops those that have lost their name. With an external store, a start acquires the
  * name there first.
@@ -92,52 +72,16 @@ export class Launcher {
     name: string,
     spec: Spec,
     epoch: number,
-    snapshot: RecalledState | undefined,
-    timers?: TimerList,
-    isAnew = false
+    state: GivenState | undefined,
+    timers?: TimerList
   ): Effect.Effect<LocalProcess, StartFailure> {
     const { authority } = this.#core.parts
-    if (authority === undefined) return this.startNow(sworm, name, spec, epoch, snapshot, timers)
+    if (authority === undefined) return this.startNow(sworm, name, spec, epoch, state, timers)
     return Effect.flatMap(authority.acquire(sworm, name, epoch), (acquired) =>
       Effect.onError(
-        Effect.suspend((): Effect.Effect<LocalProcess, StartFailure> => {
-          const start = (state?: GivenState) => this.startNow(sworm, name, spec, acquired.epoch, state, timers)
-          const moved = isAnew || isLatest(snapshot, acquired) ? undefined : this.#storedState(sworm, spec, acquired)
-          if (moved === undefined) return start(snapshot)
-          if ("state" in moved) return this.#continuingMove(sworm, name, () => start(moved))
-          // stored one epoch above the acquired one, so that the next node restores this same state
-          const { answers, encoded } = acquired.state!
-          const kept = authority.keep(sworm, name, acquired.epoch + 1, encoded, answers)
-          return Effect.andThen(Effect.ignore(kept), Effect.fail(moved))
-        }),
+        Effect.suspend(() => this.startNow(sworm, name, spec, acquired.epoch, state, timers)),
         () => Effect.sync(() => authority.release(sworm, name))
       ))
-  }
-
-  /**
-   * Records that a process descends from the source of an unfinished move, and from the first state of its target. The source may
-   * return with a snapshot of that state, which must not be merged like that of a duplicate.
-   */
-  #continuingMove<E>(
-    sworm: string,
-    name: string,
-    start: () => Effect.Effect<LocalProcess, E>
-  ): Effect.Effect<LocalProcess, E> {
-    const past = this.#core.parts.directory.view(sworm, name).claims.flatMap(({ claim, section }) =>
-      claim.mode === "prepared"
-        ? afterAll([], [{ holder: section, epoch: claim.epoch, seq: 0 }])
-        : afterCopy([], section, claim)
-    )
-    return Effect.tap(start(), ({ snapshots }) => Effect.sync(() => snapshots?.ancestry.comesAfter(past, true)))
-  }
-
-  #storedState(sworm: string, { type }: Spec, { state }: Acquired): GivenState | UndecodableState | undefined {
-    const hostedType = this.#core.parts.processes.hosted(sworm)?.types.get(type)
-    if (state === undefined || hostedType === undefined) return undefined
-    const attachments = decodeAttachments(hostedType, state.answers, momentOf(this.#core.parts))
-    const decoded = decodeImage(hostedType, state.encoded, attachments)
-    if (decoded._tag === "Success") return decoded.value
-    return { _tag: "Undecodable", undecodable: `the stored state can't be decoded here: ${describe(decoded)}` }
   }
 
   /**

@@ -63,6 +63,8 @@ export interface StorageOwner<P> {
   schedule(process: P, inMs: number): void
   /** Whether its row has its metadata, groups, aliases and renewals. */
   storesOrders(process: P): boolean
+  /** Whether its row is the source of truth. */
+  isCached(process: P): boolean
   /** Whether it ends by a transaction of its row and its record. */
   hasLife(process: P): boolean
   /** Commits an end that this copy has decided; `undefined` if no other copy can have changes that it lacks. */

@@ -13,6 +13,7 @@
  *   none can read it, the name waits, and callers get the reason (`unreadable.ts`).
  */
 import { Effect, Exit } from "effect"
+import type { Acquired } from "../membership/backend.ts"
 import { Method } from "../messaging/requests/table.ts"
 import { type AGAIN, again, retrying } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
@@ -90,6 +91,8 @@ interface How {
   readonly isAnew?: boolean
   /** `reset` with `dropState`: discards any state. */
   readonly dropsState?: boolean
+  /** The state that an unfinished move has left in a strict backend. */
+  readonly moved?: Acquired["state"]
 }
 
 /** Why a process starts from its args although it had a state: only these nodes had it, or `reset` has discarded it. */
@@ -261,17 +264,18 @@ export class Takeovers {
   }
 
   /**
-   * Takes a name over. Where names can leave a strict backend, this node owns it first: otherwise another node could run it and
-   * put it to sleep after its state was read here, and no claim would tell.
+   * Takes a name over. On a strict backend this node owns the name first, so that no other node can run the process after its state
+   * was read here.
    */
   #takeOverHere(slot: Slot, decision: TakeOver, how: How = {}): Effect.Effect<Unreadable> {
     const { name, sworm } = slot
     const { authority, directory } = this.#core.parts
-    if (authority === undefined || !directory.isStored(sworm)) return this.#startHere(slot, decision, how)
-    const start = Effect.suspend(() => {
+    if (authority === undefined) return this.#startHere(slot, decision, how)
+    const epoch = Math.max(decision.epoch, this.#core.names.nextEpoch(sworm, name))
+    const start = Effect.flatMap(Effect.suspend(() => authority.acquire(sworm, name, epoch)), ({ state: moved }) => {
       const now = directory.slot(sworm, name)
       const still = now === undefined ? undefined : this.#care.decide(now, how.isHome)
-      return still?._tag === "TakeOver" ? this.#startHere(now!, still, how) : Effect.undefined
+      return still?._tag === "TakeOver" ? this.#startHere(now!, still, { ...how, moved }) : Effect.undefined
     })
     // a claim that is replaced makes the reconciler decide again
     const unlessStale = Effect.matchEffect(Effect.suspend(() => replaceStale(this.#core, this.#care.durable, slot)), {
@@ -279,7 +283,7 @@ export class Takeovers {
       onSuccess: (isReplaced) => isReplaced ? Effect.undefined : start
     })
     return Effect.catch(
-      authority.owning(sworm, name, Math.max(decision.epoch, this.#core.names.nextEpoch(sworm, name)), unlessStale),
+      authority.owning(sworm, name, epoch, directory.isStored(sworm) ? unlessStale : start),
       (error) => this.#later(slot, error._tag === "Refused" ? undefined : error.message)
     )
   }
@@ -300,7 +304,7 @@ export class Takeovers {
   }
 
   #startHere(slot: Slot, decision: TakeOver, how: How): Effect.Effect<Unreadable> {
-    const { dropsState = false, isAnew = false, isHome } = how
+    const { dropsState = false, isAnew = false, isHome, moved } = how
     const { name, sworm } = slot
     const core = this.#core
     const spec = decision.from.spec!
@@ -338,12 +342,11 @@ export class Takeovers {
       const timersOf = ({ from }: TakeOver): TimerList =>
         extrasOf(recalled === undefined || from.extras?.timers.length ? withTimersOf(stored?.row, from) : from).timers
       const timers = timersOf(decided)
-      const begun = core.launcher.start(sworm, name, spec, epoch, recalled, timers, isAnew)
+      const begun = core.launcher.start(sworm, name, spec, epoch, recalled, timers)
       // `init` was synchronous, so nothing can have changed
       if (isDone(begun) && slot.changes === changes) return taken(begun.value, decided)
       return Effect.matchEffect(begun, {
         onFailure: (error): Effect.Effect<Unreadable> => {
-          if (error._tag === "Undecodable") return Effect.succeed(error.undecodable)
           // the current holder's claim arrives in a moment, or this node has lost its lease
           const isExpected = error._tag === "Refused" || core.parts.authority?.holds() === false
           if (!isExpected) core.reports.emit({ _tag: "StartFailed", sworm, name, detail: error.message })
@@ -357,8 +360,8 @@ export class Takeovers {
         }
       })
     }
-    const recalled = this.#care.recall.mayFind(slot, spec)
-      ? this.#care.recall.recall(slot, spec, epoch, isAnew)
+    const recalled = moved !== undefined || this.#care.recall.mayFind(slot, spec)
+      ? this.#care.recall.recall(slot, spec, epoch, isAnew, moved)
       : this.#lastRow(slot, decision.from)
     if (recalled === undefined) return start(decision)
     const secured = isAnew && !dropsState

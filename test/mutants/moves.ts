@@ -395,7 +395,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "snapshot-before-move-wins",
     what: "a periodic snapshot is preferred to the later state of an unfinished move",
     rule: "R6",
-    edits: edit("src/node/launcher.ts", "snapshot.epoch >= (state?.epoch ?? 0)", "true"),
+    edits: edit("src/storage/snapshots/finalSnapshots.ts", "epoch >= moved.epoch", "true"),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
   },
   {
@@ -409,7 +409,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "moved-state-merged-again",
     what: "a process that continues an unfinished move merges the state that the source has kept",
     rule: "R6",
-    edits: edit("src/node/launcher.ts", "comesAfter(past, true)", "comesAfter([], true)"),
+    edits: edit("src/storage/snapshots/finalSnapshots.ts", "afterAll(past, ", "afterAll([], "),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "its own successor"]
   },
   {
@@ -441,17 +441,31 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/handoff/outageInMove.long.test.ts", "ten times as many moves"]
   },
   {
-    id: "new-name-swept-early",
-    what: "a node frees a new name before its owner has returned from an outage",
+    id: "served-before-first-claim",
+    what: "a process handles messages although the store lacks its first claim",
     rule: "R4",
-    edits: edit("src/membership/strict/authority.ts", "RETURN_MS = 5000", "RETURN_MS = 0"),
-    test: ["test/simulation/programs/scenarios.test.ts", "during a first start"]
+    edits: edit("src/membership/strict/authority.ts", " && !awaitsClaim", ""),
+    test: ["test/engine/membership/strict/outageInFirstStart.test.ts", "handles no message"]
   },
   {
-    id: "new-name-lost-silently",
-    what: "nothing reports the state of a process whose first claim was never stored",
-    rule: "R4",
-    edits: edit("src/storage/snapshots/parkedStates.ts", " || isNew)", ")"),
-    test: ["test/simulation/programs/scenarios.test.ts", "during a first start"]
+    id: "moved-state-outlives-takeover",
+    what: "the stored state of a move stays after a failover from it",
+    rule: "R6",
+    edits: edit("src/membership/strict/sections.ts", "this.#withMoveState.has(key) ||", ""),
+    test: ["test/engine/handoff/storedMoves.test.ts", "deletes both with its claim"]
+  },
+  {
+    id: "moved-answers-outlive-name",
+    what: "the stored answers of a move stay after the end of their name",
+    rule: "R6",
+    edits: edit("src/membership/strict/nameRules.ts", ", layout.answers(name)]", "]"),
+    test: ["test/engine/handoff/storedMoves.test.ts", "the end of the name"]
+  },
+  {
+    id: "drain-remembers-rejections",
+    what: "a second drain skips a node that has rejected a move in the first",
+    rule: "R6",
+    edits: edit("src/handoff/drain.ts", "this.#mover.refusals.forget()", ""),
+    test: ["test/engine/handoff/secondDrain.test.ts", "a second drain"]
   }
 ]

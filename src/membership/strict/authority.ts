@@ -4,7 +4,7 @@
  *
  * A node acquires a name before it starts the process (`acquire`), and frees it when nothing here uses it (`release`,
  * `sweep`). During a handoff the store keeps the state, so that it survives the loss of both nodes (`keep`, `forget`). A
- * process that has started before the store confirms the ownership waits, and serves when the name becomes this node's
+ * process that has started before the store confirms the ownership, or the registration of a new name, waits for that
  * (`admits`, `changed`).
  */
 import { Duration, Effect, Exit } from "effect"
@@ -105,6 +105,7 @@ export class StoreAuthority implements Authority {
     const owned = this.#owned.get(nameKey(sworm, name))
     if (owned !== undefined) return Exit.succeed({ ...owned, epoch: Math.max(epoch, owned.epoch) })
     return Effect.flatMap(this.#acquire(sworm, name, epoch), ({ before, epoch, state }): Effect.Effect<Acquired> => {
+      if (state !== undefined) this.#parts.sections.noteMoveState(nameKey(sworm, name))
       const kept = state === undefined ? undefined : decodeState(state)
       const isLost = kept !== undefined && this.#isUnfinishedMove(nameKey(sworm, name), kept.epoch)
       if (!isLost) return Effect.succeed({ epoch, state: undefined, wasFree: before === undefined })
@@ -310,14 +311,16 @@ export class StoreAuthority implements Authority {
     const { leaseClock, mirror, sections } = this.#parts
     const known = mirror.names.get(name)
     if (known?.record._tag !== "Held" || mirror.members.has(known.record.holder)) return false
-    // The owner may have run the process already, and stores its first claim when it returns.
+    // The owner may have run a cached process already, or any process if it runs 0.3.0. It stores the first claim when it returns.
     if (known.record.isNew && leaseClock.sessionMs < RETURN_MS) return false
     return mirror.applied >= known.revision && this.#isUnused(name) && !sections.isClaimed(name)
   }
 
   admits(process: LocalProcess, epoch: number): boolean {
     const key = nameKey(process.sworm, process.name)
-    if (this.#isMine(key) && this.holds()) {
+    // Without its first claim, an outage frees the name, and a second registration would compete with this state. A row prevents that.
+    const awaitsClaim = this.isNew(process.sworm, process.name) && !process.snapshots?.storage.isCached(process)
+    if (this.#isMine(key) && this.holds() && !awaitsClaim) {
       this.#waiting.delete(key)
       return true
     }

@@ -7,6 +7,7 @@ import type { NotKept } from "../backend.ts"
 import type { Commits } from "./commits.ts"
 import { decodeState, encodeState, type Layout } from "./layout.ts"
 import type { KeyLookups } from "./lookups.ts"
+import { deletingMoveState } from "./nameRules.ts"
 import { leaseLost, type PendingChanges } from "./pendingChanges.ts"
 import type { Compare, Step } from "./sharedStore.ts"
 import { whileAnswered } from "./whileAnswered.ts"
@@ -26,19 +27,13 @@ export interface MovingStatesParts {
   readonly maxKeptBytes: number
 }
 
-interface KeptForMove {
-  /** The condition of its deletion, which fails if a later move has stored another state. */
-  condition: Compare
-  readonly hasAnswers: boolean
-}
-
 const notKept = (reason: NotKept["reason"], detail: string): NotKept => ({ _tag: "NotKept", reason, detail })
 
 export class MovingStates {
   readonly #parts: MovingStatesParts
   readonly #pending: PendingChanges
-  /** States that this node has put into the store, until it deletes them. */
-  readonly #keeping = new Map<string, KeptForMove>()
+  /** The states that this node has stored. The condition of a deletion fails if a later move has stored another state. */
+  readonly #keeping = new Map<string, { condition: Compare }>()
 
   constructor(parts: MovingStatesParts, pending: PendingChanges) {
     this.#parts = parts
@@ -58,7 +53,7 @@ export class MovingStates {
       { put: layout.state(key), value },
       ...hasAnswers ? [{ put: layout.answers(key), value: encodeState(epoch, answers) }] : []
     ]
-    const keeping: KeptForMove = { condition: { key: layout.state(key), value }, hasAnswers }
+    const keeping: { condition: Compare } = { condition: { key: layout.state(key), value } }
     this.#keeping.set(key, keeping)
     const kept = this.#pending.send<void, NotKept>(() => notKept("Unreachable", leaseLost(store)), (done) => {
       let isWanted = true
@@ -89,15 +84,7 @@ export class MovingStates {
     const kept = this.#keeping.get(moved)
     if (kept === undefined) return
     this.#keeping.delete(moved)
-    const key = layout.state(moved)
-    commits.add({
-      requests: [],
-      when: [kept.condition],
-      writes: [
-        { deleteRange: { key } },
-        ...kept.hasAnswers ? [{ deleteRange: { key: layout.answers(moved) } }] : []
-      ]
-    })
+    commits.add({ requests: [], when: [kept.condition], writes: deletingMoveState(layout, moved) })
   }
 
   /** Reads the answers that were stored with a state. */

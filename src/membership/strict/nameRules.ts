@@ -179,12 +179,16 @@ const pass = (
   })
 }
 
+/** Deletes the state and the answers that a move has stored. */
+export const deletingMoveState = (layout: Layout, name: string): ReadonlyArray<Step> =>
+  [layout.state(name), layout.answers(name)].map((key) => ({ deleteRange: { key } }))
+
 const free = (knowledge: StoreKnowledge, name: string, known: KnownName | undefined): NamePlan => {
   if (known === undefined || known.record._tag === "Alias") return nothing
   const when = mayTake(knowledge, name, known)
   return when === undefined
     ? { _tag: "Refused", by: known.record }
-    : erasing(knowledge, name, when, [{ deleteRange: { key: knowledge.layout.state(name) } }])
+    : erasing(knowledge, name, when, deletingMoveState(knowledge.layout, name))
 }
 
 const alias = (knowledge: StoreKnowledge, name: string, known: KnownName | undefined, of: string): NamePlan => {

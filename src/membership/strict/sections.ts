@@ -25,7 +25,7 @@ import type { Commits } from "./commits.ts"
 import { decodeEntry, encodeEntry, encodeVersion, type Layout } from "./layout.ts"
 import type { Mirror } from "./mirror.ts"
 import { whileAnswered } from "./whileAnswered.ts"
-import type { NameRequest } from "./nameRules.ts"
+import { deletingMoveState, type NameRequest } from "./nameRules.ts"
 import { Waiters } from "./waiters.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import { firstEpochOf } from "./epochs.ts"
@@ -63,6 +63,8 @@ export class StoreSections implements Contract {
   readonly #accepted = new Map<string, unknown>()
   /** Names whose prepared copies have begun to serve here, until the store has a later entry than the prepared claim. */
   readonly #servedEarly = new Set<string>()
+  /** Names that this node has acquired together with the state of a move, until the store has its next claim. */
+  readonly #withMoveState = new Set<string>()
   /** The latest refused versions. */
   readonly #refused = new Set<number>()
   /** The latest tombstones that may have ended nothing, because the store had no such name any more. */
@@ -91,9 +93,10 @@ export class StoreSections implements Contract {
     const entry: Step = value === undefined
       ? { deleteRange: { key: layout.entry(own, key) } }
       : { put: layout.entry(own, key), value: encodeEntry(key, version, value) }
-    // The source of a move may die before it deletes the stored state, which is outdated once the store has the live claim.
-    const endsMove = mode === "live" && (this.#accepted.get(key) as NameEntry | undefined)?.claim?.mode === "prepared"
-    const outdated = endsMove ? [layout.state(key), layout.answers(key)].map((key) => ({ deleteRange: { key } })) : []
+    // Both nodes of a move may die before they delete the stored state, which is outdated once the store has a later live claim.
+    const endsMove = mode === "live" &&
+      (this.#withMoveState.has(key) || (this.#accepted.get(key) as NameEntry | undefined)?.claim?.mode === "prepared")
+    const outdated = endsMove ? deletingMoveState(layout, key) : []
     commits.add({
       requests: key.startsWith("n") ? this.#requestsOf(key, value as NameEntry | undefined) : [],
       writes: [entry, ...outdated, { put: layout.version(own), value: encodeVersion(version) }],
@@ -104,12 +107,18 @@ export class StoreSections implements Contract {
           if (value === undefined) this.#accepted.delete(key)
           else this.#accepted.set(key, value)
           if (mode !== "prepared") this.#servedEarly.delete(key)
+          if (endsMove) this.#withMoveState.delete(key)
         }
         this.#settled(key, version)
       },
       onRefused: (name) => this.#refuse(key, version, name === key)
     })
     return this.replica.write(key, value)
+  }
+
+  /** Makes the next live claim of a name delete the state that a move has left in the store. */
+  noteMoveState(key: string): void {
+    this.#withMoveState.add(key)
   }
 
   #isPrepared(key: string): boolean {

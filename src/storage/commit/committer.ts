@@ -23,7 +23,7 @@ import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import { hasLife } from "../../protocol/rules/lives.ts"
 import type { StoredSends } from "../sends/storedSends.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
-import { floorsFor } from "../snapshots/retaining.ts"
+import { floorsFor } from "../snapshots/finalSnapshots.ts"
 import { RecordWriter, type RefusedCopies } from "./recordWriter.ts"
 import { logPartsIn } from "./rowItems.ts"
 import { RowWriter } from "./rowWriter.ts"
@@ -147,6 +147,10 @@ export class Committer implements StorageOwner<LocalProcess> {
   /** A strict backend has the one claim of a name itself. */
   storesOrders({ type }: LocalProcess): boolean {
     return this.#parts.core.parts.authority === undefined && this.#parts.sharing.canCache(type)
+  }
+
+  isCached(process: LocalProcess): boolean {
+    return this.#parts.sharing.isCached(process)
   }
 
   hasLife({ name, sworm, type }: LocalProcess): boolean {

@@ -11,18 +11,16 @@ import type { HostedType } from "../../model/hosted/hosted.ts"
 import type { Core } from "../../node/core.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
 import { encodeState, packImage } from "../../process/image/formats.ts"
-import { encodeHandled } from "../../process/image/handled.ts"
 import type { Image } from "../../process/image/image.ts"
-import { bytesOf } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import { type Held, union } from "../../protocol/rules/claims.ts"
-import { type ClaimId, claimId, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import { claimId, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { polling } from "../../util/loops.ts"
 import { reportAbandoned } from "./droppedStates.ts"
-import { floorsFor } from "./retaining.ts"
+import { finalSnapshot } from "./finalSnapshots.ts"
 import { Alarms, later } from "../../util/alarms.ts"
 
 /** A former holder that answers nothing for this long is taken for dead, and is not asked again for a while. */
@@ -33,8 +31,6 @@ const TOGETHER_MS = 3000
 const ASK_MS = 20_000
 const RETRY_MS = 100
 const LOOK_MS = 1000
-/** Above the number of any snapshot of the same copy. */
-const LAST_SEQ = 2 ** 40
 
 interface Parked {
   readonly process: LocalProcess
@@ -50,10 +46,6 @@ interface Parked {
 /** Whether a process may have a state that no store has. Its replicas are no substitute, since they may have lost their leases, too. */
 const isParkable = ({ parts }: Core, { hasState, options }: HostedType): boolean =>
   hasState && (options.snapshot?.everyMs === 0 ? !parts.hasSnapshotStore : options.handoff)
-
-/** The claim of a parked state. The next claim lists it as merged, which tells its node that the state has gone on. */
-export const parkedBy = ({ epoch, holder, seq }: Snapshot): ReadonlyArray<ClaimId> =>
-  seq === LAST_SEQ ? [claimId(epoch, holder)] : []
 
 export class ParkedStates {
   readonly #core: Core
@@ -126,19 +118,8 @@ export class ParkedStates {
       ? process.image.stored?.packed
       : encoded._tag === "Success" && packImage(encoded.value, image!)
     if (!packed) return []
-    return [{
-      epoch: parked.epoch,
-      seq: LAST_SEQ,
-      holder: parts.node.section,
-      after: process.snapshots?.ancestry.after ?? [],
-      takenMs: parts.wallMs(),
-      continuity,
-      // The working image may have half the changes of an interrupted handler.
-      isComplete: image === undefined,
-      type: process.type.name,
-      state: bytesOf(packed),
-      handled: encodeHandled(parts, sworm, name, process, { floors: floorsFor(this.#core, process), isForLoss: true })
-    }]
+    const id = { epoch: parked.epoch, continuity, holder: parts.node.section }
+    return [finalSnapshot(this.#core, process, "parked", packed, id)]
   }
 
   /**

@@ -6,7 +6,7 @@ import { Deferred, Effect, Exit } from "effect"
 import { type Held, registrationsOf, type Spec, union } from "../../protocol/rules/claims.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { ClaimId, SectionId } from "../../protocol/rules/ids.ts"
-import { afterAll, keptBySource, lineages, type Snapshot, storedFirst } from "../../protocol/rules/snapshots.ts"
+import { afterAll, finalClaimOf, lineages, type Snapshot, storedFirst } from "../../protocol/rules/snapshots.ts"
 import type { HostedType } from "../../model/hosted/hosted.ts"
 import { mergeImages, type Side } from "../../process/image/merge.ts"
 import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
@@ -24,8 +24,10 @@ import {
   type Snapshots,
   type UndecodableSnapshot
 } from "./gathering.ts"
-import { parkedBy, ParkedStates } from "./parkedStates.ts"
+import { ParkedStates } from "./parkedStates.ts"
 import { applyHandled, type HandledTable } from "../../process/image/handled.ts"
+import { outdatesMove, snapshotOfMove } from "./finalSnapshots.ts"
+import type { Acquired } from "../../membership/backend.ts"
 import { FormerCallers } from "./formerCallers.ts"
 import type { GivenState } from "../../process/image/image.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -59,7 +61,7 @@ export interface Recalled extends GivenState {
   /** Whether it contains every acknowledged call. */
   readonly isComplete: boolean
   readonly after: ReadonlyArray<ClaimId>
-  /** Offers of moves whose source had kept this state: they count as merged. */
+  /** The claims whose final states it continues. The next claim lists them as merged. */
   readonly merged: ReadonlyArray<ClaimId>
   /** Deduplication tables of the merged copies. Answers count only if the state has the changes that they acknowledge. */
   readonly handledTables: ReadonlyArray<{ readonly table: () => HandledTable; readonly withAnswers: boolean }>
@@ -183,12 +185,12 @@ export class Recall {
 
   /**
    * Returns the newest state, and makes replicas reject snapshots of earlier epochs from now on. `anyway` skips states
-   * that do not decode.
+   * that do not decode. `moved` is the state that an unfinished move has left in a strict backend.
    *
    * Without the store's answer no process starts from its args, and an `"eachCall"` process not from a replica either: that
    * may be stale, and the process could acknowledge nothing anyway.
    */
-  recall(slot: Slot, spec: Spec, epoch: number, anyway = false): Effect.Effect<Recovery> {
+  recall(slot: Slot, spec: Spec, epoch: number, anyway: boolean, moved: Acquired["state"]): Effect.Effect<Recovery> {
     const { name, sworm } = slot
     const held = slot.view.claims
     const type = this.#typeOf(sworm, spec.type)
@@ -207,7 +209,12 @@ export class Recall {
       )
       : Effect.succeed<Gathered>({ found: [] })
     const withParked = (parked: Snapshots) =>
-      Effect.map(snapshots, (kept) => ({ ...kept, found: ofLife([...kept.found, ...parked], kept.stored, held) }))
+      Effect.map(snapshots, (kept) => {
+        const found = ofLife([...kept.found, ...parked], kept.stored, held)
+        const ofMove = moved && type && snapshotOfMove(this.#core, type, held, moved)
+        const isLatest = ofMove !== undefined && !found.some((one) => outdatesMove(one, ofMove))
+        return { ...kept, found: isLatest ? ofLife([...found, ofMove], kept.stored, held) : found }
+      })
     const all = Effect.flatMapEager(this.parked.fetch(slot, epoch), withParked)
     const recovered = Effect.map(all, (gathered): Recovery => {
       const { failure, stored: row } = gathered
@@ -405,7 +412,7 @@ export class Recall {
       isComplete: newest.isComplete,
       isAheadOfStore: this.#rows !== undefined && !taken.every(isStored),
       after,
-      merged: [...usable.flatMap(keptBySource), ...usable.flatMap(parkedBy)],
+      merged: usable.flatMap(finalClaimOf),
       handledTables: [...new Set([...usable, ...taken])].map((one) => ({
         table: () => this.#formerCallers.tableOf(one),
         withAnswers: taken.includes(one)

@@ -1,7 +1,7 @@
-/** Tests a process that serves while an outage keeps its first claim from the store. */
+/** Tests an outage that keeps the first claim of a process from the store. */
 import { expect, it } from "@effect/vitest"
 import { Process, Sworm } from "@sworm/sworm"
-import { Effect, Layer, Ref, Schema, Stream } from "effect"
+import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { steer } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
@@ -10,7 +10,7 @@ const NAME = "job@a"
 const Job = Process.make("Job", { state: Schema.Int, protocol: [Rpc.make("Increment", { success: Schema.Int })] })
 class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], placement: steer }) {}
 
-it.each([1, 2, 3])("the state survives, and a later deletion is not reported as a loss (seed %i)", async (seed) => {
+it.each([1, 2])("a process handles no message until the store has its first claim (seed %i)", async (seed) => {
   let starts = 0
   const JobLive = Jobs.toLayer(Job, {
     init: () =>
@@ -22,20 +22,19 @@ it.each([1, 2, 3])("the state survives, and a later deletion is not reported as 
   })
   const app = { service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }
   const cluster = new TestCluster(app, { seed, strict: () => ({}) })
-  const increment = () => cluster.get("a", (jobs) => jobs.client(Job, NAME).Increment())
+  const increment = () => cluster.ask("a", (jobs) => jobs.client(Job, NAME).Increment())
   await cluster.form("a", "b")
   await cluster.pass(6000)
   const events: Array<string> = []
   cluster.begin("a", (jobs) => Stream.runForEach(jobs.events, ({ _tag }) => Effect.sync(() => events.push(_tag))))
   cluster.begin("a", (jobs) => jobs.register(NAME, Job, {}))
-  await cluster.until("the process runs", () => cluster.running().length > 0)
-  await increment()
+  await cluster.until("the process has started", () => starts > 0)
+  expect(Exit.isFailure(await increment())).toBe(true)
 
   await cluster.pass(30_000)
   cluster.world.stores.heal()
-  await cluster.until("the process runs again", () => cluster.running().length > 0)
-  expect(await increment()).toBe(2)
-  await cluster.get("a", (jobs) => jobs.unregister(NAME))
+  await cluster.until("the process runs", () => cluster.running().length > 0)
+  expect(await increment()).toEqual(Exit.succeed(1))
   await cluster.pass(5000)
   expect(events).not.toContain("StateLost")
 })

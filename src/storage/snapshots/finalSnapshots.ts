@@ -1,0 +1,80 @@
+/** Builds the snapshot that an instance leaves behind when it closes while its name goes on. */
+import type { Acquired } from "../../membership/backend.ts"
+import type { HostedType } from "../../model/hosted/hosted.ts"
+import type { Core } from "../../node/core.ts"
+import { decodeAttachments, packImage } from "../../process/image/formats.ts"
+import { encodeHandled, type Floors } from "../../process/image/handled.ts"
+import { bytesOf, type PackedState } from "../../process/image/packedState.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { Held } from "../../protocol/rules/claims.ts"
+import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
+import { afterAll, afterCopy, FINAL_SEQ, type Snapshot } from "../../protocol/rules/snapshots.ts"
+
+/** Returns the lowest unsettled request of each caller of a process, since earlier answers need not be kept. */
+export const floorsFor = (core: Core, { snapshots }: LocalProcess): Floors => {
+  const { calls } = core.parts.dispatch
+  return (snapshots?.callersAmong((caller) => calls.floorOf(caller) !== undefined) ?? [])
+    .map((caller) => [caller, calls.floorOf(caller) ?? 0] as const)
+}
+
+/** The holder is this node, or the target of a move. */
+export const finalSnapshot = (
+  core: Core,
+  process: LocalProcess,
+  kind: keyof typeof FINAL_SEQ,
+  packed: PackedState,
+  { continuity, epoch, holder }: Pick<Snapshot, "continuity" | "epoch" | "holder">
+): Snapshot => {
+  const { dispatch, node, wallMs } = core.parts
+  const after = process.snapshots?.ancestry.after ?? []
+  const floors = kind === "entrusted" ? [...dispatch.calls.floors()] : floorsFor(core, process)
+  return {
+    epoch,
+    seq: FINAL_SEQ[kind],
+    holder,
+    // A retained state includes all earlier states of this node.
+    after: kind === "retained" ? afterAll(after, [{ holder: node.section, epoch, seq: Infinity }]) : after,
+    takenMs: wallMs(),
+    continuity,
+    isComplete: kind === "entrusted" || process.isAtomic,
+    type: process.type.name,
+    state: bytesOf(packed),
+    handled: encodeHandled(core.parts, process.sworm, process.name, process, { floors, isForLoss: kind !== "retained" })
+  }
+}
+
+/**
+ * Converts the state that the source of an unfinished move has stored in a strict backend. The result descends from all instances
+ * that have a claim, so that their nodes can return without a merge of the state with its own past.
+ */
+export const snapshotOfMove = (
+  { parts }: Core,
+  type: HostedType,
+  held: ReadonlyArray<Held>,
+  { answers, encoded, epoch = held[0]!.claim.epoch }: NonNullable<Acquired["state"]>
+): Snapshot => {
+  const { claim, section: holder } = held.find(({ claim }) => claim.mode !== "prepared" && claim.epoch < epoch) ??
+    held[0]!
+  const past = held.flatMap(({ claim, section }) =>
+    claim.mode === "prepared"
+      ? afterAll([], [{ holder: section, epoch: claim.epoch, seq: 0 }])
+      : afterCopy([], section, claim)
+  )
+  return {
+    epoch,
+    seq: FINAL_SEQ.retained,
+    holder,
+    after: afterAll(past, [{ holder, epoch, seq: Infinity }]),
+    takenMs: parts.wallMs(),
+    continuity: claim.continuity,
+    // An `"eachCall"` process acknowledges nothing before its claim lists a snapshot.
+    isComplete: type.options.snapshot?.everyMs === 0 && claim.extras?.replicas === undefined,
+    type: type.name,
+    state: bytesOf(packImage(encoded, decodeAttachments(type, answers, momentOf(parts)))),
+    handled: [[], [], []]
+  }
+}
+
+/** Whether a snapshot has all changes of a move's stored state. It may have more, since the source resumes if the move fails. */
+export const outdatesMove = ({ epoch, isComplete, seq }: Snapshot, moved: Snapshot): boolean =>
+  isComplete || seq === FINAL_SEQ.parked || epoch >= moved.epoch
