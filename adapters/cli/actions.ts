@@ -3,6 +3,7 @@ import { Console, Effect, Option, Stream } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import process from "node:process"
 import type { DrainProgress } from "../../src/Handoff.ts"
+import { whyTooDeep } from "../observe/nesting.ts"
 import { Code, CommandError, post, streamLines } from "./request.ts"
 import { common, named, type Output, reporting, swormOf, withTarget } from "./options.ts"
 import { good } from "./output.ts"
@@ -50,6 +51,10 @@ export const call = Command.make(
   { ...common, ...named, message: Argument.String("message"), payload },
   reporting(function* (given) {
     const sworm = yield* swormOf(given.sworm, given.name)
+    const why = whyTooDeep(Option.getOrElse(given.payload, () => ""), 0)
+    if (why !== undefined) {
+      return yield* new CommandError({ code: Code.usage, message: `The payload is nested too deeply: ${why}` })
+    }
     const payload = yield* Effect.try({
       try: () => Option.isNone(given.payload) ? undefined : JSON.parse(given.payload.value) as unknown,
       catch: () =>

@@ -7,6 +7,7 @@ import { Argument, Command, Flag } from "effect/cli"
 import type { ExportLine, ShownState } from "../../src/services/inspection/storedStates.ts"
 import { asLine } from "../../src/protocol/wire/text.ts"
 import { textOf } from "../../src/protocol/wire/failures.ts"
+import { whyTooDeep } from "../observe/nesting.ts"
 import { common, named, optional, reporting, swormOf, withTarget } from "./options.ts"
 import { good } from "./output.ts"
 import { Code, CommandError, get, post, streamLines } from "./request.ts"
@@ -50,6 +51,8 @@ const readCorrection = Effect.fnUntraced(function* (file: string) {
     try: () => textIn(bytes),
     catch: () => misused(`${source} is neither UTF-8 nor UTF-16: save it as UTF-8`)
   })
+  const why = whyTooDeep(text, 1)
+  if (why !== undefined) return yield* misused(`${source} is nested too deeply: ${why}`)
   const data = yield* Effect.try({
     try: (): unknown => JSON.parse(text),
     catch: (error) => misused(`${source} is not valid JSON: ${textOf(error)}`)

@@ -11,6 +11,7 @@ import { whyPayloadIsAltered } from "../../src/model/schemas/masking.ts"
 import { Registry } from "../../src/Registry.ts"
 import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { SWORM_PREFIX } from "../workflow/sworms.ts"
+import { whyTooDeep } from "./nesting.ts"
 import { json, refuse, streamed, toJsonText } from "./routes.ts"
 
 const text = Schema.String.check(Schema.isMaxLength(512))
@@ -19,13 +20,18 @@ const NodeBody = Schema.Struct({ node: Schema.optionalKey(text) })
 
 type ResponseEffect = Effect.Effect<HttpServerResponse.HttpServerResponse>
 
+const checkDepth = Effect.gen(function* () {
+  const why = whyTooDeep(yield* (yield* HttpServerRequest.HttpServerRequest).text, 1)
+  if (why !== undefined) yield* Effect.fail({ message: `the body is nested too deeply: ${why}` })
+})
+
 /** Handles a request whose JSON body matches the schema. */
 export const withBody = <A, I>(schema: Schema.Codec<A, I>, act: (given: A) => ResponseEffect): Effect.Effect<
   HttpServerResponse.HttpServerResponse,
   never,
   HttpServerRequest.HttpServerRequest
 > =>
-  Effect.matchEffect(HttpServerRequest.schemaBodyJson(schema), {
+  Effect.matchEffect(Effect.andThen(checkDepth, HttpServerRequest.schemaBodyJson(schema)), {
     onFailure: (error) => Effect.succeed(refuse(error.message)),
     onSuccess: act
   })

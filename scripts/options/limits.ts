@@ -212,6 +212,10 @@ const ofNodes = (): ReadonlyArray<Limit> => [
     time("src/handoff/leaving.ts", "TARGET_MS")
   ],
   [
+    "nesting of a payload in `sworm call`, or of a state in `sworm state set`",
+    `${count("adapters/observe/nesting.ts", "MAX_DEPTH")} levels of arrays and objects`
+  ],
+  [
     "the metric history that a node keeps for its dashboard",
     `${count("src/process/recordedCalls.ts", "RECORDED_MINUTES")} min, a point every ` +
     time("src/services/inspection/recorder.ts", "POINT_MS")

@@ -37,6 +37,8 @@ describe("the sworm command", () => {
       const wrong = yield* run("call", "device-1", "Add", '{"by":"x"}')
       assert.strictEqual(wrong.code, 1)
       assert.match(wrong.err, /by/)
+      const deep = yield* run("call", "device-1", "Add", "[".repeat(30_000) + "]".repeat(30_000))
+      assert.deepStrictEqual([deep.code, /nested too deeply.*256 levels/.test(deep.err)], [2, true])
       const misspelled = yield* run("call", "device-1", "Add", '{"by":1,"tmies":2}')
       assert.strictEqual(misspelled.code, 1)
       assert.match(misspelled.err, /no such field.*tmies/s)

@@ -108,6 +108,7 @@ describe("stored states", () => {
         [text.replace('"ada"', "1"), 1, /doesn't fit the schema.*owner/],
         [text.replace(ONE, "two"), 2, /has the state of "two"/],
         [text.slice(0, -5), 2, /not valid JSON/],
+        [text.replace('"ada"', "[".repeat(30_000) + "]".repeat(30_000)), 2, /nested too deeply.*256 levels/],
         [JSON.stringify(shownCard), 2, /must be the output/],
         [Buffer.from(text.replace("ada", "Zoë"), "latin1"), 2, /save it as UTF-8/]
       ] as const

@@ -9,8 +9,9 @@ import type { PlainCodec } from "../hosted/hosted.ts"
 import { isLog, type LogValue } from "../../protocol/rules/logs.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 import { describe } from "../../util/describe.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
 import { showPath } from "./misfits.ts"
-import { collectUnknownFields, withUnknownFields } from "./unknownFields.ts"
+import { collectUnknownFields, typesAt, withUnknownFields } from "./unknownFields.ts"
 import { codecAfterReading } from "./versionedCodec.ts"
 import {
   escapeKey,
@@ -147,26 +148,35 @@ export const entryMaskOf = (codec: PlainCodec, field: string): (entry: string) =
   return (entry) => typeof maskEntry === "function" ? maskEntry(entry, `{"${REDACTED}":0}`) : entry
 }
 
-/** A path without the indexes of arrays, whose elements an operator may reorder. */
-const fieldsOf = (path: JsonPath): string => JSON.stringify(path.map((key) => typeof key === "number" ? 0 : key))
+/** A key without the index of an array, whose elements an operator may reorder. */
+const fieldAt = (key: string | number): string | number => typeof key === "number" ? 0 : key
 
-/** The path of a field of `given` that `kept` lacks. */
-const droppedField = (given: unknown, kept: unknown, path: JsonPath): JsonPath | undefined => {
-  if (!isObject(given) || !isObject(kept) || REDACTED in given || LOG in given) return undefined
-  for (const [key, part] of Object.entries(given)) {
-    const isKept = Object.hasOwn(kept, key) || Array.isArray(given) ||
-      (isObject(part) && (REDACTED in part || LOG in part))
-    const dropped = isKept ? droppedField(part, kept[key], [...path, key]) : [...path, key]
-    if (dropped !== undefined) return dropped
-  }
-  return undefined
+const fieldsOf = (path: JsonPath): string => JSON.stringify(path.map(fieldAt))
+
+/** The word for what happens to an operator's input: a state is stored, and a payload is encoded. */
+type Use = "stored" | "encoded"
+
+const isPlaceholder = (value: unknown): boolean => isObject(value) && (REDACTED in value || LOG in value)
+
+/** A field of the operator's input that is missing after the round trip. */
+interface DroppedField {
+  readonly path: JsonPath
+  readonly isDeclared: boolean
 }
 
-/** The texts and numbers in JSON, without those of placeholders. */
-const leavesOf = (value: unknown, path: JsonPath = []): ReadonlyArray<{ path: JsonPath; value: unknown }> => {
-  if (!isObject(value)) return typeof value === "string" || typeof value === "number" ? [{ path, value }] : []
-  if (REDACTED in value || LOG in value || isLog(value)) return []
-  return Object.entries(value).flatMap(([key, part], at) => leavesOf(part, [...path, Array.isArray(value) ? at : key]))
+/** Finds a field of `given` that `kept` lacks. A schema may omit a `null` that it has read, as `OptionFromOptionalNullOr` does. */
+const droppedField = (given: unknown, kept: unknown, types: ReadonlyArray<SchemaAST.AST>): DroppedField | undefined => {
+  if (!isObject(given) || !isObject(kept) || isPlaceholder(given)) return undefined
+  for (const [key, part] of Object.entries(given)) {
+    const isKept = Object.hasOwn(kept, key) || Array.isArray(given) || isPlaceholder(part)
+    if (isKept && !isObject(part)) continue
+    const declared = typesAt(types, given, unescapeKey(key))
+    const isDeclared = declared.length > 0
+    if (!isKept && !(isDeclared && part === null)) return { path: [key], isDeclared }
+    const dropped = droppedField(part, kept[key], declared)
+    if (dropped !== undefined) return { ...dropped, path: [key, ...dropped.path] }
+  }
+  return undefined
 }
 
 /** Spells out a date that has one meaning: a day of the calendar in ISO 8601, with an offset if it has a time. */
@@ -176,30 +186,69 @@ const spelledOut = (value: unknown): unknown => {
   return day !== undefined && new Date(day).toJSON()?.startsWith(day) ? new Date(text!).toJSON() ?? value : value
 }
 
-/** The leaves of `one` that `other` lacks. Their order doesn't count, since a `HashMap` has its own. */
-const leavesOnlyIn = (one: unknown, other: unknown) => {
-  const known = new Set(leavesOf(other).map(({ path, value }) => fieldsOf(path) + spelledOut(value)))
-  return leavesOf(one).filter(({ path, value }) => !known.has(fieldsOf(path) + spelledOut(value)))
+/** The strings and numbers in JSON, by field. The elements of an array share one field, since a `HashMap` has its own order. */
+interface Leaves {
+  readonly values: Set<string>
+  readonly fields: Map<string | number, Leaves>
 }
 
-/** The word for what happens to an operator's input: a state is stored, and a payload is encoded. */
-type Use = "stored" | "encoded"
+const leafOf = (value: unknown): string | undefined =>
+  typeof value === "string" || typeof value === "number" ? `${spelledOut(value)}` : undefined
+
+/** The fields or elements of a value. Placeholders and logs have none. */
+const partsOf = (value: unknown): ReadonlyArray<readonly [string | number, unknown]> =>
+  Array.isArray(value)
+    ? [...value.entries()]
+    : isObject(value) && !isPlaceholder(value) && !isLog(value)
+    ? Object.entries(value)
+    : []
+
+const noLeaves = (): Leaves => ({ values: new Set(), fields: new Map() })
+
+const leavesOf = (value: unknown, leaves: Leaves = noLeaves()): Leaves => {
+  const leaf = leafOf(value)
+  if (leaf !== undefined) leaves.values.add(leaf)
+  for (const [key, part] of partsOf(value)) leavesOf(part, getOrInsert(leaves.fields, fieldAt(key), noLeaves))
+  return leaves
+}
+
+/** Finds the first string or number in `value` that `known` lacks. With `only`, the search is limited to the field of that path. */
+const unknownLeaf = (
+  value: unknown,
+  known: Leaves | undefined,
+  only?: JsonPath,
+  depth = 0
+): { readonly path: JsonPath; readonly value: unknown } | undefined => {
+  const leaf = only === undefined || only.length === depth ? leafOf(value) : undefined
+  if (leaf !== undefined) return known?.values.has(leaf) === true ? undefined : { path: [], value }
+  for (const [key, part] of partsOf(value)) {
+    if (only !== undefined && fieldAt(key) !== fieldAt(only[depth]!)) continue
+    const found = unknownLeaf(part, known?.fields.get(fieldAt(key)), only, depth + 1)
+    if (found !== undefined) return { ...found, path: [key, ...found.path] }
+  }
+  return undefined
+}
 
 /** Names a value that decoding has changed, as when `Date` guesses. It quotes only from `shown`, which has no secrets. */
 const rewrittenValue = (given: unknown, kept: unknown, shown: unknown, use: Use): string | undefined => {
-  const [lost] = leavesOnlyIn(given, kept)
+  const lost = unknownLeaf(given, leavesOf(kept))
   if (lost === undefined) return undefined
-  const made = leavesOnlyIn(shown, given).find(({ path }) => fieldsOf(path) === fieldsOf(lost.path))
-  const result = JSON.stringify(made?.value) ?? "another one"
+  const result = JSON.stringify(unknownLeaf(shown, leavesOf(given), lost.path)?.value) ?? "another one"
   return `a value would be ${use} as ${result}: write what you mean in the ${use} form${showPath(lost.path)}`
 }
 
 /** Returns what a round trip through the schema has dropped or changed. All three values are tagged JSON. */
-const whyAltered = (given: unknown, kept: unknown, shown: unknown, use: Use): string | undefined => {
-  const dropped = droppedField(given, kept, [])
-  return dropped === undefined
-    ? rewrittenValue(given, kept, shown, use)
-    : `the schema has no such field${showPath(dropped)}`
+const whyAltered = (
+  { schema }: PlainCodec,
+  given: unknown,
+  kept: unknown,
+  shown: unknown,
+  use: Use
+): string | undefined => {
+  const dropped = droppedField(given, kept, [SchemaAST.toEncoded(schema)])
+  if (dropped === undefined) return rewrittenValue(given, kept, shown, use)
+  const why = dropped.isDeclared ? `this field would not be ${use}: leave it out` : "the schema has no such field"
+  return why + showPath(dropped.path)
 }
 
 /** Returns why `decoded` is not the payload that an operator has typed: the schema has dropped a field, or guessed a value. */
@@ -207,7 +256,13 @@ export const whyPayloadIsAltered = (codec: PlainCodec, given: unknown, decoded: 
   const encoded = codec.encode(decoded)
   // The call itself reports a payload that it has to encode and can't.
   if (encoded._tag === "Failure") return undefined
-  return whyAltered(toTaggedJson(given), toTaggedJson(encoded.value ?? {}), mask(codec, encoded.value).shown, "encoded")
+  return whyAltered(
+    codec,
+    toTaggedJson(given),
+    toTaggedJson(encoded.value ?? {}),
+    mask(codec, encoded.value).shown,
+    "encoded"
+  )
 }
 
 /** Returns the data to store for a corrected value: with the secrets, the logs and the undeclared fields of the stored `data`. */
@@ -243,7 +298,7 @@ export const unmask = (codec: PlainCodec, data: unknown, corrected: unknown): Re
   const [version, value] = untagVersion(encoded.value)
   const inLatest = latest.encode(decoded.value)
   const kept = inLatest._tag === "Success" ? toTaggedJson(inLatest.value) : corrected
-  const altered = whyAltered(corrected, kept, after.shown, "stored")
+  const altered = whyAltered(latest, corrected, kept, after.shown, "stored")
   if (altered !== undefined) return Result.fail(altered)
   const schema = SchemaAST.toEncoded(writer.schema)
   const unknown = version === storedVersion ? collectUnknownFields(schema, stored) : undefined

@@ -105,7 +105,20 @@ const without = (fields: Fields, others: Fields): Fields =>
 const isFields = (value: unknown): value is Fields =>
   typeof value === "object" && value !== null && !Array.isArray(value)
 
+/** Returns the possible schemas of a field or an element, given those of an encoded value. An undeclared field has none. */
+export const typesAt = (types: ReadonlyArray<AST>, value: Fields, key: string): ReadonlyArray<AST> => {
+  const found = Array.isArray(value)
+    ? types.flatMap((type) => membersOf(type)).flatMap((type) =>
+      type._tag === "Arrays" ? elementsAt(type, Number(key)) : []
+    )
+    : fieldsAt(fitting(types.flatMap(structsOf), value), key)
+  return [...new Set(found)]
+}
+
 // ---- schemas
+
+const elementsAt = ({ elements, rest }: SchemaAST.Arrays, index: number): ReadonlyArray<AST> =>
+  index < elements.length ? [elements[index]!] : rest
 
 const NONE: ReadonlyArray<Struct> = []
 
@@ -164,10 +177,13 @@ const fitting = (structs: ReadonlyArray<Struct>, value: Fields): ReadonlyArray<S
 const isDeclared = (structs: ReadonlyArray<Struct>, key: string): boolean =>
   structs.some(({ records, types }) => types.has(key) || records.some(({ takes }) => takes(key)))
 
-const structsAt = (structs: ReadonlyArray<Struct>, key: string): ReadonlyArray<Struct> => {
-  const types = structs.flatMap(({ records, types }) => {
+const fieldsAt = (structs: ReadonlyArray<Struct>, key: string): ReadonlyArray<AST> =>
+  structs.flatMap(({ records, types }) => {
     const type = types.get(key)
     return type === undefined ? records.filter(({ takes }) => takes(key)).map(({ type }) => type) : [type]
   })
+
+const structsAt = (structs: ReadonlyArray<Struct>, key: string): ReadonlyArray<Struct> => {
+  const types = fieldsAt(structs, key)
   return types.length === 1 ? structsOf(types[0]!) : types.flatMap(structsOf)
 }

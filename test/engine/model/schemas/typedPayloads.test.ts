@@ -1,10 +1,19 @@
-// The check of a payload that an operator has typed into `sworm call`.
-import { Effect, Schema } from "effect"
+// The check of a payload that an operator has typed into `sworm call`, which `sworm state set` shares.
+import { Effect, Result, Schema } from "effect"
 import { expect, it } from "vitest"
-import { whyPayloadIsAltered } from "../../../../src/model/schemas/masking.ts"
+import { unmask, whyPayloadIsAltered } from "../../../../src/model/schemas/masking.ts"
 import { plainCodec } from "../../../../src/model/schemas/plainCodec.ts"
 
+const coupon = Schema.OptionFromOptionalNullOr(Schema.String)
+class Gift extends Schema.Class<Gift>("Gift")({ coupon }) {}
+
 const Payload = Schema.Struct({
+  coupon,
+  gifts: Schema.optionalKey(Schema.Record(Schema.String, Schema.Tuple([Schema.Int, Schema.Option(Gift)]))),
+  pay: Schema.optionalKey(
+    Schema.Array(Schema.Union([Schema.TaggedStruct("Card", { coupon }), Schema.TaggedStruct("Cash", {})]))
+  ),
+  isQuiet: Schema.Boolean.pipe(Schema.withDecodingDefaultKey(Effect.succeed(false), { encodingStrategy: "omit" })),
   due: Schema.optional(Schema.Date),
   at: Schema.optionalKey(Schema.DateTimeUtc),
   lines: Schema.optionalKey(Schema.Array(Schema.Struct({ cents: Schema.Int }))),
@@ -22,6 +31,9 @@ const check = (given: unknown, schema: Schema.Top = Payload): string | undefined
 it.each([
   {},
   { due: null },
+  { coupon: null },
+  { gifts: { ada: [1, { _tag: "Some", value: { coupon: null } }] } },
+  { pay: [{ _tag: "Cash" }, { _tag: "Card", coupon: null }] },
   { due: "2026-05-06", at: "2026-05-06T10:00+01:00" },
   { lines: [{ cents: 1 }], bytes: "AQI=", birthday: "2000-01-01" },
   { any: { "~redacted": 0, "~date": "04.03.2026" } }
@@ -33,8 +45,14 @@ it.each([
   [{ at: "2026-05-06T10:00" }, /encoded as/],
   [{ birthday: "04.03.2000" }, /encoded as another one/],
   [{ deu: "2026-05-06" }, /no such field.*deu/s],
+  [{ coupon: null, cuopon: null }, /no such field.*cuopon/s],
+  [{ pay: [{ _tag: "Cash", coupon: null }] }, /no such field.*pay.*coupon/s],
+  [{ isQuiet: true }, /would not be encoded: leave it out.*isQuiet/s],
   [{ valueOf: true }, /no such field.*valueOf/s],
   [{ lines: [{ cents: 1, tax: false }] }, /no such field.*tax/s]
 ])("rejects %j", (given, why) => expect(check(given)).toMatch(why))
+
+it("accepts such a null in a corrected state, too", () =>
+  expect(unmask(plainCodec(Gift), { coupon: "old" }, { coupon: null })).toEqual(Result.succeed({})))
 
 it("accepts null for a message without a payload", () => expect(check(null, Schema.Void)).toBeUndefined())
