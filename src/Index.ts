@@ -46,6 +46,8 @@ export type IndexKey = ReadonlyArray<IndexField>
 export interface Index<Key extends IndexKey> {
   readonly name: string
   readonly keyOf: (state: never) => Key | undefined
+  /** The name of the process type. @internal */
+  readonly typeName?: string | undefined
 }
 
 /** Selects entries by exact values for the leading fields of the key, and by a range for the next field. */
@@ -87,7 +89,7 @@ export const of = <T extends Process.Any, const Key extends IndexKey>(
     const detail = "give it a name of 1 to 100 printable characters that no other index of the type has"
     throw new InvalidInput({ what: `index "${name}" of "${type.name}"`, detail })
   }
-  const index = { name, keyOf }
+  const index = { name, keyOf, typeName: type.name }
   declaredIndexes.set(type.views, [...others, index])
   return index
 }
@@ -109,7 +111,10 @@ export const find = <Service, Key extends IndexKey, const Prefix extends IndexKe
 ): Stream.Stream<IndexEntry<Key>, IndexUnavailable | InvalidInput, Service> =>
   Stream.unwrap(Effect.gen(function* () {
     const what = `query of the index "${index.name}"`
-    const hosted = hostedIndexes.get(yield* sworm)?.find((one) => one.index.declared === index)
+    // A server may evaluate the declaration once for each route, so only the names identify an index.
+    const hosted = hostedIndexes().get(yield* sworm)?.find(({ index: { declared, type } }) =>
+      declared.name === index.name && type.name === index.typeName
+    )
     if (hosted === undefined) {
       const detail =
         "ask on a node that hosts its process type, and declare the index before the sworm's layer is built"

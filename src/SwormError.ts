@@ -8,6 +8,7 @@ import { Effect, Equal, Hash, Schedule, Schema } from "effect"
 import { dual } from "effect/Function"
 import { asMayHaveRun, hasNotRun, withMayHaveRun } from "./util/mayHaveRun.ts"
 import { type ErrorClass, TaggedError } from "./util/readable.ts"
+import { isInstanceOf, registerClass } from "./util/registeredClasses.ts"
 
 /** A reference to a process. It records the node and the epoch that the process had at the time of the lookup. */
 export interface ProcessRef {
@@ -242,6 +243,10 @@ const advice: Readonly<Partial<Record<CallFailure, string>>> = {
  * their default values.
  */
 export class CallError extends CallErrorBase {
+  static {
+    registerClass(this, "CallError")
+  }
+
   /** The code of a subclass that is more exact than its reason. @internal */
   static readonly defaultCode: CallCode | undefined
   /** The exact cause. A newer node may send a code that this release doesn't know. In that case, use `reason`. */
@@ -274,6 +279,11 @@ export class CallError extends CallErrorBase {
     }
   }
 
+  /** Makes `instanceof` also match the errors of another copy of Sworm, as in a server that bundles each route separately. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return isInstanceOf(this, value)
+  }
+
   /** Compares the fields and the message. By default, Effect would also compare `code` and `mayHaveRun`. */
   [Equal.symbol](that: unknown): boolean {
     return that instanceof CallError && this.message === that.message && Equal.equals({ ...this }, { ...that })
@@ -303,6 +313,10 @@ export class CallError extends CallErrorBase {
  * code that handles a full mailbox also handles this error.
  */
 export class Overloaded extends CallError {
+  static {
+    registerClass(this, "Overloaded")
+  }
+
   /** @internal */
   static override readonly defaultCode: CallCode = "Overloaded"
 
@@ -317,6 +331,10 @@ export class Overloaded extends CallError {
  * (`primaryKey`), the error is also an instance of `Repeatable`.
  */
 export class StoreUnavailable extends CallError {
+  static {
+    registerClass(this, "StoreUnavailable")
+  }
+
   /** @internal */
   static override readonly defaultCode: CallCode = "StoreUnavailable"
 
@@ -327,6 +345,10 @@ export class StoreUnavailable extends CallError {
 
 /** The calling node is a visitor without permission to call the process. The `reason` is `"UnknownMessage"`. */
 export class Forbidden extends CallError {
+  static {
+    registerClass(this, "Forbidden")
+  }
+
   /** @internal */
   static override readonly defaultCode: CallCode = "Forbidden"
 
@@ -340,9 +362,13 @@ export class Forbidden extends CallError {
  * call takes effect only once. `reason` describes the original failure.
  */
 export class Repeatable extends CallError {
+  static {
+    registerClass(this, "Repeatable")
+  }
+
   /** Makes `instanceof Repeatable` also match a `StoreUnavailable` error whose message has an idempotency key. */
   static override [Symbol.hasInstance](value: unknown): boolean {
-    return Function.prototype[Symbol.hasInstance].call(this, value) ||
+    return isInstanceOf(this, value) ||
       (this === Repeatable && value instanceof StoreUnavailable && "isRepeatable" in value)
   }
 
@@ -359,6 +385,10 @@ export class Repeatable extends CallError {
  * payloads.
  */
 export class KeyReused extends CallError {
+  static {
+    registerClass(this, "KeyReused")
+  }
+
   /** @internal */
   static override readonly defaultCode: CallCode = "KeyReused"
 

@@ -1,7 +1,7 @@
 /** `CallError` and the web client's `Unreachable` promise with `mayHaveRun: false` that no handler has begun a call. */
 
-/** The key of the method by which such an error creates its counterpart with `mayHaveRun: true`. */
-export const withMayHaveRun: unique symbol = /* @__PURE__ */ Symbol("sworm/withMayHaveRun")
+/** The key of the method by which such an error creates its counterpart with `mayHaveRun: true`. All copies of Sworm share it. */
+export const withMayHaveRun: unique symbol = /* @__PURE__ */ Symbol.for("sworm/withMayHaveRun")
 
 interface CallOutcomeError<E> {
   readonly mayHaveRun: boolean

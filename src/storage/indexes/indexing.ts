@@ -10,8 +10,13 @@ import type { SnapshotParts } from "../snapshots/parts.ts"
 import { readBuilds, voidBuild } from "./builds.ts"
 import { HostedIndex } from "./hostedIndex.ts"
 
-/** The indexes of each hosted sworm, by its client. */
-export const hostedIndexes: WeakMap<object, ReadonlyArray<HostedIndex>> = new WeakMap()
+type IndexesByClient = WeakMap<object, ReadonlyArray<HostedIndex>>
+
+const HOSTED = Symbol.for("sworm/hostedIndexes")
+
+/** The indexes of each hosted sworm, by its client. The map is global, since a route with its own copy of Sworm may use the client. */
+export const hostedIndexes = (): IndexesByClient =>
+  (globalThis as { [HOSTED]?: IndexesByClient })[HOSTED] ??= new WeakMap()
 
 type IndexingParts = Pick<SnapshotParts, "rows" | "sharing"> & Pick<DurableParts, "durable" | "waking">
 
@@ -67,7 +72,7 @@ export class Indexing {
           return new HostedIndex(this.#core, sharing, { rows, durable, waking, sworm, type, declared, prefix })
         })
       )
-      if (client !== undefined) hostedIndexes.set(client, own)
+      if (client !== undefined) hostedIndexes().set(client, own)
       const hadAny = (this.#bySworm.get(sworm)?.length ?? 0) > 0
       const prefixes = [...this.#bySworm.set(sworm, own).values()].flat().map(({ index }) => index.prefix)
       if (own.length > 0 || hadAny) this.#core.parts.sections.write(INDEXES_KEY, prefixes)

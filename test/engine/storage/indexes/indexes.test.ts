@@ -39,7 +39,7 @@ describe("an index in memory", () => {
         Index.count(Fleet, bySite, { prefix: "oslo" }),
         // @ts-expect-error: the first field is a text
         Index.count(Fleet, bySite, { after: NaN }),
-        Index.count(Fleet, { ...bySite })
+        Index.count(Fleet, { ...bySite, name: "undeclared" })
       ]
       for (const query of queries) same((yield* Effect.flip(query))._tag, "InvalidInput")
       assert.throws(() => Index.of(Twin, "bySite", () => []), /no other index/)
