@@ -4,6 +4,7 @@ import { Context, Effect, Layer } from "effect"
 import { existsSync } from "node:fs"
 import { networkInterfaces } from "node:os"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
+import { makeDeathProofs } from "../../adapters/websocket/deathProofs.ts"
 import { runtimeNames } from "../../scripts/runtimes.ts"
 import { Channel } from "../../src/protocol/wire/wire.ts"
 import { Transport } from "../../src/Transport.ts"
@@ -70,7 +71,8 @@ for (const runtime of runtimeNames) {
         yield* owner.kill
         const inClone = port.replace(/ \S+/, ` ${crypto.randomUUID()}`)
         const elsewhere = [port.replace(/net:\[\d+\]/, "net:[1]"), port.replace(/^[^/]+/, crypto.randomUUID())]
-        const all = [port, closed, inClone, ...elsewhere, port.replace(/\d+$/, "0"), ""]
+        const byName = port.replace("127.0.0.1", "localhost")
+        const all = [port, closed, inClone, byName, ...elsewhere, port.replace(/\d+$/, "0"), ""]
         assert.deepStrictEqual(yield* abandonedOf(witness, all), [port])
         const successor = yield* open(witness, { listen })
         assert.deepStrictEqual(yield* abandonedOf(witness, [...all, successor]), [port])
@@ -106,6 +108,33 @@ for (const runtime of runtimeNames) {
     }
   })
 }
+
+for (const isFixed of [true, false]) {
+  needing(onNode, onLinux, withRuntime("bun")).live(
+    `under bun --hot, nodes that get one server with ${isFixed ? "a fixed port" : "port 0"} are not proven dead`,
+    () =>
+      Effect.gen(function* () {
+        const [hot, witness] = [yield* startChild("bun", PROGRAM, ["--hot"]), yield* startChild("bun", PROGRAM)]
+        const listen = `127.0.0.1:${isFixed ? yield* freePort : 0}`
+        yield* open(witness)
+        const old = yield* open(hot, { listen })
+        const reloaded = yield* open(hot, { listen })
+        assert.isEmpty(yield* abandonedOf(hot, [old]), "by the new node")
+        assert.isUndefined(reloaded, "the old node may release the port of the new node")
+        yield* hot.ask("close")
+        assert.isEmpty(yield* abandonedOf(witness, [old]), "after the new node has released the port")
+      })
+  )
+}
+
+needing(onNode, onLinux).live(
+  "a node whose runtime reports a host name instead of an address gives no proof",
+  () =>
+    Effect.gen(function* () {
+      const proofs = yield* makeDeathProofs({ host: "localhost", port: 4100 }, () => {})
+      assert.isUndefined(proofs.describePort())
+    })
+)
 
 needing(onNode, onLinux, withRuntime("deno")).live(
   "Deno without all permissions gives and uses no proof",
