@@ -18,5 +18,6 @@ export interface ProcessBasics extends SnapshottedProcess {
   receive(envelope: Envelope): void
   pump(): void
   touch(): void
+  readersLeft(): void
   crash(exit: Failed, envelope?: Envelope): void
 }

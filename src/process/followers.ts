@@ -45,13 +45,9 @@ export class Followers {
     if (status === "starting" || status === "prepared" || status === "restarting") return undefined
     if (process.isAtomic) return snapshots!.isStoredInEpoch ? () => snapshots!.lastState : undefined
     if (!process.isFree) return undefined
+    process.image.watchState()
     const state = Ref.getUnsafe(process.state)
     return () => state
-  }
-
-  /** Whether the shown state may change without a message: by `run`, for example. */
-  get changesAlone(): boolean {
-    return this.#process.code.isActive && !this.#process.isAtomic
   }
 
   /** Answers with a stream of a view. */
@@ -71,7 +67,11 @@ export class Followers {
         process.snapshots?.schedule(0)
       }
       this.#published ??= new PublishedViews(this, (run) => void Effect.runForkWith(process.type.context)(run))
-      return this.#published.open(view, envelope.payload as number, onEnd)
+      return this.#published.open(view, envelope.payload as number, (leave) =>
+        onEnd(() => {
+          leave()
+          if (!this.hasAny) process.readersLeft()
+        }))
     })
     envelope.answer(Exit.succeed(view.middleware === undefined ? frames : protectView(process, envelope, view, frames)))
   }
@@ -79,6 +79,12 @@ export class Followers {
   publish(): void {
     if (this.#published?.isUnused === true) this.#published = undefined
     this.#published?.publish()
+  }
+
+  /** Shows a change that other code than a handler may have made, such as `run`. The changes of a handler are shown at its end. */
+  stateWritten(): void {
+    const { code, isAtomic, isFree } = this.#process
+    if (!isAtomic && (isFree || code.isActive)) this.#published?.publishSoon()
   }
 
   /** Called after each message. */

@@ -90,6 +90,8 @@ export interface OwnerOf<P> {
   readonly probationOf?: ((process: P, isMoved: boolean) => Probation | undefined) | undefined
   /** Called on each use of a process that becomes passive when idle. */
   readonly used: (process: P) => void
+  /** Called when the last open stream or the last follower of a process ends. Absent: its processes never sleep. */
+  readonly readersLeft?: ((process: P) => void) | undefined
   /** Absent: its processes have no snapshots. */
   readonly storage?: StorageOwner<P> | undefined
   /** Waits until the end of a durable name is stored; `undefined` for other names. */

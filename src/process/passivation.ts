@@ -2,7 +2,7 @@
  * Passivation: processes that are idle for `idleTimeout` release their resources. If a sworm has more than `maxResident`
  * resident processes on this node, the least recently used ones do so earlier.
  */
-import { Effect, type Scope } from "effect"
+import { Effect, Iterable, type Scope } from "effect"
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
 import { Ticker } from "../util/ticking.ts"
 import type { LocalProcess } from "./localProcess.ts"
@@ -23,30 +23,42 @@ const maySleep = (process: LocalProcess): boolean => process.isIdle || process.s
 class Residents {
   /** Invariant: no list is empty, and each begins with its least recently used process. */
   readonly byTimeout = new Map<number, LastUses>()
-  /** Processes that were busy at their timeout, for example with an open stream. */
+  /** Processes that were busy at their timeout, for example with a slow handler. */
   readonly overdue: LastUses = new OrderedMap()
+  /** Overdue processes with an open stream. Sweeps skip them, since the end of the stream is reported. */
+  readonly streaming: LastUses = new OrderedMap()
 
   get size(): number {
-    return [...this.byTimeout.values()].reduce((sum, { size }) => sum + size, this.overdue.size)
+    return [...this.byTimeout.values()].reduce((sum, { size }) => sum + size, this.overdue.size + this.streaming.size)
   }
 
   /** The number of processes above the sworm's `maxResident`. */
   get excess(): number {
-    const [list = this.overdue] = this.byTimeout.values()
+    const [list = this.overdue.size > 0 ? this.overdue : this.streaming] = this.byTimeout.values()
     return this.size - (list.oldest?.[0].hosted.maxResident ?? Infinity)
   }
 
-  /** Returns whether the process is new. */
+  /** Whether a process may become ready to sleep at any moment, without a report. */
+  get needsSweeps(): boolean {
+    const hasNoStream = ([process]: readonly [LocalProcess, number]): boolean => !process.code.hasReadStreams
+    return this.overdue.size > 0 ||
+      (this.excess > 0 && [...this.byTimeout.values()].some((list) => Iterable.some(list, hasNoStream)))
+  }
+
+  /** Returns whether the process is new to the sweeps. */
   use(process: LocalProcess, nowMs: number): boolean {
     let list = this.byTimeout.get(timeoutOf(process))
     if (list === undefined) this.byTimeout.set(timeoutOf(process), list = new OrderedMap())
-    return list.set(process, nowMs) && !this.overdue.delete(process)
+    if (!list.set(process, nowMs) || this.overdue.delete(process)) return false
+    this.streaming.delete(process)
+    return true
   }
 
   delete(process: LocalProcess): void {
     const list = this.byTimeout.get(timeoutOf(process))
-    if (list?.delete(process) !== true) this.overdue.delete(process)
-    else if (list.size === 0) this.byTimeout.delete(timeoutOf(process))
+    if (list?.delete(process) === true) {
+      if (list.size === 0) this.byTimeout.delete(timeoutOf(process))
+    } else if (!this.overdue.delete(process)) this.streaming.delete(process)
   }
 
   /** Returns up to `count` processes that may sleep, the least recently used first. */
@@ -78,10 +90,19 @@ export class Residency {
     if (residents.use(process, this.#nowMs())) this.#ticker.wake()
   }
 
+  /** Resumes the sweeps for a process that an open stream may have kept resident. */
+  readersLeft(process: LocalProcess): void {
+    const residents = this.#sworms.get(process.sworm)
+    if (residents === undefined) return
+    const usedAtMs = residents.streaming.get(process)
+    if (residents.streaming.delete(process)) residents.overdue.set(process, usedAtMs!)
+    if (usedAtMs !== undefined || residents.excess > 0) this.#ticker.wake()
+  }
+
   forget(process: LocalProcess): void {
     const residents = this.#sworms.get(process.sworm)
     residents?.delete(process)
-    if (residents?.byTimeout.size === 0 && residents.overdue.size === 0) this.#sworms.delete(process.sworm)
+    if (residents?.byTimeout.size === 0 && residents.size === 0) this.#sworms.delete(process.sworm)
   }
 
   /** Number of a sworm's resident processes. Processes without `idleTimeout` count only if the sworm has `maxResident`. */
@@ -92,8 +113,8 @@ export class Residency {
   /** Time until the next process becomes passive unless it is used; `Infinity` if there is none. */
   get nextInMs(): number {
     let nextMs = Infinity
-    for (const { byTimeout, excess, overdue } of this.#sworms.values()) {
-      if (excess > 0 || overdue.size > 0) return 0
+    for (const { byTimeout, needsSweeps } of this.#sworms.values()) {
+      if (needsSweeps) return 0
       for (const [timeout, list] of byTimeout) nextMs = Math.min(nextMs, list.oldest![1] + timeout)
     }
     return nextMs - this.#nowMs()
@@ -128,8 +149,9 @@ export class Residency {
       busy++
       if (process.timetable.isBusy) this.used(process)
       else {
-        if (list !== residents.overdue) residents.delete(process)
-        residents.overdue.set(process, usedAtMs)
+        const next = process.code.hasReadStreams ? residents.streaming : residents.overdue
+        if (list !== next) residents.delete(process)
+        next.set(process, usedAtMs)
       }
     }
   }

@@ -16,7 +16,7 @@ import { KeyedAnswers, momentOf } from "../protocol/rules/keyedAnswers.ts"
 import { EMPTY_LEDGER, type Ledger } from "../protocol/rules/sends.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import { CallError } from "../SwormError.ts"
-import { setUnwatched, watchedRef } from "../util/watchedRef.ts"
+import { setUnwatched, watchRef } from "../util/watchedRef.ts"
 import { packSavepoint, type Savepoint, savepointOf, unpackImage } from "./image/formats.ts"
 import { type Agenda, type Attachments, type GivenState, type Image, NO_AGENDA } from "./image/image.ts"
 import { bytesOf, haveSameState, type PackedState } from "./image/packedState.ts"
@@ -35,6 +35,8 @@ export interface ImageOwner {
   readonly snapshots: { scheduleLooseChange(): void } | undefined
   /** Called when the process has answers, so that they expire without further messages. */
   remembers(): void
+  /** Called when the code has set a watched state. */
+  stateWritten(): void
   nowMs(): number
   wallMs(): number
   /** Logs a warning, rate-limited by kind. */
@@ -123,11 +125,15 @@ export class ProcessImage {
   get ref(): Ref.Ref<unknown> {
     if (this.#ref !== undefined) return this.#ref
     const { isAtomic, type } = this.#process
-    const ref: Ref.Ref<unknown> = type.hasState && (isAtomic || type.hasKeys === true)
-      ? watchedRef(this.#firstState, this)
-      : Ref.makeUnsafe(this.#firstState)
+    const ref = this.#ref = Ref.makeUnsafe(this.#firstState)
     this.#firstState = undefined
-    return this.#ref = ref
+    if (type.hasState && (isAtomic || type.hasKeys === true)) this.watchState()
+    return ref
+  }
+
+  /** Notices each write to the state until the next start. That slows writes down, so not every process does it. */
+  watchState(): void {
+    watchRef(this.ref, this)
   }
 
   get parts(): Omit<WorkingImage, "state"> {
@@ -224,6 +230,7 @@ export class ProcessImage {
     const change = (): void => {
       setUnwatched(ref, state)
       if (!isReplaced) this.#past.packed = undefined
+      this.#process.stateWritten()
     }
     if (!isReplaced || writer?.kind === "stream") return this.write(writer, STATE, change)
     change()

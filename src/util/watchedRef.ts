@@ -27,10 +27,16 @@ class WatchedCell {
 }
 Object.setPrototypeOf(WatchedCell.prototype, MutableRef.make(undefined))
 
-/** Returns a `Ref` that leaves each write to the watcher. */
+/** Makes a `Ref` leave each write to the watcher, unless it has a watcher already. */
+export const watchRef = (ref: Ref.Ref<unknown>, watcher: RefWatcher): void => {
+  if (!(ref.ref instanceof WatchedCell)) Object.assign(ref, { ref: new WatchedCell(ref, watcher) })
+}
+
+/** Returns a new `Ref` that has a watcher. */
 export const watchedRef = (value: unknown, watcher: RefWatcher): Ref.Ref<unknown> => {
   const ref = Ref.makeUnsafe(value)
-  return Object.assign(ref, { ref: new WatchedCell(ref, watcher) })
+  watchRef(ref, watcher)
+  return ref
 }
 
 /** Sets any `Ref`, without calling its watcher. */

@@ -24,15 +24,13 @@ interface PublishedView {
   readers: number
 }
 
-/** Interval of looks for changes that no message makes. It doubles while there are none. */
+/** The delay with which a change that no message has made is shown. It doubles while the process has no state to show. */
 const LOOK_MS = 50
 const LOOK_MS_MAX = 1000
 
 /** The process whose state is shown. */
 interface ShownProcess {
   readonly name: string
-  /** Whether the state may change without a message. */
-  readonly changesAlone: boolean
   nowMs(): number
   /** The state that followers may see; `undefined` if there is none now. */
   shownState(): ReadState | undefined
@@ -44,6 +42,8 @@ export class PublishedViews {
   readonly #fork: (run: Effect.Effect<void>) => void
   /** `undefined` until the process has a state to show. */
   #read: ReadState | undefined
+  /** Whether the state has been written since it was last shown. */
+  #isBehind = false
   #isLooking = false
 
   constructor(process: ShownProcess, fork: (run: Effect.Effect<void>) => void) {
@@ -58,8 +58,16 @@ export class PublishedViews {
   /** Called when the state may have changed. */
   publish(): void {
     const read = this.#process.shownState()
-    if (read !== undefined) this.#show(read)
-    if (this.#isLooking || !this.#process.changesAlone) return
+    if (read === undefined) return
+    this.#read = read
+    this.#isBehind = false
+    for (const { latest } of this.#views.values()) latest.expire()
+  }
+
+  /** Publishes after a short delay, so that frequent changes are shown together. */
+  publishSoon(): void {
+    this.#isBehind = true
+    if (this.#isLooking || this.isUnused) return
     this.#isLooking = true
     this.#fork(this.#look)
   }
@@ -70,20 +78,10 @@ export class PublishedViews {
     for (const { latest } of this.#views.values()) latest.clear()
   }
 
-  #show(read: ReadState): void {
-    this.#read = read
-    for (const { latest } of this.#views.values()) latest.expire()
-  }
-
-  /** Looks for changes that no message makes, as long as there can be any. */
   readonly #look = Effect.gen({ self: this }, function* () {
-    let everyMs = LOOK_MS
-    while (!this.isUnused && this.#process.changesAlone) {
-      yield* Effect.sleep(everyMs)
-      const read = this.#process.shownState()
-      const isNew = read !== undefined && read() !== this.#read?.()
-      if (isNew) this.#show(read)
-      everyMs = isNew ? LOOK_MS : Math.min(LOOK_MS_MAX, everyMs * 2)
+    for (let waitMs = LOOK_MS; this.#isBehind && !this.isUnused; waitMs = Math.min(LOOK_MS_MAX, waitMs * 2)) {
+      yield* Effect.sleep(waitMs)
+      if (this.#isBehind) this.publish()
     }
     this.#isLooking = false
   })

@@ -58,7 +58,7 @@ export class LeavingMemory {
     this.#durable = durable
   }
 
-  /** A process has become passive. */
+  /** Called when a process becomes passive, and when the last follower of a passive process leaves. */
   note(process: LocalProcess): void {
     const { authority, hasSnapshotStore } = this.#core.parts
     const isStored = !process.type.hasState || (process.snapshots !== undefined && hasSnapshotStore)
@@ -85,7 +85,7 @@ export class LeavingMemory {
     const latestMs = sections.replica.hasBurialMarks ? nowMs() - BURIAL_MS : Infinity
     for (const [process, period] of [...Iterable.take(this.#passive, MAX_LOOKS)]) {
       if (leaving.length === (workload.store.isOverloaded ? MAX_LEAVING_OVERLOADED : MAX_LEAVING)) break
-      if (process.status !== "passive") {
+      if (process.status !== "passive" || process.isFollowed) {
         this.#passive.delete(process)
         continue
       }
@@ -109,7 +109,7 @@ export class LeavingMemory {
   #mayLeave(process: LocalProcess): boolean {
     const { name, sworm } = process
     const claim = this.#onlyClaim(process)
-    if (claim === undefined || process.status !== "passive" || process.waiting > 0 || process.isFollowed) return false
+    if (claim === undefined || process.waiting > 0) return false
     const isStored = process.snapshots !== undefined && this.#core.parts.hasSnapshotStore
     if (!isStored && expireAnswers(process)) return false
     if (process.probation?.quarantine !== undefined) return false

@@ -45,6 +45,7 @@ const processOf = (maxResident = Infinity, isIdle = true): LocalProcess =>
     options: { idleTimeoutMs: isIdle ? 1000 : 0 },
     hosted: { maxResident },
     timetable: { isBusy: false },
+    code: { hasReadStreams: false },
     lifecycle: { sleep: () => {} }
   }) as unknown as LocalProcess
 

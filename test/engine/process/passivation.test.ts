@@ -34,6 +34,7 @@ const setup = () => {
         options: { idleTimeoutMs: idleMs },
         hosted: { maxResident: max },
         timetable: { isBusy: false },
+        code: { hasReadStreams: false },
         get isIdle() {
           return one.isIdle
         },

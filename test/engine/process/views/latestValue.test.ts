@@ -119,7 +119,7 @@ describe("a process", () => {
 
   it.effect("shows a view to 1,024 nodes, and refuses others", () =>
     Effect.gen(function* () {
-      const process = { name: "one", changesAlone: false, nowMs: () => 0, shownState: () => () => 5 }
+      const process = { name: "one", nowMs: () => 0, shownState: () => () => 5 }
       const views = new PublishedViews(process, () => {})
       const open = openStream((onEnd) => views.open(Turn, 20, onEnd))
       const readers = yield* Effect.forEach(

@@ -81,7 +81,7 @@ describe("a follower that yields", () => {
 
   itVirtual("leaves nothing behind at the process", () =>
     Effect.gen(function* () {
-      const process = { name: "one", changesAlone: false, nowMs: () => 0, shownState: () => () => 5 }
+      const process = { name: "one", nowMs: () => 0, shownState: () => () => 5 }
       const wrong = yield* atEachStep(() => {
         const views = new PublishedViews(process, () => {})
         const stream = openStream((onEnd) => views.open(Turn, 20, onEnd))
