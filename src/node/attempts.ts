@@ -32,6 +32,7 @@ export const tryAsk = <Body, Reply>(
   Effect.orElseSucceed(parts.requests.ask(node, kind, body, ASK_TIMEOUT_MS), () => undefined)
 
 const JITTER_MS = 40
+const MAX_PAUSE_MS = 500
 const SOON_STEP_MS = 20
 
 /** Polls until the condition holds, for at most `ASK_TIMEOUT_MS`. */
@@ -40,6 +41,27 @@ export const soon = (isSo: () => boolean): Effect.Effect<void> =>
     Effect.repeat(Effect.sleep(SOON_STEP_MS), { until: isSo }),
     Effect.sleep(ASK_TIMEOUT_MS)
   )
+
+/**
+ * Waits, for at most the longest pause between two attempts, until a durable process that is being woken runs. An operation that has
+ * woken a process uses this function instead of a pause, which would never end in a test whose clock stands still.
+ */
+export const untilAwake = (
+  { operations, parts: { directory } }: Core,
+  sworm: string,
+  name: string
+): Effect.Effect<void> => {
+  const nextStep = (): Effect.Effect<void> | undefined => {
+    const at = directory.find(sworm, name)
+    if (at === undefined) return directory.isClaimed(sworm, name) ? directory.changed(sworm, name) : undefined
+    return operations.isUnderWay(sworm, at.name) ? operations.unlocked(sworm, at.name) : undefined
+  }
+  // Each wait ends in the middle of the start, which has to finish its step first.
+  const awake: Effect.Effect<void> = Effect.suspend(() =>
+    nextStep()?.pipe(Effect.andThen(Effect.yieldNow), Effect.andThen(awake)) ?? Exit.void
+  )
+  return directory.isStored(sworm) ? Effect.asVoid(Effect.timeoutOption(awake, MAX_PAUSE_MS)) : Exit.void
+}
 
 /**
  * Retries an operation with backoff and jitter, until it succeeds, fails for good or times out. The first attempt
@@ -64,7 +86,7 @@ export const retrying = <A, E>(
       // retrying cannot succeed: the other members ignore a node that has left
       if (members.self().status === "left") return unavailable("this node has left the cluster")
       const pause = Effect.flatMap(Random.nextIntBetween(0, JITTER_MS), (ms) => Effect.sleep(waitMs + ms))
-      return repeat(Effect.flatMap(pause, attempt), Math.min(waitMs * 2, 500))
+      return repeat(Effect.flatMap(pause, attempt), Math.min(waitMs * 2, MAX_PAUSE_MS))
     })
   const retryAfter = (begun: typeof first, spentMs: number): Effect.Effect<A, E | Unavailable> =>
     Effect.timeoutOrElse(repeat(begun, 10), {

@@ -2,10 +2,11 @@
  * Locks names: one operation at a time (a start, a move, a merge) on each name of this node. The reconciler skips locked
  * names.
  */
-import type { Effect } from "effect"
+import { Effect } from "effect"
 import { attempted, isOver } from "../util/done.ts"
 import { onExitOfBegun } from "../util/effectInternals.ts"
 import { keyOf } from "../util/keyOf.ts"
+import { NameWaiters } from "./directory/nameWaiters.ts"
 
 export class Operations {
   readonly #underWay = new Set<string>()
@@ -15,6 +16,7 @@ export class Operations {
    */
   #nameAtHand: string | undefined
   #swormAtHand = ""
+  readonly #waiters = new NameWaiters()
   readonly #ended: (sworm: string, name: string) => void
 
   /** `ended` is called whenever a name is unlocked. */
@@ -37,6 +39,12 @@ export class Operations {
   end(sworm: string, name: string): void {
     if (this.#underWay.size > 0) this.#underWay.delete(keyOf(sworm, name))
     this.#ended(sworm, name)
+    this.#waiters.wake(sworm, name)
+  }
+
+  /** Waits until a name is next unlocked. */
+  unlocked(sworm: string, name: string): Effect.Effect<void> {
+    return Effect.callback<void>((resume) => Effect.sync(this.#waiters.add(sworm, name, () => resume(Effect.void))))
   }
 
   /**

@@ -166,7 +166,7 @@ export class Changes {
   /** Locates the holder; `AGAIN` while the name moves. */
   #holderOf(sworm: string, name: string): Effect.Effect<Location | typeof AGAIN, NotRegistered> {
     return Effect.gen({ self: this }, function* () {
-      const at = this.#core.parts.directory.find(sworm, name) ?? (yield* this.#lookups.locate(sworm, name))
+      const at = yield* this.#lookups.holderOf(sworm, name)
       if (at === "moving" || (at === undefined && this.#core.names.isReturning(sworm, name))) return AGAIN
       return at ?? (yield* Effect.fail(new NotRegistered({ sworm, name })))
     })

@@ -1,6 +1,6 @@
 /** `reset`: starts a process that has crashed too often, or whose state no node can read. */
 import { Effect, Exit } from "effect"
-import { type AGAIN, again, retrying } from "../node/attempts.ts"
+import { type AGAIN, again, retrying, untilAwake } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { Method, type ReplyOf } from "../messaging/requests/table.ts"
 import type { ResetOptions } from "../Supervisor.ts"
@@ -100,7 +100,9 @@ export class Resetting {
     const attempt = (): Effect.Effect<ProcessRef | typeof AGAIN, NotRegistered | RegisterError> => {
       const name = directory.resolve(sworm, asked)?.name ?? asked
       if (!directory.isClaimed(sworm, name)) {
-        return Effect.flatMap(waking.wake(sworm, name), (woken) => woken === "absent" ? unknown : again)
+        const retry = () => directory.isClaimed(sworm, name) ? attempt() : again
+        const awake = Effect.flatMap(untilAwake(core, sworm, name), retry)
+        return Effect.flatMap(waking.wake(sworm, name), (woken) => woken === "absent" ? unknown : awake)
       }
       const ref = directory.ref(sworm, name)
       const type = directory.view(sworm, name).claims[0]?.claim.spec?.type
