@@ -3,15 +3,16 @@ import { Effect } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
-import { partWith, warnOfUnfit } from "./unreadableStates.ts"
-import { endsHere, isLost, reportLastLosses, reportLosses, reportStaying } from "./losses.ts"
+import { entrustAll } from "./unreadableStates.ts"
+import { DECLINED, reportLosses, warnOfUnfit } from "./losses.ts"
 import type { Mover } from "./source.ts"
-import { closeInOrder, needsLastCommit, SETTLE_MS } from "./stopping.ts"
+import { closeInOrder, SETTLE_MS } from "./stopping.ts"
 import type { Moving } from "./pacing.ts"
 import { passOn } from "../storage/snapshots/passOn.ts"
 import type { SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { type InTime, MIN_STEP_MS } from "./leaveBudget.ts"
-import type { ParkedStates } from "../storage/snapshots/parkedStates.ts"
+import { backupOf } from "../storage/snapshots/backups.ts"
+import type { FinalStates } from "../storage/snapshots/finalStates.ts"
 
 /** Concurrent moves. More would freeze each process for longer, and hardly finish sooner. */
 const LEAVING_MOVES = 64
@@ -52,6 +53,7 @@ const worth = ({ snapshots, type }: LocalProcess): number =>
 export type GiveAway = (sworm?: string) => Effect.Effect<void>
 
 interface Ways {
+  readonly finalStates: FinalStates
   /** Sworms that are being handed off. */
   readonly givenAway: Set<string>
   readonly moveAll: (moving: ReadonlyArray<LocalProcess>, how: Moving) => Effect.Effect<number>
@@ -66,11 +68,10 @@ const evict = ({ evicted, refusedWithRun, staying }: Core, process: LocalProcess
   if (refusedWithRun.delete(process)) staying.delete(process)
 }
 
-/** Whether only its close will show if the process loses a state: its start may yet succeed, and so may its last commit. */
-const isLossUndecided = (core: Core, process: LocalProcess): boolean =>
-  !process.lifecycle.hasServed || (needsLastCommit(process) && isLost(core, process) && core.parts.hasSnapshotStore)
-
-export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway, moveAll, next }: Ways): GiveAway => {
+export const givingAway = (core: Core, { refusals }: Mover, inTime: InTime, ways: Ways): GiveAway => {
+  const { finalStates, givenAway, moveAll, next } = ways
+  /** Whether a move would save a state that has no backup. */
+  const endsHere = (process: LocalProcess): boolean => process.options.handoff && backupOf(core, process) === "none"
   const { memory, nowMs, options, processes } = core.parts
   return Effect.fnUntraced(function* (sworm?: string) {
     const hopeless = new Map<LocalProcess, string>()
@@ -84,7 +85,7 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
     /** Whether a joining node might still save a state that would be lost otherwise. */
     const awaitsTarget = (): boolean =>
       isSomebodyNew(core) &&
-      rest().some((process) => !core.staying.has(process) && !hopeless.has(process) && endsHere(core, process))
+      rest().some((process) => !core.staying.has(process) && !hopeless.has(process) && endsHere(process))
     const rounds = Effect.fnUntraced(function* (limitMs: number) {
       // a move that has begun waits for the `stop` hook, so none begins when the overtime is used up
       if (limitMs === MIN_STEP_MS && limitMs < options.shutdownTimeoutMs) return
@@ -100,7 +101,7 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
           yield* Effect.sleep(SETTLE_MS)
           continue
         }
-        for (const process of moving) if (process.isPaused && !endsHere(core, process)) triedInPause.add(process)
+        for (const process of moving) if (process.isPaused && !endsHere(process)) triedInPause.add(process)
         const concurrency = Math.max(LEAVING_MOVES, options.concurrentMoves)
         const late = { afterMs: Math.max(0, lateAtMs - nowMs()), concurrency: LATE_MOVES }
         const pace = memory.fullness() < TOO_FULL ? { concurrency, late } : { concurrency }
@@ -110,7 +111,7 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
     /** Whether an offer is pending or has got no answer, and another node might take the process instead. */
     const hasSecondTarget = (): boolean =>
       stayingMembers(core).length > 1 &&
-      (mover.refusals.silentMembers().length > 0 || rest().some(({ lifecycle }) => lifecycle.isStopped))
+      (refusals.silentMembers().length > 0 || rest().some(({ lifecycle }) => lifecycle.isStopped))
     /** Ends when nothing has been moved for `standstillMs`, unless a second target is worth waiting for. */
     const standstill = Effect.gen(function* () {
       let left = Infinity
@@ -123,29 +124,22 @@ export const givingAway = (core: Core, mover: Mover, inTime: InTime, { givenAway
     const moves = inTime((limitMs) => Effect.raceFirst(rounds(limitMs), standstill), MOVES_OVERTIME_MS)
     yield* Effect.ensuring(moves, Effect.sync(() => sworm !== undefined && givenAway.delete(sworm)))
     const left = rest()
-    const undecided = new Set(left.filter((process) => isLossUndecided(core, process)))
-    const others = left.filter((process) => !undecided.has(process))
-    const lost = others.filter((process) => !core.staying.has(process))
     const isLast = stayingMembers(core).length === 0
-    if (!isLast) {
-      reportStaying(core, others)
-      yield* partWith(core, mover.refusals, lost, hopeless, inTime)
-    } else if (left.length > 0) yield* Effect.andThen(warnOfUnfit(lost), reportLastLosses(core, others))
+    const obstacles = new Map<string, { readonly why: string }>([...hopeless].map(([{ key }, why]) => [key, { why }]))
+    for (const process of left) if (core.staying.has(process)) obstacles.set(process.key, DECLINED)
+    const movers = left.filter((process) => !core.staying.has(process))
+    const undecodable = movers.filter((process) => refusals.whyNot(process) !== undefined)
+    yield* isLast ? warnOfUnfit(movers) : inTime(() => entrustAll(core, undecodable))
     // processes without a time limit for closing are not waited for beyond the time that the node has
-    const closed = Effect.andThen(closeInOrder(core, left), core.closings.over(sworm))
+    const closed = Effect.andThen(closeInOrder(core, finalStates, left), core.closings.over(sworm))
     yield* inTime(() => Effect.timeoutOption(closed, options.standstillMs))
-    yield* (isLast ? reportLastLosses : reportLosses)(core, [...undecided])
+    const count = left.filter((process) => isLast || !obstacles.has(process.key)).length
+    yield* reportLosses(core, finalStates.abandon(sworm), { count, isLast, obstacles })
   })
 }
 
 /** Leaves the cluster, once: hands off the processes, waits until another node has this one's last writes, and announces it. */
-export const makeLeave = (
-  core: Core,
-  giveAway: GiveAway,
-  inTime: InTime,
-  kept: SnapshotTable,
-  parked: ParkedStates
-): Effect.Effect<void> => {
+export const makeLeave = (core: Core, giveAway: GiveAway, inTime: InTime, kept: SnapshotTable): Effect.Effect<void> => {
   const { members, sections } = core.parts
   const stored = () => Effect.ignore(sections.stored(sections.replica.version(sections.replica.own), "leave"))
   let leaving = false
@@ -154,7 +148,6 @@ export const makeLeave = (
     leaving = true
     members.announce({ status: "leaving" })
     yield* inTime(() => giveAway().pipe(Effect.andThen(passOn(core, kept)), Effect.andThen(stored)))
-    parked.abandonAll()
     members.announce({ status: "left" })
   })
 }

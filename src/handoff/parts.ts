@@ -18,18 +18,18 @@ export interface HandoffParts {
   readonly leave: Effect.Effect<void>
 }
 
-export const makeHandoff = (core: Core, { keeper, recall }: Pick<SnapshotParts, "keeper" | "recall">): HandoffParts => {
+export const makeHandoff = (core: Core, { finalStates, keeper }: SnapshotParts): HandoffParts => {
   const mover = new Mover(core, keeper.table)
   // only answers requests
   new MoveTarget(core, mover.refusals)
   const budget = new Budget(core)
   const inTime = makeLeaveBudget(core)
-  const redistribution = makeRedistribution(core, mover, budget, inTime)
+  const redistribution = makeRedistribution(core, mover, budget, inTime, finalStates)
   return {
     mover,
     budget,
     redistribution,
     draining: new Draining(core, mover),
-    leave: makeLeave(core, redistribution.giveAway, inTime, keeper.table, recall.parked)
+    leave: makeLeave(core, redistribution.giveAway, inTime, keeper.table)
   }
 }

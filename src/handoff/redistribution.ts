@@ -8,6 +8,7 @@ import type { Hosted } from "../model/hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffFailure } from "../SwormError.ts"
+import type { FinalStates } from "../storage/snapshots/finalStates.ts"
 import { about, debug, warn } from "../util/log.ts"
 import { inGroups, inSlices } from "../util/slices.ts"
 import { BalancedSworms } from "./balancedSworms.ts"
@@ -45,7 +46,13 @@ export interface Redistribution {
   readonly target: (process: LocalProcess) => string | undefined
 }
 
-export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inTime: InTime): Redistribution => {
+export const makeRedistribution = (
+  core: Core,
+  mover: Mover,
+  budget: Budget,
+  inTime: InTime,
+  finalStates: FinalStates
+): Redistribution => {
   const { members, node, options, processes } = core.parts
   const wanted = Latch.makeUnsafe(false)
   const changed = Latch.makeUnsafe(false)
@@ -141,8 +148,8 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
    * move may know more than this node: the process stays until a later round, in case the cluster has changed during the move.
    */
   const arrived: Redistribution["arrived"] = (process, how) => {
-    // A prepared copy may have outlasted the quorum, and has to stop now.
-    if (how === "moved" && !core.quorum.isBigEnough(process.hosted)) return void changed.openUnsafe()
+    // An instance that has waited for its source or its claim may have outlasted the quorum, and has to stop now.
+    if (!core.quorum.holds(process.hosted)) return void changed.openUnsafe()
     if (isOnlyHost(process.sworm) || process.hosted.redistribution !== "active") return
     const to = target(process)
     if (to !== undefined || how === "moved") balanced.delete(process.sworm)
@@ -219,7 +226,7 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
     return moved
   })
 
-  const { endAway, endLastCommits, stopMinority } = minorityOf(core)
+  const { endAway, endLastCommits, stopMinority } = minorityOf(core, finalStates)
 
   let failures = 0
   const clusterChanged = (): void => {
@@ -286,6 +293,6 @@ export const makeRedistribution = (core: Core, mover: Mover, budget: Budget, inT
     ))
 
   const drive = Effect.forEach([round, minority], keepRunning, { discard: true })
-  const giveAway = givingAway(core, mover, inTime, { givenAway, moveAll, next })
+  const giveAway = givingAway(core, mover, inTime, { finalStates, givenAway, moveAll, next })
   return { drive, clusterChanged, look, arrived, serves, giveAway, target }
 }

@@ -5,7 +5,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import { forkInSlices } from "../util/slices.ts"
-import { reportAbandoned } from "../storage/snapshots/droppedStates.ts"
+import { type FinalStates, needsLastCommit } from "../storage/snapshots/finalStates.ts"
 
 /** Retry delay. */
 export const SETTLE_MS = 50
@@ -15,10 +15,6 @@ const FIRST_CONTACT_MS = 250
 
 /** More first writes would keep the store from the changes of other processes. */
 const MAX_FIRST_WRITES = 1000
-
-/** A durable process with periodic snapshots may lose its last changes with a kill, but not at a graceful stop. */
-export const needsLastCommit = ({ hosted, isAtomic, snapshots }: LocalProcess): boolean =>
-  isAtomic || (hosted.durable === true && snapshots !== undefined)
 
 /** Returns the processes that get no last commit: those beyond the limit which have only the state of `init`. */
 const skipFirstWrites = (processes: ReadonlyArray<LocalProcess>): ReadonlySet<LocalProcess> => {
@@ -43,8 +39,8 @@ interface Minority {
 }
 
 /** Stops the processes of sworms without a quorum. */
-export const minorityOf = (core: Core): Minority => {
-  const { processes } = core.parts
+export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
+  const { authority, fork, processes } = core.parts
 
   /** Sworms without a quorum. Names of their processes stay registered, and start again with a quorum. */
   const outvoted = (): ReadonlyArray<Hosted> => [...processes.sworms()].filter((hosted) => !core.quorum.holds(hosted))
@@ -65,12 +61,6 @@ export const minorityOf = (core: Core): Minority => {
   /** The ending processes that wait for their last commits. */
   const committing = new Set<LocalProcess>()
 
-  /** Whether a close would drop the state. A node that has lost its lease parks its states for their next holders instead. */
-  const holdsState = (process: LocalProcess): boolean =>
-    (process.isServing || process.isFrozen) && core.parts.authority?.holds() !== false
-
-  const report = (process: LocalProcess): void => reportAbandoned(core, process, "its sworm has lost its quorum")
-
   /**
    * If leaving nodes have ended the quorum, no other side can start the names yet, so stored processes get a last commit. Linked
    * processes don't wait for each other, since new nodes may form another side meanwhile.
@@ -83,43 +73,39 @@ export const minorityOf = (core: Core): Minority => {
       committing.add(process)
     }
     const skipped = skipFirstWrites(stored)
-    const withState = new Set(stored.filter(holdsState))
-    const shutDown = (process: LocalProcess): Effect.Effect<void> =>
-      Effect.map(closeHere(core, process, !skipped.has(process)), () => {
-        committing.delete(process)
-        if (withState.has(process)) report(process)
-      })
+    const shutDown = (process: LocalProcess): Effect.Effect<void> => {
+      const exited = finalStates.exitWhenFree(process, "deserted", !skipped.has(process))
+      return Effect.map(exited, () => void committing.delete(process))
+    }
     deferringReplies(() => stored.forEach((process) => interruptTurns([process])))
-    core.parts.fork(forkInSlices(stored, shutDown, core.quorum.withhold(hosted)))
+    fork(forkInSlices(stored, shutDown, core.quorum.withhold(hosted)))
   }
 
   const endLastCommits = (): void => {
     if (committing.size === 0) return
-    const { parts: { authority, fork }, quorum } = core
+    const { quorum } = core
     for (const hosted of [...processes.sworms()].filter((hosted) => !quorum.isDeserted(hosted))) {
       const waiting = [...committing].filter((process) => process.hosted === hosted)
       const close = (process: LocalProcess): void =>
-        void (committing.delete(process) && fork(process.close("Shutdown")))
+        void (committing.delete(process) && fork(finalStates.close(process, "deserted")))
       waiting.filter(({ isAtomic, isFree }) => authority?.holds() === false || (isAtomic && !isFree)).forEach(close)
       const closeIfOutvoted = (): void => void (quorum.holds(hosted) || waiting.forEach(close))
       if (!quorum.holds(hosted)) fork(Effect.map(Effect.sleep(FIRST_CONTACT_MS), closeIfOutvoted))
     }
   }
 
-  /** Marks a process as ending without a last commit, and reports that. Returns `false` if it is ending already. */
-  const giveUp = (process: LocalProcess): boolean => {
-    if (ending.has(process)) return false
-    ending.add(process)
-    if (holdsState(process)) report(process)
-    return true
-  }
+  /** Marks a process as ending without a last commit. Returns `false` if it is ending already. */
+  const giveUp = (process: LocalProcess): boolean => !ending.has(process) && ending.add(process) !== undefined
+
+  const cause = () => authority?.holds() === false ? "noLease" : "noQuorum"
+  const exit = (process: LocalProcess): Effect.Effect<void> => finalStates.exitWhenFree(process, cause())
 
   /** Takes no breaks, since no process may answer when the store accepts this node again. */
   const endAway = (): void => {
     const sworms = outvoted()
     sworms.forEach(shutDownIfDeserted)
     for (const process of sworms.flatMap((hosted) => [...startedOf(hosted)])) {
-      if (giveUp(process)) core.parts.fork(Effect.andThen(process.close("Shutdown"), closeHere(core, process)))
+      if (giveUp(process)) fork(Effect.andThen(finalStates.close(process, cause()), exit(process)))
     }
   }
 
@@ -127,12 +113,12 @@ export const minorityOf = (core: Core): Minority => {
   const stop = (hosted: Hosted): Effect.Effect<void> =>
     Effect.suspend(() => {
       shutDownIfDeserted(hosted)
-      const close = (process: LocalProcess) => giveUp(process) ? closeHere(core, process) : Effect.void
+      const close = (process: LocalProcess) => giveUp(process) ? exit(process) : Effect.void
       return forkInSlices(startedOf(hosted), close, core.quorum.withhold(hosted))
     })
 
   const stopMinority = Effect.suspend(() =>
-    core.parts.authority === undefined
+    authority === undefined
       ? Effect.forEach(outvoted(), stop, { concurrency: "unbounded", discard: true })
       : Effect.sync(endAway)
   )
@@ -144,7 +130,11 @@ export const minorityOf = (core: Core): Minority => {
  * Closes processes in the order of a supervisor: the last started first. Linked processes close one after the other,
  * dependent ones before those they depend on; all others close concurrently.
  */
-export const closeInOrder = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
+export const closeInOrder = (
+  core: Core,
+  finalStates: FinalStates,
+  processes: ReadonlyArray<LocalProcess>
+): Effect.Effect<void> => {
   const lines = new Map<unknown, Array<LocalProcess>>()
   for (const process of [...processes].reverse()) {
     const link = core.names.extras(process.sworm, process.name)?.link
@@ -153,21 +143,12 @@ export const closeInOrder = (core: Core, processes: ReadonlyArray<LocalProcess>)
     const rank = ({ name }: LocalProcess): number => link?.names.indexOf(name) ?? 0
     if (link !== undefined) lines.get(line)!.sort((a, b) => rank(b) - rank(a))
   }
-  // out of time: the rest closes concurrently, and releases its claims at once
   const abandon = (line: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
-    Effect.sync(() => {
-      for (const process of line) {
-        core.parts.processes.remove(process)
-        core.parts.fork(process.close("Shutdown"))
-        release(core, process)
-      }
-    })
+    Effect.sync(() => line.forEach((process) => finalStates.exit(process, "outOfTime")))
   const skipped = skipFirstWrites(processes)
+  const leave = (process: LocalProcess) => finalStates.exitWhenFree(process, "leaving", !skipped.has(process))
   const closeLine = (line: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
-    Effect.onInterrupt(
-      Effect.forEach(line, (process) => closeHere(core, process, !skipped.has(process)), { discard: true }),
-      () => abandon(line)
-    )
+    Effect.onInterrupt(Effect.forEach(line, leave, { discard: true }), () => abandon(line))
   return Effect.suspend(() => {
     deferringReplies(() => lines.forEach(interruptTurns))
     return Effect.forEach(lines.values(), closeLine, { concurrency: "unbounded", discard: true })
@@ -185,28 +166,3 @@ const interruptTurns = (line: ReadonlyArray<LocalProcess>): void => {
     for (const { fiber } of process.handlers.running) fiber?.interruptUnsafe()
   }
 }
-
-/** Releases the claim of the process, unless a later copy has replaced it. */
-const release = (core: Core, { epoch, name, sworm }: LocalProcess): void => {
-  const claim = core.names.entry(sworm, name)?.claim
-  if (claim?.epoch === epoch && claim.mode !== "released") {
-    core.names.apply(sworm, name, { _tag: "Release", successor: undefined })
-  }
-}
-
-/** Stops a process and releases its name, which stays registered. Waits for a running operation on the name. */
-const closeHere = (core: Core, process: LocalProcess, mayCommit = false): Effect.Effect<void> =>
-  Effect.suspend((): Effect.Effect<void> => {
-    const { name, sworm } = process
-    const { processes } = core.parts
-    if (processes.get(sworm, name) !== process) return Effect.void
-    const hasState = process.isYetToStart ? process.late!.state !== undefined : process.isServing
-    const closing = Effect.gen(function* () {
-      if (mayCommit && hasState && needsLastCommit(process)) yield* process.lifecycle.freeze("shutdown")
-      yield* process.close("Shutdown")
-      processes.remove(process)
-      release(core, process)
-    })
-    return core.operations.run(sworm, name, () => closing) ??
-      Effect.andThen(Effect.sleep(SETTLE_MS), closeHere(core, process, mayCommit))
-  })

@@ -1,4 +1,4 @@
-/** Starts and stops processes on this node. */
+/** Starts processes on this node, and removes those that have never served or whose names have ended. */
 import { Effect, Exit, type Latch } from "effect"
 import type { Claim, Spec } from "../protocol/rules/claims.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
@@ -117,7 +117,7 @@ export class Launcher {
     if (full !== undefined) return Exit.fail(full)
     countProcess()
     const process = new LocalProcess(owner.part, hosted, hostedType, name, spec, epoch)
-    process.image.inherit(move?.attachments ?? handoff ?? {})
+    process.image.inherit(move?.attachments ?? handoff ?? {}, handoff !== undefined)
     process.timetable.inherit(timers ?? [], move !== undefined ? "move" : handoff !== undefined ? "snapshot" : "args")
     processes.add(process)
     this.#core.parts.listener.part.made(process)
@@ -164,16 +164,9 @@ export class Launcher {
     for (const adopted of [...this.#core.adopted.values()]) isHeld ? adopted.lost() : adopted.leaseLost()
   }
 
-  /** The external store has given the name to another node. */
-  lose(sworm: string, name: string): void {
-    const process = this.#core.parts.processes.get(sworm, name)
-    this.letGo(sworm, name, process, {})
-    if (process !== undefined) this.#core.parts.fork(process.close("Superseded"))
-  }
-
   /**
-   * Removes the process of a name that this node has lost; the caller closes it. `lost` is set if other nodes decided
-   * that while this one was unreachable.
+   * Removes the process of a name that has ended, or gives up an adopted name. The caller closes the process. `lost` is set if other
+   * nodes decided that while this one was unreachable.
    */
   letGo(
     sworm: string,

@@ -12,13 +12,11 @@ import { StoreFailures } from "./storeFailures.ts"
 
 const WARN_EVERY_MS = 5000
 
-export const statesLost = Metric.counter("sworm_states_lost", {
-  description: "States that were lost: no other node and no store had them, or none could read them",
-  incremental: true
-})
-
 export const eventCounters: Partial<Record<SupervisorEvent["_tag"], Metric.Counter<number>>> = {
-  StateLost: statesLost,
+  StateLost: Metric.counter("sworm_states_lost", {
+    description: "States that were lost: no other node and no store had them, or none could read them",
+    incremental: true
+  }),
   StateDropped: Metric.counter("sworm_states_dropped", {
     description: "States that were dropped on purpose: by a reset, by a conflict, or for their last snapshot",
     incremental: true
@@ -110,14 +108,14 @@ export class Reports {
   }
 
   /** Publishes an event, and logs it if it has a log line. */
-  emit(event: SupervisorEvent, cause?: Cause.Cause<unknown>): void {
+  emit(event: SupervisorEvent, cause?: Cause.Cause<unknown>, isLogged = true): void {
     this.#parts.events.publish(event)
     this.#log(event)
     this.#record(event)
     const counter = eventCounters[event._tag]
     if (counter !== undefined) this.#parts.fork(Metric.update(counter, 1))
     const line = lineOf(event, this.#parts.authority?.store)
-    if (line === undefined) return
+    if (line === undefined || !isLogged) return
     if ("node" in event) this.warn(line.text, line.kind, cause)
     else this.warnAbout("ref" in event ? event.ref : event, line.text, line.kind, cause)
   }

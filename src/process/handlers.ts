@@ -28,7 +28,7 @@ import {
 import type { Followers } from "./followers.ts"
 import { invoke, type InvokedProcess } from "./invocation.ts"
 import type { OwnerOf } from "./owner.ts"
-import { isInterrupted } from "./processImage.ts"
+import { isInterrupted, type Turn } from "./processImage.ts"
 import { answer, endTiming, type ReplyingProcess, replyOf } from "./replies.ts"
 import type { RunningHandler } from "./waitGraph.ts"
 
@@ -48,6 +48,9 @@ let lastRun = 0
 /** Arguments of `ProcessHandlers.#first`, set right before the handler's fiber starts. */
 let nextHandlers: ProcessHandlers | undefined
 let nextEffect: Effect.Effect<unknown, unknown> = Effect.void
+
+/** Stands for the working state while no handler runs, so that an earlier state can be freed. */
+const WORKING = Symbol()
 
 const crashOf = (exit: HandlerEnd): Failed | undefined =>
   exit._tag === "Failure" && Cause.hasDies(exit.cause) ? exit : undefined
@@ -75,6 +78,8 @@ export class ProcessHandlers {
   #fiber: HandlerFiber | undefined
   /** The state before the current message, for messages that only read. */
   #finishedState: unknown
+  /** The state when the running handlers began, or were last partially committed. */
+  #settledState: unknown = WORKING
   #concurrent: Concurrent | undefined
 
   constructor(process: HandlingProcess) {
@@ -115,6 +120,24 @@ export class ProcessHandlers {
   }
 
   // ---- turns
+
+  /** The state without the changes of unfinished handlers, or of one that has just died. Changes in place can't be left out. */
+  get settledState(): unknown {
+    // A middleware may still be running after the answer of a turn has been remembered.
+    const hasEnded = this.#settledState === WORKING || this.#current?.turn?.isCutShort(Exit.interrupt()) === false
+    return hasEnded ? Ref.getUnsafe(this.#process.state) : this.#settledState
+  }
+
+  /** Makes the changes so far count, since other code has built on them. `inner` is the reentrant turn that has ended. */
+  commitPartially(inner?: Turn): void {
+    this.#process.image.splitTurns(inner)
+    this.#settle()
+  }
+
+  #settle(): void {
+    this.#settledState = this.#process.isFree ? WORKING : Ref.getUnsafe(this.#process.state)
+    this.#process.image.noteHandled()
+  }
 
   /** The replies that retries of half-done calls get if this node is lost. Each snapshot has them until the calls are answered. */
   get halfDone(): ReadonlyArray<MovedCall> {
@@ -213,6 +236,7 @@ export class ProcessHandlers {
     this.#run = ++lastRun
     // a call that an earlier handler has given up may still run, but this one doesn't wait for it
     this.#process.existing.waits?.waitFor(undefined)
+    if (this.#process.type.hasState) this.#settledState = Ref.getUnsafe(this.#process.state)
     if (this.#process.type.hasReads === true) this.#finishedState = Ref.getUnsafe(this.#process.state)
     this.#launch(envelope, this.#handled)
   }
@@ -223,7 +247,7 @@ export class ProcessHandlers {
     const uncommitted = this.#endTurn(envelope, exit)
     if (uncommitted !== undefined) return this.#finish(envelope, uncommitted)
     // A reentrant call may have outlived this handler.
-    if (this.#concurrent !== undefined && !Exit.hasDies(exit)) this.#process.image.splitTurns()
+    if (this.#concurrent !== undefined && !Exit.hasDies(exit)) this.commitPartially()
     const waits = this.#process.snapshots && this.#commit(envelope, exit, this.#finish)
     if (waits === undefined) return this.#finish(envelope, exit)
     // the message of a timer stays at hand, so that the timer doesn't fire again
@@ -244,8 +268,15 @@ export class ProcessHandlers {
     envelope.isHeld &&= false
     const pending = this.takeCrash()
     const crash = crashOf(exit) ?? pending
+    if (crash === undefined && envelope.message.isRead !== true) this.#settle()
     if (crash === undefined) process.existing.followers?.handled()
     answer(process, envelope, exit, crash)
+    this.#goOn()
+  }
+
+  #goOn(): void {
+    const process = this.#process
+    if (process.isFree) this.#settledState = WORKING
     if (process.status === "frozen" && process.isFree) process.lifecycle.handlersEnded()
     process.pump()
   }
@@ -309,6 +340,7 @@ export class ProcessHandlers {
     }
     if (!process.isResident) return envelope.answer(refusedCall(process, "Stopped", ""))
     if (isStackDeep()) return queueMicrotask(() => this.beginNested(envelope, ready))
+    if (process.isFree) this.#settledState = Ref.getUnsafe(process.state)
     callStack.depth++
     if (envelope.timing !== undefined) envelope.timing.beganMs = process.owner.timings.nowMs
     try {
@@ -329,11 +361,11 @@ export class ProcessHandlers {
 
   #handledNested(envelope: Envelope, exit: HandlerEnd): void {
     if (this.#postpones(envelope, exit, this.#handledNested)) return
-    const { image, snapshots } = this.#process
+    const { snapshots } = this.#process
     const uncommitted = this.#endTurn(envelope, exit) ??
       (crashOf(exit) ?? (isInterrupted(exit) && envelope.turn === undefined ? exit : undefined))
     if (uncommitted !== undefined) return this.#finishNested(envelope, uncommitted)
-    image.splitTurns(envelope.turn)
+    this.commitPartially(envelope.turn)
     const waits = snapshots && this.#commit(envelope, exit, this.#finishNested)
     if (waits === undefined) this.#finishNested(envelope, exit)
     else this.#endPostponed()
@@ -354,8 +386,7 @@ export class ProcessHandlers {
     if (concurrent.crashAfter !== undefined) this.#fiber?.interruptUnsafe()
     this.#endPostponed()
     process.existing.followers?.handled()
-    if (process.status === "frozen" && process.isFree) process.lifecycle.handlersEnded()
-    process.pump()
+    this.#goOn()
   }
 
   /** Returns and clears the pending crash of a reentrant call. */

@@ -99,6 +99,9 @@ const NO_HISTORY = new ImageHistory()
 const NO_PARTS: Omit<WorkingImage, "state"> = {}
 const WRITTEN_PARTS = ["agenda", "ledger", "lastWrite", "isStopDue"] as const
 
+const NOT_STARTED = Symbol()
+const CHANGED = Symbol()
+
 /** The subject of changes that can't be repeated, since they build on the state that they have read. */
 export const STATE = "state"
 
@@ -107,6 +110,8 @@ export class ProcessImage {
   #ref: Ref.Ref<unknown> | undefined
   /** The state until `ref` is first read. Many processes never get a message, and need no `Ref`. */
   #firstState: unknown
+  /** The state that `init` has returned, as long as a start from the args would lose nothing but a replaced state. */
+  #origin: unknown = NOT_STARTED
   /** The working image without its state. Each change replaces this object, but answers are added in place. */
   #parts = NO_PARTS
   #past = NO_HISTORY
@@ -489,8 +494,24 @@ export class ProcessImage {
 
   // ---- starts and merges
 
+  /** Whether the process is about to start from its args, and has no state until then. */
+  get awaitsInit(): boolean {
+    return this.#origin === NOT_STARTED
+  }
+
+  /** Whether a state is still the one that `init` has returned. */
+  isInitial(state: unknown): boolean {
+    return Object.is(this.#origin, state)
+  }
+
+  /** Called when a handler has ended. It may have changed the objects of the state in place. */
+  noteHandled(): void {
+    if (typeof this.#origin === "object") this.#origin = CHANGED
+  }
+
   /** Gives a new copy what its predecessor has left besides the state. */
-  inherit({ agenda, answers, ledger }: Attachments): void {
+  inherit({ agenda, answers, ledger }: Attachments, withState = false): void {
+    if (withState) this.#origin = CHANGED
     if ((agenda ?? answers ?? ledger) !== undefined) this.#set({ agenda, answers, ledger })
   }
 
@@ -498,6 +519,7 @@ export class ProcessImage {
   start({ form, state }: Image): void {
     this.#ref = undefined
     this.#firstState = state
+    if (this.#origin === NOT_STARTED) this.#origin = state
     // The previous state may have been encoded since the rollback. No later turn must go back to those bytes.
     if (this.#past.packed !== this.stored?.packed) this.#past.packed = undefined
     if (form !== this.#parts.form) this.#set({ form })
@@ -508,6 +530,7 @@ export class ProcessImage {
     const { isAtomic, type } = this.#process
     const { committedTimers: timers, stored } = this
     const kept = this.decode(stored?.packed)
+    this.#origin = kept === undefined ? NOT_STARTED : CHANGED
     this.#parts.answers?.running.clear()
     // Without a state, a crash undoes nothing that an answer reports.
     this.#set({
@@ -525,6 +548,7 @@ export class ProcessImage {
 
   /** Drops the state and the answers before a start from the args. Timers and sends stay. */
   reset(keepsStop: boolean): void {
+    this.#origin = NOT_STARTED
     this.#set({ answers: undefined, lastWrite: undefined })
     if (this.isStopping && !keepsStop) this.setAgenda({ isStopping: false })
     this.forgetUpTo(Infinity)

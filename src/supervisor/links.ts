@@ -6,6 +6,7 @@ import type { Link } from "../protocol/rules/claims.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
+import { reportFailure } from "../storage/snapshots/backups.ts"
 import { keyOf } from "../util/keyOf.ts"
 
 export class Links {
@@ -74,7 +75,9 @@ export class Links {
       if (process === undefined || link === undefined) continue
       if (process.hosted.names !== "durable" && linkedFailures.isOver(process, link)) {
         owner.part.ended(process, "GivenUp", "a process that it is linked to was given up")
-      } else if (linkedFailures.isDue(process, link) && process.lifecycle.follow()) {
+      } else if (linkedFailures.isDue(process, link) && process.isMovable) {
+        reportFailure(this.#core, process, "it restarts, because a process that it is linked to has failed")
+        process.lifecycle.follow()
         reports.emit({ _tag: "Followed", ref: process.ref })
       }
     }

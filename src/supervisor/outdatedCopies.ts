@@ -19,13 +19,12 @@ import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Ends } from "../registry/ends.ts"
 import { reportClaimedTimers } from "../storage/snapshots/droppedStates.ts"
-import type { SnapshotMerger } from "../storage/snapshots/snapshotMerger.ts"
+import type { SnapshotParts } from "../storage/snapshots/parts.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import { isEmptyRow, type ProcessRow } from "../protocol/rules/rows.ts"
 import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
 import { hasDetailsInRow } from "../storage/snapshots/mergeInto.ts"
-import type { RowStore } from "../storage/snapshots/rowStore.ts"
 import type { NamedProcess } from "../storage/snapshots/storedAnswers.ts"
 import { polling } from "../util/loops.ts"
 
@@ -56,19 +55,21 @@ const rivalOf = ({ registrations, stored }: Outdated, claim: Claim | undefined):
 export class OutdatedCopies {
   readonly #core: Core
   readonly #ends: Ends
-  readonly #merger: SnapshotMerger
-  readonly #rows: RowStore | undefined
+  readonly #merger: SnapshotParts["merger"]
+  readonly #finalStates: SnapshotParts["finalStates"]
+  readonly #rows: SnapshotParts["rows"]
   /** Processes that are about to close, since a store has the end of their registration. */
   readonly #ended = new WeakSet<LocalProcess>()
   readonly #durable: DurableNames
   readonly #copies = new Map<string, Outdated>()
 
-  constructor(core: Core, ends: Ends, merger: SnapshotMerger, rows: RowStore | undefined, durable: DurableNames) {
+  constructor(core: Core, ends: Ends, { finalStates, merger, rows }: SnapshotParts, durable: DurableNames) {
     this.#durable = durable
     this.#rows = rows
     this.#core = core
     this.#ends = ends
     this.#merger = merger
+    this.#finalStates = finalStates
   }
 
   /** The store has kept another claim than that of this node. */
@@ -97,13 +98,10 @@ export class OutdatedCopies {
   /** Drops a copy with its timers, so that a failover starts it from the store. If its name is locked, the next refusal does that. */
   drop(process: LocalProcess): void {
     const { name, sworm } = process
-    const { closings, launcher, names, operations, parts } = this.#core
+    const { names, operations, parts } = this.#core
     if (!process.isServing || names.claimOf(process) === undefined || operations.isUnderWay(sworm, name)) return
     parts.owner.part.listTimers(process, [], false)
-    closings.mark(process)
-    names.apply(sworm, name, { _tag: "Release", successor: undefined })
-    launcher.letGo(sworm, name, process)
-    closings.close(process, "Superseded")
+    this.#finalStates.exit(process, "superseded")
   }
 
   /** The other copy may have no record: its name isn't durable, or it was lost between its writes to the two stores. */

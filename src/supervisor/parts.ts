@@ -30,13 +30,14 @@ export interface SupervisionParts {
 export const makeSupervision = Effect.fnUntraced(function* (
   core: Core,
   { durable, leavingMemory, waking }: Pick<DurableParts, "durable" | "leavingMemory" | "waking">,
-  { merger, recall, rows, sharing }: Pick<SnapshotParts, "merger" | "recall" | "rows" | "sharing">,
+  snapshots: SnapshotParts,
   { changes, ends, leases, registering }: Pick<RegistrationParts, "changes" | "ends" | "leases" | "registering">
 ): Effect.fn.Return<SupervisionParts, never, Scope.Scope> {
-  const outdated = new OutdatedCopies(core, ends, merger, rows, durable)
+  const { merger, rows, sharing } = snapshots
+  const outdated = new OutdatedCopies(core, ends, snapshots, durable)
   durable.onRefusal.connect((sworm, name, outcome, kept) => outdated.refused(sworm, name, outcome, kept))
   const resolver = new ConflictResolver(core, merger, sharing)
-  const reconciler = new Reconciler({ core, resolver, recall, merger, sharing, leases, durable, rows })
+  const reconciler = new Reconciler({ ...snapshots, core, resolver, leases, durable })
   const { takeovers } = reconciler
   waking.starter.connect((sworm, name) => takeovers.startWoken(sworm, name))
   const givenUps = new GivenUps(core)

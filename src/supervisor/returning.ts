@@ -14,6 +14,7 @@ import { parseKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import type { Adopted } from "../node/launcher.ts"
+import type { FinalStates } from "../storage/snapshots/finalStates.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { Convergence } from "../membership/backend.ts"
 
@@ -45,24 +46,23 @@ export type ReturnMode = "register" | "stop" | "merge"
 
 export const comeBack = (
   core: Core,
+  finalStates: FinalStates,
   convergence: Convergence,
   mode: ReturnMode
 ): Effect.Effect<void> =>
   Effect.suspend(() => {
-    const { fork, processes } = core.parts
+    const { processes } = core.parts
     const known = knownOf(core, convergence)
     const own = ownOf(core)
     core.names.clear()
+    // The sources of these instances will never commit their moves.
     for (const process of [...processes.all()]) {
-      if (process.status !== "prepared") continue
-      // the source will never commit the move
-      processes.remove(process)
-      fork(process.close("Superseded"))
+      if (process.status === "prepared") finalStates.exit(process, "superseded")
     }
     return Effect.flatMap(convergence.rejoin(), ({ isLast }) => {
       pass(core, known)
       // under their old registrations, so that the ends which the others have published apply
-      const settled = settle(core, own, isLast && mode === "stop" ? "merge" : mode)
+      const settled = settle(core, finalStates, own, isLast && mode === "stop" ? "merge" : mode)
       if (isLast) keepForOthers(core, known, () => true)
       else if (mode === "register") keepForOthers(core, known, convergence.isForgotten)
       return settled
@@ -145,7 +145,12 @@ const pass = (core: Core, known: ReadonlyArray<Known>): void => {
 }
 
 /** Runs once this node has the cluster's current view. */
-const settle = (core: Core, own: ReadonlyArray<OwnName>, mode: ReturnMode): Effect.Effect<void> => {
+const settle = (
+  core: Core,
+  finalStates: FinalStates,
+  own: ReadonlyArray<OwnName>,
+  mode: ReturnMode
+): Effect.Effect<void> => {
   const { directory, node, processes } = core.parts
   let [kept, stopped] = [0, 0]
   const closing: Array<Effect.Effect<void>> = []
@@ -159,16 +164,16 @@ const settle = (core: Core, own: ReadonlyArray<OwnName>, mode: ReturnMode): Effe
     // reserved for this node by the others, and resumed already
     if (already !== undefined && isServing(already)) kept++
     else if (mode === "merge") {
-      resume(core, one)
+      write(core, finalStates, resumed(core, one))
       kept++
     } else if (mode === "register" && others.every((other) => isWaiting(other.claim, node.section))) {
       // a durable name may be asleep, or have ended. Its record tells that only by the old registrations
       const isAlone = others.length === 0 || areApart(claim.registrations, registrationsOf(others))
-      if (hasLife(claim) || (processes.hosted(sworm)?.names === "durable" && isAlone)) resume(core, one)
-      else registerAnew(core, one, registrationsOf(others))
+      const resumes = hasLife(claim) || (processes.hosted(sworm)?.names === "durable" && isAlone)
+      write(core, finalStates, resumes ? resumed(core, one) : registeredAnew(core, one, registrationsOf(others)))
       kept++
     } else if (!isWaiting(claim)) {
-      closing.push(stop(core, one, mode === "register"))
+      closing.push(stop(core, finalStates, one, mode === "register"))
       stopped++
     }
   }
@@ -176,7 +181,11 @@ const settle = (core: Core, own: ReadonlyArray<OwnName>, mode: ReturnMode): Effe
   return Effect.forEach(closing, (close) => close, { concurrency: "unbounded", discard: true })
 }
 
-const registerAnew = (core: Core, { claim, name, process, sworm }: OwnName, waiting: ReadonlyArray<string>): void => {
+const registeredAnew = (
+  core: Core,
+  { claim, name, process, sworm }: OwnName,
+  waiting: ReadonlyArray<string>
+): OwnName => {
   const { node, stamps, wallMs } = core.parts
   const epoch = core.names.nextEpoch(sworm, name)
   const start = stamps.next(wallMs())
@@ -184,43 +193,41 @@ const registerAnew = (core: Core, { claim, name, process, sworm }: OwnName, wait
   const hasRow = process?.snapshots?.storage.storesOrders(process) === true
   // numbered by a stamp, far above the registrations that callers on this node make
   const registrations = union(hasRow ? claim.registrations : [registrationId(start, node.section)], waiting)
-  write(core, { claim: { ...claim, epoch, registrations, merged: [], start }, name, process, sworm })
+  return { claim: { ...claim, epoch, registrations, merged: [], start }, name, process, sworm }
 }
 
 /**
  * Resumes a process under its old registrations. If those have ended, or a duplicate exists, the reconciler handles that.
  */
-const resume = (core: Core, own: OwnName): void => {
+const resumed = (core: Core, own: OwnName): OwnName => {
   const { claim, name, sworm } = own
   const { directory, members } = core.parts
   const isElsewhere = directory.view(sworm, name).claims
     .some((other) => isServing(other.claim) && !members.isGone(other.section))
   // the replaced run's claim has the same epoch, and others have seen it as a fencing token
   const epoch = isElsewhere ? claim.epoch : core.names.nextEpoch(sworm, name)
-  write(core, { ...own, claim: { ...claim, epoch } })
+  return { ...own, claim: { ...claim, epoch } }
 }
 
-const write = (core: Core, { claim: anew, name, process, sworm }: OwnName): void => {
-  const { fork, processes } = core.parts
+const write = (core: Core, finalStates: FinalStates, { claim: anew, name, process, sworm }: OwnName): void => {
   const isRunning = process !== undefined && process.status !== "restarting"
   if (isRunning) {
     return void core.names.apply(sworm, name, { _tag: "Start", claim: core.names.withEarly(process, anew) })
   }
   if (anew.mode !== "live") return void core.names.apply(sworm, name, { _tag: "Start", claim: anew })
   // a crashed process could not restart without a claim: its home starts it
-  if (process !== undefined) {
-    processes.remove(process)
-    fork(process.close("Superseded"))
-  }
+  if (process !== undefined) finalStates.exit(process, "superseded")
   const { epoch, registrations } = anew
   core.names.apply(sworm, name, { _tag: "Decline", from: anew, epoch, registrations, successor: undefined })
 }
 
-const stop = (core: Core, { claim: before, name, process, sworm }: OwnName, isLost: boolean): Effect.Effect<void> => {
+const stop = (core: Core, finalStates: FinalStates, own: OwnName, isLost: boolean): Effect.Effect<void> => {
+  const { claim: before, name, process, sworm } = own
   if (before.mode === "live" && process?.type.hasState === true && !hasLife(before)) {
     const detail = "its node has returned after the cluster had forgotten it"
     core.reports.emit({ _tag: "StateDropped", ref: process.ref, detail })
   }
-  core.launcher.letGo(sworm, name, process, isLost ? { before } : undefined)
-  return process?.close("Superseded") ?? Effect.void
+  if (process !== undefined) return finalStates.exit(process, "superseded")
+  core.launcher.letGo(sworm, name, undefined, isLost ? { before } : undefined)
+  return Effect.void
 }

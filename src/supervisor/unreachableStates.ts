@@ -9,12 +9,11 @@ import type { Core } from "../node/core.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { mayReturn } from "../storage/snapshots/formerHolders.ts"
 import type { ProcessRef } from "../SwormError.ts"
+import { inSlices } from "../util/slices.ts"
 
 const LOOK_MS = 1000
 /** Limit of the states that are watched. Further ones are reported as unreachable only. */
 const MAX_WATCHED = 100_000
-/** Maximum number of events in one go: a subscriber that is 4,096 behind misses the oldest. */
-const BATCH = 1000
 
 const listed = (sections: ReadonlyArray<SectionId>): string => [...new Set(sections.map(nodeOf))].join(", ")
 
@@ -56,11 +55,7 @@ export class UnreachableStates {
       const refs = this.#watched.get(key)!
       this.#watched.delete(key)
       this.#count -= refs.length
-      if (isBack()) return
-      for (const [at, ref] of refs.entries()) {
-        this.#lost(ref, keepers)
-        if (at % BATCH === BATCH - 1) yield* Effect.yieldNow
-      }
+      if (!isBack()) yield* inSlices(refs, (ref) => this.#lost(ref, keepers))
     })
   }
 

@@ -16,7 +16,7 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     id: "no-last-commit",
     what: "a leaving node closes its processes without a commit",
     rule,
-    edits: edit("src/handoff/stopping.ts", "!skipped.has(process)), {", "false), {"),
+    edits: edit("src/handoff/stopping.ts", '"leaving", !skipped.has(process)', '"leaving", false'),
     test: [tests, "is stored at a clean stop"]
   },
   {

@@ -353,7 +353,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "arrival-outlasts-quorum",
     what: "a prepared copy that begins to serve without a quorum keeps running",
     rule: "R6, H20",
-    edits: edit("src/handoff/redistribution.ts", 'how === "moved" && !core.quorum', "false && !core.quorum"),
+    edits: edit("src/handoff/redistribution.ts", "!core.quorum.holds(process.hosted)", "false"),
     test: ["test/engine/handoff/quorumEndsInMove.long.test.ts", "stops soon"]
   },
   {
@@ -367,14 +367,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "target-not-asked",
     what: "the parked state of a target whose live claim was never stored is not fetched",
     rule: "R6",
-    edits: edit("src/storage/snapshots/parkedStates.ts", "view.claims.filter(continues)", "[last]"),
+    edits: edit("src/storage/snapshots/gathering.ts", "view.claims.filter(continues)", "[last]"),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
   },
   {
     id: "parked-below-claim",
     what: "the state of a source that could not resume counts as older than its claim",
     rule: "R6",
-    edits: edit("src/storage/snapshots/parkedStates.ts", "Math.max(claim.epoch, process.epoch)", "process.epoch"),
+    edits: edit("src/storage/snapshots/finalStates.ts", "Math.max(epoch, process.epoch)", "process.epoch"),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
   },
   {
@@ -460,6 +460,31 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit("src/membership/strict/nameRules.ts", ", layout.answers(name)]", "]"),
     test: ["test/engine/handoff/storedMoves.test.ts", "the end of the name"]
+  },
+  {
+    id: "quorum-drops-states",
+    what: "a node that loses its quorum drops its states",
+    rule: "H20",
+    edits: edit(
+      "src/storage/snapshots/exitPlans.ts",
+      'noQuorum: { reason: "Shutdown", commits: false, image: "parked"',
+      'noQuorum: { reason: "Shutdown", commits: false, image: "dropped"'
+    ),
+    test: ["test/engine/supervisor/parkedStates.long.test.ts", "on gossip"]
+  },
+  {
+    id: "half-turn-parked",
+    what: "a parked state has half the changes of an interrupted handler",
+    rule: "H20",
+    edits: edit("src/storage/snapshots/backups.ts", ", state: process.handlers.settledState", ""),
+    test: ["test/engine/supervisor/parkedStates.long.test.ts", "after an outage"]
+  },
+  {
+    id: "replaced-state-unreported",
+    what: "nothing reports a parked state whose successor has been deleted",
+    rule: "reports",
+    edits: edit("src/storage/snapshots/finalStates.ts", "!wasFetched && view.endedEpoch !== epoch", "false"),
+    test: ["test/engine/supervisor/parkedStates.long.test.ts", "deleted since: true"]
   },
   {
     id: "drain-remembers-rejections",

@@ -55,14 +55,28 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "staying-drop-silent",
     what: "a state that refuses to move ends silently with its node",
     rule: "reports",
-    edits: edit("src/handoff/losses.ts", "core.staying.has(process) &&", "false &&"),
+    edits: edit("src/handoff/losses.ts", "isDeliberate: true", "isDeliberate: false"),
     test: ["test/engine/supervisor/reports.test.ts", "refuses to leave with its node"]
+  },
+  {
+    id: "crash-loses-silently",
+    what: "a crash loses acknowledged changes, and reports only the crash",
+    rule: "reports",
+    edits: edit("src/supervisor/processOwner.ts", "process.isMovable || process.isFrozen", "false"),
+    test: ["test/engine/supervisor/lossesByFailure.test.ts", "a crash"]
+  },
+  {
+    id: "initial-state-called-lost",
+    what: "a crash reports the loss of a state that init creates again",
+    rule: "reports",
+    edits: edit("src/storage/snapshots/backups.ts", " || image.isInitial(handlers.settledState)", ""),
+    test: ["test/engine/supervisor/lossesByFailure.test.ts", "a crash"]
   },
   {
     id: "stored-state-called-lost",
     what: "a state that has a snapshot is reported as lost",
     rule: "reports",
-    edits: edit("src/handoff/unreadableStates.ts", "isLost(core, process)", "true"),
+    edits: edit("src/storage/snapshots/backups.ts", '"complete" : "earlier"', '"complete" : "none"'),
     test: ["test/engine/handoff/unfitStates.test.ts", "its last snapshot continues when its node leaves"]
   },
   {

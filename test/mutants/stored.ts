@@ -264,8 +264,8 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a leaving node counts a state that the store has as lost",
     rule: "reports",
     edits: edit(
-      "src/handoff/losses.ts",
-      "  if (hasSnapshotStore && snapshots?.isEachCall === true) return false\n",
+      "src/storage/snapshots/backups.ts",
+      " || (isAtomic && stored === undefined)",
       ""
     ),
     test: ["test/simulation/programs/regressions.test.ts", "stores each turn and has had none"]

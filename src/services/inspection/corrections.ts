@@ -55,8 +55,8 @@ const commit = Effect.fnUntraced(function* ({ parts }: Core, rows: RowStore, cor
   return yield* Effect.fail(BUSY)
 })
 
-export const makeCorrect = ({ core, merger, rows, takeovers }: InspectedParts): Correct => {
-  const { names, operations, parts: { directory, fork, node, processes, requests } } = core
+export const makeCorrect = ({ core, finalStates, merger, rows, takeovers }: InspectedParts): Correct => {
+  const { operations, parts: { directory, fork, node, processes, requests } } = core
 
   const whileFrozen = Effect.fnUntraced(function* (process: LocalProcess, correction: Correction) {
     yield* Effect.timeoutOption(process.lifecycle.freeze("correction"), FREEZE_MS)
@@ -67,10 +67,7 @@ export const makeCorrect = ({ core, merger, rows, takeovers }: InspectedParts): 
 
   /** Leaves the name to a failover, which reads the row. */
   const release = (process: LocalProcess): Effect.Effect<void> =>
-    Effect.map(process.close("Superseded"), () => {
-      processes.remove(process)
-      names.attempt(process.sworm, process.name, { _tag: "Release", successor: undefined })
-    })
+    Effect.suspend(() => finalStates.exit(process, "corrected"))
 
   const here: Correct = Effect.fnUntraced(function* (correction) {
     const { name, sworm } = correction

@@ -11,7 +11,9 @@ import type { DurableParts } from "../../storage/names/parts.ts"
 import type { SnapshotParts } from "../../storage/snapshots/parts.ts"
 
 export interface InspectedParts
-  extends Pick<DurableParts, "durable" | "leavingMemory" | "waking">, Pick<SnapshotParts, "merger" | "rows"> {
+  extends
+    Pick<DurableParts, "durable" | "leavingMemory" | "waking">,
+    Pick<SnapshotParts, "finalStates" | "merger" | "rows"> {
   readonly core: Core
   readonly names: NamesInStore
   readonly sends: StoredSends

@@ -5,7 +5,6 @@ import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { droppedBy, ownId, type TimerList } from "../../protocol/rules/timers.ts"
-import type { LocalProcess } from "../../process/localProcess.ts"
 
 type Copy = Pick<Side, "section" | "continuity">
 
@@ -56,22 +55,4 @@ export const reportClaimedTimers = (core: Core, process: Merged, mine: Claim, { 
 export const reportUndecoded = (core: Core, process: Merged, { continuity, epoch }: Claim, dropped: Copy): void => {
   const kept = { section: core.parts.node.section, continuity, epoch }
   if (!isAllStored(core, process, kept, dropped)) report(core, process, kept, dropped)
-}
-
-/** Reports the state of a process that has had to stop without a handoff. */
-export const reportAbandoned = ({ parts, reports }: Core, process: LocalProcess, why: string): void => {
-  const { isAtomic, ref, snapshots, type } = process
-  if (!type.hasState) return
-  if (isAtomic || snapshots?.current !== undefined) {
-    const text =
-      `The state of "${ref.name}" of "${ref.sworm}" is lost unless its next node reaches one of its replicas: ${why}`
-    return parts.hasSnapshotStore || snapshots!.packed === undefined
-      ? undefined
-      : reports.warnAbout(ref, text, `replicas of ${ref.sworm}`)
-  }
-  reports.emit(
-    snapshots?.packed === undefined
-      ? { _tag: "StateLost", ref, detail: `${why}, so it starts from its args` }
-      : { _tag: "StateDropped", ref, detail: `${why}, so it continues from its last snapshot` }
-  )
 }

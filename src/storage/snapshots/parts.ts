@@ -2,6 +2,7 @@
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import type { Core } from "../../node/core.ts"
 import { SnapshotTable } from "../../protocol/rules/snapshots.ts"
+import { FinalStates } from "./finalStates.ts"
 import { Gathering } from "./gathering.ts"
 import { SnapshotKeeper } from "./keptForOthers.ts"
 import { Recall } from "./recall.ts"
@@ -16,6 +17,8 @@ export interface SnapshotParts {
   readonly rows: RowStore | undefined
   readonly sweeper: Sweeper | undefined
   readonly sharing: StoreSharing
+  readonly finalStates: FinalStates
+  readonly gathering: Gathering
   readonly recall: Recall
   readonly merger: SnapshotMerger
   readonly keeper: SnapshotKeeper
@@ -26,12 +29,15 @@ export const makeSnapshots = (core: Core, store: SnapshotStore | undefined): Sna
   const table = new SnapshotTable(core.parts.options.snapshotBytes)
   const rows = store && new RowStore(core, store)
   const sharing = new StoreSharing(core, rows)
-  const gathering = new Gathering(core, table, rows)
-  const merger = new SnapshotMerger(core, table, gathering, sharing, rows)
+  const finalStates = new FinalStates(core, table)
+  const gathering = new Gathering(core, table, finalStates, rows)
+  const merger = new SnapshotMerger(core, finalStates, gathering, sharing, rows)
   return {
     rows,
     sweeper: rows && new Sweeper(core, rows),
     sharing,
+    finalStates,
+    gathering,
     recall: new Recall(core, gathering, sharing, rows),
     merger,
     keeper: new SnapshotKeeper(core, table, (sworm, name, unmerged) => merger.takeIn(sworm, name, unmerged)),

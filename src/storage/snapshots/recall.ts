@@ -24,7 +24,6 @@ import {
   type Snapshots,
   type UndecodableSnapshot
 } from "./gathering.ts"
-import { ParkedStates } from "./parkedStates.ts"
 import { applyHandled, type HandledTable } from "../../process/image/handled.ts"
 import { outdatesMove, snapshotOfMove } from "./finalSnapshots.ts"
 import type { Acquired } from "../../membership/backend.ts"
@@ -134,7 +133,6 @@ export class Recall {
   readonly #gathering: Gathering
   readonly #sharing: StoreSharing
   readonly #rows: RowStore | undefined
-  readonly parked: ParkedStates
   /** Rows of names that are about to start here. If one is outdated by then, the first commit of its process is refused. */
   readonly ahead: ReadAhead<RowLoad>
 
@@ -144,7 +142,6 @@ export class Recall {
     this.#gathering = gathering
     this.#sharing = sharing
     this.#rows = rows
-    this.parked = new ParkedStates(core)
     this.ahead = new ReadAhead(core.parts.nowMs, ROW_AHEAD_MS)
   }
 
@@ -215,7 +212,7 @@ export class Recall {
         const isLatest = ofMove !== undefined && !found.some((one) => outdatesMove(one, ofMove))
         return { ...kept, found: isLatest ? ofLife([...found, ofMove], kept.stored, held) : found }
       })
-    const all = Effect.flatMapEager(this.parked.fetch(slot, epoch), withParked)
+    const all = Effect.flatMapEager(this.#gathering.fetchParked(slot, epoch), withParked)
     const recovered = Effect.map(all, (gathered): Recovery => {
       const { failure, stored: row } = gathered
       // the replicas of a cached process only stand in for a row that is missing or damaged
@@ -343,7 +340,7 @@ export class Recall {
 
   /** Whether any node could have a state of the name. */
   mayFind(slot: Slot, spec: Spec): boolean {
-    return this.#mayHaveSnapshot(slot, spec) || this.parked.holdersOf(slot).length > 0
+    return this.#mayHaveSnapshot(slot, spec) || this.#gathering.holdersOf(slot).length > 0
   }
 
   #mayHaveSnapshot(slot: Slot, spec: Spec): boolean {

@@ -5,14 +5,7 @@
 import { Effect } from "effect"
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import {
-  afterAll,
-  type HolderState,
-  isIn,
-  lineages,
-  type Snapshot,
-  type SnapshotTable
-} from "../../protocol/rules/snapshots.ts"
+import { afterAll, type HolderState, isIn, lineages, type Snapshot } from "../../protocol/rules/snapshots.ts"
 import { replaces } from "../../process/image/merge.ts"
 import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -24,7 +17,7 @@ import { mergeInto } from "./mergeInto.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
 import { isLeft } from "./formerHolders.ts"
-import { stepDown } from "./stepDown.ts"
+import type { FinalStates } from "./finalStates.ts"
 import { claimAfter, isAmong, isEmptyRow, isOfRegistration, type ProcessRow } from "../../protocol/rules/rows.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
 import type { StoreSharing } from "./storeSharing.ts"
@@ -38,14 +31,14 @@ const lacks = ({ snapshots, type }: LocalProcess, claim: Claim, row: ProcessRow)
 
 export class SnapshotMerger {
   readonly #core: Core
-  readonly #table: SnapshotTable
+  readonly #finalStates: FinalStates
   readonly #gathering: Gathering
   readonly #sharing: StoreSharing
   readonly #rows: RowStore | undefined
 
   constructor(
     core: Core,
-    table: SnapshotTable,
+    finalStates: FinalStates,
     gathering: Gathering,
     sharing: StoreSharing,
     rows: RowStore | undefined
@@ -53,7 +46,7 @@ export class SnapshotMerger {
     this.#sharing = sharing
     this.#rows = rows
     this.#core = core
-    this.#table = table
+    this.#finalStates = finalStates
     this.#gathering = gathering
     core.parts.requests.answer(Method.owed, ({ name, sworm, ...unmerged }) => this.takeIn(sworm, name, unmerged))
   }
@@ -180,7 +173,7 @@ export class SnapshotMerger {
     change: (found: A, claim: Claim) => UndecodableSnapshot | undefined
   ): Effect.Effect<void> {
     const { name, sworm } = process
-    const { names, parts: { options } } = this.#core
+    const { names, parts: { options }, reports } = this.#core
     return Effect.suspend(() => process.lifecycle.freeze("merge")).pipe(
       Effect.andThen(find),
       Effect.map((found) => {
@@ -188,9 +181,12 @@ export class SnapshotMerger {
         return process.lifecycle.isStopped && claim?.mode === "live" ? change(found, claim) : undefined
       }),
       Effect.timeoutOrElse({ duration: options.handoffTimeoutMs, orElse: () => Effect.undefined }),
-      Effect.flatMap((needed) =>
-        needed === undefined ? Effect.void : stepDown(this.#core, this.#table, process, needed.undecodable)
-      ),
+      Effect.flatMap((needed) => {
+        if (needed === undefined) return Effect.void
+        const text = `"${name}" of "${sworm}" stops here, so that it does not overwrite a state: ${needed.undecodable}`
+        reports.warnAbout(process, `${text}. It continues on a node that can read that state`, `steps down ${sworm}`)
+        return this.#finalStates.exit(process, "unreadable")
+      }),
       Effect.ensuring(Effect.sync(() => {
         const claim = names.entry(sworm, name)?.claim
         if (process.isFrozen && claim?.mode === "live") process.serve(claim.epoch)

@@ -30,16 +30,21 @@ describe("an event and the log report the state of a process", () => {
   })
 
   it("whose sworm loses its quorum", async () => {
-    const feeds = await startFeeds({ placement: Placement.quorum(2) })
+    const feeds = await startFeeds({ placement: Placement.quorum(2), durable: undefined })
     const [held, reports] = [feeds.heldBy("c"), reportsOn(feeds, "c")]
     await feeds.cluster.part(["a", "b"], ["c"])
-    await feeds.cluster.pass(5000)
+    await feeds.cluster.untilLasting(
+      "the others run all",
+      () => feeds.cluster.running("a", "b").length === NAMES.length
+    )
+    await feeds.cluster.heal()
+    await feeds.cluster.until("the losses are reported", () => reports.names("StateLost").length > 0)
     assert.sameMembers(reports.names("StateLost"), held)
     assert.include(reports.log(), "has lost its state: its sworm has lost its quorum")
   })
 
   it("whose node leaves during an outage of a strict backend", async () => {
-    const feeds = await startFeeds({}, { strict })
+    const feeds = await startFeeds({ durable: undefined }, { strict })
     const [held, reports] = [feeds.heldBy("c"), reportsOn(feeds, "c")]
     feeds.cluster.world.stores.change({ away: "refusing" }, { store: "strict" })
     await feeds.cluster.pass(8000)

@@ -5,6 +5,7 @@ import type { Core } from "../../../../src/node/core.ts"
 import type { Hosted } from "../../../../src/model/hosted/hosted.ts"
 import { minorityOf } from "../../../../src/handoff/stopping.ts"
 import { Quorum, type QuorumParts } from "../../../../src/node/placement/quorum.ts"
+import type { FinalStates } from "../../../../src/storage/snapshots/finalStates.ts"
 import { SLICE } from "../../../../src/util/slices.ts"
 
 describe("a large minority", () => {
@@ -24,7 +25,7 @@ describe("a large minority", () => {
         })
       for (let i = 0; i < 3 * SLICE; i++) {
         const name = `thing-${i}`
-        processes.set(name, { sworm: "Things", name, hosted, status: "running", close: () => close(name) })
+        processes.set(name, { sworm: "Things", name, hosted, status: "running" })
       }
       const parts = {
         authority: undefined,
@@ -37,20 +38,17 @@ describe("a large minority", () => {
         processes: {
           sworms: () => [hosted],
           of: () => processes.values(),
-          get: (_: string, name: string) => processes.get(name),
-          remove: ({ name }: { readonly name: string }) => processes.delete(name)
+          get: (_: string, name: string) => processes.get(name)
         }
       }
       const quorum = new Quorum(parts as unknown as QuorumParts)
-      const core = {
-        parts,
-        quorum,
-        names: { entry: () => undefined },
-        operations: { run: (_: string, __: string, run: () => Effect.Effect<void>) => run() }
-      } as unknown as Core
+      const core = { parts, quorum } as unknown as Core
+      const finalStates = {
+        exitWhenFree: ({ name }: { readonly name: string }) => close(name)
+      } as unknown as FinalStates
       const hasBroken = Effect.repeat(Effect.yieldNow, { until: () => held.length > 0 })
       const isBack = Effect.andThen(hasBroken, Effect.sync(() => void hosts.push({ id: "a" })))
-      yield* Effect.all([minorityOf(core).stopMinority, isBack], { concurrency: "unbounded" })
+      yield* Effect.all([minorityOf(core, finalStates).stopMinority, isBack], { concurrency: "unbounded" })
       assert.lengthOf(closed, 3 * SLICE)
       assert.lengthOf(held.filter(Boolean), 0)
       assert.isTrue(quorum.holds(hosted))

@@ -1,0 +1,66 @@
+/** Decides what is left of a state when the memory of its instance is gone, and reports the loss. */
+import type { Core } from "../../node/core.ts"
+import { packSavepoint, savepointOf } from "../../process/image/formats.ts"
+import { haveSameState, type PackedState } from "../../process/image/packedState.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { SectionId } from "../../protocol/rules/ids.ts"
+import type { ProcessRef } from "../../SwormError.ts"
+import { mayReturn } from "./formerHolders.ts"
+
+/** `complete` also means that the instance has nothing to lose. `earlier` is a snapshot that lacks some changes. */
+export type Backup = "complete" | "earlier" | "none"
+
+/** What outlasts an instance, and may have a snapshot: its restarting process, the replicas and the store, only the store, or nothing. */
+type Survivor = "process" | "cluster" | "store" | "nothing"
+
+/** Whether an instance has a state of its own. Until it has served, its state is still where it came from. */
+const holdsState = ({ image, late, lifecycle, type }: LocalProcess): boolean =>
+  type.hasState && lifecycle.hasServed && !image.awaitsInit && (late === undefined || late.state !== undefined)
+
+/** Returns the image of a process between two turns. It is encoded, since the code that is still running may change its objects. */
+export const finalImage = (process: LocalProcess): PackedState | undefined => {
+  const { image, isAtomic, status, type } = process
+  if (!holdsState(process)) return undefined
+  if (isAtomic || status === "restarting") return image.stored?.packed
+  const saved = savepointOf(type, { ...image.capture(), state: process.handlers.settledState }, image.stored?.packed)
+  return typeof saved === "string" ? undefined : packSavepoint(saved)
+}
+
+/** Returns the backup of a process. Without its `finalImage`, a periodic snapshot counts as an earlier one. */
+export const backupOf = (core: Core, process: LocalProcess, packed?: PackedState, by: Survivor = "cluster"): Backup => {
+  const { epoch, isAtomic, name, snapshots, sworm } = process
+  const { hasSnapshotStore, members, node } = core.parts
+  const [stored, replicas] = [snapshots?.packed, core.names.extras(sworm, name)?.replicas]
+  const isEntrusted = (replicas?.epoch ?? 0) > epoch
+  // An `"eachCall"` process acknowledges nothing before its first snapshot.
+  if (!holdsState(process) || isEntrusted || (isAtomic && stored === undefined)) return "complete"
+  const mayAnswer = (one: SectionId): boolean =>
+    one !== node.section && (core.hosts.of(sworm).some(({ section }) => section === one) || mayReturn(members, one))
+  const isElsewhere = hasSnapshotStore ? by !== "nothing" : by === "cluster" && replicas?.nodes.some(mayAnswer)
+  if (stored === undefined || !(isElsewhere || by === "process")) return "none"
+  const isCurrent = (snapshots!.isStored || by === "process") && packed !== undefined && haveSameState(packed, stored)
+  return isAtomic || isCurrent ? "complete" : "earlier"
+}
+
+export interface Loss {
+  readonly ref: ProcessRef
+  readonly backup: Backup
+  readonly why: string
+  /** Whether the process type has chosen this loss. */
+  readonly isDeliberate?: boolean
+}
+
+/** Emits the event of a loss, unless the backup is complete. A sworm with `durable: false` accepts losses, so they are not logged. */
+export const reportLoss = ({ parts, reports }: Core, { backup, isDeliberate, ref, why }: Loss, mayLog = true): void => {
+  if (backup === "complete") return
+  const detail = `${why}. A new instance starts from its ${backup === "none" ? "args" : "last snapshot"}`
+  const _tag = backup === "none" && isDeliberate !== true ? "StateLost" : "StateDropped"
+  reports.emit({ _tag, ref, detail }, undefined, mayLog && parts.processes.hosted(ref.sworm)?.durable !== false)
+}
+
+/** Reports what a process is about to lose by a restart or a failure. The state of `init` is no loss, since `init` creates it again. */
+export const reportFailure = (core: Core, process: LocalProcess, why: string, by: Survivor = "process"): void => {
+  const { handlers, image, ref, snapshots, status } = process
+  if (status === "closed" || image.isInitial(handlers.settledState)) return
+  reportLoss(core, { ref, why, backup: backupOf(core, process, snapshots && finalImage(process), by) })
+}

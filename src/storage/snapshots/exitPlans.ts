@@ -1,0 +1,43 @@
+/** The table that drives the exit of an instance whose name goes on (`finalStates.ts`). */
+import type { StopReason } from "../../Process.ts"
+
+export interface ExitPlan {
+  readonly reason: StopReason
+  /** Whether a stored process gets a last commit. */
+  readonly commits: boolean
+  /** A retained image joins the snapshots that this node keeps as a replica. A parked image stays among its final states. */
+  readonly image: "retained" | "parked" | "dropped"
+  /** Unless the claim is released after the close, the caller doesn't need the lock of the name. */
+  readonly claim: "released after the close" | "released" | "erased"
+  /** The reason in the report of a loss. Without one, another instance or the store has all that counts. */
+  readonly why?: string
+}
+
+export const LEFT = "its node left before another node had taken it"
+const NO_QUORUM = "its sworm has lost its quorum"
+const STALLED = "its node was stalled or cut off"
+
+// deno-fmt-ignore
+export const EXIT_PLANS = {
+  /** The target may be lost before it has replicas of its own. */
+  moved: { reason: "Moved", commits: false, image: "retained", claim: "released after the close" },
+  /** The node gives up the sworm, and no other node has taken the process. */
+  leaving: { reason: "Shutdown", commits: true, image: "dropped", claim: "released after the close", why: LEFT },
+  /** The node has used up its `shutdownTimeout`. */
+  outOfTime: { reason: "Shutdown", commits: false, image: "dropped", claim: "released", why: LEFT },
+  /** Leaving nodes have ended the quorum, so no other side can start the name yet. */
+  deserted: { reason: "Shutdown", commits: true, image: "parked", claim: "released after the close", why: NO_QUORUM },
+  noQuorum: { reason: "Shutdown", commits: false, image: "parked", claim: "released after the close", why: NO_QUORUM },
+  noLease: { reason: "Shutdown", commits: false, image: "parked", claim: "released after the close", why: STALLED },
+  /** The instance needs a stored state that it can't decode. A node that can decode both states merges them. */
+  unreadable: { reason: "Shutdown", commits: false, image: "retained", claim: "released after the close", why: "its state is invalid" },
+  /** An operator has replaced the row, from which a failover starts the process. */
+  corrected: { reason: "Superseded", commits: false, image: "dropped", claim: "released after the close" },
+  /** Another instance or the store has merged or overruled this one, and reports what that drops. */
+  superseded: { reason: "Superseded", commits: false, image: "dropped", claim: "released" },
+  refused: { reason: "Superseded", commits: false, image: "dropped", claim: "released", why: "the backend has refused its claim" },
+  /** The stores have the state and the claim of an idle process. */
+  asleep: { reason: "Idle", commits: false, image: "dropped", claim: "erased" }
+} as const satisfies Record<string, ExitPlan>
+
+export type ExitCause = keyof typeof EXIT_PLANS

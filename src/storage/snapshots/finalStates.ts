@@ -1,0 +1,199 @@
+/**
+ * The only way out for an instance whose name goes on, and the owner of the state that it leaves behind. An exit makes the last
+ * commit, disposes of the state, closes and removes the instance, and gives up its claim. `exitPlans.ts` says what each step does.
+ *
+ * A final state stays here until a later claim shows what has become of it, and is then settled exactly once: the next instance has
+ * continued from it, or its name has ended, or it is reported as lost. The state of an instance that has had to stop without a lease
+ * or a quorum is _parked_: the next holder of its name can fetch it (`gathering.ts`). A partition or an outage therefore loses no
+ * state that nobody has taken over.
+ */
+import { Effect, Exit } from "effect"
+import { Method } from "../../messaging/requests/table.ts"
+import type { HostedType } from "../../model/hosted/hosted.ts"
+import type { Core } from "../../node/core.ts"
+import type { PackedState } from "../../process/image/packedState.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
+import type { Held } from "../../protocol/rules/claims.ts"
+import { claimId, type RegistrationId, type SectionId, sectionOfClaim } from "../../protocol/rules/ids.ts"
+import { overlap } from "../../protocol/rules/lives.ts"
+import type { Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
+import { keyOf } from "../../util/keyOf.ts"
+import { polling } from "../../util/loops.ts"
+import { inSlices } from "../../util/slices.ts"
+import { backupOf, finalImage, type Loss, reportLoss } from "./backups.ts"
+import { EXIT_PLANS, type ExitCause, type ExitPlan } from "./exitPlans.ts"
+import { finalSnapshot } from "./finalSnapshots.ts"
+
+const LOOK_MS = 1000
+const LOCK_MS = 50
+const PARKING = "have to stop here. This node keeps their states until they start again"
+
+/** A final state doesn't refer to its process, whose other memory is freed. */
+interface FinalState extends Loss {
+  /** `undefined` unless the state is parked. */
+  readonly snapshot: Snapshot | undefined
+  readonly registrations: ReadonlyArray<RegistrationId>
+  /** Whether the instance was frozen, so that the target of a move may have the same state. */
+  readonly wasFrozen: boolean
+  wasFetched: boolean
+}
+
+/** A move whose target has prepared an instance at this epoch. `packed` is `undefined` if the move carries no state. */
+export interface Departure {
+  readonly target: SectionId
+  readonly epoch: number
+  readonly packed: PackedState | undefined
+}
+
+/** A durable process with periodic snapshots may lose its last changes with a kill, but not at a graceful stop. */
+export const needsLastCommit = ({ hosted, isAtomic, snapshots }: LocalProcess): boolean =>
+  isAtomic || (hosted.durable === true && snapshots !== undefined)
+
+/** Whether a type may have a state that no store has. Replicas are no substitute, since they may have had to stop, too. */
+export const isParkable = ({ parts }: Core, { hasState, options }: HostedType): boolean =>
+  hasState && (options.snapshot?.everyMs === 0 ? !parts.hasSnapshotStore : options.handoff)
+
+export class FinalStates {
+  readonly #core: Core
+  readonly #table: SnapshotTable
+  readonly #states = new Map<string, FinalState>()
+  readonly #poll = polling(LOOK_MS, () => this.#states.size > 0, () => inSlices(this.#states.values(), this.#settle))
+
+  constructor(core: Core, table: SnapshotTable) {
+    this.#core = core
+    this.#table = table
+    core.parts.requests.answer(
+      Method.parked,
+      ({ epoch, name, sworm }) => Effect.sync(() => this.take(sworm, name, epoch))
+    )
+  }
+
+  // ---- exits
+
+  /** Begins immediately. The result has to be run if the claim is released after the close, and otherwise only waits for the hooks. */
+  exit(process: LocalProcess, cause: ExitCause, move?: Departure, mayCommit = true): Effect.Effect<void> {
+    const { closings, reports } = this.#core
+    const plan: ExitPlan = EXIT_PLANS[cause]
+    if (plan.claim !== "released after the close") {
+      this.#leaveState(process, plan)
+      // A new registration has to wait for the hooks of an instance that closes in the background.
+      if (plan.reason === "Superseded") closings.mark(process)
+      this.#remove(process, plan)
+      if (plan.reason === "Superseded") reports.emit({ _tag: "Stopped", ref: process.ref })
+      return closings.close(process, plan.reason)
+    }
+    const hasState = process.isYetToStart ? process.late!.state !== undefined : process.isServing
+    const commits = plan.commits && mayCommit && hasState && needsLastCommit(process)
+    return (commits ? process.lifecycle.freeze("shutdown") : Exit.void).pipe(
+      Effect.flatMapEager(() => this.close(process, cause, move)),
+      Effect.mapEager(() => this.#remove(process, plan, move?.target))
+    )
+  }
+
+  /** Begins an exit under the lock of the name, once no other operation has that lock. */
+  exitWhenFree(process: LocalProcess, cause: ExitCause, mayCommit = false): Effect.Effect<void> {
+    const { operations, parts: { processes } } = this.#core
+    const { name, sworm } = process
+    return Effect.suspend(() => {
+      if (processes.get(sworm, name) !== process) return Effect.void
+      return operations.run(sworm, name, () => this.exit(process, cause, undefined, mayCommit)) ??
+        Effect.delay(this.exitWhenFree(process, cause, mayCommit), LOCK_MS)
+    })
+  }
+
+  /** Takes the first half of an exit immediately, without a commit or the lock of the name. `exit` has to follow. */
+  close(process: LocalProcess, cause: ExitCause, move?: Departure): Effect.Effect<void> {
+    this.#leaveState(process, EXIT_PLANS[cause], move)
+    return process.lifecycle.close(EXIT_PLANS[cause].reason)
+  }
+
+  #leaveState(process: LocalProcess, { image, why }: ExitPlan, move?: Departure): void {
+    const { isAtomic, isFrozen: wasFrozen, key, name, options, ref, sworm, type } = process
+    if (process.status === "closed" || (image === "dropped" && why === undefined)) return
+    const core = this.#core
+    const { fork, node: { section: holder } } = core.parts
+    const { continuity = 0, epoch = 0, mode, registrations = [] } = core.names.entry(sworm, name)?.claim ?? {}
+    const parks = image === "parked" && mode === "live" && isParkable(core, type) && (isAtomic || options.handoff)
+    const needsImage = move === undefined && (parks || process.snapshots !== undefined)
+    const packed = needsImage ? finalImage(process) : move?.packed
+    if (image === "retained" && packed !== undefined) {
+      const id = { continuity, epoch: move?.epoch ?? core.names.nextEpoch(sworm, name), holder: move?.target ?? holder }
+      return void this.#table.keep(key, finalSnapshot(core, process, "retained", packed, id), Infinity)
+    }
+    const isHost = core.hosts.own(sworm) !== undefined
+    // A type that opts out of handoff discards its state on purpose when its node leaves.
+    if (why === undefined || !(options.handoff || isHost)) return
+    // The claim is above the instance if a failed move has raised it, and the instance has had no lease to resume.
+    const id = { continuity, epoch: Math.max(epoch, process.epoch), holder }
+    const snapshot = parks && packed !== undefined ? finalSnapshot(core, process, "parked", packed, id) : undefined
+    const backup = backupOf(core, process, packed)
+    if (snapshot === undefined && backup === "complete") return
+    const earlier = this.#states.get(key)
+    if (earlier !== undefined && this.#isLost(earlier) !== false) reportLoss(core, earlier)
+    if (parks && isHost && this.#states.size === 0) core.reports.warn(`Processes of "${sworm}" ${PARKING}`)
+    this.#states.set(key, { ref, backup, why, snapshot, registrations, wasFrozen, wasFetched: false })
+    this.#poll(fork)
+  }
+
+  #remove(process: LocalProcess, { claim }: ExitPlan, successor?: SectionId): void {
+    const { name, sworm } = process
+    const { names, parts: { processes } } = this.#core
+    if (processes.get(sworm, name) !== process) return
+    processes.remove(process)
+    names.attempt(sworm, name, claim === "erased" ? { _tag: "Erase" } : { _tag: "Release", successor })
+  }
+
+  // ---- the states that are left
+
+  has(sworm: string, name: string): boolean {
+    return this.#states.has(keyOf(sworm, name))
+  }
+
+  /** Returns the parked state of a name to its next holder, unless that state is older than this node's claim with this epoch. */
+  take(sworm: string, name: string, epoch: number): ReadonlyArray<Snapshot> {
+    const { authority, changed, processes } = this.#core.parts
+    // After a stall, this request may be read before the timer that stops the processes.
+    if (authority?.holds() === false && (processes.get(sworm, name)?.status ?? "closed") !== "closed") changed.emit()
+    const state = this.#states.get(keyOf(sworm, name))
+    if (state?.snapshot === undefined || state.snapshot.epoch < epoch) return []
+    state.wasFetched = true
+    return [state.snapshot]
+  }
+
+  /** Drops the states of a sworm that this node gives up, or of all sworms. Returns the lost ones, which the caller has to report. */
+  abandon(sworm?: string): ReadonlyArray<Loss> {
+    const given = [...this.#states].filter(([, { ref }]) => sworm === undefined || ref.sworm === sworm)
+    for (const [key] of given) this.#states.delete(key)
+    return given.flatMap(([, state]) => this.#isLost(state) === false ? [] : [state])
+  }
+
+  /** Settles a state if its fate is known. A node that is cut off can't know it, and a node that leaves calls `abandon`. */
+  readonly #settle = (state: FinalState): void => {
+    const { hosts, parts: { processes, sections }, quorum } = this.#core
+    const { name, sworm } = state.ref
+    if (hosts.own(sworm) === undefined) return
+    const isInformed = state.snapshot === undefined || (sections.synced && quorum.holds(processes.hosted(sworm)!))
+    const isLost = isInformed ? this.#isLost(state) : undefined
+    if (isLost !== undefined) this.#states.delete(keyOf(sworm, name))
+    if (isLost === true) reportLoss(this.#core, state)
+  }
+
+  /** Whether no later instance has continued from a state; `undefined` if the next instance still can. */
+  #isLost({ ref, registrations, snapshot, wasFetched, wasFrozen }: FinalState): boolean | undefined {
+    if (snapshot === undefined) return true
+    const { continuity, epoch, holder } = snapshot
+    const view = this.#core.parts.directory.view(ref.sworm, ref.name)
+    const claims = view.claims.filter(({ claim }) => overlap(claim.registrations, registrations))
+    // The name has ended or is asleep. Unless it has ended at this epoch, another instance has run.
+    if (claims.length === 0) return !wasFetched && view.endedEpoch !== epoch
+    // A higher epoch proves nothing by itself, since a move may never finish, and a node may decline a name.
+    const hasServed = ({ claim }: Held): boolean =>
+      claim.epoch > epoch && claim.mode !== "prepared" &&
+      (claim.mode !== "released" || claim.continuity !== continuity || (claim.extras?.replicas?.epoch ?? 0) > epoch)
+    const continues = ({ claim }: Held): boolean =>
+      claim.merged.includes(claimId(epoch, holder)) ||
+      (wasFrozen && (claim.continuity === continuity || claim.merged.map(sectionOfClaim).includes(holder)))
+    const later = claims.filter(hasServed)
+    return later.length === 0 ? undefined : !later.some(continues)
+  }
+}

@@ -1,0 +1,90 @@
+/** Tests the reports of the changes that a process loses by a crash, a link or a permanent failure. */
+import { describe, expect, it } from "@effect/vitest"
+import { Process, Sworm } from "@sworm/sworm"
+import { Effect, Layer, Ref, Schema, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { TestCluster } from "../testCluster.ts"
+
+interface Setup {
+  readonly snapshot?: "eachCall" | { readonly every: number }
+  readonly durable?: false
+  readonly restart?: "temporary"
+  readonly maxRestarts?: number
+}
+
+/** A change, a crash in the middle of another change, or the time for a periodic snapshot. */
+type Step = "Add" | "Crash" | "pause"
+
+const PERIODIC = { snapshot: { every: 1000 } }
+
+/** Takes the steps with "x", or with "y" if they are linked. Returns the events and the log lines about the state of "x". */
+const reportsOf = async (
+  { durable, maxRestarts = 5, restart, snapshot }: Setup,
+  steps: ReadonlyArray<Step>,
+  isLinked = false
+) => {
+  const Counter = Process.make("Counter", {
+    state: Schema.Int,
+    protocol: [Rpc.make("Add"), Rpc.make("Crash")],
+    snapshot,
+    restartLimit: { max: maxRestarts, within: "1 minute" }
+  })
+  class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable }) {}
+  const CounterLive = Counters.toLayer(Counter, {
+    init: () => Effect.succeed(0),
+    handlers: {
+      Add: (_, { state }) => Ref.update(state, (count) => count + 1),
+      Crash: (_, { state }) => Effect.andThen(Ref.set(state, -1), Effect.die("boom"))
+    }
+  })
+  const cluster = new TestCluster({ service: Counters, layer: Layer.provide(Counters.layer, CounterLive) })
+  await cluster.form("a")
+  const events: Array<string> = []
+  cluster.begin(
+    "a",
+    (counters) =>
+      Stream.runForEach(
+        counters.events,
+        (event) =>
+          Effect.sync(() =>
+            event._tag.startsWith("State") && "ref" in event && event.ref.name === "x" && events.push(event._tag)
+          )
+      )
+  )
+  for (const name of ["x", "y"]) await cluster.get("a", (counters) => counters.register(name, Counter, {}, { restart }))
+  if (isLinked) await cluster.get("a", (counters) => counters.link({ strategy: "one_for_all", names: ["x", "y"] }))
+  for (const step of steps) {
+    const name = isLinked && step === "Crash" ? "y" : "x"
+    if (step !== "pause") await cluster.ask("a", (counters) => counters.client(Counter, name)[step]())
+    await cluster.pass(step === "pause" ? 1500 : 50)
+  }
+  const { warnings } = cluster.world.nodes.get("a")!.machine
+  return { events, lines: warnings.filter((line) => /^"x" of "Counters" has (lost its|dropped a) state/.test(line)) }
+}
+
+describe("only a real loss is reported, and only once:", () => {
+  it.each<readonly [string, Setup, ReadonlyArray<Step>, ReadonlyArray<string>]>([
+    ["a crash after a change", {}, ["Add", "Crash", "Crash"], ["StateLost"]],
+    ["a crash without a change", {}, ["Crash"], []],
+    ["a crash after a periodic snapshot", PERIODIC, ["Add", "pause", "Crash"], []],
+    ["a crash between two periodic snapshots", PERIODIC, ["Add", "pause", "Add", "Crash"], ["StateDropped"]],
+    ["a crash of a process that stores each turn", { snapshot: "eachCall" }, ["Add", "Crash"], []],
+    ["a permanent failure", { maxRestarts: 0 }, ["Add", "Crash"], ["StateLost"]],
+    ["a permanent failure with snapshots", { maxRestarts: 0, snapshot: "eachCall" }, ["Add", "Crash"], ["StateLost"]],
+    ["a temporary process", { restart: "temporary" }, ["Add", "Crash"], ["StateLost"]],
+    ["a temporary process with snapshots", { restart: "temporary", ...PERIODIC }, ["Add", "pause", "Crash"], [
+      "StateLost"
+    ]]
+  ])("%s", async (_, setup, steps, expected) => {
+    const { events, lines } = await reportsOf(setup, steps)
+    expect([events, lines.length]).toEqual([expected, expected.length])
+  })
+
+  it.each([5, 0])("a link to a process that crashes, and may restart %i times", async (maxRestarts) => {
+    expect((await reportsOf({ maxRestarts }, ["Add", "Crash"], true)).events).toEqual(["StateLost"])
+  })
+})
+
+it("a sworm with durable: false emits the event of a loss, but doesn't log it", async () => {
+  expect(await reportsOf({ durable: false }, ["Add", "Crash"])).toEqual({ events: ["StateLost"], lines: [] })
+})

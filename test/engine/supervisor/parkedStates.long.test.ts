@@ -1,0 +1,127 @@
+/** Tests the states that a node keeps when it loses its quorum or its lease. */
+import { describe, expect, it } from "@effect/vitest"
+import { Placement, Process, Sworm } from "@sworm/sworm"
+import { Effect, Layer, Ref, Schema, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
+
+const Balances = Schema.Struct({ from: Schema.Int, to: Schema.Int })
+const payload = { id: Schema.String, pauseMs: Schema.Int }
+const Account = Process.make("Account", {
+  state: Balances,
+  protocol: [
+    Rpc.make("Transfer", { payload }),
+    Rpc.make("TransferOnce", { payload, primaryKey: ({ id }) => id }),
+    Rpc.make("Get", { success: Balances })
+  ]
+})
+class Accounts
+  extends Sworm.Service<Accounts>()("Accounts", { processes: [Account], placement: Placement.quorum(2) }) {}
+
+const transfer = (
+  { pauseMs }: { readonly pauseMs: number },
+  { state }: { readonly state: Ref.Ref<typeof Balances.Type> }
+) =>
+  Effect.gen(function* () {
+    yield* Ref.update(state, ({ from, to }) => ({ from: from - 10, to }))
+    yield* Effect.sleep(pauseMs)
+    yield* Ref.update(state, ({ from, to }) => ({ from, to: to + 10 }))
+  })
+
+const AccountLive = Accounts.toLayer(Account, {
+  init: () => Effect.succeed({ from: 100, to: 0 }),
+  // The next instance must not get what this hook does to the objects of the state.
+  stop: (_, { state }) => Effect.map(Ref.get(state), (balances) => void Object.assign(balances, { from: -1 })),
+  handlers: { Transfer: transfer, TransferOnce: transfer, Get: (_, { state }) => Ref.get(state) }
+})
+
+const strict = () => ({})
+
+/** Starts accounts that have each made one transfer. */
+const open = async (ids: ReadonlyArray<string>, count: number, options: TestClusterOptions = {}) => {
+  const app = { service: Accounts, layer: Layer.provide(Accounts.layer, AccountLive) }
+  const cluster = new TestCluster(app, { silenceTimeoutMs: 4000, ...options })
+  await cluster.form(...ids)
+  await cluster.pass(5000)
+  const names = Array.from({ length: count }, (_, at) => `account${at}`)
+  const each = <A>(use: (accounts: Accounts["Service"], name: string) => Effect.Effect<A, unknown>) =>
+    cluster.get("a", (accounts) => Effect.forEach(names, (name) => use(accounts, name), { concurrency: "unbounded" }))
+  await each((accounts, name) => accounts.ensure(Account, name, {}).Transfer({ id: "", pauseMs: 0 }))
+  const losses: Array<string> = []
+  for (const id of ids) {
+    cluster.begin(
+      id,
+      ({ events }) =>
+        Stream.runForEach(
+          events,
+          (event) => Effect.sync(() => event._tag.startsWith("State") && "ref" in event && losses.push(event.ref.name))
+        )
+    )
+  }
+  /** Stops all processes for a while, and waits until they run again. */
+  const suspend = async (fault: "a partition" | "an outage") => {
+    if (fault === "a partition") cluster.world.network.partition(["a"], ["b"])
+    else cluster.world.stores.change({ away: "refusing" })
+    await cluster.until("all have stopped", () => cluster.running().length === 0)
+    await cluster.pass(3000)
+    cluster.world.network.heal()
+    cluster.world.stores.heal()
+    await cluster.untilLasting("all run again", () => cluster.running().length === count)
+  }
+  const states = () => each((accounts, name) => accounts.client(Account, name).Get())
+  return { cluster, each, losses, names, states, suspend }
+}
+
+const AFTER_ONE = { from: 90, to: 10 }
+
+describe.each(
+  [
+    ["a partition", "gossip", { settings: { snapshotBytes: 1 } }],
+    ["a partition", "a strict backend", { strict }],
+    ["an outage", "a strict backend", { strict }]
+  ] as const
+)("after %s on %s, in which no node could run a process,", (fault, _, options) => {
+  it("each process continues from its state between two turns, and no loss is reported", async () => {
+    const { cluster, losses, names, states, suspend } = await open(["a", "b"], 6, options)
+    const slow = { id: "slow", pauseMs: 60_000 }
+    for (const [at, name] of names.slice(0, 4).entries()) {
+      // A caller on another node would be cut off, which interrupts the handler.
+      cluster.begin(cluster.whereis("a", name)!, (accounts) => {
+        const account = accounts.client(Account, name, { timeout: "1 minute" })
+        return at % 2 === 0 ? account.Transfer(slow) : account.TransferOnce(slow)
+      })
+    }
+    await cluster.pass(100)
+    await suspend(fault)
+    expect(await states()).toEqual(names.map(() => AFTER_ONE))
+    expect(losses).toEqual([])
+  })
+})
+
+it.each([false, true])(
+  "a state that the other side has replaced is reported once (deleted since: %s)",
+  async (isDeleted) => {
+    const { cluster, each, losses, names } = await open(["a", "b", "c"], 20)
+    const held = names.filter((name) => cluster.whereis("a", name) === "c")
+    expect(held).not.toEqual([])
+    await cluster.part(["a", "b"], ["c"])
+    await cluster.untilLasting("the majority runs all", () => cluster.running("a", "b").length === names.length)
+    if (isDeleted) await each((accounts, name) => accounts.unregister(name))
+    expect(losses).toEqual([])
+    await cluster.heal()
+    await cluster.pass(5000)
+    expect(losses.sort()).toEqual(held)
+  }
+)
+
+it("ten times as many parked states take at most ten times as many frames to restore", async () => {
+  const framesFor = async (count: number): Promise<number> => {
+    const { cluster, names, states, suspend } = await open(["a", "b"], count)
+    const before = cluster.world.network.delivered()
+    await suspend("a partition")
+    const frames = cluster.world.network.delivered() - before
+    expect(await states()).toEqual(names.map(() => AFTER_ONE))
+    return frames
+  }
+  expect(await framesFor(200)).toBeLessThan(10 * await framesFor(20))
+})
