@@ -1,4 +1,4 @@
-// An idle stream or follower sets no timers on a lone node, so a test can skip a day quickly.
+// An idle stream, follower or link sets no timers on a lone node, so a test can skip a day quickly.
 import { expect, it } from "@effect/vitest"
 import { Clock, Effect, Fiber, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
@@ -83,6 +83,19 @@ for (const reader of ["stream", "follower"] as const) {
       expect(yield* isInMemory).toBe(false)
     }).pipe(Effect.provide(App)))
 }
+
+it.effect("linked processes are quiet, and leave memory soon after they are unlinked", () => {
+  const { App, Rooms } = appOf("durable")
+  return Effect.gen(function* () {
+    const rooms = yield* Rooms
+    for (const name of ["a", "b"]) yield* rooms.register(name, Room, {})
+    yield* rooms.link({ strategy: "one_for_all", names: ["a", "b"] })
+    yield* expectQuietHour
+    yield* rooms.unlink("a")
+    yield* TestClock.adjust("2 seconds")
+    expect((yield* rooms.registered).map(({ name }) => name)).toEqual(["b"])
+  }).pipe(Effect.provide(App))
+})
 
 it.effect("a process above maxResident leaves memory when its stream ends before its idle timeout", () => {
   const { App, Rooms } = appOf("above maxResident")

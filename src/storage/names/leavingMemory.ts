@@ -16,7 +16,7 @@
  * - if its state is in no store.
  */
 import { Effect, Iterable } from "effect"
-import { extrasOf, withExtras } from "../../protocol/rules/claimExtras.ts"
+import { withExtras } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { dueAt } from "../../protocol/rules/durableNames.ts"
 import { earliestMs } from "../../protocol/rules/timers.ts"
@@ -44,6 +44,10 @@ const SOON_MS = 30_000
 /** How long a passive process waits for members to drop dead sections. */
 const BURIAL_MS = 30_000
 
+/** Whether a claim keeps its process in memory. */
+const isPinned = (claim: Claim | undefined): boolean =>
+  claim?.extras?.link !== undefined || claim?.extras?.leaseMs !== undefined
+
 export class LeavingMemory {
   readonly #core: Core
   readonly #durable: DurableNames
@@ -67,6 +71,12 @@ export class LeavingMemory {
     this.#poll(this.#core.parts.fork)
   }
 
+  /** Called when this node has changed its claim of a name. */
+  claimed(sworm: string, name: string, claim: Claim | undefined, before: Claim | undefined): void {
+    const process = isPinned(before) && !isPinned(claim) ? this.#core.parts.processes.get(sworm, name) : undefined
+    if (process?.status === "passive") this.note(process)
+  }
+
   /** Whether a passive process would stay in memory for a dead member. */
   get awaitsMembers(): boolean {
     return Iterable.some(this.#passive, ([process]) => !this.#sharing.isCached(process))
@@ -85,7 +95,9 @@ export class LeavingMemory {
     const latestMs = sections.replica.hasBurialMarks ? nowMs() - BURIAL_MS : Infinity
     for (const [process, period] of [...Iterable.take(this.#passive, MAX_LOOKS)]) {
       if (leaving.length === (workload.store.isOverloaded ? MAX_LEAVING_OVERLOADED : MAX_LEAVING)) break
-      if (process.status !== "passive" || process.isFollowed) {
+      // A process is noted again when its last follower leaves, or its claim stops pinning it.
+      const { claim } = this.#core.names.entry(process.sworm, process.name) ?? {}
+      if (process.status !== "passive" || process.isFollowed || isPinned(claim)) {
         this.#passive.delete(process)
         continue
       }
@@ -113,11 +125,10 @@ export class LeavingMemory {
     const isStored = process.snapshots !== undefined && this.#core.parts.hasSnapshotStore
     if (!isStored && expireAnswers(process)) return false
     if (process.probation?.quarantine !== undefined) return false
-    const { leaseMs, link } = extrasOf(claim)
     const nowMs = this.#core.parts.wallMs()
     // `dueAt` skips the overdue tick of a repeated timer, whose attempts are counted only in memory.
     const dueMs = Math.min(dueAt(claim, nowMs) ?? Infinity, earliestMs(process.image.committedTimers))
-    return leaseMs === undefined && link === undefined && dueMs - nowMs > SOON_MS &&
+    return dueMs - nowMs > SOON_MS &&
       !this.#core.operations.isUnderWay(sworm, name)
   }
 
