@@ -53,15 +53,17 @@ export const ownEnvelope = (change: () => Effect.Effect<unknown, unknown>, answe
 const attempt = (
   process: TurnTaker,
   change: () => Effect.Effect<unknown, unknown>,
+  isOfStream: boolean,
   deliver = (envelope: Envelope): void => process.receive(envelope)
 ): Effect.Effect<unknown, unknown> =>
   Effect.suspend(() => {
-    const { hasRun, isServing, status } = process
-    // a move waits for the end of `run`, whose finalizers may commit
-    if (status === "closed" || (status === "frozen" && !hasRun)) {
+    const { hasRun, isServing, lifecycle, status } = process
+    // A stop waits for the finalizers of streams and then for those of `run`, so their commits can't wait for the stop.
+    const mayBeAwaited = isOfStream ? lifecycle.step === "streams" : !hasRun
+    if (status === "closed" || (status === "frozen" && mayBeAwaited)) {
       return refusedCall(process, "Stopped", "it moves or ends")
     }
-    const again = () => Effect.delay(attempt(process, change, deliver), LOOK_MS)
+    const again = () => Effect.delay(attempt(process, change, isOfStream, deliver), LOOK_MS)
     if (!isServing) return again()
     const answered = Effect.callback<unknown, unknown>((answer) => {
       const envelope = ownEnvelope(change, answer)
@@ -91,6 +93,8 @@ export const commitOwnTurn = <A, E, R>(
     const late = Effect.suspend(() =>
       callError(process, "OutcomeUnknown", `its commit was not stored within ${timeoutMs} ms`)
     )
-    const stored = attempt(process, () => provided, deliver)
+    const writer = Context.get(context, CurrentWriter)
+    const isOfStream = deliver === undefined && writer?.kind === "stream" && writer.isOpen
+    const stored = attempt(process, () => provided, isOfStream, deliver)
     return within(deadlines, timeoutMs, stored, late) as Effect.Effect<A, E | CallError>
   })

@@ -15,6 +15,9 @@ import { STATE, Writer } from "./processImage.ts"
 /** How long a stream waits for the commit of its changes. */
 const COMMIT_MS = 30_000
 
+const DISCARDED = "its last changes were discarded"
+const ADVICE = ". The rollback of a concurrent turn can cause this. In a finalizer, make changes with Process.commit"
+
 export interface StreamingProcess extends ProcessBasics {
   readonly owner: Pick<OwnerOf<this>, "deadlines">
   readonly handlers: { beginNested(envelope: Envelope): void }
@@ -130,7 +133,7 @@ export class StreamWriter extends Writer {
       const isDiscarded = this.#isDiscarded
       if (this.hasEffect || isStop) this.noteCommit()
       this.#pending = "none"
-      return isDiscarded ? callError(process, "OutcomeUnknown", "its last changes were discarded") : stop ?? Effect.void
+      return isDiscarded ? callError(process, "OutcomeUnknown", DISCARDED) : stop ?? Effect.void
     })
     const committed = commitOwnTurn(process, turn, COMMIT_MS, (envelope) => {
       if (this.#reader !== undefined && process.atHand === this.#reader) process.handlers.beginNested(envelope)
@@ -139,7 +142,8 @@ export class StreamWriter extends Writer {
       else process.receive(envelope)
     })
     return Effect.tapError(committed, (error) => {
-      process.warn(`The last changes of a stream of "${process.name}" may be lost: ${error.detail}`, "stream")
+      const advice = error.detail === DISCARDED ? ADVICE : ""
+      process.warn(`The last changes of a stream of "${process.name}" may be lost: ${error.detail}${advice}`, "stream")
       return Exit.succeed(super.abort(error))
     })
   }

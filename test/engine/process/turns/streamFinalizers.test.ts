@@ -1,24 +1,36 @@
 // A move or a clean stop ends the streams of a process first, and keeps what their finalizers change.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Stream } from "effect"
+import { Effect, Latch, Stream } from "effect"
+import { Process } from "@sworm/sworm"
 import { add, NAME, openLists, OTHER, sleep, type Step } from "./lists.ts"
 
 const same = assert.deepStrictEqual
 const atEnd = (...steps: ReadonlyArray<Step>): Step => (self, sworm) =>
   Effect.addFinalizer(() => Effect.ignore(Effect.forEach(steps, (step) => step(self, sworm)))) as Effect.Effect<void>
 
-const open = async (isStrict = true) => {
-  const lists = await openLists({ snapshot: "eachCall", hasNotes: true, isStrict })
+const open = async (isStrict = true, run?: () => Effect.Effect<void>) => {
+  const lists = await openLists({ snapshot: "eachCall", hasNotes: true, isStrict }, run)
   const { cluster, jobOf, List } = lists
   const { machine } = cluster.world.nodes.get("a")!
+  const readerLeft = Latch.makeUnsafe()
   const follow = async (id: string, ...steps: ReadonlyArray<Step>) => {
     const job = jobOf(...steps, () => Effect.never)
-    const reading = cluster.begin(id, (sworm) => Stream.runDrain(sworm.client(List, NAME).Flow(job)))
+    const reading = cluster.begin(
+      id,
+      (sworm) => Effect.raceFirst(Stream.runDrain(sworm.client(List, NAME).Flow(job)), readerLeft.await)
+    )
     await cluster.pass(500)
     return reading
   }
   const move = async () => (await cluster.ended(cluster.moving(NAME, "b", "a")))._tag
-  return { ...lists, follow, move, losses: () => machine.warnings.filter((text) => /be lost|not stored/.test(text)) }
+  const leaveAfter = (ms: number) => cluster.begin("a", () => Effect.delay(readerLeft.open, ms))
+  return {
+    ...lists,
+    follow,
+    leaveAfter,
+    move,
+    losses: () => machine.warnings.filter((text) => /be lost|not stored/.test(text))
+  }
 }
 
 describe.each([true, false])("the changes of a stream's finalizer, strict %s,", (isStrict) => {
@@ -38,6 +50,53 @@ describe.each([true, false])("the changes of a stream's finalizer, strict %s,", 
     const hasNote: Step = (self) => Effect.flatMap(notes!.get(self, "n"), ({ _tag }) => Effect.fail(_tag))
     same(await burst("c", turn(), turn(hasNote), to(OTHER)), ["joined left fired", "Some", "sent"])
     same(losses(), [])
+  })
+})
+
+/** Makes a change as the manual recommends for a finalizer. */
+const committed = (step: Step): Step => (self, sworm) => {
+  const change = Effect.orDie(step(self, sworm))
+  return Effect.catchIf(Process.commit(self, change), (error) => !error.mayHaveRun, () => change)
+}
+
+describe("a finalizer whose reader leaves during a turn that is rolled back", () => {
+  const leaveDuringTurn = async (finalizer: Step) => {
+    const { cluster, follow, leaveAfter, losses, stored, turn } = await open()
+    await follow("b", add("joined"), atEnd(finalizer))
+    leaveAfter(100)
+    await cluster.get("a", (sworm) => Effect.timeoutOption(turn(add("played"), sleep(5000))(sworm), 200))
+    await cluster.pass(1000)
+    return [stored(), losses()] as const
+  }
+
+  it("loses a direct change, and the warning recommends Process.commit", async () => {
+    const [words, losses] = await leaveDuringTurn(add("left"))
+    same([words, losses.length], ["joined", 1])
+    assert.include(losses[0], "In a finalizer, make changes with Process.commit")
+  })
+
+  it("keeps a change that it makes with Process.commit", async () => {
+    same(await leaveDuringTurn(committed(add("left"))), ["joined left", []])
+  })
+})
+
+describe.each([false, true])("a finalizer that commits, with a run %s,", (hasRun) => {
+  it.each(["a move", "a move that waits for a turn", "the last node's stop"])("is stored once at %s", async (event) => {
+    const { burst, cluster, follow, leaveAfter, losses, move, turn } = await open(
+      true,
+      hasRun ? () => Effect.never : undefined
+    )
+    await follow("a", add("joined"), atEnd(committed(add("left"))))
+    if (event === "a move that waits for a turn") {
+      cluster.begin("a", turn(sleep(500)))
+      leaveAfter(100)
+      await cluster.pass(10)
+    }
+    if (event === "the last node's stop") {
+      for (const id of ["b", "a"]) await cluster.leave(id)
+      await cluster.form("b")
+    } else same(await move(), "Success")
+    same([await burst("b", turn()), losses()], [["joined left"], []])
   })
 })
 
