@@ -1,4 +1,4 @@
-/** Moves a process on to another node: a move has brought it here, but it can't acquire its resource on this node. */
+/** Moves a process on to another node: a move has brought it here, but its deferred `acquire` or `init` has failed. */
 import { Effect } from "effect"
 import { sectionOf } from "../membership/views.ts"
 import type { Core } from "../node/core.ts"
@@ -11,10 +11,7 @@ import type { Mover } from "./source.ts"
 /** Delay before the next move, so that the one which brought the process has ended. */
 const MOVE_ON_MS = 50
 
-/**
- * Moves the process back to its source, or to a third node. Returns `false` if no node is left: its restart policy decides
- * then.
- */
+/** Moves the process back to its source, or to a third node. Returns `false` if no node is left, so that it has to retry here. */
 export const moveOn = (core: Core, mover: Mover, process: LocalProcess, late: Late): boolean => {
   const { hosted, name, type } = process
   const { fork, members, node, nowMs, options } = core.parts

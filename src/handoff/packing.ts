@@ -13,6 +13,7 @@ import { HandoffError, type HandoffFailure } from "../SwormError.ts"
 import { inContext } from "../util/asyncContext.ts"
 import { describe } from "../util/describe.ts"
 import { attempted, isDone } from "../util/done.ts"
+import { withOwnServices } from "../util/ownServices.ts"
 
 export interface Packed {
   readonly withState: boolean
@@ -39,11 +40,12 @@ export const pack = (core: Core, process: LocalProcess, target: string): Effect.
       core.refusedWithRun.add(process)
       return encode(core, process, target, first)
     })
+  const { context, inLayer } = process.type
   const packed = isPackedAtOnce(core, process)
     ? attempted(begin)
-    : Effect.timeoutOrElse(inContext(process.type.inLayer, Effect.suspend(begin)), {
+    : Effect.timeoutOrElse(withOwnServices(inContext(inLayer, Effect.suspend(begin)), context), {
       duration: core.parts.options.handoffTimeoutMs,
-      orElse: () => Effect.fail(failed(process, target, "Busy", "its current message took too long"))
+      orElse: () => Effect.fail(failed(process, target, "Busy", `${awaitedCode(process)} took too long`))
     })
   if (isDone(packed)) return packed
   const what = asked(process) === undefined ? "encoding its state failed" : "beginHandoff died"
@@ -52,6 +54,9 @@ export const pack = (core: Core, process: LocalProcess, target: string): Effect.
     Effect.onError(() => Effect.sync(() => process.lifecycle.resume()))
   )
 }
+
+const awaitedCode = ({ lifecycle }: LocalProcess): string =>
+  lifecycle.step === "run" ? "the end of its run" : "its current message"
 
 /** Returns the answer of a process whose `run` or streams a move would end, if that is worth asking for and may be final. */
 const askBesideRun = (core: Core, process: LocalProcess): Effect.Effect<HandoffAnswer<unknown> | undefined> => {
@@ -77,6 +82,8 @@ const freezeAndEncode = (
     if (process.snapshots?.isStoreUnread === true) {
       return Exit.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was unavailable"))
     }
+    // Streams continue during `beginHandoff`, which may answer with the state as it is now.
+    process.lifecycle.noteFinalImage()
     const stillHolds = first?._tag === "Resume" && Object.is(first.state, Ref.getUnsafe(process.state))
     if (stillHolds) return encode(core, process, target, first)
     const answered = asked(process)?.(process.self) ?? Exit.succeed(usualAnswer(process))
@@ -111,7 +118,7 @@ const encode = (
     const detail = `its state takes ${bytes} bytes, more than maxStateBytes (${maxStateBytes})`
     return Exit.fail(failed(process, target, "StateTooLarge", detail))
   }
-  process.lifecycle.noteFinalImage()
+  if (Object.is(answer.state, Ref.getUnsafe(process.state))) process.lifecycle.noteFinalImage()
   return Exit.succeed({ withState: true, state: encoded.value, version })
 }
 
@@ -128,9 +135,12 @@ export const isLarge = ({ parts: { options } }: Core, { state, type }: LocalProc
 const isPackedAtOnce = (core: Core, process: LocalProcess): boolean =>
   asked(process) === undefined && process.lifecycle.freezesAtOnce(causeOf(core, process))
 
-/** The type's `beginHandoff`. With `acquire` it is called only while the process holds its resource. */
-const asked = ({ code, late, type: { implementation: hooks } }: LocalProcess): ErasedImplementation["beginHandoff"] =>
-  hooks?.acquire === undefined || (code.isResident && late === undefined) ? hooks?.beginHandoff : undefined
+/** The type's `beginHandoff`, if the process has what that hook may use: its state, and the result of `acquire`. */
+const asked = ({ code, late, type: { implementation: hooks } }: LocalProcess): ErasedImplementation["beginHandoff"] => {
+  const hasState = late === undefined || late.state !== undefined
+  const hasResource = hooks?.acquire === undefined || (code.isResident && late === undefined)
+  return hasState && hasResource ? hooks?.beginHandoff : undefined
+}
 
 /** The answer for types without `beginHandoff`. */
 const usualAnswer = ({ late, options, state, type }: LocalProcess): HandoffAnswer<unknown> =>

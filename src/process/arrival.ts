@@ -11,7 +11,7 @@ import type { ProcessBasics } from "./basics.ts"
 /** Time to wait for the next part of a commit, while the copy already serves because the source has released its claim. */
 const COMMIT_MS = 2000
 
-/** Deferred start of a moved process that must first `acquire` what its old copy still holds. */
+/** The deferred start of a moved process. Its `acquire` or `init` needs what the old instance releases or saves when it closes. */
 export interface Late {
   readonly from: SectionId
   readonly state: GivenState | undefined
@@ -88,7 +88,7 @@ export class Arrival {
 
   // ---- deferred start
 
-  /** Called instead of `start` where the process has to `acquire` what its old copy still holds. */
+  /** Called instead of `start` if the old instance has to close first. */
   startLate(late: Late): Effect.Effect<void, StartFailed> {
     this.#late = late
     return this.#process.code.rest(late.state)

@@ -50,7 +50,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
       if (committed === undefined) return process.owner.ended(process, "Ended", "")
       if (this.#committing === undefined) this.#endAfter(committed)
     }
-    Effect.runForkWith(process.type.context)(process.code.stopRun())
+    process.code.stopRun()
     process.pump()
   }
 

@@ -8,9 +8,10 @@
  *
  * - Beyond its `restartLimit`, a process is given up. With a durable name it keeps its data, and refuses messages for a growing pause.
  * - A restart is abandoned if the process has lost its name meanwhile.
- * - A moved process that fails to start here is moved again, to its source or to a third node.
+ * - A moved process that fails to start here is moved again, to its source or to a third node. If no node is left, it restarts here,
+ *   and pauses like a durable process, since a move must not cost a process its name.
  */
-import { Deferred, Effect, Exit, Fiber, Schedule } from "effect"
+import { Deferred, Effect, Exit, Fiber, Latch, Schedule } from "effect"
 import type { StopReason } from "../Process.ts"
 import type { CallError } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
@@ -62,15 +63,17 @@ interface Stop {
   readonly from: Status.ProcessStatus
   /** The reason that the `stop` hook and the readers of streams get. */
   readonly reason: StopReason
-  /** The limit of the wait for the hooks, besides `shutdownTimeout`. */
-  readonly limitMs: number
   step: Status.StopStep
   /** Completes when the handlers have ended. It exists once the sequence has had to wait for them. */
   handlersEnded?: Deferred.Deferred<void>
   /** The image from which the process restarts. Without one, it starts from its args. */
   restartsFrom?: GivenState | undefined
+  /** Whether the process has failed to start after a move, so that neither its restart policy nor its limit may end it. */
+  keepsName?: boolean
   /** The image that a move or a shutdown has taken. */
   finalImage?: Checkpoint | undefined
+  /** The latch at which streams wait while the image differs from `finalImage`. */
+  heldStreams?: Latch.Latch | undefined
 }
 
 export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFacts {
@@ -97,6 +100,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     if (!Status.mayBecome(this.#status, status)) {
       return void Effect.runFork(fault(`"${name}" of "${sworm}" is ${this.#status}, and can't become ${status}`))
     }
+    this.#releaseStreams()
     this.#status = status
     this.#stop = stop
   }
@@ -123,11 +127,24 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   /** Called when a move or a shutdown takes the image with which the next instance starts. */
   noteFinalImage(): void {
     if (this.#stop !== undefined) this.#stop.finalImage = this.#process.image.checkpoint()
+    this.#releaseStreams()
   }
 
   get isChangedTooLate(): boolean {
     const finalImage = this.#stop?.finalImage
     return finalImage !== undefined && this.#process.image.isChangedSince(finalImage)
+  }
+
+  holdStream(): Effect.Effect<void> {
+    return (this.#stop!.heldStreams ??= Latch.makeUnsafe()).await
+  }
+
+  /** The streams continue in a microtask, so that they see the process after the change that is under way. */
+  #releaseStreams(): void {
+    const latch = this.#stop?.heldStreams
+    if (latch === undefined) return
+    this.#stop!.heldStreams = undefined
+    queueMicrotask(() => latch.openUnsafe())
   }
 
   /** Whether a freeze waits for the process's code. That code may change its name despite the lock, since the claim is read later. */
@@ -215,7 +232,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
 
   /** Whether `freeze` would end `run` or a stream. */
   endsBackgroundWork(cause: Status.FreezeCause): boolean {
-    return this.#process.hasRun || this.#endsStreams(Status.STOP_PLANS[cause])
+    return this.#process.code.hasUnendedRun || this.#endsStreams(Status.STOP_PLANS[cause])
   }
 
   /** Cancels a freeze that waits for a handler, since that handler may be waiting for the lock of its name. */
@@ -231,16 +248,17 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     Effect.runForkWith(this.#process.type.context)(this.#advance(stop))
   }
 
-  /** Ends the process on this node for good. The sequence begins immediately, and waits for the hooks up to `limitMs`. */
-  close(reason: StopReason, limitMs = Infinity): Effect.Effect<void> {
+  /** Ends the process on this node for good. The sequence begins immediately. If its wait is interrupted, the hooks still run. */
+  close(reason: StopReason): Effect.Effect<void> {
     if (this.#status === "closed") return Exit.void
     const process = this.#process
     const finalImage = this.#stop?.finalImage
-    const stop = Object.assign(this.#begin("close", reason, limitMs), { finalImage })
+    const stop = Object.assign(this.#begin("close", reason), { finalImage })
     process.image.closed()
     process.snapshots?.abandonWrites()
     process.existing.followers?.end(reason)
-    return Effect.flatMapEager(this.#interruptStart(limitMs), () => this.#advance(stop))
+    const closed = Effect.flatMapEager(this.#interruptStart(), () => this.#advance(stop))
+    return isDone(closed) ? closed : Effect.onInterrupt(closed, () => Exit.succeed(process.code.closeUnawaited(reason)))
   }
 
   /** Whether `close` would have nothing to wait for. */
@@ -288,9 +306,9 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   // ---- the stop sequence
 
   /** Closes admission. Timers and commits leave the mailbox, since they are repeated wherever the process serves next. */
-  #begin(cause: Status.StopCause, reason: StopReason, limitMs = Infinity): Stop {
+  #begin(cause: Status.StopCause, reason: StopReason): Stop {
     const [process, plan] = [this.#process, Status.STOP_PLANS[cause]]
-    const stop: Stop = { plan, from: this.#status, reason, limitMs, step: "rollback" }
+    const stop: Stop = { plan, from: this.#status, reason, step: "rollback" }
     const overtaken = this.#stop?.handlersEnded
     this.#become(plan.status, stop)
     if (overtaken !== undefined) queueMicrotask(() => Deferred.doneUnsafe(overtaken, Exit.void))
@@ -320,8 +338,8 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   }
 
   #takeStep(stop: Stop): Effect.Effect<unknown> | undefined {
-    const { code, options } = this.#process
-    const { limitMs, plan, reason } = stop
+    const { code } = this.#process
+    const { plan, reason } = stop
     switch (stop.step) {
       case "rollback":
         return plan.status === "restarting" ? this.#rollBack(stop) : undefined
@@ -332,12 +350,12 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
       case "streams":
         return this.#endsStreams(plan) ? code.finishStreams(reason) : undefined
       case "run":
-        if (plan.run === "end in time") return code.finishRun(options.shutdownTimeoutMs)
-        return plan.run === "end" && code.hasRun ? code.stopRun() : undefined
+        if (plan.run === "end in time") return code.finishRun()
+        return plan.run === "end" ? code.stopRun() : undefined
       case "commit":
         return this.#needsCommit(plan) ? this.#commit(stop) : this.#lateWrite(plan)
       case "hooks":
-        return plan.status === "frozen" ? undefined : code.closeNow(reason, limitMs)
+        return plan.status === "frozen" ? undefined : code.closeNow(reason)
       default:
         return undefined
     }
@@ -444,13 +462,15 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     this.#fork(Effect.gen({ self: this }, function* () {
       yield* this.#advance(stop)
       code.abandonClosing()
-      if (process.spec.restart === "temporary" && stop.reason === "Crashed" && !process.ending.staysForSends()) {
+      const mayEnd = stop.keepsName !== true
+      const isTemporary = process.spec.restart === "temporary"
+      if (mayEnd && isTemporary && stop.reason === "Crashed" && !process.ending.staysForSends()) {
         if (yield* process.ending.commit() ?? Exit.succeed(true)) return owner.ended(process, "Crashed", why)
       }
       for (let isFollowing = stop.reason === "Followed";; counts = true, isFollowing = false) {
         const budget = this.#budget ??= new RestartBudget()
         if (counts && !(yield* budget.allow(process.options, process.nowMs()))) {
-          if (process.hosted.names !== "durable") return owner.ended(process, "GivenUp", why)
+          if (mayEnd && process.hosted.names !== "durable") return owner.ended(process, "GivenUp", why)
           yield* this.#pause(stop, budget, why)
         }
         const epoch = this.#stop === stop ? owner.renew(process, isFollowing) : undefined
@@ -518,7 +538,9 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
       // `late` is read again, since its list of tried nodes may have grown.
       const isMoved = process.late !== undefined && process.late.from !== owner.node.section
       if (isMoved && owner.moveOn(process, process.late!, describe(exit))) return
-      this.#restart(Object.assign(this.#begin("failedWake", "Crashed"), { restartsFrom: image }), describe(exit), true)
+      const stop = Object.assign(this.#begin("failedWake", "Crashed"), { restartsFrom: image })
+      stop.keepsName = late !== undefined
+      this.#restart(stop, describe(exit), true)
     }))
   }
 
@@ -531,10 +553,10 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   }
 
   /** Interrupts a restart or wake-up, and waits for an uninterruptible `acquire`, so that its result is released. */
-  #interruptStart(limitMs = Infinity): Effect.Effect<unknown> {
+  #interruptStart(): Effect.Effect<unknown> {
     this.#starting?.interruptUnsafe()
-    const waitMs = Math.min(limitMs, this.#process.options.shutdownTimeoutMs)
-    return this.#isAcquiring ? Effect.timeoutOption(Fiber.await(this.#starting!), waitMs) : Exit.void
+    const { shutdownTimeoutMs } = this.#process.options
+    return this.#isAcquiring ? Effect.timeoutOption(Fiber.await(this.#starting!), shutdownTimeoutMs) : Exit.void
   }
 
   /** Whether a restart or wake-up is in `acquire` or `init`. */

@@ -5,7 +5,7 @@
  * | ---------------------------------------- | ------------------- | ---------------------------------------------------------- |
  * | `starting`                               | `running`           | its claim is written                                       |
  * | `starting`                               | `prepared`          | a move has brought its state                               |
- * | `prepared`                               | `running`, `waking` | the move is committed; `waking` if it has yet to `acquire` |
+ * | `prepared`                               | `running`, `waking` | the move is committed; `waking` if its start was deferred  |
  * | `running`                                | `passive`           | it is idle for `idleTimeout`                               |
  * | `passive`                                | `waking`            | a message comes                                            |
  * | `waking`                                 | `running`           | it has started                                             |
@@ -16,7 +16,7 @@
  * | `restarting`                             | `frozen`            | it is moved during a pause                                 |
  * | any                                      | `closed`            | it ends here, for good                                     |
  */
-import type { Exit } from "effect"
+import type { Effect, Exit } from "effect"
 import type { StopReason } from "../Process.ts"
 
 export type ProcessStatus =
@@ -117,6 +117,8 @@ export interface LifecycleFacts {
   readonly step: StopStep | undefined
   /** Whether the image has changed after a move or a shutdown took it. The change counts only if the process resumes. */
   readonly isChangedTooLate: boolean
+  /** While `isChangedTooLate` holds, waits until the status changes or a later image is taken. */
+  holdStream(): Effect.Effect<void>
   /** The reply to all messages while the process pauses after too many crashes. */
   readonly refusal: Exit.Exit<never, unknown> | undefined
   /** Called when the last running handler has been answered. */

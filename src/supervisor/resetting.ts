@@ -138,8 +138,10 @@ export class Resetting {
     const { core: { names, parts: { directory, processes } }, takeovers } = this.#parts
     // the request may be meant for an earlier run of this node, or have come while it leaves
     if (processes.hosted(sworm) === undefined && names.entry(sworm, name)?.claim?.mode !== "adopted") return "busy"
-    if (processes.hosted(sworm)?.names !== "durable") return "not durable"
-    if (dropsState && this.#mayForgetSenders(sworm, name)) {
+    const isDurable = processes.hosted(sworm)?.names === "durable"
+    // A process whose name is not durable pauses if it has failed to start after a move.
+    if (!isDurable && processes.get(sworm, name)?.isPaused !== true) return "not durable"
+    if (isDurable && dropsState && this.#mayForgetSenders(sworm, name)) {
       if (!(yield* Effect.isSuccess(this.#parts.durable.dropSenders(sworm, name)))) return "busy"
     }
     const before = processes.get(sworm, name)

@@ -12,6 +12,7 @@ import { extraMutants } from "./extras.ts"
 import { indexMutants } from "./indexes.ts"
 import { keyMutants } from "./keys.ts"
 import { lifecycleMutants } from "./lifecycle.ts"
+import { lifetimeMutants } from "./lifetimes.ts"
 import { listingMutants } from "./listing.ts"
 import { lifeMutants } from "./lives.ts"
 import { looseChangeMutants } from "./looseChanges.ts"
@@ -59,6 +60,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...lifeMutants,
   ...looseChangeMutants,
   ...lifecycleMutants,
+  ...lifetimeMutants,
   ...extraMutants,
   ...pacingMutants,
   ...sheddingMutants,

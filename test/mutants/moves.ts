@@ -171,7 +171,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "moved-and-kept",
     what: "the source of a move doesn't close its copy when it releases its claim",
     rule: "R6, H7",
-    edits: edit("src/handoff/source.ts", 'process.lifecycle.close("Moved", options.handoffTimeoutMs)', "Exit.void"),
+    edits: edit("src/handoff/source.ts", 'process.lifecycle.close("Moved")', "Exit.void"),
     seeds: [1]
   },
   {

@@ -68,7 +68,10 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "stream-outruns-move",
     what: "a stream shows a change that was made after a move took the state",
     rule: "changes of a stream",
-    edits: edit("src/handoff/packing.ts", "process.lifecycle.noteFinalImage()", ""),
+    edits: [
+      ...edit("src/handoff/packing.ts", "process.lifecycle.noteFinalImage()\n    const stillHolds", "const stillHolds"),
+      ...edit("src/handoff/packing.ts", "))) process.lifecycle.noteFinalImage()", "))) void 0")
+    ],
     test: ["test/simulation/programs/scenarios.test.ts", "a stream changes the state during a move"]
   },
   {

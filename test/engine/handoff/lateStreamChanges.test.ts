@@ -1,6 +1,6 @@
 /** Tests the streams of a process with periodic snapshots, which continue after a move or a shutdown has taken the state. */
 import { describe, expect, it } from "@effect/vitest"
-import { Process, Sworm } from "@sworm/sworm"
+import { Handoff, Process, Sworm } from "@sworm/sworm"
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { steer } from "../support.ts"
@@ -24,18 +24,23 @@ class Counters extends Sworm.Service<Counters>()("Counters", {
   redistribution: "passive"
 }) {}
 
-const CounterLive = Counters.toLayer(Counter, {
-  init: () => Effect.succeed(0),
-  handlers: {
-    Get: (_, { state }) => Ref.get(state),
-    Count: ({ step }, { state }) =>
-      Stream.mapEffect(Stream.tick(10), () => Ref.updateAndGet(state, (count) => count + step))
-  }
-})
+type BeginHandoff = (self: Pick<Process.Self<number>, "state">) => Effect.Effect<Handoff.HandoffAnswer<number>>
+
+const counterLayer = (beginHandoff: BeginHandoff | undefined) =>
+  Counters.toLayer(Counter, {
+    init: () => Effect.succeed(0),
+    beginHandoff,
+    handlers: {
+      Get: (_, { state }) => Ref.get(state),
+      Count: ({ step }, { state }) =>
+        Stream.mapEffect(Stream.tick(10), () => Ref.updateAndGet(state, (count) => count + step))
+    }
+  })
 
 /** Reads a stream that adds `step` to the state before each element. */
-const beginCounting = async (isStrict: boolean, step: number) => {
-  const cluster = new TestCluster({ service: Counters, layer: Layer.provide(Counters.layer, CounterLive) }, {
+const beginCounting = async (isStrict: boolean, step: number, beginHandoff?: BeginHandoff) => {
+  const layer = Layer.provide(Counters.layer, counterLayer(beginHandoff))
+  const cluster = new TestCluster({ service: Counters, layer }, {
     transactions: true,
     strict: () => isStrict ? { sleepingNames: true } : undefined
   })
@@ -60,6 +65,25 @@ describe.each([true, false])("a stream, strict %s,", (isStrict) => {
     else await cluster.leave("a")
     expect(await get("b")).toBe(shown.at(-1))
     expect(reading.exit?._tag).toBe("Failure")
+  })
+
+  it.each<[string, BeginHandoff]>([
+    ["first", ({ state }) => Effect.tap(Effect.map(Ref.get(state), Handoff.resume), Effect.sleep(200))],
+    ["last", ({ state }) => Effect.delay(Effect.map(Ref.get(state), Handoff.resume), 200)]
+  ])("shows exactly the changes that are kept if a slow beginHandoff reads the state %s", async (_, beginHandoff) => {
+    const { cluster, get, shown } = await beginCounting(isStrict, 1, beginHandoff)
+    await cluster.ended(cluster.moving(NAME, "b", "a"))
+    expect(await get("b")).toBe(shown.at(-1))
+  })
+
+  it("continues as soon as beginHandoff has rejected the move", async () => {
+    const { cluster, shown } = await beginCounting(isStrict, 1, () => Effect.delay(Effect.succeed(Handoff.ignore), 215))
+    const move = cluster.moving(NAME, "b", "a")
+    await cluster.pass(100)
+    const atFreeze = shown.length
+    await cluster.ended(move)
+    await cluster.pass(1)
+    expect(shown.length).toBe(atFreeze + 1)
   })
 
   it("shows only changes that are kept when the last node stops", async () => {

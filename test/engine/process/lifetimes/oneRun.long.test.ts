@@ -1,0 +1,179 @@
+// A process executes `run` once at a time, each execution has its own scope, and a wait that reaches its limit is logged.
+import { describe, expect, it } from "@effect/vitest"
+import { Effect, Ref } from "effect"
+import { Process } from "@sworm/sworm"
+import { batch, type Hooks, MINUTE_MS, NAME, openWorkers, resource, SECOND_MS } from "./workers.ts"
+
+/** Makes each move to `b` fail after it has interrupted `run`. */
+const onlyOnA = (node: string): Hooks => node === "a" ? {} : { init: Effect.fail("a setting is missing") }
+
+describe("the scope of an execution", () => {
+  it("outlasts a run that returns, and closes before the next execution or after the stop hook", async () => {
+    const { cluster, log, move } = await openWorkers((note, node) => ({
+      ...onlyOnA(node),
+      run: () => resource(note, 100),
+      stop: () => note("stop")
+    }))
+    await cluster.pass(SECOND_MS)
+    expect(log).toEqual(["open on a"])
+    expect(await move()).toBe("Failure")
+    await cluster.pass(SECOND_MS)
+    await cluster.get("a", (workers) => workers.unregister(NAME))
+    await cluster.pass(SECOND_MS)
+    expect(log).toEqual(["open on a", "closed on a", "open on a", "stop on a", "closed on a"])
+  })
+
+  it("closes before the scope of init", async () => {
+    const { log, move } = await openWorkers((note) => ({
+      init: Effect.as(Effect.addFinalizer(() => note("init's finalizer")), 0),
+      run: () => Effect.addFinalizer(() => Effect.andThen(note("run's finalizer"), Effect.die("a bug")))
+    }))
+    await move()
+    expect(log).toEqual(["run's finalizer on a", "init's finalizer on a"])
+  })
+
+  it("is open for the stop hook if the execution after a failed move never begins", async () => {
+    const { cluster, log, move } = await openWorkers((note) => ({
+      run: () => Effect.andThen(resource(note), batch(note, 15 * SECOND_MS)),
+      stop: () => note("stop")
+    }))
+    expect([await move(), await move()]).toEqual(["Failure", "Success"])
+    await cluster.pass(100)
+    expect(log).toEqual(["open on a", "begin on a", "end on a", "stop on a", "closed on a", "open on b", "begin on b"])
+  })
+
+  it("closes before the execution that follows a merge", async () => {
+    let open = 0
+    const consumer = Effect.acquireRelease(Effect.sync(() => open++), () => Effect.sync(() => open--))
+    const { cluster } = await openWorkers(() => ({ run: () => Effect.andThen(consumer, Effect.never) }), {
+      backend: "gossip"
+    })
+    await cluster.part(["a"], ["b"])
+    await cluster.until("both sides run the process", () => open === 2)
+    await cluster.heal()
+    await cluster.untilLasting("one instance is left", () => cluster.running().length === 1)
+    expect(open).toBe(1)
+  })
+
+  it("may commit in a finalizer while the next execution waits", async () => {
+    const { call, cluster, move } = await openWorkers((_, node) => ({
+      ...onlyOnA(node),
+      run: (self) => Effect.addFinalizer(() => Effect.ignore(Process.commit(self, Ref.set(self.state, 10))))
+    }), { durable: true })
+    expect(await move()).toBe("Failure")
+    await cluster.pass(SECOND_MS)
+    expect(await call("Add")).toBe(11)
+  })
+})
+
+describe("the execution after a failed move", () => {
+  it.each(["strict", "gossip"] as const)("waits for the previous one while handlers serve, on %s", async (backend) => {
+    const run = openWorkers((note) => ({ run: () => Effect.forever(batch(note, 45 * SECOND_MS)) }), { backend })
+    const { call, cluster, log, move, overdue } = await run
+    expect([await move(), await call("Where"), await move()]).toEqual(["Failure", "a", "Failure"])
+    expect(log).toEqual(["begin on a"])
+    await cluster.until("the next execution has begun", () => log.length > 2)
+    expect([log, overdue()]).toEqual([["begin on a", "end on a", "begin on a"], []])
+  })
+
+  it.each([
+    ["a minute", undefined, MINUTE_MS],
+    ["a longer shutdownTimeout", 90 * SECOND_MS, 90 * SECOND_MS]
+  ])("waits for %s at most, whatever moves follow, and warns", async (_, shutdownTimeout, limitMs) => {
+    const { cluster, log, move, overdue } = await openWorkers(
+      (note) => ({ run: () => Effect.andThen(resource(note), batch(note, 10 * MINUTE_MS)) }),
+      { shutdownTimeout }
+    )
+    await move()
+    const dueMs = cluster.nowMs + limitMs
+    await move()
+    await cluster.pass(dueMs - cluster.nowMs - 100)
+    expect([log.length, overdue()]).toEqual([2, []])
+    await cluster.pass(200)
+    expect(log).toEqual(["open on a", "begin on a", "closed on a", "open on a", "begin on a"])
+    expect(overdue()).toEqual([expect.stringContaining(`The previous run of "${NAME}" of "Workers" has not ended`)])
+  })
+
+  it("waits a minute for a finalizer that never ends, and warns", async () => {
+    const { cluster, log, move, overdue } = await openWorkers((note, node) => ({
+      ...onlyOnA(node),
+      run: () => resource(note, Infinity)
+    }))
+    await move()
+    await cluster.pass(MINUTE_MS - 100)
+    expect(log).toEqual(["open on a"])
+    await cluster.pass(200)
+    expect([log, overdue().length]).toEqual([["open on a", "open on a"], 1])
+  })
+})
+
+describe("the execution of the next instance", () => {
+  it.each(["strict", "gossip"] as const)(
+    "waits for a finalizer that outlasts handoffTimeout, and the move keeps the state, on %s",
+    async (backend) => {
+      const run = openWorkers((note) => ({ run: () => resource(note, 25 * SECOND_MS) }), {
+        backend,
+        shutdownTimeout: 30_000
+      })
+      const { call, cluster, log, overdue } = await run
+      await call("Add")
+      cluster.moving(NAME, "b", "a")
+      await cluster.pass(SECOND_MS)
+      expect([await call("Add"), log, overdue()]).toEqual([2, ["open on a", "closed on a", "open on b"], []])
+    }
+  )
+
+  it.each([[4, 0], [6, 1]])("waits for shutdownTimeout after a crash: a batch of %i s", async (seconds, warnings) => {
+    const { call, cluster, log, overdue } = await openWorkers((note) => ({
+      run: () => batch(note, seconds * SECOND_MS)
+    }))
+    await call("Crash")
+    await cluster.until("the process has restarted", () => log.lastIndexOf("begin on a") > 0)
+    expect([log.includes("end on a"), overdue().length]).toEqual([warnings === 0, warnings])
+  })
+
+  it("doesn't wait or warn with a brutal shutdownTimeout", async () => {
+    const run = openWorkers((note) => ({ run: () => batch(note, MINUTE_MS) }), { shutdownTimeout: "brutal" })
+    const { call, log, overdue } = await run
+    await call("Crash")
+    expect([await call("Where"), log, overdue()]).toEqual(["a", ["begin on a", "begin on a"], []])
+  })
+
+  it("follows a run that has stopped its process in its first step", async () => {
+    let runs = 0
+    const { cluster, log } = await openWorkers((note) => ({
+      run: (self) =>
+        Effect.andThen(note("begin"), ++runs === 1 ? self.stop : Effect.void).pipe(
+          Effect.andThen(Effect.never),
+          Effect.ensuring(note("end"))
+        )
+    }), { restart: "permanent" })
+    await cluster.pass(SECOND_MS)
+    expect(log).toEqual(["begin on a", "end on a", "begin on a"])
+  })
+})
+
+describe("a node that leaves", () => {
+  it.each<[string, (note: Parameters<typeof batch>[0]) => Hooks, boolean]>([
+    ["a finalizer", (note) => ({ run: () => resource(note, Infinity) }), false],
+    ["the finalizer of an earlier move", (note) => ({ run: () => resource(note, Infinity) }), true],
+    ["a run", (note) => ({ run: () => batch(note, Infinity) }), false]
+  ])("stops waiting for %s in time, and warns", async (_, hooks, hasMoved) => {
+    const { call, cluster, overdue } = await openWorkers(hooks, { shutdownTimeout: "infinite" })
+    if (hasMoved) cluster.moving(NAME, "b", "a")
+    await cluster.pass(15 * SECOND_MS)
+    const sinceMs = cluster.nowMs
+    await cluster.leave("a")
+    expect(cluster.nowMs - sinceMs).toBeLessThanOrEqual(30 * SECOND_MS)
+    expect([await call("Where"), overdue().length]).toEqual(["b", 1])
+  })
+
+  it("still runs the stop hook of a stored process whose run is overdue", async () => {
+    const { cluster, log, overdue } = await openWorkers(
+      (note) => ({ run: () => batch(note, MINUTE_MS), stop: () => note("stop") }),
+      { durable: true, nodes: ["a"] }
+    )
+    await cluster.leave("a")
+    expect([log, overdue().length]).toEqual([["begin on a", "stop on a"], 1])
+  })
+})

@@ -1,0 +1,84 @@
+/** Faults in the services, the order and the overlap of the user's code. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const folder = "test/engine/process/lifetimes"
+const ownServices = `${folder}/ownServices.test.ts`
+const oneRun = `${folder}/oneRun.long.test.ts`
+const stopBeforeInit = `${folder}/stopBeforeInit.long.test.ts`
+
+export const lifetimeMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "init-gets-callers-services",
+    what: "init keeps the services of a local caller",
+    rule: "own services",
+    edits: edit("src/process/processCode.ts", "withOwnServices(inContext(", "Effect.provideContext(inContext("),
+    test: [ownServices, "reach acquire, init and its forks"]
+  },
+  {
+    id: "finalizer-gets-readers-services",
+    what: "the finalizer of a stream runs with the services of the reader that leaves",
+    rule: "own services",
+    edits: edit("src/util/ownServices.ts", "within(Scope.close(scope, exit))", "Scope.close(scope, exit)"),
+    test: [ownServices, "its finalizer when the reader leaves"]
+  },
+  {
+    id: "run-overlaps-previous",
+    what: "the execution of run after a failed move doesn't wait for the previous one",
+    rule: "one run at a time",
+    edits: edit("src/process/runSequence.ts", "const MIN_WAIT_MS = 60_000", "const MIN_WAIT_MS = 0"),
+    test: [oneRun, "waits for the previous one while handlers serve"]
+  },
+  {
+    id: "run-scope-stays-open",
+    what: "the scope of an execution stays open when the next execution begins",
+    rule: "one run at a time",
+    edits: edit("src/process/runSequence.ts", "this.#fork(this.#asLast(Scope.close(scope, Exit.void)))", ""),
+    test: [oneRun, "closes before the execution that follows a merge"]
+  },
+  {
+    id: "move-outruns-finalizer",
+    what: "a move waits for finalizers only for handoffTimeout",
+    rule: "one run at a time",
+    edits: edit("src/handoff/source.ts", "{ until: isLeaving }", "{ until: () => true }"),
+    test: [oneRun, "waits for a finalizer that outlasts handoffTimeout"]
+  },
+  {
+    id: "init-before-stop",
+    what: "in a move without a state, init runs before the old instance's stop hook",
+    rule: "order of a move",
+    edits: edit("src/handoff/targetRequests.ts", "process.code.hasCleanup", "false"),
+    test: [stopBeforeInit, "lets init load what the stop hook has saved"]
+  },
+  {
+    id: "needless-late-init",
+    what: "an instance without a hook or a finalizer closes before init has succeeded",
+    rule: "order of a move",
+    edits: edit("src/handoff/targetRequests.ts", "process.code.hasCleanup", "true"),
+    test: [stopBeforeInit, "disturbs nothing if init fails"]
+  },
+  {
+    id: "move-costs-name",
+    what: "a process that starts nowhere after a move loses its name",
+    rule: "order of a move",
+    edits: edit("src/process/lifecycle.ts", "stop.keepsName = late !== undefined", ""),
+    test: [stopBeforeInit, "keeps its name, pauses and retries"]
+  },
+  {
+    id: "stream-outruns-hook",
+    what: "a stream shows changes that it makes during beginHandoff, which the next instance lacks",
+    rule: "streams",
+    edits: edit(
+      "src/handoff/packing.ts",
+      "process.lifecycle.noteFinalImage()\n    const stillHolds",
+      "const stillHolds"
+    ),
+    test: ["test/engine/handoff/lateStreamChanges.test.ts", "reads the state first"]
+  },
+  {
+    id: "stream-commit-waits-for-move",
+    what: "the commit of a stream's finalizer waits for the move that has ended the stream",
+    rule: "streams",
+    edits: edit("src/process/ownTurns.ts", 'isOfStream ? lifecycle.step === "streams" : !hasRun', "!hasRun"),
+    test: ["test/engine/process/turns/streamFinalizers.test.ts", "is stored once at a move"]
+  }
+]
