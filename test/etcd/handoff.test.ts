@@ -101,7 +101,7 @@ describe("a move on etcd", () => {
         const read = c.notes.client(Note, name, { timeout: "1 second" }).Read()
         if (isLater) {
           const told = Effect.map(Effect.exit(read), String)
-          yield* waitUntil("c can't", Effect.map(told, (text) => text.includes("can't be decoded")))
+          yield* waitUntil("c can't", Effect.map(told, (text) => text.includes("can't be read here")))
           yield* hosting(harness, "d")
         }
         yield* waitUntil("c goes on", Effect.map(Effect.exit(read), ({ _tag }) => _tag === "Success"))
