@@ -26,6 +26,8 @@ export const ciList: ReadonlyArray<string> = [
   "test/conformance/memory.",
   "test/simulation/hashes.",
   "test/simulation/programs/",
+  // a flat heap on each runtime
+  "test/heap/",
   // an installation from the packed package
   "test/package/packed.",
   // the stored data of all releases, and a cluster with the latest release

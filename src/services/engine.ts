@@ -42,6 +42,7 @@ import { MarksAtStart, OwnBackend, requireOneBackend } from "../storage/snapshot
 import { SnapshotStore } from "../SnapshotStore.ts"
 import { makeSupervision } from "../supervisor/parts.ts"
 import { Transport } from "../Transport.ts"
+import { repairFiberResources } from "../util/denoInternals.ts"
 import { warn } from "../util/log.ts"
 import { Comparing } from "./settingsCheck.ts"
 import { listenersOf, onClusterChange, type RoomParts } from "./listeners.ts"
@@ -83,6 +84,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   given: EngineOptions,
   makeBackend: MakeBackend<E, R>
 ): Effect.fn.Return<EngineParts, E, R | Node | Transport | Scope.Scope> {
+  repairFiberResources()
   const { maxFrameBytes } = yield* Transport
   const nameStore = Option.getOrUndefined(yield* Effect.serviceOption(NameStore))
   const snapshotStore = Option.getOrUndefined(yield* Effect.serviceOption(SnapshotStore))

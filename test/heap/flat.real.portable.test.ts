@@ -1,0 +1,43 @@
+// A node's heap stays flat under each workload. The nodes run in a program of their own, whose heap has nothing from other tests.
+import { assert, beforeAll, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { join } from "node:path"
+import { root, run } from "../../scripts/run.ts"
+import { currentRuntimeName, findRuntime, type RuntimeName } from "../../scripts/runtimes.ts"
+import { newFile } from "../setup/support.ts"
+import { workloads } from "./workloads.ts"
+
+/** The limit of a round's growth. A round has up to 250 calls, or lasts half a minute on two nodes. */
+const GROWTH_BYTES_MAX = 20_000
+const TIMEOUT_MS = 300_000
+
+/** The compilers are turned off, since new machine code looks like a leak, and discarded code hides one. */
+const V8_FLAGS = ["--no-opt", "--no-maglev", "--no-sparkplug", "--no-flush-bytecode"]
+const flags: Record<RuntimeName, ReadonlyArray<string>> = {
+  node: V8_FLAGS,
+  deno: [`--v8-flags=${V8_FLAGS.join()}`],
+  bun: []
+}
+const env = { BUN_JSC_useJIT: "0" }
+
+let growths: Record<string, ReadonlyArray<number>>
+
+beforeAll(() =>
+  Effect.runPromise(Effect.scoped(Effect.gen(function* () {
+    const { argsFor, command } = findRuntime(currentRuntimeName)!
+    const program = join(root, "test/heap/program.ts")
+    const args = argsFor(program, [yield* newFile]).flatMap((arg) =>
+      arg === program ? [...flags[currentRuntimeName], arg] : arg
+    )
+    const { code, output, stdout } = yield* Effect.promise(() =>
+      run(command, args, { capture: true, env, timeout: TIMEOUT_MS })
+    )
+    assert.strictEqual(code, 0, output)
+    growths = JSON.parse(stdout!) as typeof growths
+  }))), 2 * TIMEOUT_MS)
+
+it.each(Object.keys(workloads))("the heap stays flat %s", (title) => {
+  // A leak shows in every round, whereas a table that is resized shows in only one.
+  const rounds = growths[title]!
+  assert.isBelow(Math.min(...rounds), GROWTH_BYTES_MAX, `its rounds added ${rounds.join(", ")} bytes`)
+})
