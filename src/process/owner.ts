@@ -29,6 +29,10 @@ export interface SendsOwner<P> {
   send(process: P, request: SendArguments): Effect.Effect<void>
   /** Runs the turn of an internal message. */
   handle(process: P, envelope: Envelope): Effect.Effect<unknown>
+  /** Answers an internal message that would have to wait for a turn, if it needs no turn itself. Returns whether it does. */
+  answersBesideTurns(process: P, envelope: Envelope): boolean
+  /** Repeats the changes of the ledger that a rollback has removed, since they may be stored already. */
+  rolledBack(process: P): void
   /** Adds changes of the ledger to a turn that is about to be stored. */
   beforeCommit(process: P): void
   stored(process: P): void

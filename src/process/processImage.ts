@@ -35,6 +35,8 @@ export interface ImageOwner {
   readonly snapshots: { scheduleLooseChange(): void } | undefined
   /** Called when the process has answers, so that they expire without further messages. */
   remembers(): void
+  /** Called when the working image has gone back to a checkpoint. */
+  rolledBack(): void
   /** Called when the code has set a watched state. */
   stateWritten(): void
   nowMs(): number
@@ -477,6 +479,7 @@ export class ProcessImage {
       this.#history.stored = { ...stored, image: { ...stored.image, state, form } }
     }
     this.#reportRemoved(version, "it was rolled back together with a concurrent turn", true, cause)
+    this.#process.rolledBack()
   }
 
   /** Tells the authors of the changes after a version that these are gone, except for the writer that has caused that. */

@@ -15,6 +15,7 @@ import type { MovedCall } from "../protocol/rules/calls.ts"
 import { isPending } from "../protocol/rules/collections.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { type Order, withOrder } from "../protocol/rules/rows.ts"
+import type { Ledger } from "../protocol/rules/sends.ts"
 import { areAllIn, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
 import { areSame } from "../protocol/wire/patches.ts"
 import { about, warn } from "../util/log.ts"
@@ -23,7 +24,7 @@ import { Ancestry } from "./ancestry.ts"
 import { checkFields } from "./codeMistakes.ts"
 import { CommitLock } from "./commitLock.ts"
 import { callError, type Envelope } from "./envelope.ts"
-import { decodeImage, packSavepoint, savepointOf } from "./image/formats.ts"
+import { decodeImage, packSavepoint, savepointOf, withLedger } from "./image/formats.ts"
 import { equal, type PackedState, unpackState } from "./image/packedState.ts"
 import type { ImageOwner, ProcessImage, SealedImage, StoredImage } from "./processImage.ts"
 import {
@@ -66,6 +67,10 @@ export interface SnapshottedProcess extends ImageOwner {
   /** Called when a new image is stored. */
   stored(): void
 }
+
+/** Whether `commitLedger` may write. A freeze takes the image only after the handlers have ended. */
+export const takesLedger = ({ lifecycle, status }: ImageOwner): boolean =>
+  status === "running" || lifecycle.step === "handlers"
 
 export class ProcessSnapshots {
   readonly plan: SnapshotPlan
@@ -324,8 +329,7 @@ export class ProcessSnapshots {
       const { first, stored } = this.#process.image
       // An order that waited for the end of the first turn could override a later order of another copy.
       if (first !== undefined && this.row.orders.length > 0 && !this.isCommitting) {
-        const { image, version } = first
-        return this.#write({ image, packed: packSavepoint(first), version, takenMs: this.#process.wallMs() }, [])
+        return this.#write(this.#toStore(first), [])
       }
       if (stored === undefined || this.#isCurrent) return Exit.succeed(STORED)
       // The store may have a later turn with its entries, which is being tried again.
@@ -333,6 +337,39 @@ export class ProcessSnapshots {
         ? Exit.succeed(FAILED)
         : this.#write(stored, this.commits?.storedAnswers ?? [])
     })
+  }
+
+  #toStore(first: SealedImage): StoredImage {
+    return { image: first.image, packed: packSavepoint(first), version: first.version, takenMs: this.#process.wallMs() }
+  }
+
+  /**
+   * Stores a change of the ledger without waiting for the running turn, and without the changes of that turn. The working image gets
+   * the change in the same moment, so no later commit undoes it. If a commit is under way, that one may store the change instead.
+   *
+   * Returns whether the store has the stored image. With `needsProof`, a write that has begun after this moment must show that.
+   */
+  commitLedger(change: (ledger: Ledger) => Ledger, needsProof: boolean): Effect.Effect<boolean> {
+    const process = this.#process
+    const { image } = process
+    const expired = needsProof ? ++this.#expired : this.#expired
+    const earlier = Effect.suspend(() => this.commits!.earlier ?? Effect.void)
+    const write = (): Effect.Effect<unknown> => {
+      const base = image.stored ?? (image.first && this.#toStore(image.first))
+      // An image that is sealed already may lack the change, and is written after this one.
+      if (base === undefined || !takesLedger(process) || image.isSealedSince(base.version)) return Exit.void
+      image.changeLedger(change)
+      const ledger = base.image.ledger && change(base.image.ledger)
+      const next = ledger === undefined || ledger === base.image.ledger
+        ? base
+        : { ...base, image: { ...base.image, ledger }, packed: withLedger(base.packed, ledger) }
+      return Effect.map(this.#write(next, []), (outcome) => outcome === STORED || this.commitAgain())
+    }
+    return earlier.pipe(
+      Effect.andThen(() => this.lock.write(write)),
+      Effect.andThen(earlier),
+      Effect.map(() => this.isStoredInEpoch && this.#confirmed >= expired)
+    )
   }
 
   /** Stores the image by a write that begins after this moment; `true` proves that no other copy has written. */

@@ -11,7 +11,6 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 import { hasEndOf } from "../protocol/rules/rows.ts"
-import type { SendBatch } from "../protocol/rules/sends.ts"
 import type { EnsureOutcome, UntilLiving } from "../Registry.ts"
 import { Method } from "../messaging/requests/table.ts"
 import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
@@ -22,7 +21,7 @@ import { type ProcessRef, Unavailable } from "../SwormError.ts"
 import { inGroups } from "../util/slices.ts"
 import { hasFinalStop } from "../process/image/formats.ts"
 import type { Waking } from "../storage/names/waking.ts"
-import { Deliver } from "../messaging/calls/sendMessages.ts"
+import { isDeliveryFrom } from "../messaging/calls/sendMessages.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
 
 /** How long the names of one call may wait while none of them is settled. It outlasts a failover. */
@@ -39,10 +38,8 @@ const notLiving = (name: string): EnsureOutcome =>
   Exit.fail(new Unavailable({ operation: `register "${name}"`, detail: NOT_LIVING }))
 
 /** Whether the end of a process waits for the caller: that is its own code, or handles one of its sends. */
-const isAwaitedBy = (caller: CallingProcess | undefined, { name, sworm }: ProcessRef): boolean => {
-  const sender = caller?.atHand?.message === Deliver ? (caller.atHand.payload as SendBatch).from : undefined
-  return [caller, sender].some((one) => one?.name === name && one.sworm === sworm)
-}
+const isAwaitedBy = (caller: CallingProcess | undefined, ref: ProcessRef): boolean =>
+  (caller?.name === ref.name && caller.sworm === ref.sworm) || isDeliveryFrom(caller?.atHand, ref)
 
 /** Whether the registration of a process has ended or is about to, so that a caller may have been told. */
 const isAtEnd = (process: LocalProcess): boolean => {

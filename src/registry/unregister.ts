@@ -1,5 +1,5 @@
 /** The caller's side of `unregister` (PROTOCOL R2, H2): asks the holder (`ends.ts`) until there is an outcome. */
-import { Effect, Exit } from "effect"
+import { Effect, Exit, Fiber } from "effect"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
@@ -24,6 +24,8 @@ import type { HolderAnswer, ToEnd } from "../messaging/requests/messages/registr
 import type { EndedName } from "../storage/names/storedEnds.ts"
 import type { Ends } from "./ends.ts"
 import { notifyRegistrars } from "./notifyRegistrars.ts"
+import { isDeliveryFrom } from "../messaging/calls/sendMessages.ts"
+import { type CallingProcess, CurrentProcess } from "../process/currentProcess.ts"
 import type { DurableParts } from "../storage/names/parts.ts"
 
 type EndError = NotRegistered | Unavailable
@@ -33,6 +35,8 @@ export type UnregisterOutcome = Exit.Exit<void, EndError>
 interface Ending {
   readonly sworm: string
   readonly name: string
+  /** The process whose handler waits for this end, if any. */
+  readonly caller: CallingProcess | undefined
   /** Registrations to end. */
   registrations: ReadonlyArray<string>
   /** Set if a holder was asked and may have ended them: then a tombstone proves it. */
@@ -52,6 +56,10 @@ const grouping: Grouping<ToEnd, HolderAnswer> = {
 const HAS_SENDS =
   "it has pending sends, or senders that are not done with it, and stays registered. Retry when those " +
   "processes are available, or drop the sends by reset with dropState"
+
+const WAITS_FOR_CALLER =
+  "its deletion has to wait until this process has handled a send from it, which can't finish before this handler " +
+  "ends. It stays registered. Let it run self.stop, or unregister it in a later turn, such as that of a timer"
 
 const NOT_CONFIRMED =
   "its node or the store has not confirmed the end, so the process may still be running. Retry when both are available"
@@ -116,7 +124,7 @@ export class Unregistering {
    */
   #want(sworm: string, name: string): Ending {
     const registrations = this.#core.parts.directory.slot(sworm, name)?.top?.claim.registrations ?? []
-    return { sworm, name, registrations, mayHaveEnded: false }
+    return { sworm, name, caller: waitingProcess(), registrations, mayHaveEnded: false }
   }
 
   /**
@@ -129,6 +137,7 @@ export class Unregistering {
     let first = responded
     const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, EndError> => {
       if (first === undefined) {
+        if (isDeadlocked(ending)) return Exit.fail(unavailable(ending, WAITS_FOR_CALLER))
         return nowMs() < untilMs ? this.#attempt(ending) : Exit.fail(unavailable(ending, this.#whyNotEnded(ending)))
       }
       const { response } = first
@@ -203,7 +212,7 @@ export class Unregistering {
   #requestOf(ending: Ending): Single<ToEnd> | undefined {
     const { authority, directory, node } = this.#core.parts
     // with an external store, each name may take its own time
-    if (authority !== undefined) return undefined
+    if (authority !== undefined || isDeadlocked(ending)) return undefined
     const at = directory.find(ending.sworm, ending.name)
     if (at?.name !== ending.name || at.section === node.section) return undefined
     ending.firstAsked = at.section
@@ -240,6 +249,18 @@ export class Unregistering {
     return undefined
   }
 }
+
+/** Returns the process whose handler runs on the current fiber. A handler need not wait for a fiber that it has forked. */
+const waitingProcess = (): CallingProcess | undefined => {
+  const fiber = Fiber.getCurrent()
+  const process = fiber?.getRef(CurrentProcess)
+  return process?.isAtomic === true && process.waits.chainOn(fiber!) !== undefined ? process : undefined
+}
+
+/** Whether the process has a pending send that the waiting handler is handling, or that is queued behind that handler. */
+const isDeadlocked = (ending: Ending): boolean =>
+  ending.caller !== undefined && !ending.mayHaveEnded &&
+  [ending.caller.atHand, ...ending.caller.queued].some((envelope) => isDeliveryFrom(envelope, ending))
 
 const answerOf = (response: Exit.Exit<HolderAnswer, NoAnswer>): HolderAnswer =>
   response._tag === "Failure" ? "perhaps" : response.value

@@ -13,6 +13,7 @@ const repeated = "test/engine/storage/sends/repeated.test.ts"
 const bounds = "test/engine/storage/sends/bounds.long.test.ts"
 const ends = "test/engine/storage/sends/ends.long.test.ts"
 const layers = "test/engine/storage/sends/layers.test.ts"
+const busy = "test/engine/storage/sends/busySenders.long.test.ts"
 const pure = "test/protocol/sends.test.ts"
 
 export const sendMutants: ReadonlyArray<Mutant> = [
@@ -204,7 +205,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-done-unfenced",
     what: "an outdated copy says that it is done with a send",
     rule: "sends: fencing",
-    edits: edit("src/storage/sends/outbox.ts", "if (!hasHadIt)", "if (false)"),
+    edits: edit("src/storage/sends/outbox.ts", "if (!this.#hasMade(ledger, query))", "if (false)"),
     test: [repeated, "vouches for a send of another copy"]
   },
   {
@@ -392,5 +393,55 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     rule: "sends: layers",
     edits: edit(requirements, "          (isFenced ? undefined : NOT_FENCED) ??\n", ""),
     test: [layers, "without a store that has conditional writes"]
+  },
+  {
+    id: "busy-sender-blocks-deletion",
+    what: "a receiver waits for a turn of its sender",
+    rule: "sends: deletion",
+    edits: edit(
+      storedSends,
+      "return message === IsDone && takesLedger",
+      "return message === Deliver && false && takesLedger"
+    ),
+    test: [busy, "on gossip, a busy sender can unregister"]
+  },
+  {
+    id: "rollback-restores-send",
+    what: "a rollback brings back a send whose receipt is stored",
+    rule: "sends: deletion",
+    edits: edit("src/process/processImage.ts", "    this.#process.rolledBack()\n", ""),
+    test: [busy, "back by a rollback"]
+  },
+  {
+    id: "receipt-forgotten-during-turn",
+    what: "a receipt is forgotten while a rollback could restore its send",
+    rule: "sends: deletion",
+    edits: edit(outbox, 'if (typeof writer !== "string") keep(writer.checkpoint.image.ledger)', ""),
+    test: [busy, "back by a rollback"]
+  },
+  {
+    id: "busy-sender-unproven",
+    what: "a busy sender answers for the sends of another copy without a write",
+    rule: "sends: deletion",
+    edits: edit(outbox, "const needsProof = !this.#hasMade(stored(), query)", "const needsProof = false"),
+    test: [busy, "only after a write"]
+  },
+  {
+    id: "stored-refusal-ignored",
+    what: "a send is delivered again although its refusal is stored",
+    rule: "sends: deletion",
+    edits: edit(lane, "if (refusal !== undefined) return this.#takeBack(first, refusal, copy)", ""),
+    test: [busy, "comes back once after a kill"]
+  },
+  {
+    id: "deletion-cycle-waits",
+    what: "a handler waits for the deletion of the process whose send it handles",
+    rule: "sends: deletion",
+    edits: edit(
+      "src/registry/unregister.ts",
+      "if (isDeadlocked(ending)) return Exit.fail(unavailable(ending, WAITS_FOR_CALLER))",
+      ""
+    ),
+    test: [busy, "is that of the handler"]
   }
 ]

@@ -1,9 +1,10 @@
 /**
- * The internal messages of stored sends. They are routed like calls, and each has a turn of its own, so its reply says what
- * is stored.
+ * The internal messages of stored sends. They are routed like calls, and each reply says what is stored. Each message has a turn
+ * of its own, except for an `IsDone` to a busy process.
  */
 import { Exit, Schema } from "effect"
 import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
+import type { Envelope } from "../../process/envelope.ts"
 import type { Receipt, SendAddress, SendBatch, SendId } from "../../protocol/rules/sends.ts"
 import { delivery, receipt, refusal } from "../../protocol/wire/sends.ts"
 import { caught } from "../../util/done.ts"
@@ -72,6 +73,11 @@ export const Deliver: LedgerMessage<SendBatch, Receipt> = make("Deliver", delive
 export const IsDone: LedgerMessage<DoneQuery, boolean> = make("IsDone", doneQuery, flag)
 export const TakeBack: LedgerMessage<Return, string | undefined> = make("TakeBack", returned, trouble)
 export const PinAlias: LedgerMessage<Pin, string | undefined> = make("PinAlias", pin, trouble)
+
+export const isDeliveryFrom = (envelope: Envelope | undefined, { name, sworm }: SendAddress): boolean => {
+  const sender = envelope?.message === Deliver ? (envelope.payload as SendBatch).from : undefined
+  return sender?.name === name && sender.sworm === sworm
+}
 
 export const findSendMessage = (type: string, tag: string): Message | undefined =>
   type === TYPE ? [Deliver, IsDone, TakeBack, PinAlias].find((message) => message.tag === tag) : undefined

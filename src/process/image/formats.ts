@@ -11,12 +11,22 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import { decodeTimer, encodeTimer } from "../../protocol/wire/entries.ts"
 import { KeyedAnswers, type Moment } from "../../protocol/rules/keyedAnswers.ts"
 import type { Spec } from "../../protocol/rules/claims.ts"
+import type { Ledger } from "../../protocol/rules/sends.ts"
 import { asArray, asFlag, asTexts } from "../../protocol/wire/reading.ts"
 import { ledgerFormat } from "../../protocol/wire/sends.ts"
 import { collectUnknownFields, withUnknownFields } from "../../model/schemas/unknownFields.ts"
 import { codecAfterReading } from "../../model/schemas/versionedCodec.ts"
 import type { Agenda, Attachments, Image } from "./image.ts"
-import { type AttachedBytes, bytesOf, pack, type PackedState, unpack, withAttachments } from "./packedState.ts"
+import {
+  type AttachedBytes,
+  bytesOf,
+  pack,
+  type PackedState,
+  type StateWithAnswers,
+  unpack,
+  withAttachments,
+  withRecent
+} from "./packedState.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 import { ownTimers } from "../../protocol/wire/suspicion.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
@@ -154,6 +164,18 @@ export const savepointOf = (type: HostedType, image: Image, like: PackedState | 
 
 export const packSavepoint = ({ answers, image, state }: Savepoint): PackedState =>
   withAttachments(state, attachedBytes(image, answers))
+
+/**
+ * Replaces the ledger of a packed savepoint that has one. All other bytes stay, since a running turn may have changed the objects of
+ * the state and the answers in place.
+ */
+export const withLedger = (packed: PackedState, ledger: Ledger): PackedState =>
+  withRecent(packed as StateWithAnswers, (recent) => {
+    const [first, firstEnd] = msgpack.decodePart(recent, 0)
+    const from = asArray(first)[0] === AGENDA_ID ? firstEnd : 0
+    const to = from === 0 ? firstEnd : msgpack.decodePart(recent, from)[1]
+    return [recent.subarray(0, from), entryOf(LEDGER_ID, ledger, ledgerFormat.encode), recent.subarray(to)]
+  })
 
 /** Packs an encoded state with its attachments. */
 export const packImage = (encoded: unknown, attachments: Attachments): PackedState =>

@@ -166,6 +166,16 @@ export const withOtherState = (packed: Uint8Array, plain: unknown): Uint8Array =
   return joined([packed.subarray(0, 1), state, rest], 1 + state.byteLength + rest.byteLength)
 }
 
+/** Replaces the recent attachments of a state, and shares its blocks. */
+export const withRecent = (
+  { blocks, recent, state }: StateWithAnswers,
+  replace: (recent: Uint8Array) => ReadonlyArray<Uint8Array>
+): StateWithAnswers => {
+  const parts = replace(recent.subarray(BYTES_HEADER))
+  const bytes = [...parts, ...blocks.map(({ bytes }) => bytes)].reduce((sum, { byteLength }) => sum + byteLength, 0)
+  return new StateWithAnswers(state, { recent: parts, blocks, bytes })
+}
+
 /** Writes the length of bytes whose header begins at `at`. */
 const setLength = (packed: Uint8Array, at: number, length: number): void =>
   new DataView(packed.buffer, packed.byteOffset).setUint32(at + 1, length)

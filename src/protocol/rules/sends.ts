@@ -14,7 +14,7 @@
  * repeated delivery changes nothing. A sender repeats a delivery until it has a receipt, and delivers nothing after a refused
  * send until it has stored that it came back. So the receiver needs the outcome of the last send only.
  *
- * A receiver forgets a sender that has stored all its receipts. Only an outdated copy can deliver those sends again, and the
+ * A receiver forgets a sender that has stored all its outcomes. Only an outdated copy can deliver those sends again, and the
  * receiver tells them from new ones as SCMP does (Liskov, Shrira and Wroclawski, 1991): numbers follow the sender's clock, and
  * one above all forgotten numbers is new. For any other it gives a ticket, which the sender may use after a fenced write.
  * Clocks decide only how often that is needed.
@@ -57,6 +57,8 @@ export interface StoredSend extends SendId, SendAddress {
   readonly start: { readonly args: Uint8Array; readonly restart: Spec["restart"] } | undefined
   /** The encoded trace context of its turn, or `null`. */
   readonly span: unknown
+  /** Set once the receiver has refused the send, which then waits only for the turn of `returned`. */
+  readonly refusal?: Refusal | undefined
 }
 
 /** Why a send has changed nothing, and never will. */
@@ -148,8 +150,18 @@ export const withoutSends = (ledger: Ledger, isOver: (send: StoredSend) => boole
 
 /** Removes a send that comes back, and the earlier ones to that name, which have their receipts. */
 export const withoutRefused = (ledger: Ledger, refused: StoredSend): Ledger => {
-  const at = ledger.pending.indexOf(refused)
+  const at = ledger.pending.findIndex((send) => isSameSend(send, refused))
   return { ...ledger, pending: ledger.pending.filter((send, index) => index > at || !isTo(send, refused)) }
+}
+
+/** Records the refusals of pending sends. Returns the same ledger if it has them all. */
+export const withRefusals = (ledger: Ledger, refusalOf: (send: StoredSend) => Refusal | undefined): Ledger => {
+  const isNews = (send: StoredSend): boolean => send.refusal === undefined && refusalOf(send) !== undefined
+  if (!ledger.pending.some(isNews)) return ledger
+  return {
+    ...ledger,
+    pending: ledger.pending.map((send) => isNews(send) ? { ...send, refusal: refusalOf(send) } : send)
+  }
 }
 
 export const withPin = (ledger: Ledger, alias: SendAddress, pinned: string): Ledger => ({
@@ -171,7 +183,9 @@ export const nextDelivered = (sends: ReadonlyArray<StoredSend>): ReadonlyArray<S
 
 /** Whether a sender will never deliver these sends again, if this is its latest ledger. */
 export const isDoneWith = ({ pending }: Ledger, to: SendAddress, { series, number }: SendId): boolean =>
-  !pending.some((send) => send.series === series && send.number <= number && isTo(send, to))
+  !pending.some((send) =>
+    send.series === series && send.number <= number && isTo(send, to) && send.refusal === undefined
+  )
 
 // ---- the receiver
 

@@ -19,21 +19,25 @@ export const refusal: Wire.WireFormat<Refusal> = Wire.fields({
 
 // ---- the ledger; its elements are written by hand for speed, since each commit encodes them all
 
-const encodeSend = (send: StoredSend): SendFields => [
-  send.series,
-  send.number,
-  send.sworm,
-  send.name,
-  send.pinned ?? null,
-  send.type,
-  send.tag,
-  send.payload,
-  send.start === undefined ? null : [send.start.args, RESTARTS.indexOf(send.start.restart)],
-  send.span
-]
+const encodeSend = (send: StoredSend): SendFields => {
+  const fields: Array<unknown> = [
+    send.series,
+    send.number,
+    send.sworm,
+    send.name,
+    send.pinned ?? null,
+    send.type,
+    send.tag,
+    send.payload,
+    send.start === undefined ? null : [send.start.args, RESTARTS.indexOf(send.start.restart)],
+    send.span
+  ]
+  if (send.refusal !== undefined) fields.push(refusal.encode(send.refusal))
+  return fields
+}
 
 const decodeSend = (u: unknown): StoredSend => {
-  const [series, number, sworm, name, pinned, type, tag, payload, start, span] = asArray(u)
+  const [series, number, sworm, name, pinned, type, tag, payload, start, span, refused] = asArray(u)
   return {
     series: asText(series),
     number: asCount(number),
@@ -47,7 +51,8 @@ const decodeSend = (u: unknown): StoredSend => {
       const [args, restart] = asArray(pair)
       return { args: asOwnBytes(args), restart: asIndexOf(RESTARTS, restart) }
     }),
-    span
+    span,
+    ...refused !== undefined && { refusal: refusal.decode(refused) }
   }
 }
 

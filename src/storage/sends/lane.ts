@@ -132,6 +132,8 @@ export class SendLane {
     const [first] = sends
     if (first === undefined || !Rules.isSameSend(first, attempts.send)) return proceed
     const { copy, process: { name, sworm } } = outbox
+    const refusal = outbox.refusalOf(first)
+    if (refusal !== undefined) return this.#takeBack(first, refusal, copy)
     const owns = sends.flatMap((send) => outbox.own(send) ?? [])
     for (const own of owns) own.isTried = true
     const continuity = outbox.own(first)?.continuity
@@ -170,9 +172,11 @@ export class SendLane {
     const gone = (detail: string): LaneStep => this.#takeBack(send, { reason: "NotRegistered", detail }, copy)
     switch (obstacle._tag) {
       case "Refused":
-        return obstacle.refusal.reason === "NotRegistered"
-          ? this.#unlessEndedWith(send, copy, () => gone(obstacle.refusal.detail))
-          : this.#takeBack(send, obstacle.refusal, copy)
+        if (obstacle.refusal.reason === "NotRegistered") {
+          return this.#unlessEndedWith(send, copy, () => gone(obstacle.refusal.detail))
+        }
+        this.#outbox.noteRefused(send, obstacle.refusal, copy)
+        return this.#takeBack(send, obstacle.refusal, copy)
       case "Died":
         // a death is progress: long pauses between its steps would starve a send whose receiver is often replaced
         attempts.failures = attempts.deaths++

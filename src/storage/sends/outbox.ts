@@ -39,8 +39,10 @@ export class Outbox {
   /** Never goes back, even if a turn is undone: that turn may have been stored. */
   #lastNumber = 0
   readonly #own = new Map<number, OwnSend>()
-  /** Sends with a receipt, which the stored image still has. */
+  /** Sends with a receipt, which an image of the process still has. */
   readonly #handled = new Set<number | string>()
+  /** Sends that their receivers have refused, each with the `copy` that has learnt that. */
+  readonly #refused = new Map<number | string, { readonly refusal: Rules.Refusal; readonly copy: string }>()
   /** The turns of `returned`. */
   readonly #returning = new WeakSet<Writer>()
 
@@ -123,25 +125,60 @@ export class Outbox {
     for (const send of sends) this.#handled.add(this.#idOf(send))
   }
 
+  noteRefused(send: Rules.StoredSend, refusal: Rules.Refusal, copy: string): void {
+    this.#refused.set(this.#idOf(send), { refusal, copy })
+  }
+
+  /** Returns the refusal of a send that must not be delivered again, since its receiver may have forgotten it. */
+  readonly refusalOf = (send: Rules.StoredSend): Rules.Refusal | undefined => {
+    const known = this.#refused.get(this.#idOf(send))
+    return send.refusal ?? (known !== undefined && known.copy === this.copy ? known.refusal : undefined)
+  }
+
   get hasReceipts(): boolean {
     return this.#handled.size > 0
   }
 
-  /** Removes the sends with a receipt from the present image. */
-  applyReceipts(): void {
-    if (!this.hasReceipts) return
-    this.process.image.changeLedger((ledger) =>
-      Rules.withoutSends(ledger, (send) => this.#handled.has(this.#idOf(send)))
-    )
+  readonly #withReceipts = (ledger: Rules.Ledger): Rules.Ledger => {
+    const rest = Rules.withoutSends(ledger, (send) => this.#handled.has(this.#idOf(send)))
+    return this.#refused.size === 0 ? rest : Rules.withRefusals(rest, this.refusalOf)
   }
 
-  /** Forgets the sends that neither the stored nor the present image has. */
+  /** Removes the sends with a receipt from the present image, and records the refusals in it. */
+  applyReceipts(): void {
+    if (this.hasReceipts || this.#refused.size > 0) this.process.image.changeLedger(this.#withReceipts)
+  }
+
+  /** Forgets the sends that no image has: neither the stored one, nor the present one, nor one that a rollback would restore. */
   tidy(): void {
+    const { image } = this.process
     const left = new Set<number | string>()
-    for (const send of this.#stored) left.add(this.#idOf(send))
-    for (const send of this.process.image.parts.ledger?.pending ?? []) left.add(this.#idOf(send))
+    const keep = (ledger: Rules.Ledger | undefined): void =>
+      ledger?.pending.forEach((send) => left.add(this.#idOf(send)))
+    keep(image.stored?.image.ledger)
+    keep(image.parts.ledger)
+    for (const writer of [...image.turns, ...image.authorsSince(0)]) {
+      if (typeof writer !== "string") keep(writer.checkpoint.image.ledger)
+    }
     for (const id of this.#handled) if (!left.has(id)) this.#handled.delete(id)
+    for (const id of this.#refused.keys()) if (!left.has(id)) this.#refused.delete(id)
     for (const number of this.#own.keys()) if (!left.has(number)) this.#own.delete(number)
+  }
+
+  /** Whether this copy has made the send. Otherwise it may be an outdated copy, whose image is from before the send. */
+  #hasMade(ledger: Rules.Ledger, { number, series }: Rules.SendId): boolean {
+    return series === this.#series && ledger.lastNumber >= number
+  }
+
+  /** Like `isDone`, but needs no turn: it answers from the stored image, and stores the receipts that this lacks. */
+  isDoneBesideTurns(query: DoneQuery): Effect.Effect<boolean> {
+    const { image, snapshots } = this.process
+    const stored = (): Rules.Ledger => image.stored?.image.ledger ?? Rules.EMPTY_LEDGER
+    const isDone = (ledger: Rules.Ledger): boolean => Rules.isDoneWith(ledger, query.to, query)
+    if (!isDone(this.#withReceipts(stored()))) return Exit.succeed(false)
+    const needsProof = !this.#hasMade(stored(), query)
+    if (isDone(stored()) && !needsProof && snapshots!.isStoredInEpoch) return Exit.succeed(true)
+    return Effect.map(snapshots!.commitLedger(this.#withReceipts, needsProof), (is) => is && isDone(stored()))
   }
 
   // ---- turns
@@ -151,9 +188,7 @@ export class Outbox {
     this.applyReceipts()
     const ledger = this.process.image.parts.ledger ?? Rules.EMPTY_LEDGER
     if (!Rules.isDoneWith(ledger, query.to, query)) return false
-    // otherwise this may be an outdated copy, whose image is from before the send
-    const hasHadIt = query.series === this.#series && ledger.lastNumber >= query.number
-    if (!hasHadIt) this.process.image.changeLedger(Rules.touched)
+    if (!this.#hasMade(ledger, query)) this.process.image.changeLedger(Rules.touched)
     return true
   }
 

@@ -20,6 +20,7 @@ import type { Hosted } from "../../model/hosted/hosted.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { SendArguments, SendsOwner } from "../../process/owner.ts"
+import { takesLedger } from "../../process/processSnapshots.ts"
 import { encodeSpan } from "../../process/tracing.ts"
 import { CurrentWriter } from "../../process/processImage.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
@@ -66,6 +67,8 @@ class Office {
   storedMs: number
   wasInUse = false
   isUnmarking = false
+  /** Number of receivers that wait for an answer which takes no turn. */
+  answering = 0
   /** Number of attempts to unregister the process that wait for its sends. */
   settling = 0
   /** When the last of them gave up. Another may follow within `SETTLE_MS`. */
@@ -227,6 +230,27 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     })
   }
 
+  /** The deletion of a receiver waits for `IsDone`, so that must not wait for a handler, which may be waiting for the deletion. */
+  answersBesideTurns(process: LocalProcess, envelope: Envelope): boolean {
+    if (!this.#needsNoTurn(process, envelope)) return false
+    const office = this.#officeOf(process)
+    office.answering++
+    this.#parts.core.parts.fork(Effect.map(office.outbox.isDoneBesideTurns(envelope.payload as DoneQuery), (isDone) => {
+      office.answering--
+      envelope.answer(Exit.succeed(isDone))
+    }))
+    return true
+  }
+
+  #needsNoTurn(process: LocalProcess, { message }: Envelope): boolean {
+    return message === IsDone && takesLedger(process) && whyUnfit(process, this.#parts.isFenced) === undefined &&
+      this.#officeOf(process).answering < Rules.MAX_PENDING_SENDS
+  }
+
+  rolledBack(process: LocalProcess): void {
+    this.#offices.get(process)?.outbox.applyReceipts()
+  }
+
   beforeCommit(process: LocalProcess): void {
     const office = this.#offices.get(process)
     office?.outbox.applyReceipts()
@@ -259,6 +283,11 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const isEnding = process.image.isStopping || (this.#offices.get(process)?.settling ?? 0) > 0
     if (process.isDraining && !isEnding && !process.isEnding) process.ending.drain(false)
     if (this.#hasWork(process)) this.#beginTending(process)
+    if (process.waiting < 2) return
+    // These messages have arrived during the start, and would now wait for a handler.
+    for (const envelope of process.queued.slice(1)) {
+      if (this.#needsNoTurn(process, envelope) && process.cancel(envelope)) this.answersBesideTurns(process, envelope)
+    }
   }
 
   hasDelayedEnd(process: LocalProcess): boolean {

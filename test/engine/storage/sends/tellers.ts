@@ -95,6 +95,8 @@ export class Tellers {
   onReturn = (line: string, _send: Sends.Returned<Receivers>): ReadonlyArray<string> => [`+${line}`]
   /** Stands between the nodes and the stores. */
   onWrite = <A, E>(_write: Write, apply: Effect.Effect<A, E>): Effect.Effect<A, E> => apply
+  /** Runs in each `init` that is given a state. */
+  onInit: Effect.Effect<void> = Effect.void
   /** Whether `init` dies if it is given a state. */
   refusesStates = false
 
@@ -148,7 +150,12 @@ export class Tellers {
     const handle = ({ steps }: { readonly steps: ReadonlyArray<string> }, self: Self) => this.#run(steps, self)
     const sender = Sends.from(type, [type])
     const accounts = Release.toLayer(sendsNothing || id === plainHost ? type as typeof sender : sender, {
-      init: ({ handoff }) => this.refusesStates && handoff !== undefined ? Effect.die("refused") : Effect.succeed([]),
+      init: ({ handoff }) =>
+        handoff === undefined
+          ? Effect.succeed([])
+          : this.refusesStates
+          ? Effect.die("refused")
+          : Effect.as(this.onInit, []),
       run,
       handlers: { Do: handle, Pay: handle, Read: (_, { state }) => Ref.get(state) },
       returned: (send, self) => {
