@@ -1,6 +1,10 @@
 /** Notices mistakes in the code of a process that would lose changes without a sign. */
 import type { Ref } from "effect"
 import type { HostedType, Message } from "../model/hosted/hosted.ts"
+import { savepointOf } from "./image/formats.ts"
+import type { Image } from "./image/image.ts"
+import { haveSameState } from "./image/packedState.ts"
+import type { Turn } from "./processImage.ts"
 import { reportMistake } from "../util/mistakes.ts"
 import { setUnwatched, watchedRef } from "../util/watchedRef.ts"
 
@@ -12,6 +16,38 @@ export const checkFields = ({ name, state: codec }: HostedType, state: unknown):
   if (field !== undefined) {
     reportMistake(`The field "${field}" of the state of "${name}" is not stored: add it to the schema`)
   }
+}
+
+/** The first turns of each type are checked for a mutation, and later one in `CHECK_EVERY`, a prime so that no pattern evades it. */
+const CHECKED_TURNS = 100
+const CHECK_EVERY = 127
+const turnCounts = new WeakMap<HostedType, number>()
+
+/** Warns if the state at the beginning of a turn is no longer the one that was encoded after the previous turn. */
+export const checkForMutation = (type: HostedType, turn: Turn): void => {
+  const count = turnCounts.get(type) ?? 0
+  turnCounts.set(type, count + 1 < CHECKED_TURNS + CHECK_EVERY ? count + 1 : CHECKED_TURNS)
+  if (count > CHECKED_TURNS || !isMutated(type, turn)) return
+  reportMistake(
+    `The state of a "${type.name}" was mutated between two turns, and the next turn stores that mutation. The state probably ` +
+      "shares an object with a constant that init returns, a response that its caller changes, or a payload that its caller " +
+      "reuses. Copy that object"
+  )
+}
+
+const isMutated = (type: HostedType, { checkpoint: { image, packed }, image: owner }: Turn): boolean => {
+  const encode = (of: Image | undefined): Uint8Array | undefined => {
+    const saved = of && savepointOf(type, of, packed)
+    return typeof saved === "object" ? saved.state : undefined
+  }
+  if (packed === undefined) return false
+  const present = encode(image)
+  if (present === undefined) return true
+  if (haveSameState(present, packed)) return false
+  // The bytes also differ if the schema adds a nonce or a time, or if decoding has filled in a default.
+  const [again, restored] = [encode(image), encode(owner.decode(packed))]
+  return again !== undefined && haveSameState(present, again) && restored !== undefined &&
+    !haveSameState(present, restored)
 }
 
 /** Returns the copy of the state for a message that only reads. It warns when it is changed. */

@@ -5,7 +5,7 @@ import type { Message } from "../model/hosted/hosted.ts"
 import type { Self } from "../Process.ts"
 import { nestingOf } from "../protocol/wire/nesting.ts"
 import { hasTracer } from "../util/traceContext.ts"
-import { stateToRead } from "./codeMistakes.ts"
+import { checkForMutation, stateToRead } from "./codeMistakes.ts"
 import { callError, type Envelope, isRead, NO_CHAIN, refuseInTurn } from "./envelope.ts"
 import { keepingIndexes } from "./indexedTurn.ts"
 import { handleOnce, type Remembering } from "./keyedCalls.ts"
@@ -54,6 +54,10 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): Invoked => {
     const tooDeep = isUnchecked ? nestingOf(envelope.payload) : undefined
     if (tooDeep !== undefined) return refuseInTurn(envelope, notRun(process.name, "Encoding", `its payload ${tooDeep}`))
     envelope.turn = process.image.beginTurn()
+    // `run` shares the objects of the state by design, and a rollback leaves its mutations in place.
+    if (process.isAtomic && !process.hasRun && process.image.stored !== undefined) {
+      checkForMutation(process.type, envelope.turn)
+    }
   }
   if (envelope.firing !== undefined && !process.timetable.beginsFiring(envelope)) return Exit.void
   const isReader = isRead(envelope) && !message.isStream && hasCollections(process.type)

@@ -517,5 +517,12 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "orders",
     edits: edit("src/process/processSnapshots.ts", "first !== undefined && ", "false && "),
     test: ["test/simulation/programs/scenarios.test.ts", "a first turn changes a group"]
+  },
+  {
+    id: "mutation-unnoticed-later",
+    what: "only the first turns of a type are checked for a mutated state",
+    rule: "turns",
+    edits: edit("src/process/codeMistakes.ts", "if (count > CHECKED_TURNS ||", "if (count >= CHECKED_TURNS ||"),
+    test: ["test/engine/process/turns/sharedState.test.ts", "even after many turns"]
   }
 ]
