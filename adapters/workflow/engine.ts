@@ -15,7 +15,7 @@ import type { Pass, RegisteredWorkflow } from "./pass.ts"
 import { RunningExecution } from "./running.ts"
 import { jobsOn } from "./runningJobs.ts"
 import { type SecretPaths, secretsOfResult } from "./secrets.ts"
-import { activityExecute, currentPass, deferredResult, scheduleClock, settling } from "./steps.ts"
+import { activityExecute, currentPass, deferredResult, entering, scheduleClock, settling } from "./steps.ts"
 import { type Clients, swormOf } from "./sworms.ts"
 import { ResidentExecution } from "./turns.ts"
 import { beforeNewStep } from "./undoing.ts"
@@ -187,12 +187,14 @@ export const makeEngine = Effect.fnUntraced(function* (
   const engine: EngineService = {
     ...made,
     activityExecute: (activity, attempt) => settling(made.activityExecute(activity, attempt)),
-    deferredResult: (deferred) => settling(made.deferredResult(deferred)),
+    deferredResult: (deferred) => entering(settling(made.deferredResult(deferred))),
     deferredDone: (deferred, options) =>
       Effect.provideService(settling(made.deferredDone(deferred, options)), DeferredSecrets, secretsOfResult(deferred)),
     // drops effect's finalizer that interrupts a child: it misses those in races, and hits those of compensations
     execute: (workflow, options) =>
-      Effect.suspend(() => Effect.provideService(made.execute(workflow, options), Scope.Scope, Scope.makeUnsafe()))
+      entering(
+        Effect.suspend(() => Effect.provideService(made.execute(workflow, options), Scope.Scope, Scope.makeUnsafe()))
+      )
   }
   return engine
 })

@@ -1,5 +1,6 @@
 /** The fibers of a pass: which one has forked which, and whether they all wait for results. */
 import { Fiber, type Supervisor } from "effect"
+import { UserFinalizers } from "./finalizers.ts"
 
 export type BranchFiber = Fiber.Fiber<unknown, unknown>
 
@@ -7,6 +8,7 @@ export type BranchFiber = Fiber.Fiber<unknown, unknown>
 export const AWAITS_RESULT: object = {}
 
 export class FiberTree {
+  readonly finalizers: UserFinalizers = new UserFinalizers()
   readonly #parents = new WeakMap<BranchFiber, BranchFiber>()
   /** The fibers that run, or that wait for something outside the pass, such as a timer or a promise. */
   readonly #active = new Set<BranchFiber>()
@@ -16,14 +18,23 @@ export class FiberTree {
       this.#active.add(fiber)
       // a race names no parent
       const parent = named ?? Fiber.getCurrent()
-      if (parent !== undefined) this.#parents.set(fiber, parent)
+      if (parent === undefined) return
+      this.#parents.set(fiber, parent)
+      this.finalizers.noteFork(fiber, parent)
     },
     onEnd: (fiber) => {
       this.#active.delete(fiber)
       this.#parents.delete(fiber)
     },
-    onBlock: (fiber, blockedOn) => this.#isWithinPass(blockedOn) && this.#active.delete(fiber),
-    onUnblock: (fiber) => this.#active.add(fiber)
+    onBlock: (fiber, blockedOn) => {
+      if (!this.#isWithinPass(blockedOn)) return
+      this.#active.delete(fiber)
+      this.finalizers.noteWaiting(fiber)
+    },
+    onUnblock: (fiber) => {
+      this.#active.add(fiber)
+      this.finalizers.noteResumed(fiber)
+    }
   }
 
   /** Whether only a new result can make the body or any other fiber continue. Without a supervisor, the body is unknown. */

@@ -261,6 +261,8 @@ export class Pass implements CallingPass {
     // A suspension cancels timeouts, and frees the slot of an activity that waits.
     const isIdle = branches.fibers.awaitsOnlyResults(body) && this.inner.size === 0
     if (size < this.registered.minParkedSize || this.#hasExpired || mayEnd || needsReplay || !isIdle) return false
+    // A suspension also releases the permits and locks around the wait.
+    if (branches.fibers.finalizers.isAroundWait) return false
     this.#parked = { entries: known.count, size, unseen: [] }
     this.#isRecovering = false
     // The body may end while the pass is parked, since other code can interrupt its fibers.
@@ -419,8 +421,13 @@ export class Pass implements CallingPass {
       const payload = yield* Effect.catch(read, (why) => this.stuck(`the payload ${why}`))
       const watched = Effect.withFiber((fiber) => {
         this.#body = fiber
+        const entered = Effect.suspend(() => {
+          const { fibers } = this.branches
+          fibers.finalizers.enterBody(fiber, fibers.parentOf(fiber))
+          return body(payload, this.self.name)
+        })
         return Effect.onExit(
-          body(payload, this.self.name),
+          entered,
           (exit) =>
             this.isStopping && !this.#isAbandoned
               ? Effect.andThen(this.registered.interruptChildren(this), () => this.#honourInterrupt(exit))

@@ -53,6 +53,14 @@ const inPass = <A, R>(
 export const settling = <A, R>(step: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
   Effect.flatMap(currentPass, (pass) => pass?.branches.owed.settling(step) ?? step)
 
+/** Runs a step that Effect has just wrapped, and that may wait for a result. */
+export const entering = <A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  Effect.withFiber((fiber) => {
+    const pass = fiber.getRef(CurrentPass)
+    if (pass instanceof Pass) pass.branches.fibers.finalizers.enterStep(fiber)
+    return step
+  })
+
 export const orStuck = <A, R>(
   pass: Pass,
   key: string,

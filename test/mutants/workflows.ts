@@ -181,5 +181,12 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     rule: "workflows",
     edits: edit("adapters/workflow/children.ts", "!isBegun && !pass.isStopping", "!pass.isStopping"),
     test: [engine, "run again for a parent that outlives it"]
+  },
+  {
+    id: "parked-with-permit",
+    what: "a pass is parked within a finalizer of the user",
+    rule: "workflows",
+    edits: edit("adapters/workflow/pass.ts", "if (branches.fibers.finalizers.isAroundWait) return false", ""),
+    test: ["test/workflow/parking.long.test.ts", "releases its permit"]
   }
 ]

@@ -1,5 +1,5 @@
 // A large execution continues in memory when a result arrives, and otherwise behaves like any suspended execution.
-import { Effect, Fiber, Layer, Schema, Scope } from "effect"
+import { Effect, Fiber, Layer, Schema, Scope, Semaphore } from "effect"
 import { DurableClock, DurableDeferred, DurableQueue, Workflow, type WorkflowEngine } from "effect/workflow"
 import { describe, expect, it } from "vitest"
 import { ClockQueue } from "../../adapters/workflow/clocks.ts"
@@ -30,13 +30,15 @@ const race = (at: number) =>
 
 const start = async (body: Step, parksAll = false) => {
   const notes = new Notes()
+  // A finalizer would keep the pass from being parked.
+  const noteEnd = Effect.map(Effect.fiber, (fiber) => fiber.addObserver(() => notes.lines.push("ended")))
   const program = Layer.mergeAll(
     Parent.toLayer(() =>
       notes.note("pass").pipe(
+        Effect.andThen(noteEnd),
         Effect.andThen(notes.undoable("first")),
         Effect.andThen(body),
-        Effect.andThen(notes.step("last")),
-        Effect.ensuring(notes.note("released"))
+        Effect.andThen(notes.step("last"))
       )
     ),
     Child.toLayer(({ key }) => Effect.as(clock(Number(key)), key)),
@@ -91,13 +93,73 @@ it("a ring examines no more clocks among ten times as many", () => {
   expect(examinedPerRing(1000)).toBeLessThan(1.1 * examinedPerRing(100))
 })
 
+describe("a large pass", () => {
+  const permit = Semaphore.makeUnsafe(Infinity)
+  const withPermit = (step: Step): Step => permit.withPermit(step)
+  const acquiring = (step: Step): Step => Effect.acquireUseRelease(Effect.void, () => step, () => Effect.void)
+  const ensuring = (step: Step): Step => Effect.ensuring(step, Effect.void)
+  const both = (step: Step): Step => Effect.all([signal(1), step], { concurrency: 2 })
+  const isParked = async (body: Step): Promise<boolean> => (await start(body, true)).notes.count("ended") === 0
+
+  it.each<readonly [string, Step]>([
+    ["a permit", withPermit(signal(0))],
+    ["a permit around concurrent branches", withPermit(both(signal(0)))],
+    ["a permit in one branch", both(withPermit(signal(0)))],
+    ["a permit around a race", withPermit(race(50))],
+    [
+      "a permit within a race",
+      DurableDeferred.raceAll({
+        name: "race",
+        success: Schema.Unknown,
+        error: Schema.String,
+        effects: [withPermit(signal(0))]
+      })
+    ],
+    [
+      "a permit that it takes after a fork",
+      Effect.flatMap(Effect.forkChild(signal(0)), (fiber) => withPermit(Fiber.join(fiber)))
+    ],
+    ["ensuring", ensuring(job(0).pipe(Effect.andThen(signal(0))))],
+    ["acquireUseRelease around a deferred", acquiring(signal(0))],
+    ["acquireUseRelease around a child", acquiring(child(50))],
+    ["a scope of its own", Effect.scoped(Effect.andThen(Effect.addFinalizer(() => Effect.void), signal(0)))],
+    ["the scope of its body", Effect.andThen(Effect.addFinalizer(() => Effect.void), signal(0)) as Step]
+  ])("is not parked within %s", async (_, body) => {
+    expect(await isParked(body)).toBe(false)
+  })
+
+  it.each<readonly [string, Step]>([
+    ["a span", Effect.withSpan(signal(0), "wait")],
+    [
+      "a traced function",
+      Effect.fn("wait")(function* () {
+        yield* signal(0)
+      })()
+    ],
+    ["a service and log annotations", Effect.annotateLogs(signal(0), "step", "wait")],
+    ["a compensation", Workflow.withCompensation(signal(0), () => Effect.void) as Step],
+    ["a race", Effect.race(signal(0), signal(1))],
+    ["no finalizer any more", Effect.andThen(withPermit(ensuring(Effect.yieldNow)), signal(0))]
+  ])("is parked within %s", async (_, body) => {
+    expect(await isParked(body)).toBe(true)
+  })
+
+  it("releases its permit while it waits", async () => {
+    const one = Semaphore.makeUnsafe(1)
+    const { cluster } = await start(one.withPermit(Effect.forEach(range(120), signal, { concurrency: "unbounded" })))
+    expect(await cluster.get("a", Effect.map(one.withPermitsIfAvailable(1)(Effect.void), ({ _tag }) => _tag))).toBe(
+      "Some"
+    )
+  })
+})
+
 describe("a parked pass", () => {
   const indexes = range(200)
   const all = Effect.forEach(indexes, signal, { concurrency: "unbounded" })
 
   it("is polled like a pass that has suspended", async () => {
     const [parked, replayed] = [await start(signal(0), true), await start(signal(0))]
-    expect([parked.notes.count("released"), replayed.notes.count("released")]).toEqual([0, 1])
+    expect([parked.notes.count("ended"), replayed.notes.count("ended")]).toEqual([0, 1])
     expect(parked.suspended).toStrictEqual(replayed.suspended)
   })
 
@@ -119,7 +181,7 @@ describe("a parked pass", () => {
   it("expires without a compensation, even if the execution is polled", async () => {
     const { cluster, id, notes, succeed, untilNoted } = await start(all)
     await cluster.get("a", Effect.repeat(Effect.delay(Parent.poll(id), 1000), { times: 30 }))
-    expect(notes.lines).toEqual(["pass", "first", "released"])
+    expect(notes.lines).toEqual(["pass", "first", "ended"])
     await cluster.get("a", Effect.forEach(indexes, succeed))
     await untilNoted("last")
     expect([notes.count("pass"), notes.count("undo first")]).toEqual([2, 0])
@@ -128,26 +190,7 @@ describe("a parked pass", () => {
   it("is replaced by a replay after a resume", async () => {
     const { cluster, id, notes } = await start(all)
     await cluster.get("a", Effect.andThen(Parent.resume(id), untilResult(Parent, id, "Suspended")))
-    expect(notes.lines).toEqual(["pass", "first", "released", "pass"])
-  })
-
-  it("runs its finalizers before the replay that follows its expiry", async () => {
-    const slow = new Notes()
-    const { cluster, notes, succeed, untilNoted } = await start(
-      Effect.ensuring(signal(0), Effect.andThen(slow.note("finalizing"), Effect.sleep(1000))),
-      true
-    )
-    await cluster.get("a", Effect.andThen(slow.has("finalizing"), succeed(0)))
-    await untilNoted("last")
-    expect(notes.lines.slice(0, 4)).toEqual(["pass", "first", "released", "pass"])
-  })
-
-  it("runs the activities of its finalizers when it expires", async () => {
-    const lock = new Notes()
-    const release = Effect.andThen(Effect.orDie(lock.step("audit")), lock.note("unlocked"))
-    const { untilNoted } = await start(Effect.ensuring(all, release))
-    await untilNoted("released")
-    expect(lock.lines).toEqual(["audit", "unlocked"])
+    expect(notes.lines).toEqual(["pass", "first", "ended", "pass"])
   })
 
   it("shows no failure to the resources of the workflow's scope when it expires", async () => {
@@ -166,13 +209,13 @@ describe("a parked pass", () => {
     const { cluster, id, notes, succeed } = await start(Effect.withFiber((fiber) => (body = fiber, all)))
     await cluster.get("a", Effect.andThen(Fiber.interrupt(body), Effect.delay(succeed(0), 1000)))
     await cluster.get("a", untilResult(Parent, id, "Complete"))
-    expect(notes.lines).toEqual(["pass", "first", "released", "undo first"])
+    expect(notes.lines).toEqual(["pass", "first", "ended", "undo first"])
   })
 
-  it("runs its finalizers, but no compensation, when its node leaves", async () => {
+  it("ends without a compensation when its node leaves", async () => {
     const { cluster, notes, succeed, untilNoted } = await start(all)
     await cluster.leave("a")
-    expect(notes.lines).toEqual(["pass", "first", "released"])
+    expect(notes.lines).toEqual(["pass", "first", "ended"])
     await cluster.form("b")
     await cluster.get("b", Effect.forEach(indexes, succeed))
     await untilNoted("last")
@@ -192,7 +235,7 @@ describe("a parked pass", () => {
     const { cluster, fail, id, notes } = await start(all)
     await cluster.get("a", cause === "a failure" ? fail(150) : Parent.interrupt(id))
     await cluster.get("a", untilResult(Parent, id, "Complete"))
-    expect(notes.lines).toEqual(["pass", "first", "released", "undo first"])
+    expect(notes.lines).toEqual(["pass", "first", "ended", "undo first"])
   })
 
   it("gets a result that arrives while its suspension is being stored", async () => {
@@ -206,6 +249,6 @@ describe("a parked pass", () => {
   it("doesn't replace a suspension that cancels a timeout", async () => {
     const { cluster, notes } = await start(Effect.ignore(Effect.timeout(all, "2 seconds")))
     await cluster.pass(4000)
-    expect(notes.lines).toEqual(["pass", "first", "released"])
+    expect(notes.lines).toEqual(["pass", "first", "ended"])
   })
 })
