@@ -158,7 +158,37 @@ export interface Handoff {
   readonly pause: (node?: string) => Effect.Effect<void, Unavailable>
   /** Resumes rebalancing after `pause`. It is unrelated to `Handoff.resume(state)`, which `beginHandoff` returns. */
   readonly resume: (node?: string) => Effect.Effect<void, Unavailable>
+  /**
+   * Runs a step in which a shutdown waits for retried work. Calls to the sworms that have closed keep waiting during that step.
+   *
+   * @internal
+   */
+  readonly finishWork?: (<A>(wait: Effect.Effect<A>) => Effect.Effect<A>) | undefined
 }
 
 /** The key of the service: `yield* Handoff.Handoff`. */
 export const Handoff: Context.Service<Handoff, Handoff> = ofBackend<Handoff>("sworm/Handoff")
+
+// ---- for modules that are built on Sworm
+
+/**
+ * Work outside a turn that runs again if a shutdown interrupts it, such as an activity. Its calls wait if this node closes the
+ * callee's sworm.
+ *
+ * @internal
+ */
+export interface RetriedWork {
+  /** Whether its outcome will be ignored, so that even uninterruptible code may get the error. */
+  readonly isAbandoned: () => boolean
+  /** Called when one of its calls begins or ceases to wait. */
+  readonly countWaiting: (change: 1 | -1) => void
+}
+
+/**
+ * The retried work whose code runs on a fiber.
+ *
+ * @internal
+ */
+export const CurrentWork: Context.Reference<RetriedWork | undefined> = Context.Reference("sworm/CurrentWork", {
+  defaultValue: (): RetriedWork | undefined => undefined
+})

@@ -1,14 +1,14 @@
 /** The functions of a `WorkflowEngine`: those for callers send messages to executions, and `register` hosts a workflow's sworm. */
 import { Context, Effect, Layer, Ref, Scope, Semaphore } from "effect"
 import { type Workflow, WorkflowEngine } from "effect/workflow"
-import { Log, type Placement, Process, Sworm, SwormError } from "../../mod.ts"
+import { Log, type Placement, Process, type Sworm, SwormError } from "../../mod.ts"
 import { ActivityConcurrency } from "./annotations.ts"
 import { executeChild, interruptChildren } from "./children.ts"
 import { childKey, deferredKey, discardedKey, JOURNAL_FULL, signalledKey, wordsFor } from "./entries.ts"
 import { Execution, type Interrupt, NOT_STARTED } from "./execution.ts"
 import { handlers } from "./handlers.ts"
 import { Insisting, refuse } from "./retry.ts"
-import { RunningActivities } from "./leaving.ts"
+import { finishing, RunningActivities } from "./leaving.ts"
 import { type ExecuteOptions, Messenger } from "./messenger.ts"
 import { MinParkedSize } from "./parking.ts"
 import type { Pass, RegisteredWorkflow } from "./pass.ts"
@@ -144,11 +144,8 @@ const makeRegister = (
     const services = Context.merge(backend, yield* Effect.context<Scope.Scope>())
     yield* Effect.provideContext(Layer.build(Layer.provide(sworm.layer, executions)), services)
     // runs before the sworm's own finalizer moves the executions away
-    yield* Effect.addFinalizer(() =>
-      Sworm.shuttingDown(
-        Effect.all([registered.activities.finish(tag, finishMs), jobs.finishOf(tag)], { concurrency: 2 })
-      )
-    )
+    const finish = Effect.all([registered.activities.finish(tag, finishMs), jobs.finishOf(tag)], { concurrency: 2 })
+    yield* Effect.addFinalizer(() => finishing(backend, finish))
   })
 }
 

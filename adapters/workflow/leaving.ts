@@ -1,6 +1,11 @@
 /** Counts the activities of a workflow that run on this node, so that the node lets them finish before it leaves. */
-import { Effect, Latch } from "effect"
+import { Context, Effect, Latch } from "effect"
+import { Handoff, Sworm } from "../../mod.ts"
 import { warn } from "./warn.ts"
+
+/** Runs a step in which a node that shuts down waits for its activities or jobs. */
+export const finishing = <A>(backend: Context.Context<Sworm.Backend>, wait: Effect.Effect<A>): Effect.Effect<A> =>
+  Sworm.shuttingDown(Context.getOrUndefined(backend, Handoff.Handoff)?.finishWork?.(wait) ?? wait)
 
 export class RunningActivities {
   readonly #none = Latch.makeUnsafe(true)
@@ -12,12 +17,23 @@ export class RunningActivities {
     return this.#isLeaving
   }
 
-  count<A, E, R>(activity: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
-    return Effect.acquireUseRelease(
-      Effect.sync(() => ++this.#count === 1 && this.#none.closeUnsafe()),
-      () => activity,
-      () => Effect.sync(() => void (--this.#count === 0 && this.#none.openUnsafe()))
-    )
+  /** Counts an activity, except while it waits for a sworm that this node has closed: the activity can't finish here then. */
+  count<A, E, R>(activity: Effect.Effect<A, E, R>, isAbandoned: () => boolean): Effect.Effect<A, E, R> {
+    return Effect.suspend(() => {
+      // The activity counts while nothing blocks it. Its end blocks it for good.
+      let blocks = 1
+      const block = (change: 1 | -1): void => {
+        const wasCounted = blocks === 0
+        blocks += change
+        if (blocks === 0 && ++this.#count === 1) this.#none.closeUnsafe()
+        if (wasCounted && --this.#count === 0) this.#none.openUnsafe()
+      }
+      return Effect.acquireUseRelease(
+        Effect.sync(() => block(-1)),
+        () => Effect.provideService(activity, Handoff.CurrentWork, { isAbandoned, countWaiting: block }),
+        () => Effect.sync(() => block(1))
+      )
+    })
   }
 
   /** Waits until the results of the running activities are stored, for a limited time. */

@@ -187,7 +187,7 @@ const beginActivity = Effect.fnUntraced(function* (pass: Pass, call: ActivityCal
   if (yield* IsInActivity) return yield* run
   if (activities.isLeaving || pass.isAbandoned) return yield* pass.untilAbandoned
   // a short clock is an activity that sleeps, and is not worth waiting for
-  return yield* isClock ? run : activities.count(run)
+  return yield* isClock ? run : activities.count(run, () => pass.isAbandoned)
 })
 
 /** Begins an activity when a slot is free. An interrupt of the execution ends that wait. */

@@ -1,5 +1,6 @@
 /** The parts that everything on one node shares. */
 import { Context, type Effect } from "effect"
+import type { ClosingSworms } from "../messaging/calls/closingSworms.ts"
 import type { LocalDispatch } from "../messaging/calls/dispatch.ts"
 import type { Move } from "../Handoff.ts"
 import type { Node } from "../Node.ts"
@@ -72,6 +73,7 @@ export interface CoreParts {
   readonly timings: Timings
   readonly workload: Workload
   readonly dispatch: LocalDispatch
+  readonly closingSworms: ClosingSworms
   readonly owner: Port<ProcessOwner>
   readonly listener: Port<NameListener>
   /** Emitted when a change of members, hosts or quorum may affect placement. */

@@ -1,11 +1,14 @@
 import { Context, type Effect } from "effect"
 import type { ProcessBasics } from "./basics.ts"
-import type { WaitGraph } from "./waitGraph.ts"
+import type { RunningHandler, WaitGraph } from "./waitGraph.ts"
 
 /** A process, as the calls and registrations that its code makes see it. */
 export interface CallingProcess extends ProcessBasics {
   readonly waits: WaitGraph
-  readonly handlers: { readonly heldTurns: Effect.Effect<boolean> | undefined }
+  readonly handlers: {
+    readonly heldTurns: Effect.Effect<boolean> | undefined
+    readonly running: ReadonlyArray<RunningHandler>
+  }
 }
 
 /** The process whose code is running: set for its handlers, `init` and everything they fork. */

@@ -29,6 +29,7 @@ export const handoffOf = (engine: EngineParts): Handoff => {
   return {
     move: (sworm, name, node) => asking("move", { sworm, name }, moveInTurn(engine, sworm, name, node)),
     moves: moves.stream,
+    finishWork: (wait) => engine.core.parts.closingSworms.finish(wait),
     cordon: (node) => tell(engine, node, "cordon"),
     uncordon: (node) => tell(engine, node, "uncordon"),
     drain: (options) => drain(engine, reportOptions("drain", Known.drain, options)),

@@ -33,7 +33,7 @@ export const makeServices = (parts: EngineParts): Engine => ({
 
 const membershipOf = (engine: EngineParts): Membership & ComparedMembership & InspectedMembership => {
   const { comparing, core, leave } = engine
-  const { members } = core.parts
+  const { closingSworms, members, processes } = core.parts
   return {
     [differences]: () => comparing.differences,
     [inside]: insideOf(engine),
@@ -42,7 +42,9 @@ const membershipOf = (engine: EngineParts): Membership & ComparedMembership & In
     changes: members.changes,
     awaitSynced: awaitSynced(engine),
     setLabels: (labels) => setLabels(members, labels),
-    leave: core.shuttingDown(leave)
+    leave: core.shuttingDown(
+      Effect.suspend(() => closingSworms.close([...processes.sworms()].map(({ id }) => id), leave))
+    )
   }
 }
 

@@ -68,6 +68,7 @@ const host = Effect.fnUntraced(function* (engine: EngineParts, hosted: Hosted) {
   }
   yield* names.host(hosted)
   parts.processes.host(hosted)
+  parts.closingSworms.reopen(hosted.id)
   const { maxChildren, placement, types } = hosted
   const marked = hosted.names === "durable" ? [...types.keys()].map(markedType) : []
   const offer: Offer = { types: [...types.keys(), ...marked], placement: placement.name, maxChildren }
@@ -81,7 +82,7 @@ const unhost = ({ core: { parts }, names, redistribution }: EngineParts, sworm: 
     names.unhost(sworm)
     parts.processes.unhost(sworm)
   })
-  return Effect.ensuring(redistribution.giveAway(sworm), over)
+  return parts.closingSworms.close([sworm], Effect.ensuring(redistribution.giveAway(sworm), over))
 }
 
 const start = (registering: Registering, request: StartRequest): Effect.Effect<ProcessRef, RegisterError> => {

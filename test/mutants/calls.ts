@@ -2,6 +2,8 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const calls = "src/protocol/rules/calls.ts"
+const closingSworms = "src/messaging/calls/closingSworms.ts"
+const closingOrder = "test/engine/handoff/closingOrder.long.test.ts"
 
 export const callMutants: ReadonlyArray<Mutant> = [
   {
@@ -152,5 +154,40 @@ export const callMutants: ReadonlyArray<Mutant> = [
     rule: "H21",
     edits: edit("src/protocol/rules/openCalls.ts", " && !open.includes(seq)", ""),
     test: ["test/protocol/openCalls.test.ts", "no open call is dropped"]
+  },
+  {
+    id: "closed-sworm-fails-turn",
+    what: "a turn stores the error of a sworm that has closed before its own",
+    rule: "shutdown",
+    edits: edit(closingSworms, "return Deferred.await(release)", "return Effect.void"),
+    test: [closingOrder, "is retried if a timer"]
+  },
+  {
+    id: "closed-sworm-deadline-in-shutdown",
+    what: "a waiting call fails at its deadline although the node is still closing",
+    rule: "shutdown",
+    edits: edit(closingSworms, " && !isNodeClosing)", ")"),
+    test: [closingOrder, "beyond the deadline"]
+  },
+  {
+    id: "closed-sworm-outlasts-deadline",
+    what: "a waiting call outlasts its deadline although only its callee has closed",
+    rule: "shutdown",
+    edits: edit(closingSworms, "nowMs + LOOK_MS > deadlineMs && !isNodeClosing", "false"),
+    test: [closingOrder, "fails at its deadline"]
+  },
+  {
+    id: "waiting-call-delays-move",
+    what: "a move waits for a turn whose call waits",
+    rule: "shutdown",
+    edits: edit(closingSworms, 'turn.process.status !== "running" &&', "false &&"),
+    test: [closingOrder, "move of its process if a timer"]
+  },
+  {
+    id: "waiting-call-delays-shutdown",
+    what: "a shutdown waits for an activity whose call finds no host",
+    rule: "shutdown",
+    edits: edit(closingSworms, "this.#isGone(sworm) ? sworm : before", "false ? sworm : before"),
+    test: [closingOrder, "begins after the close"]
   }
 ]

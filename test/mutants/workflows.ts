@@ -81,7 +81,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "leave-cuts-activities",
     what: "a node leaves without waiting for its activities",
     rule: "workflows",
-    edits: edit("adapters/workflow/steps.ts", "isClock ? run : activities.count(run)", "run"),
+    edits: edit("adapters/workflow/steps.ts", "isClock ? run : activities.count(run, () => pass.isAbandoned)", "run"),
     test: [cluster, "finish their running activities"]
   },
   {

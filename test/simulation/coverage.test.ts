@@ -57,7 +57,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
     "page all members found": "The simulations reach them through the client of a sworm."
   }],
   ["Supervisor.Supervisor", `supervisor|${CLIENT}`],
-  ["Handoff.Handoff", "handoff", { moves: NO_MODEL }],
+  ["Handoff.Handoff", "handoff", { "moves finishWork": NO_MODEL }],
   ["Membership.Membership", "membership", { "members changes awaitSynced": NO_MODEL }],
   ["Process", "Process"],
   ["Process.Self", "self", { token: NO_MODEL }],

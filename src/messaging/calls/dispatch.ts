@@ -8,6 +8,7 @@ import type { CallError } from "../../SwormError.ts"
 import type { Peer, Transport } from "../../Transport.ts"
 import { Caller } from "./caller.ts"
 import { Caster } from "./caster.ts"
+import type { ClosingSworms } from "./closingSworms.ts"
 import { steadyMs } from "../../util/clocks.ts"
 import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
 import { afterForDeadlines, later } from "../../util/alarms.ts"
@@ -63,6 +64,7 @@ export const make = Effect.fnUntraced(function* (
   processes: LocalProcesses,
   workload: Workload,
   directory: Locator,
+  closing: ClosingSworms,
   isAlone: () => boolean = () => false,
   onDropped: OnDropped = () => {},
   timeoutMs: number = DEFAULT_TIMEOUT_MS
@@ -134,6 +136,7 @@ export const make = Effect.fnUntraced(function* (
       endReceive()
       endEvents()
       caller.outlive((millis, run) => void fork(later(millis, run)))
+      closing.releaseAll()
       views.close()
       // a stream that waits for a slow reader does not notice that its process has closed
       delivery.streams.lose(() => true)
@@ -232,17 +235,17 @@ export const make = Effect.fnUntraced(function* (
   const isHere = (sworm: string, name: string): boolean => processes.answering(sworm, name) !== undefined
   const localMessages = yield* LocalMessages
   const observing = makeObserving()
-  const { call, cast } = sendingAs(localMessages, direct(observing.of(begin)), { isHere, warn })
+  const { call, cast } = sendingAs(localMessages, direct(closing.watching(observing.of(begin))), { isHere, warn })
   // observes `ensure` as one call, not its attempts
   const { call: attempt } = sendingAs(localMessages, direct(begin), { isHere, warn })
-  const beginEnsured = observing.of((callee: EnsuredCallee, message, input) => {
+  const beginEnsured = closing.watching(observing.of((callee: EnsuredCallee, message, input) => {
     const again = (to: Callee) => attempt(to, message, input)
     if (!isHere(callee.sworm, callee.name)) return ensured(callee, again, nowMs)
     const first = begun(again(callee))
     if (isDone(first)) return first
     const sinceMs = nowMs()
     return Effect.catchIf(first, isUntaken, (error) => ensured(callee, again, nowMs, Exit.fail(error), sinceMs))
-  })
+  }))
 
   return {
     call,
