@@ -1,13 +1,21 @@
-// npm calls this in a checkout after `npm ci`, where it does nothing, and in a copy of its own when somebody installs this
-// repository by its URL: Node runs no TypeScript in node_modules, so there the package is built, and its manifest names that.
+// Builds the package when somebody installs this repository by its Git URL, because Node runs no TypeScript in node_modules.
+// Package managers also run this script in checkouts, workspaces and linked folders, where it must change nothing.
 import { spawnSync } from "node:child_process"
 import { readFileSync, writeFileSync } from "node:fs"
-import { dirname, join, relative } from "node:path"
+import { dirname, isAbsolute, join, sep } from "node:path"
 import process from "node:process"
 import { fileURLToPath } from "node:url"
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
-const isWithin = (folder, path) => !relative(folder, path).startsWith("..")
+
+/** npm clones into its cache, which may be anywhere, even inside the user's project. Yarn 1 clones into `HASH.prepare`. */
+const isTemporaryClone = root.split(sep).includes("_cacache") || root.endsWith(".prepare")
+
+/** npm sets this variable to the folder's path if it is about to copy the folder, and to a `file:` URL if it links the folder. */
+const isCopied = isAbsolute(process.env.npm_package_resolved ?? "")
+
+/** On an older Node, the build runs `npm ci` in order to get Deno, and that command runs this script again. */
+const isBuilding = process.env.SWORM_BUILDING === root
 
 /** Changes the paths in the manifest of dist/ to paths from the root. */
 const moved = (value) => {
@@ -15,13 +23,13 @@ const moved = (value) => {
   return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, moved(inner)]))
 }
 
-// of a checkout, and of a workspace that it is part of, the installation is one of its own
-const installer = process.env.npm_config_local_prefix ?? process.env.INIT_CWD ?? root
-if (!isWithin(root, installer) && !isWithin(installer, root)) {
+if (isTemporaryClone && !isBuilding) {
   // npm has installed what the build needs, except for a runtime that reads TypeScript: the task gets one
   const build = process.features.typescript ? ["scripts/build.ts"] : ["scripts/task.mjs", "build"]
-  const { status } = spawnSync(process.execPath, build, { cwd: root, stdio: "inherit" })
+  const env = { ...process.env, SWORM_BUILDING: root }
+  const { status } = spawnSync(process.execPath, build, { cwd: root, env, stdio: "inherit" })
   if (status !== 0) process.exit(status ?? 1)
+  // The new manifest has no scripts, so npm doesn't build again when it packs the clone.
   const { bin, exports, imports, ...manifest } = JSON.parse(readFileSync(join(root, "dist/package.json"), "utf8"))
   const built = {
     ...manifest,
@@ -31,4 +39,7 @@ if (!isWithin(root, installer) && !isWithin(installer, root)) {
     files: ["dist"]
   }
   writeFileSync(join(root, "package.json"), `${JSON.stringify(built, null, 2)}\n`)
+} else if (!isTemporaryClone && isCopied) {
+  // A copy of the sources would install without an error, and fail at each import.
+  await import("./prepack.mjs")
 }
