@@ -1,15 +1,32 @@
 import { readFileSync } from "node:fs"
-import { defineConfig } from "tsup"
+import { isBuiltin } from "node:module"
+import { defineConfig, type Options } from "tsup"
 
 const common = { format: "esm", target: "es2022", platform: "node", splitting: false } as const
 
+/** Bundles a package's module into `bundled/NAME.js`, under the package's license. */
+const copyOf = (name: string, module: string): Options => ({
+  ...common,
+  entry: { [`bundled/${name}`]: `node_modules/${name}/${module}` },
+  banner: { js: `/*\n${readFileSync(`node_modules/${name}/LICENSE`, "utf8")}*/` }
+})
+
 /**
- * `ws` is CommonJS, and asks for Node's modules by `require`, which a bundle of modules doesn't have. Programs that are
- * bundled get this copy of it, which has one; those that are not use the `ws` that is installed.
+ * Turns each `require` of a built-in module into an `import`, which bundlers translate for every output format. An ES
+ * module has no `require`, and `createRequire` would need `import.meta`, which a CommonJS bundle doesn't have.
  */
-const banner = `/*\n${readFileSync("node_modules/ws/LICENSE", "utf8")}*/
-import { createRequire } from "node:module";
-const require = createRequire(import.meta.url);`
+const importBuiltins: NonNullable<Options["esbuildPlugins"]>[number] = {
+  name: "import-builtins",
+  setup: (build) => {
+    build.onResolve({ filter: /^[\w:]+$/ }, ({ kind, path }) => {
+      if (!isBuiltin(path)) return undefined
+      return kind === "require-call" ? { path, namespace: "builtin" } : { path: `node:${path}`, external: true }
+    })
+    build.onLoad({ filter: /./, namespace: "builtin" }, ({ path }) => ({
+      contents: `import builtin from "${path}"; module.exports = builtin`
+    }))
+  }
+}
 
 export default defineConfig([
   // Each module gets a file, so that bundlers can omit unused modules. scripts/package/chunks.ts joins the files for runtimes.
@@ -17,8 +34,16 @@ export default defineConfig([
     ...common,
     // the page's script is in adapters/observe/page/js.ts
     entry: ["mod.ts", "src/**/*.ts", "adapters/**/*.ts", "!adapters/observe/page/browser/**"],
-    bundle: false,
-    clean: true
+    bundle: false
   },
-  { ...common, entry: { "bundled/ws": "node_modules/ws/wrapper.mjs" }, banner: { js: banner } }
+  // Bundlers get this copy of `ws`, which is CommonJS, as an ES module. Runtimes use the `ws` that is installed.
+  {
+    ...copyOf("ws", "wrapper.mjs"),
+    removeNodeProtocol: false,
+    // These variables keep `ws` from requiring its optional native addons, which no bundle can contain.
+    env: { WS_NO_BUFFER_UTIL: "1", WS_NO_UTF_8_VALIDATE: "1" },
+    esbuildPlugins: [importBuiltins]
+  },
+  // A dependency on msgpackr would install its native addon. Sworm doesn't use the addon, and pnpm fails at its install script.
+  copyOf("msgpackr", "pack.js")
 ])

@@ -1,7 +1,7 @@
 // Builds dist/, the npm package: JavaScript, types and a package.json whose `exports` name them.
 // `--repository URL` adds the repository to that package.json.
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
-import { join } from "node:path"
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { dirname, join, relative } from "node:path"
 import process from "node:process"
 import { parseArgs } from "node:util"
 import { writeChunks } from "./package/chunks.ts"
@@ -10,13 +10,19 @@ import { root, runTool } from "./run.ts"
 
 const { values: { repository } } = parseArgs({ options: { repository: { type: "string" } } })
 
-/** Keeps imports as in the sources, which end with `.ts`. */
+/** Points the imports of a built module at the copies of packages that tsup.config.ts describes. */
+const withCopies = (file: string, text: string): string => {
+  const msgpackr = relative(dirname(file), join(root, "dist/bundled/msgpackr.js")).replaceAll("\\", "/")
+  return text.replace('from "ws"', 'from "#ws"').replace('from "msgpackr/pack"', `from "./${msgpackr}"`)
+}
+
+/** Renames the imports, which tsup and the compiler keep as in the sources, where they end with `.ts`. */
 const renameImports = (): void => {
   const files = readdirSync(join(root, "dist"), { recursive: true, encoding: "utf8" })
   for (const file of files.filter((name) => /\.(js|d\.ts)$/.test(name)).map((name) => join(root, "dist", name))) {
     const text = readFileSync(file, "utf8")
     const renamed = text.replace(/((?:from |import |import\()"\.[^"]*)\.ts"/g, '$1.js"')
-    writeFileSync(file, file.endsWith(".js") ? renamed.replace('from "ws"', 'from "#ws"') : renamed)
+    writeFileSync(file, file.endsWith(".js") ? withCopies(file, renamed) : renamed)
   }
 }
 
@@ -37,6 +43,7 @@ const withoutClone = (readme: string): string =>
 /** Turns relative links into text: a registry can resolve them only by the manifest's `repository`. */
 const withoutLinks = (page: string): string => page.replace(/\[([^\]]+)\]\((?!#|https?:)[^)]+\)/g, "$1")
 
+rmSync(join(root, "dist"), { recursive: true, force: true })
 const { code } = await runTool("tsup/dist/cli-default.js", ["--silent"])
 if (code !== 0) process.exit(code)
 const { code: declared } = await runTool("ts7/bin/tsc", ["--project", "tsconfig.build.json"])

@@ -6,6 +6,7 @@ import { chunkOf } from "./chunks.ts"
 
 const source = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
   readonly exports: Readonly<Record<string, string>>
+  readonly dependencies: Readonly<Record<string, string>>
   readonly [field: string]: unknown
 }
 
@@ -21,7 +22,6 @@ const COPIED_FIELDS: ReadonlyArray<string> = [
   "type",
   "sideEffects",
   "engines",
-  "dependencies",
   "peerDependencies",
   "peerDependenciesMeta"
 ]
@@ -49,6 +49,8 @@ const conditionsOf = (path: string): Record<string, string> => {
 /** Returns the package's manifest. From the repository's URL, npm derives the links to the home page and the issues. */
 export const manifest = (repository?: string): Record<string, unknown> => ({
   ...Object.fromEntries(COPIED_FIELDS.map((field) => [field, source[field]])),
+  // The package contains a copy of msgpackr, which tsup.config.ts describes.
+  dependencies: Object.fromEntries(Object.entries(source.dependencies).filter(([name]) => name !== "msgpackr")),
   ...repository !== undefined && {
     repository: { type: "git", url: `git+${repository.replace(/(\.git)?\/?$/, ".git")}` }
   },

@@ -7,7 +7,17 @@ import { join } from "node:path"
 import { root } from "../../scripts/run.ts"
 import { needing, onNode } from "../support/needs.ts"
 import { folderOfNode, withNode } from "../support/oldNodes.ts"
-import { blocksOf, counter, fromPackage, PRINTS_42, timeout_ms, tsc, tsconfig, useProjects } from "./projects.ts"
+import {
+  blocksOf,
+  counter,
+  fromPackage,
+  PRINTS_42,
+  PRINTS_COUNT,
+  timeout_ms,
+  tsc,
+  tsconfig,
+  useProjects
+} from "./projects.ts"
 
 const { assertCounts, folder, installPackage, place, sh, writeTutorial } = useProjects()
 
@@ -22,6 +32,9 @@ const installOf = (block: string): string => block.split("\n").find((line) => li
 const oldest = (JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
   readonly peerDependencies: Readonly<Record<string, string>>
 }).peerDependencies["effect"]!.replace("^", "")
+
+const entries = Object.keys(JSON.parse(readFileSync(join(root, "deno.json"), "utf8")).exports)
+  .map((path) => `@sworm/sworm${path.slice(1)}`)
 
 const byPath = (program: string): string =>
   program.replace('"@sworm/sworm"', '"../sworm/mod.ts"').replace(
@@ -65,8 +78,7 @@ for (const clone of ["fresh", "installed"]) {
       ]
     ])("has types for the default settings of %s, and bundles a page without the server", (runtime, check, bundle) => {
       const app = folder(`${clone}/all-${runtime}`)
-      const { exports } = JSON.parse(readFileSync(join(root, "deno.json"), "utf8")) as { readonly exports: object }
-      const all = Object.keys(exports).map((path, at) => `export * as entry${at} from "@sworm/sworm${path.slice(1)}"`)
+      const all = entries.map((entry, at) => `export * as entry${at} from "${entry}"`)
       const page = [
         'import { Process } from "@sworm/sworm"',
         'import * as Remote from "@sworm/sworm/remote"',
@@ -109,6 +121,29 @@ needing(onNode).describe("[U6] the installed package", () => {
     for (const command of ["deno run -A", "bun"]) {
       assert.match(sh("package", `${command} pair.ts`, oldest), /^2 members$/m, command)
     }
+    // Each entry gets a program of its own, because an error of Bun 1.2.0 depended on the order of imports.
+    for (const entry of entries.filter((one) => !/react$/.test(one))) {
+      writeFileSync(join(place, "package/entry.mjs"), `import "${entry}"`)
+      sh("package", "deno run -A entry.mjs && bun entry.mjs", oldest)
+    }
+  }, timeout_ms)
+
+  it("runs as a server that webpack has bundled", () => {
+    const app = folder("package/webpack")
+    const esbuild = join(root, "node_modules/.bin/esbuild")
+    sh(app, `${esbuild} ${join(root, "test/package/bundled.ts")} --outfile=main.js`)
+    sh(app, `echo '{ "type": "module" }' > package.json && npm install webpack@5`)
+    const output = { path: join(place, folder("by-webpack")), filename: "main.cjs" }
+    const config = { mode: "production", target: "node", entry: "./main.js", output, optimization: { minimize: false } }
+    const report = "(error, stats) => { if (error ?? stats.hasErrors()) throw error ?? stats.toString() }"
+    sh(app, `node -e 'require("webpack")(${JSON.stringify(config)}, ${report})'`)
+    assert.match(sh("by-webpack", "node main.cjs"), PRINTS_COUNT)
+  }, timeout_ms)
+
+  it("is installed by pnpm with its default settings", () => {
+    const add = installOf(fromPackage).replace("npm install", "npx --yes pnpm@12 add --store-dir ../store")
+    sh(folder("pnpm"), `echo '{ "type": "module" }' > package.json && ${add}`)
+    assert.match(sh("pnpm", "node counter.ts"), PRINTS_42)
   }, timeout_ms)
 
   it("runs it on Bun", () => {

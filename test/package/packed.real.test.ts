@@ -1,14 +1,33 @@
 // Installs the packed package as the manual says, and runs, type-checks and bundles programs with it. Needs npm's registry.
 import { assert, beforeAll, describe, it } from "vitest"
 import { type ChildProcess, spawn } from "node:child_process"
-import { cpSync, existsSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs"
+import {
+  copyFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync
+} from "node:fs"
 import { delimiter, join } from "node:path"
 import process from "node:process"
 import { gzipSync } from "node:zlib"
 import { root } from "../../scripts/run.ts"
 import { Browser, withChromium } from "../support/browser.ts"
 import { needing, onNode } from "../support/needs.ts"
-import { blocksOf, commandOf, declared, PRINTS_42, timeout_ms, tsc, tsconfig, useProjects } from "./projects.ts"
+import {
+  blocksOf,
+  commandOf,
+  declared,
+  PRINTS_42,
+  PRINTS_COUNT,
+  timeout_ms,
+  tsc,
+  tsconfig,
+  useProjects
+} from "./projects.ts"
 
 const { assertCounts, folder, installPackage, place, runtimes, sh, writeTutorial } = useProjects()
 
@@ -62,6 +81,22 @@ needing(onNode).describe("[U6] the packed package", () => {
     }, timeout_ms)
   })
 
+  it.each([
+    ["esbuild", "--bundle --platform=node --minify --outfile=OUT/main.cjs"],
+    ["rolldown", "--platform node --format cjs --dir OUT --entry-file-names main.cjs"]
+  ])("runs as a server that %s has bundled as CommonJS", (bundler, options) => {
+    const app = folder(`package/${bundler}`)
+    copyFileSync(join(root, "test/package/bundled.ts"), join(place, app, "main.ts"))
+    // No package is installed around the bundle.
+    const out = folder(`commonjs-${bundler}`)
+    sh(app, `${join(root, "node_modules/.bin", bundler)} main.ts ${options.replace("OUT", join(place, out))}`)
+    assert.match(sh(out, "node main.cjs"), PRINTS_COUNT)
+  }, timeout_ms)
+
+  it("installs no package that has an install script, at which pnpm would fail", () => {
+    assert.notInclude(readFileSync(join(place, "package/package-lock.json"), "utf8"), "hasInstallScript")
+  })
+
   it.each(["node", "deno run -A", "bun"])("runs the first example by `%s`, with the newest effect", (command) => {
     assert.match(sh("package", `${command} counter.ts`), PRINTS_42)
   }, timeout_ms)
@@ -103,7 +138,7 @@ needing(onNode).describe("[U6] the packed package", () => {
       join(place, "package/type.ts"),
       `import { Process } from "@sworm/sworm"\nProcess.make("A", { protocol: [] })`
     )
-    const others = ["effect", "effect/*", "msgpackr", "ws"].map((name) => `--external:${name}`).join(" ")
+    const others = ["effect", "effect/*", "ws"].map((name) => `--external:${name}`).join(" ")
     sh("package", `${esbuild} ${others} type.ts --outfile=../bundle/type.mjs`)
     // the limit has room for `Process.make` and its check of options, but not for the engine
     assert.isBelow(statSync(join(place, "bundle/type.mjs")).size, 7000)
@@ -125,7 +160,7 @@ needing(onNode).describe("[U6] the packed package", () => {
     it("is small with the locked version of effect", () => {
       const installed = "node_modules/@sworm/sworm"
       cpSync(join(place, "package", installed), join(place, "locked", installed), { recursive: true })
-      for (const name of ["effect", "msgpackr", "ws"]) {
+      for (const name of ["effect", "ws"]) {
         symlinkSync(join(root, "node_modules", name), join(place, "locked/node_modules", name))
       }
       bundleIn("locked")

@@ -29,6 +29,9 @@ export const [declared = ""] = blocksOf("docs/start.md", "Declare a process type
 /** The output of the first example: the setup's one line, and the count. */
 export const PRINTS_42 = /^.*Sworm runs as one node.*\n42\n$/
 
+/** The output of `bundled.ts`. */
+export const PRINTS_COUNT = /^counted 2 with function and function$/m
+
 export const tsc = join(root, "node_modules/ts7/bin/tsc")
 
 export const commandOf = (name: RuntimeName): string => findRuntime(name)!.command

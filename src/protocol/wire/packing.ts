@@ -13,8 +13,14 @@ const ROOM = 16
 /** Text with fewer units is encoded unit by unit, longer text by `TextEncoder`. */
 const LONG = 64
 
+/** The part of msgpackr that Sworm uses. The npm package contains the code of msgpackr, but not its types. */
+interface Fallback {
+  readonly pack: (value: unknown) => Uint8Array
+  readonly unpack: (bytes: Uint8Array) => unknown
+}
+
 /** Encodes values that are not plain data: dates, bigints, functions. */
-export const fallback: Packr = new Packr({
+export const fallback: Fallback = new Packr({
   useRecords: false,
   mapsAsObjects: true,
   encodeUndefinedAsNil: false,
