@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process"
 import process from "node:process"
 import { manifest } from "./package/manifest.ts"
-import { releasePlan, type Step } from "./package/releasePlan.ts"
+import { type Checkout, isOnNpm, releasePlan, type Step } from "./package/releasePlan.ts"
 import { type Outcome, root, run, runScript } from "./run.ts"
 import { findRuntime } from "./runtimes.ts"
 
@@ -18,11 +18,15 @@ const runStep = ([program, ...args]: Step): Promise<Outcome> =>
     : run(program === "deno" ? findRuntime("deno")?.command ?? program : program, args, limit)
 
 try {
-  const steps = releasePlan(process.argv.slice(2), process.env, {
-    version: String(manifest()["version"]),
+  const { name, version } = manifest() as { readonly name: string; readonly version: string }
+  const checkout: Checkout = {
+    version,
     tags: git("tag", "--points-at", "HEAD").split("\n"),
-    isClean: git("status", "--porcelain") === ""
-  })
+    isClean: git("status", "--porcelain") === "",
+    isOnNpm: await isOnNpm(name, version)
+  }
+  const steps = releasePlan(process.argv.slice(2), process.env, checkout)
+  if (checkout.isOnNpm) console.log(`::: npm already has ${name}@${version}, so this release skips npm`)
   for (const step of steps) {
     console.log(`::: ${step.join(" ")}`)
     const { code, output } = await runStep(step)

@@ -24,6 +24,7 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      # Trusted publishing needs a runner that GitHub hosts, Node 22.14 and npm 11.5.1, or later versions.
       - uses: actions/setup-node@v5
         with:
           node-version: 26
