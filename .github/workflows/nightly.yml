@@ -34,3 +34,26 @@ jobs:
       - run: .ci/servers >> "$GITHUB_PATH"
       - run: npm run check
       - run: npm run ${{ matrix.script }}
+
+  # The test suites need Linux. This job checks only what a new user runs first on the other systems.
+  smoke:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    defaults:
+      run:
+        # PowerShell would consume the `--` before npm sees it.
+        shell: bash
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
+      - run: npm run demo
+      - run: npm test -- test/repository/readme
+        if: ${{ !cancelled() }}
