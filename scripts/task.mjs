@@ -75,7 +75,9 @@ const child = spawn(command, [...options, script, ...args, ...rest.filter((arg, 
   env: { DENO_NO_UPDATE_CHECK: "1", ...process.env },
   stdio: "inherit"
 })
-for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, () => child.kill(signal))
+// On Windows, the console sends Ctrl+C to the child as well, and a forwarded signal would kill the child.
+const forward = (signal) => process.platform === "win32" || child.kill(signal)
+for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, () => forward(signal))
 child.on("error", (error) => {
   console.error(`task: cannot start ${command}: ${error.message}`)
   process.exitCode = 1

@@ -3,6 +3,7 @@ import { Deferred, Duration, Effect, FiberMap, type Scope } from "effect"
 import { type ChildProcess, spawn } from "node:child_process"
 import process from "node:process"
 import { createInterface } from "node:readline"
+import { leaveRequestOf } from "../internal/run/channel.ts"
 import { formatAddress, parseAddress } from "../websocket/address.ts"
 import type { EnvFiles } from "./envFiles.ts"
 import { bad, faint, good } from "./output.ts"
@@ -44,6 +45,7 @@ const PORT_IN_USE_LINE = /EADDRINUSE|AddrInUse|address already in use|port \d+ i
 export interface RunningNode {
   readonly at: number
   readonly child: ChildProcess
+  readonly askToLeave: () => void
   readonly startedMs: number
   readonly ended: Deferred.Deferred<void>
   /** Done when it logs that no process starts on it. */
@@ -129,7 +131,7 @@ export class LocalNodes {
   spawn(at: number): RunningNode {
     const { args, program } = this.#options
     const child = spawn(process.execPath, [...this.#env.runtimeArgs, program, ...args], {
-      stdio: ["ignore", "pipe", "pipe"],
+      stdio: ["ignore", "pipe", "pipe", "ipc"],
       env: {
         ...this.#env.inherited,
         ...this.#portVariable(at),
@@ -142,6 +144,7 @@ export class LocalNodes {
     const node: RunningNode = {
       at,
       child,
+      askToLeave: leaveRequestOf(child),
       startedMs: performance.now(),
       ended: Deferred.makeUnsafe<void>(),
       failsStarts: Deferred.makeUnsafe<void>(),
@@ -161,7 +164,7 @@ export class LocalNodes {
       log(at, bad(error.message))
       end()
     })
-    for (const output of [child.stdout, child.stderr]) {
+    for (const output of [child.stdout!, child.stderr!]) {
       createInterface({ input: output }).on("line", (line) => {
         if (READY_LINE.test(line)) node.readyLoggedMs ??= performance.now()
         if (WAITING_LINE.test(line)) node.hasWaited = true
@@ -215,7 +218,7 @@ export class LocalNodes {
       const node = this.#running.get(at)
       if (node === undefined) return
       // many programs handle only the first signal, and a second one would end them at once
-      if (!node.isLeaving) node.child.kill("SIGTERM")
+      if (!node.isLeaving) node.askToLeave()
       node.isLeaving = true
       yield* Effect.timeoutOrElse(Deferred.await(node.ended), {
         duration: LEAVE_WITHIN,

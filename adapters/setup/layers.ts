@@ -9,6 +9,7 @@ import { info } from "../../src/util/log.ts"
 import { refusalOf, warnOfMistake } from "../../src/util/mistakes.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
 import { isInRealTime } from "../../src/util/scheduler.ts"
+import { listenToCommand } from "../internal/run/channel.ts"
 import * as Observe from "../observe/mod.ts"
 import { watchNode } from "../observe/nodeWatch.ts"
 import { parseAddress } from "../postgres/address.ts"
@@ -62,6 +63,8 @@ const layerChosen = <Options extends ClusterOptions, Chosen extends Choice, More
     const choice = choose(options)
     if (choice instanceof InvalidInput) return yield* choice
     yield* Effect.forEach(unusedOptions(choice, options), warnOfMistake)
+    // The transport listens, too, but a lone node has no transport.
+    yield* listenToCommand
     const { observe = false } = options
     const observing = observe === false
       ? Layer.effectDiscard(logConditions)

@@ -2,8 +2,10 @@
 import { constants } from "node:os"
 import process from "node:process"
 
-const SIGNALS = ["SIGTERM", "SIGINT"] as const
-type EndSignal = typeof SIGNALS[number]
+type EndSignal = "SIGTERM" | "SIGINT"
+
+/** Windows has no SIGTERM, and older versions of Deno throw there if a program listens for it. */
+const SIGNALS: ReadonlyArray<EndSignal> = process.platform === "win32" ? ["SIGINT"] : ["SIGTERM", "SIGINT"]
 
 /**
  * Signals within this time count as one. Ctrl-C and systemd signal both this program and its parent. If the parent is

@@ -15,6 +15,7 @@ import { info, warn } from "../../src/util/log.ts"
 import { always, atLeast, type Rules, timer, unlessNaN, usable } from "../../src/util/numericOptions.ts"
 import * as Relaying from "../../src/messaging/transport/relaying.ts"
 import { ProgramMemory } from "../../src/util/memory.ts"
+import { listenToCommand } from "../internal/run/channel.ts"
 import { makeReadMemory } from "./memory.ts"
 import { type Address, advertised, DEFAULT_PORT, formatAddress, isLoopback, parseAddress } from "./address.ts"
 import { isBlank, type Secret, secretsOf } from "./secrets.ts"
@@ -144,6 +145,7 @@ const make = Effect.fnUntraced(function* (
     handshakeTimeoutMs: Duration.toMillis(Duration.fromInputUnsafe(options.handshakeTimeout ?? "2 seconds")),
     silenceTimeoutMs: Duration.toMillis(Duration.fromInputUnsafe(options.silenceTimeout ?? "4 seconds"))
   }
+  yield* listenToCommand
   const server = bind === undefined ? undefined : yield* listen(bind, limits)
   if (server !== undefined) yield* info(`"${node.id}" listens on ${formatAddress(server.address)}`)
   const own = server === undefined ? undefined : yield* ownAddress(options.advertise, server.address)

@@ -35,6 +35,7 @@ Start one again by "node examples/auction/node.ts ${file} ${paymentsUrl} ${ports
 for (const signal of ["SIGINT", "SIGTERM"] as const) {
   process.on(signal, () => {
     provider.close()
-    nodes.forEach((node) => node.kill(signal))
+    // The nodes leave when their channel closes. A signal would kill them on Windows.
+    nodes.forEach((node) => node.connected && node.disconnect())
   })
 }

@@ -24,5 +24,7 @@ const node = await Setup.start(App, {
   signals: true
 })
 console.log(`http://127.0.0.1:${port} is open (process ${process.pid})`)
-// main.ts has ended
-process.on("disconnect", () => node.close().then(() => process.exit()))
+// The channel to main.ts closes when that program stops, which may have happened while this node was starting.
+const leave = (): Promise<void> => node.close().then(() => process.exit())
+process.on("disconnect", leave)
+if (process.send !== undefined && !process.connected) await leave()

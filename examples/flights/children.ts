@@ -14,8 +14,10 @@ export interface Child {
   readonly moved: () => { readonly all: number; readonly withState: number }
   /** Number and size of the snapshots that the node has sent to others. */
   readonly snapshots: () => { readonly count: number; readonly bytes: number }
-  /** Sends a signal and waits for the end. Kills the process after 30 seconds. */
-  readonly end: (signal: "SIGTERM" | "SIGKILL") => Effect.Effect<void>
+  /** Asks the node to leave, and waits for its end. Kills the node after 30 seconds. */
+  readonly leave: Effect.Effect<void>
+  /** Kills the node, and waits for its end. */
+  readonly kill: Effect.Effect<void>
 }
 
 export class ChildFailed extends Error {
@@ -52,7 +54,7 @@ export const start = (
       return { child, ended: ended(child) }
     }),
     // the demo is over: no processes have to be handed off
-    ({ child, ended }) => end(child, ended, "SIGKILL")
+    ({ child, ended }) => kill(child, ended)
   ).pipe(Effect.flatMap(({ child, ended }) => {
     let all = 0
     let withState = 0
@@ -84,7 +86,8 @@ export const start = (
         address,
         moved: () => ({ all, withState }),
         snapshots: () => snapshots,
-        end: (signal) => end(child, ended, signal)
+        leave: leave(child, ended),
+        kill: kill(child, ended)
       }))
     )
   }))
@@ -98,13 +101,14 @@ const ended = (child: ChildProcess): Effect.Effect<void> => {
   return Deferred.await(done)
 }
 
-const end = (child: ChildProcess, ended: Effect.Effect<void>, signal: "SIGTERM" | "SIGKILL"): Effect.Effect<void> =>
+const kill = (child: ChildProcess, ended: Effect.Effect<void>): Effect.Effect<void> =>
+  Effect.andThen(Effect.sync(() => child.kill("SIGKILL")), ended)
+
+/** Closes the node's lifeline. SIGTERM would kill the node on Windows, before it has handed over its processes. */
+const leave = (child: ChildProcess, ended: Effect.Effect<void>): Effect.Effect<void> =>
   Effect.suspend(() => {
-    child.kill(signal)
-    return Effect.timeoutOrElse(ended, {
-      duration: "30 seconds",
-      orElse: () => Effect.andThen(Effect.sync(() => child.kill("SIGKILL")), ended)
-    })
+    child.stdin!.end()
+    return Effect.timeoutOrElse(ended, { duration: "30 seconds", orElse: () => kill(child, ended) })
   })
 
 const parse = (line: string): Record<string, unknown> => {

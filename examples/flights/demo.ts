@@ -160,7 +160,7 @@ const runDemo = Effect.gen(function* () {
       children.push(yield* start(runtimes[2]!, { id: "node-4", secret, env, join: first.address }))
       yield* Deferred.await(leaves)
       phase = flags.kill ? "a node is killed" : "a node leaves"
-      yield* first.end(flags.kill ? "SIGKILL" : "SIGTERM")
+      yield* flags.kill ? first.kill : first.leave
       phase = flags.kill ? "a node was killed" : "a node has left"
     })
     phase = "replaying"

@@ -24,5 +24,7 @@ const addresses = ports.length === 0
 const App = serve(port).pipe(Layer.provide(Rooms.layer), Layer.provide(RoomLayer))
 const node = await Setup.start(App, { database: file, ...addresses, signals: true })
 console.log(`http://127.0.0.1:${port} is open (process ${process.pid})`)
-// main.ts has ended
-process.on("disconnect", () => node.close().then(() => process.exit()))
+// The channel to main.ts closes when that program stops, which may have happened while this node was starting.
+const leave = (): Promise<void> => node.close().then(() => process.exit())
+process.on("disconnect", leave)
+if (process.send !== undefined && !process.connected) await leave()

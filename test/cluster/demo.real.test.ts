@@ -18,12 +18,14 @@ interface Demo {
   readonly over: () => Ended | undefined
 }
 
-/** Starts the demo in a process group of its own, as a shell does. */
+const killsAsOnWindows = new URL("../support/killsAsOnWindows.mjs", import.meta.url).href
+
+/** Starts the demo in a process group of its own, as a shell does. Its signals kill its nodes, as on Windows. */
 const startDemo = (...args: ReadonlyArray<string>): Effect.Effect<Demo, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.sync((): Demo => {
       const runtime = findRuntime(currentRuntimeName)!
-      const child = spawn(runtime.command, runtime.argsFor(script, args), {
+      const child = spawn(runtime.command, ["--import", killsAsOnWindows, ...runtime.argsFor(script, args)], {
         stdio: ["ignore", "pipe", "pipe"],
         detached: true
       })
