@@ -54,7 +54,7 @@ export const refusalOf = (found: ReadonlyArray<string>): InvalidInput | undefine
   found.length === 0 ? undefined : new InvalidInput({ what: "options", detail: found.join("; ") })
 
 /** Logs mistakes until the scope of a node closes. */
-export const watchMistakes: Effect.Effect<void, never, Scope.Scope> = Effect.gen(function* () {
+export const watchMistakes: Effect.Effect<void, never, Scope.Scope> = /* @__PURE__ */ Effect.gen(function* () {
   const context = yield* Effect.context<never>()
   // a simulated node may never close, and would keep its world in memory, and later mistakes from the log
   if (!isInRealTime(context) && !isTestClock(yield* Clock.Clock)) return yield* logMistakes
