@@ -29,9 +29,6 @@ const nodes = ports.map((port) => fork(program, [file, paymentsUrl, port, ...por
 
 for (const node of nodes) node.on("exit", (code) => process.exitCode ||= code ?? 0)
 
-console.log(`Log in under two names in two tabs. Offer a lot in one, and bid in the other.
-Then end one node or both by "kill -9 PROCESS", at any moment.
-Start one again by "node examples/auction/node.ts ${file} ${paymentsUrl} ${ports.join(" ")}": the sale goes on.`)
 for (const signal of ["SIGINT", "SIGTERM"] as const) {
   process.on(signal, () => {
     provider.close()
@@ -39,3 +36,7 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) {
     nodes.forEach((node) => node.connected && node.disconnect())
   })
 }
+
+console.log(`Log in under two names in two tabs. Offer a lot in one, and bid in the other.
+Then end one node or both by "kill -9 PROCESS", at any moment.
+Start one again by "node examples/auction/node.ts ${file} ${paymentsUrl} ${ports.join(" ")}": the sale goes on.`)

@@ -24,10 +24,11 @@ const nodes = ports.map((port) => fork(program, [file, port, ...ports]))
 
 for (const node of nodes) node.on("exit", (code) => process.exitCode ||= code ?? 0)
 
-console.log(`Create the room on one node, open it on another, and write.
-Then stop one by "kill PROCESS": the room goes on.
-Start it again by "node examples/room/node.ts ${file} ${first} ${ports[1]}": its pages come back.`)
 // The nodes leave when their channel closes. A signal would kill them on Windows.
 for (const signal of ["SIGINT", "SIGTERM"] as const) {
   process.on(signal, () => nodes.forEach((node) => node.connected && node.disconnect()))
 }
+
+console.log(`Create the room on one node, open it on another, and write.
+Then stop one by "kill PROCESS": the room goes on.
+Start it again by "node examples/room/node.ts ${file} ${first} ${ports[1]}": its pages come back.`)
