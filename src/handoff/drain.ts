@@ -7,6 +7,7 @@ import { whyHostsDropSends } from "../node/placement/sendHosts.ts"
 import { GROUP, inGroupsOf, moveGrouped } from "./grouping.ts"
 import type { Mover } from "./source.ts"
 import { later } from "../util/alarms.ts"
+import { staying } from "./refusals.ts"
 
 /** Backoff between rounds in which nothing could be moved. */
 const RETRY_MIN_MS = 50
@@ -88,7 +89,7 @@ export class Draining {
 
   /** The reason why a process never moves, if there is one. */
   #refusal(process: LocalProcess): string | undefined {
-    return this.#core.staying.has(process) ? "its process type answered ignore" : undefined
+    return staying.has(process) ? "its process type answered ignore" : undefined
   }
 
   #goesOn(): boolean {

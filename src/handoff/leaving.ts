@@ -13,6 +13,7 @@ import type { SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { type InTime, MIN_STEP_MS } from "./leaveBudget.ts"
 import { backupOf } from "../storage/snapshots/backups.ts"
 import type { FinalStates } from "../storage/snapshots/finalStates.ts"
+import { evicted, refusedWithRun, staying } from "./refusals.ts"
 
 /** Concurrent moves. More would freeze each process for longer, and hardly finish sooner. */
 const LEAVING_MOVES = 64
@@ -62,7 +63,7 @@ interface Ways {
 }
 
 /** Marks a process that can't stay. A refusal that it gave while `run` was active no longer counts. */
-const evict = ({ evicted, refusedWithRun, staying }: Core, process: LocalProcess): void => {
+const evict = (process: LocalProcess): void => {
   if (process.type.implementation?.beginHandoff === undefined) return
   evicted.add(process)
   if (refusedWithRun.delete(process)) staying.delete(process)
@@ -79,20 +80,20 @@ export const givingAway = (core: Core, { refusals }: Mover, inTime: InTime, ways
     const triedInPause = new Set<LocalProcess>()
     const rest = (): Array<LocalProcess> => [...(sworm === undefined ? processes.all() : processes.of(sworm))]
     const movable = (): Array<LocalProcess> =>
-      rest().filter((process) => !core.staying.has(process) && !hopeless.has(process) && next(process) !== undefined)
+      rest().filter((process) => !staying.has(process) && !hopeless.has(process) && next(process) !== undefined)
         .filter((process) => !process.isPaused || !triedInPause.has(process))
         .sort((a, b) => worth(b) - worth(a))
     /** Whether a joining node might still save a state that would be lost otherwise. */
     const awaitsTarget = (): boolean =>
       isSomebodyNew(core) &&
-      rest().some((process) => !core.staying.has(process) && !hopeless.has(process) && endsHere(process))
+      rest().some((process) => !staying.has(process) && !hopeless.has(process) && endsHere(process))
     const rounds = Effect.fnUntraced(function* (limitMs: number) {
       // a move that has begun waits for the `stop` hook, so none begins when the overtime is used up
       if (limitMs === MIN_STEP_MS && limitMs < options.shutdownTimeoutMs) return
       const lateAtMs = nowMs() + LATE_SHARE * Math.min(limitMs, options.standstillMs)
       const targetUntilMs = nowMs() + TARGET_MS
       while (true) {
-        for (const process of rest()) evict(core, process)
+        for (const process of rest()) evict(process)
         const moving = movable()
         if (moving.length === 0) {
           // The source of a prepared copy is about to drop its own image, so that copy must serve before it can close.
@@ -126,8 +127,8 @@ export const givingAway = (core: Core, { refusals }: Mover, inTime: InTime, ways
     const left = rest()
     const isLast = stayingMembers(core).length === 0
     const obstacles = new Map<string, { readonly why: string }>([...hopeless].map(([{ key }, why]) => [key, { why }]))
-    for (const process of left) if (core.staying.has(process)) obstacles.set(process.key, DECLINED)
-    const movers = left.filter((process) => !core.staying.has(process))
+    for (const process of left) if (staying.has(process)) obstacles.set(process.key, DECLINED)
+    const movers = left.filter((process) => !staying.has(process))
     const undecodable = movers.filter((process) => refusals.whyNot(process) !== undefined)
     yield* isLast ? warnOfUnfit(movers) : inTime(() => entrustAll(core, undecodable))
     // processes without a time limit for closing are not waited for beyond the time that the node has

@@ -14,6 +14,7 @@ import { inContext } from "../util/asyncContext.ts"
 import { describe } from "../util/describe.ts"
 import { attempted, isDone } from "../util/done.ts"
 import { withOwnServices } from "../util/ownServices.ts"
+import { evicted, refusedWithRun, staying } from "./refusals.ts"
 
 export interface Packed {
   readonly withState: boolean
@@ -37,7 +38,7 @@ export const pack = (core: Core, process: LocalProcess, target: string): Effect.
   const begin = (): Effect.Effect<Packed, HandoffError> =>
     Effect.flatMapEager(askBesideRun(core, process), (first) => {
       if (first?._tag !== "Ignore") return freezeAndEncode(core, process, target, first)
-      core.refusedWithRun.add(process)
+      refusedWithRun.add(process)
       return encode(core, process, target, first)
     })
   const { context, inLayer } = process.type
@@ -62,7 +63,7 @@ const awaitedCode = ({ lifecycle }: LocalProcess): string =>
 const askBesideRun = (core: Core, process: LocalProcess): Effect.Effect<HandoffAnswer<unknown> | undefined> => {
   const { lifecycle } = process
   const ask = lifecycle.endsBackgroundWork(causeOf(core, process)) ? asked(process) : undefined
-  if (ask === undefined || core.evicted.has(process)) return Effect.undefined
+  if (ask === undefined || evicted.has(process)) return Effect.undefined
   const answer = () => askFirst(process, ask, core.parts.options.handoffTimeoutMs)
   return Effect.flatMap(lifecycle.freeze("consult"), () => isReady(process) ? answer() : Effect.undefined)
 }
@@ -99,7 +100,7 @@ const encode = (
 ): Exit.Exit<Packed, HandoffError> => {
   const { maxStateBytes } = core.parts.options
   if (answer._tag === "Ignore") {
-    core.staying.add(process)
+    staying.add(process)
     return Exit.fail(failed(process, target, "Ignored", "its process type answered ignore"))
   }
   // Entries don't travel with the image.

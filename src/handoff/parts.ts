@@ -19,7 +19,7 @@ export interface HandoffParts {
 }
 
 export const makeHandoff = (core: Core, { finalStates, keeper }: SnapshotParts): HandoffParts => {
-  const mover = new Mover(core, keeper.table)
+  const mover = new Mover(core, finalStates)
   // only answers requests
   new MoveTarget(core, mover.refusals)
   const budget = new Budget(core)

@@ -19,6 +19,7 @@ import { type GiveAway, givingAway } from "./leaving.ts"
 import type { Moving } from "./pacing.ts"
 import type { Mover } from "./source.ts"
 import { minorityOf, SETTLE_MS } from "./stopping.ts"
+import { staying } from "./refusals.ts"
 
 /** Delay before a process with a second copy is looked at again. */
 const CONTESTED_MS = 100
@@ -124,7 +125,7 @@ export const makeRedistribution = (
   const mayMove = (process: LocalProcess): boolean =>
     // each attempt would end the pause
     process.isMovable && !givenAway.has(process.sworm) &&
-    process.hosted.redistribution === "active" && !core.staying.has(process)
+    process.hosted.redistribution === "active" && !staying.has(process)
 
   /** Misplaced processes that the last round has skipped, since they were starting, restarting or frozen. */
   const passedOver = new WeakSet<LocalProcess>()

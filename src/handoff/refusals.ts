@@ -26,6 +26,13 @@ const SILENT_MS = 20_000
 
 const NOBODY: ReadonlyArray<string> = []
 
+/** Processes whose `beginHandoff` has declined a move. */
+export const staying: WeakSet<LocalProcess> = new WeakSet()
+/** The staying processes that have declined while their `run` was active. Without it they may agree. */
+export const refusedWithRun: WeakSet<LocalProcess> = new WeakSet()
+/** Processes that end here unless they move, so their `run` is interrupted before they are asked. */
+export const evicted: WeakSet<LocalProcess> = new WeakSet()
+
 export class Refusals {
   readonly #hosts: Core["hosts"]
   readonly #members: Members

@@ -7,6 +7,8 @@ import type { Hosted } from "../model/hosted/hosted.ts"
 import { forkInSlices } from "../util/slices.ts"
 import { type FinalStates, needsLastCommit } from "../storage/snapshots/finalStates.ts"
 
+type Processes = ReadonlyArray<LocalProcess>
+
 /** Retry delay. */
 export const SETTLE_MS = 50
 
@@ -17,7 +19,7 @@ const FIRST_CONTACT_MS = 250
 const MAX_FIRST_WRITES = 1000
 
 /** Returns the processes that get no last commit: those beyond the limit which have only the state of `init`. */
-const skipFirstWrites = (processes: ReadonlyArray<LocalProcess>): ReadonlySet<LocalProcess> => {
+const skipFirstWrites = (processes: Processes): ReadonlySet<LocalProcess> => {
   const skipped = processes.filter(({ isAtomic, isFree, snapshots, type }) =>
     isAtomic && isFree && snapshots!.packed === undefined && type.implementation?.run === undefined
   ).slice(MAX_FIRST_WRITES)
@@ -130,11 +132,7 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
  * Closes processes in the order of a supervisor: the last started first. Linked processes close one after the other,
  * dependent ones before those they depend on; all others close concurrently.
  */
-export const closeInOrder = (
-  core: Core,
-  finalStates: FinalStates,
-  processes: ReadonlyArray<LocalProcess>
-): Effect.Effect<void> => {
+export const closeInOrder = (core: Core, finalStates: FinalStates, processes: Processes): Effect.Effect<void> => {
   const lines = new Map<unknown, Array<LocalProcess>>()
   for (const process of [...processes].reverse()) {
     const link = core.names.extras(process.sworm, process.name)?.link
@@ -143,11 +141,11 @@ export const closeInOrder = (
     const rank = ({ name }: LocalProcess): number => link?.names.indexOf(name) ?? 0
     if (link !== undefined) lines.get(line)!.sort((a, b) => rank(b) - rank(a))
   }
-  const abandon = (line: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
+  const abandon = (line: Processes): Effect.Effect<void> =>
     Effect.sync(() => line.forEach((process) => finalStates.exit(process, "outOfTime")))
   const skipped = skipFirstWrites(processes)
   const leave = (process: LocalProcess) => finalStates.exitWhenFree(process, "leaving", !skipped.has(process))
-  const closeLine = (line: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
+  const closeLine = (line: Processes): Effect.Effect<void> =>
     Effect.onInterrupt(Effect.forEach(line, leave, { discard: true }), () => abandon(line))
   return Effect.suspend(() => {
     deferringReplies(() => lines.forEach(interruptTurns))
@@ -159,7 +157,7 @@ export const closeInOrder = (
  * Interrupts the turns that can be rolled back. This precedes every close, since a turn would otherwise commit with the error of a
  * callee that has closed first. The later processes of a line go on taking calls and casts, for the hooks of the earlier ones.
  */
-const interruptTurns = (line: ReadonlyArray<LocalProcess>): void => {
+const interruptTurns = (line: Processes): void => {
   for (const process of line.slice(1)) if (process.isAtomic) process.ending.announceShutdown()
   for (const process of line.filter(({ isAtomic, isFree }) => isAtomic && !isFree)) {
     if (process === line[0]) process.ending.drain(true)

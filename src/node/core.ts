@@ -20,12 +20,6 @@ const MAX_RESTORED = 64
 
 export class Core {
   readonly parts: CoreParts
-  /** Processes whose type has refused to be moved. */
-  readonly staying = new WeakSet<LocalProcess>()
-  /** Those of them that refused while their `run` was active. Without it they may agree. */
-  readonly refusedWithRun = new WeakSet<LocalProcess>()
-  /** Processes that end here unless they move: their `run` is interrupted before they are asked. */
-  readonly evicted = new WeakSet<LocalProcess>()
   /**
    * Processes that were moved here while another copy existed: their states may lack calls that this node had
    * acknowledged before.

@@ -4,7 +4,6 @@
  */
 import { type Claim, type Extras, latestEpoch, type NameEntry } from "../protocol/rules/claims.ts"
 import { applyChange, extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
-import type { SectionId } from "../protocol/rules/ids.ts"
 import { outputOf, type Transition, transition } from "../protocol/rules/transitions.ts"
 import { BadFrame, nameKey, parseKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -98,14 +97,6 @@ export class Names {
     const output = outputOf(event)
     if (output !== undefined) this.#parts.processes.get(sworm, name)?.[output](after.claim!.epoch)
     return version
-  }
-
-  /**
-   * Releases a name to the target of its move, unless it ended, or this node rejoined as a new incarnation, while the
-   * process closed.
-   */
-  released(sworm: string, name: string, successor: SectionId): number {
-    return this.attempt(sworm, name, { _tag: "Release", successor }) ?? this.#version
   }
 
   /** Adds what the process changed of its claim before there was one, and the timers of its image. */

@@ -275,11 +275,9 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     this.#restart(this.#begin("crash", "Crashed"), detail, counts)
   }
 
-  /** Restarts the process because a linked process has crashed. Returns `false` if it can't restart now. */
-  follow(): boolean {
-    if (!this.#process.isMovable) return false
-    this.#restart(this.#begin("crash", "Followed"), "", false)
-    return true
+  /** Restarts the process because a linked process has crashed, unless it can't restart now. */
+  follow(): void {
+    if (this.#process.isMovable) this.#restart(this.#begin("crash", "Followed"), "", false)
   }
 
   /** Starts a `permanent` process from its args, after its code has called `stop`. */

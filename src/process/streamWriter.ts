@@ -10,7 +10,7 @@ import { afterChange, callError, type Envelope } from "./envelope.ts"
 import { refuseIfUnindexable } from "./indexedTurn.ts"
 import type { OwnerOf } from "./owner.ts"
 import { commitOwnTurn } from "./ownTurns.ts"
-import { STATE, Writer } from "./processImage.ts"
+import { type ProcessImage, STATE, Writer } from "./processImage.ts"
 
 /** How long a stream waits for the commit of its changes. */
 const COMMIT_MS = 30_000
@@ -24,15 +24,21 @@ export interface StreamingProcess extends ProcessBasics {
   readonly mailbox: { addCommit(envelope: Envelope, isFirst: boolean): void }
 }
 
-/** A stream of a process that doesn't store each turn. Its changes count at once, so a keyed call can't go back beyond them. */
+/** A stream of a process that doesn't store each turn. Its changes count at once, so no rollback can go back beyond them. */
 export class ImmediateWriter extends Writer {
   readonly kind = "stream"
   readonly isOpen = true
   readonly isVoid = false
+  readonly #handlers: { commitPartially(): void }
+
+  constructor(image: ProcessImage, handlers: { commitPartially(): void }) {
+    super(image)
+    this.#handlers = handlers
+  }
 
   write<A>(change: () => A): A {
     const result = change()
-    this.image.splitTurns()
+    this.#handlers.commitPartially()
     return result
   }
 

@@ -27,6 +27,8 @@ interface OwnName {
   readonly adopted?: Adopted | undefined
 }
 
+type OwnNames = ReadonlyArray<OwnName>
+
 /** The last known state of a name. */
 interface Known {
   readonly sworm: string
@@ -70,7 +72,7 @@ export const comeBack = (
   })
 
 /** This node's running processes, and names that wait here for a host. */
-const ownOf = (core: Core): ReadonlyArray<OwnName> => {
+const ownOf = (core: Core): OwnNames => {
   const { directory, processes, sections: { replica } } = core.parts
   const own: Array<OwnName> = []
   for (const key of replica.keysOf(replica.own)) {
@@ -145,12 +147,7 @@ const pass = (core: Core, known: ReadonlyArray<Known>): void => {
 }
 
 /** Runs once this node has the cluster's current view. */
-const settle = (
-  core: Core,
-  finalStates: FinalStates,
-  own: ReadonlyArray<OwnName>,
-  mode: ReturnMode
-): Effect.Effect<void> => {
+const settle = (core: Core, finalStates: FinalStates, own: OwnNames, mode: ReturnMode): Effect.Effect<void> => {
   const { directory, node, processes } = core.parts
   let [kept, stopped] = [0, 0]
   const closing: Array<Effect.Effect<void>> = []
@@ -181,11 +178,8 @@ const settle = (
   return Effect.forEach(closing, (close) => close, { concurrency: "unbounded", discard: true })
 }
 
-const registeredAnew = (
-  core: Core,
-  { claim, name, process, sworm }: OwnName,
-  waiting: ReadonlyArray<string>
-): OwnName => {
+const registeredAnew = (core: Core, own: OwnName, waiting: ReadonlyArray<string>): OwnName => {
+  const { claim, name, process, sworm } = own
   const { node, stamps, wallMs } = core.parts
   const epoch = core.names.nextEpoch(sworm, name)
   const start = stamps.next(wallMs())
@@ -193,7 +187,7 @@ const registeredAnew = (
   const hasRow = process?.snapshots?.storage.storesOrders(process) === true
   // numbered by a stamp, far above the registrations that callers on this node make
   const registrations = union(hasRow ? claim.registrations : [registrationId(start, node.section)], waiting)
-  return { claim: { ...claim, epoch, registrations, merged: [], start }, name, process, sworm }
+  return { ...own, claim: { ...claim, epoch, registrations, merged: [], start } }
 }
 
 /**

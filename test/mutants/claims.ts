@@ -205,7 +205,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "erased-for-prepared",
     what: "a released claim is erased for a prepared one, which may be withdrawn",
     rule: "R8",
-    edits: edit(decide, `other.claim.mode !== "prepared" && isAbove(other)`, "isAbove(other)"),
+    edits: edit(decide, `mode !== "prepared" && (mode`, "(mode"),
     test: [
       "test/protocol/withdrawnCopies.test.ts",
       "3. keeps a claim that was released to nobody, or to a node without a copy"

@@ -171,7 +171,11 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "moved-and-kept",
     what: "the source of a move doesn't close its copy when it releases its claim",
     rule: "R6, H7",
-    edits: edit("src/handoff/source.ts", 'process.lifecycle.close("Moved")', "Exit.void"),
+    edits: edit(
+      "src/storage/snapshots/finalStates.ts",
+      "return process.lifecycle.close(",
+      'return cause === "moved" ? Exit.void : process.lifecycle.close('
+    ),
     seeds: [1]
   },
   {
@@ -478,6 +482,20 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "H20",
     edits: edit("src/storage/snapshots/backups.ts", ", state: process.handlers.settledState", ""),
     test: ["test/engine/supervisor/parkedStates.long.test.ts", "after an outage"]
+  },
+  {
+    id: "streamed-change-not-parked",
+    what: "a parked state lacks what a stream has changed during an interrupted handler",
+    rule: "H20",
+    edits: edit("src/process/processCode.ts", "if (type.hasState) image.watchState()", ""),
+    test: ["test/engine/supervisor/parkedStates.long.test.ts", "a stream has made"]
+  },
+  {
+    id: "parked-claim-erased",
+    what: "the claim of a parked state is erased for a target that has never served",
+    rule: "R6, R8",
+    edits: edit("src/protocol/rules/decide.ts", "continuity !== mine.continuity", "true"),
+    test: ["test/engine/supervisor/parkedStates.long.test.ts", "has prepared an instance"]
   },
   {
     id: "replaced-state-unreported",

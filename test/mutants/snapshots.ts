@@ -106,11 +106,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "state-not-retained",
     what: "the source of a move drops the state before the target serves",
     rule: "R6",
-    edits: edit(
-      "src/handoff/source.ts",
-      "    if (packed.withState) retain(this.#core, this.#table, process, { holder: section, epoch }, packed.state)\n",
-      ""
-    ),
+    edits: edit("src/handoff/source.ts", "withState ? packImage(", "false ? packImage("),
     test: ["test/engine/handoff/lossAtEachStep.test.ts", "its target"]
   },
   {

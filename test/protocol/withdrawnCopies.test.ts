@@ -58,6 +58,12 @@ describe("a prepared copy that has the only state", () => {
     )
     assert.notStrictEqual(decision?._tag, "Erase")
   })
+  it("2. keeps it too if the target has released its prepared claim, but not if another lineage has run since", () => {
+    const mine = released(1, [r1])
+    const decisionBelow = (continuity: number) =>
+      decideAt(s, { [s]: entry(mine), [t]: entry({ ...released(2, [r1], u), continuity }) }, {})?._tag
+    assert.deepStrictEqual([decisionBelow(mine.continuity), decisionBelow(mine.continuity + 1)], [undefined, "Erase"])
+  })
   it("3. keeps a claim that was released to nobody, or to a node without a copy", () => {
     for (const mine of [released(1, [r1]), released(1, [r1], u)]) {
       assert.isUndefined(decideAt(s, { [s]: entry(mine), [t]: entry(prepared(2, [r1])) }, {}))

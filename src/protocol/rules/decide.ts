@@ -307,6 +307,9 @@ const decideBelow = (view: NameView, top: Held, mine: Claim, local: LocalState):
   const successor = view.claims.find(({ section }) => section === mine.successor)
   if (successor?.claim.mode === "prepared" && !isGone(successor.section)) return undefined
   // a prepared copy doesn't count: if its handoff is aborted, this claim is all that is left of the name
-  const by = view.claims.find((other) => other.claim.mode !== "prepared" && isAbove(other))
+  // Neither does a released claim of this lineage. Its copy may never have served, and then this claim leads to the state.
+  const counts = ({ continuity, mode }: Claim) =>
+    mode !== "prepared" && (mode !== "released" || continuity !== mine.continuity)
+  const by = view.claims.find((other) => counts(other.claim) && isAbove(other))
   return by === undefined ? undefined : { _tag: "Erase", by }
 }

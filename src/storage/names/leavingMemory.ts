@@ -26,7 +26,7 @@ import type { Core } from "../../node/core.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { allLetSleep } from "./sleepAbility.ts"
 import { STORED, SUPERSEDED } from "../../process/storage.ts"
-import type { StoreSharing } from "../snapshots/storeSharing.ts"
+import type { SnapshotParts } from "../snapshots/parts.ts"
 import { polling } from "../../util/loops.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 
@@ -51,13 +51,13 @@ const isPinned = (claim: Claim | undefined): boolean =>
 export class LeavingMemory {
   readonly #core: Core
   readonly #durable: DurableNames
-  readonly #sharing: StoreSharing
+  readonly #snapshots: SnapshotParts
   /** Passive processes. Each time that a process becomes passive, it gets a new period. */
   readonly #passive = new OrderedMap<LocalProcess, { readonly sinceMs: number }>()
   readonly #poll = polling(LOOK_MS, () => this.#passive.size > 0, () => this.#leaveAll())
 
-  constructor(core: Core, durable: DurableNames, sharing: StoreSharing) {
-    this.#sharing = sharing
+  constructor(core: Core, durable: DurableNames, snapshots: SnapshotParts) {
+    this.#snapshots = snapshots
     this.#core = core
     this.#durable = durable
   }
@@ -79,7 +79,7 @@ export class LeavingMemory {
 
   /** Whether a passive process would stay in memory for a dead member. */
   get awaitsMembers(): boolean {
-    return Iterable.some(this.#passive, ([process]) => !this.#sharing.isCached(process))
+    return Iterable.some(this.#passive, ([process]) => !this.#snapshots.sharing.isCached(process))
   }
 
   #leaveAll(): Effect.Effect<void> {
@@ -103,7 +103,7 @@ export class LeavingMemory {
       }
       this.#passive.set(process, period)
       const { sinceMs } = period
-      const isSafe = isSteady && (away.length === 0 || this.#sharing.isCached(process))
+      const isSafe = isSteady && (away.length === 0 || this.#snapshots.sharing.isCached(process))
       const hasClosed = process.code.endsAtOnce || nowMs() - sinceMs >= process.options.shutdownTimeoutMs
       // `maxResident` can passivate a process long before its `idleTimeout`.
       const idleBeforeMs = process.hosted.maxResident === Infinity ? process.options.idleTimeoutMs ?? 0 : 0
@@ -161,13 +161,11 @@ export class LeavingMemory {
       if (this.#passive.get(process) !== period) return
       if (process.image.hasUnstored || process.isEnding) return
       this.#passive.delete(process)
-      this.#core.parts.processes.remove(process)
-      this.#core.names.apply(sworm, name, { _tag: "Erase" })
-      yield* process.lifecycle.close("Idle")
+      yield* this.#snapshots.finalStates.exit(process, "asleep")
     })
     // a refused copy needs the lock to take its row, so it commits once more without it
     const reload = (): Effect.Effect<unknown> =>
-      mustReload && process.status === "passive" && this.#sharing.isCached(process)
+      mustReload && process.status === "passive" && this.#snapshots.sharing.isCached(process)
         ? process.snapshots!.commit
         : Effect.void
     return Effect.asVoid(Effect.flatMap(this.#core.operations.run(sworm, name, () => leave) ?? Effect.void, reload))

@@ -16,11 +16,8 @@ export interface DurableParts {
   readonly leavingMemory: LeavingMemory
 }
 
-export const makeDurable = (
-  core: Core,
-  store: NameStore | undefined,
-  { recall, rows, sharing }: Pick<SnapshotParts, "recall" | "rows" | "sharing">
-): DurableParts => {
+export const makeDurable = (core: Core, store: NameStore | undefined, snapshots: SnapshotParts): DurableParts => {
+  const { recall, rows, sharing } = snapshots
   const durable = new DurableNames(core, store)
   const waking = new Waking(core, durable, recall, rows)
   return {
@@ -28,6 +25,6 @@ export const makeDurable = (
     lives: new Lives(core, durable, { rows, sharing }),
     waking,
     storedEnds: new StoredEnds(core, durable, { rows, sharing }),
-    leavingMemory: new LeavingMemory(core, durable, sharing)
+    leavingMemory: new LeavingMemory(core, durable, snapshots)
   }
 }

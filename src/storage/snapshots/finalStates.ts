@@ -11,7 +11,6 @@ import { Effect, Exit } from "effect"
 import { Method } from "../../messaging/requests/table.ts"
 import type { HostedType } from "../../model/hosted/hosted.ts"
 import type { Core } from "../../node/core.ts"
-import type { PackedState } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { claimId, type RegistrationId, type SectionId, sectionOfClaim } from "../../protocol/rules/ids.ts"
@@ -38,11 +37,10 @@ interface FinalState extends Loss {
   wasFetched: boolean
 }
 
-/** A move whose target has prepared an instance at this epoch. `packed` is `undefined` if the move carries no state. */
-export interface Departure {
+/** The target of a move, and the state that it has got, if any. */
+interface Departure {
   readonly target: SectionId
-  readonly epoch: number
-  readonly packed: PackedState | undefined
+  readonly snapshot: Snapshot | undefined
 }
 
 /** A durable process with periodic snapshots may lose its last changes with a kill, but not at a graceful stop. */
@@ -114,18 +112,16 @@ export class FinalStates {
     const { fork, node: { section: holder } } = core.parts
     const { continuity = 0, epoch = 0, mode, registrations = [] } = core.names.entry(sworm, name)?.claim ?? {}
     const parks = image === "parked" && mode === "live" && isParkable(core, type) && (isAtomic || options.handoff)
-    const needsImage = move === undefined && (parks || process.snapshots !== undefined)
-    const packed = needsImage ? finalImage(process) : move?.packed
-    if (image === "retained" && packed !== undefined) {
-      const id = { continuity, epoch: move?.epoch ?? core.names.nextEpoch(sworm, name), holder: move?.target ?? holder }
-      return void this.#table.keep(key, finalSnapshot(core, process, "retained", packed, id), Infinity)
-    }
+    const keeps = move === undefined && (parks || image === "retained")
+    const packed = keeps || (why !== undefined && process.snapshots !== undefined) ? finalImage(process) : undefined
+    // The claim is above the instance if a failed move has raised it, and the instance has had no lease to resume.
+    const id = { continuity, epoch: parks ? Math.max(epoch, process.epoch) : core.names.nextEpoch(sworm, name), holder }
+    const kind = parks ? "parked" : "retained"
+    const snapshot = keeps && packed !== undefined ? finalSnapshot(core, process, kind, packed, id) : move?.snapshot
+    if (snapshot !== undefined && !parks) return void this.#table.keep(key, snapshot, Infinity)
     const isHost = core.hosts.own(sworm) !== undefined
     // A type that opts out of handoff discards its state on purpose when its node leaves.
     if (why === undefined || !(options.handoff || isHost)) return
-    // The claim is above the instance if a failed move has raised it, and the instance has had no lease to resume.
-    const id = { continuity, epoch: Math.max(epoch, process.epoch), holder }
-    const snapshot = parks && packed !== undefined ? finalSnapshot(core, process, "parked", packed, id) : undefined
     const backup = backupOf(core, process, packed)
     if (snapshot === undefined && backup === "complete") return
     const earlier = this.#states.get(key)

@@ -12,6 +12,8 @@ const Account = Process.make("Account", {
   protocol: [
     Rpc.make("Transfer", { payload }),
     Rpc.make("TransferOnce", { payload, primaryKey: ({ id }) => id }),
+    Rpc.make("Wait"),
+    Rpc.make("Interest", { stream: true }),
     Rpc.make("Get", { success: Balances })
   ]
 })
@@ -32,7 +34,14 @@ const AccountLive = Accounts.toLayer(Account, {
   init: () => Effect.succeed({ from: 100, to: 0 }),
   // The next instance must not get what this hook does to the objects of the state.
   stop: (_, { state }) => Effect.map(Ref.get(state), (balances) => void Object.assign(balances, { from: -1 })),
-  handlers: { Transfer: transfer, TransferOnce: transfer, Get: (_, { state }) => Ref.get(state) }
+  handlers: {
+    Transfer: transfer,
+    TransferOnce: transfer,
+    Wait: () => Effect.never,
+    Interest: (_, { state }) =>
+      Stream.fromEffect(Effect.delay(Ref.update(state, ({ from, to }) => ({ from, to: to + 1 })), 200)),
+    Get: (_, { state }) => Ref.get(state)
+  }
 })
 
 const strict = () => ({})
@@ -59,11 +68,11 @@ const open = async (ids: ReadonlyArray<string>, count: number, options: TestClus
     )
   }
   /** Stops all processes for a while, and waits until they run again. */
-  const suspend = async (fault: "a partition" | "an outage") => {
+  const suspend = async (fault: "a partition" | "an outage", forMs = 3000) => {
     if (fault === "a partition") cluster.world.network.partition(["a"], ["b"])
     else cluster.world.stores.change({ away: "refusing" })
     await cluster.until("all have stopped", () => cluster.running().length === 0)
-    await cluster.pass(3000)
+    await cluster.pass(forMs)
     cluster.world.network.heal()
     cluster.world.stores.heal()
     await cluster.untilLasting("all run again", () => cluster.running().length === count)
@@ -124,4 +133,29 @@ it("ten times as many parked states take at most ten times as many frames to res
     return frames
   }
   expect(await framesFor(200)).toBeLessThan(10 * await framesFor(20))
+})
+
+it.each([["gossip", {}], ["a strict backend", { strict }]] as const)(
+  "a state survives on %s if the target of its move has prepared an instance when the partition begins",
+  async (_, options) => {
+    const { cluster, losses, names, states, suspend } = await open(["a", "b"], 1, options)
+    const source = cluster.whereis("a", names[0]!)!
+    const target = source === "a" ? "b" : "a"
+    cluster.world.network.cut(target, source)
+    cluster.moving(names[0]!, target, source)
+    await cluster.pass(200)
+    await suspend("a partition", 25_000)
+    expect([await states(), losses]).toEqual([[AFTER_ONE], []])
+  }
+)
+
+it("a change that a stream has made during an interrupted handler survives", async () => {
+  const { cluster, names, states, suspend } = await open(["a", "b"], 1, { strict })
+  const account = (accounts: Accounts["Service"]) => accounts.client(Account, names[0]!, { timeout: "1 minute" })
+  cluster.begin("a", (accounts) => Stream.runDrain(account(accounts).Interest()))
+  await cluster.pass(50)
+  cluster.begin("a", (accounts) => account(accounts).Wait())
+  await cluster.pass(500)
+  await suspend("an outage")
+  expect(await states()).toEqual([{ from: 90, to: 11 }])
 })
