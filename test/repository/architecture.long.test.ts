@@ -243,6 +243,8 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
   ],
   ["no map keeps a part of an image", "src/process/a.ts", "new WeakMap<object, Agenda>()", "changes the image"],
   ["one file changes a status", "src/handoff/a.ts", `process.become("frozen")`, "changes the status"],
+  ["a process has one exit", "src/handoff/a.ts", "processes.remove(process)", "whose name goes on"],
+  ["only the exit closes a moved process", "src/node/a.ts", `process.close("Moved")`, "whose name goes on"],
   ["one file runs the stop sequence", "src/process/a.ts", "STOP_PLANS[cause]", "changes the status"],
   ["one file counts a fiber's steps", "src/handoff/a.ts", "fiber.currentOpCount++", "may use the steps"],
   ["one file reads a fiber's cache", "src/handoff/a.ts", "Fiber.getCurrent()?.cache.span", "the cache of a fiber"],
