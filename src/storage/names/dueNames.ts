@@ -1,6 +1,7 @@
 /**
- * Wakes durable names that only the store knows when a timer is due, or when their lease may have expired. One of the
- * nodes that host the sworm does it for all.
+ * Wakes durable names that only the store knows when a timer is due, or when their lease may have expired. One host of the
+ * sworm, its keeper, does that for all names. The keeper may be cut off from other hosts, or have a slow clock, so each other host
+ * also wakes the overdue names whose waker it is.
  *
  * A cursor goes through the records in the order of their times, as fast as `pacedWaking.ts` admits their names. A name is
  * done once the registry has it: from then on its home starts it, and retries if that fails. Until then it is pending, and
@@ -13,11 +14,14 @@ import type { WakeOutcome } from "../../Registry.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { HostClocks } from "./hostClocks.ts"
 import type { PacedWaking } from "./pacedWaking.ts"
+import type { Waking } from "./waking.ts"
 import type { RowEnd } from "../../protocol/rules/rows.ts"
 import { repeatWhile } from "../../util/loops.ts"
 import { MAX_SKEW_MS, whySkipping } from "../../process/timers/cron.ts"
 
 const LOOK_MS = 1000
+/** The other hosts look this often, and leave a due name to the keeper for this long. */
+const BACKSTOP_MS = 5000
 /** The longest time between two looks into a private store. */
 const REST_MS = 24 * 60 * 60 * 1000
 const PAGE = 500
@@ -58,6 +62,10 @@ interface PendingName {
 
 /** The progress of this node with the due names of a sworm. */
 interface DueSearch {
+  /** The hosts among which the names are divided, or `undefined` on the keeper. The cursor has skipped the names of the others. */
+  readonly wakers: string | undefined
+  /** When the last look began. */
+  lookedMs: number
   cursor: Cursor
   readonly clocks: HostClocks
   readonly pending: Map<string, PendingName>
@@ -76,15 +84,17 @@ export class DueNames {
   readonly #eraseRow: EraseRow
   readonly #core: Core
   readonly #durable: DurableNames
-  readonly #waking: PacedWaking
+  readonly #waking: Waking
+  readonly #paced: PacedWaking
   readonly #searches = new Map<string, DueSearch>()
   #forgotAtMs = -Infinity
 
-  constructor(core: Core, durable: DurableNames, waking: PacedWaking, eraseRow: EraseRow) {
+  constructor(core: Core, durable: DurableNames, waking: Waking, paced: PacedWaking, eraseRow: EraseRow) {
     this.#eraseRow = eraseRow
     this.#core = core
     this.#durable = durable
     this.#waking = waking
+    this.#paced = paced
   }
 
   /** Describes one name of the sworm that keeps failing to wake, if any does. */
@@ -131,19 +141,36 @@ export class DueNames {
     return this.#durable.access.use("forget ended names", (store) => store.forget(wallMs - KEEP_ENDS_MS))
   }
 
-  #look(sworm: string): Effect.Effect<void, string> {
-    if (!this.#durable.isKeeper(sworm)) return Effect.sync(() => void this.#searches.delete(sworm))
-    const nowMs = this.#core.parts.nowMs()
-    const search: DueSearch = this.#searches.get(sworm) ??
-      {
-        clocks: new HostClocks(this.#core, () => this.#durable.keepers(sworm)),
-        cursor: START,
-        pending: new Map(),
-        overflowMs: Infinity,
-        rewoundMs: nowMs
-      }
+  /** Returns the search of this node, which starts over when the node becomes responsible for other names. */
+  #searchOf(sworm: string): DueSearch | undefined {
+    const { node, nowMs, sections } = this.#core.parts
+    const hosts = this.#durable.keepers(sworm)
+    if (!sections.synced || !hosts.some(({ id }) => id === node.id)) return void this.#searches.delete(sworm)
+    const wakers = this.#durable.isKeeper(sworm) ? undefined : hosts.map(({ id }) => id).join(" ")
+    const known = this.#searches.get(sworm)
+    if (known !== undefined && known.wakers === wakers) return known
+    const search: DueSearch = {
+      wakers,
+      lookedMs: -Infinity,
+      clocks: new HostClocks(this.#core, () => this.#durable.keepers(sworm)),
+      cursor: START,
+      pending: new Map(),
+      overflowMs: Infinity,
+      rewoundMs: nowMs()
+    }
     this.#searches.set(sworm, search)
-    const untilMs = this.#core.parts.wallMs()
+    return search
+  }
+
+  #look(sworm: string): Effect.Effect<void, string> {
+    const search = this.#searchOf(sworm)
+    if (search === undefined) return Effect.void
+    const { node } = this.#core.parts
+    const nowMs = this.#core.parts.nowMs()
+    const isKeeper = search.wakers === undefined
+    if (!isKeeper && nowMs - search.lookedMs < BACKSTOP_MS) return Effect.void
+    search.lookedMs = nowMs
+    const untilMs = this.#core.parts.wallMs() - (isKeeper ? 0 : BACKSTOP_MS)
     // A cursor in the future shows that the clock has been set back.
     if (search.cursor.dueMs > untilMs) search.ahead = undefined
     if (nowMs - search.rewoundMs >= REWIND_MS) [search.cursor, search.rewoundMs] = [START, nowMs]
@@ -155,6 +182,7 @@ export class DueNames {
         for (const stored of found) {
           const { dueMs = 0, name } = stored
           after = { dueMs, name }
+          if (!isKeeper && this.#waking.wakerOf(sworm, name)?.id !== node.id) continue
           const record = this.#core.parts.directory.isClaimed(sworm, name)
             ? undefined
             : this.#durable.access.decode(stored)
@@ -169,6 +197,7 @@ export class DueNames {
       }
       search.cursor = { dueMs: Math.min(untilMs - OVERLAP_MS, search.overflowMs), name: "" }
       search.overflowMs = Infinity
+      if (!isKeeper) return
       yield* this.#forget(untilMs)
       if (nowMs >= (search.ahead?.resumeMs ?? nowMs)) search.ahead = yield* this.#lookAhead(sworm, search)
     })
@@ -229,6 +258,6 @@ export class DueNames {
       if (nowMs() - pending.sinceMs >= OVERDUE_MS) pending.failure = text
       this.#core.reports.warnAbout({ sworm, name }, text, `due ${sworm}`)
     }
-    return Effect.map(this.#waking.admit(sworm, name), (attempt) => fork(Effect.map(attempt, onOutcome)))
+    return Effect.map(this.#paced.admit(sworm, name), (attempt) => fork(Effect.map(attempt, onOutcome)))
   }
 }

@@ -39,7 +39,7 @@ export class NamesInStore implements Registry.StoredNames {
     this.#durable = durable
     this.#waking = waking
     this.#paced = new PacedWaking(core, waking)
-    this.due = new DueNames(core, durable, this.#paced, eraseRow)
+    this.due = new DueNames(core, durable, waking, this.#paced, eraseRow)
     this.#jobs = new CronJobs(core, this.#paced)
     this.listing = new Listing(core, durable, waking)
     const onKept = (sworm: string): void => core.parts.fork(this.due.watch(sworm))

@@ -25,6 +25,21 @@ describe("due names", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(withLine(stores, names, "rang"), names)
   })
 
+  it("are tried again after the search has passed them", async () => {
+    const stores = new Stores()
+    const names = namesOf(3)
+    await leaveBehind(stores, names, 10_000)
+    let isReadable = false
+    const read: NameStore.NameStore["read"] = (...args) => isReadable ? stores.names.read(...args) : Effect.die("away")
+    const cluster = clusterOn(stores, { seed: 2, names: { ...stores.names, read } })
+    await cluster.form("a")
+    await cluster.pass(30_000)
+    assert.isEmpty(withLine(stores, names, "rang"))
+    isReadable = true
+    await cluster.pass(5000)
+    assert.deepStrictEqual(withLine(stores, names, "rang"), names)
+  })
+
   it("cause no more clock requests when there are ten times as many names", async () => {
     const countRequests = async (size: number): Promise<number> => {
       const stores = new Stores()

@@ -1,0 +1,109 @@
+// One host wakes all due names of a sworm. The other hosts wake their own share if that host fails to do so.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Placement, Process, Sworm } from "@sworm/sworm"
+import { ASK_TIMEOUT_MS } from "../../../../src/node/attempts.ts"
+import { hash32, rendezvous } from "../../../../src/protocol/rules/hash.ts"
+import { TIMEOUT_MS } from "../../support.ts"
+import { TestCluster } from "../../testCluster.ts"
+import { namesOf } from "./crowds.ts"
+
+const IDS = ["a", "b", "c"]
+const ARMED_MS = 40_000
+/** A name is overdue after five seconds, and the next look follows within five more. The start takes the rest. */
+const BACKSTOP_MS = 11_000
+
+const Alarm = Process.make("Alarm", {
+  state: Schema.Int,
+  idleTimeout: "1 second",
+  protocol: [Rpc.make("Set"), Rpc.make("Ring")]
+})
+
+const hostOf = (key: string, ids = IDS): string =>
+  rendezvous(hash32(key), ids.map((id) => ({ id, hash: hash32(id) })))!.id
+const KEEPER = hostOf("Alarms")
+const OTHERS = IDS.filter((id) => id !== KEEPER)
+
+/** Starts a cluster whose processes sleep until their timers are due. */
+const withSleepers = async (backend: "strict" | "gossip", count: number, placement?: Placement.Placement) => {
+  class Alarms extends Sworm.Service<Alarms>()("Alarms", { processes: [Alarm], durable: true, placement }) {}
+  const rung: Array<string> = []
+  const layer = Alarms.toLayer(Alarm, {
+    init: () => Effect.succeed(0),
+    handlers: {
+      Set: (_, self) => self.timers.after("Ring", ARMED_MS),
+      Ring: (_, { name }) => Effect.sync(() => void rung.push(name))
+    }
+  })
+  const cluster = new TestCluster({ service: Alarms, layer: Layer.provide(Alarms.layer, layer) }, {
+    transactions: true,
+    strict: () => backend === "strict" ? { sleepingNames: true, leaseTtl: 10_000 } : undefined
+  })
+  await cluster.form(...IDS)
+  const names = namesOf(count)
+  await cluster.get(
+    "a",
+    (alarms) => Effect.forEach(names, (name) => alarms.ensure(Alarm, name, {}).Set(), { concurrency: "unbounded" })
+  )
+  const dueMs = cluster.nowMs + ARMED_MS
+  await cluster.until("all processes sleep", () => IDS.every((id) => cluster.names(id).length === 0))
+  return { cluster, names, rung, passDueBy: (lateMs: number) => cluster.pass(dueMs + lateMs - cluster.nowMs) }
+}
+
+describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
+  it.each(IDS)("fire once on both sides of a network partition that cuts off %s", async (id) => {
+    const { cluster, names, passDueBy, rung } = await withSleepers("strict", 12)
+    cluster.world.network.partition([id], IDS.filter((other) => other !== id))
+    await passDueBy(BACKSTOP_MS)
+    assert.deepStrictEqual(rung.toSorted(), names)
+    await cluster.heal()
+    await cluster.pass(15_000)
+    assert.deepStrictEqual(rung.toSorted(), names)
+  })
+
+  it("fire during a network partition if the placement selects a node on the other side", async () => {
+    const { cluster, names, passDueBy, rung } = await withSleepers("strict", 12, Placement.pin(() => OTHERS[0]))
+    cluster.world.network.partition([OTHERS[0]!], [KEEPER, OTHERS[1]!])
+    await passDueBy(BACKSTOP_MS + ASK_TIMEOUT_MS)
+    assert.deepStrictEqual(rung.toSorted(), names)
+  })
+
+  it.each(["strict", "gossip"] as const)("wait only on the node whose clock is slow (%s)", async (backend) => {
+    const { cluster, names, passDueBy, rung } = await withSleepers(backend, 12)
+    cluster.world.nodes.get(KEEPER)!.machine.jump(-300_000)
+    await passDueBy(4000)
+    assert.deepStrictEqual(rung, [], "the other hosts leave a name to the keeper at first")
+    await passDueBy(BACKSTOP_MS)
+    assert.deepStrictEqual(rung.toSorted(), names.filter((name) => hostOf(name) !== KEEPER))
+    assert.isNotEmpty(rung)
+  })
+
+  it("fire without delay if their waker has left, and the next waker has already passed them", async () => {
+    const { cluster, names, passDueBy, rung } = await withSleepers("strict", 12)
+    const [slow, correct] = OTHERS as [string, string]
+    for (const id of [KEEPER, slow]) cluster.world.nodes.get(id)!.machine.jump(-300_000)
+    await passDueBy(25_000)
+    const before = rung.length
+    await cluster.leave(slow)
+    await cluster.pass(3000)
+    assert.deepStrictEqual(rung.toSorted(), names.filter((name) => hostOf(name, [KEEPER, correct]) === correct))
+    assert.isAbove(rung.length, before)
+  })
+
+  it("cost each other host one query in five seconds, which finds no name that the keeper has woken", async () => {
+    for (const count of [10, 100]) {
+      const { cluster, passDueBy, rung } = await withSleepers("strict", count)
+      await passDueBy(-5000)
+      const cost = { queries: 0, records: 0 }
+      cluster.world.stores.observe(({ method, node, result }) => {
+        if (method !== "due" || node !== OTHERS[0]) return
+        cost.queries++
+        cost.records += (result as ReadonlyArray<unknown>).length
+      })
+      await cluster.pass(30_000)
+      assert.strictEqual(rung.length, count)
+      assert.deepStrictEqual(cost, { queries: 6, records: 0 })
+    }
+  })
+})
