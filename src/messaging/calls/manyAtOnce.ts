@@ -5,7 +5,7 @@ import type { EnsureOutcome, Registry, UntilLiving } from "../../Registry.ts"
 import type { StartRequest, Supervisor } from "../../Supervisor.ts"
 import { InvalidInput, type ProcessRef, type RegisterError } from "../../SwormError.ts"
 import type { Outcome, RegisterOptions, ToRegister } from "../../SwormClient.ts"
-import { mapInSlices } from "../../util/slices.ts"
+import { inSlices, mapInSlices } from "../../util/slices.ts"
 import { holderOf } from "../../util/holderOf.ts"
 
 export interface ManyParts {
@@ -75,7 +75,11 @@ export const manyAtOnce = ({ nameOf, registry, requestOf, supervisor, sworm }: M
     return found
   })
 
-  const ensure = (all: ReadonlyArray<StartRequest>) => untilLivingIn(registry)(sworm, all, find)
+  const ensure = (all: ReadonlyArray<StartRequest>) =>
+    Effect.tap(untilLivingIn(registry)(sworm, all, find), (exits) =>
+      inSlices(exits, (exit) => {
+        if (exit._tag === "Success") registry.stored?.found?.(sworm, exit.value.name)
+      }))
 
   return {
     registerAll: (type: Process.Any, processes: Iterable<AnyToRegister>) =>

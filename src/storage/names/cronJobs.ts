@@ -5,9 +5,11 @@
  */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
+import type { Claim } from "../../protocol/rules/claims.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import { polling } from "../../util/loops.ts"
+import type { DurableNames } from "./durableNames.ts"
 import type { PacedWaking } from "./pacedWaking.ts"
 
 /** The number of jobs of a sworm that a node remembers. A program asks for its jobs at its start, so these come first. */
@@ -19,26 +21,47 @@ interface SwormJobs {
   readonly names: Set<string>
   hosts: ReadonlyArray<SectionId>
   toWake: Set<string>
+  /** Whether the node has warned that it remembers no further job. */
+  hasWarned: boolean
 }
 
 export class CronJobs {
   readonly #core: Core
+  readonly #durable: DurableNames
   readonly #waking: PacedWaking
   readonly #sworms = new Map<string, SwormJobs>()
 
-  constructor(core: Core, waking: PacedWaking) {
+  constructor(core: Core, durable: DurableNames, waking: PacedWaking) {
     this.#core = core
+    this.#durable = durable
     this.#waking = waking
   }
 
-  /** Called when `whereisOrRegister` has found or registered a process. */
+  /** Called when `whereisOrRegister` or `ensureAll` has found or registered a process. */
   found(sworm: string, name: string): void {
-    const { directory } = this.#core.parts
+    const { directory, fork } = this.#core.parts
     if (!directory.isStored(sworm)) return
-    if (!directory.view(sworm, name).claims[0]?.claim.extras?.timers.some(({ cron }) => cron !== undefined)) return
-    const first = (): SwormJobs => ({ names: new Set(), hosts: this.#hostsOf(sworm), toWake: new Set() })
-    const { names } = getOrInsert(this.#sworms, sworm, first)
-    if (names.size < MAX_CRON_JOBS) names.add(name)
+    const claim = directory.firstClaim(sworm, name)
+    if (claim !== undefined || !this.#durable.keeps(sworm)) return this.#remember(sworm, name, claim)
+    // The process has fallen asleep while the rest of its batch was starting. The store's errors are logged where they occur.
+    const record = this.#durable.read(sworm, name)
+    fork(Effect.ignore(Effect.map(record, (stored) => this.#remember(sworm, name, stored?.claim))))
+  }
+
+  #remember(sworm: string, name: string, claim: Claim | undefined): void {
+    if (claim?.extras?.timers.some(({ cron }) => cron !== undefined) !== true) return
+    const jobs = getOrInsert(
+      this.#sworms,
+      sworm,
+      (): SwormJobs => ({ names: new Set(), hosts: this.#hostsOf(sworm), toWake: new Set(), hasWarned: false })
+    )
+    if (jobs.names.size < MAX_CRON_JOBS) jobs.names.add(name)
+    if (jobs.names.has(name) || jobs.hasWarned) return
+    jobs.hasWarned = true
+    const text =
+      `This node remembers only ${MAX_CRON_JOBS} cron jobs of "${sworm}". If a deploy changes their schedule, ` +
+      `"${name}" and all further jobs keep the old schedule until they next wake. Call each of them after such a deploy`
+    this.#core.reports.warnAbout({ sworm, name }, text, `cron jobs of ${sworm}`)
   }
 
   #hostsOf(sworm: string): ReadonlyArray<SectionId> {

@@ -40,7 +40,7 @@ export class NamesInStore implements Registry.StoredNames {
     this.#waking = waking
     this.#paced = new PacedWaking(core, waking)
     this.due = new DueNames(core, durable, waking, this.#paced, eraseRow)
-    this.#jobs = new CronJobs(core, this.#paced)
+    this.#jobs = new CronJobs(core, durable, this.#paced)
     this.listing = new Listing(core, durable, waking)
     const onKept = (sworm: string): void => core.parts.fork(this.due.watch(sworm))
     this.besideAuthority = core.parts.authority && new BesideAuthority({ core, durable, paced: this.#paced, onKept })
