@@ -7,8 +7,10 @@
  * @module
  */
 import { Context, Effect, Layer } from "effect"
+import { SortedKeys } from "./model/rows/sortedKeys.ts"
 import type { SnapshotStoreError } from "./SwormError.ts"
 import { compareUtf8 } from "./util/compareUtf8.ts"
+import { getOrInsert } from "./util/getOrInsert.ts"
 import { storageKey } from "./util/storageKey.ts"
 import { markInMemory } from "./util/storesInMemory.ts"
 
@@ -101,6 +103,15 @@ export const NameStore: Context.Service<NameStore, NameStore> = Context.Service<
 /** Stores names in memory: for tests, and for clusters within one program. */
 export const makeMemory = (id: string = crypto.randomUUID()): NameStore => {
   const records = new Map<string, StoredName>()
+  /** The living names of each sworm, and those of each group, so that a page needs no scan. */
+  const orders = new Map<string, SortedKeys>()
+  const reorder = (before: StoredName | undefined, after: StoredName): void => {
+    for (const key of orderKeysOf(before)) {
+      orders.get(key)?.delete(after.name)
+      if (orders.get(key)?.isEmpty === true) orders.delete(key)
+    }
+    for (const key of orderKeysOf(after)) getOrInsert(orders, key, () => new SortedKeys()).add(after.name)
+  }
   const living = (sworm: string): Array<StoredName> =>
     [...records.values()].filter((one) => one.sworm === sworm && one.endedMs === undefined)
   return markInMemory<NameStore>({
@@ -112,20 +123,16 @@ export const makeMemory = (id: string = crypto.randomUUID()): NameStore => {
         written.map(({ hasSameKeys: _, ...record }) => {
           const key = storageKey(record.sworm, record.name)
           if (record.revision !== (records.get(key)?.revision ?? 0) + 1) return false
+          reorder(records.get(key), record)
           records.set(key, { ...record, data: record.data.slice() })
           return true
         })
       ),
-    list: (sworm, { after = "", group, limit, prefix = "" }) =>
-      Effect.sync(() =>
-        living(sworm)
-          .filter(({ groups, name }) =>
-            name.startsWith(prefix) && (after === "" || compareUtf8(name, after) > 0) &&
-            (group === undefined || groups.includes(group))
-          )
-          .sort((a, b) => compareUtf8(a.name, b.name))
-          .slice(0, limit)
-      ),
+    list: (sworm, query) =>
+      Effect.sync(() => {
+        const names = orders.get(orderKey(sworm, query.group))?.page(query) ?? []
+        return names.map((name) => records.get(storageKey(sworm, name))!)
+      }),
     due: (sworm, { after, limit, untilMs }) =>
       Effect.sync(() =>
         living(sworm)
@@ -139,6 +146,13 @@ export const makeMemory = (id: string = crypto.randomUUID()): NameStore => {
       })
   })
 }
+
+const orderKey = (sworm: string, group: string | undefined): string => JSON.stringify([sworm, group])
+
+const orderKeysOf = (record: StoredName | undefined): ReadonlyArray<string> =>
+  record === undefined || record.endedMs !== undefined
+    ? []
+    : [undefined, ...record.groups].map((group) => orderKey(record.sworm, group))
 
 const compareDue = (
   a: Pick<StoredName, "dueMs" | "name">,

@@ -107,7 +107,18 @@ export type WakeOutcome =
   | { readonly _tag: "Failed"; readonly why: string; readonly isLasting: boolean }
 
 /**
- * Operations of a registry on durable names.
+ * The members of a group, as far as a node could list them.
+ *
+ * @internal
+ */
+export interface GroupMembers {
+  readonly names: ReadonlySet<string>
+  /** Set if the group may have further members. */
+  readonly whyIncomplete: string | undefined
+}
+
+/**
+ * Operations of a registry on names that no node runs, such as those of sleeping processes.
  *
  * @internal
  */
@@ -118,8 +129,10 @@ export interface StoredNames {
   readonly page: (sworm: string, query?: StoredQuery) => Effect.Effect<ReadonlyArray<DurableEntry>, Unavailable>
   /** Returns all stored names after `after`. On a strict backend this is much faster than asking for each page. */
   readonly all: (sworm: string, query?: Omit<StoredQuery, "limit">) => Stream.Stream<DurableEntry, Unavailable>
-  /** Returns all members of a group, including sleeping processes. Waits a limited time if the store is unavailable. */
-  readonly members: (sworm: string, group: string) => Effect.Effect<ReadonlyArray<string>, Unavailable>
+  /** Lists all members of a group, whether they run or not. For a durable sworm, it waits a limited time if the store is unavailable. */
+  readonly members: (sworm: string, group: string, isDurable: boolean) => Effect.Effect<GroupMembers>
+  /** Logs that `publish` has skipped members, and emits `CastDropped` for each. An empty name stands for all unlisted members. */
+  readonly skipped: (sworm: string, names: ReadonlyArray<string>, message: string, detail: string) => void
   /**
    * Wakes names, a bounded number at a time, and runs `use` with the outcome of each as soon as it is known. `isUrgent`:
    * they start before other names that wait, as for a call.
@@ -130,7 +143,7 @@ export interface StoredNames {
     use: (name: string, outcome: WakeOutcome) => Effect.Effect<void, E>,
     isUrgent?: boolean
   ) => Effect.Effect<void, E>
-  /** Called when `whereisOrRegister` has returned a process. A cron job is then woken after a deploy, to set its new schedule. */
+  /** Called with each result of `whereisOrRegister` and `ensureAll`. A cron job is then woken after a deploy, to set its new schedule. */
   readonly found?: ((sworm: string, name: string) => void) | undefined
 }
 

@@ -431,6 +431,7 @@ export type { AdoptOptions, ReplaceOptions } from "./Registry.ts"
 export type {
   EnsureError,
   FollowOptions,
+  ListingQuery,
   MulticallResult,
   Outcome,
   RegisterOptions,

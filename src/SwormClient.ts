@@ -55,8 +55,19 @@ export interface Outcome<out Key, out A, out E> {
   readonly exit: Exit.Exit<A, E>
 }
 
+/** The filters of `list` and `stored`. `after` and `prefix` may be `null`, which `searchParams.get` returns for a missing value. */
+export interface ListingQuery<Metadata = unknown> extends Omit<DurableQuery<Metadata>, "after" | "prefix"> {
+  /** Selects names after this one. Pass the last name of the previous page to continue a listing. */
+  readonly after?: string | null | undefined
+  readonly prefix?: string | null | undefined
+}
+
 /** The result of one member of a group in a `multicall`. */
 export interface MulticallResult<A, E> {
+  /**
+   * The member. If it was not running when the `multicall` began, `node` is empty and `epoch` is 0. If `name` is empty, too, this
+   * result stands for the members that could not be listed.
+   */
   readonly ref: ProcessRef
   readonly exit: Exit.Exit<A, E | CallError>
 }
@@ -185,7 +196,7 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
 
   /**
    * Checks whether a name or an alias is registered, without waking its process. Includes running processes, sleeping
-   * processes and adopted names, on every backend.
+   * processes and adopted names, on every backend. Under `Effect.runSync`, it fails with `Unavailable` if it needs the database.
    */
   readonly exists: (name: Key) => Effect.Effect<boolean, Unavailable>
   /**
@@ -194,7 +205,7 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    * process is woken.
    */
   readonly list: (
-    query?: DurableQuery<Metadata | undefined>
+    query?: ListingQuery<Metadata | undefined>
   ) => Stream.Stream<DurableEntry<Metadata | undefined>, Unavailable>
   /**
    * Looks up a process in this node's replica of the registry. **Returns `None` for a sleeping process**, so use
@@ -227,10 +238,10 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    * stream fails unless the sworm is durable; `list` works for every sworm.
    */
   readonly stored: (
-    query?: DurableQuery<Metadata | undefined>
+    query?: ListingQuery<Metadata | undefined>
   ) => Stream.Stream<DurableEntry<Metadata | undefined>, Unavailable>
   /** Counts the names that `stored` lists. It has to read each name, so a prefix or a group makes it faster. */
-  readonly countStored: (query?: DurableQuery<Metadata | undefined>) => Effect.Effect<number, Unavailable>
+  readonly countStored: (query?: ListingQuery<Metadata | undefined>) => Effect.Effect<number, Unavailable>
   /** Returns the name of a process, followed by its aliases. **Returns an empty array for a sleeping process.** */
   readonly keys: (ref: ProcessRef) => Effect.Effect<ReadonlyArray<string>>
   /** Decodes the name in a process reference with the sworm's `key` schema. */
@@ -367,7 +378,10 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   readonly groups: Effect.Effect<ReadonlyArray<string>>
   /**
    * Casts a message to all members of a group, and returns the number of recipients. Sleeping members are woken
-   * gradually, and `publish` returns after it has reached the last one.
+   * gradually, and `publish` returns after it has reached the last one. It also waits for members that are moving or failing over.
+   *
+   * `publish` doesn't fail if it has to skip members, as in an outage of the database. The result omits them, and this node emits
+   * `CastDropped`. Use `multicall` if you need to know that every member was reached.
    */
   readonly publish: <Q extends P, Tag extends TagsOf<Q>>(
     type: Q,
@@ -378,6 +392,9 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   /**
    * Calls all members of a group concurrently, waking those that sleep, and returns one result per member. If a member
    * times out or crashes, only that member's result is a failure.
+   *
+   * If the members can't be listed, as in an outage of the database, the known members are called, and the last result is a
+   * `StoreUnavailable` failure whose `ref.name` is empty.
    */
   readonly multicall: <Q extends P, Tag extends TagsOf<Q>>(
     type: Q,

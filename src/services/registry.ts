@@ -12,7 +12,8 @@ import type { Core } from "../node/core.ts"
 import { entryOf } from "../node/directory/nameEntries.ts"
 import { countPresent, presentMembers, presentNames, presentRefs } from "../node/directory/presentNames.ts"
 import type { MonitoredProcess } from "../node/directory/watches.ts"
-import { askAsleep } from "./inspection/sleepingNames.ts"
+import { askAsleep, cannotWait, readAsleep } from "./inspection/sleepingNames.ts"
+import { Method } from "../messaging/requests/table.ts"
 import { gated, gatedAll } from "../registry/changes.ts"
 
 export const registryOf = (engine: EngineParts): Registry => {
@@ -79,16 +80,25 @@ const ASK_AGAIN_MS = 2000
 const find = ({ warming, parts: { directory } }: Core, sworm: string, name: string) =>
   warming.isHere ? Exit.succeed(directory.found(sworm, name)) : warming.known(() => directory.found(sworm, name))
 
+const CANNOT_WAIT = "the name may be in the store, for which Effect.runSync can't wait. Use Effect.runPromise"
+
 /** The registry is asked before the store, so that a name which falls asleep in between is not missed. */
 const exists = Effect.fnUntraced(function* (engine: EngineParts, sworm: string, name: string) {
-  yield* engine.core.warming.awaited
-  const trouble = engine.names.listing.whyIncomplete(sworm, "registered")
-  if (trouble === undefined && (yield* engine.lookups.isInMemory(sworm, name))) return true
-  const found = trouble ??
-    (engine.core.parts.directory.isStored(sworm) ? yield* askAsleep(engine, sworm, name) : undefined)
-  return typeof found === "string"
-    ? yield* new Unavailable({ operation: `look for "${name}"`, detail: found })
-    : found !== undefined
+  const { core: { parts: { directory }, warming }, durable, lookups, names } = engine
+  const unavailable = (detail: string): Unavailable => new Unavailable({ operation: `look for "${name}"`, detail })
+  yield* warming.awaited
+  const trouble = names.listing.whyIncomplete(sworm, "registered")
+  if (trouble !== undefined) return yield* unavailable(trouble)
+  if (lookups.isKnown(sworm, name)) return true
+  if (directory.isStored(sworm) && (yield* cannotWait)) return yield* unavailable(CANNOT_WAIT)
+  if (yield* lookups.isInMemory(sworm, name)) return true
+  const keepers = durable.keepers(sworm)
+  const found = durable.keeps(sworm)
+    ? yield* readAsleep(engine, sworm, name)
+    : keepers.length === 0
+    ? undefined
+    : yield* Effect.catch(names.storeHosts.ask(keepers, Method.asleep, { sworm, name }), Effect.succeed)
+  return typeof found === "string" ? yield* unavailable(found) : found !== undefined
 })
 
 /** Reports a sleeping name as stopped: memory alone takes it for one that is not registered. */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { cases as absentMembers } from "./conformance/absentMembers.ts"
 import { cases as calls } from "./conformance/calls.ts"
 import { cases as crowds } from "./conformance/crowds.ts"
 import { cases as daemons } from "./conformance/daemons.ts"
@@ -92,5 +93,6 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ...durableNames,
   ...idleNames,
   ...storedNames,
-  ...existingNames
+  ...existingNames,
+  ...absentMembers
 ]

@@ -84,7 +84,7 @@ for (const [title, backend] of Object.entries(backends)) {
           const page = yield* stored.page("Lots", { after: all[at - 1], limit: 2 })
           assert.deepStrictEqual(page.map(({ name }) => name), all.slice(at, at + 2))
         }
-        assert.deepStrictEqual((yield* stored.members("Lots", "open")).toSorted(), ["lot/2", "vase"])
+        assert.deepStrictEqual([...(yield* stored.members("Lots", "open", true)).names].sort(), ["lot/2", "vase"])
 
         const where = ({ metadata }: Registry.DurableEntry<{ readonly price: bigint } | undefined>) =>
           metadata?.price === 1n || metadata?.price === 3n

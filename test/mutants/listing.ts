@@ -1,15 +1,23 @@
-/** Mutants of the list of durable names. */
+/** Mutants of the operations that have to find all names: lists, messages to groups, and the searches for timers. */
 import { edit, type Mutant } from "./mutant.ts"
 
 const listing = "src/storage/names/listing.ts"
 const merged = "test/engine/storage/names/listing.test.ts"
+const directory = "src/node/directory/directory.ts"
+const orders = "test/engine/node/directory/nameOrders.test.ts"
+const storeHosts = "src/storage/names/storeHosts.ts"
+const silentHosts = "test/engine/storage/names/silentHosts.test.ts"
+const groupMessages = "src/messaging/calls/groupMessages.ts"
+const dueNames = "src/storage/names/dueNames.ts"
+const overdue = "test/engine/storage/names/overdueNames.long.test.ts"
+const cronJobs = "test/engine/storage/names/cronJobs.long.test.ts"
 
 export const listingMutants: ReadonlyArray<Mutant> = [
   {
     id: "cold-names-unlisted",
     what: "on a strict backend, names in cold storage are not listed",
     rule: "lists",
-    edits: edit("src/node/directory/directory.ts", "yield* this.#options.cold().coldNamesOnly(sworm)", ""),
+    edits: edit(directory, "of this.#resting.keys()", "of []"),
     test: ["test/etcd/stored.test.ts", "has the order of UTF-8, pages, filters and counts"]
   },
   {
@@ -25,5 +33,110 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     rule: "lists",
     edits: edit(listing, "[name, claimed(name)]", "[name, undefined]"),
     test: [merged, "miss no name that falls asleep while the store is read"]
+  },
+  {
+    id: "thawed-name-unlisted",
+    what: "a name that is new, or leaves cold storage while the order is built, is not listed",
+    rule: "lists",
+    edits: edit(directory, "this.orders.add(sworm.id, slot.name)", ""),
+    test: [orders, "whatever changes during its build"]
+  },
+  {
+    id: "order-misses-join",
+    what: "the order of a group doesn't follow changes of its members",
+    rule: "lists",
+    edits: edit(directory, "groupsBefore, groupsOf(slot))", "groupsBefore, groupsBefore)"),
+    test: [orders, "whatever changes during its build"]
+  },
+  {
+    id: "arrived-name-unlisted",
+    what: "a name that goes to cold storage as it arrives is not listed",
+    rule: "lists",
+    edits: edit(directory, " || orders.has(sworm) ?", " ?"),
+    test: ["test/engine/node/directory/coldLists.long.test.ts", "since the last list"]
+  },
+  {
+    id: "order-kept-forever",
+    what: "the order of names is never dropped",
+    rule: "lists",
+    edits: edit(listing, "this.#dropUnusedOrders(fork)", ""),
+    test: [merged, "only while lists need it"]
+  },
+  {
+    id: "one-host-asked",
+    what: "a node without a store asks only one host",
+    rule: "lists",
+    edits: edit(storeHosts, "Math.min(hosts.length, MAX_ASKED_HOSTS)", "1"),
+    test: [silentHosts, "asks the next host whether a name exists"]
+  },
+  {
+    id: "silent-host-asked-first",
+    what: "every page waits for the same silent host",
+    rule: "lists",
+    edits: edit(storeHosts, "this.#first.set(body.sworm, idAt(attempt + 1))", ""),
+    test: [silentHosts, "waits for the silent host only once"]
+  },
+  {
+    id: "exists-needs-registrar",
+    what: "on a strict backend, exists fails while the registrar of the name is silent",
+    rule: "lists",
+    edits: edit("src/registry/lookups.ts", "onFailure: withoutRegistrar", "onFailure: () => again"),
+    test: [silentHosts, "need the registrar of a name"]
+  },
+  {
+    id: "sleeper-denied",
+    what: "under runSync, exists says that a sleeping process doesn't exist",
+    rule: "lists",
+    edits: edit("src/services/registry.ts", "return yield* unavailable(CANNOT_WAIT)", "return false"),
+    test: ["test/engine/storage/names/existing.test.ts", "under runSync"]
+  },
+  {
+    id: "unlisted-members-hidden",
+    what: "multicall has no result for the members that it can't list",
+    rule: "groups",
+    edits: edit(groupMessages, "if (whyIncomplete === undefined) return []", "return []"),
+    test: ["test/engine/storage/names/groups.test.ts", "that multicall can't list"]
+  },
+  {
+    id: "waiting-member-left-out",
+    what: "publish omits the members of a sworm that is not durable while they wait for a node",
+    rule: "groups",
+    edits: edit(groupMessages, "sendAll([...runningNames, ...names])", "sendAll(runningNames)"),
+    test: ["test/conformance/memory.long.test.ts", "include a member that waits for a node"]
+  },
+  {
+    id: "stop-hook-awaits-members",
+    what: "a stop hook waits for the members that its node has closed before",
+    rule: "groups",
+    edits: edit(groupMessages, 'from?.status === "closed"', "false"),
+    test: ["test/engine/registry/groupMessages.test.ts", "delay the stop hooks of the last node"]
+  },
+  {
+    id: "only-keeper-wakes",
+    what: "only one host wakes due names",
+    rule: "timers",
+    edits: edit(dueNames, "this.#waking.wakerOf(sworm, name)?.id !== node.id", "true"),
+    test: [overdue, "cuts off a"]
+  },
+  {
+    id: "new-share-passed-over",
+    what: "a host doesn't look again at the overdue names of a host that has left",
+    rule: "timers",
+    edits: edit(dueNames, "known !== undefined && known.wakers === wakers", "known !== undefined"),
+    test: [overdue, "if their waker has left"]
+  },
+  {
+    id: "batch-jobs-forgotten",
+    what: "ensureAll doesn't remember its cron jobs",
+    rule: "timers",
+    edits: edit("src/messaging/calls/manyAtOnce.ts", "registry.stored?.found?.(sworm, exit.value.name)", "return"),
+    test: [cronJobs, "are woken when a host leaves"]
+  },
+  {
+    id: "sleeping-job-forgotten",
+    what: "a cron job that falls asleep before its batch is complete is not remembered",
+    rule: "timers",
+    edits: edit("src/storage/names/cronJobs.ts", "stored?.claim", "undefined"),
+    test: [cronJobs, "fallen asleep before their batch"]
   }
 ]

@@ -36,7 +36,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
       'outcome._tag !== "Failed" || directory.isClaimed(sworm, name)',
       "true"
     ),
-    test: ["test/engine/storage/names/dueNames.test.ts", "are tried again if a node can't reach the store"]
+    test: ["test/engine/storage/names/dueNames.test.ts", "are tried again after the search has passed them"]
   },
   {
     id: "hanging-wake-holds-up",
@@ -69,7 +69,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
         "this.#laterGroups(sworm, name)?.includes(group) !== false",
         "this.#laterGroups(sworm, name) === undefined"
       ),
-      ...edit("src/storage/names/listing.ts", "directory.claimedIn(sworm, group)", "[]")
+      ...edit("src/storage/names/listing.ts", "this.#core.parts.directory.claimedIn(sworm, group)", "[]")
     ],
     test: ["test/engine/storage/names/groups.test.ts", "reaches a member that wakes while the store is listed"]
   },

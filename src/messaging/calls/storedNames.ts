@@ -1,6 +1,7 @@
 /** Lists and counts durable names by a query. The caller filters them, so it works with hosts of any release. */
 import { Stream } from "effect"
 import type { DurableEntry, DurableQuery } from "../../Registry.ts"
+import type { ListingQuery } from "../../SwormClient.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { decodeEntry, type SwormMetadata } from "./keys.ts"
 
@@ -8,9 +9,9 @@ import { decodeEntry, type SwormMetadata } from "./keys.ts"
 export const matchingNames = (
   list: (query: Pick<DurableQuery, "after" | "group" | "prefix">) => Stream.Stream<DurableEntry, Unavailable>,
   metadata: SwormMetadata,
-  { after, group, prefix, type, where }: DurableQuery
+  { after, group, prefix, type, where }: ListingQuery
 ): Stream.Stream<DurableEntry, Unavailable> =>
-  list({ after, group, prefix }).pipe(
+  list({ after: after ?? undefined, group, prefix: prefix ?? undefined }).pipe(
     Stream.filter((entry) => type === undefined || entry.type === type),
     Stream.map((entry) => decodeEntry(metadata, entry)),
     Stream.filter((entry) => where === undefined || where(entry))

@@ -14,6 +14,12 @@ const countBefore = <A>(all: ReadonlyArray<A>, isBefore: (one: A) => boolean): n
   return low
 }
 
+interface KeyPage {
+  readonly after?: string | undefined
+  readonly prefix?: string | undefined
+  readonly limit: number
+}
+
 export class SortedKeys {
   /** No leaf is empty. */
   readonly #leaves: Array<Array<string>> = []
@@ -39,6 +45,20 @@ export class SortedKeys {
     if (keys?.[at] !== key) return
     if (keys.length === 1) this.#leaves.splice(leaf, 1)
     else keys.splice(at, 1)
+  }
+
+  get isEmpty(): boolean {
+    return this.#leaves.length === 0
+  }
+
+  /** Returns the first keys that follow `after` and begin with `prefix`. */
+  page({ after, limit, prefix = "" }: KeyPage): Array<string> {
+    const keys: Array<string> = []
+    for (const key of this.between(after !== undefined && compareUtf8(after, prefix) > 0 ? after : prefix, undefined)) {
+      if (keys.length >= limit || !key.startsWith(prefix)) break
+      if (key !== after) keys.push(key)
+    }
+    return keys
   }
 
   /** The keys from `from` on and before `to`. */

@@ -19,10 +19,11 @@ import type { Topic } from "../../util/topic.ts"
 import { History, type HistoryOptions } from "./history.ts"
 import { Records } from "./records.ts"
 import { entryOf, isSameCopy, Slot } from "./nameEntries.ts"
+import { NameOrders } from "./nameOrders.ts"
 import { NameWaiters } from "./nameWaiters.ts"
 import { RestingHolder } from "./recentHolders.ts"
 import { OWN_SHARE, RestingNames, type RestingOptions } from "./restingNames.ts"
-import { aliasesOf, SwormNames } from "./swormNames.ts"
+import { aliasesOf, groupsOf, SwormNames } from "./swormNames.ts"
 import { Watches } from "./watches.ts"
 import { keyOf } from "../../util/keyOf.ts"
 
@@ -67,6 +68,9 @@ export class Directory {
   #lastHolder: RestingHolder | undefined
   readonly changes: Topic<RegistryChange>
   readonly watches: Watches
+  readonly orders: NameOrders = new NameOrders((sworm, group) =>
+    group === undefined ? this.#names(sworm) : this.claimedIn(sworm, group)
+  )
   /** Reasons why no node can decode the state of a name. */
   readonly undecodable: Records<string> = new Records()
   /** Ids of the stores in which nodes keep durable names. */
@@ -143,11 +147,14 @@ export class Directory {
     const before = slot.top
     const firstBefore = slot.first
     const aliasesBefore = aliasesOf(slot)
+    const groupsBefore = groupsOf(slot)
     slot.set(section, entry)
     const after = slot.top
     sworm.changed(slot, before, aliasesBefore)
+    this.orders.regroup(sworm.id, name, groupsBefore, groupsOf(slot))
     if (slot.isEmpty) {
       sworm.slots.delete(name)
+      this.orders.delete(sworm.id, name)
       this.#lastName = undefined
     } else if (slot.first === undefined) this.#listener?.onVacant(slot, firstBefore)
     this.#notify(slot, before, after)
@@ -179,13 +186,14 @@ export class Directory {
     // the reconciler looks at the names of a dead node
     if (isGone(section) || (expected < coolFrom && this.#hasFewNames())) return undefined
     const names = this.#sworm(sworm)
-    const { changes } = this
+    const { changes, orders } = this
+    const onStored = (name: string, epoch: number): void => {
+      orders.add(sworm, name)
+      changes.publish({ sworm, name, ref: { sworm, name, node: nodeOf(section), epoch }, before: undefined })
+    }
     return {
       ...names.needed(this.#waiters, this.watches.watched(sworm), this.#listener?.isAwaited(sworm)),
-      onStored: !changes.hasSubscribers
-        ? undefined
-        : (name, epoch) =>
-          changes.publish({ sworm, name, ref: { sworm, name, node: nodeOf(section), epoch }, before: undefined }),
+      onStored: changes.hasSubscribers || orders.has(sworm) ? onStored : undefined,
       count: (arrived) => {
         this.#lastName = undefined
         names.arrived(section, arrived)
@@ -204,6 +212,7 @@ export class Directory {
   beganCold(sworm: string, name: string, section: SectionId, { continuity, epoch }: Claim): void {
     const holder = new RestingHolder(sworm, name, section, epoch, continuity)
     this.#sworm(sworm).arrived(section, 1)
+    this.orders.add(sworm, name)
     // the start goes on to ask for this name
     this.warmSlot(sworm, name)
     this.#isLastAbsent = false
@@ -215,6 +224,8 @@ export class Directory {
 
   #add(sworm: SwormNames, slot: Slot): Slot {
     sworm.add(slot)
+    // An order that is being built would miss a name that leaves cold storage, too.
+    this.orders.add(sworm.id, slot.name)
     this.#lastName = undefined
     return slot
   }
@@ -434,10 +445,10 @@ export class Directory {
 
   // ---- all names of a sworm
 
-  /** Every name that has an entry, in no order: also those that have ended. */
-  *names(sworm: string): Generator<string> {
+  /** Reads every name that has an entry for `orders`. Cold storage comes last, since names may move there during a break. */
+  *#names(sworm: string): Generator<string | undefined> {
     for (const { name } of this.#known(sworm)?.slots.values() ?? []) yield name
-    yield* this.#options.cold().coldNamesOnly(sworm)
+    for (const key of this.#resting.keys()) yield key.sworm === sworm ? key.name : undefined
   }
 
   /** The names in a group, with those that no node runs just now. */

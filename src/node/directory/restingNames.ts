@@ -4,9 +4,10 @@
  * Reading such a name makes a temporary slot; a change takes the name out of cold storage first.
  */
 import { Context } from "effect"
-import type { ColdName } from "../../protocol/table/coldNames.ts"
+import type { ColdKey, ColdName } from "../../protocol/table/coldNames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { keyOf } from "../../util/keyOf.ts"
+import { SLICE } from "../../util/slices.ts"
 import { ChangedNames } from "./changedNames.ts"
 import { Slot } from "./nameEntries.ts"
 import { RecentHolders, RestingHolder } from "./recentHolders.ts"
@@ -43,7 +44,7 @@ const MAX_RECENT = 65_536
 
 export type ColdStorage = Pick<
   Replica,
-  "coldHolder" | "coldNames" | "coldNamesOnly" | "coldSize" | "cool" | "readCold" | "thaw"
+  "coldHolder" | "coldKeys" | "coldNames" | "coldSize" | "cool" | "readCold" | "sections" | "thaw"
 >
 
 export interface RestingOptions {
@@ -149,6 +150,20 @@ export class RestingNames {
     const slot = coldSlotOf(found)
     this.#recent.set(key, slot)
     return slot
+  }
+
+  /**
+   * Reads the names of all sworms in cold storage, without their claims. It follows the order of their writes, which compaction
+   * doesn't change, so a reader that takes breaks misses no name that stays in cold storage.
+   */
+  *keys(): Generator<ColdKey> {
+    const cold = this.#options.cold()
+    for (const section of [...cold.sections()]) {
+      for (let keys = cold.coldKeys(section, 0, SLICE); keys.length > 0;) {
+        yield* keys
+        keys = cold.coldKeys(section, keys.at(-1)!.version, SLICE)
+      }
+    }
   }
 
   /** The slots of all names of a sworm, or of all, after the first `skipped`; for reading only. */

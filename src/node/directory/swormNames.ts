@@ -49,7 +49,7 @@ export class SwormNames {
       if (after !== undefined) this.#count(after, 1)
     }
     reindex(this.groups, before?.claim.groups ?? NONE, after?.claim.groups ?? NONE, slot.name)
-    if (after === undefined && (indexedClaim(slot)?.groups.length ?? 0) > 0) this.releasedMembers.add(slot)
+    if (after === undefined && groupsOf(slot).length > 0) this.releasedMembers.add(slot)
     else if (this.releasedMembers.size > 0) this.releasedMembers.delete(slot)
     reindex(this.aliases, aliasesBefore, aliasesOf(slot), slot)
   }
@@ -103,6 +103,8 @@ export class SwormNames {
 /** The first claim, even a released or suspended one: a process keeps its names while it moves, or outlives another copy. */
 const indexedClaim = (slot: Slot): Claim | undefined =>
   slot.first ?? (slot.isEmpty ? undefined : slot.view.suspended?.[0]?.claim)
+
+export const groupsOf = (slot: Slot): ReadonlyArray<string> => indexedClaim(slot)?.groups ?? NONE
 
 export const aliasesOf = (slot: Slot): ReadonlyArray<string> => indexedClaim(slot)?.extras?.aliases ?? NONE
 

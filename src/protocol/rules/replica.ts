@@ -131,11 +131,6 @@ export class Replica {
     for (const place of this.#cold.places(sworm)) if (at++ >= skipped) yield this.#cold.read(place)
   }
 
-  /** Reads only the names of a sworm that are in cold storage, which is several times faster than with their entries. */
-  *coldNamesOnly(sworm: string): Generator<string> {
-    for (const place of this.#cold.places(sworm)) yield this.#cold.keyAt(place).name
-  }
-
   /** Names of a section that are in cold storage, oldest first: so many at most, written after a version. */
   coldKeys(id: SectionId, after: number, atMost: number): ReadonlyArray<ColdKey> {
     const keys: Array<ColdKey> = []

@@ -40,12 +40,17 @@ export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durab
 export const findAsleep = (...asked: Parameters<typeof askAsleep>): Effect.Effect<ClaimSummary | undefined> =>
   Effect.map(askAsleep(...asked), (found) => typeof found === "object" ? found : undefined)
 
+/** Whether the caller is `Effect.runSync`. */
+export const cannotWait: Effect.Effect<boolean> = Effect.withFiber(({ cache: { scheduler } }) =>
+  Effect.succeed(scheduler.executionMode === "sync")
+)
+
 /** Like `readAsleep`, on any node. A caller that can't wait (`Effect.runSync`) finds nothing. */
 export const askAsleep: ReadAsleep = (engine, sworm, name) =>
-  Effect.withFiber(({ cache: { scheduler } }) => {
+  Effect.flatMap(cannotWait, (isSync) => {
     const { core: { parts: { directory, node, requests } }, durable } = engine
     const host = directory.ref(sworm, name)?.node ?? (durable.keeps(sworm) ? node : durable.keepers(sworm)[0])?.id
-    if (host === undefined || scheduler.executionMode === "sync") return Effect.undefined
+    if (host === undefined || isSync) return Effect.undefined
     return host === node.id ? readAsleep(engine, sworm, name) : Effect.catch(
       requests.ask(host, Method.asleep, { sworm, name }, ASK_MS),
       ({ detail }) => Effect.succeed(detail)

@@ -9,15 +9,14 @@ import { Effect, Option, Schedule, Stream } from "effect"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { areEnded } from "../../protocol/rules/lives.ts"
-import { ASK_TIMEOUT_MS } from "../../node/attempts.ts"
 import type { Core } from "../../node/core.ts"
-import type { Host } from "../../node/placement/hosts.ts"
-import type { DurableEntry, StoredQuery } from "../../Registry.ts"
+import type { DurableEntry, GroupMembers, StoredQuery } from "../../Registry.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
+import { polling } from "../../util/loops.ts"
 import type { DurableNames } from "./durableNames.ts"
-import { MAX_WINDOW, RegistryCursor } from "./registryCursor.ts"
+import type { StoreHosts } from "./storeHosts.ts"
 import type { Waking } from "./waking.ts"
 
 /** Names in one answer, each with its metadata. */
@@ -25,6 +24,8 @@ const MAX_PAGE = 200
 /** Retries of one page of a group's members. */
 const RETRIES = Schedule.spaced("500 millis")
 const RETRY_FOR_MS = 30_000
+/** An order of names is dropped after one or two such periods without a list. */
+const UNUSED_MS = 60_000
 
 type Listed = Omit<DurableEntry, "isAsleep">
 
@@ -43,8 +44,10 @@ export class Listing {
   readonly #core: Core
   readonly #durable: DurableNames
   readonly #waking: Waking
+  readonly #storeHosts: StoreHosts
 
-  constructor(core: Core, durable: DurableNames, waking: Waking) {
+  constructor(core: Core, durable: DurableNames, waking: Waking, storeHosts: StoreHosts) {
+    this.#storeHosts = storeHosts
     this.#waking = waking
     this.#core = core
     this.#durable = durable
@@ -66,8 +69,7 @@ export class Listing {
   /** Fills a page from both the registry and the store. */
   #merged(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<Listed>, string> {
     const limit = Math.min(query.limit ?? MAX_PAGE, MAX_PAGE)
-    // the window has room for names that turn out to have ended
-    const read = this.#merging(sworm, { ...query, limit }, 2 * MAX_PAGE, "stored")
+    const read = this.#merging(sworm, { ...query, limit }, "stored")
     return Effect.gen(function* () {
       const page: Array<Listed> = []
       for (let { after } = query; page.length < limit;) {
@@ -87,7 +89,7 @@ export class Listing {
     which: ListedNames = "stored"
   ): Stream.Stream<DurableEntry, Unavailable> {
     const read: ReadPart = this.#core.parts.authority !== undefined || which === "registered"
-      ? this.#merging(sworm, { group, prefix }, MAX_WINDOW, which)
+      ? this.#merging(sworm, { group, prefix }, which)
       : (after) =>
         Effect.map(this.#inStore(sworm, { after, group, prefix }), (listed) => ({ listed, last: listed.at(-1)?.name }))
     return Stream.paginate(after, (after) =>
@@ -97,23 +99,45 @@ export class Listing {
       }))
   }
 
-  /** The members of a group by the store and the registry. Of a name that runs, the registry has the later groups. */
-  members(sworm: string, group: string): Effect.Effect<ReadonlyArray<string>, Unavailable> {
-    const { directory, nowMs } = this.#core.parts
-    return Effect.gen({ self: this }, function* () {
+  /**
+   * The members of a group by the registry, and for a durable sworm also by the store. Of a name that runs, the registry has the later
+   * groups. The registry is read before and after the store, since members may fall asleep or wake in between.
+   */
+  members(sworm: string, group: string, isDurable: boolean): Effect.Effect<GroupMembers> {
+    return Effect.suspend(() => {
       const names = new Set<string>()
+      const addClaimed = (): void => {
+        for (const name of this.#core.parts.directory.claimedIn(sworm, group)) names.add(name)
+      }
+      addClaimed()
+      if (!isDurable) return Effect.succeed({ names, whyIncomplete: this.whyIncomplete(sworm, "registered") })
+      const trouble = Effect.match(this.#addStoredMembers(sworm, group, names), {
+        onFailure: (why) => why,
+        onSuccess: () => undefined
+      })
+      return Effect.map(trouble, (whyIncomplete) => {
+        addClaimed()
+        return { names, whyIncomplete }
+      })
+    })
+  }
+
+  #addStoredMembers(sworm: string, group: string, names: Set<string>): Effect.Effect<void, string> {
+    const { nowMs } = this.#core.parts
+    return Effect.gen({ self: this }, function* () {
       let after: string | undefined
+      const read = Effect.suspend(() => {
+        const trouble = this.whyIncomplete(sworm, "registered")
+        return trouble === undefined ? this.#inStore(sworm, { after, group }) : Effect.fail(trouble)
+      })
       while (true) {
         const untilMs = nowMs() + RETRY_FOR_MS
-        const read = Effect.suspend(() => this.#inStore(sworm, { after, group }))
         const page = yield* Effect.retry(read, { schedule: RETRIES, while: () => nowMs() < untilMs })
-        if (page.length === 0) break
+        if (page.length === 0) return
         for (const { name } of page) if (this.#laterGroups(sworm, name)?.includes(group) !== false) names.add(name)
         after = page.at(-1)!.name
       }
-      for (const name of directory.claimedIn(sworm, group)) names.add(name)
-      return [...names]
-    }).pipe(Effect.mapError((why) => unavailable(sworm, why)))
+    })
   }
 
   /** The groups of a name, where the registry is ahead of the store. On gossip a claim without a holder may be behind. */
@@ -130,10 +154,9 @@ export class Listing {
   // ---- the registry
 
   /** Returns the reader of one list, which merges the registry and the store. */
-  #merging(sworm: string, query: StoredQuery, window: number, which: ListedNames): ReadPart {
-    const { parts: { directory }, warming } = this.#core
+  #merging(sworm: string, query: StoredQuery, which: ListedNames): ReadPart {
+    const { parts: { directory, fork }, warming } = this.#core
     const { group, limit = MAX_PAGE } = query
-    const cursor = new RegistryCursor(directory, sworm, query, window)
     const claimed = (name: string): Listed | "adopted" | undefined => {
       const claim = directory.registeredClaim(sworm, name)
       if (claim === undefined) return undefined
@@ -143,9 +166,13 @@ export class Listing {
       yield* warming.awaited
       // a long list must not keep the node from renewing its lease
       if (after !== query.after) yield* Effect.yieldNow
+      let names: ReadonlyArray<string> | undefined
+      while ((names = directory.orders.page(sworm, { ...query, after, limit })) === undefined) {
+        this.#dropUnusedOrders(fork)
+        yield* Effect.yieldNow
+      }
       const trouble = this.whyIncomplete(sworm, which)
       if (trouble !== undefined) return yield* Effect.fail(trouble)
-      const names = cursor.next(after, limit)
       const known = new Map(names.map((name) => [name, claimed(name)]))
       const mayBeAsleep = which === "stored" || this.#durable.keeps(sworm) || this.#durable.keepers(sworm).length > 0
       const stored = mayBeAsleep ? yield* this.#inStore(sworm, { ...query, after }) : []
@@ -160,6 +187,12 @@ export class Listing {
       return { listed, last }
     }).bind(this)
   }
+
+  readonly #dropUnusedOrders = polling(
+    UNUSED_MS,
+    () => !this.#core.parts.directory.orders.isEmpty,
+    () => this.#core.parts.directory.orders.dropUnused()
+  )
 
   /** Why this node can't know all names of a sworm. */
   whyIncomplete(sworm: string, which: ListedNames): string | undefined {
@@ -180,8 +213,10 @@ export class Listing {
     if (this.#durable.keeps(sworm)) return this.#read(sworm, query)
     const { authority, directory } = this.#core.parts
     const hosts = this.#core.hosts.of(sworm)
-    const keeper = hosts.find(({ section }) => directory.storeOf(sworm, section) !== undefined)
-    if (keeper !== undefined) return this.#ask(keeper, sworm, query)
+    const keepers = this.#durable.keepers(sworm)
+    if (keepers.length > 0) {
+      return this.#storeHosts.ask(keepers, Method.stored, { ...query, sworm, limit: query.limit ?? MAX_PAGE })
+    }
     if (authority !== undefined) {
       // hosts that have left have taken back their entries of the store
       const mayBeAsleep = hosts.length === 0 && (directory.isStored(sworm) || authority.letsSleep)
@@ -212,14 +247,6 @@ export class Listing {
   /** Whether the registry has the end of a stored claim. The store is about to get that end, or has lost it. */
   #hasEnded(sworm: string, name: string, claim: Claim | undefined): boolean {
     return claim !== undefined && areEnded(claim.registrations, this.#core.parts.directory.view(sworm, name).tombed)
-  }
-
-  #ask(host: Host, sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<Listed>, string> {
-    const body = { ...query, sworm, limit: query.limit ?? MAX_PAGE }
-    return Effect.matchEffect(this.#core.parts.requests.ask(host.id, Method.stored, body, ASK_TIMEOUT_MS), {
-      onFailure: ({ detail }) => Effect.fail(`"${host.id}" does not answer: ${detail}`),
-      onSuccess: (reply) => typeof reply === "string" ? Effect.fail(reply) : Effect.succeed(reply)
-    })
   }
 }
 

@@ -6,6 +6,7 @@ import { DueNames, type EraseRow } from "./dueNames.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { Listing } from "./listing.ts"
 import { PacedWaking } from "./pacedWaking.ts"
+import { StoreHosts } from "./storeHosts.ts"
 import type { Waking } from "./waking.ts"
 import type { Hosted } from "../../model/hosted/hosted.ts"
 import type { Core } from "../../node/core.ts"
@@ -30,6 +31,7 @@ export class NamesInStore implements Registry.StoredNames {
   readonly due: DueNames
   readonly #jobs: CronJobs
   readonly listing: Listing
+  readonly storeHosts: StoreHosts
   /** `undefined` on gossip. */
   readonly besideAuthority: BesideAuthority | undefined
 
@@ -41,7 +43,8 @@ export class NamesInStore implements Registry.StoredNames {
     this.#paced = new PacedWaking(core, waking)
     this.due = new DueNames(core, durable, waking, this.#paced, eraseRow)
     this.#jobs = new CronJobs(core, durable, this.#paced)
-    this.listing = new Listing(core, durable, waking)
+    this.storeHosts = new StoreHosts(core)
+    this.listing = new Listing(core, durable, waking, this.storeHosts)
     const onKept = (sworm: string): void => core.parts.fork(this.due.watch(sworm))
     this.besideAuthority = core.parts.authority && new BesideAuthority({ core, durable, paced: this.#paced, onKept })
   }
@@ -108,7 +111,13 @@ export class NamesInStore implements Registry.StoredNames {
 
   readonly all: Registry.StoredNames["all"] = (sworm, query) => Stream.suspend(() => this.listing.all(sworm, query))
 
-  readonly members: Registry.StoredNames["members"] = (sworm, group) => this.listing.members(sworm, group)
+  readonly members: Registry.StoredNames["members"] = (...args) => this.listing.members(...args)
+
+  readonly skipped: Registry.StoredNames["skipped"] = (sworm, names, message, detail) => {
+    const { reports } = this.#core
+    for (const name of names) reports.castDropped(sworm, name, { message, count: 1, detail })
+    reports.warn(detail, `publish to ${sworm}`)
+  }
 
   readonly wakeEach: Registry.StoredNames["wakeEach"] = (...args) => this.#paced.each(...args)
 }

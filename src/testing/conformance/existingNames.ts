@@ -1,8 +1,8 @@
 /** Cases about `exists` and `list`. Both are optional: without one, the client of a sworm must fail with `Unavailable`. */
 import { Effect, Stream } from "effect"
-import type { DurableQuery } from "../../Registry.ts"
+import type { ListingQuery } from "../../SwormClient.ts"
 import { equal, eventuallyEqual, fails } from "./check.ts"
-import { group, type TestNode } from "./cluster.ts"
+import { group, numbered, type TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Journal, journals } from "./journals.ts"
 import { groupWithJournals } from "./journalStage.ts"
@@ -13,6 +13,10 @@ const define = group(GROUP)
 const defineDurable = groupWithJournals(GROUP, journals("Existing", { names: "durable" }), { needsStores: true })
 
 const UNAVAILABLE = { _tag: "Unavailable" }
+
+/** More names than the engine sorts in one step. */
+const MANY = 520
+const PAGE = 150
 
 const namesIn = <E>(list: Stream.Stream<{ readonly name: string }, E>): Effect.Effect<ReadonlyArray<string>, E> =>
   Stream.runCollect(Stream.map(list, ({ name }) => name))
@@ -46,10 +50,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "list returns processes and adopted names in order, and filters them, on every node", function* ([a, b]) {
     if (a.registry.list === undefined) return void (yield* fails(namesIn(a.workers.list()), UNAVAILABLE, "list"))
     yield* registerAll(a)
-    const queries: ReadonlyArray<readonly [DurableQuery, ReadonlyArray<string>]> = [
+    const queries: ReadonlyArray<readonly [ListingQuery, ReadonlyArray<string>]> = [
       [{}, ["x/echo@a", "y/adopted", "y/counter@b"]],
       [{ prefix: "y/" }, ["y/adopted", "y/counter@b"]],
       [{ after: "y/adopted" }, ["y/counter@b"]],
+      [{ after: null, prefix: null }, ["x/echo@a", "y/adopted", "y/counter@b"]],
       [{ group: "some" }, ["x/echo@a", "y/counter@b"]],
       [{ type: "Echo" }, ["x/echo@a"]],
       [{ where: ({ metadata }) => metadata === "about" }, ["y/counter@b"]]
@@ -65,6 +70,30 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         "the entry of the counter"
       )
     }
+  }),
+
+  define(2, "list returns many names page by page, and follows their changes between two lists", function* ([a, b]) {
+    if (a.registry.list === undefined) return void (yield* fails(namesIn(a.workers.list()), UNAVAILABLE, "list"))
+    const names = numbered(MANY, (at) => `m${1000 + at}`)
+    const add = (name: string) => Effect.andThen(a.workers.adopt(name), a.workers.join("many", name))
+    yield* Effect.forEach(names.toReversed(), add, { concurrency: 50, discard: true })
+    const expectPages = Effect.fnUntraced(function* (expected: ReadonlyArray<string>, query: ListingQuery) {
+      for (const { id, workers } of [a, b]) {
+        yield* eventuallyEqual(namesIn(workers.list(query)), expected, `the list by [${Object.keys(query)}] on "${id}"`)
+        for (let at = 0; at < expected.length; at += PAGE) {
+          const page = yield* namesIn(Stream.take(workers.list({ ...query, after: expected[at - 1] }), PAGE))
+          yield* equal(page, expected.slice(at, at + PAGE), `the page from ${at} on "${id}"`)
+        }
+      }
+    })
+    yield* expectPages(names, {})
+    yield* expectPages(names, { group: "many" })
+    yield* add("m0")
+    yield* b.workers.unregister(names[0]!)
+    yield* b.workers.leave("many", names[1]!)
+    yield* expectPages(["m0", ...names.slice(1)], {})
+    yield* expectPages(["m0", ...names.slice(2)], { group: "many" })
+    yield* expectPages(names.slice(100, 200), { prefix: "m11" })
   }),
 
   defineDurable(2, "exists and list see an idle durable name, and don't start its process", function* ([a, b], stage) {

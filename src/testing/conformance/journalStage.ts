@@ -26,14 +26,14 @@ class Shared {
   readonly clients: Map<string, JournalsClient> = new Map()
   /** By line. */
   readonly interceptions: Map<string, Interception> = new Map()
-  readonly #stores: SharedStores = new SharedStores()
+  readonly stores: SharedStores = new SharedStores()
 
   /** Extends a harness, so that each of its nodes hosts the sworm from its start. */
   hosting(harness: Harness, sworm: JournalSworm, needsStores: boolean): Harness {
     const start: Harness["start"] = (options) =>
       Effect.gen({ self: this }, function* () {
         let isKilled = false
-        const stores = this.#stores.layer(() => isKilled)
+        const stores = this.stores.layer(() => isKilled)
         const backend = yield* harness.start(needsStores ? { ...options, stores } : options)
         const layer = journalsLayer(sworm, this.#hooks(backend.id, () => isKilled))
         const context = yield* Layer.build(Layer.provide(Layer.fresh(layer), Layer.succeedContext(backend.services)))
@@ -149,6 +149,9 @@ export class JournalStage {
       this.sleepingNames ? eventually(isAsleep, `"${name}" leaves memory`) : Effect.void
     )
   }
+
+  /** Makes every later list of the store of names fail. */
+  readonly failLists: Effect.Effect<void> = Effect.sync(() => void (this.#shared.stores.failsLists = true))
 
   /** Ends all nodes at once, and starts the nodes x and y. */
   restart(how: "kill" | "stop"): Effect.Effect<readonly [TestNode, TestNode], unknown> {

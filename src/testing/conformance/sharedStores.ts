@@ -10,6 +10,8 @@ type StoreOperation<Args extends ReadonlyArray<unknown>, A> = (...args: Args) =>
 export class SharedStores {
   readonly #snapshots: SnapshotStore.SnapshotStore = SnapshotStore.makeMemory()
   readonly #names: NameStore.NameStore = NameStore.makeMemory()
+  /** Whether the store of names fails to list names, as in an outage. */
+  failsLists = false
 
   /** Connects a node. The fibers of a killed node run on for a while, and must not reach the stores. */
   layer(isKilled: () => boolean): Layer.Layer<HarnessStores> {
@@ -31,7 +33,9 @@ export class SharedStores {
         id,
         due: guard(due),
         forget: guard(forget),
-        list: guard(list),
+        list: guard((...args: Parameters<typeof list>) =>
+          this.failsLists ? Effect.fail(new SnapshotStoreError({ detail: "the case has an outage" })) : list(...args)
+        ),
         read: guard(read),
         withAlias: guard(withAlias),
         write: guard(write)

@@ -52,6 +52,15 @@ describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "
       same(cluster.names(asker), ["d2", "d3"])
     })
 
+    it("make exists fail with Unavailable under runSync, which still finds a process in memory", async () => {
+      const cluster = await withSleeping("d1", "d2")
+      await cluster.get(asker, who("d2"))
+      await cluster.pass(1000)
+      const { exists } = await cluster.get(asker, Effect.succeed)
+      const now = (name: string) => Effect.runSync(Effect.catch(exists(name), ({ _tag }) => Effect.succeed(_tag)))
+      same(["d1", "d2", "nobody"].map(now), ["Unavailable", true, "Unavailable"])
+    })
+
     it("are listed once each over several pages", async () => {
       const names = Array.from({ length: MAX_PAGE + 10 }, (_, at) => `d${at}`).sort()
       const cluster = await withSleeping(...names)

@@ -1,13 +1,28 @@
 // Messages to groups whose members sleep.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, Metric } from "effect"
-import type { NameStore } from "@sworm/sworm"
+import { Effect, Exit, Metric, Option, Stream } from "effect"
+import { type NameStore, SwormError } from "@sworm/sworm"
 import { dropped } from "../../../../src/messaging/calls/droppedCasts.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { droppedOn, leaveBehind, namesOf, SerialStore, warningsOf, withLine } from "./crowds.ts"
-import { clusterOn, Room, type RoomsClient, Sleeper, startLater, Stores } from "./rooms.ts"
+import { clusterOn, Room, type RoomCluster, type RoomsClient, Sleeper, startLater, Stores } from "./rooms.ts"
 
 const news = (rooms: RoomsClient) => rooms.publish(Room, "all", "Say", { line: "news" })
+
+/** Collects the `CastDropped` events of node "a" from now on. */
+const droppedCasts = (cluster: RoomCluster): ReadonlyArray<string> => {
+  const seen: Array<string> = []
+  cluster.begin(
+    "a",
+    ({ events }) =>
+      Stream.runForEach(
+        events,
+        (event) =>
+          Effect.sync(() => event._tag === "CastDropped" && seen.push(`${event.message} to "${event.ref.name}"`))
+      )
+  )
+  return seen
+}
 
 /** A new cluster, all of whose members of "all" sleep. */
 const asleep = async (count: number, namesOfStores?: (stores: Stores) => NameStore.NameStore) => {
@@ -78,15 +93,46 @@ describe("a message to a group", { timeout: TIMEOUT_MS }, () => {
   it("is logged and counted for members that can't be woken at all", async () => {
     const { names, cluster } = await asleep(3, ({ names }) => ({ ...names, read: () => Effect.die("no such table") }))
     const before = droppedOn(cluster, "a")
+    const events = droppedCasts(cluster)
     assert.strictEqual(await cluster.get("a", news), 0)
+    await cluster.pass(10)
+    assert.deepStrictEqual(events, names.map((name) => `Say to "${name}"`))
     assert.strictEqual(droppedOn(cluster, "a") - before, names.length)
     assert.match(warningsOf(cluster), /"all" of "Rooms" is dropped for 3 of its members \("room 1000", .*no such table/)
+  })
+
+  it("has a failed result for the members that multicall can't list, after those that it has listed", async () => {
+    const { names, cluster } = await asleep(3, ({ names }) => ({
+      ...names,
+      list: (sworm, query) =>
+        query.after === undefined ? names.list(sworm, { ...query, limit: 2 }) : Effect.die("no second page")
+    }))
+    const results = await cluster.get("a", (rooms) => rooms.multicall(Room, "all", "Lines"))
+    assert.deepStrictEqual(
+      results.map(({ exit, ref }) => [ref.name, exit._tag]),
+      [[names[0], "Success"], [names[1], "Success"], ["", "Failure"]]
+    )
+    const error = Option.getOrThrow(Exit.findErrorOption(results[2]!.exit))
+    assert.instanceOf(error, SwormError.StoreUnavailable)
+    assert.match(error.message, /members of "all" of "Rooms" can't be listed.*no second page/)
+  })
+
+  it("reaches the running members in an outage, and emits CastDropped for those that publish can't list", async () => {
+    const { names, stores, cluster } = await asleep(3, (stores) => stores.namesFor("a"))
+    await cluster.get("a", (rooms) => rooms.client(Room, names[0]!).Lines())
+    const events = droppedCasts(cluster)
+    stores.cut.add("a")
+    assert.strictEqual(await cluster.get("a", news), 1)
+    await cluster.pass(10)
+    assert.deepStrictEqual(events, ['Say to ""'])
+    assert.match(warningsOf(cluster), /Members of "all" of "Rooms" that can't be listed get no message: .*it is away/)
   })
 
   it("is logged for the members that it has not reached when publish is interrupted", async () => {
     const { serial, cluster } = await asleep(3)
     serial.readMs = 400
     await cluster.get("a", (rooms) => Effect.timeoutOption(news(rooms), 600))
+    await cluster.pass(10)
     assert.match(warningsOf(cluster), /dropped for 2 of its members .* interrupted/)
   })
 })

@@ -1,18 +1,19 @@
 // The merge of a strict backend's registry with a store of names, in which names sleep.
-import { assert, describe, it } from "@effect/vitest"
-import { Effect, Stream } from "effect"
+import { assert, describe } from "@effect/vitest"
+import { Effect, FiberSet, Stream } from "effect"
 import { NameStore } from "@sworm/sworm"
 import type { DurableNames } from "../../../../src/storage/names/durableNames.ts"
 import { Listing } from "../../../../src/storage/names/listing.ts"
-import { RegistryCursor } from "../../../../src/storage/names/registryCursor.ts"
+import { StoreHosts } from "../../../../src/storage/names/storeHosts.ts"
 import { StoreAccess } from "../../../../src/storage/names/storeAccess.ts"
 import type { Core } from "../../../../src/node/core.ts"
 import type { Claim } from "../../../../src/protocol/rules/claims.ts"
 import { encodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
-import type { Directory } from "../../../../src/node/directory/directory.ts"
+import { NameOrders } from "../../../../src/node/directory/nameOrders.ts"
 import type { Exchange, RequestHandler } from "../../../../src/messaging/requests/exchange.ts"
 import { makeRequests } from "../../../../src/messaging/requests/requests.ts"
+import type { StoredQuery } from "../../../../src/Registry.ts"
 import { Timings } from "../../../../src/process/callLatency.ts"
 import { idleWorkload } from "../../idleWorkload.ts"
 import { itVirtual } from "../../../support/virtualTime.ts"
@@ -31,21 +32,25 @@ const claimOf = (metadata: string, groups: ReadonlyArray<string>): Claim => ({
 })
 
 /** A registry and a store that a test fills, and the listings of a host and of a node that asks it. */
-const makeCluster = () => {
+const makeCluster = (fork: (effect: Effect.Effect<void>) => void = () => {}) => {
   const store = NameStore.makeMemory()
   /** `undefined`: the name has ended. */
   const registry = new Map<string, Claim | undefined>()
   const events = { afterRead: Effect.void, hosts: [{ id: "host", section: "host" }], isStored: true }
+  const claimedIn = (_: string, group: string) =>
+    [...registry].flatMap(([name, claim]) => claim?.groups.includes(group) === true ? [name] : [])
+  /** The number of names that have been read from the registry. */
+  const counts = { reads: 0 }
   const directory = {
-    names: () => registry.keys(),
-    claimedIn: (_: string, group: string) =>
-      [...registry].flatMap(([name, claim]) => claim?.groups.includes(group) === true ? [name] : []),
+    orders: new NameOrders(function* (sworm, group) {
+      for (const name of group === undefined ? registry.keys() : claimedIn(sworm, group)) yield (counts.reads++, name)
+    }),
+    claimedIn,
     firstClaim: (_: string, name: string) => registry.get(name),
-    registeredClaim: (_: string, name: string) => registry.get(name),
+    registeredClaim: (_: string, name: string) => (counts.reads++, registry.get(name)),
     find: (_: string, name: string) => registry.get(name),
     view: (_: string, name: string) => ({ tombed: registry.has(name) && !registry.get(name) ? ["r"] : [] }),
     sworms: () => ["Rooms"],
-    storeOf: () => store.id,
     isStored: () => events.isStored
   }
   const access = new StoreAccess(
@@ -63,26 +68,27 @@ const makeCluster = () => {
     announce: () => {},
     underWay: () => 0
   }
-  const listingOf = (keeps: boolean): Listing =>
-    new Listing({
+  const listingOf = (keeps: boolean): Listing => {
+    const core = {
       hosts: { of: () => events.hosts },
       warming: { awaited: Effect.void, isHere: true },
       parts: {
         directory,
+        fork,
         nowMs: () => 0,
         authority: { holds: () => true, letsSleep: true },
         requests: makeRequests(exchange, { member: () => undefined, letsSleep: true })
       }
-    } as unknown as Core, {
-      keeps: () => keeps,
-      access
-    } as unknown as DurableNames, {} as Waking)
+    } as unknown as Core
+    const durable = { keeps: () => keeps, keepers: () => events.hosts, access } as unknown as DurableNames
+    return new Listing(core, durable, { lacksHost: () => false } as unknown as Waking, new StoreHosts(core))
+  }
   const write = (name: string, claim: Claim) =>
     Effect.asVoid(Effect.orDie(store.write([{
       ...{ sworm: "Rooms", name, revision: 1, aliases: [], groups: claim.groups, dueMs: undefined, endedMs: undefined },
       data: encodeDurableName({ epoch: 1, holder: "host", claim, ended: [] })
     }])))
-  return { registry, events, write, host: listingOf(true), caller: listingOf(false) }
+  return { counts, orders: directory.orders, registry, events, write, host: listingOf(true), caller: listingOf(false) }
 }
 
 const nameAt = (at: number): string => `room ${String(at).padStart(4, "0")}`
@@ -119,11 +125,40 @@ describe("the registry and a store beside it", () => {
           }
         }
         assert.deepStrictEqual(
-          (yield* listing.members("Rooms", "open")).toSorted(),
+          [...(yield* listing.members("Rooms", "open", true)).names].sort(),
           expected.filter(([, { groups }]) => groups.length > 0).map(([name]) => name)
         )
       }
     }))
+
+  itVirtual("are read no more for a page if there are ten times as many names", () =>
+    Effect.gen(function* () {
+      const readsAmong = Effect.fnUntraced(function* (count: number, query: StoredQuery) {
+        const { counts, host, registry } = makeCluster()
+        for (let at = 0; at < count; at++) registry.set(nameAt(at), claimOf("live", ["open"]))
+        const page = Stream.runCollect(Stream.take(host.all("Rooms", query), 50))
+        yield* page
+        counts.reads = 0
+        assert.isNotEmpty(yield* page)
+        return counts.reads
+      })
+      for (const query of [{ after: nameAt(100) }, { prefix: nameAt(7) }, { after: nameAt(100), group: "open" }]) {
+        assert.strictEqual(yield* readsAmong(6000, query), yield* readsAmong(600, query))
+      }
+    }))
+
+  itVirtual("keep the order of the names only while lists need it", () =>
+    Effect.scoped(Effect.gen(function* () {
+      const { host, orders, registry } = makeCluster(yield* FiberSet.makeRuntime())
+      for (let at = 0; at < 600; at++) registry.set(nameAt(at), claimOf("live", []))
+      for (let times = 0; times < 5; times++) {
+        yield* host.page("Rooms", { limit: 1 })
+        yield* Effect.sleep("59 seconds")
+        assert.isFalse(orders.isEmpty)
+      }
+      yield* Effect.sleep("62 seconds")
+      assert.isTrue(orders.isEmpty)
+    })))
 
   itVirtual("miss no name that falls asleep while the store is read", () =>
     Effect.gen(function* () {
@@ -144,16 +179,4 @@ describe("the registry and a store beside it", () => {
         assert.include((yield* Effect.flip(caller.page("Rooms"))).message, "no node that keeps the names")
       }
     }))
-})
-
-it("a cursor sorts only a window of the registry's names, and passes over all once for each window", () => {
-  const names = Array.from({ length: 5000 }, (_, at) => nameAt(at * 37 % 5000))
-  let passes = 0
-  const directory = { names: () => (passes++, names) } as unknown as Directory
-  const cursor = new RegistryCursor(directory, "Rooms", {}, 10)
-  const seen = [...cursor.next(undefined, 5000)]
-  assert.isBelow(seen.length, 20)
-  for (let next; (next = cursor.next(seen.at(-1), 200)).length > 0;) seen.push(...next)
-  assert.deepStrictEqual(seen, names.toSorted())
-  assert.strictEqual(passes, 2)
 })

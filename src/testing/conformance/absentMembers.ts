@@ -1,0 +1,67 @@
+/** Cases about messages to groups whose members are registered, but not running. */
+import { Exit, Fiber } from "effect"
+import * as Placement from "../../Placement.ts"
+import { callFails, check, equal, eventuallyEqual, fails, forkNow, show } from "./check.ts"
+import { namesIn } from "./cluster.ts"
+import type { ConformanceCase } from "./Harness.ts"
+import { Journal, journals } from "./journals.ts"
+import { groupWithJournals, PATIENCE_MS } from "./journalStage.ts"
+import { countOf, group, Probe, probes } from "./probes.ts"
+
+const GROUP = "absent members"
+const define = group(GROUP)
+const defineDurable = groupWithJournals(GROUP, journals("Members", { names: "durable" }), { needsStores: true })
+
+/** A name such as `x@b,c` runs only on b or c, and waits while neither hosts the sworm. */
+const Pinned = probes("PinnedMembers", {
+  placement: Placement.make(
+    "conformance/only",
+    (name, candidates) => candidates.find(({ id }) => name.split("@")[1]!.includes(id))
+  )
+})
+
+export const cases: ReadonlyArray<ConformanceCase> = [
+  define(3, "publish and multicall include a member that waits for a node, and members omits it", function* (
+    [a, b, c],
+    stage
+  ) {
+    const [client] = yield* stage.hostAll([a, b], Pinned)
+    const names = ["running@a", "waiting@b,c"]
+    for (const name of names) {
+      yield* client.register(name, Probe, { start: 0 })
+      yield* client.join("all", name)
+    }
+    yield* b.stop
+    yield* eventuallyEqual(namesIn(client.members("all")), ["running@a"], "the running members")
+
+    const early = yield* client.multicall(Probe, "all", "Get", undefined, { timeout: "1 second" })
+    yield* equal(early.map(({ ref }) => ref.name), names, "the members that multicall has called")
+    yield* callFails(early[1]!.exit, "Timeout", "the call to the waiting member")
+
+    const published = yield* forkNow(client.publish(Probe, "all", "Add", { by: 1 }))
+    const called = yield* forkNow(client.multicall(Probe, "all", "Where", undefined, { timeout: PATIENCE_MS }))
+    yield* eventuallyEqual(countOf(stage, client, "running@a"), 1, "the running member has the message first")
+    yield* stage.host(c, Pinned)
+    yield* equal(yield* Fiber.join(published), 2, "the number of recipients")
+    const results = yield* Fiber.join(called)
+    yield* equal(results.map(({ exit }) => exit), [Exit.succeed("a"), Exit.succeed("c")], "the results of multicall")
+    yield* eventuallyEqual(countOf(stage, client, "waiting@b,c"), 1, "the other member has the message once it runs")
+  }, { needs: ["reliable"] }),
+
+  defineDurable(
+    1,
+    "multicall has a failure without a name if the store can't list the members",
+    function* ([a], stage) {
+      yield* stage.register(a, "running")
+      yield* stage.on(a).join("all", "running")
+      yield* stage.failLists
+      const results = yield* stage.on(a).multicall(Journal, "all", "Read", undefined, { timeout: PATIENCE_MS })
+      yield* check(results[0]?.exit._tag === "Success", `the running member is called: ${show(results)}`)
+      // A backend that keeps all names in its registry needs no store to list them.
+      if (!stage.sleepingNames && results.length === 1) return
+      yield* equal(results.map(({ ref }) => ref.name), ["running", ""], "the names of the results")
+      yield* fails(results[1]!.exit, { _tag: "CallError", code: "StoreUnavailable" }, "the last result")
+    },
+    { needs: ["reliable"], slow: true }
+  )
+]

@@ -1,0 +1,23 @@
+// Lists of a sworm whose new names go straight to cold storage, as on a node that has millions.
+import { assert, it } from "@effect/vitest"
+import { Stream } from "effect"
+import { SLICE } from "../../../../src/util/slices.ts"
+import { Stage, Thing, type ThingsClient, thingsOf, TIMEOUT_MS } from "../../support.ts"
+import { TestCluster } from "../../testCluster.ts"
+
+const registerAll = (names: ReadonlyArray<string>) => (things: ThingsClient) =>
+  things.registerAll(Thing, names.map((name) => ({ name, args: { start: 0 } })))
+
+const listed = (things: ThingsClient) => Stream.runCollect(Stream.map(things.list(), ({ name }) => name))
+
+it("a list has the names that this node or another has registered since the last list", async () => {
+  const cluster = new TestCluster(thingsOf(new Stage()), { coolFrom: 0 })
+  await cluster.form("a", "b")
+  const names: Array<string> = []
+  for (const more of [Array.from({ length: SLICE + 1 }, (_, at) => `${at}@a`), ["new@a", "new@b"]]) {
+    names.push(...more)
+    await cluster.get("a", registerAll(more))
+    await cluster.pass(1000)
+    for (const id of ["a", "b"]) assert.deepStrictEqual(await cluster.get(id, listed), names.toSorted())
+  }
+}, TIMEOUT_MS)

@@ -1,0 +1,58 @@
+// Messages to a group of a sworm that is not durable, while its members are not running.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { Stage, Thing, type ThingsClient, thingsOf, type ThingsOptions, TIMEOUT_MS } from "../support.ts"
+import { TestCluster } from "../testCluster.ts"
+
+const NAMES = ["one@a", "two@a", "three@a"]
+
+const withMembers = async (isStrict: boolean, options: ThingsOptions = {}) => {
+  const strict = () => isStrict ? { leaseTtl: 10_000 } : undefined
+  const cluster = new TestCluster(thingsOf(new Stage(), options), { strict })
+  await cluster.form("a")
+  for (const name of NAMES) {
+    await cluster.get(
+      "a",
+      (things) => Effect.andThen(things.register(name, Thing, { start: 0 }), things.join("all", name))
+    )
+  }
+  return cluster
+}
+
+describe("a message to a group that is not durable", { timeout: TIMEOUT_MS }, () => {
+  it("has a failure for each member, and one for unknown members, while the node has no lease", async () => {
+    const cluster = await withMembers(true)
+    cluster.world.stores.change({ away: "refusing" })
+    await cluster.pass(15_000)
+    const results = await cluster.get(
+      "a",
+      (things) => things.multicall(Thing, "all", "Get", undefined, { timeout: 500 })
+    )
+    assert.sameMembers(results.map(({ ref }) => ref.name), [...NAMES, ""])
+    assert.isTrue(results.every(({ exit }) => exit._tag === "Failure"))
+    assert.include(String(results.at(-1)!.exit), "this node has no lease")
+  })
+
+  it("doesn't delay the stop hooks of the last node, and reports the members that have closed before", async () => {
+    const outcomes: Array<string> = []
+    let hooks = 0
+    const announce = (things: ThingsClient) =>
+      Effect.gen(function* () {
+        // Only the last hook announces, after the other members have closed.
+        if (++hooks < NAMES.length) return
+        yield* Effect.sleep(10)
+        yield* things.publish(Thing, "all", "Get")
+        const results = yield* things.multicall(Thing, "all", "Get", undefined, { timeout: 100 })
+        outcomes.push(...results.filter(({ ref }) => ref.node === "").map(({ exit }) => String(exit)))
+      })
+    const cluster = await withMembers(false, { stop: () => Effect.orDie(announce(things)) })
+    const things: ThingsClient = await cluster.get("a", Effect.succeed)
+    const { machine } = cluster.world.nodes.get("a")!
+    const sinceMs = cluster.nowMs
+    await cluster.leave("a")
+    assert.isBelow(cluster.nowMs - sinceMs, 1000)
+    assert.lengthOf(outcomes, NAMES.length - 1)
+    for (const outcome of outcomes) assert.include(outcome, "the member is not running")
+    assert.match(machine.warnings.join("\n"), /"all" of "Things" is dropped for \d of its members/)
+  })
+})
