@@ -6,7 +6,7 @@ import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
 
 /** The manual asks for 10 seconds between `shutdownTimeout` and a kill. */
-const OVERTIME_MS = 9000
+export const OVERTIME_MS = 9000
 /** The time for last commits when even that is used up. */
 export const MIN_STEP_MS = 100
 

@@ -35,7 +35,7 @@ import { FAILED, RETRY_MS, STORED } from "./storage.ts"
 import type { Timetable } from "./timers/timetable.ts"
 
 /** How long a crash or a shutdown waits for a commit that is under way. The last commit of a shutdown gets the same time. */
-const COMMIT_MS = 5000
+export const COMMIT_MS = 5000
 /** How long a move waits for a write that is under way. A store that doesn't answer must not keep the image on a leaving node. */
 const LATE_WRITE_MS = 1000
 

@@ -45,7 +45,7 @@ const CHECKED_SNAPSHOTS = 8
 /** The delay after the store has refused a snapshot. It is long, since an operator has to change something. */
 const REFUSED_RETRY_MS = 5000
 /** How soon an `"eachCall"` process stores a loose change. */
-const LOOSE_CHANGE_MS = 1000
+export const LOOSE_CHANGE_MS = 1000
 /** The delay of the first snapshot while the store is overloaded. The commit of the call that woke the process makes it needless. */
 const OVERLOADED_FIRST_MS = 10_000
 

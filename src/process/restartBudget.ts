@@ -4,7 +4,7 @@ import { RestartWindow } from "../protocol/rules/restarts.ts"
 import type { ResolvedProcessOptions } from "../model/hosted/hosted.ts"
 
 const MIN_PAUSE_MS = 1000
-const MAX_PAUSE_MS = 60_000
+export const MAX_PAUSE_MS = 60_000
 
 interface Pause {
   readonly why: string

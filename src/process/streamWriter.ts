@@ -13,7 +13,7 @@ import { commitOwnTurn } from "./ownTurns.ts"
 import { type ProcessImage, STATE, Writer } from "./processImage.ts"
 
 /** How long a stream waits for the commit of its changes. */
-const COMMIT_MS = 30_000
+export const COMMIT_MS = 30_000
 
 const DISCARDED = "its last changes were discarded"
 const ADVICE = ". The rollback of a concurrent turn can cause this. In a finalizer, make changes with Process.commit"

@@ -22,7 +22,7 @@ import type { Lives } from "../storage/names/lives.ts"
 import { keyOf } from "../util/keyOf.ts"
 
 /** How long the end of a name waits for its process to close. */
-const CLOSE_MS = 2000
+export const CLOSE_MS = 2000
 
 /** The claim that a tombstone is limited to. */
 export interface EndedClaim {

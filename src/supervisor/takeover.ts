@@ -48,7 +48,7 @@ import { UnreachableStates } from "./unreachableStates.ts"
 import { storeTrouble, UndecodableNames } from "./unreadable.ts"
 
 const RETRY_MIN_MS = 200
-const RETRY_MAX_MS = 10_000
+export const RETRY_MAX_MS = 10_000
 /** Longest pause of a name that waits for the store: its callers notice that the store is back within their timeout. */
 const STORE_RETRY_MAX_MS = 2000
 /** Retry interval for a state that no node can decode; new nodes are asked at once. */

@@ -49,7 +49,7 @@ export interface SessionParts {
 
 /** The lease is renewed after this share of its time. */
 const RENEW_SHARE = 0.2
-const LEAVE_MS = 1000
+export const LEAVE_MS = 1000
 /** A restarted watch runs at least this long. In the queue of a busy store it would otherwise be restarted before each answer. */
 const RESTARTED_WATCH_MS = 5000
 

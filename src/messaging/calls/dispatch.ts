@@ -55,7 +55,7 @@ export interface LocalDispatch extends Dispatch {
 
 /** Time for a lost connection to come back before its streams fail. */
 const RECONNECT_MS = 3000
-const TEND_MS = 250
+export const TEND_MS = 250
 
 /** Creates the routing over a transport. */
 export const make = Effect.fnUntraced(function* (

@@ -6,7 +6,7 @@ import { isUntaken, notRun } from "../../process/untaken.ts"
 import type { CallEffect } from "./localCall.ts"
 
 const PAUSE_MS = 10
-const PAUSE_MAX_MS = 500
+export const PAUSE_MAX_MS = 500
 
 /** Set for the registration of a call. An overloaded store refuses the look-up before it, and then lets the call finish. */
 export const IsAdmitted: Context.Reference<boolean> = Context.Reference("sworm/IsAdmitted", {

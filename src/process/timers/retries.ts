@@ -8,7 +8,7 @@ import { nextRunMs } from "./cron.ts"
 
 /** How often a timer whose turn fails is tried before it is reported. The pauses double from `FIRST_RETRY_MS`, to a minute in all. */
 export const QUICK_TRIES = 7
-const FIRST_RETRY_MS = 1000
+export const FIRST_RETRY_MS = 1000
 /** The later pauses of a single timer double from a minute to a day. */
 const MINUTE_MS = 60_000
 const DAY_MS = 86_400_000

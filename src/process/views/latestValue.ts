@@ -9,7 +9,7 @@ import { weigh } from "../../protocol/wire/weigh.ts"
 import { patchBetween } from "./patches.ts"
 
 /** Interval at which a reader that is not due yet looks whether there is an end. */
-const LOOK_MS = 1000
+export const LOOK_MS = 1000
 /** Shortest time between two calls of `refresh`, however many readers there are. */
 const REST_MS = 20
 /** The same as a multiple of the time that the last one took: so a large view takes a tenth of a core at most. */

@@ -26,7 +26,7 @@ import { awaitFirstStates } from "./firstStates.ts"
 const PAGE = 500
 const RETRY_MS = 1000
 /** How often a whole index is checked although no member has changed. */
-const LOOK_MS = 60_000
+export const LOOK_MS = 60_000
 /** The pause after a page, as a multiple of its time: a slow store gets longer ones. */
 const PAUSE = 3
 /** The steps that a query takes itself. They build the index of a few names, as in a new store. */

@@ -17,7 +17,7 @@ import type { DurableNames } from "./durableNames.ts"
 import { repeatWhile } from "../../util/loops.ts"
 import { isClusterWhole } from "../snapshots/formerHolders.ts"
 
-const AUDIT_MS = 30_000
+export const AUDIT_MS = 30_000
 const IDLE_ROUNDS = 12
 /** Records in one read, and the pause after it: 10,000 names a second at most. */
 const PAGE = 500

@@ -19,9 +19,9 @@ import type { RowEnd } from "../../protocol/rules/rows.ts"
 import { repeatWhile } from "../../util/loops.ts"
 import { MAX_SKEW_MS, whySkipping } from "../../process/timers/cron.ts"
 
-const LOOK_MS = 1000
+export const LOOK_MS = 1000
 /** The other hosts look this often, and leave a due name to the keeper for this long. */
-const BACKSTOP_MS = 5000
+export const BACKSTOP_MS = 5000
 /** The longest time between two looks into a private store. */
 const REST_MS = 24 * 60 * 60 * 1000
 const PAGE = 500

@@ -60,7 +60,7 @@ export interface StoreArrival extends StoreRequest {
 
 const HEALTHY_DELAY = { minMs: 0.5, maxMs: 5 }
 /** The time after which a client gives up on a silent store. */
-const SILENCE_MS = 10_000
+export const SILENCE_MS = 10_000
 
 export class StoreLinks {
   readonly listeners: Set<(arrival: StoreArrival) => void> = new Set()
