@@ -37,7 +37,7 @@ import { planOf as loadPlanOf } from "../test/simulation/load/plan.ts"
 import { simulate as simulateLoad } from "../test/simulation/load/simulate.ts"
 import { rules } from "../test/simulation/programs/judge.ts"
 import { knownFailures } from "../test/simulation/programs/knownFailures.ts"
-import { type SeedOutcome, simulateProgram } from "../test/simulation/programs/simulate.ts"
+import { FULL_SERIES, type SeedOutcome, simulateProgram, SITUATIONS } from "../test/simulation/programs/simulate.ts"
 import {
   briefReportOf,
   type Failure,
@@ -212,6 +212,10 @@ const parts = jobs === 1 ? [await runHere()] : await Promise.all(
   shares.map((start, job) => runApart(chosen[start]!, (shares[job + 1] ?? seeds) - start))
 )
 const total = (key: "passed" | "failed"): number => parts.reduce((sum, part) => sum + part[key], 0)
+const counts = parts.flatMap((part) => part.counts)
+const unreached = values.programs && seeds >= FULL_SERIES && !values.job
+  ? SITUATIONS.filter((situation) => !counts.some(({ checker }) => checker === situation))
+  : []
 if (values.job) {
   console.log(JSON.stringify(parts[0]))
 } else {
@@ -224,10 +228,11 @@ if (values.job) {
     : values.bank
     ? [...bankCheckers, ...transferCheckers, ...safeCheckers]
     : checkers
-  const names = values.programs ? rules.map(({ id }) => id) : used.map(({ name }) => name)
+  const names = values.programs ? [...rules.map(({ id }) => id), ...SITUATIONS] : used.map(({ name }) => name)
   const failures = parts.flatMap((part) => part.failures)
-  console.log(tableOf(names, parts.flatMap(({ counts }) => counts)))
+  console.log(tableOf(names, counts))
+  if (unreached.length > 0) console.log(`No seed has reached: ${unreached.join(", ")}`)
   if (failures.length > 0) console.log(kindsTableOf(failures))
   console.log(`${total("passed")} passed, ${total("failed")} failed`)
 }
-process.exitCode = total("failed") > 0 || seeds === 0 ? 1 : 0
+process.exitCode = total("failed") > 0 || unreached.length > 0 || seeds === 0 ? 1 : 0

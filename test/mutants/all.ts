@@ -9,6 +9,7 @@ import { databaseMutants } from "./databases.ts"
 import { etcdMutants } from "./etcd.ts"
 import { evictionMutants } from "./evictions.ts"
 import { extraMutants } from "./extras.ts"
+import { generatedMutants } from "./generated.ts"
 import { indexMutants } from "./indexes.ts"
 import { keyMutants } from "./keys.ts"
 import { lifecycleMutants } from "./lifecycle.ts"
@@ -72,6 +73,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...databaseMutants,
   ...etcdMutants,
   ...evictionMutants,
+  ...generatedMutants,
   ...webMutants,
   ...workflowMutants
 ]

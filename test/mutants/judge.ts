@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process"
 import { readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { toolRuntime } from "../../scripts/run.ts"
+import { FULL_SERIES } from "../simulation/programs/simulate.ts"
 import { apply, type Copy, copyOf, restore, whyNot } from "./copy.ts"
 import { type Mutant, shapeOf } from "./mutant.ts"
 import type { Probed } from "./probe.ts"
@@ -14,6 +15,7 @@ export type Verdict =
 
 /** Timeout, for a busy machine. */
 const LIMIT_MS = 300_000
+const BATCH = 250
 
 /** Child processes, which end with this program. */
 const children = new Set<ChildProcess>()
@@ -120,6 +122,7 @@ export class Judge {
     const obstacle = whyNot(this.#pristine.folder, edits)
     if (obstacle !== undefined) return { _tag: "Missed", detail: `does not apply: ${obstacle}` }
     return await this.#inCopy(edits, async (copy) => {
+      if (mutant.programs === true) return await this.#generate(copy.folder, mutant)
       const simulated = await this.#simulate(copy.folder, mutant, seeds)
       if (simulated !== undefined) return simulated
       const tested: Verdict = test === undefined
@@ -132,6 +135,15 @@ export class Judge {
         ? { _tag: "Missed", detail: `${tested.detail}; add seed ${found.seed} to the mutant, which shows it` }
         : tested
     })
+  }
+
+  /** Runs generated programs until one fails, in batches that fit into the time limit of a child process. */
+  async #generate(folder: string, mutant: Mutant): Promise<Verdict> {
+    for (let from = 1; from <= FULL_SERIES; from += BATCH) {
+      const found = await this.#simulate(folder, mutant, Array.from({ length: BATCH }, (_, at) => from + at))
+      if (found !== undefined) return found
+    }
+    return { _tag: "Missed", detail: `${FULL_SERIES} generated programs pass in spite of it` }
   }
 
   async #inCopy<A>(edits: Mutant["edits"], use: (copy: Copy) => Promise<A>): Promise<A> {
@@ -153,7 +165,8 @@ export class Judge {
   ): Promise<Verdict | undefined> {
     if (typeof seeds === "object" && seeds.length === 0) return undefined
     const { nodes, steps } = shapeOf(mutant)
-    const shaped = mutant.lives === true ? ["--lives"] : ["--nodes", `${nodes}`, "--steps", `${steps}`]
+    const simulation = mutant.programs === true ? "--programs" : mutant.lives === true ? "--lives" : undefined
+    const shaped = simulation === undefined ? ["--nodes", `${nodes}`, "--steps", `${steps}`] : [simulation]
     const which = typeof seeds === "number" ? ["--from", "1", "--count", `${seeds}`] : ["--seeds", seeds.join()]
     const text = await runIn(folder, PROBE, [...which, ...shaped])
     const probed = parsed<Probed>(text)
@@ -174,7 +187,7 @@ export class Judge {
       _tag: "Simulation",
       seed,
       violation,
-      repeat: `seed ${seed}${mutant.shape === undefined && mutant.lives !== true ? "" : ` ${shaped.join(" ")}`}`
+      repeat: `seed ${seed}${mutant.shape === undefined && simulation === undefined ? "" : ` ${shaped.join(" ")}`}`
     }
   }
 

@@ -1,8 +1,9 @@
 // Simulates seeds until one fails, in the copy that this file is part of; prints what it found as one line of JSON.
-//   --seeds 3,17 or --from 1 --count 100     --nodes N  --steps N, or --lives
+//   --seeds 3,17 or --from 1 --count 100     --nodes N  --steps N, or --lives, or --programs
 import { parseArgs } from "node:util"
 import { planOf as livesPlanOf } from "../simulation/lives/plan.ts"
 import { play } from "../simulation/lives/play.ts"
+import { simulateProgram } from "../simulation/programs/simulate.ts"
 import { planOf, simulate } from "../simulation/simulate.ts"
 
 /** The result: a failing seed with the broken promise, or that none fails. */
@@ -18,6 +19,7 @@ const { values } = parseArgs({
     from: { type: "string", default: "1" },
     count: { type: "string", default: "0" },
     lives: { type: "boolean", default: false },
+    programs: { type: "boolean", default: false },
     nodes: { type: "string", default: "5" },
     steps: { type: "string", default: "60" }
   }
@@ -38,9 +40,14 @@ process.on("uncaughtException", ({ message }) => {
   process.exit()
 })
 
+const violationsOf = async (seed: number): Promise<ReadonlyArray<string>> =>
+  values.programs
+    ? (await simulateProgram(seed, { brief: true })).kinds
+    : (await (values.lives ? play(livesPlanOf(seed)) : simulate(planOf(seed, shape)))).violations
+
 const probe = async (): Promise<Probed> => {
   for (seed of seeds) {
-    const [violation] = (await (values.lives ? play(livesPlanOf(seed)) : simulate(planOf(seed, shape)))).violations
+    const [violation] = await violationsOf(seed)
     if (violation !== undefined) return { seed, violation, passed }
     passed++
   }

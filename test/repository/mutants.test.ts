@@ -6,13 +6,14 @@ import { fileURLToPath } from "node:url"
 import { mutants } from "../mutants/all.ts"
 import { suiteOf, testFiles } from "../suites.ts"
 
-it.each(mutants.map((mutant) => [mutant.id, mutant] as const))("%s", (_, { edits, seeds, test }) => {
+it.each(mutants.map((mutant) => [mutant.id, mutant] as const))("%s", (_, { edits, programs, seeds, test }) => {
   for (const { file, find, replace } of edits) {
     const text = textOf(file)
     assert.strictEqual(text.split(find).length - 1, 1, `${file}: ${find}`)
     // a private name that the class does not have would break the module, and show nothing
     for (const name of replace.match(/#\w+/g) ?? []) assert.include(text, name, `${file}: ${replace}`)
   }
+  if (programs === true) return
   if (test === undefined) return assert.isNotEmpty(seeds ?? [], "a test or a seed that catches it")
   const [file, title] = test
   assert.include(withCases(file), title, "a title of the file, or a part of one")

@@ -1,13 +1,15 @@
-/** The implementation of the process type: each handler and hook runs its script of the program. */
-import { Effect, Layer, Queue, Stream } from "effect"
-import { type Process, SwormError } from "@sworm/sworm"
-import { type ActorSelf, type Declined, Guard } from "./declarations.ts"
+/** The implementations of the process types and the singleton: each handler and hook runs its script of the program. */
+import { Effect, Layer, Queue, Ref, Stream } from "effect"
+import { Handoff, type Node, type Process, Sworm, SwormError } from "@sworm/sworm"
+import { type ActorSelf, type Declined, Guard, LayerService } from "./declarations.ts"
 import type { ActorState, Run, Shown, Step } from "./history.ts"
 import type { Frame, Interpreter } from "./interpreter.ts"
-import type { Hook, Script } from "./program.ts"
+import { hasHook, hasOperation, HELPER, type Hook, type Script, SINGLETON } from "./program.ts"
 
 /** By default, a repeated timer cancels itself in this firing, so that the program comes to rest. */
 const LAST_FIRING = 3
+
+const FAILING_START: Script = [{ kind: "die", count: Infinity }]
 
 interface Payload {
   readonly step: number
@@ -51,7 +53,10 @@ const handlersOf = (interpreter: Interpreter) => {
       const frame = interpreter.enter("stream", self, { cause })
       const finalizer = Effect.ignore(interpreter.script(also, { ...frame, isFinalizer: true }))
       const elements = (variant === "pull" ? pulled : pushed)(interpreter, frame, body)
-      return Stream.onExit(elements, (exit) => Effect.ensuring(finalizer, interpreter.leave(frame, exit)))
+      return Stream.onExit(
+        Stream.onStart(elements, interpreter.checkServices(frame)),
+        (exit) => Effect.ensuring(finalizer, interpreter.leave(frame, exit))
+      )
     })
   const timer = (payload: Payload, self: ActorSelf) => {
     const handled = handler("timer")(payload, self)
@@ -71,34 +76,50 @@ const handlersOf = (interpreter: Interpreter) => {
   }
 }
 
-export const layerActors = (interpreter: Interpreter) => {
-  const { declarations: { Actors, Sender, version }, environment, node } = interpreter
-  const { history } = environment
-  const { hooks } = history.program
+/** Returns the script of a hook for its next run, and counts that run. */
+const nextScript = (
+  { environment }: Interpreter,
+  place: Hook["place"],
+  name: string,
+  reason?: Process.StopReason
+): Script | undefined => {
+  const { isCalm, program } = environment.history
+  const hook = program.hooks.find((one) => one.place === place && (one.reason ?? reason) === reason)
+  if (hook === undefined || isCalm) return undefined
+  const count = environment.count(hook, name) - (hook.skips ?? 0)
+  return count >= 1 && count <= hook.times ? hook.body : undefined
+}
 
-  const has = (place: Hook["place"]): boolean => hooks.some((hook) => hook.place === place)
-  const scriptOf = (place: Hook["place"], name: string, reason?: Process.StopReason): Script | undefined => {
-    const hook = hooks.find((one) => one.place === place && (one.reason ?? reason) === reason)
-    return hook !== undefined && !history.isCalm && environment.count(hook, name) <= hook.times ? hook.body : undefined
-  }
+const layerActors = (interpreter: Interpreter) => {
+  const { declarations: { Actors, Helpers, Sender, version }, environment, node } = interpreter
+  const { history } = environment
+  const { program } = history
+
   const start =
     (place: "acquire" | "init") =>
     ({ handoff, name, timers }: Pick<ActorSelf, "name" | "timers"> & { readonly handoff: ActorState | undefined }) =>
       Effect.suspend(() => {
         const state = handoff ?? { life: place === "init" ? history.ticks + 1 : 0, marks: [], version }
         const frame = { run: history.beginRun({ place, name, node, state }), timers }
-        return Effect.as(interpreter.execute(() => frame, scriptOf(place, name)), state)
+        const script = environment.failsToStart(node) ? FAILING_START : nextScript(interpreter, place, name)
+        return Effect.as(interpreter.execute(() => frame, script), state)
       })
-  const hook = (place: "run" | "stop", self: ActorSelf, reason?: Process.StopReason) =>
+  const hook = (place: "run" | "beginHandoff" | "stop", self: ActorSelf, reason?: Process.StopReason) =>
     Effect.suspend(() =>
-      interpreter.execute(() => interpreter.enter(place, self, { reason }), scriptOf(place, self.name, reason))
+      interpreter.execute(
+        () => interpreter.enter(place, self, { reason }),
+        nextScript(interpreter, place, self.name, reason)
+      )
     )
+  const beginHandoff = (self: Omit<ActorSelf, "send">) =>
+    Effect.map(Effect.orDie(hook("beginHandoff", self as ActorSelf)), () => Handoff.resume(Ref.getUnsafe(self.state)))
 
   const implementation = {
     init: start("init"),
     handlers: handlersOf(interpreter),
     // Without `send`, these hooks have all that their scripts use.
-    run: has("run") ? (self: Omit<ActorSelf, "send">) => hook("run", self as ActorSelf) : undefined,
+    run: hasHook(program, "run") ? (self: Omit<ActorSelf, "send">) => hook("run", self as ActorSelf) : undefined,
+    beginHandoff: hasHook(program, "beginHandoff") ? beginHandoff : undefined,
     stop: (reason: Process.StopReason, self: Omit<ActorSelf, "send">) =>
       Effect.ignore(hook("stop", self as ActorSelf, reason)),
     returned: ({ payload, reason }: { readonly payload: Payload; readonly reason: string }, self: ActorSelf) => {
@@ -119,8 +140,49 @@ export const layerActors = (interpreter: Interpreter) => {
   // Each instance holds the same value, as it would with a path or a pooled client.
   const acquire = (context: Parameters<ReturnType<typeof start>>[0]) =>
     Effect.as(start("acquire")(context), context.name)
-  const actor = has("acquire")
+  const actor = hasHook(program, "acquire")
     ? Actors.toLayer(Sender, acquire, implementation)
     : Actors.toLayer(Sender, implementation)
-  return Actors.layer.pipe(Layer.provide(actor), Layer.provide(guard))
+  const helpers = hasOperation(program, "relay") ? Helpers.layerClient : Layer.empty
+  return Actors.layer.pipe(Layer.provide(Layer.provide(actor, helpers)), Layer.provide(guard))
+}
+
+/** The second sworm. Each of the two sworms reaches the other one through `layerClient`, so neither layer depends on the other. */
+const layerHelpers = (interpreter: Interpreter) => {
+  const { declarations: { Actors, Helper, Helpers }, environment: { history } } = interpreter
+  const relay = ({ step }: Payload) => {
+    const cause = history.steps.get(step)!
+    return interpreter.execute(() => interpreter.enterOutside("relay", HELPER, cause), cause.operation.body)
+  }
+  const helper = Helpers.toLayer(Helper, { init: () => Effect.void, handlers: { relay } })
+  return Layer.provide(Helpers.layer, Layer.provide(helper, Actors.layerClient))
+}
+
+const layerSingleton = (interpreter: Interpreter) =>
+  Sworm.singleton(
+    SINGLETON,
+    Effect.suspend(() =>
+      interpreter.execute(
+        () => interpreter.enterOutside("singleton", SINGLETON),
+        nextScript(interpreter, "singleton", SINGLETON) ?? [{ kind: "wait" }]
+      )
+    )
+  )
+
+const layerSworms = (interpreter: Interpreter) => {
+  const { program } = interpreter.environment.history
+  const actors = layerActors(interpreter)
+  if (!hasOperation(program, "relay")) return actors
+  const helpers = layerHelpers(interpreter)
+  // A layer closes before the layers that are provided to it.
+  if (program.options.helpersClose === "first") return Layer.provideMerge(helpers, actors)
+  return program.options.helpersClose === "last" ? Layer.provideMerge(actors, helpers) : Layer.merge(actors, helpers)
+}
+
+/** All code of a program on one node. */
+export const layerProgram = (interpreter: Interpreter): Layer.Layer<never, unknown, Sworm.Backend | Node.Node> => {
+  const singleton = hasHook(interpreter.environment.history.program, "singleton")
+    ? layerSingleton(interpreter)
+    : Layer.empty
+  return Layer.provide(Layer.merge(layerSworms(interpreter), singleton), Layer.succeed(LayerService)(true))
 }

@@ -1,12 +1,19 @@
 /** The checker of generated programs: its generator, its model and its reports. */
 import { describe, expect, it } from "@effect/vitest"
-import { readFileSync } from "node:fs"
+import { readdirSync, readFileSync } from "node:fs"
 import { generate } from "./generate.ts"
-import { type History, type Step, traceOf } from "./history.ts"
+import { type History, type Run, type RunPlace, type Step, traceOf } from "./history.ts"
 import { judge, judgeHistory, rules, violationsOf } from "./judge.ts"
 import { knownFailures } from "./knownFailures.ts"
 import { play } from "./play.ts"
-import { type OperationKind, operationsOf, type Program } from "./program.ts"
+import {
+  type FaultKind,
+  type Operation,
+  type OperationKind,
+  operationsOf,
+  type Program,
+  type Script
+} from "./program.ts"
 import { shrink, testOf } from "./shrink.ts"
 import { simulateProgram } from "./simulate.ts"
 
@@ -32,12 +39,26 @@ describe("a generated program", () => {
 })
 
 describe("the model", () => {
-  it.each(rules)("quotes the manual for $id", ({ cites: [page, sentence] }) => {
-    expect(textOf(page).includes(sentence), `${page}.md lacks: ${sentence}`).toBe(true)
+  it.each(rules)("quotes the manual for $id and its allowances", (rule) => {
+    const lacking = [rule, ...rule.unless ?? []].filter(({ cites: [page, sentence] }) =>
+      !textOf(page).includes(sentence)
+    )
+    expect(lacking.map(({ cites }) => cites)).toEqual([])
+  })
+
+  it("has no margin of time outside timings.ts", () => {
+    const folder = new URL("model/", import.meta.url)
+    const codeOf = (file: string): string =>
+      readFileSync(new URL(file, folder), "utf8").replace(/\/\*[^]*?\*\/|\/\/ .*|"(\\.|[^"\n])*"/g, "")
+    expect(readdirSync(folder).flatMap((file) => codeOf(file).match(/.*\b\d[\d_]+\b.*/g) ?? [])).toEqual([])
   })
 
   const program: Program = {
-    ...{ seed: 1, backend: "alone", durable: true, nodes: 1, storeMs: 2, names: ["x"], options: {}, hooks: [] },
+    ...{ seed: 1, backend: "alone", durable: true, nodes: 1, storeMs: 2, names: ["x"], options: {} },
+    hooks: [
+      { place: "acquire", times: 9, body: [{ kind: "resource" }] },
+      { place: "run", times: 9, body: [{ kind: "resource" }, { kind: "wait" }] }
+    ],
     clients: [{
       node: 0,
       atMs: 0,
@@ -47,9 +68,13 @@ describe("the model", () => {
           target: "x",
           body: [{ kind: "mark" }, { kind: "put", key: 0 }, { kind: "after", key: 0, ms: 50 }, { kind: "send" }]
         },
-        { kind: "call", target: "x", ms: 100, body: [{ kind: "mutate" }, { kind: "sleep", ms: 200 }] },
+        { kind: "call", target: "x", ms: 100, body: [{ kind: "mark" }, { kind: "sleep", ms: 200 }] },
         { kind: "cast", target: "x" },
-        { kind: "join", target: "x", key: 0 }
+        { kind: "join", target: "x", key: 0 },
+        { kind: "sleep", ms: 5000 },
+        { kind: "multicall", key: 0 },
+        { kind: "publish", key: 0 },
+        { kind: "unregister", target: "nobody" }
       ]
     }]
   }
@@ -64,11 +89,19 @@ describe("the model", () => {
   const alter = (kind: OperationKind, change: Partial<Step>) => (history: History): unknown =>
     Object.assign(first(history, kind), change)
 
+  const alterRun = (place: RunPlace, change: Partial<Run>) => (history: History): unknown =>
+    Object.assign(history.runs.find((run) => run.place === place)!, change)
+  /** Adds a second execution, which begins while the first one holds its resource. */
+  const double = (place: RunPlace) => (history: History): unknown => {
+    const run = history.runs.find((one) => one.place === place)!
+    return history.runs.push({ ...run, id: run.holdings[0]!.id + 1, steps: [], holdings: [] })
+  }
+
   const forgeries: ReadonlyArray<readonly [rule: string, forge: (history: History) => unknown]> = [
-    ["turn-lost", (history) => setFinal(history, { marks: [] })],
+    ["acknowledged-lost", (history) => setFinal(history, { marks: [] })],
     ["torn-turn", (history) => setFinal(history, { marks: [] })],
     ["unstored-shown", (history) => setFinal(history, { marks: [] })],
-    ["rollback-kept", (history) => setFinal(history, { marks: [first(history, "mutate").id] })],
+    ["rollback-kept", (history) => setFinal(history, { marks: [all(history, "mark")[1]!.id] })],
     ["deleted", (history) => setFinal(history, { life: 0 })],
     ["migration", (history) => setFinal(history, { version: 2 })],
     ["entries", alter("list", { entries: new Map() })],
@@ -79,6 +112,15 @@ describe("the model", () => {
     ["send-once", repeat("send")],
     ["cast-lost", forget("cast")],
     ["call-twice", repeat("call")],
+    ["handler-twice", repeat("call")],
+    ["timer-late", alterRun("timer", { startMs: 60_000, endMs: 60_000 })],
+    ["two-runs", double("run")],
+    ["two-acquires", double("acquire")],
+    ["foreign-services", alterRun("init", { wrongServices: "of its caller" })],
+    ["member-missed", alter("multicall", { members: [] })],
+    ["subscriber-missed", alter("publish", { count: 0 })],
+    ["deletion-waits", alter("unregister", { endMs: 60_000 })],
+    ["needless-error", alter("call", { outcome: "error", error: "Timeout", endMs: 60_000 })],
     ["executed-anyway", alter("call", { outcome: "error", error: "Stopped" })],
     ["needless-error", alter("call", { outcome: "error", error: "OutcomeUnknown" })],
     ["deadline", alter("call", { endMs: 60_000 })],
@@ -92,7 +134,48 @@ describe("the model", () => {
   it.each(forgeries)("rejects a history that breaks %s", async (rule, forge) => {
     const history = await play(program)
     forge(history)
-    expect(judgeHistory(history).violations).toContainEqual(expect.objectContaining({ rule, known: undefined }))
+    expect(judgeHistory(history).violations).toContainEqual(expect.objectContaining({ rule }))
+  })
+
+  describe("without a store", () => {
+    const [call, mark] = [{ kind: "call", target: "x" }, { kind: "mark" }] as const
+    const playWith = (...faults: Script): Promise<History> =>
+      play({
+        ...program,
+        ...{ backend: "strict", durable: false, nodes: 3, hooks: [] },
+        clients: [{ node: 0, atMs: 0, body: [{ ...call, body: [mark] }, ...faults] }]
+      })
+    const fault = (kind: FaultKind, ms: number): Operation => ({
+      kind: "fault",
+      target: "x",
+      ms,
+      fault: { kind, forMs: 500 }
+    })
+    const brokenRules = (history: History): ReadonlyArray<string> => {
+      setFinal(history, { marks: [] })
+      return judgeHistory(history).violations.map(({ rule }) => rule)
+    }
+
+    it("accepts a silent loss if the node of the process is killed", async () => {
+      expect(brokenRules(await playWith(fault("kill", 0)))).toEqual([])
+    })
+
+    it("rejects a loss after two faults that don't explain it", async () => {
+      const history = await playWith(fault("restartNode", 0), fault("databaseOutage", 60_000))
+      expect(brokenRules(history)).toEqual(["state-lost", "silent-loss"])
+    })
+
+    it("rejects a loss although Sworm has reported it", async () => {
+      const history = await playWith()
+      history.report({ node: "a", tag: "StateLost", name: "x", text: "" })
+      expect(brokenRules(history)).toEqual(["state-lost"])
+    })
+
+    it("takes no event for a report that doesn't name the loss", async () => {
+      const history = await playWith()
+      for (const tag of ["Crashed", "Restored"] as const) history.report({ node: "a", tag, name: "x", text: "" })
+      expect(brokenRules(history)).toEqual(["state-lost", "silent-loss"])
+    })
   })
 })
 

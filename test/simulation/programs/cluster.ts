@@ -1,17 +1,32 @@
 /** The simulated nodes of a program, with the timings of `Setup`, and the faults that strike them. */
 import { Effect, Layer, Logger, Stream } from "effect"
-import { Handoff, Membership, Memory, Node, Supervisor } from "@sworm/sworm"
+import { Handoff, Membership, Memory, Node, Supervisor, Transport } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
-import { layerActors } from "./actor.ts"
-import { declare, layerCronJobs, type Release } from "./declarations.ts"
-import { type Fault, History, type Step } from "./history.ts"
+import { STOP_PLANS, type StopCause } from "../../../src/process/status.ts"
+import { lookInside } from "../../../src/services/inspection/inside.ts"
+import { layerProgram } from "./actor.ts"
+import { CallerService, declare, layerCronJobs, type Release } from "./declarations.ts"
+import { type Fault, History, type Step, type Uptime } from "./history.ts"
 import { type Environment, Interpreter } from "./interpreter.ts"
-import { CALL_TIMEOUT_MS, DEPLOYS, hasFault, isOneOf, type Program, type Script } from "./program.ts"
+import { DEPLOYS, type FaultKind, hasFault, isOneOf, type Program, type Script, SINGLETON } from "./program.ts"
+import { CALL_TIMEOUT_MS, CHANGE_TIMEOUT_MS, LEASE_MS, NODE_EXIT_MS, PRESET, SILENCE_MS } from "./timings.ts"
 
-/** The default `shutdownTimeout` of a node, and the margin that the manual asks for. */
-const SHUTDOWN_MS = 20_000 + 10_000
 const POLL_MS = 20
+const COMMANDS: ReadonlyArray<FaultKind> = ["move", "rejectedMove", "correction"]
+
+/** The history of the program that is being played. */
+let playing: History | undefined
+
+// The engine reads `messages` once for each stop that it begins, so a getter can count the rows that the programs reach.
+for (const [cause, plan] of Object.entries(STOP_PLANS)) {
+  const { messages } = plan
+  const get = (): typeof messages => {
+    playing?.stopCauses.add(cause as StopCause)
+    return messages
+  }
+  Object.defineProperty(plan, "messages", { get })
+}
 
 type Services = Handoff.Handoff | Membership.Membership
 
@@ -34,12 +49,12 @@ export class Cluster implements Environment {
 
   constructor(program: Program) {
     this.#program = program
-    this.history = new History(program, () => this.nowMs)
+    playing = this.history = new History(program, () => this.nowMs)
     this.world = new Simulation.World({
       seed: program.seed,
       promises: false,
       transactions: true,
-      silenceTimeoutMs: 12_000,
+      silenceTimeoutMs: SILENCE_MS,
       node: (id, seeds, _, stores) => this.#layerOf(id, seeds, stores)
     })
     this.#failOver = hasFault(program, "lostWrites") ? this.world.stores.addStandby() : undefined
@@ -58,15 +73,18 @@ export class Cluster implements Environment {
     const interpreter = new Interpreter(id, declare(program, release), this)
     this.interpreters.set(id, interpreter)
     const callTimeout = CALL_TIMEOUT_MS
+    const evictOnSuspicion = program.options.eviction === "suspicion"
+    const strictOptions = { sleepingNames: program.durable, leaseTtl: LEASE_MS, callTimeout, evictOnSuspicion }
     const backend = program.backend === "strict"
-      ? Engine.layerOnStore(stores.strict, { sleepingNames: program.durable, leaseTtl: 10_000, callTimeout }).pipe(
+      ? Engine.layerOnStore(stores.strict, strictOptions).pipe(
+        Layer.provide(program.options.eviction === "proof" ? this.#layerDeathProofs(id) : Layer.empty),
         Layer.provide(VirtualNetwork.layerTransportOn(id)),
         Layer.provideMerge(Node.layer({ id }))
       )
       : Memory.layerNode({
         id,
         callTimeout,
-        ...program.backend === "alone" ? { formDelay: 0 } : { seeds, preset: "wan" }
+        ...program.backend === "alone" ? { formDelay: 0 } : { seeds, preset: PRESET }
       })
     const events = Supervisor.Supervisor.use((supervisor) =>
       Stream.runForEach(supervisor.events, (event) =>
@@ -88,7 +106,7 @@ export class Cluster implements Environment {
     const job = hasFault(program, "deploySchedule")
       ? layerCronJobs(release, (name) => this.jobsRun.add(name))
       : Layer.empty
-    return Layer.merge(layerActors(interpreter), job).pipe(
+    return Layer.merge(layerProgram(interpreter), job).pipe(
       Layer.provide(Layer.effectDiscard(Effect.forkDetach(events, { startImmediately: true }))),
       Layer.provideMerge(backend),
       Layer.provide([
@@ -97,6 +115,23 @@ export class Cluster implements Environment {
       ]),
       Layer.provideMerge(Logger.layer([logger]))
     )
+  }
+
+  /** Lets all nodes prove a death, as if they shared a network namespace. */
+  #layerDeathProofs(id: string): Layer.Layer<Transport.Transport, never, Transport.Transport> {
+    const { uptimes } = this.history
+    const port = `${uptimes.indexOf(this.#uptimeOf(id))}`
+    const deathProofs: Transport.DeathProofs = {
+      describePort: () => port,
+      isAbandoned: (other) => Effect.sync(() => uptimes[Number(other)]!.endMs < Infinity),
+      forget: () => {},
+      onExit: () => () => {}
+    }
+    return Layer.effect(Transport.Transport)(Effect.map(Transport.Transport, (plain) => ({ ...plain, deathProofs })))
+  }
+
+  #uptimeOf(id: string): Uptime {
+    return this.history.uptimes.findLast(({ node }) => node === id)!
   }
 
   /** Starts nodes with new ids and the latest code. */
@@ -111,10 +146,19 @@ export class Cluster implements Environment {
   /** Starts a node, unless it runs or a deploy has retired it. */
   start(id: string): void {
     if (!this.releases.has(id) || this.world.nodes.get(id)?.machine.isDead === false) return
-    this.world.start(id, [...this.releases.keys()].filter((other) => other !== id))
+    const never = { readyMs: Infinity, leavingMs: Infinity, endMs: Infinity }
+    const uptime: Uptime = { node: id, startMs: this.nowMs, ...never, isKilled: false }
+    this.history.uptimes.push(uptime)
+    const { machine } = this.world.start(id, [...this.releases.keys()].filter((other) => other !== id))
+    this.#when(() => machine.isDead || this.isReady(id), () => {
+      if (!machine.isDead) uptime.readyMs = this.nowMs
+    })
   }
 
   kill(id: string): void {
+    const { leaving, machine } = this.world.nodes.get(id)!
+    if (machine.isDead) return
+    Object.assign(this.#uptimeOf(id), { endMs: this.nowMs, isKilled: leaving?.exit === undefined })
     this.world.crash(id)
     this.history.bury(id)
   }
@@ -124,9 +168,10 @@ export class Cluster implements Environment {
     const { machine } = this.world.nodes.get(id)!
     const leaving = this.world.leave(id)
     if (leaving === undefined) return then()
+    this.#uptimeOf(id).leavingMs = leaving.sinceMs
     const heldMs = machine.heldMs
     const isLate = (): boolean =>
-      !machine.isHeld && this.nowMs > leaving.sinceMs + SHUTDOWN_MS + machine.heldMs - heldMs
+      !machine.isHeld && this.nowMs > leaving.sinceMs + NODE_EXIT_MS + machine.heldMs - heldMs
     this.#when(() => leaving.exit !== undefined || machine.isDead || isLate(), () => {
       if (machine.isDead) return then()
       this.history.expectations.push({
@@ -184,23 +229,36 @@ export class Cluster implements Environment {
     )
   }
 
-  /** A fault strikes once, on the node that last started the target of its step. */
-  inflict({ operation, target }: Step): void {
-    if (this.history.isCalm || this.count(operation, "") > 1) return
-    this.after(operation.ms ?? 0, () => {
-      const { forMs, kind } = operation.fault!
+  failsToStart(node: string): boolean {
+    return [...this.#active].some((fault) => fault.kind === "failingInit" && fault.node === node)
+  }
+
+  /** A fault strikes once. */
+  inflict({ operation, run, target }: Step): void {
+    const { forMs, isLocal, isSecond, kind } = operation.fault!
+    const { faults, isCalm, runs } = this.history
+    if (isCalm || (isSecond && faults.length === 0) || this.count(operation, "") > 1) return
+    const lastStart = () => runs.findLast(({ name, place }) => name === target && isOneOf(place, ["init", "singleton"]))
+    const inflict = (): void => {
       // A deploy is skipped while another deploy is in progress.
       if (isOneOf(kind, DEPLOYS) && [...this.#active].some((one) => isOneOf(one.kind, DEPLOYS))) return
-      const node = this.history.runs.findLast(({ name, place }) => name === target && place === "init")?.node ?? "a"
-      const fault: Fault = { kind, node, startMs: this.nowMs, endMs: Infinity }
+      const holder = lastStart()?.node ?? "a"
+      const node = isLocal ? run.node : kind === "failingInit" ? this.#otherThan(holder) : holder
+      const fault: Fault = { kind, node, name: target, startMs: this.nowMs, endMs: Infinity }
       this.history.faults.push(fault)
       this.#active.add(fault)
       this.#applyConditions()
-      this.#strike(fault, target, forMs, () => {
+      this.#strike(fault, holder, forMs, () => {
         fault.endMs = this.nowMs
         this.#active.delete(fault)
         this.#applyConditions()
       })
+    }
+    this.after(operation.ms ?? 0, () => {
+      if (!isOneOf(kind, COMMANDS) || lastStart() !== undefined) return inflict()
+      // A command would have no effect before its process has started.
+      const untilMs = this.nowMs + CHANGE_TIMEOUT_MS
+      this.#when(() => lastStart() !== undefined || this.nowMs > untilMs, inflict)
     })
   }
 
@@ -230,7 +288,18 @@ export class Cluster implements Environment {
     }
   }
 
-  #strike({ kind, node }: Fault, name: string, forMs: number, end: () => void): void {
+  #otherThan(node: string): string {
+    return [...this.releases.keys()].find((id) => id !== node) ?? node
+  }
+
+  /** Runs an operator's command on a node, and calls `end` once it has ended in any way. */
+  #command(node: string, command: Effect.Effect<unknown, unknown, Services>, end: () => void): void {
+    const { machine } = this.world.nodes.get(node)!
+    const running = this.world.run(node, Effect.provideService(command, CallerService, true))
+    this.#when(() => running === undefined || running.exit !== undefined || machine.isDead, end)
+  }
+
+  #strike({ kind, name, node }: Fault, holder: string, forMs: number, end: () => void): void {
     const ids = [...this.releases.keys()]
     const startLater = (stopped: ReadonlyArray<string>): void =>
       this.after(forMs, () => {
@@ -238,12 +307,15 @@ export class Cluster implements Environment {
         end()
       })
     switch (kind) {
-      case "move": {
-        const target = ids.find((id) => id !== node) ?? node
-        const { machine } = this.world.nodes.get(node)!
-        const moving = this.world.run(node, Handoff.Handoff.use((handoff) => handoff.move("Actors", name, target)))
-        return this.#when(() => moving === undefined || moving.exit !== undefined || machine.isDead, end)
-      }
+      case "move":
+        return this.#command(node, move(name, this.#otherThan(node)), end)
+      case "rejectedMove":
+        return this.#command(this.#otherThan(node), whileCordoned(move(name, this.#otherThan(node))), end)
+      case "failingInit":
+        if (node !== holder) this.world.run(holder, move(name, node))
+        return this.after(forMs, end)
+      case "correction":
+        return this.#command(node, correct(name), end)
       case "addNode":
         this.#add(1)
         return end()
@@ -256,6 +328,9 @@ export class Cluster implements Environment {
       case "kill":
         this.kill(node)
         return startLater([node])
+      case "killAll":
+        for (const id of ids) this.kill(id)
+        return startLater(ids)
       case "lostWrites":
         // A standby that lacks even the id of the store would be another store.
         this.#failOver!(Math.min(forMs / 10, this.nowMs - (this.#storeIdMs ?? 0)))
@@ -285,3 +360,22 @@ export class Cluster implements Environment {
     })
   }
 }
+
+// ---- the commands of an operator
+
+const move = (name: string, to: string): Effect.Effect<unknown, unknown, Services> =>
+  Handoff.Handoff.use((handoff) =>
+    name === SINGLETON ? handoff.move(`singleton/${name}`, "0", to) : handoff.move("Actors", name, to)
+  )
+
+const whileCordoned = (command: Effect.Effect<unknown, unknown, Services>): Effect.Effect<unknown, unknown, Services> =>
+  Handoff.Handoff.use((handoff) =>
+    Effect.ensuring(Effect.andThen(handoff.cordon(), command), Effect.ignore(handoff.uncordon()))
+  )
+
+/** Does what `sworm state get` and `sworm state set` do. */
+const correct = Effect.fnUntraced(function* (name: string) {
+  const node = lookInside(yield* Membership.Membership)!
+  const { revision, state } = yield* node.states.get("Actors", name)
+  yield* node.correct({ sworm: "Actors", name, revision, state })
+})

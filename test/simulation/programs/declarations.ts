@@ -1,9 +1,9 @@
 /** The process type and the sworm of a generated program, in the version that a node runs. */
-import { Cron, Effect, Layer, Schedule, Schema } from "effect"
+import { Context, Cron, Effect, Layer, Schedule, Schema } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Collection, Index, Placement, Process, Sends, Sworm, SwormError, Versions, View } from "@sworm/sworm"
-import { type FaultKind, leaseOf, operationsOf, type Program, storesEachTurn } from "./program.ts"
+import { type FaultKind, hasOperation, leaseOf, type Program, storesEachTurn } from "./program.ts"
 
 /** The deploys whose changes the code of a node has. */
 export type Release = ReadonlyArray<FaultKind>
@@ -14,6 +14,12 @@ const Shown = Schema.Struct({ ...State.fields, by: Schema.Int })
 export class Declined extends Schema.TaggedError<Declined>()("Declined", { shown: Shown }) {}
 
 export class Guard extends RpcMiddleware.Service<Guard>()("Guard") {}
+
+/** Only the layers of process code have this service. */
+export class LayerService extends Context.Service<LayerService, true>()("LayerService") {}
+
+/** Only the code that makes a request has this service. */
+export class CallerService extends Context.Service<CallerService, true>()("CallerService") {}
 
 /** A message has only the id of the step that has sent it. The handler finds its script in the history. */
 const message = { payload: { step: Schema.Int }, success: Shown, error: Declined }
@@ -87,13 +93,16 @@ export const declare = (program: Program, release: Release) => {
     ...optionsOn("sworm")
   }) {}
 
-  const Sender = Sends.from(Actor, operationsOf(program).some(({ kind }) => kind === "send") ? [Actor] : [])
+  const Helper = Process.make("Helper", { protocol: [Rpc.make("relay", message)] })
+  class Helpers extends Sworm.Service<Helpers>()("Helpers", { processes: [Helper], durable }) {}
+
+  const Sender = Sends.from(Actor, hasOperation(program, "send") ? [Actor] : [])
   const registrationOf = (name: string) => ({
     ...optionsOn("registration"),
     lease: leaseOf(program, name),
     metadata: 0
   })
-  return { Actor, Actors, Sender, entries, index, registrationOf, version, view }
+  return { Actor, Actors, Helper, Helpers, Sender, entries, index, registrationOf, version, view }
 }
 
 export type Declarations = ReturnType<typeof declare>

@@ -4,8 +4,11 @@
  */
 import type { Process } from "@sworm/sworm"
 import { Dice } from "./dice.ts"
+import { withFaults } from "./faultPlans.ts"
 import * as P from "./program.ts"
 import { scenarioOf, SCENARIOS } from "./scenarios.ts"
+import { type OptionShares, type Theme, THEMES } from "./themes.ts"
+import { CALL_TIMEOUT_MS, CLOSE_MS, HANDOFF_MS, START_MS } from "./timings.ts"
 
 type Kinds = ReadonlyArray<P.OperationKind>
 
@@ -23,6 +26,7 @@ const IN_TURN: Kinds = [
   "send",
   "send",
   "fork",
+  "relay",
   "fail",
   "die",
   "interrupt"
@@ -40,6 +44,9 @@ const PLACES = {
     "call",
     "adopt",
     "adopt",
+    "multicall",
+    "multicall",
+    "reset",
     "sleep",
     "sleep",
     "timeout",
@@ -49,18 +56,26 @@ const PLACES = {
   stream: [...IN_TURN, "emit", "emit", "emit", "emit", "commit"],
   read: ["mark", "fail", "die", "stop", ...P.ENTRY_READS, ...P.ENTRY_READS, ...TIMERS, ...FLOW, ...REQUESTS],
   middleware: ["sleep", "die", "call", "cast", "join"],
-  acquire: ["sleep", "cast", "join", "publish", ...TIMERS],
-  init: ["sleep", "cast", "join", "setMetadata", "publish", ...TIMERS],
-  run: [...IN_PROCESS, ...P.NAMING, "commit", "commit", "die"],
+  acquire: ["sleep", "die", "cast", "join", "publish", ...TIMERS],
+  init: ["sleep", "die", "resource", "cast", "join", "setMetadata", "publish", ...TIMERS],
+  run: [...IN_PROCESS, ...P.NAMING, "commit", "commit", "resource", "die"],
+  beginHandoff: ["sleep"],
+  singleton: [...FLOW, "fork", "resource", "die"],
+  relay: ["sleep", "sleep", "call"],
+  release: ["sleep"],
   stop: ["mark", "mark", "sleep", "cast", "publish", "call", "join", ...TIMERS]
 } satisfies Record<string, Kinds>
 
 type Place = keyof typeof PLACES
 
 const ALWAYS: Kinds = ["call", "mark", "emit"]
-const NEED_STORED_TURNS: Kinds = [...P.ENTRY_WRITES, ...P.ENTRY_READS, "send", "query", "commit"]
+const NEED_STORED_TURNS: Kinds = [...P.ENTRY_WRITES, ...P.ENTRY_READS, "send", "query", "commit", "reset"]
 /** The end of a process erases the evidence of its changes, so fewer seeds have ends. */
-const ENDS: Kinds = ["stop", "unregister"]
+const ENDS: Kinds = ["stop", "unregister", "reset"]
+
+/** Durations on both sides of each timeout. The two shortest timeouts limit the most waits. */
+const LONG_DURATIONS: ReadonlyArray<number> = [CLOSE_MS, CLOSE_MS, HANDOFF_MS, HANDOFF_MS, CALL_TIMEOUT_MS, START_MS]
+  .flatMap((ms) => [0.9 * ms, 1.1 * ms].map(Math.round))
 
 const STOP_REASONS: ReadonlyArray<Process.StopReason> = [
   "Moved",
@@ -74,21 +89,20 @@ const STOP_REASONS: ReadonlyArray<Process.StopReason> = [
 ]
 
 const SETUPS = [
-  ...Array(5).fill({ backend: "alone", durable: true }),
+  ...Array(4).fill({ backend: "alone", durable: true }),
   ...Array(5).fill({ backend: "strict", durable: true }),
   ...Array(2).fill({ backend: "gossip", durable: true }),
-  ...Array(2).fill({ backend: "strict", durable: false }),
+  ...Array(4).fill({ backend: "strict", durable: false }),
   ...Array(3).fill({ backend: "gossip", durable: false })
 ] as ReadonlyArray<Pick<P.Program, "backend" | "durable">>
 
-/** For each option, the share of seeds that set it, and its values. */
-const OPTIONS: { readonly [Name in keyof P.Options]-?: readonly [number, ...Array<P.Options[Name]>] } = {
+const OPTIONS: Required<OptionShares> = {
   restart: [0.15, "permanent", "temporary"],
   restartLimit: [0.2, { max: 0, within: 5000 }, { max: 1, within: 60_000 }],
   startTimeout: [0.05, 1000],
   mailboxCapacity: [0.05, 0, 2],
   handoff: [0.1, false],
-  shutdownTimeout: [0.15, 50, "brutal", "infinite"],
+  shutdownTimeout: [0.2, 50, 1.5 * HANDOFF_MS, "brutal", "infinite"],
   idleTimeout: [0.9, 30, 1000, 8000, P.NEVER_MS, P.NEVER_MS],
   setOn: [0.4, "sworm", "registration"],
   backoff: [0.1, 200, 2000],
@@ -104,54 +118,49 @@ const OPTIONS: { readonly [Name in keyof P.Options]-?: readonly [number, ...Arra
   maxResident: [0.05, 1],
   lease: [0.08, 2000, 10_000],
   ensure: [0.5, true],
-  index: [0.3, true]
+  index: [0.3, true],
+  eviction: [0.3, "proof", "suspicion"],
+  helpersClose: [0.6, "first", "last"]
 }
 
+/** The share of seeds that have each hook. */
+const HOOKS: ReadonlyArray<readonly [P.Hook["place"], number]> = [
+  ["acquire", 0.25],
+  ["init", 0.4],
+  ["run", 0.5],
+  ["beginHandoff", 0.15],
+  ["stop", 0.2],
+  ["stop", 0.2],
+  ["singleton", 0.15]
+]
+
 const MAX_DEPTH = 5
+/** The other clients leave this much time to the client that links the processes. */
+const LINKED_MS = 8000
+const THEME_SHARE = 0.6
 const SCENARIO_SHARE = 0.08
 
 type Setup = Omit<P.Program, "hooks" | "clients">
 
-const setupOf = (seed: number, dice: Dice): Setup => {
-  const { backend, durable } = dice.pick(SETUPS)
-  const chosen = Object.entries(OPTIONS).filter(([, [share]]) => dice.chance(share))
-  const { index, placement, ...others }: P.Options = Object.fromEntries(
+const setupOf = (seed: number, theme: Theme, dice: Dice): Setup => {
+  const { backend, durable } = dice.pick(SETUPS.filter((one) => one.durable === (theme.durable ?? one.durable)))
+  const chosen = Object.entries({ ...OPTIONS, ...theme.options }).filter(([, [share]]) => dice.chance(share))
+  const { eviction, index, placement, ...others }: P.Options = Object.fromEntries(
     chosen.map(([name, [, ...values]]) => [name, dice.pick<unknown>(values)])
   )
   const options = {
     ...others,
     ...index && P.storesEachTurn({ durable, options: others }) && { index },
+    ...eviction && backend === "strict" && { eviction },
     ...placement && backend !== "alone" && { placement }
   }
   const nodes = backend === "alone" ? 1 : placement === undefined ? dice.pick([2, 2, 3]) : 3
   // The names vary, so that their homes do.
-  const names = [..."pqrstuvwxyz"].slice(dice.below(9)).slice(0, dice.pick([1, 1, 2, 2, 3]))
+  const names = [..."pqrstuvwxyz"].slice(dice.below(9)).slice(
+    0,
+    dice.pick([theme.minNames ?? 1, theme.minNames ?? 1, 2, 2, 3])
+  )
   return { seed, backend, durable, nodes, storeMs: dice.pick([2, 2, 20, 100]), names, options }
-}
-
-const faultsOf = (setup: Setup): ReadonlyArray<P.FaultKind> => {
-  const { backend, durable, options } = setup
-  const isCluster = backend !== "alone"
-  const when = (applies: boolean, ...kinds: ReadonlyArray<P.FaultKind>) => applies ? kinds : []
-  return [
-    ...when(true, "kill", "kill", "restartAll"),
-    ...when(
-      isCluster,
-      "move",
-      "move",
-      "addNode",
-      "addNode",
-      "restartNode",
-      "partition",
-      "offline",
-      "stall",
-      "deployVersion"
-    ),
-    ...when(isCluster && durable, "deploySchedule"),
-    ...when(isCluster && P.storesEachTurn(setup) && !options.index, "deployIndex"),
-    ...when(durable || backend === "strict", "databaseOutage"),
-    ...when(durable, "lostWrites")
-  ]
 }
 
 /** Writes the scripts of one program. */
@@ -161,12 +170,15 @@ class ScriptWriter {
   readonly #dice: Dice
   readonly #names: ReadonlyArray<string>
   readonly #enabled: ReadonlySet<P.OperationKind>
+  readonly #theme: Theme
   readonly #durations: ReadonlyArray<number>
   readonly #selfShare: number
   readonly #timeoutShare: number
+  /** The share of sleeps that last about as long as a timeout. */
+  readonly #longShare: number
   #budget = 0
 
-  constructor(setup: Setup, dice: Dice) {
+  constructor(setup: Setup, theme: Theme, dice: Dice) {
     const share = dice.pick([0.08, 0.15, 0.3, 0.5])
     const shareOf = (kind: P.OperationKind): number =>
       kind === "sleep" ? 0.7 : P.isOneOf(kind, P.CONTROL_FLOW) ? 0.35 : ENDS.includes(kind) ? share / 2 : share
@@ -174,7 +186,12 @@ class ScriptWriter {
       .filter((kind) => P.storesEachTurn(setup) || !NEED_STORED_TURNS.includes(kind))
     this.#dice = dice
     this.#names = setup.names
-    this.#enabled = new Set([...ALWAYS, ...possible.filter((kind) => dice.chance(shareOf(kind)))])
+    this.#enabled = new Set([
+      ...ALWAYS,
+      ...possible.filter((kind) => dice.chance(shareOf(kind)) || theme.operations.includes(kind))
+    ])
+    this.#theme = theme
+    this.#longShare = dice.pick([0, 0, 0, 0, 0.15, 0.4])
     this.#selfShare = dice.pick([0.1, 0.35, 0.7])
     this.#timeoutShare = dice.pick([0, 0.25, 0.6])
     this.#durations = dice.pick([[0, 1, 5, 20], [0, 5, 50, 300], [0, 10, 100, 1200], [5, 100, 1200, 6000]])
@@ -182,6 +199,40 @@ class ScriptWriter {
 
   duration(): number {
     return this.#dice.pick(this.#durations)
+  }
+
+  #sleepMs(share = this.#longShare): number {
+    return this.#dice.chance(share) ? this.#dice.pick(LONG_DURATIONS) : this.duration()
+  }
+
+  /** Writes code that holds a resource, and works until it is interrupted. It may resist that, and may clean up afterwards. */
+  writeWorker(place: "run" | "singleton"): P.Script {
+    const dice = this.#dice
+    const slow = (): P.Script => [{ kind: "sleep", ms: this.#sleepMs(2 * this.#longShare) }]
+    const resource: P.Script = dice.chance(0.6) ? [{ kind: "resource", body: dice.chance(0.5) ? slow() : [] }] : []
+    const batch: P.Script = dice.chance(0.5) ? [{ kind: "uninterruptible", body: slow() }] : []
+    const also = dice.chance(0.7) ? this.write(place === "run" ? "stop" : "release", 3) : []
+    return [...resource, { kind: "ensuring", body: [...this.write(place, 4), ...batch, { kind: "wait" }], also }]
+  }
+
+  /** Writes a hook. Each `acquire` opens a resource. */
+  writeHook(place: P.Hook["place"]): P.Script {
+    if (place === "singleton" || (place === "run" && this.#dice.chance(0.5))) return this.writeWorker(place)
+    const resource: P.Script = place === "acquire" ? [{ kind: "resource", body: this.write("release", 1) }] : []
+    return [...resource, ...this.write(place, place === "beginHandoff" ? 1 : 8)]
+  }
+
+  /** Writes a client that prepares the others: it starts processes, and links them, joins a group or follows the view. */
+  writeRegular(): P.Script {
+    if (this.#theme.isLinked) {
+      const starts = this.#names.map((target): P.Operation => ({ kind: "call", target, body: [{ kind: "mark" }] }))
+      return [...starts, { kind: "link", key: this.#dice.below(2) }]
+    }
+    const target = this.#dice.pick(this.#names)
+    const joins = this.#enabled.has("publish") || this.#enabled.has("multicall")
+    const join: P.Script = joins ? [{ kind: "join", target, key: 0 }] : []
+    const follow: P.Script = this.#dice.chance(0.2) ? [{ kind: "follow", target }] : []
+    return [{ kind: "call", target, body: [{ kind: "mark" }] }, ...join, ...follow]
   }
 
   /** Writes a script of at most about `budget` operations, nested ones included. */
@@ -197,7 +248,9 @@ class ScriptWriter {
   }
 
   #script(place: Place, depth: number): Array<P.Operation> {
-    const kinds = PLACES[place].filter((kind) => this.#enabled.has(kind)) as Kinds
+    const enabled = PLACES[place].filter((kind) => this.#enabled.has(kind)) as Kinds
+    const favourites = enabled.filter((kind) => this.#theme.operations.includes(kind))
+    const kinds = [...enabled, ...favourites, ...favourites]
     const script: Array<P.Operation> = []
     for (let left = this.#dice.below(5) + (depth > 2 ? 0 : 1); left > 0 && kinds.length > 0; left--) {
       const hasRoom = this.#budget-- > 0 && depth < MAX_DEPTH
@@ -211,7 +264,9 @@ class ScriptWriter {
 
   #argumentsOf(kind: P.OperationKind, place: Place, nested: (place?: Place) => P.Script): Partial<P.Operation> {
     const dice = this.#dice
-    const target = place !== "client" && dice.chance(this.#selfShare) ? "self" : dice.pick(this.#names)
+    const target = place !== "client" && place !== "relay" && dice.chance(this.#selfShare)
+      ? "self"
+      : dice.pick(this.#names)
     const timeout = dice.chance(this.#timeoutShare) ? { ms: 1 + this.duration() } : {}
     const key = dice.pick([0, 0, 1])
     switch (kind) {
@@ -227,7 +282,12 @@ class ScriptWriter {
       case "cast":
         return { target, body: nested("turn") }
       case "publish":
+      case "multicall":
         return { key, body: nested("turn") }
+      case "relay":
+        return { body: nested("relay") }
+      case "resource":
+        return { body: nested("release") }
       case "send":
         return { target, ...dice.chance(0.4) && { variant: "start" }, body: nested("turn"), also: nested("turn") }
       case "stream": {
@@ -238,7 +298,7 @@ class ScriptWriter {
       case "commit":
         return { ...timeout, body: nested("turn") }
       case "follow":
-        return { target, ms: 3000 + this.duration() }
+        return { target, ...dice.chance(0.5) && { ms: 3000 + this.duration() } }
       case "monitor":
         return { target: dice.pick([target, target, `${target}${key}`, P.ADOPTED]) }
       case "adopt":
@@ -254,7 +314,10 @@ class ScriptWriter {
         // A process can sleep until a timer that is due in more than 30 seconds.
         return {
           key,
-          ms: (kind === "every" ? 10 : 0) + (dice.chance(0.1) ? 35_000 : this.duration()),
+          ms: (kind === "every" ? 10 : 0) +
+            (dice.chance(this.#theme.hasLongTimers ? 0.7 : 0.1)
+              ? dice.pick([35_000, 35_000, 90_000])
+              : this.duration()),
           body: nested("turn")
         }
       case "cron":
@@ -273,9 +336,10 @@ class ScriptWriter {
       case "renew":
       case "inspect":
       case "unregister":
+      case "reset":
         return { target }
       case "sleep":
-        return { ms: this.duration() }
+        return { ms: this.#sleepMs() }
       case "timeout":
         return { ms: this.duration(), body: nested() }
       case "race":
@@ -287,7 +351,7 @@ class ScriptWriter {
       case "fork":
         return {
           variant: dice.pick(["scoped", "scoped", "child", "detached"]),
-          body: nested(dice.pick([place, "run"]))
+          body: nested(place === "singleton" ? place : dice.pick([place, "run"]))
         }
       case "die":
       case "interrupt":
@@ -303,37 +367,29 @@ export const generate = (seed: number): P.Program => {
   const scenarioDice = new Dice(`scenario ${seed}`)
   if (scenarioDice.chance(SCENARIO_SHARE)) return scenarioOf(scenarioDice.pick(Object.values(SCENARIOS)), seed)
   const dice = new Dice(seed)
-  const setup = setupOf(seed, dice)
-  const writer = new ScriptWriter(setup, dice)
-  const hasService = dice.chance(0.2)
-  const hooks = (["acquire", "init", "run", "stop", "stop"] as const).flatMap((place): ReadonlyArray<P.Hook> => {
+  const theme: Theme = dice.chance(THEME_SHARE) ? dice.pick(Object.values(THEMES)) : { operations: [], faults: [] }
+  const setup = setupOf(seed, theme, dice)
+  const writer = new ScriptWriter(setup, theme, dice)
+  const hasService = dice.chance(0.12)
+  const hooks = HOOKS.flatMap(([place, share]): ReadonlyArray<P.Hook> => {
+    if (place === "run" && theme.hasWorker) return [{ place, times: 4, body: writer.writeWorker(place) }]
     if (place === "run" && hasService) return [{ place, times: 1000, body: [{ kind: "poll" }] }]
-    if (!dice.chance(place === "init" || place === "run" ? 0.4 : 0.2)) return []
+    // The answer of `beginHandoff` would override `handoff: false`.
+    if (!dice.chance(share) || (place === "beginHandoff" && setup.options.handoff === false)) return []
     const reason = place === "stop" && dice.chance(0.5) && { reason: dice.pick(STOP_REASONS) }
-    return [{ place, ...reason, times: dice.pick([1, 2, 4]), body: writer.write(place, 8) }]
+    // Such a hook acts only in a restart, a wake or a move.
+    const skips = (place === "acquire" || place === "init") && dice.chance(0.3) && { skips: 1 }
+    return [{ place, ...reason, ...skips, times: dice.pick([1, 2, 4]), body: writer.writeHook(place) }]
   })
+  const regular: ReadonlyArray<P.Client> = dice.chance(0.8)
+    ? [{ node: dice.below(setup.nodes), atMs: 0, body: writer.writeRegular() }]
+    : []
   const clients = Array.from({ length: dice.pick([2, 3, 5, 8]) }, (): P.Client => ({
     node: dice.below(setup.nodes),
-    atMs: dice.pick([0, writer.duration(), 3 * writer.duration(), 1500]),
+    // The processes may be asleep when a late client begins, and a long fault may be in progress.
+    atMs: (theme.isLinked ? LINKED_MS : 0) +
+      dice.pick([0, writer.duration(), 3 * writer.duration(), 1500, 1500, dice.pick([5000, 12_000])]),
     body: writer.write("client", dice.pick([8, 15, 30]))
   }))
-  const count = dice.pick(hasService ? [1, 2, 2, 2] : setup.backend === "alone" ? [0, 0, 0, 1, 2] : [0, 1, 1, 2, 2])
-  // An outside service matters only if it fails, so that is the first fault.
-  const ofService: ReadonlyArray<P.FaultKind> = setup.backend === "alone"
-    ? ["serviceOutage"]
-    : ["serviceOutage", "serviceOutage", "offline"]
-  const [first, second] = Array.from({ length: count }, (_, at): P.Operation => ({
-    kind: "fault",
-    target: dice.chance(0.7) ? "self" : dice.pick(setup.names),
-    ms: dice.pick([0, 0, 1, 3, writer.duration()]),
-    fault: {
-      kind: dice.pick(hasService && at === 0 ? ofService : faultsOf(setup)),
-      forMs: dice.pick([500, 3000, 15_000, 40_000])
-    }
-  }))
-  if (first !== undefined && second !== undefined && dice.chance(0.5)) {
-    // The second fault strikes in the middle of the first one.
-    writer.insert(first, { ...second, ms: first.ms! + first.fault!.forMs / 2 })
-  } else for (const fault of [first, second]) if (fault !== undefined) writer.insert(fault)
-  return { ...setup, hooks, clients }
+  return withFaults({ ...setup, hooks, clients: [...regular, ...clients] }, theme.faults, writer, dice)
 }

@@ -1,6 +1,7 @@
 /** Everything that the code of a program has done and seen, on all nodes. One counter of ticks orders all of it. */
 import { Cause, type Exit } from "effect"
 import { type Process, type Registry, type Supervisor, SwormError } from "@sworm/sworm"
+import type { StopCause } from "../../../src/process/status.ts"
 import { type FaultKind, isOneOf, type Operation, type Program } from "./program.ts"
 
 export const TURNS = ["call", "cast", "timer", "send", "returned", "commit"] as const
@@ -13,7 +14,10 @@ export type RunPlace =
   | "acquire"
   | "init"
   | "run"
+  | "beginHandoff"
   | "stop"
+  | "singleton"
+  | "relay"
   | "client"
 
 export interface Span {
@@ -60,6 +64,18 @@ export interface Run extends Span {
   /** The value of `self.held` at its beginning. */
   readonly held?: unknown
   readonly steps: Array<Step>
+  /** The fibers and resources that the run has tied to its scope. */
+  readonly holdings: Array<Holding>
+  /** When Sworm asked `run` or the singleton to end. Uninterruptible code continues beyond this time. */
+  interruptedMs?: number
+  /** Set if the run has seen a service of its caller, or has lacked a service of its layer. */
+  wrongServices?: "of its caller" | "without those of its layer"
+}
+
+/** A fiber or a resource, from its start until its finalizers have ended. */
+export interface Holding extends Span {
+  /** When the finalizer of a resource began. */
+  closingMs?: number
 }
 
 /** A step is one execution of an operation. */
@@ -87,13 +103,32 @@ export interface Step extends Span {
   monitored?: Array<Registry.MonitorEvent & { readonly tick: number }>
   /** The node of each name, according to the events of a watch. */
   watched?: Map<string, string>
+  /** The stream of a follower without a duration. */
+  following?: Span
+  /** The names in the result of a `multicall`. */
+  members?: ReadonlyArray<string>
 }
 
 export interface Fault {
   readonly kind: FaultKind
   readonly node: string
+  /** The name that a move or a correction concerns. */
+  readonly name: string
   readonly startMs: number
   endMs: number
+}
+
+/** The time from the start of a node until its program has exited. */
+export interface Uptime {
+  readonly node: string
+  readonly startMs: number
+  /** When the node first became ready, or `Infinity`. */
+  readyMs: number
+  /** When its graceful shutdown began, or `Infinity`. */
+  leavingMs: number
+  endMs: number
+  /** Whether the node died before it had closed. */
+  isKilled: boolean
 }
 
 /** An event of the supervisor, or a warning in the log. */
@@ -116,6 +151,8 @@ export type Expectation =
   | "agreement"
   | "watch"
   | "monitor"
+  | "follow"
+  | "singleton"
   | "expiry"
   | "schedule"
   | "cleanup"
@@ -125,12 +162,16 @@ export class History {
   readonly runs: Array<Run> = []
   readonly steps = new Map<number, Step>()
   readonly faults: Array<Fault> = []
+  readonly uptimes: Array<Uptime> = []
   readonly reports: Array<Report> = []
+  /** The rows of `STOP_PLANS` that the engine has used. No rule reads them. */
+  readonly stopCauses = new Set<StopCause>()
   readonly expectations: Array<{ readonly kind: Expectation; readonly problem: string | undefined }> = []
   /** The entries of all names after the last calls. */
   finalEntries: ReadonlyArray<Omit<Registry.DurableEntry, "isAsleep">> = []
   /** The tick from which on hooks do nothing, no fault strikes, and only the final checks send messages. */
   calmTick = Infinity
+  calmMs = Infinity
   /** When code of the program last began or ended. */
   activeMs = 0
   ticks = 0
@@ -141,11 +182,15 @@ export class History {
     this.#nowMs = nowMs
   }
 
+  get nowMs(): number {
+    return this.#nowMs()
+  }
+
   get isCalm(): boolean {
     return this.calmTick < Infinity
   }
 
-  #span(): Span {
+  beginSpan(): Span {
     this.activeMs = this.#nowMs()
     return { id: ++this.ticks, end: Infinity, startMs: this.activeMs, endMs: Infinity, outcome: "open" }
   }
@@ -154,7 +199,15 @@ export class History {
     given: Pick<Run, "place" | "name" | "node" | "state"> & Partial<Pick<Run, "cause" | "reason" | "held">>
   ): Run {
     const state = { ...given.state, marks: [...given.state.marks] }
-    const run: Run = { ...this.#span(), cause: undefined, reason: undefined, ...given, state, steps: [] }
+    const run: Run = {
+      ...this.beginSpan(),
+      cause: undefined,
+      reason: undefined,
+      ...given,
+      state,
+      steps: [],
+      holdings: []
+    }
     this.runs.push(run)
     run.cause?.runs.push(run)
     return run
@@ -163,10 +216,16 @@ export class History {
   beginStep(operation: Operation, run: Run, isFinalizer: boolean): Step {
     const isLoose = run.outcome !== "open" || !(isTurn(run) || run.place === "stream")
     const target = operation.target === undefined || operation.target === "self" ? run.name : operation.target
-    const step: Step = { ...this.#span(), operation, run, target, isLoose, isFinalizer, runs: [], received: [] }
+    const step: Step = { ...this.beginSpan(), operation, run, target, isLoose, isFinalizer, runs: [], received: [] }
     this.steps.set(step.id, step)
     run.steps.push(step)
     return step
+  }
+
+  beginHolding(run: Run): Holding {
+    const holding = this.beginSpan()
+    run.holdings.push(holding)
+    return holding
   }
 
   finish(span: Span, exit: Exit.Exit<unknown, unknown> | "killed"): void {
@@ -182,7 +241,8 @@ export class History {
   /** Ends the runs and steps of a node that has died. */
   bury(node: string): void {
     for (const run of this.runs.filter((one) => one.node === node)) {
-      for (const span of [...run.steps, run]) this.finish(span, "killed")
+      const followers = run.steps.flatMap(({ following }) => following ?? [])
+      for (const span of [...run.steps, ...run.holdings, ...followers, run]) this.finish(span, "killed")
     }
   }
 
@@ -224,6 +284,9 @@ export const traceOf = ({ faults, reports, runs, steps }: History): ReadonlyArra
   return [
     ...spans.map((span) =>
       [span.startMs, describeSpan(span) + (span.endMs > span.startMs ? until(span.endMs) : "")] as const
+    ),
+    ...runs.flatMap(({ holdings, id }) =>
+      holdings.map(({ endMs, startMs }) => [startMs, `a fiber or resource of #${id} is open${until(endMs)}`] as const)
     ),
     ...faults.map(({ endMs, kind, node, startMs }) => [startMs, `FAULT ${kind} of ${node}${until(endMs)}`] as const),
     ...reports.map(({ atMs, name = "", node, tag, text }) => [atMs, `${node}: ${tag} ${name} ${text}`] as const)

@@ -1,10 +1,18 @@
 /** Executes the operations of a program on one node, through the public API, and records each in the history. */
-import { type Context, Cron, Effect, Exit, Option, Ref, Scope, Stream } from "effect"
+import { Context, Cron, Effect, Exit, type Fiber, Option, Ref, Scope, Stream } from "effect"
 import { Index, Process } from "@sworm/sworm"
-import { type ActorsClient, type ActorSelf, type Declarations, Declined } from "./declarations.ts"
-import { type History, isTurn, type Run, type Shown, type Step } from "./history.ts"
-import { inspect, monitor, watch } from "./observers.ts"
-import { CALL_TIMEOUT_MS, CONTROL_FLOW, ENTRY_KEYS, isOneOf, NEVER_MS, type Operation, type Script } from "./program.ts"
+import {
+  type ActorsClient,
+  type ActorSelf,
+  CallerService,
+  type Declarations,
+  Declined,
+  LayerService
+} from "./declarations.ts"
+import { type History, type Holding, isTurn, type Run, type Shown, type Step } from "./history.ts"
+import { follow, inspect, monitor, watch } from "./observers.ts"
+import { CONTROL_FLOW, ENTRY_KEYS, HELPER, isOneOf, NEVER_MS, type Operation, type Script } from "./program.ts"
+import { CALL_TIMEOUT_MS, FOLLOW_EVERY_MS } from "./timings.ts"
 
 export const ON_PURPOSE = "on purpose"
 const POLL_MS = 1000
@@ -15,6 +23,7 @@ export interface Environment {
   /** Counts the calls with these arguments, over all nodes, beginning at 1. */
   count(subject: object, name: string): number
   reachesService(node: string): boolean
+  failsToStart(node: string): boolean
   inflict(step: Step): void
 }
 
@@ -25,11 +34,19 @@ export interface Frame {
   readonly timers?: ActorSelf["timers"]
   readonly emit?: (shown: Shown) => Effect.Effect<unknown>
   readonly isFinalizer?: boolean
+  /** Whether the code runs in a detached fiber, which no scope ends. */
+  readonly isDetached?: boolean
 }
 
 /** Finds a service that is there although the type of the running hook doesn't say so. */
 const ambient = <I, S>(key: Context.Key<I, S>): Effect.Effect<S> =>
   Effect.map(Effect.serviceOption(key), Option.getOrThrow)
+
+const noteServices = (run: Run, services: Context.Context<never>): void => {
+  if (run.place === "client") return
+  if (Option.isSome(Context.getOption(services, CallerService))) run.wrongServices = "of its caller"
+  else if (Option.isNone(Context.getOption(services, LayerService))) run.wrongServices = "without those of its layer"
+}
 
 /** The state that code shows to its caller. A read shows the state that it began with, since its changes are dropped. */
 export const shownBy = ({ run, self }: Frame): Shown => {
@@ -66,20 +83,36 @@ export class Interpreter {
   }
 
   /** Begins a run of code that has no state. */
-  enterOutside(place: "client" | "middleware", name: string, cause?: Step): Frame {
+  enterOutside(place: "client" | "middleware" | "relay" | "singleton", name: string, cause?: Step): Frame {
     const state = { life: 0, marks: [], version: this.declarations.version }
     return { run: this.#history.beginRun({ place, name, node: this.node, state, cause }) }
   }
 
   /** Executes a whole run, and returns the state that it shows. */
   execute(enter: () => Frame, script: Script | undefined): Effect.Effect<Shown, Declined> {
-    return Effect.suspend(() => {
+    return Effect.withFiber((fiber) => {
       const frame = enter()
+      noteServices(frame.run, fiber.context)
+      if (isOneOf(frame.run.place, ["run", "singleton"])) this.#noteInterruption(frame.run, fiber)
       return Effect.onExit(
         Effect.map(this.script(script, frame), () => shownBy(frame)),
         (exit) => this.leave(frame, exit)
       )
     })
+  }
+
+  /** Uninterruptible code can't notice that it is asked to end, so the request itself is recorded. */
+  #noteInterruption(run: Run, fiber: Fiber.Fiber<unknown, unknown>): void {
+    const interrupt = fiber.interruptUnsafe.bind(fiber)
+    const interruptUnsafe: typeof interrupt = (...args) => {
+      run.interruptedMs ??= this.#history.nowMs
+      interrupt(...args)
+    }
+    Object.assign(fiber, { interruptUnsafe })
+  }
+
+  checkServices({ run }: Frame): Effect.Effect<void> {
+    return Effect.withFiber((fiber) => Effect.sync(() => noteServices(run, fiber.context)))
   }
 
   leave({ run }: Frame, exit: Exit.Exit<unknown, unknown>): Effect.Effect<void> {
@@ -95,16 +128,61 @@ export class Interpreter {
 
   /** A script goes on after the error of a request. Only its own `fail` ends it with an error. */
   step(operation: Operation, frame: Frame): Effect.Effect<void, Declined> {
-    return Effect.flatMap(this.client, (client) => {
-      const step = this.#history.beginStep(operation, frame.run, frame.isFinalizer === true)
+    const history = this.#history
+    return Effect.withFiber(({ context }) => {
+      // The finalizers of endless code run during the final checks, and would spoil their evidence.
+      if (frame.run.id < history.calmTick && history.isCalm) return Effect.void
+      noteServices(frame.run, context)
+      const step = history.beginStep(operation, frame.run, frame.isFinalizer === true)
       const recorded = <E>(effect: Effect.Effect<unknown, E>) =>
-        Effect.asVoid(Effect.onExit(effect, (exit) => Effect.sync(() => this.#history.finish(step, exit))))
+        Effect.asVoid(Effect.onExit(effect, (exit) => Effect.sync(() => history.finish(step, exit))))
       if (isOneOf(operation.kind, [...CONTROL_FLOW, "fail"])) return recorded(this.#controlFlow(operation, frame))
-      const performed = this.#onOwnData(step, frame) ?? this.#message(step, frame, client) ??
-        this.#onRegistry(step, client) ??
-        this.#other(step, frame)
+      const performed = this.#onOwnData(step, frame) ?? this.#other(step, frame) ??
+        Effect.flatMap(this.client, (client) => this.#request(step, frame, client))
       return Effect.ignore(recorded(performed))
     })
+  }
+
+  #request(step: Step, frame: Frame, client: ActorsClient): Effect.Effect<unknown, unknown> {
+    const { kind } = step.operation
+    const request = this.#message(step, frame, client) ?? this.#onRegistry(step, client)
+    if (request === undefined) throw new Error(`The interpreter lacks the operation "${kind}"`)
+    // The body of a commit is the caller's own code.
+    return kind === "commit" ? request : Effect.provideService(request, CallerService, true)
+  }
+
+  /** Records the lifetime of a fiber or a resource that the scope of a run owns. */
+  #hold({ isDetached, run }: Frame): Effect.Effect<Holding> {
+    return Effect.sync(() => isDetached === true ? this.#history.beginSpan() : this.#history.beginHolding(run))
+  }
+
+  #release(holding: Holding): Effect.Effect<void> {
+    return Effect.sync(() => this.#history.finish(holding, Exit.void))
+  }
+
+  #fork({ body, variant }: Operation, frame: Frame): Effect.Effect<unknown> {
+    if (variant === "detached") return Effect.forkDetach(Effect.exit(this.script(body, { ...frame, isDetached: true })))
+    const held = Effect.acquireUseRelease(
+      this.#hold(frame),
+      () => Effect.exit(this.script(body, frame)),
+      (holding) => this.#release(holding)
+    )
+    return variant === "child"
+      ? Effect.forkChild(held)
+      : Effect.flatMap(ambient(Scope.Scope), (scope) => Effect.forkIn(held, scope))
+  }
+
+  #resource({ body }: Operation, frame: Frame): Effect.Effect<unknown> {
+    const close = (holding: Holding) =>
+      Effect.suspend(() => {
+        holding.closingMs = this.#history.nowMs
+        const finalizer = Effect.ignore(this.script(body, { ...frame, isFinalizer: true }))
+        return Effect.ensuring(finalizer, this.#release(holding))
+      })
+    return Effect.flatMap(
+      ambient(Scope.Scope),
+      (scope) => Scope.provide(Effect.acquireRelease(this.#hold(frame), close), scope)
+    )
   }
 
   #controlFlow(operation: Operation, frame: Frame): Effect.Effect<unknown, Declined> {
@@ -121,9 +199,7 @@ export class Interpreter {
       case "uninterruptible":
         return Effect.uninterruptible(body)
       case "fork":
-        if (operation.variant === "child") return Effect.forkChild(Effect.exit(body))
-        if (operation.variant === "detached") return Effect.forkDetach(Effect.exit(body))
-        return Effect.flatMap(ambient(Scope.Scope), (scope) => Effect.forkIn(Effect.exit(body), scope))
+        return this.#fork(operation, frame)
       default:
         // The handler `returned` can't declare an error.
         return frame.run.place === "returned" ? Effect.void : Effect.fail(new Declined({ shown: shownBy(frame) }))
@@ -183,7 +259,7 @@ export class Interpreter {
 
   #message(step: Step, { self }: Frame, client: ActorsClient): Effect.Effect<unknown, unknown> | undefined {
     const { operation: { body, count, key = 0, kind, ms, variant }, target } = step
-    const { Actor, registrationOf, view } = this.declarations
+    const { Actor, Helper, Helpers, registrationOf, view } = this.declarations
     const history = this.#history
     const payload = { step: step.id }
     const callee = (timeout?: number) => {
@@ -224,13 +300,14 @@ export class Interpreter {
           (shown) => Effect.andThen(receive(shown), ms ? Effect.sleep(ms) : Effect.void)
         )
       case "follow":
-        return Stream.runForEach(
-          Stream.interruptWhen(
-            client.follow(view, target, { atMost: 50, timeout: CALL_TIMEOUT_MS }),
-            Effect.sleep(ms!)
-          ),
-          (state) => receive({ ...state, by: 0 })
+        return follow(history, step, client.follow(view, target, { atMost: FOLLOW_EVERY_MS, timeout: CALL_TIMEOUT_MS }))
+      case "multicall":
+        return Effect.map(
+          client.multicall(Actor, `group${key}`, "call", payload),
+          (results) => step.members = results.map(({ ref }) => ref.name)
         )
+      case "relay":
+        return Effect.flatMap(ambient(Helpers), (helpers) => helpers.ensure(Helper, HELPER, {}).relay(payload))
       default:
         return undefined
     }
@@ -261,6 +338,8 @@ export class Interpreter {
       case "renew":
       case "unregister":
         return client[kind](target)
+      case "reset":
+        return client.reset(target, { dropState: true })
       case "adopt":
         return this.#adopt(
           step,
@@ -290,7 +369,8 @@ export class Interpreter {
     return Effect.scoped(Effect.andThen(adopt, hold))
   }
 
-  #other(step: Step, frame: Frame): Effect.Effect<unknown> {
+  /** Operations that need neither `self` nor a client. */
+  #other(step: Step, frame: Frame): Effect.Effect<unknown> | undefined {
     const { operation, run } = step
     const { environment } = this
     const strikes = (): boolean => environment.count(operation, run.name) <= operation.count!
@@ -303,6 +383,10 @@ export class Interpreter {
         return strikes() ? Effect.die(ON_PURPOSE) : Effect.void
       case "interrupt":
         return strikes() ? Effect.interrupt : Effect.void
+      case "resource":
+        return this.#resource(operation, frame)
+      case "wait":
+        return Effect.never
       case "poll":
         return Effect.forever(
           Effect.suspend(() => environment.reachesService(this.node) ? Effect.sleep(POLL_MS) : Effect.die(ON_PURPOSE))
@@ -310,7 +394,7 @@ export class Interpreter {
       case "fault":
         return Effect.sync(() => environment.inflict(step))
       default:
-        throw new Error(`The interpreter lacks the operation "${operation.kind}"`)
+        return undefined
     }
   }
 }

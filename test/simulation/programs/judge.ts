@@ -4,22 +4,34 @@ import { knownFailures } from "./knownFailures.ts"
 import { callRules } from "./model/calls.ts"
 import { dataRules } from "./model/data.ts"
 import { deletionRules } from "./model/deletions.ts"
+import { errorRules } from "./model/errors.ts"
 import { Facts } from "./model/facts.ts"
+import { groupRules } from "./model/groups.ts"
 import { instanceRules } from "./model/instances.ts"
+import { lifetimeRules } from "./model/lifetimes.ts"
+import { linkRules } from "./model/links.ts"
 import { livenessRules } from "./model/liveness.ts"
 import { nameRules } from "./model/names.ts"
-import type { Rule, Violation } from "./model/rule.ts"
+import type { Allowance, Rule, Violation } from "./model/rule.ts"
+import { stateRules } from "./model/states.ts"
 import { timerRules } from "./model/timers.ts"
+import { waitRules } from "./model/waits.ts"
 import { play } from "./play.ts"
 import { type Program, storesEachTurn } from "./program.ts"
 
 export const rules: ReadonlyArray<Rule> = [
   ...dataRules,
+  ...stateRules,
   ...timerRules,
   ...nameRules,
+  ...groupRules,
+  ...linkRules,
   ...deletionRules,
   ...instanceRules,
+  ...lifetimeRules,
   ...callRules,
+  ...errorRules,
+  ...waitRules,
   ...livenessRules
 ]
 
@@ -32,6 +44,8 @@ export interface Judgement {
   readonly history: History
   readonly applied: ReadonlyArray<Rule>
   readonly violations: ReadonlyArray<Judged>
+  /** The findings that an allowance has excused, with the id of the first such allowance. */
+  readonly excused: ReadonlyArray<Violation & { readonly allowance: string }>
 }
 
 const rulesFor = (facts: Facts): ReadonlyArray<Rule> => {
@@ -44,13 +58,19 @@ const rulesFor = (facts: Facts): ReadonlyArray<Rule> => {
 export const judgeHistory = (history: History): Judgement => {
   const facts = new Facts(history)
   const applied = rulesFor(facts)
-  const violations = applied.flatMap(({ check, id: rule }) =>
-    Array.from(check(facts), (finding) => {
-      const known = knownFailures.find((one) => one.rules.includes(rule) && one.matches(finding, facts))
-      return { ...finding, rule, known: known?.id }
-    })
-  )
-  return { history, applied, violations }
+  const violations: Array<Judged> = []
+  const excused: Array<Judgement["excused"][number]> = []
+  for (const { check, id: rule, unless = [] } of applied) {
+    for (const finding of check(facts)) {
+      const allowance = unless.find((one: Allowance<unknown>) => one.applies(finding.at, facts))?.id
+      if (allowance !== undefined) excused.push({ ...finding, rule, allowance })
+      else {
+        const known = knownFailures.find((one) => one.rules.includes(rule) && one.matches(finding, facts))
+        violations.push({ ...finding, rule, known: known?.id })
+      }
+    }
+  }
+  return { history, applied, violations, excused }
 }
 
 export const judge = async (program: Program): Promise<Judgement> => judgeHistory(await play(program))

@@ -1,8 +1,8 @@
-/** The operations that observe the registry. Monitors and watches keep running until their node stops. */
+/** The operations that observe the registry. Monitors, watches and some followers keep running until their node stops. */
 import { Effect, Equal, Option, Stream } from "effect"
 import { Index, Placement } from "@sworm/sworm"
 import type { ActorsClient, Declarations } from "./declarations.ts"
-import type { History, Step } from "./history.ts"
+import type { ActorState, History, Step } from "./history.ts"
 import { ADOPTED } from "./program.ts"
 
 export const monitor = (history: History, step: Step, client: ActorsClient): Effect.Effect<unknown> => {
@@ -12,6 +12,21 @@ export const monitor = (history: History, step: Step, client: ActorsClient): Eff
       client.monitor(step.target),
       (event) => Effect.sync(() => events.push({ ...event, tick: ++history.ticks }))
     )
+  )
+}
+
+export const follow = (
+  history: History,
+  step: Step,
+  states: Stream.Stream<ActorState, unknown>
+): Effect.Effect<unknown, unknown> => {
+  const receive = (state: ActorState) =>
+    Effect.sync(() => step.received.push({ ...state, marks: [...state.marks], by: 0, tick: ++history.ticks }))
+  const { ms } = step.operation
+  if (ms !== undefined) return Stream.runForEach(Stream.interruptWhen(states, Effect.sleep(ms)), receive)
+  const following = step.following = history.beginSpan()
+  return Effect.forkDetach(
+    Effect.map(Effect.exit(Stream.runForEach(states, receive)), (exit) => history.finish(following, exit))
   )
 }
 

@@ -10,21 +10,28 @@ import { describeRegistry, findWrongLists, findWrongPages, type QueryCheck } fro
 import {
   ADOPTED,
   hasFault,
+  hasHook,
+  hasOperation,
+  isEndless,
   isOneOf,
   leaseOf,
   NEVER_MS,
-  operationsOf,
   type Program,
   type Script,
-  storesEachTurn
+  storesEachTurn,
+  TIMER_SETS
 } from "./program.ts"
+import * as T from "./timings.ts"
 
 const MAX_BUSY_MS = 3_000_000
 /** A call by `ensure` can take 7,000 ticks if its process fails at each start. */
 const MAX_TICKS = 60_000
-/** How long a condition may take to hold once the program is quiet. */
-const SETTLE_MS = 300_000
-const REQUEST_MS = 120_000
+/** The intervals at which the player checks its conditions. No rule depends on them. */
+const [SHORT_POLL_MS, POLL_MS] = [100, 1000]
+/** A final request covers three names and a query, and each may need a start. */
+const REQUEST_MS = 4 * T.START_MS
+/** The period of the deployed cron schedule. */
+const MINUTE_MS = 60_000
 
 const nodesOf = (cluster: Cluster): ReadonlyArray<string> => [...cluster.releases.keys()]
 
@@ -47,12 +54,12 @@ const eventually = async (
   cluster: Cluster,
   kind: Expectation,
   findProblems: () => Promise<ReadonlyArray<string>>,
-  withinMs = SETTLE_MS
+  withinMs = T.SETTLE_MS
 ): Promise<void> => {
   const check = () => findProblems().catch((error) => [String(error)])
   const untilMs = cluster.nowMs + withinMs
   let problems = await check()
-  for (let pauseMs = 1000; problems.length > 0 && cluster.nowMs < untilMs; pauseMs *= 1.5) {
+  for (let pauseMs = POLL_MS; problems.length > 0 && cluster.nowMs < untilMs; pauseMs *= 1.5) {
     await cluster.pass(Math.min(pauseMs, untilMs - cluster.nowMs + 1))
     problems = await check()
   }
@@ -61,8 +68,10 @@ const eventually = async (
 
 const untilReady = async (cluster: Cluster): Promise<void> => {
   const untilMs = cluster.nowMs + REQUEST_MS
-  while (!nodesOf(cluster).every((id) => cluster.isReady(id)) && cluster.nowMs < untilMs) await cluster.pass(100)
-  await cluster.pass(1000)
+  while (!nodesOf(cluster).every((id) => cluster.isReady(id)) && cluster.nowMs < untilMs) {
+    await cluster.pass(SHORT_POLL_MS)
+  }
+  await cluster.pass(T.SYNC_MS)
 }
 
 const startClients = async (cluster: Cluster, { clients, names, options }: Program): Promise<void> => {
@@ -81,13 +90,14 @@ const startClients = async (cluster: Cluster, { clients, names, options }: Progr
 }
 
 /** Whether nothing has happened for longer than any pause, timer or timeout that may be under way. */
-const isQuiet = ({ history: { activeMs, faults, runs, steps }, nowMs }: Cluster): boolean => {
+const isQuiet = ({ history: { activeMs, faults, program, runs, steps }, nowMs }: Cluster): boolean => {
+  const all = [...steps.values()]
   const mayPause = runs.filter(({ outcome }) => outcome === "died" || outcome === "interrupted").length > 3
-  const mayWait = [...steps.values()].some(({ operation: { kind, ms = 0 }, outcome }) =>
-    (outcome === "open" && kind !== "poll") || ms > 9000
-  )
-  const sinceMs = Math.max(activeMs, ...faults.map(({ endMs, kind }) => endMs + (kind === "move" ? 0 : 30_000)))
-  return nowMs > sinceMs + (mayPause || mayWait ? 66_000 : 12_000)
+  const mayWait = all.some(({ operation, outcome }) => outcome === "open" && !isEndless(operation))
+  const delays = all.flatMap(({ operation: { kind, ms = 0 } }) => isOneOf(kind, [...TIMER_SETS, "fault"]) ? ms : [])
+  const longestMs = Math.max(T.CHANGE_TIMEOUT_MS, mayPause || mayWait ? T.MAX_PAUSE_MS : 0, ...delays)
+  const sinceMs = Math.max(activeMs, ...faults.map(({ endMs }) => endMs + T.RECOVERY_MS))
+  return nowMs > sinceMs + longestMs + T.promptMs(program)
 }
 
 // ---- the conditions of a settled cluster
@@ -100,9 +110,10 @@ const findAwake = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
   const uses = (kind: string): boolean => [...steps.values()].some(({ operation }) => operation.kind === kind)
   // A send starts its receiver without the options of a registration.
   if (program.options.setOn === "registration" && uses("send")) return []
-  // A process with a link or recent sends becomes passive, but stays in memory. So may one that has replaced an ended process.
+  // A process with a link, recent sends or a follower becomes passive, but stays in memory. So may one that has replaced an ended process.
   const leavesMemory = (name: string): boolean =>
     program.durable && program.backend !== "gossip" && !uses("link") &&
+    !openFollowers(cluster).some(({ target }) => target === name) &&
     runs.filter((run) => run.name === name && run.id === run.state.life).length === 1
   return (await explainAll(cluster))
     .filter(({ holder, name, status }) => holder !== undefined && (status !== "passive" || leavesMemory(name)))
@@ -127,15 +138,10 @@ const findDisagreements = async (cluster: Cluster): Promise<ReadonlyArray<string
 }
 
 /** The steps of a kind whose node has run ever since, so that their streams are still open. */
-const openObservers = (
-  { history: { faults, steps }, releases }: Cluster,
-  kind: "monitor" | "watch"
-): ReadonlyArray<Step> =>
-  [...steps.values()].filter(({ operation, run: { node } }) =>
-    operation.kind === kind && releases.has(node) &&
-    !faults.some((fault) =>
-      fault.kind === "restartAll" || (fault.node === node && isOneOf(fault.kind, ["kill", "restartNode"]))
-    )
+const openObservers = ({ history: { steps, uptimes } }: Cluster, kind: "monitor" | "watch"): ReadonlyArray<Step> =>
+  [...steps.values()].filter(({ operation, run: { node }, startMs }) =>
+    operation.kind === kind &&
+    uptimes.some((one) => one.node === node && one.startMs <= startMs && one.endMs === Infinity)
   )
 
 const findStaleMonitors = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
@@ -177,6 +183,33 @@ const findStaleWatches = async (cluster: Cluster): Promise<ReadonlyArray<string>
   })
 }
 
+const openFollowers = ({ history }: Cluster): ReadonlyArray<Step> =>
+  [...history.steps.values()].filter(({ following }) => following?.outcome === "open")
+
+/** Runs a script in a new client, and returns its steps. */
+const runFinalClient = async (cluster: Cluster, script: Script): Promise<ReadonlyArray<Step>> => {
+  const running = cluster.runClient(nodesOf(cluster)[0]!, script)
+  await cluster.pass(REQUEST_MS, () => running?.exit !== undefined)
+  if (running?.exit === undefined) throw new Error("the final client has not ended")
+  return cluster.history.runs.findLast(({ place }) => place === "client")!.steps
+}
+
+const findStaleFollowers = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
+  const followers = openFollowers(cluster)
+  const reads = await runFinalClient(cluster, followers.map(({ target }) => ({ kind: "read", target })))
+  const describe = (step: Step): string => JSON.stringify(step.received.at(-1), ["life", "marks"])
+  return followers.flatMap((follower, at) =>
+    describe(follower) === describe(reads[at]!)
+      ? []
+      : [`the follower #${follower.id} has ${describe(follower)}, and its process ${describe(reads[at]!)}`]
+  )
+}
+
+const findWrongSingletons = ({ history }: Cluster): ReadonlyArray<string> => {
+  const { length } = history.runs.filter(({ outcome, place }) => place === "singleton" && outcome === "open")
+  return length === 1 ? [] : [`the singleton runs ${length} times`]
+}
+
 const findLeased = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
   const { program, steps } = cluster.history
   if ([...steps.values()].some(({ operation }) => operation.variant === "start")) return []
@@ -184,23 +217,28 @@ const findLeased = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
     .map(({ name }) => `${name} has outlived its lease`)
 }
 
-const settle = async (cluster: Cluster, { options }: Program): Promise<void> => {
+const settle = async (cluster: Cluster, program: Program): Promise<void> => {
+  const { options } = program
   const { faults } = cluster.history
   if (faults.some(({ kind }) => kind === "deploySchedule")) {
     // A job has a minute to follow the schedule, and is due within another.
     const problems = () =>
       Promise.resolve(JOBS.filter((job) => !cluster.jobsRun.has(job)).map((job) => `${job} keeps its old schedule`))
-    await eventually(cluster, "schedule", problems, 120_000)
+    await eventually(cluster, "schedule", problems, 2 * MINUTE_MS)
   }
   if (options.lease !== undefined) await eventually(cluster, "expiry", () => findLeased(cluster))
   if ((options.idleTimeout ?? NEVER_MS) < NEVER_MS) await eventually(cluster, "sleep", () => findAwake(cluster))
   const staysPut = options.redistribution === "passive" || options.placement === "leastLoaded" ||
-    faults.some(({ kind }) => kind === "move")
+    faults.some(({ kind }) => isOneOf(kind, ["move", "rejectedMove", "failingInit"]))
   if (!staysPut) await eventually(cluster, "balance", () => findMisplaced(cluster))
   await eventually(cluster, "agreement", () => findDisagreements(cluster))
   await eventually(cluster, "agreement", () => findWrongQueries(cluster, findWrongLists))
   await eventually(cluster, "watch", () => findStaleWatches(cluster))
   await eventually(cluster, "monitor", () => findStaleMonitors(cluster))
+  if (hasHook(program, "singleton")) {
+    await eventually(cluster, "singleton", () => Promise.resolve(findWrongSingletons(cluster)))
+  }
+  if (openFollowers(cluster).length > 0) await eventually(cluster, "follow", () => findStaleFollowers(cluster))
 }
 
 // ---- the evidence
@@ -217,12 +255,18 @@ const callAll = (cluster: Cluster, kind: "read" | "call"): Promise<void> =>
     // If the database has lost the first row of a process, the index reports that until the next turn of that process.
     const query: Script = kind === "read" && hasFault(history.program, "lostWrites") ? [] : [{ kind: "query" }]
     const script: Script = [...history.program.names.map((target) => ({ kind, target, body })), ...query]
-    const running = cluster.runClient(nodesOf(cluster)[0]!, script)
-    await cluster.pass(REQUEST_MS, () => running?.exit !== undefined)
-    if (running?.exit === undefined) return ["the final client has not ended"]
-    const { steps } = history.runs.findLast(({ place }) => place === "client")!
+    const steps = await runFinalClient(cluster, script)
     return steps.filter(({ outcome }) => outcome !== "ok").map(({ detail, outcome }) => detail ?? outcome)
-  }, hasFault(cluster.history.program, "lostWrites") || pausesAfterStop(cluster.history.program) ? 30_000 : 0)
+  }, hasFault(cluster.history.program, "lostWrites") || pausesAfterStop(cluster.history.program) ? T.MAX_PAUSE_MS : 0)
+
+/** Retries each idempotency key that the program has used. */
+const repeatKeys = (cluster: Cluster): Promise<unknown> => {
+  const used = [...cluster.history.steps.values()].filter(({ operation }) => operation.kind === "keyedCall")
+  const script = new Map(
+    used.map(({ operation: { key, kind }, target }) => [`${target} ${key}`, { kind, target, key }])
+  )
+  return script.size === 0 ? Promise.resolve() : runFinalClient(cluster, [...script.values()]).catch(() => {})
+}
 
 const entriesOf = (cluster: Cluster): Promise<History["finalEntries"]> =>
   ask(
@@ -249,7 +293,7 @@ const cleanUp = (cluster: Cluster, { durable, names }: Program): Promise<void> =
     history.finalEntries = await entriesOf(cluster)
     const { length } = history.runs
     await ask(cluster, (client) => Effect.forEach(names, client.unregister))
-    await cluster.pass(1000)
+    await cluster.pass(T.promptMs(history.program))
     // The stop hooks of the cleanup are no part of the program.
     history.runs.length = length
     const left = await ask(cluster, (client) =>
@@ -263,14 +307,14 @@ const cleanUp = (cluster: Cluster, { durable, names }: Program): Promise<void> =
       }))
     return Object.entries(left).filter(([, count]) => count > 0).map(([what, count]) => `${count} ${what} are left`)
     // Lost writes can bring back a send, whose handler then delays the deletion.
-  }, hasFault(cluster.history.program, "lostWrites") ? 60_000 : 0)
+  }, hasFault(cluster.history.program, "lostWrites") ? 2 * T.AUDIT_MS : 0)
 
 export const play = async (program: Program): Promise<History> => {
   const cluster = new Cluster(program)
   const { history } = cluster
   await untilReady(cluster)
   await startClients(cluster, program)
-  while (!isQuiet(cluster) && cluster.nowMs < MAX_BUSY_MS && history.ticks < MAX_TICKS) await cluster.pass(2000)
+  while (!isQuiet(cluster) && cluster.nowMs < MAX_BUSY_MS && history.ticks < MAX_TICKS) await cluster.pass(2 * POLL_MS)
   history.expectations.push({
     kind: "quiet",
     problem: isQuiet(cluster) ? undefined : `still busy after ${history.ticks} ticks`
@@ -278,19 +322,23 @@ export const play = async (program: Program): Promise<History> => {
   if (!isQuiet(cluster)) return history
 
   history.calmTick = ++history.ticks
+  history.calmMs = cluster.nowMs
   await settle(cluster, program)
-  // A read may store what would otherwise be lost by the kill, so only half of the programs have one.
-  if (program.seed % 2 === 0) await callAll(cluster, "read")
+  // A message may store what would otherwise be lost by the kill, so only half of the programs send any before it.
+  if (program.seed % 2 === 0) {
+    await callAll(cluster, "read")
+    await repeatKeys(cluster)
+  }
   if (storesEachTurn(program)) {
     for (const id of nodesOf(cluster)) cluster.kill(id)
     for (const id of nodesOf(cluster)) cluster.start(id)
     await untilReady(cluster)
     // The failover of a linked process restarts the others, which would fail the final calls.
-    if (operationsOf(program).some(({ kind }) => kind === "link")) await cluster.pass(30_000)
+    if (hasOperation(program, "link")) await cluster.pass(T.RECOVERY_MS)
   }
   await callAll(cluster, "call")
   // A node that finds that the database has lost the ticket of a host builds the index again.
-  const rebuildMs = hasFault(program, "lostWrites") ? 30_000 : 0
+  const rebuildMs = hasFault(program, "lostWrites") ? T.INDEX_CHECK_MS : 0
   await eventually(cluster, "agreement", () => findWrongQueries(cluster, findWrongPages), rebuildMs)
   await cleanUp(cluster, program)
   return history

@@ -36,7 +36,15 @@ export type OperationKind =
   | "interrupt"
   | "stop"
   | "unregister"
+  | "reset"
   | "adopt"
+  | "multicall"
+  /** Calls a process of a second sworm, whose handler can call back. */
+  | "relay"
+  /** Acquires a resource in the scope of the running code. Its body is the finalizer. */
+  | "resource"
+  /** Waits until the code is interrupted. */
+  | "wait"
   /** Uses an outside service until the code is interrupted, and dies when its node can't reach that service. */
   | "poll"
   | "fault"
@@ -45,21 +53,40 @@ export type OperationKind =
 
 export const DEPLOYS = ["deploySchedule", "deployIndex", "deployVersion"] as const
 
-export type FaultKind =
-  | "move"
-  | "addNode"
-  | "restartNode"
-  | "restartAll"
-  | "kill"
-  | "databaseOutage"
-  | "serviceOutage"
+export const FAULTS = [
+  "move",
+  /** A move to a healthy node that is cordoned. */
+  "rejectedMove",
+  /** `init` and `acquire` fail on one node. Unless that node holds the process, the fault begins with a move to that node. */
+  "failingInit",
+  /** An operator replaces the stored state with an equal state. */
+  "correction",
+  "addNode",
+  "restartNode",
+  "restartAll",
+  "kill",
+  "killAll",
+  "databaseOutage",
+  "serviceOutage",
   /** One node can't reach the other nodes. */
-  | "partition"
+  "partition",
   /** One node reaches nothing: no other node, no database and no outside service. */
-  | "offline"
-  | "stall"
-  | "lostWrites"
-  | typeof DEPLOYS[number]
+  "offline",
+  "stall",
+  "lostWrites",
+  ...DEPLOYS
+] as const
+
+export type FaultKind = typeof FAULTS[number]
+
+export interface FaultPlan {
+  readonly kind: FaultKind
+  readonly forMs: number
+  /** Strikes the node that runs the operation. Otherwise, the fault strikes the node that last started the target. */
+  readonly isLocal?: true | undefined
+  /** The operation does nothing until another fault has begun. */
+  readonly isSecond?: true | undefined
+}
 
 export interface Operation {
   readonly kind: OperationKind
@@ -67,13 +94,13 @@ export interface Operation {
   readonly target?: string | undefined
   /** Selects an entry, a timer, a group, an alias or an idempotency key. */
   readonly key?: number | undefined
-  /** A delay, a duration or a timeout. */
+  /** A delay, a duration or a timeout. A follower without a duration stays until its node stops. */
   readonly ms?: number | undefined
   /** How often `die` or `interrupt` strikes or a timer repeats, how many elements a reader takes, or how many keys a range has. */
   readonly count?: number | undefined
   /** How a stream produces, a fiber is forked, a send starts its receiver, an adoption takes its name, or a timer fails. */
   readonly variant?: "pull" | "push" | "scoped" | "child" | "detached" | "start" | "replace" | "callError" | undefined
-  readonly fault?: { readonly kind: FaultKind; readonly forMs: number } | undefined
+  readonly fault?: FaultPlan | undefined
   /** The handler of a message or a timer, or the code within a combinator. */
   readonly body?: Script | undefined
   /** The second branch, the finalizer, the middleware, or the handler `returned` of a send. */
@@ -82,12 +109,14 @@ export interface Operation {
 
 export type Script = ReadonlyArray<Operation>
 
-/** Code of the process type other than a handler. It runs the first `times` times for each name. */
+/** Code other than a handler. It runs `times` times for each name. */
 export interface Hook {
-  readonly place: "acquire" | "init" | "run" | "stop"
+  readonly place: "acquire" | "init" | "run" | "beginHandoff" | "stop" | "singleton"
   /** Restricts `stop` to one reason. */
   readonly reason?: Process.StopReason | undefined
   readonly times: number
+  /** The number of earlier runs, in which the hook does nothing. */
+  readonly skips?: number | undefined
   readonly body: Script
 }
 
@@ -122,6 +151,10 @@ export interface Options {
   /** Whether calls register their names. Otherwise the names are registered once, before the clients begin. */
   readonly ensure?: true
   readonly index?: true
+  /** The evidence on which a strict backend ends the lease of a dead node early. */
+  readonly eviction?: "proof" | "suspicion"
+  /** Whether the second sworm closes before or after the first one. Default: concurrently. */
+  readonly helpersClose?: "first" | "last"
 }
 
 export interface Program {
@@ -142,12 +175,14 @@ export interface Program {
 
 /** The name that clients adopt. */
 export const ADOPTED = "connection"
+/** The name of the only process of the second sworm. */
+export const HELPER = "helper"
+/** The name under which the history records the singleton. */
+export const SINGLETON = "singleton"
 /** The keys of the collection. */
 export const ENTRY_KEYS = [0, 1, 2, 3] as const
 /** With this idle timeout no process sleeps, so the final kill finds the changes that only a sleep would store. */
 export const NEVER_MS = 86_400_000
-/** The timeout of calls, as with `Setup`. */
-export const CALL_TIMEOUT_MS = 20_000
 
 export const isOneOf = <A>(value: A, list: ReadonlyArray<NoInfer<A>>): boolean => list.includes(value)
 
@@ -166,6 +201,15 @@ export const operationsOf = ({ clients, hooks }: Program): ReadonlyArray<Operati
     script.flatMap((one) => [one, ...within(one.body), ...within(one.also)])
   return [...hooks, ...clients].flatMap(({ body }) => within(body))
 }
+
+export const hasOperation = (program: Program, kind: OperationKind): boolean =>
+  operationsOf(program).some((operation) => operation.kind === kind)
+
+export const hasHook = ({ hooks }: Program, place: Hook["place"]): boolean => hooks.some((hook) => hook.place === place)
+
+/** Whether only an interruption ends an operation. */
+export const isEndless = ({ body = [], kind }: Operation): boolean =>
+  kind === "poll" || kind === "wait" || (kind === "ensuring" && body.some(isEndless))
 
 export const hasFault = (program: Program, kind: FaultKind): boolean =>
   operationsOf(program).some(({ fault }) => fault?.kind === kind)

@@ -93,6 +93,24 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     const slow = call(callee, fault("restartAll", 100), sleep(dice.pick([2000, 15_000])))
     return { clients: oneClient(inAnyTurn(dice, caller, slow, MARK)) }
   },
+  "the nodes stop while a turn waits for another sworm": (dice) => {
+    const slow: P.Operation = { kind: "relay", body: [fault("restartAll", 100), sleep(dice.pick([2000, 15_000]))] }
+    return {
+      options: dice.pick<P.Options>([{}, { helpersClose: "first" }, { helpersClose: "last" }]),
+      hooks: dice.chance(0.5) ? [{ place: "stop", reason: "Shutdown", times: 1, body: [sleep(1200)] }] : [],
+      clients: oneClient(inAnyTurn(dice, "x", slow, MARK))
+    }
+  },
+  "a group sleeps while the database is unavailable": (dice) => ({
+    options: { idleTimeout: 1000 },
+    clients: oneClient(
+      ...["x", "y"].map((target): P.Operation => ({ kind: "join", target, key: 0 })),
+      sleep(dice.pick([500, 15_000])),
+      { kind: "fault", fault: { kind: "databaseOutage", forMs: dice.pick([3000, 15_000, 60_000]) } },
+      sleep(dice.pick([10, 9000])),
+      { kind: dice.pick(["multicall", "publish"]), key: 0, body: [MARK] }
+    )
+  }),
   "the nodes stop while a turn of a linked process waits for a call": (dice) => {
     const slow = call("y", fault("restartAll", 100), sleep(4000))
     return {

@@ -41,7 +41,16 @@ const simplerPrograms = (program: Program): ReadonlyArray<Program> => {
   const operations = operationsOf(program)
   const needsCluster = options.placement !== undefined ||
     operations.some(({ fault }) =>
-      fault && !isOneOf(fault.kind, ["kill", "restartAll", "databaseOutage", "serviceOutage", "lostWrites"])
+      fault &&
+      !isOneOf(fault.kind, [
+        "kill",
+        "restartAll",
+        "failingInit",
+        "correction",
+        "databaseOutage",
+        "serviceOutage",
+        "lostWrites"
+      ])
     )
   const unused = names.length === 1
     ? []

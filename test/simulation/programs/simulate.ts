@@ -1,9 +1,10 @@
 /** One seed of `npm run sim -- --programs`: its counts for the table, and the report of a failure. */
+import { STOP_PLANS } from "../../../src/process/status.ts"
 import type { Count } from "../tally.ts"
 import { generate } from "./generate.ts"
 import { traceOf } from "./history.ts"
 import { describeViolation, judge, type Judged, type Judgement } from "./judge.ts"
-import type { Program } from "./program.ts"
+import { FAULTS, type Program } from "./program.ts"
 import { shrink, testOf } from "./shrink.ts"
 
 export interface ProgramFlags {
@@ -24,12 +25,36 @@ export interface SeedOutcome {
 
 const kindOf = ({ known, rule }: Judged): string => known ?? rule
 
-const countsOf = ({ applied, violations }: Judgement): ReadonlyArray<Count> =>
-  applied.map(({ id }) => {
-    const own = violations.filter(({ rule }) => rule === id)
-    const excuse = own.every(({ known }) => known !== undefined) ? own[0]?.known : undefined
-    return { checker: id, unit: "programs", excuse, units: 1, broken: Math.min(1, own.length) }
+/** The rows of `STOP_PLANS` and the kinds of fault, as the table of the command names them. */
+export const SITUATIONS: ReadonlyArray<string> = [
+  ...Object.keys(STOP_PLANS).map((cause) => `stop: ${cause}`),
+  ...FAULTS.map((kind) => `fault: ${kind}`)
+]
+
+/** A series of this many seeds has to reach every situation. */
+export const FULL_SERIES = 2000
+
+const countsOf = ({ applied, excused, history, violations }: Judgement): ReadonlyArray<Count> => {
+  const one = (checker: string, excuse?: string, broken = 0): Count => ({
+    checker,
+    unit: "programs",
+    excuse,
+    units: 1,
+    broken
   })
+  const judged = applied.flatMap(({ id }) => {
+    const excuses = new Set([
+      ...excused.flatMap(({ allowance, rule }) => rule === id ? allowance : []),
+      ...violations.flatMap(({ known, rule }) => rule === id && known !== undefined ? `known failure ${known}` : [])
+    ])
+    return [one(id), ...Array.from(excuses, (excuse) => one(id, excuse, 1))]
+  })
+  const reached = new Set([
+    ...Array.from(history.stopCauses, (cause) => `stop: ${cause}`),
+    ...history.faults.map(({ kind }) => `fault: ${kind}`)
+  ])
+  return [...judged, ...Array.from(reached, (situation) => one(situation))]
+}
 
 const reportShrunk = async (
   program: Program,

@@ -1,19 +1,38 @@
 /** The rules for states, collections, views and the index. */
-import { isTurn, type Run, type Step } from "../history.ts"
+import type { Step } from "../history.ts"
 import * as P from "../program.ts"
+import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
-import { is, isComplete, ISOLATING, lifeOf, overlap, ROUGH, STOPPING } from "./terms.ts"
 import { CHANGES, type Verdict } from "./fates.ts"
-import type { Rule } from "./rule.ts"
+import { KILLED_NODE, LOOSE_LOSSES, TURN_LOSSES } from "./losses.ts"
+import type { Allowance, Rule } from "./rule.ts"
+import { lostMarks } from "./states.ts"
+import { is, isComplete, lifeOf, overlap, ROUGH } from "./terms.ts"
 
 /** Checks each change by itself. */
 const changesWhere = (text: string, isWrong: (change: Step, facts: Facts) => boolean): Rule["check"] => (facts) =>
   facts.steps(...CHANGES).filter((change) => isWrong(change, facts)).map((at) => ({ at, text }))
 
 const isLost = (change: Step, { fates }: Facts): boolean =>
-  fates.evidence(change) === false && fates.promise(change) === true
+  fates.evidence(change) === false && fates.normally(change) === true
+const isAcknowledged = (change: Step, { fates }: Facts): boolean => fates.acknowledgedAt(change) < Infinity
 const isWronglyKept = (change: Step, { fates }: Facts): boolean =>
   fates.evidence(change) === true && fates.promise(change) === false
+
+const STALE_INSTANCE: Allowance<Step> = {
+  id: "cut-off instance",
+  cites: ["guarantees", "An instance that is cut off can return an earlier state"],
+  applies: (read, { faults }) =>
+    faults.isSplit(read.target, read) || faults.onProcess(read.target, read, ["stall"]).length > 0
+}
+
+const UNREACHABLE_PROCESS: Allowance<Step> = {
+  id: "unreachable process",
+  cites: ["browsers", "waits while the process is unreachable."],
+  applies: (follow, { faults }) =>
+    is(follow, "follow") &&
+    [...faults.onNode(follow.run.node, follow, ROUGH), ...faults.onWork(follow.target, follow)].length > 0
+}
 
 /** Whether a read of the collection sees a write. */
 const sees = (facts: Facts, read: Step, write: Step): Verdict => {
@@ -27,7 +46,8 @@ const sees = (facts: Facts, read: Step, write: Step): Verdict => {
   const isEarlier = isBeside
     ? fates.acknowledgedAt(write) < (read.run.place === "read" ? read.run.cause! : read).id
     : write.end < read.run.id
-  return (fates.of(write) && isEarlier && write.outcome === "ok" && !(isBeside && facts.isNear(read, ROUGH))) ||
+  return (fates.of(write) && isEarlier && write.outcome === "ok" &&
+    !(isBeside && STALE_INSTANCE.applies(read, facts))) ||
     undefined
 }
 
@@ -70,66 +90,6 @@ const acknowledgedMarks = ({ responses }: Facts, life: number, isEarlier: (call:
     )
   )
 
-/** The acknowledged marks that the final state lacks, although nobody has asked for the end of their process. */
-const lostMarks = (facts: Facts): ReadonlyArray<Step> =>
-  facts.steps(...P.MARKS).filter((mark) =>
-    facts.fates.acknowledgedAt(mark) < Infinity && !facts.finalStates.get(mark.target)!.marks.includes(mark.id) &&
-    facts.endsOf(mark.target).length === 0 && P.leaseOf(facts.program, mark.target) === undefined
-  )
-
-const since = ({ run: { startMs } }: Step) => ({ startMs, endMs: Infinity })
-
-/** A snapshot may take this long to be stored once it is due. */
-const SNAPSHOT_MS = 2000
-
-/** From when on a snapshot has a mark. A periodic one is taken between two messages, and no message follows the change of a stream. */
-const snapshotMsOf = ({ program, runs }: Facts, { run, startMs, target }: Step): number => {
-  const every = program.options.snapshot?.every
-  if (every === "call") return -Infinity
-  if (every === undefined || run.place === "stream") return Infinity
-  const afterTurnAt = (ms: number): number =>
-    Math.max(
-      ms,
-      ...runs.filter((one) => one.name === target && occupies(one) && one.startMs <= ms).map(({ endMs }) => endMs)
-    )
-  return afterTurnAt(afterTurnAt(startMs) + every + 200) + SNAPSHOT_MS
-}
-
-const occupies = (run: Run): boolean => isTurn(run) || run.place === "middleware"
-
-/** Whether "What survives what" allows the loss of a mark. */
-const mayBeLost = (facts: Facts, mark: Step): boolean => {
-  const { backend, durable, options } = facts.program
-  const faults = facts.faultsNear(since(mark)).filter(({ kind }) => ROUGH.includes(kind) || STOPPING.includes(kind))
-  const hasEnded = options.restart === "temporary" || (!durable && facts.isReported(mark.target, 0, /^GivenUp/))
-  // An earlier fault may keep a periodic snapshot from being stored.
-  const isUnsavedAt = (ms: number): boolean =>
-    hasEnded || Math.min(ms, ...faults.map(({ startMs }) => startMs)) < snapshotMsOf(facts, mark)
-  const isBusyAtLeave = facts.runs.some((run) =>
-    run.name === mark.target && run.place !== "run" &&
-    (run.endMs - run.startMs > 5000 || (durable && occupies(run) && run.outcome === "interrupted"))
-  )
-  const losesNode = (kind: P.FaultKind): boolean =>
-    faults.length > 1 || P.isOneOf(kind, ["kill", "offline", "stall"]) ||
-    (STOPPING.includes(kind) ? isBusyAtLeave : P.hasQuorum(facts.program) && kind !== "databaseOutage")
-  const losesReplicas = (kind: P.FaultKind): boolean =>
-    !durable && (kind === "restartAll" || faults.length > 1 || (ISOLATING.includes(kind) && losesNode(kind)))
-  const splits = (kind: P.FaultKind): boolean => backend === "gossip" && ISOLATING.includes(kind)
-  // A link restarts the other processes only after the backoff of the crashed one.
-  const followsEarlierCrash = options.backoff !== undefined &&
-    facts.crashesOf(mark.target).some(({ endMs, id }) => id < mark.id && mark.startMs < endMs + 5000) &&
-    facts.history.reports.some(({ atMs, name, tag }) =>
-      tag === "Followed" && name === mark.target && atMs >= mark.startMs && isUnsavedAt(atMs)
-    )
-  return facts.dropsOnMove || followsEarlierCrash ||
-    facts.crashesOf(mark.target).some(({ end, startMs }) => end > mark.run.id && isUnsavedAt(startMs)) ||
-    faults.some(({ kind, startMs }) => splits(kind) || losesReplicas(kind) || (losesNode(kind) && isUnsavedAt(startMs)))
-}
-
-const LOSS_EVENTS = "^(Crashed|Followed|GivenUp|Restored|State(Lost|Dropped|Unreachable))"
-const LOSS_WARNINGS = "lost|loses|outside a turn|earlier state|not be handed over"
-const LOSS_REPORTS = new RegExp(`${LOSS_EVENTS}|${LOSS_WARNINGS}`)
-
 export const dataRules: ReadonlyArray<Rule> = [{
   id: "turn-lost",
   cites: [
@@ -137,7 +97,19 @@ export const dataRules: ReadonlyArray<Rule> = [{
     "A handler that returns a result or fails with a declared error commits, even if its caller has left."
   ],
   needs: "stored turns",
-  check: changesWhere("the final state lacks this change", (change, facts) => !change.isLoose && isLost(change, facts))
+  check: changesWhere(
+    "the final state lacks this change",
+    (change, facts) => !change.isLoose && !isAcknowledged(change, facts) && isLost(change, facts)
+  ),
+  unless: TURN_LOSSES
+}, {
+  id: "acknowledged-lost",
+  cites: ["guarantees", "the deposit survives any crash, move, network partition or loss of nodes"],
+  needs: "stored turns",
+  check: changesWhere(
+    "the final state lacks this change",
+    (change, facts) => isAcknowledged(change, facts) && isLost(change, facts)
+  )
 }, {
   id: "loose-change-lost",
   cites: [
@@ -146,10 +118,19 @@ export const dataRules: ReadonlyArray<Rule> = [{
     "It is also stored before the process sleeps or the node shuts down gracefully."
   ],
   needs: "stored turns",
+  check: changesWhere("the change is lost", (change, facts) => change.isLoose && isLost(change, facts)),
+  unless: LOOSE_LOSSES
+}, {
+  id: "loose-loss-silent",
+  cites: ["guarantees", "Sworm drops a change that was made outside a turn, and logs a warning"],
+  needs: "stored turns",
   check: changesWhere(
     "the change is lost without a warning",
-    (change, facts) => change.isLoose && isLost(change, facts)
-  )
+    (change, facts) =>
+      change.isLoose && isLost(change, facts) &&
+      !facts.isReported(change.run.name, change.startMs, /outside a turn is not stored|of a stream .* may be lost/)
+  ),
+  unless: [KILLED_NODE]
 }, {
   id: "rollback-kept",
   cites: ["guarantees", "A handler that is interrupted commits nothing."],
@@ -195,7 +176,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   needs: "stored turns",
   *check(facts) {
     const kept = facts.steps("mark").filter((mark) => facts.fates.evidence(mark))
-    for (const turn of facts.turns.filter((one) => facts.fates.ofTurn(one) && !facts.isNear(one, ISOLATING))) {
+    for (const turn of facts.turns.filter((one) => facts.fates.ofTurn(one) && !facts.faults.isSplit(one.name, one))) {
       const missed = kept.find((mark) =>
         lifeOf(mark) === turn.state.life && mark.end < turn.id && !turn.state.marks.includes(mark.id)
       )
@@ -237,19 +218,18 @@ export const dataRules: ReadonlyArray<Rule> = [{
     for (const read of facts.steps("read", "follow").filter((one) => isComplete(one) && one.received.length > 0)) {
       const { life, marks } = read.received.at(-1)!
       const isFollower = is(read, "follow")
-      if (
-        isFollower
-          ? facts.faultsNear(read).length > 0 || facts.mayEnd(read.target, read.end)
-          : facts.isNear(read, ROUGH)
-      ) continue
+      // A follower may end just before a deletion, or before the latest change has reached it.
+      if (isFollower && facts.mayEnd(read.target, read.end)) continue
+      const latencyMs = T.VIEW_MS + T.FOLLOW_EVERY_MS + T.promptMs(facts.program)
       const due = acknowledgedMarks(
         facts,
         life,
-        (call) => isFollower ? call.endMs < read.endMs - 2000 : call.end < read.id
+        (call) => isFollower ? call.endMs < read.endMs - latencyMs : call.end < read.id
       )
       if (marks.length < due) yield { at: read, text: `it shows ${marks.length} of ${due} marks` }
     }
-  }
+  },
+  unless: [STALE_INSTANCE, UNREACHABLE_PROCESS]
 }, {
   id: "index",
   cites: ["guarantees", "A query of an index sees every acknowledged turn, and no turn that was rolled back"],
@@ -274,29 +254,6 @@ export const dataRules: ReadonlyArray<Rule> = [{
     const due = facts.hasHad(["deployVersion"]) ? 2 : 1
     for (const [name, { version }] of facts.finalStates) {
       if (version !== due) yield { text: `${name} has the version ${version}` }
-    }
-  }
-}, {
-  id: "state-lost",
-  cites: ["other-setups", "every change for which a caller received a response."],
-  needs: "intact database",
-  check: (facts) =>
-    (P.storesEachTurn(facts.program) ? [] : lostMarks(facts)).filter((mark) => !mayBeLost(facts, mark))
-      .map((at) => ({ at, text: "the change is lost, although no fault allows that" }))
-}, {
-  id: "silent-loss",
-  cites: [
-    "other-setups",
-    "Whenever a running process loses its state, its current node or its next node logs the loss"
-  ],
-  needs: "always",
-  *check(facts) {
-    // A killed node can't report its losses.
-    if (P.storesEachTurn(facts.program) || facts.hasHad(["kill", "lostWrites"]) || facts.dropsOnMove) return
-    for (const mark of lostMarks(facts)) {
-      if (!facts.isReported(mark.target, mark.run.startMs, LOSS_REPORTS)) {
-        yield { at: mark, text: "nothing reports its loss" }
-      }
     }
   }
 }, {

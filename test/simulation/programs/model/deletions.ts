@@ -1,8 +1,10 @@
 /** The rules for deletions that have to wait for sends. */
 import type { Run, Step } from "../history.ts"
+import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { each, type Rule } from "./rule.ts"
 import { is, isComplete } from "./terms.ts"
+import { DISTURBED_REQUEST, longestIdleMs, OWN_NAME_IN_HOOK, receiversOf } from "./waits.ts"
 
 const startsReceiver = ({ operation }: Step): boolean => operation.variant === "start"
 
@@ -44,9 +46,19 @@ export const deletionRules: ReadonlyArray<Rule> = [{
     const { id, target } = refused
     if (!saysItStays(refused) || facts.mayEndByOptions(target, Infinity)) return false
     const hasOtherEnd = facts.endsOf(target, facts.history.calmTick).some((end) =>
-      is(end, "stop") || (isComplete(end) ? end.end > id : !saysItStays(end))
+      is(end, "stop", "reset") || (isComplete(end) ? end.end > id : !saysItStays(end))
     )
     const turn = facts.turns.findLast((run) => run.name === target && run.id < refused.end)
     return !hasOtherEnd && turn !== undefined && !facts.survives(turn) && "the process is deleted despite this error"
   })
+}, {
+  id: "deletion-waits",
+  cites: ["guarantees", "A busy sender doesn't block a deletion"],
+  needs: "intact database",
+  check: each(["unregister"], (step, facts) => {
+    const idleMs = longestIdleMs(receiversOf(step.target, step.end, facts), step, facts)
+    return step.outcome !== "killed" && idleMs > T.END_CLOSE_MS + T.promptMs(facts.program) &&
+      `it has waited for ${idleMs.toFixed()} ms in which neither the process nor its receivers were busy`
+  }),
+  unless: [DISTURBED_REQUEST, OWN_NAME_IN_HOOK]
 }]

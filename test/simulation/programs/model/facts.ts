@@ -1,22 +1,10 @@
 /** The questions that several rules ask about a history: what has overlapped, crashed, ended or been reported. */
-import {
-  type Fault,
-  type History,
-  isTurn,
-  type Report,
-  type Run,
-  type Shown,
-  type Span,
-  type Step
-} from "../history.ts"
+import { type History, isTurn, type Report, type Run, type Shown, type Step } from "../history.ts"
 import * as P from "../program.ts"
+import * as T from "../timings.ts"
 import { Fates } from "./fates.ts"
-import { is, isComplete, overlap, ROUGH, STOPPING } from "./terms.ts"
-
-/** A change or a response may still be under way this long after its code has ended. */
-const IN_FLIGHT_MS = 3000
-/** The cluster may take this long to recover from a fault. */
-const RECOVERY_MS = 45_000
+import { Faults } from "./faults.ts"
+import { DISTURBING, extended, intersect, is, isComplete, isStart, overlap, type Period } from "./terms.ts"
 
 export class Facts {
   readonly history: History
@@ -30,6 +18,7 @@ export class Facts {
   readonly finalStates: ReadonlyMap<string, Shown>
   /** The runs that have crashed their process, or have seen it crash or fail to start. */
   readonly crashes: ReadonlyArray<Run>
+  readonly faults: Faults
   readonly fates: Fates
 
   constructor(history: History) {
@@ -42,10 +31,12 @@ export class Facts {
     const last = this.responses.filter((call) => call.id > history.calmTick && is(call, "call"))
     this.finalStates = new Map(last.map(({ received, target }) => [target, received[0]!]))
     this.crashes = history.runs.filter(({ outcome, place, reason }) =>
-      (outcome === "died" && place !== "middleware") || (place === "run" && outcome === "failed") ||
+      (outcome === "died" && !P.isOneOf(place, ["middleware", "stream", "read", "singleton", "relay", "client"])) ||
+      (place === "run" && outcome === "failed") ||
       ((place === "init" || place === "acquire") && outcome === "interrupted") ||
       (place === "stop" && (reason === "Crashed" || reason === "Followed"))
     )
+    this.faults = new Faults(history)
     this.fates = new Fates(this)
   }
 
@@ -58,35 +49,41 @@ export class Facts {
     return this.finalStates.get(name)?.life === state.life
   }
 
-  // ---- faults and crashes
-
-  faultsNear({ endMs, startMs }: Pick<Span, "startMs" | "endMs">): ReadonlyArray<Fault> {
-    return this.history.faults.filter((fault) =>
-      fault.startMs < endMs + IN_FLIGHT_MS && startMs < fault.endMs + RECOVERY_MS
-    )
-  }
-
-  isNear(span: Pick<Span, "startMs" | "endMs">, kinds: ReadonlyArray<P.FaultKind>): boolean {
-    return this.faultsNear(span).some(({ kind }) => kinds.includes(kind))
-  }
-
-  /** Whether no fault has struck, and no process has crashed. */
-  get isUneventful(): boolean {
-    return this.history.faults.length === 0 && this.crashes.length === 0
-  }
+  // ---- instances and crashes
 
   hasHad(kinds: ReadonlyArray<P.FaultKind>): boolean {
     return this.history.faults.some(({ kind }) => kinds.includes(kind))
   }
 
-  /** Whether the program has asked to drop a state with each move, and a fault may have caused a move. */
-  get dropsOnMove(): boolean {
-    return !this.program.durable && this.program.options.handoff === false && this.history.faults.length > 0
+  /** Whether nothing has crashed a process during a period, and no fault has delayed it or made it move. */
+  isUndisturbed(name: string, period: Period): boolean {
+    return !this.faults.mayFreeze(name, period) && !this.crashesOf(name).some((crash) => intersect(crash, period))
+  }
+
+  /** The `stop` hook that has closed the instance of a run. */
+  closingOf(run: Run): Run | undefined {
+    return this.runs.find(({ id, name, node, place }) =>
+      place === "stop" && name === run.name && node === run.node && id >= run.id
+    )
   }
 
   /** Whether the instance that a step belongs to has stopped before the step ended, as with a detached fork. */
-  outlivesInstance({ end, run }: Step): boolean {
-    return this.runs.some(({ id, name, place }) => place === "stop" && name === run.name && run.id < id && id < end)
+  outlivesInstance({ end, endMs, run }: Step): boolean {
+    // The time limit of a `stop` hook includes the wait for `run`.
+    const awaited = run.place !== "stop"
+      ? run
+      : this.runs.findLast((one) =>
+        one.place === "run" && one.name === run.name && one.id < run.id && one.endMs >= run.startMs
+      )
+    if (endMs >= (awaited?.interruptedMs ?? Infinity) + T.closeMsOf(this.program)) return true
+    // With a `shutdownTimeout` of zero, only the next start shows that an instance has closed.
+    const isBrutal = T.closeMsOf(this.program) === 0
+    return this.runs.some(({ id, name, node, place }) =>
+      name === run.name && run.id < id && id < end &&
+      (place === "stop"
+        ? node === run.node
+        : place === "init" && run.place !== "acquire" && (isBrutal || node === run.node))
+    )
   }
 
   /** Whether a link may restart a process because of another one. */
@@ -96,31 +93,56 @@ export class Facts {
 
   /** The crashes of a name before a tick, and of the names that are linked to it. */
   crashesOf(name: string, beforeTick = Infinity): ReadonlyArray<Run> {
-    return this.crashes.filter((crash) => crash.id < beforeTick && (crash.name === name || this.isLinked(beforeTick)))
+    return this.crashes.filter((crash) =>
+      crash.id < beforeTick && (crash.name === name || this.isLinked(Math.min(beforeTick, crash.end)))
+    )
   }
 
-  /** Whether other code has crashed the process of a run, between the start of the run and shortly after `until`. */
-  isNearCrash(run: Run, until: Span = run): boolean {
-    return this.crashesOf(run.name).some((crash) => {
-      const atMs = crash.place === "stop" ? crash.startMs : crash.endMs
-      return crash !== run && crash.endMs > run.startMs - 500 && atMs < until.endMs + IN_FLIGHT_MS
-    })
+  /** The events of a kind about a name. */
+  events(name: string, tag: Report["tag"]): ReadonlyArray<Report> {
+    return this.history.reports.filter((report) => report.name === name && report.tag === tag)
+  }
+
+  /** Whether other code or a link has crashed the instance of a run during a period. */
+  crashesDuring(run: Run, period: Period): boolean {
+    // Code of an instance can continue after its crash, until the next start.
+    const isOwn = (crash: Run): boolean =>
+      crash !== run && crash.name === run.name && crash.node === run.node && crash.place !== "stop" &&
+      !isStart(crash) &&
+      crash.endMs <= period.endMs &&
+      !this.runs.some((start) =>
+        isStart(start) && start.name === run.name && crash.end < start.id && start.id <= run.id
+      )
+    const follows = ({ atMs, node }: Report): boolean =>
+      node === run.node && this.isLinked(Infinity) && run.startMs <= atMs && atMs <= period.endMs
+    return this.crashes.some(isOwn) || this.events(run.name, "Followed").some(follows)
   }
 
   // ---- ends
 
-  /** Whether the program's options can end a name without a command: by its lease, or after a crash or the loss of a node. */
-  mayEndByOptions(name: string, beforeTick: number): boolean {
-    const { durable, options } = this.program
-    const hasCrashed = this.crashesOf(name, beforeTick).length > 0
-    return P.leaseOf(this.program, name) !== undefined ||
-      (options.restart === "temporary" && (hasCrashed || this.hasHad(ROUGH))) ||
-      (!durable && (hasCrashed || this.hasHad([...ROUGH, "restartAll"]) || this.history.faults.length > 1))
+  /** Whether a process without a durable name has failed permanently. */
+  hasFailedForGood(name: string, beforeTick: number): boolean {
+    const mayFail = this.crashesOf(name, beforeTick).length > 0 || this.program.options.restart === "permanent"
+    return !this.program.durable && mayFail && this.events(name, "GivenUp").length > 0
   }
 
-  /** The steps that have asked for the end of a name. */
+  /** Whether a name can have ended without a command: by its lease, by a failure, or with all nodes that knew it. */
+  mayEndByOptions(name: string, beforeTick: number): boolean {
+    const { backend, durable, options } = this.program
+    const untilMs = this.#msOf(beforeTick)
+    return P.leaseOf(this.program, name) !== undefined || this.hasFailedForGood(name, beforeTick) ||
+      (options.restart === "temporary" && this.crashesOf(name, beforeTick).length > 0) ||
+      (!durable && backend === "gossip" && this.faults.losesAllNodes(untilMs))
+  }
+
+  /** An upper bound for the time of a tick. */
+  #msOf(tick: number): number {
+    return this.allSteps.find(({ id }) => id >= tick)?.startMs ?? Infinity
+  }
+
+  /** The steps that have asked for the end of a name, or for a reset of its state. */
   endsOf(name: string, beforeTick = Infinity): ReadonlyArray<Step> {
-    return this.steps("stop", "unregister").filter(({ id, target }) => id < beforeTick && target === name)
+    return this.steps("stop", "unregister", "reset").filter(({ id, target }) => id < beforeTick && target === name)
   }
 
   mayEnd(name: string, beforeTick: number): boolean {
@@ -128,19 +150,22 @@ export class Facts {
   }
 
   /** Whether the first registration of a name may not have been complete when a step began. */
-  isUnborn(name: string, { startMs }: Span): boolean {
-    const start = this.runs.find((run) => run.place === "init" && run.name === name)
-    return start?.outcome !== "ok" || start.endMs > startMs - 2000 || this.isNear(start, [...ROUGH, ...STOPPING]) ||
-      this.runs.some((run) =>
-        run.name === name && run.id === run.state.life && run !== start && run.endMs > startMs - 2000
-      )
+  isUnborn(name: string, { startMs }: Period): boolean {
+    const births = this.runs.filter((run) => run.name === name && run.id === run.state.life)
+    const [first] = births
+    const registering = (birth: Run): Period => extended(birth, T.promptMs(this.program))
+    const hasFailedToStart = this.runs.some((run) =>
+      run.name === name && isStart(run) && run.outcome !== "ok" && run.id <= (first?.id ?? Infinity)
+    )
+    return first === undefined || hasFailedToStart || this.faults.during(registering(first), DISTURBING).length > 0 ||
+      registering(first).endMs > startMs
   }
 
   // ---- nesting
 
   /** The runs that wait for a run, through a chain of requests. */
   callersOf({ cause, place }: Run): ReadonlyArray<Run> {
-    return cause !== undefined && P.isOneOf(place, ["call", "stream", "read", "middleware"])
+    return cause !== undefined && P.isOneOf(place, ["call", "stream", "read", "middleware", "relay"])
       ? [cause.run, ...this.callersOf(cause.run)]
       : []
   }
@@ -148,7 +173,7 @@ export class Facts {
   /** The reentrant calls and streams within a turn or a middleware: those that begin while it waits for a request. */
   nestedIn(turn: Run): ReadonlyArray<Run> {
     if (!this.program.options.reentrant || !(isTurn(turn) || turn.place === "middleware")) return []
-    const requests = turn.steps.filter((step) => is(step, ...P.CALLS, "stream"))
+    const requests = turn.steps.filter((step) => is(step, ...P.CALLS, "stream", "relay"))
     return this.runs.filter((run) =>
       run.name === turn.name && P.isOneOf(run.place, ["call", "stream"]) && turn.id < run.id && run.id < turn.end &&
       (this.callersOf(run).includes(turn) || requests.some(({ end, id }) => id < run.id && run.id < end))
@@ -203,11 +228,11 @@ export class Facts {
 
   // ---- reports
 
-  /** Whether an event or a warning about a name has come since a time. A warning that stands for several counts for all names. */
+  /** Whether an event or a log line since a time names a process and matches a pattern. A line with a count stands for all names. */
   isReported(name: string, sinceMs: number, pattern: RegExp): boolean {
     const concerns = (report: Report): boolean =>
       report.name === undefined
-        ? report.text.includes(`"${name}"`) || /more like this|processes could not be handed over/.test(report.text)
+        ? report.text.includes(`"${name}"`) || /and \d+ more/.test(report.text)
         : report.name === name
     return this.history.reports.some((report) =>
       report.atMs >= sinceMs && concerns(report) && pattern.test(`${report.tag} ${report.text}`)

@@ -2,10 +2,13 @@
  * What the manual promises for each change of a process that stores each turn, and what has become of the change. All three
  * verdicts are `true` for kept, `false` for not kept, and `undefined` if either is possible.
  */
-import { isTurn, type Run, type Step } from "../history.ts"
+import type { Run, Step } from "../history.ts"
 import * as P from "../program.ts"
+import { closeMsOf } from "../timings.ts"
 import type { Facts } from "./facts.ts"
-import { is, isComplete, overlap, ROUGH, STOPPING } from "./terms.ts"
+import { LOOSE_LOSSES, TURN_LOSSES } from "./losses.ts"
+import { anyApplies } from "./rule.ts"
+import { is, isComplete, overlap } from "./terms.ts"
 
 export type Verdict = boolean | undefined
 
@@ -17,9 +20,6 @@ export const CHANGES: ReadonlyArray<P.OperationKind> = [
   "stop",
   "return"
 ]
-
-/** "The node leaves the cluster, and can't store the change within five seconds." */
-const LAST_COMMIT_MS = 5000
 
 const memoized = <A>(compute: (step: Step) => A): (step: Step) => A => {
   const known = new Map<Step, A>()
@@ -74,94 +74,41 @@ export class Fates {
     return element?.tick ?? (hasSeenEnd && !change.isFinalizer ? reader.end : Infinity)
   })
 
-  /** What the rules of stored data, and the table "What is stored when", promise. */
-  readonly promise = memoized((change): Verdict => {
-    const [facts, { run }] = [this.#facts, change]
+  /** What the rules of stored data, and the table "What is stored when", say if nothing goes wrong. */
+  readonly normally = memoized((change): Verdict => {
+    const { run } = change
     if (change.outcome !== "ok") return change.outcome === "died" ? false : undefined
     if (this.acknowledgedAt(change) < Infinity) return true
-    if (change.isLoose) return this.#promiseOutsideTurns(change)
-    const isSafe = facts.survives(run) && !facts.isNear(run, ROUGH) && !facts.isNearCrash(run) &&
-      !facts.mayFailWithNested(run) && !this.#outlastsShutdown(run) &&
-      // A node that leaves can take the quorum along, and the others then stop at once.
-      !(P.hasQuorum(facts.program) && facts.isNear(run, STOPPING))
-    if (run.place === "stream") {
-      return (isSafe && run.outcome === "ok" && run.cause!.outcome === "ok" && !this.#isWarnedOf(change)) || undefined
-    }
-    if (run.outcome === "ok" || (run.outcome === "failed" && run.place !== "send")) return isSafe || undefined
-    const mayBeCommitted = facts.mayBeSplit(run) &&
+    if (change.isLoose) return this.#outsideTurns(change)
+    if (run.place === "stream") return (run.outcome === "ok" && run.cause!.outcome === "ok") || undefined
+    if (run.outcome === "ok" || (run.outcome === "failed" && run.place !== "send")) return true
+    const mayBeCommitted = this.#facts.mayBeSplit(run) &&
       run.steps.some(({ end, operation }) => operation.body !== undefined && end > change.id)
     return run.outcome === "killed" || mayBeCommitted || this.cannotBeUndone(change) ? undefined : false
   })
 
-  #promiseOutsideTurns(change: Step): Verdict {
+  #outsideTurns(change: Step): Verdict {
     const { run } = change
     const isMark = is(change, ...P.MARKS)
     if (run.place === "read" && isMark) return false
     // A fork belongs to its stream until the reader has seen the end, so the reader's error reports the loss.
     if (run.place === "stream" && run.cause!.error === "OutcomeUnknown" && change.id < run.cause!.end) return undefined
-    if (run.place === "stop") {
-      const { shutdownTimeout = 5000 } = this.#facts.program.options
-      if (P.isOneOf(run.reason, ["Moved", "Shutdown", "Superseded"])) return false
-      if (typeof shutdownTimeout === "number" && change.startMs >= run.startMs + shutdownTimeout) return undefined
-      if (isMark && P.isOneOf(run.reason, ["Crashed", "Followed"])) return false
-    }
-    return (this.#facts.survives(run) && this.isStoredSoon(change)) || undefined
+    if (run.place !== "stop") return true
+    if (P.isOneOf(run.reason, ["Moved", "Shutdown", "Superseded"])) return false
+    if (change.startMs >= run.startMs + closeMsOf(this.#facts.program)) return undefined
+    return !(isMark && P.isOneOf(run.reason, ["Crashed", "Followed"]))
   }
 
-  /** Whether a change outside a turn has no excuse for being lost. */
-  isStoredSoon(change: Step): boolean {
-    const [facts, { run }] = [this.#facts, change]
-    const isStart = run.place === "init" || run.place === "acquire"
-    if (isStart && facts.faultsNear(run).length > 0) return false
-    // A node that has closed can neither store nor log.
-    if (facts.outlivesInstance(change) && facts.isNear(change, STOPPING)) return false
-    const until = run.place === "stop" || isStart ? run : change
-    const hasCrashed = facts.crashes.includes(run) && run.place !== "stop" && run.endMs < until.endMs + 3000
-    return !this.#isWarnedOf(change) && !facts.isNear(this.#untilStorable(change), ROUGH) && !hasCrashed &&
-      !facts.isNearCrash(run, this.#untilStorable(until))
-  }
-
-  /** A change outside a turn is stored "after the turn or restart that is then under way". */
-  #untilStorable(span: Step | Run): Step | Run {
-    const name = "run" in span ? span.run.name : span.name
-    const blocking = this.#facts.runs.filter((run) =>
-      run.name === name && !P.isOneOf(run.place, ["client", "run"]) && run.end > span.id &&
-      run.startMs <= span.endMs + 1000
-    )
-    return { ...span, endMs: Math.max(span.endMs, ...blocking.map(({ endMs }) => endMs)) }
-  }
-
-  /** Whether a handler has resisted a shutdown until its process closed without it. Its caller gets no response. */
-  #outlastsShutdown(run: Run): boolean {
-    const { history: { faults }, runs } = this.#facts
-    return faults.some(({ kind, startMs }) => STOPPING.includes(kind) && run.endMs > startMs + LAST_COMMIT_MS) &&
-      runs.some(({ id, name, node, reason, startMs }) =>
-        reason === "Shutdown" && name === run.name && node === run.node && id > run.id && startMs <= run.endMs
-      )
-  }
-
-  /** Whether a turn that shares the state with a change has neither ended nor yielded to the shutdown in time. */
-  #isHeldByTurn(change: Step, shutdownMs: number): boolean {
-    return this.#facts.runs.some((turn) =>
-      isTurn(turn) && turn.name === change.run.name && overlap(turn, change) && turn.outcome !== "interrupted" &&
-      turn.endMs > shutdownMs + LAST_COMMIT_MS
-    )
-  }
-
-  #isWarnedOf(change: Step): boolean {
-    const { run, startMs } = change
-    // No warning excuses the loss of a change that was made before a graceful stop began, if nothing else has gone wrong.
-    const { faults } = this.#facts.history
-    const precedesCleanStop = faults.length === 1 && STOPPING.includes(faults[0]!.kind) &&
-      startMs < faults[0]!.startMs && !this.#isHeldByTurn(change, faults[0]!.startMs) &&
-      this.#facts.crashesOf(run.name).length === 0 && run.place !== "stop"
-    const excuse = precedesCleanStop ? /rolled back together with a concurrent turn/ : /outside a turn|may be lost/
-    return this.#facts.isReported(run.name, startMs, excuse)
-  }
+  /** What the manual promises for a change, given what has gone wrong around it. */
+  readonly promise = memoized((change): Verdict => {
+    if (this.normally(change) !== true || this.acknowledgedAt(change) < Infinity) return this.normally(change)
+    const mayBeLost = anyApplies(change.isLoose ? LOOSE_LOSSES : TURN_LOSSES, change, this.#facts)
+    return (this.#facts.survives(change.run) && !mayBeLost) || undefined
+  })
 
   /** "Sworm can't undo a change in place while `run` is active." */
   cannotBeUndone(change: Step): boolean {
-    return is(change, "mutate") && this.#facts.program.hooks.some(({ place }) => place === "run")
+    return is(change, "mutate") && P.hasHook(this.#facts.program, "run")
   }
 
   /** What the final state, the final entries, or the runs that a change has caused say. */

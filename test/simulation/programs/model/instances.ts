@@ -1,25 +1,42 @@
 /** The rules for the instances of a process: why they close, and what a closing instance may do to others. */
-import { isTurn, type Run } from "../history.ts"
+import { isTurn, type Step } from "../history.ts"
 import * as P from "../program.ts"
+import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
-import { each, type Rule } from "./rule.ts"
-import { is } from "./terms.ts"
+import { type Allowance, each, type Rule } from "./rule.ts"
+import { extended, is, since } from "./terms.ts"
 
-/** The `stop` hook that has closed the instance of a run. */
-const closingOf = (run: Run, { runs }: Facts): Run | undefined =>
-  runs.find(({ id, name, place }) => place === "stop" && name === run.name && id > run.id)
+/** Whether a graceful stop is the only fault, and it leaves no node that could take the processes. */
+const stopsCleanly = ({ history: { faults }, program }: Facts): boolean =>
+  faults.length === 1 &&
+  (P.hasQuorum(program) ? program.nodes === 2 && faults[0]!.kind === "restartNode" : faults[0]!.kind === "restartAll")
 
-/** Whether all nodes have restarted gracefully, and nothing else has gone wrong until a time. */
-const hasOnlyRestart = ({ crashes, history: { faults }, program }: Facts, untilMs = Infinity): boolean =>
-  faults.length === 1 && faults[0]!.kind === "restartAll" && crashes.every(({ startMs }) => startMs > untilMs) &&
-  !P.hasQuorum(program)
+/** Whether a turn has committed although the shutdown of its own node has failed one of its calls. */
+const commitsErrorOfShutdown = (call: Step, facts: Facts): boolean => {
+  const { endMs, isLoose, run } = call
+  return stopsCleanly(facts) && endMs >= facts.history.faults[0]!.startMs && !isLoose && isTurn(run) &&
+    facts.fates.ofTurn(run) === true
+}
 
-const resistsInterruption = ({ cause, steps }: Run): boolean =>
-  is(cause!, "uninterruptibleCall") || steps.some((step) => is(step, "uninterruptible", "ensuring", "fork"))
+const UNINTERRUPTIBLE_CALLER: Allowance<Step> = {
+  id: "uninterruptible caller",
+  cites: ["guarantees", "An uninterruptible handler of the same sworm"],
+  applies: ({ run: { cause, steps } }) =>
+    is(cause!, "uninterruptibleCall") || steps.some((step) => is(step, "uninterruptible", "ensuring", "fork"))
+}
 
-const hasOnlyLostQuorum = ({ crashes, history: { faults }, program }: Facts): boolean =>
-  P.hasQuorum(program) && program.nodes === 2 && crashes.length === 0 && faults.length === 1 &&
-  faults[0]!.kind === "restartNode"
+const REMOTE_CALLER: Allowance<Step> = {
+  id: "caller on another node",
+  cites: ["guarantees", "on another node, can get the error of the interrupted call."],
+  // If no handler has seen the call, only a cluster of one node shows where the callee was.
+  applies: ({ run, runs }, { program }) => runs.length > 0 ? runs.at(-1)!.node !== run.node : program.nodes > 1
+}
+
+const LINKED_CALLER: Allowance<Step> = {
+  id: "linked caller",
+  cites: ["guarantees", "The handlers of a linked process can also get that error while its dependents close."],
+  applies: ({ end, run }, facts) => facts.isLinked(end) && run.place !== "timer" && run.place !== "send"
+}
 
 export const instanceRules: ReadonlyArray<Rule> = [{
   id: "end-says-idle",
@@ -28,8 +45,9 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   check: each(
     ["stop"],
     ({ isLoose, run }, facts) =>
-      facts.isUneventful && !isLoose && isTurn(run) && run.outcome === "ok" && !facts.survives(run) &&
-      !facts.mayFailWithNested(run) && closingOf(run, facts)?.reason === "Idle" &&
+      facts.isUndisturbed(run.name, extended(run, T.promptMs(facts.program))) && !isLoose && isTurn(run) &&
+      run.outcome === "ok" && !facts.survives(run) && !facts.mayFailWithNested(run) &&
+      facts.closingOf(run)?.reason === "Idle" &&
       "the stop hook has got the reason Idle"
   )
 }, {
@@ -41,7 +59,8 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   needs: "stored turns",
   check: each(P.MARKS, (change, facts) => {
     const { run, startMs } = change
-    return run.reason === "Idle" && startMs === run.startMs && hasOnlyRestart(facts) &&
+    return run.reason === "Idle" && startMs === run.startMs && stopsCleanly(facts) && !P.hasQuorum(facts.program) &&
+      !facts.crashesDuring(run, since(startMs)) &&
       startMs < facts.history.faults[0]!.startMs && facts.fates.evidence(change) === false && "the shutdown has lost it"
   })
 }, {
@@ -49,7 +68,7 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   cites: ["guarantees", "A stop hook that outlives shutdownTimeout can't change the next instance"],
   needs: "always",
   check: ({ program, turns }) =>
-    program.hooks.some(({ place }) => place === "acquire")
+    P.hasHook(program, "acquire")
       ? turns.filter(({ held, name, place }) => place !== "commit" && held !== name)
         .map((at) => ({ at, text: `self.held is ${at.held}` }))
       : []
@@ -58,23 +77,33 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   cites: ["background", "by default, a type with run never sleeps"],
   needs: "always",
   check: each(
-    ["poll"],
+    ["poll", "wait"],
     ({ outcome, run }, facts) =>
-      facts.isUneventful && facts.program.options.idleTimeout === undefined && outcome === "interrupted" &&
-      closingOf(run, facts)?.reason === "Idle" && "its process was passivated"
+      facts.isUndisturbed(run.name, run) && facts.program.options.idleTimeout === undefined &&
+      outcome === "interrupted" && facts.closingOf(run)?.reason === "Idle" && "its process was passivated"
   )
 }, {
   id: "shutdown-commits-error",
   cites: ["guarantees", "A graceful shutdown interrupts the remaining turns of a sworm together"],
   needs: "stored turns",
-  check: each(P.CALLS, ({ error, isLoose, run, runs, target }, facts) => {
-    const isCleanStop = (hasOnlyRestart(facts, closingOf(run, facts)?.endMs) ||
-      hasOnlyLostQuorum(facts)) && !facts.mayEnd(target, Infinity)
-    // A linked process handles calls and casts until the processes that depend on it have closed.
-    if (facts.isLinked(Infinity) && run.place !== "timer" && run.place !== "send") return false
+  check: each(P.CALLS, (call, facts) => {
+    const { end, error, run, runs, target } = call
     const isCutOff = error === "OutcomeUnknown" && target !== run.name &&
-      runs.some(({ node, outcome }) => node === run.node && outcome === "interrupted")
-    return isCleanStop && isCutOff && !isLoose && isTurn(run) && !resistsInterruption(run) && facts.fates.ofTurn(run) &&
+      runs.some((callee) => callee.outcome === "interrupted" && !facts.crashesDuring(callee, callee))
+    return isCutOff && !facts.mayEnd(target, end) && commitsErrorOfShutdown(call, facts) &&
       "its turn has committed with the error of the shutdown"
-  })
+  }),
+  unless: [UNINTERRUPTIBLE_CALLER, REMOTE_CALLER, LINKED_CALLER]
+}, {
+  id: "closing-order",
+  cites: ["guarantees", "The order in which a node's sworms close fails no stored work."],
+  needs: "stored turns",
+  check: each(
+    ["relay"],
+    (call, facts) =>
+      call.outcome === "error" && call.endMs < call.startMs + T.CALL_TIMEOUT_MS &&
+      commitsErrorOfShutdown(call, facts) &&
+      "its turn has committed with the error of a sworm that has closed first"
+  ),
+  unless: [REMOTE_CALLER]
 }]

@@ -1,8 +1,8 @@
 /** The rules for a cluster whose faults have stopped. `play.ts` waits for each condition, and records the result. */
 import type { Expectation } from "../history.ts"
-import type { Rule } from "./rule.ts"
+import type { Quotation, Rule } from "./rule.ts"
 
-const SENTENCES: Readonly<Record<Expectation, Rule["cites"]>> = {
+const SENTENCES: Readonly<Record<Expectation, Quotation>> = {
   quiet: ["internals/programs", "Every wait ends"],
   shutdown: ["shutdown", "Allow 30 seconds between SIGTERM and SIGKILL"],
   response: ["guarantees", "The processes of a dead node run again on other nodes."],
@@ -14,6 +14,8 @@ const SENTENCES: Readonly<Record<Expectation, Rule["cites"]>> = {
     "names",
     "current status of the process, and then an event whenever the process is up, has moved or is down"
   ],
+  follow: ["browsers", "The stream continues through moves, crashes and failovers"],
+  singleton: ["supervision", "Sworm.singleton runs the effect on one of the nodes that have the singleton's layer."],
   expiry: ["names", "is deleted if nobody calls renew(name) for that long."],
   schedule: [
     "timers",

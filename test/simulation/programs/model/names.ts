@@ -1,10 +1,11 @@
-/** The rules for the life of a name: its end, its groups, aliases and metadata, and what monitors see. */
+/** The rules for the life of a name: its end, and what monitors see. */
 import type { Run, Step } from "../history.ts"
 import * as P from "../program.ts"
+import { ROUNDING_MS } from "../timings.ts"
 import type { Facts } from "./facts.ts"
-import { is, isComplete, lifeOf, ROUGH, STOPPING } from "./terms.ts"
 import { CHANGES } from "./fates.ts"
 import { each, type Rule } from "./rule.ts"
+import { DISTURBING, is, isComplete, lifeOf, ROUGH, since } from "./terms.ts"
 
 /** The runs of `init` that have made a state from the args. */
 const birthsOf = ({ runs }: Facts): ReadonlyArray<Run> => runs.filter(({ id, state }) => id === state.life)
@@ -27,29 +28,6 @@ const sleepsAfterFailure = (facts: Facts): ReadonlyArray<Run> => {
     const crashes = facts.crashesOf(name)
     return crashes.length > 0 && crashes.every((crash) => crash.name === name && crash.node !== node && crash.end < id)
   })
-}
-
-/** Whether a group, an alias or the metadata can have this value at the end. `changes` are the steps that set it. */
-const isPossible = (
-  facts: Facts,
-  name: string,
-  changes: ReadonlyArray<Step>,
-  valueOf: (change: Step) => unknown,
-  value: unknown
-): boolean => {
-  const { life } = facts.finalStates.get(name)!
-  const isEnd = (run: Run): boolean =>
-    run.reason === "Unregistered" || (run.reason === "Ended" && facts.program.options.restart !== "permanent")
-  const endedLife = facts.runs.findLast((run) => run.name === name && isEnd(run) && run.id < life)?.state.life ?? 0
-  const tried = changes.filter(({ error }) => error !== "NotRegistered" && error !== "NameTaken")
-  // A change by a start that has failed is dropped with it.
-  const isSure = ({ id, outcome, run }: Step): boolean =>
-    outcome === "ok" && (id > life || (!facts.mayEnd(name, life) && run.place === "client")) &&
-    !(P.isOneOf(run.place, ["init", "acquire"]) && (facts.crashes.length > 0 || facts.faultsNear(run).length > 0))
-  const sure = tried.filter(isSure)
-  const isOverwritten = (change: Step): boolean =>
-    change.outcome === "ok" && (change.end < endedLife || sure.some(({ id }) => id > change.end))
-  return tried.some((change) => !isOverwritten(change) && valueOf(change) === value) || (!value && sure.length === 0)
 }
 
 const finalDownsOf = ({ monitored = [] }: Step) =>
@@ -83,9 +61,8 @@ export const nameRules: ReadonlyArray<Rule> = [{
     for (const birth of birthsOf(facts)) {
       const changes = changesOf(facts, birth)
       const end = facts.endsOf(birth.name).find((one) =>
-        is(one, "stop")
-          ? changes.includes(one) && fates.of(one)
-          : one.outcome === "ok" && changes.some((change) => fates.acknowledgedAt(change) < one.id)
+        is(one, "stop") ? changes.includes(one) && fates.of(one) : is(one, "unregister") && one.outcome === "ok" &&
+          changes.some((change) => fates.acknowledgedAt(change) < one.id)
       )
       if (end === undefined) continue
       if (facts.survives(birth)) yield { at: end, text: "its life goes on" }
@@ -94,7 +71,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
       const late = facts.turns.find((turn) =>
         turn.place === "call" && turn.state.life === birth.id && turn.cause!.id > endedAt &&
         turn.cause!.received[0]?.by === turn.id &&
-        turn.cause!.run.place === "client" && !facts.isNear(turn, ROUGH)
+        turn.cause!.run.place === "client" && !facts.faults.isSplit(turn.name, turn)
       )
       if (late !== undefined) yield { at: late, text: `it has run after #${end.id}` }
     }
@@ -123,7 +100,9 @@ export const nameRules: ReadonlyArray<Rule> = [{
   needs: "intact database",
   *check(facts) {
     for (
-      const end of unaskedEnds(facts).filter(({ name }) => facts.crashesOf(name).length === 0 && !facts.hasHad(ROUGH))
+      const end of unaskedEnds(facts).filter((run) =>
+        facts.crashesOf(run.name, run.id).length === 0 && facts.faults.onProcess(run.name, run, ROUGH).length === 0
+      )
     ) {
       const renewals = facts.steps("renew").filter((one) =>
         one.target === end.name && one.outcome === "ok" && one.end < end.id
@@ -131,37 +110,8 @@ export const nameRules: ReadonlyArray<Rule> = [{
       const sinceMs = Math.max(
         ...[birthsOf(facts).find(({ name }) => name === end.name)!, ...renewals].map(({ startMs }) => startMs)
       )
-      if (end.startMs < sinceMs + (P.leaseOf(facts.program, end.name) ?? 0) - 2) {
+      if (end.startMs < sinceMs + (P.leaseOf(facts.program, end.name) ?? 0) - ROUNDING_MS) {
         yield { at: end, text: "its lease has ended early" }
-      }
-    }
-  }
-}, {
-  id: "naming",
-  cites: [
-    "other-setups",
-    "with its metadata, groups, aliases and timers, survives unless the process fails permanently or all nodes are lost."
-  ],
-  needs: "intact database",
-  *check(facts) {
-    if (facts.hasHad(P.storesEachTurn(facts.program) ? ["databaseOutage", "offline"] : [...ROUGH, "restartAll"])) return
-    for (
-      const { groups, metadata, name, names } of facts.history.finalEntries.filter((entry) =>
-        facts.finalStates.has(entry.name)
-      )
-    ) {
-      const changes = (key: number | undefined, ...kinds: ReadonlyArray<P.OperationKind>) =>
-        facts.steps(...kinds).filter(({ operation, target }) => target === name && operation.key === key)
-      const subjects = [
-        [changes(undefined, "setMetadata"), metadata] as const,
-        ...[0, 1].map((key) => [changes(key, "join", "leave"), groups.includes(`group${key}`)] as const),
-        ...[0, 1].map((key) => [changes(key, "alias", "unalias"), names.includes(`${name}${key}`)] as const)
-      ]
-      const valueOf = (change: Step): unknown => is(change, "setMetadata") ? change.id : is(change, "join", "alias")
-      for (const [steps, value] of subjects) {
-        if (!isPossible(facts, name, steps, valueOf, value)) {
-          yield { at: steps.at(-1), text: `at the end, ${name} has ${value}` }
-        }
       }
     }
   }
@@ -182,7 +132,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   cites: ["connections", "A replacement keeps the name registered, so a monitor reports no final Down"],
   needs: "intact database",
   check: each(["monitor"], (monitor, facts) => {
-    if (monitor.target !== P.ADOPTED || facts.hasHad([...ROUGH, ...STOPPING])) return false
+    if (monitor.target !== P.ADOPTED || facts.faults.during(since(monitor.startMs), DISTURBING).length > 0) return false
     // Each adoption that is released, fails or is interrupted explains one end.
     const endsBefore = (tick: number): number =>
       facts.steps("adopt").filter((one) => (one.runs[0] ?? one).end < tick || one.outcome !== "ok").length

@@ -1,7 +1,10 @@
-/** A rule of the model checks one sentence of the manual against a history. */
+/** A rule of the model checks one sentence of the manual against a history. An allowance is an exception that the manual states. */
 import type { Run, Step } from "../history.ts"
 import type { OperationKind } from "../program.ts"
 import type { Facts } from "./facts.ts"
+
+/** The page in `docs`, and its sentence without markup. A test verifies the quotation. */
+export type Quotation = readonly [page: string, sentence: string]
 
 export interface Finding {
   /** The step or run that breaks the rule, if there is one. */
@@ -9,16 +12,24 @@ export interface Finding {
   readonly text: string
 }
 
+export interface Allowance<At> {
+  readonly id: string
+  readonly cites: Quotation
+  /** Whether the history has the cause of the exception, for this process and at this time. A warning of Sworm is no cause. */
+  applies(at: At, facts: Facts): boolean
+}
+
 export interface Rule {
   readonly id: string
-  /** The page in `docs`, and its sentence without markup. A test verifies the quotation. */
-  readonly cites: readonly [page: string, sentence: string]
+  readonly cites: Quotation
   /**
    * The histories that the rule judges. `"stored turns"`: those of the recommended setup. `"intact database"`: those of all setups.
    * `"always"`: also those in which the database has lost confirmed writes.
    */
   readonly needs: "stored turns" | "intact database" | "always"
   readonly check: (facts: Facts) => Iterable<Finding>
+  /** The exceptions, which get the step or run of a finding. */
+  readonly unless?: ReadonlyArray<Allowance<Step> | Allowance<Run>>
 }
 
 export interface Violation extends Finding {
@@ -35,3 +46,6 @@ export const each = (
     const text = check(at, facts)
     return text ? [{ at, text }] : []
   })
+
+export const anyApplies = <At>(allowances: ReadonlyArray<Allowance<At>>, at: At, facts: Facts): boolean =>
+  allowances.some((allowance) => allowance.applies(at, facts))

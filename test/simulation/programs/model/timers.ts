@@ -1,18 +1,41 @@
 /** The rules for timers and sends, whose messages are stored with a turn. */
-import { isTurn, type Run, type Step } from "../history.ts"
+import { QUICK_TRIES as TRIES } from "../../../../src/process/timers/retries.ts"
+import { type Fault, isTurn, type Run, type Step } from "../history.ts"
 import * as P from "../program.ts"
+import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
-import { is, isComplete, ISOLATING, lifeOf, overlap, ROUGH } from "./terms.ts"
-import { each, type Rule } from "./rule.ts"
+import { type Allowance, each, type Rule } from "./rule.ts"
+import { extended, is, isComplete, isStart, lifeOf, overlap, type Period, ROUGH, since } from "./terms.ts"
+import { isBackingOff, longestIdleMs } from "./waits.ts"
 
-/** Clocks count whole ms. */
-const ROUNDING_MS = 2
-const TRIES = 7
-const FIRST_RETRY_MS = 1000
-/** An idle process takes at most this long to act on a timer or a request. */
-const REACTION_MS = 10_000
+const clockErrorMs = ({ program }: Facts): number => T.ROUNDING_MS + Math.max(0, ...program.clocksAheadMs ?? [])
 
-const clockErrorMs = ({ program }: Facts): number => ROUNDING_MS + Math.max(0, ...program.clocksAheadMs ?? [])
+/** The time from when a timer is due until it first fires. */
+const delayOf = ({ endMs, operation, runs }: Step): Period => ({
+  startMs: endMs + operation.ms!,
+  endMs: runs[0]!.startMs
+})
+
+/** Whether each node can still run a process, and commit its turns, during a fault. Gossip first has to declare the others dead. */
+const onlyDelaysWaking = ({ kind }: Fault, { program }: Facts): boolean =>
+  kind === "partition" && program.backend === "strict" && P.storesEachTurn(program) && !P.hasQuorum(program) &&
+  program.options.snapshot?.replicas === undefined
+
+const LATE_TIMERS: ReadonlyArray<Allowance<Step>> = [{
+  id: "no node runs the process",
+  cites: ["guarantees", "A timer that comes due while no node runs the process fires as soon as a node does."],
+  applies: (set, facts) => {
+    const period = { ...delayOf(set), startMs: delayOf(set).startMs - T.promptMs(facts.program) }
+    return facts.faults.onWork(set.target, period).some((fault) => !onlyDelaysWaking(fault, facts)) ||
+      isBackingOff(set.target, period, facts)
+  }
+}, {
+  id: "partition",
+  cites: ["guarantees", "delays the timer of a sleeping process by about ten seconds at most"],
+  applies: (set, facts) =>
+    facts.faults.onWork(set.target, delayOf(set)).length > 0 &&
+    longestIdleMs([set.target], delayOf(set), facts) <= T.BACKSTOP_DELAY_MS + T.promptMs(facts.program)
+}]
 
 /** The other steps that set or cancel the same timer. */
 const rivalsOf = (set: Step, facts: Facts): ReadonlyArray<Step> =>
@@ -50,9 +73,9 @@ export const timerRules: ReadonlyArray<Rule> = [{
   check: each(P.TIMER_SETS, (set, facts) => {
     const isSure = set.outcome === "ok" && isComplete(set.run) && set.run.place !== "stop" &&
       !facts.outlivesInstance(set) && !facts.mayFailWithNested(set.run) &&
-      (isTurn(set.run) || facts.faultsNear(set).length === 0)
-    const isAtRisk = facts.mayEnd(set.target, Infinity) || facts.crashesOf(set.target).length > 0 ||
-      facts.hasHad([...ROUGH, "restartAll"])
+      (isTurn(set.run) || !facts.faults.mayFreeze(set.target, extended(set.run, T.HANDOFF_MS)))
+    const isAtRisk = facts.mayEnd(set.target, Infinity) || facts.crashesOf(set.target).some(isStart) ||
+      facts.faults.onProcess(set.target, since(set.startMs), [...ROUGH, "restartAll"]).length > 0
     return !P.storesEachTurn(facts.program) && isSure && !isAtRisk && rivalsOf(set, facts).length === 0 &&
       set.runs.length === 0 && "it has never fired"
   })
@@ -89,7 +112,8 @@ export const timerRules: ReadonlyArray<Rule> = [{
   needs: "stored turns",
   check: each(["after"], ({ runs }, facts) => {
     const isolated = runs.filter((firing) =>
-      isComplete(firing) && facts.isNear(firing, ISOLATING) && !facts.isNearCrash(firing)
+      isComplete(firing) && facts.faults.isSplit(firing.name, firing) &&
+      !facts.crashesDuring(firing, extended(firing, T.LAST_COMMIT_MS))
     )
     // One more run may follow on the same node when the partition has healed.
     const isRerun = isolated.some(({ node }) => isolated.filter((other) => other.node === node).length > 2)
@@ -106,17 +130,29 @@ export const timerRules: ReadonlyArray<Rule> = [{
       !(set.isLoose && rivalsOf(set, facts).some(({ id }) => id < set.id)) && "it has fired early"
   )
 }, {
+  id: "timer-late",
+  cites: ["timers", "An overdue timer fires as soon as possible."],
+  needs: "intact database",
+  check: each(["after", "every"], (set, facts) => {
+    if (set.runs.length === 0 || rivalsOf(set, facts).some(({ id }) => id < set.runs[0]!.id)) return false
+    const idleMs = longestIdleMs([set.target], delayOf(set), facts)
+    return idleMs > T.promptMs(facts.program) + clockErrorMs(facts) &&
+      `it was overdue for ${idleMs.toFixed()} ms while its process was free`
+  }),
+  unless: LATE_TIMERS
+}, {
   id: "timer-backoff",
   cites: ["guarantees", "A timer whose handler dies is retried after 1, 2, 4, 8, 16 and 32 seconds."],
   needs: "stored turns",
   check: each(["after", "every"], (set, facts) => {
     const { runs, target } = set
     const hasOtherCrash = facts.crashesOf(target).some((crash) => crash.place !== "stop" && !runs.includes(crash))
-    if (facts.history.faults.length > 0 || hasOtherCrash || facts.mayEnd(target, Infinity)) return false
+    if (hasOtherCrash || facts.mayEnd(target, Infinity)) return false
     const early = runs.slice(1, TRIES).find((retry, at) =>
       runs.slice(0, at + 1).every((firing) => firing.outcome === "died" && !facts.mayBeSplit(firing)) &&
       rivalsOf(set, facts).every(({ id }) => id > retry.id) &&
-      retry.startMs < runs[at]!.endMs + FIRST_RETRY_MS * 2 ** at - clockErrorMs(facts)
+      !facts.faults.mayFreeze(target, { startMs: runs[0]!.startMs, endMs: retry.startMs }) &&
+      retry.startMs < runs[at]!.endMs + T.TIMER_RETRY_MS * 2 ** at - clockErrorMs(facts)
     )
     return early && `the attempt #${early.id} has come too early`
   })
@@ -125,13 +161,15 @@ export const timerRules: ReadonlyArray<Rule> = [{
   cites: ["guarantees", "Each run begins again with the shortest delay."],
   needs: "stored turns",
   check: each(["cron"], (set, facts) => {
-    const { operation, runs, target } = set
+    const { runs, target } = set
     const hasOtherWork = facts.program.hooks.length > 0 || facts.program.options.backoff !== undefined ||
       facts.turns.some((turn) => turn.id > set.id && turn.id < facts.history.calmTick && !runs.includes(turn))
-    if (facts.history.faults.length > 0 || hasOtherWork || facts.mayEnd(target, Infinity)) return false
+    if (facts.faults.mayFreeze(target, since(set.startMs)) || hasOtherWork || facts.mayEnd(target, Infinity)) {
+      return false
+    }
     const isOnlyAttempt = (firing: Run, at: number): boolean =>
       firing.outcome === "died" && !facts.mayBeSplit(firing) &&
-      (runs[at + 1]?.startMs ?? 0) - firing.endMs > Math.max(operation.ms! - 500, 2 * FIRST_RETRY_MS)
+      (runs[at + 1]?.startMs ?? 0) - firing.endMs > T.TIMER_RETRY_MS + T.promptMs(facts.program)
     return runs.some(isOnlyAttempt) && "a run has failed, and was not retried before the next run"
   })
 }, {
@@ -139,9 +177,10 @@ export const timerRules: ReadonlyArray<Rule> = [{
   cites: ["guarantees", "Sworm reports the error with TimerFailed."],
   needs: "stored turns",
   check: each(P.TIMER_SETS, ({ runs, target }, facts) =>
-    facts.isUneventful && !facts.mayEnd(target, Infinity) &&
+    !facts.mayEnd(target, Infinity) &&
     runs.some((firing) =>
       firing.outcome === "failed" && facts.fates.ofTurn(firing) &&
+      facts.isUndisturbed(target, extended(firing, T.commitMs(facts.program))) &&
       !facts.isReported(target, firing.startMs, /^TimerFailed/)
     ) && "its error was not reported")
 }, {
@@ -155,8 +194,9 @@ export const timerRules: ReadonlyArray<Rule> = [{
     const [again, next] = rivalsOf(set, facts).filter(({ id }) => id > set.id)
     if (again === undefined || !is(again, "after") || !P.isOneOf(again.run.place, ["init", "run"])) return false
     const isWokenByTimer = Math.abs(set.startMs + set.operation.ms! - again.startMs) < clockErrorMs(facts) &&
-      facts.allSteps.every(({ endMs, id }) => id >= again.id || endMs < again.startMs - REACTION_MS)
-    return facts.isUneventful && isWokenByTimer && next?.run !== again.run && facts.fates.of(set) &&
+      facts.allSteps.every(({ endMs, id }) => id >= again.id || endMs < again.startMs - T.CHANGE_TIMEOUT_MS)
+    return facts.isUndisturbed(set.target, since(set.startMs)) && isWokenByTimer && next?.run !== again.run &&
+      facts.fates.of(set) &&
       set.runs.length === 0 &&
       `it has woken its process, and #${again.id} has replaced it`
   })
@@ -174,7 +214,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
       set.startMs + set.operation.ms!,
       ...[...before, ...facts.history.faults].map(({ endMs }) => endMs)
     )
-    return facts.crashes.length === 0 && before.at(-1)?.place === "init" && first.startMs > readyMs + 2 * REACTION_MS &&
+    return facts.crashes.length === 0 && before.at(-1)?.place === "init" && first.startMs > readyMs + T.RECOVERY_MS &&
       "its first tick was skipped"
   })
 }, {
@@ -186,7 +226,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
     const firesAfter = (other: Step): boolean =>
       set.runs.some((firing) =>
         firing.id > (other.isLoose ? other : other.run).end && facts.fates.ofTurn(firing) &&
-        !facts.isNear(firing, ISOLATING)
+        !facts.faults.isSplit(firing.name, firing)
       )
     const replacing = later.find((other) => facts.fates.of(other) && !race(other, set) && firesAfter(other))
     return replacing && !later.some((other) => keepsOverdue(other, set)) && `it has fired after #${replacing.id}`
@@ -201,9 +241,9 @@ export const timerRules: ReadonlyArray<Rule> = [{
   check: each(
     P.TIMER_SETS,
     (set, facts) =>
-      facts.program.options.restart !== "permanent" && facts.responses.some((call) =>
-        !is(call, "read") && call.received[0]!.life === lifeOf(set)
-      ) &&
+      // A reset and the end of a permanent process replace only the state.
+      facts.program.options.restart !== "permanent" && !facts.endsOf(set.target).some((end) => is(end, "reset")) &&
+      facts.responses.some((call) => !is(call, "read") && call.received[0]!.life === lifeOf(set)) &&
       set.runs.some((firing) => firing.state.life !== lifeOf(set) && facts.fates.ofTurn(firing)) &&
       "it has fired in another life"
   )

@@ -1,0 +1,109 @@
+/** Bugs that measure the generated programs. No test, seed or scenario is named for them: the generator has to find each by itself. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const ofPrograms = { rule: "generated programs", programs: true } as const
+const lifecycle = "src/process/lifecycle.ts"
+const finalStates = "src/storage/snapshots/finalStates.ts"
+
+export const generatedMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "timers-late",
+    what: "every timer fires five seconds late",
+    ...ofPrograms,
+    edits: edit(
+      "src/process/timers/timetable.ts",
+      "[timer.id, Retries.dueMs(process, timer)]",
+      "[timer.id, Retries.dueMs(process, timer) + 5000]"
+    )
+  },
+  {
+    id: "crash-rejects-queue",
+    what: "a crash rejects all waiting messages",
+    ...ofPrograms,
+    edits: edit(
+      lifecycle,
+      'if (plan.messages === "queue") return stop',
+      'if (plan.messages === "queue" && cause !== "crash") return stop'
+    )
+  },
+  {
+    id: "move-keeps-run",
+    what: "a move doesn't end run first, and loses the change of its finalizer",
+    ...ofPrograms,
+    edits: edit(
+      "src/process/status.ts",
+      'streams: "end if changed", run: "end"',
+      'streams: "end if changed", run: "continue"'
+    )
+  },
+  {
+    id: "last-commit-once",
+    what: "the last commit of a shutdown isn't retried",
+    ...ofPrograms,
+    edits: edit(
+      lifecycle,
+      "Effect.timeoutOption(Effect.repeat(commit, retries), COMMIT_MS)",
+      "Effect.timeoutOption(commit, COMMIT_MS)"
+    )
+  },
+  {
+    id: "restart-unpublished",
+    what: "followers aren't notified after a restart",
+    ...ofPrograms,
+    edits: edit(lifecycle, "    process.existing.followers?.publish()\n", "")
+  },
+  {
+    id: "crash-forgets-keys",
+    what: "a crash forgets the stored idempotency keys",
+    ...ofPrograms,
+    edits: edit(
+      "src/process/processImage.ts",
+      "type.hasState ? kept?.answers : this.#parts.answers",
+      "type.hasState ? undefined : this.#parts.answers"
+    )
+  },
+  {
+    id: "passive-state-dropped",
+    what: "a node that loses its lease doesn't keep the state of a passive process",
+    ...ofPrograms,
+    edits: edit(
+      finalStates,
+      'image === "parked" && mode === "live"',
+      'image === "parked" && process.status !== "passive" && mode === "live"'
+    )
+  },
+  {
+    id: "failed-move-stays-frozen",
+    what: "a failed move leaves the process frozen",
+    ...ofPrograms,
+    // The reconciler resumes any process that is frozen without an operation, so the first edit alone has no effect.
+    edits: [
+      ...edit(
+        "src/handoff/source.ts",
+        "for (const offer of offers) if (!prepared.includes(offer)) this.#resume(offer)",
+        ""
+      ),
+      ...edit("src/protocol/rules/decide.ts", 'if (running === "frozen") return { _tag: "Resume", epoch }', "")
+    ]
+  },
+  {
+    id: "kept-state-lost-silently",
+    what: "the loss of a state that was kept after a lost lease isn't reported",
+    ...ofPrograms,
+    edits: edit(
+      finalStates,
+      "if (isLost === true) reportLoss(this.#core, state)",
+      "if (isLost === true && state.snapshot === undefined) reportLoss(this.#core, state)"
+    )
+  },
+  {
+    id: "move-stores-no-state",
+    what: "a move doesn't store its state on a strict backend",
+    ...ofPrograms,
+    edits: edit(
+      "src/handoff/source.ts",
+      "if (!withState) return Exit.succeed(true)",
+      "if (withState || !withState) return Exit.succeed(true)"
+    )
+  }
+]

@@ -1,0 +1,296 @@
+/** The rules for errors, interruptions and defects. Each needs a cause, and the allowances list the possible causes. */
+import { isTurn, type Run, type Step } from "../history.ts"
+import { ON_PURPOSE } from "../interpreter.ts"
+import * as P from "../program.ts"
+import * as T from "../timings.ts"
+import type { Facts } from "./facts.ts"
+import { type Allowance, each, type Quotation, type Rule } from "./rule.ts"
+import { extended, intersect, is, isComplete, isStart, lengthOf, overlap, ROUGH, STOPPING } from "./terms.ts"
+import { isBackingOff, longestIdleMs, needlessWaitMs, OWN_NAME_IN_HOOK, QUICK, receiversOf } from "./waits.ts"
+
+export const REQUESTS = [...P.CALLS, "stream", "commit"] as const
+
+const TIMEOUTS = ["Timeout", "Unavailable"]
+const CUT_OFF = ["Stopped", "OutcomeUnknown"]
+const UNREACHED = [...TIMEOUTS, ...CUT_OFF, "IndexUnavailable"]
+
+/** An allowance for some errors of a request. */
+const cause = (
+  id: string,
+  errors: ReadonlyArray<string>,
+  cites: Quotation,
+  applies: Allowance<Step>["applies"]
+): Allowance<Step> => ({ id, cites, applies: (step, facts) => errors.includes(step.error!) && applies(step, facts) })
+
+/** Streams and commits belong to one instance. */
+const belongsToInstance = (request: Step): boolean => is(request, "stream", "commit")
+
+const startsOf = ({ id, end, target }: Step, { runs }: Facts): ReadonlyArray<Run> =>
+  runs.filter((run) => run.name === target && isStart(run) && run.id < end && run.end > id)
+
+/** Whether a request has lasted as long as its own timeout, or as the shortest default timeout. */
+const hasReachedLimit = (request: Step, { program }: Facts): boolean =>
+  lengthOf(request) + T.roundTripMs(program) >=
+    Math.min((is(request, "stream") ? undefined : request.operation.ms) ?? Infinity, T.CHANGE_TIMEOUT_MS)
+
+/** Whether the user's code has kept a request waiting, apart from the short times that Sworm needs in between. */
+const waitsForCode = (request: Step, facts: Facts): boolean => {
+  const { end, runs, target } = request
+  if (!is(request, ...REQUESTS, "unregister", "reset")) {
+    return needlessWaitMs(request, facts) < T.promptMs(facts.program)
+  }
+  const names = facts.mayEnd(target, end) ? receiversOf(target, end, facts) : [target]
+  const blocks = (run: Run): boolean => runs.includes(run) || !P.isOneOf(run.place, ["run", "read", "stream"])
+  return longestIdleMs(names, request, facts, blocks) < T.promptMs(facts.program)
+}
+
+const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
+  cause(
+    "name has ended",
+    ["NotRegistered", "Unregistered", "StartFailed", ...CUT_OFF],
+    ["process-reference", "If the process is deleted, queued messages fail with Stopped."],
+    ({ end, target }, facts) => facts.mayEnd(target, end)
+  ),
+  cause(
+    "name is not registered yet",
+    ["NotRegistered"],
+    ["calls", "No process has this name."],
+    (request, facts) => facts.isUnborn(request.target, request)
+  ),
+  cause(
+    "node has formed its own cluster",
+    ["NotRegistered"],
+    ["other-setups", "Clusters that formed separately merge in the same way."],
+    ({ run }, { faults }) => faults.hasStartedAlone(run)
+  ),
+  cause(
+    "circular call",
+    ["Reentrant"],
+    ["calls", "Sworm detects the cycle, and fails B's call with Reentrant."],
+    ({ run }) => run.place !== "client"
+  ),
+  cause(
+    "full mailbox",
+    ["MailboxFull"],
+    ["calls", "The process has too many queued messages"],
+    (_, { program }) => program.options.mailboxCapacity !== undefined
+  ),
+  cause(
+    "overloaded mailbox",
+    ["MailboxFull"],
+    ["load", "it accepts a call only if the handler can start within a quarter of the call's timeout."],
+    (request, facts) => {
+      // A process estimates the wait in its mailbox from its earlier turns, and from the restarts between them.
+      const earlier = facts.runs.filter((run) =>
+        run.name === request.target && run.id < request.end && !P.isOneOf(run.place, ["client", "run"])
+      )
+      const busyMs = earlier.reduce((sum, run) => sum + lengthOf(run) + T.commitMs(facts.program), 0)
+      return busyMs > (request.operation.ms ?? T.CALL_TIMEOUT_MS) / 4
+    }
+  ),
+  cause(
+    "start has failed",
+    ["StartFailed", "Crashed", ...CUT_OFF],
+    ["options", "How long init may take."],
+    (request, facts) => startsOf(request, facts).some(({ outcome }) => outcome !== "ok")
+  ),
+  cause(
+    "handler has died",
+    ["Crashed"],
+    ["calls", "The handler died."],
+    ({ runs }) => runs.some((run) => !isComplete(run))
+  ),
+  cause(
+    "process pauses",
+    ["Crashed"],
+    ["supervision", "During the pause, calls fail immediately with Crashed."],
+    (request, facts) =>
+      facts.events(request.target, "GivenUp").some(({ atMs }) =>
+        intersect({ startMs: atMs, endMs: atMs + T.MAX_PAUSE_MS }, request)
+      )
+  ),
+  cause(
+    "process has crashed during the handler",
+    ["Crashed", "OutcomeUnknown"],
+    ["calls", "The process was lost during the call."],
+    (request, facts) =>
+      request.runs.some((run) => !isComplete(run) || facts.crashesDuring(run, { ...run, endMs: request.endMs }))
+  ),
+  cause(
+    "instance of a stream or a commit has closed",
+    CUT_OFF,
+    ["guarantees", "It doesn't survive a crash or a move."],
+    (request, facts) =>
+      belongsToInstance(request) &&
+      (facts.faults.mayFreeze(request.target, request) || (is(request, "commit") && request.isLoose) ||
+        facts.runs.some((run) =>
+          run.name === request.target && run.place !== "client" && overlap(run, request) && run.outcome !== "ok"
+        ) ||
+        request.runs.some((run) => facts.crashesDuring(run, request)))
+  ),
+  cause(
+    "waits for the user's code",
+    TIMEOUTS,
+    ["calls", "No response arrived in time."],
+    (request, facts) => hasReachedLimit(request, facts) && waitsForCode(request, facts)
+  ),
+  cause(
+    "handler was interrupted",
+    ["Timeout"],
+    ["guarantees", "A handler that is interrupted commits nothing."],
+    ({ runs }) => runs.some(({ outcome }) => outcome === "interrupted")
+  ),
+  cause(
+    "deletion would wait for its caller",
+    ["Unavailable"],
+    ["guarantees", "is being handled by the handler that calls unregister, or is queued behind that handler"],
+    (step, facts) =>
+      is(step, "unregister") && isTurn(step.run) &&
+      facts.steps("send").some(({ id, run, runs, target }) =>
+        id < step.end && run.name === step.target && target === step.run.name &&
+        !runs.some((turn) => turn.endMs + T.promptMs(facts.program) < step.startMs && facts.fates.ofTurn(turn))
+      )
+  ),
+  cause(
+    "commit or shutdown waits for the user's code",
+    ["OutcomeUnknown"],
+    ["background", "Like a call, it can fail with a CallError"],
+    (request, facts) =>
+      (is(request, "commit") || facts.faults.onProcess(request.target, request, STOPPING).length > 0) &&
+      waitsForCode(request, facts)
+  ),
+  cause(
+    "restart is delayed",
+    [...TIMEOUTS, "MailboxFull"],
+    ["supervision", "While a process waits to restart, calls to it wait until their timeout."],
+    (request, facts) => isBackingOff(request.target, request, facts)
+  ),
+  cause(
+    "handler is partly committed",
+    ["OutcomeUnknown"],
+    ["process-reference", "a retry of the outer call fails with OutcomeUnknown, even with the same idempotency key."],
+    (request, facts) => facts.repeatsHalfDone(request)
+  ),
+  cause(
+    "nested call rolled back",
+    ["OutcomeUnknown"],
+    ["process-reference", "The outer handler then fails with OutcomeUnknown."],
+    (request, facts) => request.runs.some((run) => facts.mayFailWithNested(run))
+  ),
+  cause(
+    "stream waits for a handler",
+    ["OutcomeUnknown"],
+    ["data-reference", "when the store rejects the write or takes more than 30 seconds."],
+    (request, facts) => is(request, "stream") && lengthOf(request) >= T.STREAM_COMMIT_MS && waitsForCode(request, facts)
+  ),
+  cause(
+    "handoff: false",
+    ["OutcomeUnknown"],
+    ["data-reference", "Calls in progress may fail with OutcomeUnknown."],
+    (request, { faults, program }) =>
+      !program.durable && program.options.handoff === false && faults.mayFreeze(request.target, request)
+  ),
+  cause(
+    "index is being built",
+    ["IndexUnavailable"],
+    ["guarantees", "Otherwise, the query fails with IndexUnavailable."],
+    (request, { faults }) => request.detail!.includes("being built") || faults.during(request, STOPPING).length > 0
+  ),
+  cause(
+    "own name in a hook",
+    ["Unavailable"],
+    OWN_NAME_IN_HOOK.cites,
+    (step, facts) => OWN_NAME_IN_HOOK.applies(step, facts) || step.detail!.includes("its own name in init")
+  ),
+  cause(
+    "fault on its path",
+    UNREACHED,
+    ["guarantees", "If a node doesn't respond, a registration can fail with Unavailable"],
+    (request, { faults }) => faults.onRequest(request, [...ROUGH, "restartAll"]).length > 0
+  ),
+  cause(
+    "own node or quorum is leaving",
+    UNREACHED,
+    ["guarantees", "A graceful shutdown interrupts the remaining turns of a sworm together"],
+    (request, { faults }) =>
+      faults.uptimeOf(request.run).leavingMs <= request.endMs ||
+      faults.during(request, STOPPING).some((fault) => faults.endsQuorum(fault, request.run.node)) ||
+      faults.losesAllNodes(request.endMs) && faults.during(request, STOPPING).length > 0
+  )
+]
+
+const INTERRUPTION_CAUSES: ReadonlyArray<Allowance<Run>> = [{
+  id: "caller has left",
+  cites: ["internals/programs", "Sworm interrupts a handler only if its caller has left or its process stops"],
+  applies: (turn) => {
+    if (!isTurn(turn)) return false
+    const { end, error, outcome } = turn.cause!
+    const hasTimedOut = error === "Timeout" ||
+      (is(turn.cause!, "multicall") && lengthOf(turn.cause!) >= T.CALL_TIMEOUT_MS - T.ROUNDING_MS)
+    return turn.place === "commit" ||
+      (turn.place === "call" && (end < turn.end || hasTimedOut || outcome === "interrupted"))
+  }
+}, {
+  id: "process stops",
+  cites: ["process-reference", "Sworm interrupts the running handler."],
+  applies: (turn, facts) =>
+    isTurn(turn) && (facts.crashesDuring(turn, turn) || facts.mayEnd(turn.name, turn.end) ||
+      facts.faults.onProcess(turn.name, turn).length > 0 || facts.faults.isSplit(turn.name, turn))
+}, {
+  id: "caller is out of reach",
+  cites: ["guarantees", "A handler that is interrupted commits nothing."],
+  applies: (turn, { faults }) => turn.place === "call" && faults.onNode(turn.cause!.run.node, turn).length > 0
+}]
+
+const DEFECT_CAUSES: ReadonlyArray<Allowance<Step>> = [{
+  id: "outside a turn",
+  cites: ["guarantees", "rejected: the operation fails, and the log says why."],
+  // A crash ends a turn even if its handler resists.
+  applies: (step, facts) =>
+    is(step, ...P.ENTRY_WRITES, "send", "commit") &&
+    (step.isLoose || step.end > step.run.end || facts.crashesDuring(step.run, extended(step.run, 0)))
+}, {
+  id: "instance has closed",
+  cites: ["data-reference", "They wait while the store is unavailable, and die on any other error."],
+  applies: (step, facts) => is(step, ...P.ENTRY_READS) && facts.outlivesInstance(step)
+}]
+
+export const errorRules: ReadonlyArray<Rule> = [{
+  id: "needless-error",
+  cites: ["internals/programs", "Each error has a cause in the program, or in a fault that can cause this error."],
+  needs: "intact database",
+  check: each([...REQUESTS, ...QUICK, "unregister", "reset"], (request) => {
+    const { error } = request
+    // A change of a name can have a typed result, such as `NameTaken`. Other rules judge those results.
+    const isFailure = error !== undefined && (is(request, ...REQUESTS) || error.endsWith("Unavailable"))
+    return isFailure && `nothing explains ${error}`
+  }),
+  unless: ERROR_CAUSES
+}, {
+  id: "needless-interruption",
+  cites: [
+    "internals/programs",
+    "Sworm interrupts a handler only if its caller has left or its process stops, and never interrupts a client."
+  ],
+  needs: "intact database",
+  check: ({ runs }) =>
+    runs.filter((run) =>
+      run.outcome === "interrupted" && (isTurn(run) || (run.place === "client" && run.cause === undefined)) &&
+      !run.steps.some((step) => is(step, "interrupt"))
+    ).map((at) => ({ at, text: "nothing explains its interruption" })),
+  unless: INTERRUPTION_CAUSES
+}, {
+  id: "defect",
+  cites: ["guarantees", "rejected: the operation fails, and the log says why."],
+  needs: "always",
+  check: ({ allSteps }) =>
+    allSteps.filter((step) =>
+      step.outcome === "died" && !is(step, ...P.CONTROL_FLOW) && !step.detail!.includes(ON_PURPOSE)
+    ).map((at) => ({ at, text: "Sworm has thrown" })),
+  unless: DEFECT_CAUSES
+}, {
+  id: "internal-error",
+  cites: ["internals/programs", "Sworm logs no exception of its own."],
+  needs: "always",
+  check: ({ history }) => history.reports.filter(({ text }) => /TypeError|RangeError|ReferenceError/.test(text))
+}]

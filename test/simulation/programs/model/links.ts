@@ -1,0 +1,94 @@
+/** The rules for linked processes. A program links all its names, in their order. */
+import type { Run, Step } from "../history.ts"
+import * as T from "../timings.ts"
+import type { Facts } from "./facts.ts"
+import type { Allowance, Rule } from "./rule.ts"
+import { extended, ISOLATING, isStart, ROUGH } from "./terms.ts"
+
+/** The link that all nodes know at a time, if nothing in the program can replace or remove it. */
+const linkAt = (atMs: number, facts: Facts): Step | undefined => {
+  const [{ program }, links] = [facts, facts.steps("link")]
+  const isLasting = program.names.length > 1 && facts.steps("unlink").length === 0 &&
+    links.every(({ operation }) => operation.key === links[0]!.operation.key) &&
+    !program.names.some((name) => facts.mayEnd(name, Infinity))
+  const isKnown = (link: Step): boolean => {
+    const spreading = extended(link, T.promptMs(program))
+    return link.outcome === "ok" && spreading.endMs < atMs && facts.faults.during(spreading, ROUGH).length === 0
+  }
+  return isLasting ? links.find(isKnown) : undefined
+}
+
+/** The runs that have crashed their process, and the starts of the instances whose node was killed, with the time of that. */
+const failuresOf = (facts: Facts): ReadonlyArray<readonly [Run, number]> => {
+  const crashes = facts.crashes.filter((run) => !isStart(run) && run.place !== "stop" && run.end < Infinity)
+  const kills = facts.history.uptimes.filter(({ endMs, isKilled }) => isKilled && endMs < facts.history.calmMs)
+    .flatMap(({ endMs, node }) =>
+      facts.program.names.flatMap((name) => {
+        const start = facts.runs.findLast((run) => run.name === name && run.place === "init" && run.startMs <= endMs)
+        const hasSettled = start?.node === node && start.endMs + T.promptMs(facts.program) < endMs
+        return hasSettled && facts.faults.nodesOf(name, { startMs: endMs, endMs }).length === 1
+          ? [[start, endMs] as const]
+          : []
+      })
+    )
+  return [...crashes.map((run) => [run, run.endMs] as const), ...kills]
+}
+
+const SPLIT_LINK: Allowance<Run> = {
+  id: "failure on a node that is cut off",
+  cites: ["data-reference", "An instance of the same process on the other side keeps running with its state and links"],
+  applies: (run, { faults }) => faults.onNode(run.node, run, [...ISOLATING, "databaseOutage"]).length > 0
+}
+
+const UNORDERED_CLOSE: Allowance<Run> = {
+  id: "no time to close in order",
+  cites: ["options", "How long a leaving node can take to hand off its processes."],
+  applies: (stop, { faults }) =>
+    stop.startMs >= faults.uptimeOf(stop).leavingMs + T.STANDSTILL_MS || faults.losesLease(stop.node, stop) ||
+    faults.during(stop).some((fault) => faults.endsQuorum(fault, stop.node))
+}
+
+export const linkRules: ReadonlyArray<Rule> = [{
+  id: "link-ignored",
+  cites: ["supervision", "All other processes in the link also restart."],
+  needs: "intact database",
+  *check(facts) {
+    const { history: { calmMs }, program: { names }, runs } = facts
+    for (const [at, atMs] of facts.isLinked(Infinity) ? failuresOf(facts) : []) {
+      const link = linkAt(atMs, facts)
+      if (link === undefined || (at.place !== "init" && (facts.closingOf(at)?.startMs ?? Infinity) < atMs)) continue
+      const dependents = link.operation.key === 0 ? names : names.slice(names.indexOf(at.name))
+      const restarts = (name: string): boolean =>
+        facts.events(name, "Followed").some((event) => event.atMs >= atMs) ||
+        runs.some((run) => run.name === name && isStart(run) && run.endMs >= atMs && run.startMs < calmMs)
+      // A durable process whose node has died may stay asleep.
+      const isInMemory = (name: string): boolean => {
+        const start = runs.findLast((run) => run.name === name && run.place === "init" && run.startMs <= atMs)
+        return start !== undefined && facts.faults.uptimeOf(start).endMs > atMs
+      }
+      const missed = dependents.find((name) => name !== at.name && isInMemory(name) && !restarts(name))
+      if (missed !== undefined) yield { at, text: `${missed} has not restarted with it` }
+    }
+  },
+  unless: [SPLIT_LINK]
+}, {
+  id: "link-order",
+  cites: ["data-reference", "A linked process closes before the processes that it depends on."],
+  needs: "intact database",
+  *check(facts) {
+    const { faults, program, runs } = facts
+    const stops = runs.filter(({ reason }) => reason === "Shutdown")
+    for (const at of stops.filter((stop) => linkAt(faults.uptimeOf(stop).leavingMs, facts) !== undefined)) {
+      const dependent = stops.find((stop) =>
+        faults.uptimeOf(stop) === faults.uptimeOf(at) && stop.id > at.id &&
+        program.names.indexOf(stop.name) > program.names.indexOf(at.name) &&
+        // A stop hook waits for `run`, which may resist beyond the time limit.
+        at.startMs < faults.uptimeOf(at).leavingMs + T.closeMsOf(program)
+      )
+      if (dependent !== undefined && at.startMs >= faults.uptimeOf(at).leavingMs) {
+        yield { at, text: `it has closed before ${dependent.name}` }
+      }
+    }
+  },
+  unless: [UNORDERED_CLOSE]
+}]

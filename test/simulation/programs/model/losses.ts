@@ -1,0 +1,160 @@
+/** The exceptions under which a process that stores each turn can lose a change that no caller has seen acknowledged. */
+import { isTurn, type Run, type Step } from "../history.ts"
+import * as P from "../program.ts"
+import * as T from "../timings.ts"
+import type { Facts } from "./facts.ts"
+import type { Allowance } from "./rule.ts"
+import { extended, intersect, isComplete, isStart, overlap, type Period, resists } from "./terms.ts"
+
+/** When the code of a run has ended, including the forks that have resisted their interruption. */
+const lastMsOf = (run: Run): number => Math.max(run.endMs, ...run.steps.filter(resists).map(({ endMs }) => endMs))
+
+/** A change outside a turn is stored "within a second, or after the turn or restart that is in progress at that time". */
+const dueMsOf = (change: Step, { runs }: Facts): number => {
+  const { run } = change
+  const blocking = runs.filter((one) =>
+    one.name === run.name && one.node === run.node && !P.isOneOf(one.place, ["client", "run"])
+  )
+  return blocking.reduce(
+    (dueMs, one) => one.startMs <= dueMs && lastMsOf(one) >= change.startMs ? Math.max(dueMs, lastMsOf(one)) : dueMs,
+    change.endMs + T.LOOSE_CHANGE_MS
+  )
+}
+
+/** The time from a change until the store has it. Replicas, and the nodes of a quorum, take part in the commit. */
+const unstoredPeriodOf = (change: Step, facts: Facts): Period => {
+  const { run, startMs } = change
+  const dueMs = change.isLoose || run.place === "stream" ? dueMsOf(change, facts) : lastMsOf(run)
+  const writeMs = T.promptMs(facts.program)
+  const storableMs = facts.faults.storableMs(run.node, { startMs, endMs: dueMs + writeMs })
+  return { startMs, endMs: storableMs > dueMs + writeMs ? storableMs + writeMs : storableMs }
+}
+
+export const KILLED_NODE: Allowance<Step> = {
+  id: "node killed",
+  cites: ["guarantees", "the change can be lost if the node is killed."],
+  applies: (change, facts) => {
+    const { endMs, isKilled } = facts.faults.uptimeOf(change.run)
+    return isKilled && endMs < facts.history.calmMs && endMs <= unstoredPeriodOf(change, facts).endMs
+  }
+}
+
+const LOST_LEASE: Allowance<Step> = {
+  id: "lease lost",
+  cites: ["guarantees", "The node loses its lease before the change is stored."],
+  applies: (change, facts) => facts.faults.losesLease(change.run.node, unstoredPeriodOf(change, facts))
+}
+
+const LOST_QUORUM: Allowance<Step> = {
+  id: "quorum lost",
+  cites: ["data-reference", "the changes since the last snapshot are dropped."],
+  applies: (change, facts) =>
+    facts.faults.during(unstoredPeriodOf(change, facts)).some((fault) =>
+      facts.faults.endsQuorum(fault, change.run.node)
+    )
+}
+
+const OTHER_INSTANCE: Allowance<Step> = {
+  id: "two instances",
+  cites: ["guarantees", "Only one instance can store changes"],
+  applies: (change, facts) => facts.faults.isSplit(change.run.name, unstoredPeriodOf(change, facts))
+}
+
+const CRASH: Allowance<Step> = {
+  id: "crash",
+  cites: ["guarantees", "The process crashes before the change is stored."],
+  applies: (change, facts) => {
+    const [{ run }, period] = [change, unstoredPeriodOf(change, facts)]
+    const hasCrashedItself = change.isLoose && run.place !== "stop" && facts.crashes.includes(run) &&
+      run.endMs <= period.endMs
+    return hasCrashedItself || facts.crashesDuring(run, period)
+  }
+}
+
+const CONCURRENT_ROLLBACK: Allowance<Step> = {
+  id: "concurrent turn rolled back",
+  cites: ["guarantees", "The state was changed during a turn that is then rolled back."],
+  applies: (change, facts) =>
+    (change.isLoose || change.run.place === "stream") &&
+    facts.runs.some((turn) =>
+      turn.name === change.run.name && (isTurn(turn) || turn.place === "middleware") && turn.id < change.end &&
+      lastMsOf(turn) >= change.startMs &&
+      (!isComplete(turn) || (turn.outcome === "failed" && turn.place === "send") || facts.mayFailWithNested(turn) ||
+        (turn.place === "middleware" && overlap(turn, change) && !turn.cause!.runs.every(isComplete)))
+    )
+}
+
+const LATE_LAST_COMMIT: Allowance<Step> = {
+  id: "no last commit",
+  cites: ["guarantees", "The node leaves the cluster, and can't store the change within five seconds."],
+  applies: (change, facts) => {
+    const { name, node } = change.run
+    const { leavingMs } = facts.faults.uptimeOf(change.run)
+    if (leavingMs > unstoredPeriodOf(change, facts).endMs) return false
+    const limitMs = leavingMs + T.LAST_COMMIT_MS - T.promptMs(facts.program)
+    const isHeldByTurn = facts.turns.some((turn) =>
+      turn.name === name && turn.node === node && turn.end > change.id && turn.startMs < limitMs &&
+      lastMsOf(turn) > limitMs
+    )
+    const lacksStore = facts.faults.outagesOf(node).some((outage) =>
+      outage.endMs > limitMs && intersect(outage, unstoredPeriodOf(change, facts))
+    )
+    return isHeldByTurn || lacksStore
+  }
+}
+
+/** The exceptions for the changes of a turn or a stream that has reached its end. */
+export const TURN_LOSSES: ReadonlyArray<Allowance<Step>> = [
+  KILLED_NODE,
+  LOST_LEASE,
+  CRASH,
+  {
+    id: "nested call rolled back",
+    cites: ["process-reference", "The outer handler then fails with OutcomeUnknown."],
+    applies: ({ run }, facts) => facts.mayFailWithNested(run)
+  },
+  {
+    id: "write rejected",
+    cites: ["guarantees", "A change that the store rejects is rolled back."],
+    applies: (change, facts) =>
+      facts.faults.outagesOf(change.run.node).some((outage) =>
+        outage.kind !== "stall" && intersect(outage, unstoredPeriodOf(change, facts))
+      )
+  },
+  CONCURRENT_ROLLBACK,
+  LATE_LAST_COMMIT,
+  LOST_QUORUM,
+  OTHER_INSTANCE
+]
+
+/** Whether a move or a shutdown has to wait for the code of a change, and so can't have captured the state yet. */
+const isAwaited = ({ id, run, startMs }: Step, { program }: Facts): boolean =>
+  run.place === "run" && id < run.end &&
+  startMs <= (run.interruptedMs ?? Infinity) + Math.min(T.closeMsOf(program), T.HANDOFF_MS) - T.ROUNDING_MS
+
+/** The exceptions for changes outside a turn. */
+export const LOOSE_LOSSES: ReadonlyArray<Allowance<Step>> = [
+  KILLED_NODE,
+  LOST_LEASE,
+  CRASH,
+  {
+    id: "instance outlived",
+    cites: ["guarantees", "The fiber that makes the change has outlived its process."],
+    applies: (change, facts) => facts.outlivesInstance(change)
+  },
+  {
+    id: "state captured",
+    cites: ["guarantees", "A move or a graceful shutdown has already captured the state."],
+    applies: (change, facts) => !isAwaited(change, facts) && facts.faults.mayFreeze(change.run.name, change)
+  },
+  {
+    id: "start abandoned",
+    cites: ["placement", "If anything fails before the third step, the process keeps running on the old node."],
+    applies: ({ run }, { faults, program }) =>
+      isStart(run) && (run.outcome !== "ok" || faults.mayFreeze(run.name, extended(run, T.promptMs(program))))
+  },
+  CONCURRENT_ROLLBACK,
+  LATE_LAST_COMMIT,
+  LOST_QUORUM,
+  OTHER_INSTANCE
+]

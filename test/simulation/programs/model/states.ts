@@ -1,0 +1,243 @@
+/** The rules for the state of a process that doesn't store each turn. The allowances are the rows of "What survives what". */
+import { isTurn, type Run, type Step, type Uptime } from "../history.ts"
+import * as P from "../program.ts"
+import * as T from "../timings.ts"
+import type { Facts } from "./facts.ts"
+import { type Allowance, each, type Rule } from "./rule.ts"
+import { extended, intersect, is, ISOLATING, isStart, overlap, type Period, ROUGH, since, STOPPING } from "./terms.ts"
+import { longestIdleMs } from "./waits.ts"
+
+/** The acknowledged marks that the final state lacks, although nobody has asked for the end of their process. */
+export const lostMarks = (facts: Facts): ReadonlyArray<Step> =>
+  facts.steps(...P.MARKS).filter((mark) =>
+    facts.fates.acknowledgedAt(mark) < Infinity && !facts.finalStates.get(mark.target)!.marks.includes(mark.id) &&
+    facts.endsOf(mark.target).length === 0 && P.leaseOf(facts.program, mark.target) === undefined
+  )
+
+// ---- where a mark has been
+
+/** The runs that have had a mark in their state. */
+const witnessesOf = (mark: Step, { runs }: Facts): ReadonlyArray<Run> =>
+  runs.filter((run) => run === mark.run || (run.name === mark.target && run.state.marks.includes(mark.id)))
+
+/** The time in which a mark has disappeared: after the last start with the mark, and before the next start without it. */
+const lossPeriodOf = (mark: Step, facts: Facts): Period => {
+  const last = witnessesOf(mark, facts).findLast((run) => isTurn(run) || run === mark.run)!
+  const without = facts.runs.find((run) =>
+    run.name === mark.target && run.id > Math.max(last.id, mark.end) && (isTurn(run) || run.place === "read") &&
+    !run.state.marks.includes(mark.id)
+  )
+  return { startMs: Math.max(mark.startMs, last.startMs), endMs: without?.startMs ?? Infinity }
+}
+
+/** The uptimes of the nodes that had the mark when it disappeared. */
+const holdersOf = (mark: Step, facts: Facts): ReadonlyArray<Uptime> => {
+  const { startMs } = lossPeriodOf(mark, facts)
+  const witnesses = witnessesOf(mark, facts).filter((run) =>
+    run.startMs >= startMs || run.end > mark.id && isTurn(run) && run.endMs >= startMs ||
+    run === mark.run && mark.startMs === startMs
+  )
+  return [...new Set(witnesses.map((run) => facts.faults.uptimeOf(run)))]
+}
+
+/** From when on a snapshot has a mark. A periodic one is taken between two messages, and no message follows the change of a stream. */
+const snapshotMsOf = ({ run, startMs, target }: Step, { program, runs }: Facts): number => {
+  const every = program.options.snapshot?.every
+  if (every === "call") return -Infinity
+  if (every === undefined || run.place === "stream") return Infinity
+  const turns = runs.filter((one) => one.name === target && (isTurn(one) || one.place === "middleware"))
+  const afterTurnsAt = (ms: number): number =>
+    turns.reduce((freeMs, turn) => turn.startMs <= freeMs ? Math.max(freeMs, turn.endMs) : freeMs, ms)
+  return afterTurnsAt(afterTurnsAt(startMs) + every + T.promptMs(program)) + T.promptMs(program)
+}
+
+/** Whether no snapshot may have had the mark at a time. A fault can keep a periodic snapshot from the store or the replicas. */
+const isUnsavedAt = (ms: number, mark: Step, facts: Facts): boolean => {
+  const savedMs = snapshotMsOf(mark, facts)
+  const obstacles = facts.faults.during({ startMs: mark.startMs, endMs: savedMs }, [...ROUGH, ...STOPPING])
+  return ms < savedMs || (savedMs > -Infinity && obstacles.some(({ endMs }) => ms < endMs + T.RECOVERY_MS))
+}
+
+/** Whether the replicas may have been out of reach, too, when a holder was lost. Any other node can be the replica. */
+const lacksReplicas = (holder: Uptime, atMs: number, { faults, program }: Facts): boolean =>
+  !program.durable &&
+  faults.during(extended({ startMs: atMs, endMs: atMs }, T.RECOVERY_MS), [...ROUGH, ...STOPPING]).some((
+    { kind, node }
+  ) =>
+    node !== holder.node || kind === "killAll" || kind === "restartAll" || ISOLATING.includes(kind) ||
+    (kind === "databaseOutage" && program.backend === "strict")
+  )
+
+/** Whether the loss of a holder at a time takes the mark along. */
+const isOnlyCopy = (holder: Uptime, atMs: number, mark: Step, facts: Facts): boolean =>
+  isUnsavedAt(atMs, mark, facts) || lacksReplicas(holder, atMs, facts)
+
+/** Whether a move has given the state to the target and to a strict backend, and its source is still closing. */
+const isHandedOver = (atMs: number, mark: Step, facts: Facts): boolean =>
+  witnessesOf(mark, facts).some((run) => run.reason === "Moved" && run.startMs <= atMs && atMs <= run.endMs)
+
+/** Whether a node can lose its lease or its quorum during a period. It then closes its processes, and keeps their states. */
+const stopsItsProcesses = (node: string, period: Period, { faults }: Facts): boolean =>
+  faults.losesLease(node, period) || faults.during(period).some((fault) => faults.endsQuorum(fault, node))
+
+// ---- the allowances
+
+const KILLED_HOLDER: Allowance<Step> = {
+  id: "node killed",
+  cites: ["other-setups", "The process crashes, or its node is lost"],
+  applies: (mark, facts) =>
+    holdersOf(mark, facts).some((holder) =>
+      holder.isKilled && holder.endMs <= lossPeriodOf(mark, facts).endMs &&
+      isOnlyCopy(holder, holder.endMs, mark, facts) &&
+      !(facts.program.backend === "strict" && isHandedOver(holder.endMs, mark, facts))
+    )
+}
+
+const WITHOUT_HANDOFF: Allowance<Step> = {
+  id: "handoff: false",
+  cites: ["data-reference", "With handoff: false, every move discards the state"],
+  applies: (mark, facts) =>
+    !facts.program.durable && facts.program.options.handoff === false &&
+    (witnessesOf(mark, facts).some(({ reason }) => reason === "Moved") ||
+      facts.faults.mayFreeze(mark.target, lossPeriodOf(mark, facts)))
+}
+
+/** Whether another node was ready to take the processes of a leaving node throughout its shutdown. */
+const hasTarget = (leaving: Uptime, { faults, history }: Facts): boolean => {
+  const shutdown = { startMs: leaving.leavingMs, endMs: leaving.endMs }
+  const isCutOff = (node: string): boolean => faults.onNode(node, shutdown, [...ROUGH, "failingInit"]).length > 0
+  return !isCutOff(leaving.node) &&
+    history.uptimes.some((other) =>
+      other.readyMs < shutdown.startMs && Math.min(other.leavingMs, other.endMs) > shutdown.endMs &&
+      !isCutOff(other.node)
+    )
+}
+
+const leavingHoldersOf = (mark: Step, facts: Facts): ReadonlyArray<Uptime> =>
+  holdersOf(mark, facts).filter(({ leavingMs }) => leavingMs <= lossPeriodOf(mark, facts).endMs)
+
+const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HANDOFF, {
+  id: "crash",
+  cites: ["other-setups", "The process crashes, or its node is lost"],
+  applies: (mark, facts) => {
+    const period = lossPeriodOf(mark, facts)
+    const crashes = facts.crashes.filter((crash) =>
+      crash.name === mark.target && !isStart(crash) && crash.place !== "stop"
+    )
+    const crashMs = [
+      ...crashes.map(({ endMs }) => endMs),
+      ...facts.isLinked(Infinity) ? facts.events(mark.target, "Followed").map(({ atMs }) => atMs) : []
+    ]
+    return crashMs.some((atMs) => period.startMs <= atMs && atMs <= period.endMs && isUnsavedAt(atMs, mark, facts))
+  }
+}, {
+  id: "permanent failure",
+  cites: ["other-setups", "The process fails permanently, and its name is not durable"],
+  applies: ({ target }, facts) => facts.hasFailedForGood(target, Infinity)
+}, {
+  id: "temporary process",
+  cites: ["other-setups", 'When a "temporary" process crashes, Sworm deletes both its registration and its state.'],
+  applies: ({ run, target }, facts) =>
+    facts.program.options.restart === "temporary" && facts.crashesOf(target).some(({ end }) => end > run.id)
+}, {
+  id: "last node leaves",
+  cites: ["other-setups", "the last node that hosts the sworm leaves"],
+  applies: (mark, facts) =>
+    leavingHoldersOf(mark, facts).some((holder) =>
+      !hasTarget(holder, facts) &&
+      (facts.program.durable
+        ? facts.faults.onNode(holder.node, since(holder.leavingMs), ROUGH).length > 0 &&
+          isUnsavedAt(holder.leavingMs, mark, facts)
+        : isOnlyCopy(holder, holder.leavingMs, mark, facts))
+    )
+}, {
+  id: "shutdown delayed",
+  cites: ["other-setups", "This row also applies if a handler delays a shutdown beyond shutdownTimeout"],
+  applies: (mark, facts) =>
+    leavingHoldersOf(mark, facts).some(({ leavingMs }) => {
+      const limitMs = facts.program.durable ? T.LAST_COMMIT_MS : T.STANDSTILL_MS
+      const idleMs = longestIdleMs([mark.target], { startMs: leavingMs, endMs: leavingMs + limitMs }, facts)
+      return idleMs < T.promptMs(facts.program) && isUnsavedAt(leavingMs, mark, facts)
+    })
+}, {
+  id: "partition on gossip",
+  cites: ["other-setups", "On gossip, the network is partitioned or nodes stall for several seconds"],
+  applies: (mark, facts) => facts.faults.isSplit(mark.target, lossPeriodOf(mark, facts))
+}, {
+  id: "previous node out of reach",
+  cites: [
+    "other-setups",
+    "The next instance continues from that state if it can reach the node when it starts, and no other instance has run in between."
+  ],
+  applies: (mark, facts) => {
+    const period = lossPeriodOf(mark, facts)
+    const starts = facts.runs.filter((run) => run.name === mark.target && isStart(run) && run.id > mark.id)
+    return holdersOf(mark, facts).some((holder) =>
+      stopsItsProcesses(holder.node, period, facts) &&
+      facts.faults.during(period, ISOLATING).some((fault) =>
+        isOnlyCopy(holder, fault.startMs, mark, facts) &&
+        starts.some((start) =>
+          start.node !== holder.node && [start.node, holder.node].includes(fault.node) &&
+          intersect(extended(fault, T.SILENCE_MS), start)
+        )
+      )
+    )
+  }
+}]
+
+/** Whether a node has interrupted a turn because it has lost its lease or its quorum. */
+const isCutOff = (turn: Run, facts: Facts): boolean => {
+  const cause = turn.cause!
+  const atEnd = { ...turn, startMs: turn.endMs }
+  const hasOtherReason = turn.steps.some((step) => is(step, "interrupt")) || facts.crashesDuring(turn, turn) ||
+    (turn.place === "call" && (cause.end < turn.end || cause.error === "Timeout" || cause.outcome !== "error")) ||
+    facts.mayEnd(turn.name, turn.end) || facts.faults.uptimeOf(turn).leavingMs <= turn.endMs
+  const closing = facts.closingOf(turn)
+  return turn.outcome === "interrupted" && !hasOtherReason && stopsItsProcesses(turn.node, atEnd, facts) &&
+    closing?.reason === "Shutdown" && closing.startMs <= turn.endMs + T.ROUNDING_MS
+}
+
+const PARTLY_COMMITTED: Allowance<Step> = {
+  id: "partly committed",
+  cites: ["load", "and so do the changes of a handler that is partially committed."],
+  applies: ({ run }, facts) =>
+    facts.mayBeSplit(run) ||
+    facts.runs.some((one) => one.place === "stream" && one.name === run.name && overlap(one, run))
+}
+
+const LOSS_REPORTS = /^State(Lost|Dropped|Unreachable)|^Warning .*(is lost|are lost|loses the changes)/
+
+const unstoredLosses = (facts: Facts): ReadonlyArray<Step> => P.storesEachTurn(facts.program) ? [] : lostMarks(facts)
+
+export const stateRules: ReadonlyArray<Rule> = [{
+  id: "state-lost",
+  cites: ["other-setups", "every change for which a caller received a response."],
+  needs: "intact database",
+  check: (facts) => unstoredLosses(facts).map((at) => ({ at, text: "the change is lost" })),
+  unless: STATE_LOSSES
+}, {
+  id: "half-turn-kept",
+  cites: ["load", "The node keeps the state as it was between two turns."],
+  needs: "intact database",
+  check: each(
+    ["mark"],
+    (mark, facts) =>
+      !P.storesEachTurn(facts.program) && !mark.isLoose && isTurn(mark.run) && facts.fates.evidence(mark) === true &&
+      isCutOff(mark.run, facts) && "the next instance has this change of an interrupted handler"
+  ),
+  unless: [PARTLY_COMMITTED]
+}, {
+  id: "silent-loss",
+  cites: [
+    "other-setups",
+    "Whenever a running process loses its state, its current node or its next node logs the loss"
+  ],
+  needs: "intact database",
+  check: (facts) =>
+    unstoredLosses(facts).filter((mark) => !facts.isReported(mark.target, mark.run.startMs, LOSS_REPORTS))
+      .map((at) => ({ at, text: "nothing reports its loss" })),
+  unless: [
+    { ...KILLED_HOLDER, cites: ["other-setups", "The only exception is a killed node"] },
+    WITHOUT_HANDOFF
+  ]
+}]

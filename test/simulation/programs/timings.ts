@@ -1,0 +1,90 @@
+/**
+ * Every limit and margin of time in the checker. Each follows from an option or a constant of the product, so a failing seed is no
+ * reason to change one.
+ */
+import { engineOptions, resolveGossip } from "../../../adapters/gossip/Options.ts"
+import { TIMINGS } from "../../../adapters/setup/timings.ts"
+import { OVERTIME_MS } from "../../../src/handoff/leaveBudget.ts"
+import { resolveOptions as resolveEngineOptions } from "../../../src/membership/options.ts"
+import { LEAVE_MS } from "../../../src/membership/strict/session.ts"
+import { ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS } from "../../../src/node/attempts.ts"
+import { resolveOptions as resolveProcessOptions } from "../../../src/process/options.ts"
+import { LOOSE_CHANGE_MS } from "../../../src/process/processSnapshots.ts"
+import { BACKSTOP_MS, LOOK_MS as DUE_NAMES_MS } from "../../../src/storage/names/dueNames.ts"
+import { RETRY_MAX_MS as FAILOVER_RETRY_MS } from "../../../src/supervisor/takeover.ts"
+import { FAIR } from "../../../src/testing/simulation/World.ts"
+import type { Program } from "./program.ts"
+
+export { LOCAL_WAIT_MS as HOOK_CAST_MS } from "../../../src/messaging/calls/caster.ts"
+export { TEND_MS as DEADLINE_CHECK_MS } from "../../../src/messaging/calls/dispatch.ts"
+export { PAUSE_MAX_MS as ENSURE_PAUSE_MS } from "../../../src/messaging/calls/ensured.ts"
+export { COMMIT_MS as LAST_COMMIT_MS } from "../../../src/process/lifecycle.ts"
+export { ORDER_MS as NAME_WRITE_MS } from "../../../src/process/processSnapshots.ts"
+export { MAX_PAUSE_MS } from "../../../src/process/restartBudget.ts"
+export { COMMIT_MS as STREAM_COMMIT_MS } from "../../../src/process/streamWriter.ts"
+export { FIRST_RETRY_MS as TIMER_RETRY_MS } from "../../../src/process/timers/retries.ts"
+export { LOOK_MS as VIEW_MS } from "../../../src/process/views/latestValue.ts"
+export { CLOSE_MS as END_CLOSE_MS } from "../../../src/registry/ends.ts"
+export { LOOK_MS as INDEX_CHECK_MS } from "../../../src/storage/indexes/hostedIndex.ts"
+export { AUDIT_MS } from "../../../src/storage/names/audit.ts"
+export { SILENCE_MS as SILENT_STORE_MS } from "../../../src/testing/simulation/StoreLinks.ts"
+export { CHANGE_TIMEOUT_MS, LOOSE_CHANGE_MS }
+
+// ---- the options of the nodes, which are those of `Setup`
+
+export const { callTimeout: CALL_TIMEOUT_MS, leaseTtl: LEASE_MS, preset: PRESET, silenceTimeout: SILENCE_MS } = TIMINGS
+
+const node = resolveGossip({ preset: PRESET }, resolveEngineOptions(engineOptions({ preset: PRESET }), 0))
+
+export const HANDOFF_MS: number = node.handoffTimeoutMs
+export const JOIN_GRACE_MS: number = node.joinGraceMs
+export const SYNC_MS: number = node.syncIntervalMs
+/** A leaving node gives up its moves after this time without progress. */
+export const STANDSTILL_MS: number = node.standstillMs
+/** A leaving node has closed within this time. */
+export const NODE_EXIT_MS: number = node.shutdownTimeoutMs + OVERTIME_MS + LEAVE_MS
+/** No trace of a fault or a deletion lasts longer than a tombstone. */
+export const SETTLE_MS: number = node.tombAgeMs
+/** "Up to 50% of `leaseTtl`: processes keep running." */
+export const SAFE_OUTAGE_MS: number = LEASE_MS / 2
+/** After a fault, a silent connection is replaced, the dead node is detected or dialled again, and its failover is retried. */
+export const RECOVERY_MS: number = SILENCE_MS + Math.max(LEASE_MS, node.redialIntervalMs) + FAILOVER_RETRY_MS
+
+/** In a partition, a host looks for overdue timers itself, and may first ask a node that it can't reach. */
+export const BACKSTOP_DELAY_MS: number = 2 * BACKSTOP_MS + ASK_TIMEOUT_MS
+
+// ---- the options of the processes
+
+const defaults = resolveProcessOptions()
+
+export const CLOSE_MS: number = defaults.shutdownTimeoutMs
+export const START_MS: number = defaults.startTimeoutMs
+/** The option `atMost` of all followers. */
+export const FOLLOW_EVERY_MS = 50
+
+export const closeMsOf = ({ options: { shutdownTimeout } }: Program): number =>
+  resolveProcessOptions({ shutdownTimeout }).shutdownTimeoutMs
+export const startMsOf = ({ options }: Program): number => options.startTimeout ?? START_MS
+export const keysMsOf = ({ options }: Program): number => options.rememberKeys ?? defaults.rememberKeysMs
+
+// ---- the work of Sworm itself
+
+/** Clocks count whole milliseconds, so the difference of two readings can be wrong by this much. */
+export const ROUNDING_MS = 2
+
+/** The longest round trip to another node, and from there to the database. */
+export const roundTripMs = ({ storeMs }: Program): number => 2 * (storeMs + FAIR.delay!.maxMs)
+
+/** A commit may wait for the commit before it. */
+export const commitMs = (program: Program): number => 2 * roundTripMs(program)
+
+/** The round trips of a start and of a move, by "Load on the database" in backends.md. */
+const START_TRIPS = 6
+const MOVE_TRIPS = 6
+
+/**
+ * The longest time for which Sworm may keep a request or a timer waiting, without a fault and while no user code runs. The process
+ * may have to wait for a periodic check, and then move and start.
+ */
+export const promptMs = (program: Program): number =>
+  Math.max(DUE_NAMES_MS, LOOSE_CHANGE_MS, SYNC_MS) + (START_TRIPS + MOVE_TRIPS) * roundTripMs(program)
