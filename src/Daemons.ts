@@ -1,15 +1,28 @@
 /** Effects that run as long as the cluster does: once, several times, or once on each node. */
-import { type Cause, Clock, type Duration, Effect, Layer, Option, Schedule, Schema, type Scope, Stream } from "effect"
+import {
+  type Cause,
+  Clock,
+  type Duration,
+  Effect,
+  Fiber,
+  Layer,
+  Option,
+  Schedule,
+  Schema,
+  type Scope,
+  Stream
+} from "effect"
 import { Node } from "./Node.ts"
 import * as Placement from "./Placement.ts"
 import * as Process from "./Process.ts"
 import { Registry } from "./Registry.ts"
 import type { ErasedImplementation } from "./model/hosted/hosted.ts"
 import { compileType } from "./process/compile.ts"
+import { checkOptions, resolveOptions } from "./process/options.ts"
 import { Supervisor } from "./Supervisor.ts"
 import { warn } from "./util/log.ts"
 import * as Known from "./util/knownOptions.ts"
-import { reportOptions } from "./util/mistakes.ts"
+import { reportOptions, warnOfMistake } from "./util/mistakes.ts"
 
 /** The options of `Sworm.singleton`. */
 export interface DaemonOptions {
@@ -20,6 +33,12 @@ export interface DaemonOptions {
    * reset after a run of more than a minute.
    */
   readonly backoff?: Schedule.Schedule<unknown> | undefined
+  /**
+   * How long to wait for the interrupted effect and its finalizers when an instance stops. After that time, Sworm logs a
+   * warning, and the next instance may start. `"brutal"` does not wait, and `"infinite"` waits without a limit. Default: 5
+   * seconds, or no limit with `size: "each node"`.
+   */
+  readonly shutdownTimeout?: Process.ProcessOptions["shutdownTimeout"]
 }
 
 /** Identifies one instance of a daemon. */
@@ -59,7 +78,8 @@ type DaemonServices = Registry | Supervisor | Node
 /**
  * Runs an effect on exactly one of the nodes that have this layer. If that node leaves or dies, another node starts the
  * effect. If the effect fails or returns, it restarts after a backoff. If the placement selects another node, the
- * effect is interrupted on the old one.
+ * effect is interrupted on the old one. The next instance waits until the effect and its finalizers have ended, within
+ * the limit of `shutdownTimeout`.
  *
  * The singleton is registered under the name `0` in the sworm `singleton/<name>`.
  *
@@ -145,13 +165,22 @@ export const daemons = <E, R>(
   return pool(sworm, size, spread, run, options)
 }
 
+/** Returns the timeout as the options of a process. An invalid timeout is reported and left out. */
+const checked = (
+  sworm: string,
+  shutdownTimeout: DaemonOptions["shutdownTimeout"]
+): Effect.Effect<Process.ProcessOptions> => {
+  const { options, warnings } = checkOptions(`"${sworm}"`, { shutdownTimeout })
+  return Effect.as(Effect.forEach(warnings, warnOfMistake), { shutdownTimeout: options.shutdownTimeout })
+}
+
 /** Runs the instances as processes of a sworm of its own. Every node that has the layer makes sure that all exist. */
 const pool = <E, R>(
   sworm: string,
   size: number,
   placement: Placement.Placement,
   run: (daemon: Daemon) => Effect.Effect<unknown, E, R>,
-  { backoff = defaultBackoff }: DaemonOptions
+  { backoff = defaultBackoff, shutdownTimeout }: DaemonOptions
 ): Layer.Layer<never, never, Exclude<R, Scope.Scope> | DaemonServices> =>
   Layer.effectDiscard(Effect.gen(function* () {
     const registry = yield* Registry
@@ -169,7 +198,8 @@ const pool = <E, R>(
         return Effect.andThen(daemon, self.stop)
       }
     }
-    const type = compileType(DaemonType, { backoff }, implementation, context)
+    const options = yield* checked(sworm, shutdownTimeout)
+    const type = compileType(DaemonType, { ...options, backoff }, implementation, context)
     yield* supervisor.host({
       id: sworm,
       types: new Map([[type.name, type]]),
@@ -192,14 +222,15 @@ const LONG_RUN_NANOS = 60_000_000_000n
 const onEachNode = <E, R>(
   sworm: string,
   run: (daemon: Daemon) => Effect.Effect<unknown, E, R>,
-  { backoff = defaultBackoff, placement }: DaemonOptions
+  { backoff = defaultBackoff, placement, shutdownTimeout }: DaemonOptions
 ): Layer.Layer<never, never, Exclude<R, Scope.Scope> | DaemonServices> =>
   Layer.effectDiscard(Effect.gen(function* () {
     const registry = yield* Registry
     const { id, labels } = yield* Node
     if (placement?.allows?.(id, { id, labels, hash: 0, load: 0 }) === false) return
+    const subject = { sworm, name: id, node: id }
     const report = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
-      Effect.annotateLogs(warn(`"${sworm}" failed`, cause), { sworm, name: id, node: id })
+      Effect.annotateLogs(warn(`"${sworm}" failed`, cause), subject)
     const once = Effect.scoped(Effect.gen(function* () {
       yield* registry.adopt(sworm, id)
       // restarts if the name is lost, and registers again
@@ -222,5 +253,10 @@ const onEachNode = <E, R>(
         }
       }
     })
-    yield* Effect.forkScoped(loop)
+    const options = yield* checked(sworm, shutdownTimeout)
+    const duration = resolveOptions(options, { shutdownTimeout: "infinite" }).shutdownTimeoutMs
+    const overdue = `"${sworm}" has not ended within ${duration} ms. To wait longer, raise its shutdownTimeout`
+    const orElse = () => duration === 0 ? Effect.void : Effect.annotateLogs(warn(overdue), subject)
+    const stop = (fiber: Fiber.Fiber<unknown>) => Effect.timeoutOrElse(Fiber.interrupt(fiber), { duration, orElse })
+    yield* Effect.acquireRelease(Effect.forkDetach(loop), stop)
   })) as Layer.Layer<never, never, Exclude<R, Scope.Scope> | DaemonServices>
