@@ -72,13 +72,13 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
       "process.lifecycle.noteFinalImage()\n    const stillHolds",
       "const stillHolds"
     ),
-    test: ["test/engine/handoff/lateStreamChanges.test.ts", "reads the state first"]
+    test: ["test/engine/handoff/lateStreamChanges.test.ts", "if a slow beginHandoff reads the state"]
   },
   {
     id: "stream-commit-waits-for-move",
     what: "the commit of a stream's finalizer waits for the move that has ended the stream",
     rule: "streams",
     edits: edit("src/process/ownTurns.ts", 'isOfStream ? lifecycle.step === "streams" : !hasRun', "!hasRun"),
-    test: ["test/engine/process/turns/streamFinalizers.test.ts", "is stored once at a move"]
+    test: ["test/engine/process/turns/streamFinalizers.test.ts", "is stored once at"]
   }
 ]
