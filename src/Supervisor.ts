@@ -82,8 +82,8 @@ export type SupervisorEvent =
   /** The process restarts because a linked process has crashed. */
   | { readonly _tag: "Followed"; readonly ref: ProcessRef }
   /**
-   * The process exceeded its restart limit and failed permanently, which frees its name. A process with a durable name
-   * is paused for `pauseMs` instead.
+   * The process exceeded its restart limit and failed permanently, which frees its name. A process with a durable name,
+   * or one that has failed to start after a move, is paused for `pauseMs` instead.
    */
   | {
     readonly _tag: "GivenUp"
