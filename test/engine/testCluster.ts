@@ -10,7 +10,8 @@ import {
   Node,
   Registry,
   SnapshotStore,
-  Supervisor
+  Supervisor,
+  type Transport
 } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import * as Gossip from "@sworm/sworm/gossip"
@@ -65,6 +66,8 @@ const LIMIT_MS = 60_000
 export class TestCluster<Self, Client = ThingsClient> {
   readonly world: Simulation.World<Memory.Services | Self, unknown>
   readonly ids = new Set<string>()
+  /** The transport of the latest run of each node, with which a test can break a connection. */
+  readonly transports = new Map<string, Transport.Transport>()
   readonly #appOf: (id: string) => App<Self, Client>
 
   constructor(app: App<Self, Client> | ((id: string) => App<Self, Client>), options: TestClusterOptions = {}) {
@@ -103,6 +106,10 @@ export class TestCluster<Self, Client = ThingsClient> {
     }
     const { seed = 1, silenceTimeoutMs, transactions, weather } = options
     this.world = new Simulation.World({ seed, node, weather, silenceTimeoutMs, transactions, promises: false })
+    const { attach } = this.world.network
+    const noting: typeof attach = (node, host) =>
+      Effect.tap(attach(node, host), (transport) => Effect.sync(() => this.transports.set(node.id, transport)))
+    Object.assign(this.world.network, { attach: noting })
   }
 
   // ---- time

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, Sworm, SwormError, type Transport } from "@sworm/sworm"
+import { Process, Sworm, SwormError } from "@sworm/sworm"
 import { steer, TIMEOUT_MS } from "../support.ts"
 import { TestCluster } from "../testCluster.ts"
 
@@ -37,11 +37,6 @@ const RelayLayer = Relays.toLayer(Relay, {
 
 const start = async (node: string) => {
   const cluster = new TestCluster({ service: Relays, layer: Layer.provide(Relays.layer, RelayLayer) })
-  const transports = new Map<string, Transport.Transport>()
-  const { attach } = cluster.world.network
-  const noting: typeof attach = (node, host) =>
-    Effect.tap(attach(node, host), (transport) => Effect.sync(() => transports.set(node.id, transport)))
-  Object.assign(cluster.world.network, { attach: noting })
   await cluster.form("a", "b")
   await cluster.get("a", (relays) => relays.register(name, Relay, {}))
   await cluster.until("b knows the name", () => cluster.whereis("b", name) === "a")
@@ -51,7 +46,7 @@ const start = async (node: string) => {
   const fillMailbox = async (): Promise<void> => {
     for (let n = 0; n < 2; n++) await cluster.get("a", (relays) => relays.cast(Relay, name, "Hang", undefined))
   }
-  return { cluster, failure, fillMailbox, relay, relays, transports }
+  return { cluster, failure, fillMailbox, relay, relays }
 }
 
 it.each(["a", "b"])("a refused call from %s has not run", async (node) => {
@@ -77,13 +72,13 @@ it("a call whose reply can't be encoded may have run", async () => {
 }, TIMEOUT_MS)
 
 it("a call that is refused after a lost attempt may have run", async () => {
-  const { cluster, fillMailbox, relay, transports } = await start("b")
+  const { cluster, fillMailbox, relay } = await start("b")
   await fillMailbox()
   cluster.world.network.cut("a", "b")
   const calling = cluster.begin("b", () => Effect.flip(relay.Hang()))
   await cluster.pass(100)
   cluster.world.network.heal()
-  transports.get("b")!.disconnect("a", "reset")
+  cluster.transports.get("b")!.disconnect("a", "reset")
   assert.include(Effect.runSync(await cluster.ended(calling)), { code: "MailboxFull", mayHaveRun: true })
 }, TIMEOUT_MS)
 

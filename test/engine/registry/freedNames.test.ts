@@ -1,18 +1,11 @@
 // Once `unregister` has returned, the registrar of the name knows of its end, so that any node can register it again.
 import { assert, it } from "@effect/vitest"
-import { Effect } from "effect"
-import type { Transport } from "@sworm/sworm"
 import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf } from "../support.ts"
 
 /** A name that runs on b and has its registrar on c, which is suspended while a unregisters it. */
 const ending = async () => {
   const cluster = new TestCluster<Things>(thingsOf(new Stage()))
-  const transports = new Map<string, Transport.Transport>()
-  const { attach } = cluster.world.network
-  const noting: typeof attach = (node, host) =>
-    Effect.tap(attach(node, host), (transport) => Effect.sync(() => transports.set(node.id, transport)))
-  Object.assign(cluster.world.network, { attach: noting })
   await cluster.form("a", "b", "c")
   const name = cluster.nameAt("c", (n) => `n${n}@b`)
   await cluster.get("a", (things) => things.register(name, Thing, { start: 1 }))
@@ -20,12 +13,12 @@ const ending = async () => {
   cluster.world.hold("c", true)
   const unregistering = cluster.begin("a", (things) => things.unregister(name))
   await cluster.pass(100)
-  return { name, cluster, transports, unregistering }
+  return { name, cluster, unregistering }
 }
 
 it("unregister waits for the registrar although the connection to it breaks", async () => {
-  const { name, cluster, transports, unregistering } = await ending()
-  transports.get("a")!.disconnect("c", "reset")
+  const { name, cluster, unregistering } = await ending()
+  cluster.transports.get("a")!.disconnect("c", "reset")
   await cluster.always("it waits", () => unregistering.exit === undefined, 300)
   cluster.world.hold("c", false)
   assert.strictEqual((await cluster.ended(unregistering))._tag, "Success")

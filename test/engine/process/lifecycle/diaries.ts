@@ -17,7 +17,7 @@ const protocol = [
   Rpc.make("Get", { success: Schema.String })
 ] as const
 
-type TypeOptions = Pick<Process.TypeOptions, "idleTimeout" | "shutdownTimeout" | "snapshot">
+type TypeOptions = Pick<Process.TypeOptions, "handoff" | "idleTimeout" | "shutdownTimeout" | "snapshot">
 const declare = (options: TypeOptions = {}) =>
   Process.make("Diary", { state: Schema.Array(Schema.String), protocol, reentrant: true, ...options as object })
 
