@@ -98,7 +98,7 @@ export class WaitGraph {
 
   /** Whether this process waits, directly or through others, for the process that calls it. */
   isCycle({ chain, from }: Envelope): boolean {
-    if (chain.length > 0 && this.#outgoing > 0 && this.#isIn(chain)) return true
+    if (chain.length > 0 && this.#outgoing > 0 && this.isIn(chain)) return true
     if (from === undefined) return false
     // two calls with separate chains can also close a cycle; that is detected only among processes of this node
     let at = this.#waitingFor
@@ -110,7 +110,7 @@ export class WaitGraph {
   }
 
   /** Whether the chain contains a message that is being handled here. An earlier message of this process doesn't wait. */
-  #isIn(chain: ReadonlyArray<string>): boolean {
+  isIn(chain: ReadonlyArray<string>): boolean {
     const links = this.#process.handlers.running.map((handler) => this.#linkOf(handler))
     return links.some((link) => chain.includes(link) || chain.includes(link + UNINTERRUPTIBLE))
   }
