@@ -27,6 +27,7 @@ import { outputGate } from "../process/outputGate.ts"
 import { ORDER_MS } from "../process/processSnapshots.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import { endsName } from "../process/status.ts"
+import { WaitingStarts } from "./waitingStarts.ts"
 
 /** The output gate for a change of the registry; `undefined` if the code on that fiber need not wait. */
 export const gateOf = (
@@ -51,12 +52,14 @@ export const gatedAll = <A, E>(
   })
 
 export class Changes {
+  readonly starts: WaitingStarts
   readonly #core: Core
   readonly #lookups: Lookups
   readonly #leases: Leases
   readonly #durable: DurableNames
 
   constructor(core: Core, lookups: Lookups, leases: Leases, durable: DurableNames) {
+    this.starts = new WaitingStarts(core)
     this.#durable = durable
     this.#core = core
     this.#lookups = lookups
@@ -73,7 +76,8 @@ export class Changes {
       const process = this.#core.parts.processes.get(sworm, name)
       // `init` can't wait for the claim, which then contains its changes. Other callers must, since the start may fail
       const isInit = process?.status === "starting" && fiber.getRef(CurrentProcess) === process
-      return isInit ? Effect.sync(() => process.changeEarly(change)) : Effect.asVoid(this.changed(sworm, name, change))
+      if (isInit) return Effect.sync(() => process.changeEarly(change))
+      return this.starts.unlessCycle(sworm, name, Effect.asVoid(this.changed(sworm, name, change)))
     })
   }
 
@@ -146,7 +150,8 @@ export class Changes {
       return { section: node.section, version, metadata }
     })
     const kept = () => retryingUntilKept(core, operation, CHANGE_TIMEOUT_MS, () => attempt)
-    return Effect.map(Effect.andThen(this.#admitted(sworm, name, operation), kept), ({ metadata }) => metadata)
+    const updated = this.starts.unlessCycle(sworm, name, Effect.andThen(this.#admitted(sworm, name, operation), kept))
+    return Effect.map(updated, ({ metadata }) => metadata)
   }
 
   #admitted(sworm: string, name: string, operation: string): Effect.Effect<void, Unavailable> {

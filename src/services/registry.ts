@@ -38,7 +38,7 @@ export const registryOf = (engine: EngineParts): Registry => {
     adopt: (sworm, name, adoption, answering) => adopt(engine, sworm, name, adoption ?? {}, answering),
     unregister: (sworm, name) => Effect.andThen(gated("unregister"), unregistering.unregister(sworm, name)),
     unregisterAll: (sworm, names) => gatedAll("unregister", names, () => unregistering.unregisterAll(sworm, names)),
-    alias: (sworm, alias, name) => giveAlias(engine, sworm, alias, name),
+    alias: (sworm, alias, name) => changes.starts.unlessCycle(sworm, name, giveAlias(engine, sworm, alias, name)),
     setMetadata: (sworm, name, metadata) => {
       const invalid = checkMetadata(name, metadata, options.deltaBytes)
       return invalid === undefined ? changes.change(sworm, name, { _tag: "Metadata", metadata }) : Effect.fail(invalid)
@@ -61,7 +61,7 @@ export const registryOf = (engine: EngineParts): Registry => {
       const groups = directory.slot(sworm, name)?.top?.claim.groups ?? []
       yield* checkAll("group", groups, group, options.deltaBytes) ??
         changes.change(sworm, name, { _tag: "Join", group })
-    }),
+    }, (join, sworm, _, name) => changes.starts.unlessCycle(sworm, name, join)),
     leave: (sworm, group, name) => changes.change(sworm, name, { _tag: "Leave", group }),
     members: (sworm, group) => warming.known(() => presentMembers(directory, sworm, group)),
     groups: (sworm) => warming.known(() => directory.groups(sworm)),

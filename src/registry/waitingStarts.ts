@@ -1,0 +1,78 @@
+/**
+ * Deadlocks between starts. A change of a registration waits until its process has started, since only the holder of a claim can
+ * store the change, and the start may fail. If the `init`s of several processes change each other, none of them can finish.
+ */
+import { Effect } from "effect"
+import type { Core } from "../node/core.ts"
+import { CurrentProcess } from "../process/currentProcess.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { Unavailable } from "../SwormError.ts"
+
+interface ChangedName {
+  readonly sworm: string
+  /** A name or an alias. */
+  readonly name: string
+}
+
+const ADVICE = "Make the change in run, or in a fiber that init forks"
+
+export class WaitingStarts {
+  readonly #core: Core
+  /** The process that each waiting `init` of this node wants to change. */
+  readonly #targets = new Map<LocalProcess, ChangedName>()
+
+  constructor(core: Core) {
+    this.#core = core
+  }
+
+  /** Runs a change, unless it is made by an `init` and closes a cycle on this node. A cycle across nodes ends with a timeout. */
+  unlessCycle<A, E>(sworm: string, name: string, change: Effect.Effect<A, E>): Effect.Effect<A, E | Unavailable> {
+    return Effect.withFiber((fiber): Effect.Effect<A, E | Unavailable> => {
+      const current = fiber.getRef(CurrentProcess)
+      const caller = current?.status === "starting"
+        ? this.#core.parts.processes.get(current.sworm, current.name)
+        : undefined
+      const target = { sworm, name }
+      // A change that is part of another change has been checked with the outer one.
+      if (caller?.code.isOnMainFiber !== true || this.#targets.has(caller) || this.#resolve(target) === caller) {
+        return change
+      }
+      if (this.#waitsFor(target, caller)) {
+        const detail = `its init waits for the start of "${caller.name}", whose init makes this change. ${ADVICE}`
+        return Effect.fail(new Unavailable({ operation: `change "${name}"`, detail }))
+      }
+      const withAdvice = (error: E): E | Unavailable => {
+        if (!(error instanceof Unavailable)) return error
+        const detail =
+          `${error.detail}. The init of "${name}" may be waiting for the start of "${caller.name}". ${ADVICE}`
+        return new Unavailable({ operation: error.operation, detail })
+      }
+      return Effect.acquireUseRelease(
+        Effect.sync(() => this.#targets.set(caller, target)),
+        () => Effect.mapError(change, withAdvice),
+        () => Effect.sync(() => this.#targets.delete(caller))
+      )
+    })
+  }
+
+  /** Whether a change of the target waits for the start of `caller`, through the `init`s of any number of processes. */
+  #waitsFor(first: ChangedName, caller: LocalProcess): boolean {
+    const { names, parts: { directory } } = this.#core
+    let target: ChangedName | undefined = first
+    for (let hops = 0; target !== undefined && hops <= this.#targets.size; hops++) {
+      const process = this.#resolve(target)
+      if (process === undefined) return false
+      // A change of a name that counts as not registered fails without a wait.
+      const { name, sworm } = process
+      if (!directory.isClaimed(sworm, name) && !names.isReturning(sworm, name)) return false
+      if (process === caller) return true
+      target = this.#targets.get(process)
+    }
+    return false
+  }
+
+  #resolve({ name, sworm }: ChangedName): LocalProcess | undefined {
+    const { directory, processes } = this.#core.parts
+    return processes.get(sworm, directory.resolve(sworm, name)?.name ?? name)
+  }
+}
