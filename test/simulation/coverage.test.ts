@@ -69,7 +69,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["Fenced.Fenced", "fenced", { read: "It reads a store and involves no process." }],
   ["Daemons", "Sworm"],
   ["Sworm", "Sworm", { shuttingDown: NO_MODEL, warnOfUnknownOptions: "It checks options before any node runs." }],
-  ["Handoff", "Handoff", { "resume restart ignore": NO_MODEL }],
+  ["Handoff", "Handoff", { "restart ignore": NO_MODEL }],
   ["Collection", "Collection"],
   ["Sends", "Sends"],
   ["Versions", "Versions"],
@@ -100,7 +100,6 @@ const optionSets: ReadonlyArray<readonly [set: OptionSet, calls: RegExp, exempti
   ["processType", /Process\.make\(/g],
   ["sworm", /Sworm\.Service<\w+>\(\)\(/g],
   ["implementation", /\.toLayer\(/g, {
-    beginHandoff: NO_MODEL,
     quarantine: "It needs a process that kills its node several times, which has tests of its own."
   }],
   ["register", /\.(register|whereisOrRegister|ensure)\(|registrationOf = \(name: string\) => \(/g],
