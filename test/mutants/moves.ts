@@ -495,7 +495,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the claim of a parked state is erased for a target that has never served",
     rule: "R6, R8",
     edits: edit("src/protocol/rules/decide.ts", "continuity !== mine.continuity", "true"),
-    test: ["test/engine/supervisor/parkedStates.long.test.ts", "has prepared an instance"]
+    test: ["test/protocol/withdrawnCopies.test.ts", "has released its prepared claim"]
   },
   {
     id: "replaced-state-unreported",

@@ -1,7 +1,7 @@
 /** Tests the states that a node keeps when it loses its quorum or its lease. */
 import { describe, expect, it } from "@effect/vitest"
 import { Placement, Process, Sworm } from "@sworm/sworm"
-import { Effect, Layer, Ref, Schema, Stream } from "effect"
+import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 
@@ -12,13 +12,16 @@ const Account = Process.make("Account", {
   protocol: [
     Rpc.make("Transfer", { payload }),
     Rpc.make("TransferOnce", { payload, primaryKey: ({ id }) => id }),
-    Rpc.make("Wait"),
-    Rpc.make("Interest", { stream: true }),
     Rpc.make("Get", { success: Balances })
   ]
 })
+/** A type without idempotency keys, whose handlers have no turns. */
+const Feed = Process.make("Feed", {
+  state: Schema.Int,
+  protocol: [Rpc.make("Wait"), Rpc.make("Count", { success: Schema.Int, stream: true })]
+})
 class Accounts
-  extends Sworm.Service<Accounts>()("Accounts", { processes: [Account], placement: Placement.quorum(2) }) {}
+  extends Sworm.Service<Accounts>()("Accounts", { processes: [Account, Feed], placement: Placement.quorum(2) }) {}
 
 const transfer = (
   { pauseMs }: { readonly pauseMs: number },
@@ -30,16 +33,23 @@ const transfer = (
     yield* Ref.update(state, ({ from, to }) => ({ from, to: to + 10 }))
   })
 
+const RESTORE_MS = 200
+
+const FeedLive = Accounts.toLayer(Feed, {
+  init: () => Effect.succeed(0),
+  handlers: {
+    Wait: () => Effect.never,
+    Count: (_, { state }) => Stream.fromEffect(Effect.delay(Ref.updateAndGet(state, (count) => count + 1), 200))
+  }
+})
+
 const AccountLive = Accounts.toLayer(Account, {
-  init: () => Effect.succeed({ from: 100, to: 0 }),
+  init: ({ handoff }) => Effect.as(Effect.sleep(handoff === undefined ? 0 : RESTORE_MS), { from: 100, to: 0 }),
   // The next instance must not get what this hook does to the objects of the state.
   stop: (_, { state }) => Effect.map(Ref.get(state), (balances) => void Object.assign(balances, { from: -1 })),
   handlers: {
     Transfer: transfer,
     TransferOnce: transfer,
-    Wait: () => Effect.never,
-    Interest: (_, { state }) =>
-      Stream.fromEffect(Effect.delay(Ref.update(state, ({ from, to }) => ({ from, to: to + 1 })), 200)),
     Get: (_, { state }) => Ref.get(state)
   }
 })
@@ -48,7 +58,7 @@ const strict = () => ({})
 
 /** Starts accounts that have each made one transfer. */
 const open = async (ids: ReadonlyArray<string>, count: number, options: TestClusterOptions = {}) => {
-  const app = { service: Accounts, layer: Layer.provide(Accounts.layer, AccountLive) }
+  const app = { service: Accounts, layer: Layer.provide(Accounts.layer, [AccountLive, FeedLive]) }
   const cluster = new TestCluster(app, { silenceTimeoutMs: 4000, ...options })
   await cluster.form(...ids)
   await cluster.pass(5000)
@@ -69,13 +79,14 @@ const open = async (ids: ReadonlyArray<string>, count: number, options: TestClus
   }
   /** Stops all processes for a while, and waits until they run again. */
   const suspend = async (fault: "a partition" | "an outage", forMs = 3000) => {
+    const before = cluster.names("a").length
     if (fault === "a partition") cluster.world.network.partition(["a"], ["b"])
     else cluster.world.stores.change({ away: "refusing" })
     await cluster.until("all have stopped", () => cluster.running().length === 0)
     await cluster.pass(forMs)
     cluster.world.network.heal()
     cluster.world.stores.heal()
-    await cluster.untilLasting("all run again", () => cluster.running().length === count)
+    await cluster.untilLasting("all run again", () => cluster.running().length === before)
   }
   const states = () => each((accounts, name) => accounts.client(Account, name).Get())
   return { cluster, each, losses, names, states, suspend }
@@ -141,21 +152,22 @@ it.each([["gossip", {}], ["a strict backend", { strict }]] as const)(
     const { cluster, losses, names, states, suspend } = await open(["a", "b"], 1, options)
     const source = cluster.whereis("a", names[0]!)!
     const target = source === "a" ? "b" : "a"
-    cluster.world.network.cut(target, source)
     cluster.moving(names[0]!, target, source)
-    await cluster.pass(200)
+    await cluster.pass(RESTORE_MS / 2)
     await suspend("a partition", 25_000)
     expect([await states(), losses]).toEqual([[AFTER_ONE], []])
   }
 )
 
 it("a change that a stream has made during an interrupted handler survives", async () => {
-  const { cluster, names, states, suspend } = await open(["a", "b"], 1, { strict })
-  const account = (accounts: Accounts["Service"]) => accounts.client(Account, names[0]!, { timeout: "1 minute" })
-  cluster.begin("a", (accounts) => Stream.runDrain(account(accounts).Interest()))
+  const { cluster, suspend } = await open(["a", "b"], 0, { strict })
+  await cluster.get("a", (accounts) => accounts.register("feed", Feed, {}))
+  const feed = (accounts: Accounts["Service"]) => accounts.client(Feed, "feed", { timeout: "1 minute" })
+  const count = () => cluster.begin("a", (accounts) => Stream.runCollect(feed(accounts).Count()))
+  count()
   await cluster.pass(50)
-  cluster.begin("a", (accounts) => account(accounts).Wait())
+  cluster.begin("a", (accounts) => feed(accounts).Wait())
   await cluster.pass(500)
   await suspend("an outage")
-  expect(await states()).toEqual([{ from: 90, to: 11 }])
+  expect(await cluster.ended(count())).toEqual(Exit.succeed([2]))
 })
