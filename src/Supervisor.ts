@@ -120,22 +120,25 @@ export type SupervisorEvent =
    */
   | { readonly _tag: "StateUnreachable"; readonly ref: ProcessRef; readonly detail: string }
   /**
-   * A state was lost for one of these reasons. In the last two cases, the process starts from its args.
+   * A state was lost for one of these reasons. Except in the first case, the next instance starts from its args.
    *
    * - This instance stopped after a network partition, and could not send its state to the surviving instance.
    * - The process's node was lost, together with all replicas of the state.
    * - The process's node left, and no other node took the process, or the state was invalid or too large to move.
+   * - The process started elsewhere while its node had no quorum or no lease.
+   * - The process crashed or restarted through a link, and had no snapshot.
+   * - The process failed permanently or was `"temporary"`, so that its snapshots were deleted.
    */
   | { readonly _tag: "StateLost"; readonly ref: ProcessRef; readonly detail: string }
   /**
-   * A state was discarded deliberately, for one of these reasons:
+   * A state, or its latest changes, were discarded for one of these reasons:
    *
    * - `reset` was called with `dropState`.
    * - Two instances conflicted, and the type has no `resolveConflict`.
    * - The name was registered with a different process type.
    * - The node is leaving, and `beginHandoff` rejected the move.
    * - The process was deleted on the other side of a network partition.
-   * - The state could not move, for example after the loss of a quorum, and was replaced by its last snapshot.
+   * - The state was replaced by its last snapshot, for example after a crash or the loss of a quorum.
    */
   | { readonly _tag: "StateDropped"; readonly ref: ProcessRef; readonly detail: string }
   /**
