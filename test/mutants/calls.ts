@@ -58,6 +58,17 @@ export const callMutants: ReadonlyArray<Mutant> = [
     ]
   },
   {
+    id: "restart-disowns-queued-call",
+    what: "a holder denies a call that has waited through a restart of its process",
+    rule: "H21",
+    edits: edit(
+      "src/messaging/calls/receiver.ts",
+      " || this.delivery.calls.find(caller, asCount(frame[1])) !== undefined",
+      ""
+    ),
+    test: ["test/engine/messaging/callsAcrossRestarts.long.test.ts", "was queued when the process crashed"]
+  },
+  {
     id: "move-is-no-attempt",
     what: "a call that has moved with its process is repeated as if it had never been sent",
     rule: "H21",
