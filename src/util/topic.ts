@@ -4,21 +4,24 @@ import { publish } from "./publish.ts"
 
 /** A slow subscriber misses the oldest events, and never delays the publisher. */
 export class Topic<A> {
-  readonly #hub: PubSub.PubSub<A>
+  /** The first subscriber creates the hub, because a hub allocates its whole capacity and most topics have no subscriber. */
+  #hub: PubSub.PubSub<A> | undefined
   #subscribers = 0
   readonly stream: Stream.Stream<A>
 
-  constructor(hub: PubSub.PubSub<A>) {
-    this.#hub = hub
+  constructor(capacity: number) {
     const subscribed = Effect.acquireRelease(
-      Effect.sync(() => void this.#subscribers++),
+      Effect.sync(() => {
+        this.#subscribers++
+        return this.#hub ??= Effect.runSync(PubSub.sliding<A>(capacity))
+      }),
       () => Effect.sync(() => void this.#subscribers--)
     )
-    this.stream = Stream.unwrap(Effect.as(subscribed, Stream.fromPubSub(hub)))
+    this.stream = Stream.unwrap(Effect.map(subscribed, (hub) => Stream.fromPubSub(hub)))
   }
 
   static make<A>(capacity: number): Effect.Effect<Topic<A>> {
-    return Effect.map(PubSub.sliding<A>(capacity), (hub) => new Topic(hub))
+    return Effect.sync(() => new Topic(capacity))
   }
 
   /** Whether anybody listens. If not, an event need not even be created. */
@@ -27,6 +30,6 @@ export class Topic<A> {
   }
 
   publish(event: A): void {
-    if (this.#subscribers > 0) publish(this.#hub, event)
+    if (this.#subscribers > 0) publish(this.#hub!, event)
   }
 }
