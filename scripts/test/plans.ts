@@ -26,6 +26,23 @@ export const ciList: ReadonlyArray<string> = [
   "test/conformance/memory.",
   "test/simulation/hashes.",
   "test/simulation/programs/",
+  // tests of the engine that take too long for `npm test`
+  "test/engine/load/busySleepers.",
+  "test/engine/load/busyStore.",
+  "test/engine/registry/endedNames.",
+  "test/engine/registry/replacing.",
+  "test/engine/registry/tombstoneLimit.",
+  "test/engine/storage/lives/timers.",
+  "test/engine/storage/names/dueNames.",
+  "test/engine/storage/names/existing.",
+  "test/engine/storage/names/paced.",
+  "test/engine/supervisor/failuresInSplits.",
+  "test/engine/supervisor/lastSurvivor.",
+  "test/observe/unattended.",
+  "test/simulation/bank/histories.",
+  "test/simulation/evictions/rules.",
+  "test/simulation/mutants.",
+  "test/workflow/fanOut.",
   // a flat heap on each runtime
   "test/heap/",
   // an installation from the packed package

@@ -11,35 +11,35 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     what: "after a split, the later adoption wins without replace",
     rule: "R7",
     edits: edit("src/protocol/rules/decide.ts", "local.replaces === true", 'mine.mode === "adopted"'),
-    test: ["test/engine/registry/replacing.test.ts", "without replace"]
+    test: ["test/engine/registry/replacing.long.test.ts", "without replace"]
   },
   {
     id: "adopted-replaced-returns",
     what: "a holder that was replaced while it was cut off gets its name back",
     rule: "R4",
     edits: edit("src/registry/adopting.ts", "if (wasReplaced &&", "if (false &&"),
-    test: ["test/engine/registry/replacing.test.ts", "its replacement has closed"]
+    test: ["test/engine/registry/replacing.long.test.ts", "its replacement has closed"]
   },
   {
     id: "adopted-earlier-survives",
     what: "after a split, the earlier of two adoptions may keep the name",
     rule: "R7",
     edits: edit("src/protocol/rules/decide.ts", "mine.continuity > top.claim.continuity", "false"),
-    test: ["test/engine/registry/replacing.test.ts", "both sides of a split"]
+    test: ["test/engine/registry/replacing.long.test.ts", "both sides of a split"]
   },
   {
     id: "adopted-replaces-process",
     what: "an adopt with replace ends a process",
     rule: "R1",
     edits: edit("src/registry/replacing.ts", 'mode !== "adopted" || ', ""),
-    test: ["test/engine/registry/replacing.test.ts", "leaves a process"]
+    test: ["test/engine/registry/replacing.long.test.ts", "leaves a process"]
   },
   {
     id: "adopted-replaces-later",
     what: "an adopt that has waited replaces a later one",
     rule: "R1",
     edits: edit("src/registry/replacing.ts", " || continuity > since", ""),
-    test: ["test/engine/registry/replacing.test.ts", "the later of two"]
+    test: ["test/engine/registry/replacing.long.test.ts", "the later of two"]
   },
   {
     id: "adopted-uninterruptible",

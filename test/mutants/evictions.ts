@@ -2,7 +2,7 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const source = "src/membership/strict/eviction.ts"
-const rules = "test/simulation/evictions/rules.test.ts"
+const rules = "test/simulation/evictions/rules.long.test.ts"
 
 export const evictionMutants: ReadonlyArray<Mutant> = [
   {

@@ -88,7 +88,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     what: "under runSync, exists says that a sleeping process doesn't exist",
     rule: "lists",
     edits: edit("src/services/registry.ts", "return yield* unavailable(CANNOT_WAIT)", "return false"),
-    test: ["test/engine/storage/names/existing.test.ts", "under runSync"]
+    test: ["test/engine/storage/names/existing.long.test.ts", "under runSync"]
   },
   {
     id: "unlisted-members-hidden",

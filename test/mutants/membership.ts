@@ -43,7 +43,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "isSynced() && !hasPeer",
       'isSynced() && !hasPeer && self === ""'
     ),
-    test: ["test/engine/supervisor/lastSurvivor.test.ts", "runs all names, although it was declared dead"]
+    test: ["test/engine/supervisor/lastSurvivor.long.test.ts", "runs all names, although it was declared dead"]
   },
   {
     id: "evicted-names-copied-late",

@@ -11,21 +11,21 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
       "this.#readsStore(slot, decision) && this.line.holdsBack(sworm, name)",
       "false"
     ),
-    test: ["test/engine/storage/names/paced.test.ts", "read their states a few at a time"]
+    test: ["test/engine/storage/names/paced.long.test.ts", "read their states a few at a time"]
   },
   {
     id: "init-holds-place",
     what: "a failover keeps its place in line during `init`",
     rule: "pacing",
     edits: edit("src/services/listeners.ts", "reconciler.line.free(process.sworm, process.name)", ""),
-    test: ["test/engine/storage/names/paced.test.ts", "wait for each other's init"]
+    test: ["test/engine/storage/names/paced.long.test.ts", "wait for each other's init"]
   },
   {
     id: "calls-wait-in-line",
     what: "a name for which a caller waits starts after all others",
     rule: "pacing",
     edits: edit("src/registry/lookups.ts", "this.#core.wanted.note(sworm, name)", ""),
-    test: ["test/engine/storage/names/paced.test.ts", "start first if a caller on another node waits for them"]
+    test: ["test/engine/storage/names/paced.long.test.ts", "start first if a caller on another node waits for them"]
   },
   {
     id: "due-name-skipped",
@@ -36,14 +36,14 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
       'outcome._tag !== "Failed" || directory.isClaimed(sworm, name)',
       "true"
     ),
-    test: ["test/engine/storage/names/dueNames.test.ts", "are tried again after the search has passed them"]
+    test: ["test/engine/storage/names/dueNames.long.test.ts", "are tried again after the search has passed them"]
   },
   {
     id: "hanging-wake-holds-up",
     what: "names whose waking hangs keep their places",
     rule: "pacing",
     edits: edit("src/storage/names/pacedWaking.ts", "const STALL_MS = 1000", "const STALL_MS = 60_000"),
-    test: ["test/engine/storage/names/dueNames.test.ts", "wait for those whose records can't be read in time"]
+    test: ["test/engine/storage/names/dueNames.long.test.ts", "wait for those whose records can't be read in time"]
   },
   {
     id: "publish-tries-once",

@@ -138,7 +138,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "this.replica.sweep(Math.min(this.#seenByAll.version, ...seen))",
       "this.replica.sweep(Math.min(0, ...seen))"
     ),
-    test: ["test/engine/registry/growth.test.ts", "other names are registered and unregistered"]
+    test: ["test/engine/registry/endedNames.long.test.ts", "other names are registered and unregistered"]
   },
   {
     id: "dead-dropped-at-once",
@@ -251,7 +251,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       'this.#core.names.apply(sworm, name, { _tag: "Drop", but: registrations.slice(aged) })\n',
       ""
     ),
-    test: ["test/engine/registry/growth.test.ts", "leaves ends that are forgotten one after the other"]
+    test: ["test/engine/registry/endedNames.long.test.ts", "leaves ends that are forgotten one after the other"]
   },
   {
     id: "return-not-below",
@@ -295,7 +295,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R11, H5",
     edits: edit("src/supervisor/returning.ts", "      pass(core, known)\n", ""),
     test: [
-      "test/engine/registry/tooManyTombs.test.ts",
+      "test/engine/registry/tombstoneLimit.long.test.ts",
       "[H5] lets nobody continue below the epochs that it has used"
     ]
   },
@@ -346,7 +346,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "the smaller part of the members evicts the others",
     rule: "R11",
     edits: edit("adapters/gossip/swim/roster.ts", "this.present().length < dead.length || ", ""),
-    test: ["test/engine/registry/tooManyTombs.test.ts", "[R11] [H20]"]
+    test: ["test/engine/registry/tombstoneLimit.long.test.ts", "[R11] [H20]"]
   },
   {
     id: "old-news-heeded",
@@ -369,7 +369,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "if (now >= 0) return false"
     ),
     test: [
-      "test/engine/registry/tooManyTombs.test.ts",
+      "test/engine/registry/tombstoneLimit.long.test.ts",
       "does so together with a node that has joined it meanwhile"
     ]
   },

@@ -145,28 +145,28 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "a name that no node can start is no condition",
     rule: "reports",
     edits: edit("src/services/inspection/problems.ts", "reconciler.longWaits.describe(sworm.id)", "undefined"),
-    test: ["test/observe/unattended.test.ts", "whose init dies"]
+    test: ["test/observe/unattended.long.test.ts", "whose init dies"]
   },
   {
     id: "overdue-name-unseen",
     what: "a due name that can't be woken is no condition",
     rule: "reports",
     edits: edit("src/storage/names/dueNames.ts", "OVERDUE_MS = 60_000", "OVERDUE_MS = Infinity"),
-    test: ["test/observe/unattended.test.ts", "whose record is damaged"]
+    test: ["test/observe/unattended.long.test.ts", "whose record is damaged"]
   },
   {
     id: "spent-timer-unseen",
     what: "a timer that is answered with errors is no condition",
     rule: "reports",
     edits: edit("src/node/reports.ts", "if (isSpent)", "if (false)"),
-    test: ["test/observe/unattended.test.ts", "answered with errors"]
+    test: ["test/observe/unattended.long.test.ts", "answered with errors"]
   },
   {
     id: "failed-transaction-unseen",
     what: "failed transactions of a strict store are no condition",
     rule: "reports",
     edits: edit("src/services/inspection/problems.ts", "authority?.lastFailure", "undefined"),
-    test: ["test/observe/unattended.test.ts", "assigns no name"]
+    test: ["test/observe/unattended.long.test.ts", "assigns no name"]
   },
   {
     id: "failed-race-suspended",
@@ -180,7 +180,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "a timer whose handler never ends is not reported",
     rule: "reports",
     edits: edit("src/process/timers/timetable.ts", "firedMs: process.nowMs(),", ""),
-    test: ["test/observe/unattended.test.ts", "whose handler hangs"]
+    test: ["test/observe/unattended.long.test.ts", "whose handler hangs"]
   },
   {
     id: "store-wait-unexplained",

@@ -7,42 +7,42 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "calls are admitted however long the queue of the store is",
     rule: "pacing",
     edits: edit("src/process/mailbox.ts", "process.workload.store.isSlow &&", "false &&"),
-    test: ["test/engine/load/busyStore.test.ts", "running names"]
+    test: ["test/engine/load/busyStore.long.test.ts", "running names"]
   },
   {
     id: "store-sheds-no-wake",
     what: "an overloaded store is asked for every name that is called",
     rule: "pacing",
     edits: edit("src/storage/names/waking.ts", "store.refusesStart(timeoutMs)", '""'),
-    test: ["test/engine/load/busyStore.test.ts", "new names"]
+    test: ["test/engine/load/busyStore.long.test.ts", "new names"]
   },
   {
     id: "store-sheds-no-registration",
     what: "an overloaded store gets every registration",
     rule: "pacing",
     edits: edit("src/registry/register.ts", "isAdmitted || !", "true || !"),
-    test: ["test/engine/load/busyStore.test.ts", "registrations"]
+    test: ["test/engine/load/busyStore.long.test.ts", "registrations"]
   },
   {
     id: "catch-up-ignores-pace",
     what: "a start gives the watch of a busy store no more time",
     rule: "pacing",
     edits: edit("src/membership/strict/authority.ts", "3 * Duration.toMillis(took)", "0"),
-    test: ["test/engine/load/busyStore.test.ts", "its watch is as slow"]
+    test: ["test/engine/load/busyStore.long.test.ts", "its watch is as slow"]
   },
   {
     id: "queued-write-repeated",
     what: "a write is given up in a queue that moves",
     rule: "pacing",
     edits: edit("src/node/patience.ts", "return isLong ?", "return false ?"),
-    test: ["test/engine/load/busyStore.test.ts", "a burst"]
+    test: ["test/engine/load/busyStore.long.test.ts", "a burst"]
   },
   {
     id: "overload-logged-as-failure",
     what: "the log says that an overloaded store fails",
     rule: "pacing",
     edits: edit("src/node/storeFailures.ts", "this.#queue.isLong &&", "false &&"),
-    test: ["test/engine/load/busyStore.test.ts", "a burst"]
+    test: ["test/engine/load/busyStore.long.test.ts", "a burst"]
   },
   {
     id: "slow-store-sheds",
@@ -116,7 +116,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "quick messages are judged by the pace of slow ones",
     rule: "pacing",
     edits: edit("src/util/backlog.ts", "this.#costs?.weightOf(kind) ?? 1", "1"),
-    test: ["test/engine/load/busyStore.test.ts", "quick calls"]
+    test: ["test/engine/load/busyStore.long.test.ts", "quick calls"]
   },
   {
     id: "batch-not-repeated",
@@ -137,35 +137,35 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "the watch of a busy store is restarted before each answer",
     rule: "pacing",
     edits: edit("src/membership/strict/session.ts", "watches++ === 0", "true"),
-    test: ["test/engine/load/busySleepers.test.ts", "a slow watch"]
+    test: ["test/engine/load/busySleepers.long.test.ts", "a slow watch"]
   },
   {
     id: "slow-wake-reads-twice",
     what: "a slow wake reads its row again",
     rule: "pacing",
     edits: edit("src/storage/snapshots/recall.ts", ", ROW_AHEAD_MS)", ")"),
-    test: ["test/engine/load/busySleepers.test.ts", "calls that wake"]
+    test: ["test/engine/load/busySleepers.long.test.ts", "calls that wake"]
   },
   {
     id: "overloaded-wake-writes-twice",
     what: "a wake writes its unchanged row to an overloaded store",
     rule: "pacing",
     edits: edit("src/process/processSnapshots.ts", "mayWait ?", "false ?"),
-    test: ["test/engine/load/busySleepers.test.ts", "calls that wake"]
+    test: ["test/engine/load/busySleepers.long.test.ts", "calls that wake"]
   },
   {
     id: "queued-read-repeated",
     what: "a read is given up in a queue that moves",
     rule: "pacing",
     edits: edit("src/node/patience.ts", "record === undefined && isLong", "false"),
-    test: ["test/engine/load/busySleepers.test.ts", "reads of a burst"]
+    test: ["test/engine/load/busySleepers.long.test.ts", "reads of a burst"]
   },
   {
     id: "sleeps-fill-store",
     what: "all idle names write their rows to an overloaded store at once",
     rule: "pacing",
     edits: edit("src/storage/names/leavingMemory.ts", "workload.store.isOverloaded ?", "false ?"),
-    test: ["test/engine/load/busySleepers.test.ts", "fall asleep"]
+    test: ["test/engine/load/busySleepers.long.test.ts", "fall asleep"]
   },
   {
     id: "read-fills-link",

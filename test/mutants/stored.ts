@@ -15,7 +15,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a reset takes the timers of a lost node's claim",
     rule: "timers",
     edits: edit("src/supervisor/takeover.ts", "withTimersOf(stored?.row, from)", "from"),
-    test: ["test/engine/storage/lives/timers.test.ts", "the reset of an unreadable state"]
+    test: ["test/engine/storage/lives/timers.long.test.ts", "the reset of an unreadable state"]
   },
   {
     id: "row-timers-lost-by-refusal",
@@ -36,21 +36,21 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a type without snapshots takes the timers of a lost node's claim",
     rule: "timers",
     edits: edit("src/supervisor/takeover.ts", "this.#lastRow(slot, decision.from)", "undefined"),
-    test: ["test/engine/storage/lives/timers.test.ts", "a deploy without snapshots"]
+    test: ["test/engine/storage/lives/timers.long.test.ts", "a deploy without snapshots"]
   },
   {
     id: "row-timers-left-behind",
     what: "the timers of an earlier copy's row come back",
     rule: "timers",
     edits: edit("src/storage/commit/rowTimers.ts", "row.epoch >= (record?.epoch ?? 0)", "true"),
-    test: ["test/engine/storage/lives/timers.test.ts", "has left behind"]
+    test: ["test/engine/storage/lives/timers.long.test.ts", "has left behind"]
   },
   {
     id: "row-timers-record-overdue",
     what: "the record of a postponed timer stays overdue",
     rule: "timers",
     edits: edit("src/storage/commit/rowTimers.ts", "recordedMs < dueMs", "false"),
-    test: ["test/engine/storage/lives/timers.test.ts", "change the record only"]
+    test: ["test/engine/storage/lives/timers.long.test.ts", "change the record only"]
   },
   {
     id: "remembered-entry-stale",

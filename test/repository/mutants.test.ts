@@ -3,8 +3,9 @@ import { assert, it } from "@effect/vitest"
 import { readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { fileURLToPath } from "node:url"
+import { ciPlan } from "../../scripts/test/plans.ts"
 import { mutants } from "../mutants/all.ts"
-import { suiteOf, testFiles } from "../suites.ts"
+import { testFiles } from "../suites.ts"
 
 it.each(mutants.map((mutant) => [mutant.id, mutant] as const))("%s", (_, { edits, programs, seeds, test }) => {
   for (const { file, find, replace } of edits) {
@@ -20,8 +21,11 @@ it.each(mutants.map((mutant) => [mutant.id, mutant] as const))("%s", (_, { edits
   assert.notMatch(title, /%[sdifj]|\$\{/, "a placeholder is not in the title of any test that runs")
 })
 
-it('"npm test" has the seeds that catch mutants', () => {
-  assert.include(testFiles().filter((file) => suiteOf(file) === "quick"), "test/simulation/mutants.test.ts")
+it("CI runs the seeds that catch mutants", () => {
+  assert.include(
+    ciPlan(testFiles()).flatMap((stage) => "files" in stage ? stage.files : []),
+    "test/simulation/mutants.long.test.ts"
+  )
 })
 
 it("each mutant has an id of its own, and names only rules and histories that the protocol has", () => {
