@@ -403,7 +403,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
       "return message === IsDone && takesLedger",
       "return message === Deliver && false && takesLedger"
     ),
-    test: [busy, "on gossip, a busy sender can unregister"]
+    test: [busy, "can unregister its receiver in a handler"]
   },
   {
     id: "rollback-restores-send",
