@@ -9,7 +9,7 @@ import { Effect, Exit, Fiber, Scope } from "effect"
 import type { ProcessBasics } from "./basics.ts"
 
 /** The least time for which an execution waits for the previous one. A short `shutdownTimeout` is over before a move gives up. */
-const MIN_WAIT_MS = 60_000
+export const MIN_WAIT_MS = 60_000
 
 type RunCode = Effect.Effect<unknown, unknown>
 type RunFiber = Fiber.Fiber<unknown, unknown>

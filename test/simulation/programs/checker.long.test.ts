@@ -171,6 +171,32 @@ describe("the model", () => {
       expect(brokenRules(history)).toEqual(["state-lost"])
     })
 
+    it("rejects a kept state that has half a turn", async () => {
+      const slow = {
+        ...call,
+        body: [mark, { ...fault("databaseOutage", 0), fault: { kind: "databaseOutage", forMs: 15_000 } }, {
+          kind: "sleep",
+          ms: 15_000
+        }]
+      } as const
+      const history = await playWith(slow)
+      expect(judgeHistory(history).violations).toEqual([])
+      setFinal(history, { marks: all(history, "mark").map(({ id }) => id) })
+      expect(judgeHistory(history).violations.map(({ rule }) => rule)).toEqual(["half-turn-kept"])
+    })
+
+    it("rejects a start that overtakes the stop hook of a move without a state", async () => {
+      const history = await play({
+        ...program,
+        ...{ backend: "strict", durable: false, nodes: 2, hooks: [], options: { handoff: false } },
+        clients: [{ node: 0, atMs: 0, body: [fault("move", 0), { kind: "sleep", ms: 1000 }] }]
+      })
+      expect(judgeHistory(history).violations).toEqual([])
+      const stop = history.runs.find(({ reason }) => reason === "Moved")!
+      stop.end = history.runs.find(({ id, place }) => place === "init" && id > stop.id)!.end
+      expect(judgeHistory(history).violations.map(({ rule }) => rule)).toEqual(["init-before-stop"])
+    })
+
     it("takes no event for a report that doesn't name the loss", async () => {
       const history = await playWith()
       for (const tag of ["Crashed", "Restored"] as const) history.report({ node: "a", tag, name: "x", text: "" })

@@ -21,6 +21,7 @@ export { PAUSE_MAX_MS as ENSURE_PAUSE_MS } from "../../../src/messaging/calls/en
 export { COMMIT_MS as LAST_COMMIT_MS } from "../../../src/process/lifecycle.ts"
 export { ORDER_MS as NAME_WRITE_MS } from "../../../src/process/processSnapshots.ts"
 export { MAX_PAUSE_MS } from "../../../src/process/restartBudget.ts"
+export { MIN_WAIT_MS as RUN_WAIT_MS } from "../../../src/process/runSequence.ts"
 export { COMMIT_MS as STREAM_COMMIT_MS } from "../../../src/process/streamWriter.ts"
 export { FIRST_RETRY_MS as TIMER_RETRY_MS } from "../../../src/process/timers/retries.ts"
 export { LOOK_MS as VIEW_MS } from "../../../src/process/views/latestValue.ts"

@@ -129,17 +129,22 @@ export class Faults {
     )
   }
 
-  /** Whether two nodes on gossip have both started a process shortly before a period, while the membership was changing. */
+  /** Whether two nodes have both started a process shortly before a period, the second one while a node was joining. */
   #startsTwice(name: string, period: Period): boolean {
     const { runs, uptimes } = this.#history
-    const isChanging = (start: Run): boolean =>
-      uptimes.some((node) => intersect({ startMs: node.startMs, endMs: node.readyMs + T.JOIN_GRACE_MS }, start))
-    const starts = runs.filter((run) =>
-      run.name === name && (isStart(run) || run.place === "singleton") && isChanging({ ...run, endMs: run.startMs }) &&
-      intersect({ startMs: run.startMs, endMs: run.startMs + T.RECOVERY_MS }, period)
-    )
-    return this.#program.backend === "gossip" && new Set(starts.map(({ node }) => node)).size > 1 &&
-      this.during(period, [...KILLS, ...STOPPING, "addNode"]).length > 0
+    const isJoining = (atMs: number): boolean =>
+      uptimes.some(({ readyMs, startMs }) => startMs <= atMs && atMs <= readyMs + T.JOIN_GRACE_MS)
+    const starts = runs.filter((run) => run.name === name && (isStart(run) || run.place === "singleton"))
+    // A node claims a name once its start has ended. A singleton has no code for its start.
+    const startingOf = (run: Run): Period => run.place === "singleton" ? { ...run, endMs: run.startMs } : run
+    return this.during(period, [...KILLS, ...STOPPING, "addNode"]).length > 0 &&
+      starts.some((second) =>
+        isJoining(second.startMs) && intersect(extended(startingOf(second), T.RECOVERY_MS), period) &&
+        starts.some((first) =>
+          first.node !== second.node && first.id < second.id &&
+          second.startMs <= startingOf(first).endMs + T.JOIN_GRACE_MS
+        )
+      )
   }
 
   /** Whether both instances of a partition have paused after too many crashes. They are merged only once neither pauses. */

@@ -34,30 +34,45 @@ const closingMsOf = (run: Run, facts: Facts): number => {
 }
 
 /** Whether a run belongs to another instance than an earlier one. The start of a singleton runs no code, so it is not recorded. */
-const isOfLaterInstance = (run: Run, earlier: Run, { runs }: Facts): boolean =>
+const isOfLaterInstance = (run: Run, earlier: Run, { faults, runs }: Facts): boolean =>
   run.node !== earlier.node || run.place === "acquire" ||
   (run.place === "singleton"
-    ? earlier.interruptedMs === undefined
+    ? earlier.interruptedMs === undefined || faults.losesLease(run.node, { ...earlier, endMs: run.startMs })
     : runs.some((one) => isStart(one) && one.name === run.name && earlier.id < one.id && one.id < run.id))
+
+/** Whether a wait for an earlier execution has reached its limit, and Sworm has logged that. */
+const hasWaited = (limitMs: number, run: Run, earlier: Run, facts: Facts): boolean => {
+  const closingMs = closingMsOf(earlier, facts)
+  const name = run.place === "singleton" ? "0" : run.name
+  // A node that is killed can't log the lines that its rate limit has held back.
+  const isLogged = limitMs === 0 || facts.isReported(name, closingMs, /may overlap/) ||
+    facts.faults.uptimeOf(earlier).endMs < facts.history.calmMs
+  return run.startMs >= closingMs + limitMs - T.ROUNDING_MS && isLogged
+}
+
+const closeMsOf = ({ place }: Run, { program }: Facts): number =>
+  place === "singleton" ? T.CLOSE_MS : T.closeMsOf(program)
 
 type Overlap = (run: Run, earlier: Run, facts: Facts) => boolean
 
 const OVERLAPS: ReadonlyArray<Omit<Allowance<Run>, "applies"> & { readonly explains: Overlap }> = [{
-  id: "shutdownTimeout exceeded",
+  id: "instance closes too slowly",
   cites: [
     "guarantees",
-    "The next instance of a process starts only after the previous instance has closed or has exceeded its shutdownTimeout."
+    "Sworm waits for run, the stop hook and the finalizers together, for the process's shutdownTimeout."
   ],
-  explains: (run, earlier, facts) => {
-    const closeMs = run.place === "singleton" ? T.CLOSE_MS : T.closeMsOf(facts.program)
-    return isOfLaterInstance(run, earlier, facts) &&
-      run.startMs >= closingMsOf(earlier, facts) + closeMs - T.ROUNDING_MS
-  }
+  explains: (run, earlier, facts) =>
+    isOfLaterInstance(run, earlier, facts) && hasWaited(closeMsOf(run, facts), run, earlier, facts)
 }, {
-  id: "node has left",
-  cites: ["options", "How long a leaving node can take to hand off its processes."],
+  id: "execution ends too slowly",
+  cites: ["guarantees", "Each wait lasts for the process's shutdownTimeout, but at least one minute."],
+  explains: (run, earlier, facts) => hasWaited(Math.max(T.RUN_WAIT_MS, closeMsOf(run, facts)), run, earlier, facts)
+}, {
+  id: "node leaves",
+  cites: ["guarantees", "a move waits for the hook and the finalizers only for handoffTimeout."],
   explains: (run, earlier, { faults }) =>
-    run.node !== earlier.node && run.startMs >= faults.uptimeOf(earlier).leavingMs + T.STANDSTILL_MS
+    run.node !== earlier.node &&
+    run.startMs >= faults.uptimeOf(earlier).leavingMs + Math.min(T.STANDSTILL_MS, T.HANDOFF_MS)
 }, {
   id: "two instances on gossip",
   cites: ["other-setups", "On gossip, two instances of a process can run at the same time in three situations"],
@@ -72,11 +87,16 @@ const OVERLAPS: ReadonlyArray<Omit<Allowance<Run>, "applies"> & { readonly expla
     )
 }, {
   id: "lease or quorum lost",
-  cites: ["cluster-reference", "The remaining 20% gives the processes time to stop"],
-  explains: (run, earlier, facts) =>
-    run.node !== earlier.node && closingMsOf(earlier, facts) < run.startMs &&
-    (facts.faults.losesLease(earlier.node, run) ||
-      facts.faults.during(run, ISOLATING).some((fault) => facts.faults.endsQuorum(fault, earlier.node)))
+  cites: ["guarantees", "A node doesn't wait for a node that it considers dead, or that has lost its lease or quorum."],
+  explains: (run, earlier, { faults, history }) => {
+    const meanwhile = { ...earlier, endMs: run.startMs }
+    const hasLostLease = faults.losesLease(earlier.node, meanwhile) &&
+      history.reports.some(({ atMs, node, tag }) =>
+        tag === "LeaseLost" && node === earlier.node && earlier.startMs <= atMs && atMs <= run.startMs
+      )
+    return run.node !== earlier.node &&
+      (hasLostLease || faults.during(run, ISOLATING).some((fault) => faults.endsQuorum(fault, earlier.node)))
+  }
 }]
 
 /** Each allowance has to explain some overlap of the run, and the allowances together all of them. */
@@ -98,7 +118,10 @@ const overlapsOf = (...places: ReadonlyArray<Run["place"]>): Rule["check"] => (f
 
 export const lifetimeRules: ReadonlyArray<Rule> = [{
   id: "two-runs",
-  cites: ["internals/programs", "At most one run and one open acquire exist for a name at a time"],
+  cites: [
+    "guarantees",
+    "The next execution of run begins only after the previous execution has ended and its scope has closed"
+  ],
   needs: "intact database",
   check: overlapsOf("run", "singleton"),
   unless: OVERLAP_ALLOWANCES
@@ -109,8 +132,30 @@ export const lifetimeRules: ReadonlyArray<Rule> = [{
   check: overlapsOf("acquire"),
   unless: OVERLAP_ALLOWANCES
 }, {
+  id: "init-before-stop",
+  cites: [
+    "guarantees",
+    "If a move carries no state, the old instance's stop hook and finalizers end before the next init begins."
+  ],
+  needs: "intact database",
+  *check(facts) {
+    for (const stop of facts.runs.filter(({ reason }) => reason === "Moved")) {
+      const starts = facts.runs.filter((run) => run.place === "init" && run.name === stop.name && run.id < stop.end)
+      // In the right order, the last start before the end of the hook is that of the closing instance itself.
+      const last = starts.at(-1)!
+      const limitMs = Math.min(closeMsOf(stop, facts), T.HANDOFF_MS)
+      const isEarly = last.node !== stop.node && last.startMs < closingMsOf(stop, facts) + limitMs - T.ROUNDING_MS
+      if (isEarly && last.id === last.state.life) yield { at: last, text: `it has begun before the end of #${stop.id}` }
+    }
+  },
+  unless: [{
+    id: "two instances on gossip",
+    cites: ["other-setups", "On gossip, two instances of a process can run at the same time in three situations"],
+    applies: (start: Run, { faults }: Facts) => faults.isSplit(start.name, start)
+  }]
+}, {
   id: "foreign-services",
-  cites: ["internals/programs", "Process code sees only the services of its own layer."],
+  cites: ["guarantees", "Process code gets the services of its layer, and nothing of its caller's"],
   needs: "always",
   // The body of a commit is code of its caller.
   check: ({ runs }) =>

@@ -149,7 +149,10 @@ export const LOOSE_LOSSES: ReadonlyArray<Allowance<Step>> = [
   },
   {
     id: "start abandoned",
-    cites: ["placement", "If anything fails before the third step, the process keeps running on the old node."],
+    cites: [
+      "placement",
+      "If anything fails before the old instance closes, the process keeps running on the old node."
+    ],
     applies: ({ run }, { faults, program }) =>
       isStart(run) && (run.outcome !== "ok" || faults.mayFreeze(run.name, extended(run, T.promptMs(program))))
   },
