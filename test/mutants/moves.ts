@@ -386,14 +386,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the stored state of a move is ignored once its target has released a prepared claim",
     rule: "R6",
     edits: edit("src/membership/strict/authority.ts", "? epoch > moveEpoch", "? epoch >= moveEpoch"),
-    test: ["test/simulation/programs/scenarios.test.ts", "survives an outage during a move"]
+    test: ["test/simulation/programs/scenarios.long.test.ts", "survives an outage during a move"]
   },
   {
     id: "served-claim-erased",
     what: "a target that has served erases its prepared claim when it returns",
     rule: "R6",
     edits: edit("src/membership/strict/sections.ts", " && !this.#servedEarly.has(key)", ""),
-    test: ["test/simulation/programs/scenarios.test.ts", "survives an outage during a move"]
+    test: ["test/simulation/programs/scenarios.long.test.ts", "survives an outage during a move"]
   },
   {
     id: "snapshot-before-move-wins",

@@ -72,7 +72,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
       ...edit("src/handoff/packing.ts", "process.lifecycle.noteFinalImage()\n    const stillHolds", "const stillHolds"),
       ...edit("src/handoff/packing.ts", "))) process.lifecycle.noteFinalImage()", "))) void 0")
     ],
-    test: ["test/simulation/programs/scenarios.test.ts", "a stream changes the state during a move"]
+    test: ["test/simulation/programs/scenarios.long.test.ts", "a stream changes the state during a move"]
   },
   {
     id: "stream-outruns-shutdown",

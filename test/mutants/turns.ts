@@ -516,7 +516,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a change of a group during the first turn is stored only after that turn",
     rule: "orders",
     edits: edit("src/process/processSnapshots.ts", "first !== undefined && ", "false && "),
-    test: ["test/simulation/programs/scenarios.test.ts", "a first turn changes a group"]
+    test: ["test/simulation/programs/scenarios.long.test.ts", "a first turn changes a group"]
   },
   {
     id: "mutation-unnoticed-later",

@@ -191,6 +191,13 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
       !program.durable && program.options.handoff === false && faults.mayFreeze(request.target, request)
   ),
   cause(
+    "starts change each other",
+    ["Unavailable"],
+    ["process-reference", "the change that closes the cycle fails immediately with Unavailable."],
+    (step, facts) =>
+      isStart(step.run) && is(step, ...P.NAMING) && startsOf(step, facts).some((start) => start !== step.run)
+  ),
+  cause(
     "index is being built",
     ["IndexUnavailable"],
     ["guarantees", "Otherwise, the query fails with IndexUnavailable."],

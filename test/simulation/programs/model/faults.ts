@@ -89,6 +89,11 @@ export class Faults {
       outages.reduce((sum, outage) => sum + lengthOf(outage), 0) > T.SAFE_OUTAGE_MS
   }
 
+  /** Whether a node can lose its lease or its quorum during a period, and then has to stop its processes. */
+  stopsProcesses(node: string, period: Period): boolean {
+    return this.losesLease(node, period) || this.during(period).some((fault) => this.endsQuorum(fault, node))
+  }
+
   /** Whether, at some time up to `untilMs`, no node of the cluster was left to pass on what it knew. */
   losesAllNodes(untilMs: number): boolean {
     const { uptimes } = this.#history

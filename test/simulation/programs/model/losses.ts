@@ -40,18 +40,9 @@ export const KILLED_NODE: Allowance<Step> = {
 }
 
 const LOST_LEASE: Allowance<Step> = {
-  id: "lease lost",
-  cites: ["guarantees", "The node loses its lease before the change is stored."],
-  applies: (change, facts) => facts.faults.losesLease(change.run.node, unstoredPeriodOf(change, facts))
-}
-
-const LOST_QUORUM: Allowance<Step> = {
-  id: "quorum lost",
-  cites: ["data-reference", "the changes since the last snapshot are dropped."],
-  applies: (change, facts) =>
-    facts.faults.during(unstoredPeriodOf(change, facts)).some((fault) =>
-      facts.faults.endsQuorum(fault, change.run.node)
-    )
+  id: "lease or quorum lost",
+  cites: ["guarantees", "The node loses its lease or its quorum before the change is stored."],
+  applies: (change, facts) => facts.faults.stopsProcesses(change.run.node, unstoredPeriodOf(change, facts))
 }
 
 const OTHER_INSTANCE: Allowance<Step> = {
@@ -123,7 +114,6 @@ export const TURN_LOSSES: ReadonlyArray<Allowance<Step>> = [
   },
   CONCURRENT_ROLLBACK,
   LATE_LAST_COMMIT,
-  LOST_QUORUM,
   OTHER_INSTANCE
 ]
 
@@ -158,6 +148,5 @@ export const LOOSE_LOSSES: ReadonlyArray<Allowance<Step>> = [
   },
   CONCURRENT_ROLLBACK,
   LATE_LAST_COMMIT,
-  LOST_QUORUM,
   OTHER_INSTANCE
 ]

@@ -76,10 +76,6 @@ const isOnlyCopy = (holder: Uptime, atMs: number, mark: Step, facts: Facts): boo
 const isHandedOver = (atMs: number, mark: Step, facts: Facts): boolean =>
   witnessesOf(mark, facts).some((run) => run.reason === "Moved" && run.startMs <= atMs && atMs <= run.endMs)
 
-/** Whether a node can lose its lease or its quorum during a period. It then closes its processes, and keeps their states. */
-const stopsItsProcesses = (node: string, period: Period, { faults }: Facts): boolean =>
-  faults.losesLease(node, period) || faults.during(period).some((fault) => faults.endsQuorum(fault, node))
-
 // ---- the allowances
 
 const KILLED_HOLDER: Allowance<Step> = {
@@ -173,7 +169,7 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     const period = lossPeriodOf(mark, facts)
     const starts = facts.runs.filter((run) => run.name === mark.target && isStart(run) && run.id > mark.id)
     return holdersOf(mark, facts).some((holder) =>
-      stopsItsProcesses(holder.node, period, facts) &&
+      facts.faults.stopsProcesses(holder.node, period) &&
       facts.faults.during(period, ISOLATING).some((fault) =>
         isOnlyCopy(holder, fault.startMs, mark, facts) &&
         starts.some((start) =>
@@ -193,7 +189,7 @@ const isCutOff = (turn: Run, facts: Facts): boolean => {
     (turn.place === "call" && (cause.end < turn.end || cause.error === "Timeout" || cause.outcome !== "error")) ||
     facts.mayEnd(turn.name, turn.end) || facts.faults.uptimeOf(turn).leavingMs <= turn.endMs
   const closing = facts.closingOf(turn)
-  return turn.outcome === "interrupted" && !hasOtherReason && stopsItsProcesses(turn.node, atEnd, facts) &&
+  return turn.outcome === "interrupted" && !hasOtherReason && facts.faults.stopsProcesses(turn.node, atEnd) &&
     closing?.reason === "Shutdown" && closing.startMs <= turn.endMs + T.ROUNDING_MS
 }
 

@@ -82,7 +82,7 @@ export const OWN_NAME_IN_HOOK: Allowance<Step> = {
   id: "own name in a hook",
   cites: [
     "processes",
-    "init and the stop hook can't unregister their own process, or change its aliases, metadata or groups."
+    "init and the stop hook can't unregister their own process, give it an alias"
   ],
   applies: (step) => isHook(step.run) && is(step, ...P.NAMING, "unregister") && step.target === step.run.name
 }
