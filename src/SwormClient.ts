@@ -156,7 +156,7 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   ) => Effect.Effect<ReadonlyArray<Outcome<Key, ProcessRef, EnsureError>>>
   /**
    * Stops and deletes a process, **including its stored state**, and frees its name and aliases. If you pass an alias,
-   * only the alias is removed.
+   * only the alias is removed. If the process has failed permanently, it is removed from `givenUp`, and `reset` can't start it again.
    */
   readonly unregister: (name: Key) => Effect.Effect<void, NotRegistered | Unavailable>
   /** Deletes many processes like `unregister`. Returns one result per name, in input order. */

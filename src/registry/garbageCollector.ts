@@ -4,7 +4,7 @@
  * node keeps too many tombstones alive, it is evicted early (R11).
  */
 import { Effect } from "effect"
-import { covers, type DeadSections, isSpent, leftover } from "../protocol/rules/garbage.ts"
+import { covers, type DeadSections, isSpent, isStillFailed, leftover } from "../protocol/rules/garbage.ts"
 import { type Claim, type NameEntry, registrationsOf } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { VersionVector } from "../protocol/rules/deltas.ts"
@@ -205,6 +205,9 @@ export class GarbageCollector {
       case "Meta":
       case "GivenUp": {
         const { directory } = this.#core.parts
+        const isOutdated = parsed._tag === "GivenUp" &&
+          !isStillFailed(directory.view(parsed.sworm, parsed.name), (value as GivenUpEntry).epoch)
+        if (isOutdated) return undefined
         const records = parsed._tag === "Meta" ? directory.metas : directory.givenUp
         const { stamp } = value as MetaEntry | GivenUpEntry
         for (const [other, entry] of records.of(parsed.sworm, parsed.name)) {
@@ -334,7 +337,16 @@ export class GarbageCollector {
 
   #isSpent(slot: Slot): boolean {
     const tombstone = slot.entryOf(this.#core.parts.node.section)?.tombstone
-    return tombstone !== undefined && isSpent(slot.entries, slot.view, tombstone, this.#deadSections)
+    return tombstone !== undefined && isSpent(slot.entries, slot.view, tombstone, this.#deadSections) &&
+      !this.#hidesFailure(slot)
+  }
+
+  /** Whether a dead node has an outdated record of a failure, which would count again without the tombstones of its name. */
+  #hidesFailure({ name, sworm, view }: Slot): boolean {
+    for (const [section, { epoch }] of this.#core.parts.directory.givenUp.of(sworm, name)) {
+      if (this.#deadSections.isGone(section) && !isStillFailed(view, epoch)) return true
+    }
+    return false
   }
 
   #drop(slot: Slot, changes: number): void {

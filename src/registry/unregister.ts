@@ -182,11 +182,11 @@ export class Unregistering {
     if (at === undefined) {
       if (this.#core.names.isReturning(sworm, name)) return AGAIN
       // a life can end without a tombstone
-      if (mayHaveEnded && (authority !== undefined || hasLife(ending))) return yield* unavailable(ending, UNKNOWN_END)
-      if (authority === undefined) return yield* Effect.fail(new NotRegistered({ sworm, name }))
+      const isUnknown = mayHaveEnded && (authority !== undefined || hasLife(ending))
+      if (isUnknown && directory.failure(sworm, name) === undefined) return yield* unavailable(ending, UNKNOWN_END)
       // this node's view may be outdated
-      if ((yield* authority.registered(sworm, name)) !== undefined) return AGAIN
-      return yield* Effect.fail(new NotRegistered({ sworm, name }))
+      if (authority !== undefined && (yield* authority.registered(sworm, name)) !== undefined) return AGAIN
+      return yield* this.#endFailed(sworm, name)
     }
     // removes an alias; the process and its other names stay
     if (at !== "moving" && at.name !== name) {
@@ -195,6 +195,21 @@ export class Unregistering {
     const section = at === "moving" ? this.#standInFor(sworm, name) : at.section
     return section === undefined ? AGAIN : yield* this.#endAt(section, ending)
   })
+
+  /**
+   * Ends a name that is not registered, if its process has failed permanently. The tombstone is above the epoch of the failure, so that
+   * every node regards the record as outdated, and its node drops it.
+   */
+  #endFailed(sworm: string, name: string): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered> {
+    const { names, operations, parts: { directory, node } } = this.#core
+    const failure = directory.failure(sworm, name)?.[1]
+    if (failure === undefined) return Exit.fail(new NotRegistered({ sworm, name }))
+    if (directory.isClaimed(sworm, name) || operations.isUnderWay(sworm, name)) return again
+    const { highestEpoch, lapsed: registrations } = directory.view(sworm, name)
+    const epoch = Math.max(highestEpoch, failure.epoch) + 1
+    const version = names.apply(sworm, name, { _tag: "End", registrations, epoch, reason: "Unregistered" })
+    return Exit.succeed({ section: node.section, version })
+  }
 
   // ---- requests
 

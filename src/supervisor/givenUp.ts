@@ -4,7 +4,8 @@
  */
 import type { Claim } from "../protocol/rules/claims.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
-import { compareText, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { compareText, nodeOf } from "../protocol/rules/ids.ts"
+import { isStillFailed } from "../protocol/rules/garbage.ts"
 import { stampMillis } from "../protocol/rules/stamp.ts"
 import { type GivenUpEntry, givenUpKey } from "../protocol/wire/wire.ts"
 import type { GivenUp } from "../Supervisor.ts"
@@ -14,15 +15,9 @@ import type { Slot } from "../node/directory/nameEntries.ts"
 /** Limit for one node and all its sworms; the oldest are dropped. */
 const MAX = 1000
 
-/** Whether a name is as its process has left it at this epoch: freed by the failure, or with a durable name still held. */
-const isStill = ({ claims: [top], endedEpoch, endReason = "GivenUp" }: Slot["view"], epoch: number): boolean =>
-  top === undefined
-    ? endedEpoch <= epoch && endReason === "GivenUp"
-    : top.claim.epoch === epoch && extrasOf(top.claim).isDown
-
 export class GivenUps {
   readonly #core: Core
-  /** Records of this node, oldest first. */
+  /** The epochs of the records in this node's section, oldest first. They include the records that it has copied from dead nodes. */
   readonly #own = new Map<string, number>()
 
   constructor(core: Core) {
@@ -33,13 +28,20 @@ export class GivenUps {
     const { epoch, groups, metadata, spec } = claim
     if (spec === undefined) return
     const { sections } = this.#core.parts
-    const key = givenUpKey(sworm, name)
     const stamp = this.#core.names.stampAfter(sworm, extrasOf(claim).link?.names ?? [])
     const entry: GivenUpEntry = { epoch, stamp, detail, spec, metadata, groups }
+    sections.write(givenUpKey(sworm, name), entry)
+    while (this.#own.size > MAX) this.#forget(this.#own.keys().next().value!)
+  }
+
+  /** Called when any node has written or dropped a record of the name. */
+  recordChanged(sworm: string, name: string): void {
+    const { directory, sections } = this.#core.parts
+    const key = givenUpKey(sworm, name)
+    const epoch = directory.givenUp.of(sworm, name).get(sections.replica.own)?.epoch
+    if (epoch === this.#own.get(key)) return
     this.#own.delete(key)
-    this.#own.set(key, epoch)
-    sections.write(key, entry)
-    if (this.#own.size > MAX) this.#forget(this.#own.keys().next().value!)
+    if (epoch !== undefined) this.#own.set(key, epoch)
   }
 
   get isAny(): boolean {
@@ -50,12 +52,12 @@ export class GivenUps {
     return this.#own.has(givenUpKey(sworm, name))
   }
 
-  /** Drops the record of a name that has been registered again since. */
+  /** Drops the record of a name that has been registered again or unregistered since. */
   look(slot: Slot): void {
     if (this.#own.size === 0) return
     const key = givenUpKey(slot.sworm, slot.name)
     const epoch = this.#own.get(key)
-    if (epoch !== undefined && !isStill(slot.view, epoch)) this.#forget(key)
+    if (epoch !== undefined && !isStillFailed(slot.view, epoch)) this.#forget(key)
   }
 
   #forget(key: string): void {
@@ -63,17 +65,10 @@ export class GivenUps {
     this.#core.parts.sections.write(key, undefined)
   }
 
-  #of(sworm: string, name: string): readonly [SectionId, GivenUpEntry] | undefined {
-    const { directory } = this.#core.parts
-    const view = directory.view(sworm, name)
-    const current = [...directory.givenUp.of(sworm, name)].filter(([, { epoch }]) => isStill(view, epoch))
-    return current.sort(([, a], [, b]) => b.stamp - a.stamp)[0]
-  }
-
   list(sworm: string): ReadonlyArray<GivenUp> {
     const all: Array<GivenUp> = []
     for (const name of this.#core.parts.directory.givenUp.names(sworm)) {
-      const held = this.#of(sworm, name)
+      const held = this.#core.parts.directory.failure(sworm, name)
       if (held === undefined) continue
       const [section, { detail, epoch, spec, stamp }] = held
       all.push({ name, type: spec.type, node: nodeOf(section), epoch, atMs: stampMillis(stamp), detail })
@@ -83,6 +78,6 @@ export class GivenUps {
 
   /** The record of a name that was given up, and has not been started since. */
   find(sworm: string, name: string): GivenUpEntry | undefined {
-    return this.#of(sworm, name)?.[1]
+    return this.#core.parts.directory.failure(sworm, name)?.[1]
   }
 }

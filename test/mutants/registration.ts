@@ -216,5 +216,37 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       '?.status === "alive" ? Effect.void : Effect.void'
     ),
     test: ["test/engine/registry/freedNames.test.ts", "although the connection to it breaks"]
+  },
+  {
+    id: "failure-survives-unregister",
+    what: "unregister leaves the record of a failed process current",
+    rule: "R2",
+    edits: edit(
+      "src/registry/unregister.ts",
+      "Math.max(highestEpoch, failure.epoch) + 1",
+      "Math.max(highestEpoch, failure.epoch)"
+    ),
+    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "drops the record and the stored state"]
+  },
+  {
+    id: "failed-state-kept",
+    what: "unregister leaves the snapshot of a failed process",
+    rule: "R2",
+    edits: edit("src/services/listeners.ts", "if (mayHaveSnapshots) erasure", "if (false) erasure"),
+    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "drops the record and the stored state"]
+  },
+  {
+    id: "returning-node-restores-failure",
+    what: "a node that regains its lease writes the record of an unregistered failure again",
+    rule: "R2",
+    edits: edit("src/membership/strict/sections.ts", "this.#isLostFailure(key, stored) ? undefined : value", "value"),
+    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "and returns much later"]
+  },
+  {
+    id: "tombstone-goes-before-failure",
+    what: "the tombstone of a failed process is dropped while a dead node still has its record",
+    rule: "R2",
+    edits: edit("src/registry/garbageCollector.ts", "!this.#hidesFailure(slot)", "true"),
+    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "section is kept for a process"]
   }
 ]

@@ -312,7 +312,7 @@ export class StoreSections implements Contract {
     for (const key of new Set([...this.replica.keysOf(own), ...stored.keys()])) {
       const value = this.replica.get(own, key)
       if (!key.startsWith("n")) {
-        this.write(key, value)
+        this.write(key, this.#isLostFailure(key, stored) ? undefined : value)
         continue
       }
       const entry = value as NameEntry | undefined
@@ -328,6 +328,14 @@ export class StoreSections implements Contract {
       else this.#accepted.delete(key)
       this.#rewrite(key, claim, tombstone)
     }
+  }
+
+  /**
+   * Whether a key is the record of a failure that the store lacks, of a name that this node doesn't own. Another node has then taken the
+   * record over, and the name may have been unregistered since.
+   */
+  #isLostFailure(key: string, stored: ReadonlyMap<string, unknown>): boolean {
+    return key.startsWith("g") && !stored.has(key) && !this.#owns(`n${key.slice(1)}`)
   }
 
   /** Whether the stored tombstone counts instead of this one. */

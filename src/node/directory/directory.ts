@@ -2,6 +2,7 @@
 import { Effect, Option } from "effect"
 import type { Arrivals } from "../../protocol/rules/arrivals.ts"
 import { type Claim, compareClaims, type Held, type NameEntry, type NameView } from "../../protocol/rules/claims.ts"
+import { isStillFailed } from "../../protocol/rules/garbage.ts"
 import { compareText, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import {
   type GivenUpEntry,
@@ -349,6 +350,14 @@ export class Directory {
   #continuing(slot: Slot | undefined): Claim | undefined {
     const runs = ({ claim, section }: Held): boolean => claim.mode !== "released" && !this.#options.isGone(section)
     return slot?.view.suspended?.find(runs)?.claim
+  }
+
+  /** The latest record of a process that has failed permanently, unless its name has been registered or unregistered since. */
+  failure(sworm: string, name: string): readonly [SectionId, GivenUpEntry] | undefined {
+    const current = [...this.givenUp.of(sworm, name)].filter(([, { epoch }]) =>
+      isStillFailed(this.view(sworm, name), epoch)
+    )
+    return current.sort(([, a], [, b]) => b.stamp - a.stamp)[0]
   }
 
   /** The reason why nobody answers for a registered name, if it is known. */

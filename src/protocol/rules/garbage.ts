@@ -71,6 +71,15 @@ export const covers = (entries: Entries, view: NameView, tombstone: Tombstone, s
   return false
 }
 
+/**
+ * Whether a name is as its process has left it when it failed at this epoch: freed by the failure, or with a durable name still held.
+ * Otherwise the record of that failure is outdated.
+ */
+export const isStillFailed = ({ claims: [top], endedEpoch, endReason = "GivenUp" }: NameView, epoch: number): boolean =>
+  top === undefined
+    ? endedEpoch <= epoch && endReason === "GivenUp"
+    : top.claim.epoch === epoch && top.claim.extras?.isDown === true
+
 /** Whether no entry stored here needs this node's own tombstone any more (R10). */
 export const isSpent = (entries: Entries, view: NameView, tombstone: Tombstone, { isGone }: DeadSections): boolean => {
   for (const [section, entry] of entries) if (entry.tombstone !== undefined && isGone(section)) return false

@@ -241,5 +241,21 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.diary.until("serves", "given@b", 4)
       yield* fails(onA.reset("given@b"), { _tag: "NotRegistered" }, "what was not given up")
     }
-  )
+  ),
+
+  define(2, "unregister deletes a process that was given up, so that reset can't start it", function* ([a, b], stage) {
+    const all = yield* stage.hostAll([a, b], Plain)
+    const [onA, onB] = all
+    yield* onA.register("given@b", Probe, { start: 7 }, { restartLimit: { max: 0, within: "1 minute" } })
+    yield* crash(onB, "given@b")
+    yield* eventuallyEqual(namesIn(onA.givenUp), ["given@b"], "given up")
+    yield* onA.unregister("given@b")
+    yield* fails(onA.unregister("given@b"), { _tag: "NotRegistered" }, "a second unregister")
+    for (const client of all) {
+      yield* eventuallyEqual(namesIn(client.givenUp), [], "given up after unregister")
+      yield* fails(client.reset("given@b"), { _tag: "NotRegistered" }, "reset")
+    }
+    yield* onB.register("given@b", Probe, { start: 8 })
+    yield* equal(yield* countOf(stage, onA, "given@b"), 8, "the state of the next registration")
+  })
 ]
