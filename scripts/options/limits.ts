@@ -40,6 +40,10 @@ const ofNames = (): ReadonlyArray<Limit> => [
       bytes("src/process/timers/api.ts", "MAX_TIMER_BYTES")
     } of payloads`
   ],
+  [
+    "hosts that a node with `layerClient` asks for one page of `list`, or for `exists`",
+    count("src/storage/names/storeHosts.ts", "MAX_ASKED_HOSTS")
+  ],
   ["cron jobs of a sworm that a node wakes after a deploy", count("src/storage/names/cronJobs.ts", "MAX_CRON_JOBS")],
   [
     "casts from `init` and hooks that are queued in the background",
