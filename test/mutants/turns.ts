@@ -44,8 +44,8 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 4",
     edits: edit(
       "src/process/timers/timetable.ts",
-      "const timers = isOfRead ?",
-      'const timers = this.#process.status === "starting" ? [] : isOfRead ?'
+      "List.onePerId(isOfRead ?",
+      'List.onePerId(this.#process.status === "starting" ? [] : isOfRead ?'
     ),
     test: ["test/engine/process/turns/cron.long.test.ts", "is known to init"]
   },

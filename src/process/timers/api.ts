@@ -3,7 +3,7 @@ import { Cron, DateTime, Duration, Effect, Formatter, Option } from "effect"
 import type { Message } from "../../model/hosted/hosted.ts"
 import type { BusyTimers } from "../../model/hosted/ownCode.ts"
 import { unfitPayload } from "../../model/schemas/misfits.ts"
-import type { TimerOptions, Timers } from "../../Process.ts"
+import type { TimerEntry, TimerOptions, Timers, TimerSchedule } from "../../Process.ts"
 import { SHORTEST_PERIOD_MS } from "../../protocol/rules/claimExtras.ts"
 import type { Timer } from "../../protocol/rules/claims.ts"
 import { firstBytes } from "../../protocol/wire/text.ts"
@@ -14,7 +14,7 @@ import * as Known from "../../util/knownOptions.ts"
 import { reportOptions } from "../../util/mistakes.ts"
 import type { ProcessBasics } from "../basics.ts"
 import { CurrentWriter, type Writer } from "../processImage.ts"
-import { encodeSchedule, nextInSchedule } from "./cron.ts"
+import { decodeSchedule, encodeSchedule, nextInSchedule } from "./cron.ts"
 import type { Timetable } from "./timetable.ts"
 
 // Limits for each process: its claim contains the timers, and every node stores every claim.
@@ -27,7 +27,7 @@ export const OVERDUE_HOOK = "its stop hook has outlived shutdownTimeout, and its
 /** The process to which the timers belong. */
 export interface TimerOwner extends ProcessBasics {
   readonly existing: { readonly retired: number }
-  readonly timetable: Pick<Timetable<never>, "cancel" | "dueMs" | "set" | "setBusy" | "timersBeside">
+  readonly timetable: Pick<Timetable<never>, "cancel" | "set" | "setBusy" | "timersBeside" | "visible">
 }
 
 type When = (wallMs: number) => Pick<Timer, "atMs" | "cron" | "everyMs">
@@ -81,9 +81,17 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
   }
 
   get dueAt(): Required<Timers<never>>["dueAt"] {
-    // a read has a turn only if a timer has sent it
     return (id) =>
-      Effect.map(CurrentWriter, (turn) => DateTime.make(this.#process.timetable.dueMs(id, this.#isOfRead && !turn)))
+      Effect.map(this.#visible, (timers) => DateTime.make(timers.find((timer) => timer.id === id)?.atMs ?? Infinity))
+  }
+
+  get list(): Required<Timers<never>>["list"] {
+    return Effect.map(this.#visible, (timers) => timers.map((timer) => describeTimer(this.#process, timer)))
+  }
+
+  get #visible(): Effect.Effect<ReadonlyArray<Timer>> {
+    // a read has a turn only if a timer has sent it
+    return Effect.map(CurrentWriter, (turn) => this.#process.timetable.visible(this.#isOfRead && !turn))
   }
 
   get cancel(): Timers<never>["cancel"] {
@@ -120,6 +128,25 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
       process.timetable.set(writer, timer)
     })
   }
+}
+
+/** The last instant that a `DateTime` can represent. A timer may be set for a later one. */
+const MAX_DATE_MS = 8.64e15
+
+const describeTimer = ({ type }: TimerOwner, timer: Timer): TimerEntry => {
+  const payload = type.messages.get(timer.tag)?.payload.decode(timer.payload)
+  return {
+    id: timer.id,
+    message: timer.tag,
+    payload: payload?._tag === "Success" ? payload.value : undefined,
+    schedule: scheduleOf(timer),
+    dueAt: DateTime.makeUnsafe(Math.min(timer.atMs, MAX_DATE_MS))
+  }
+}
+
+const scheduleOf = ({ cron, everyMs }: Timer): TimerSchedule => {
+  if (cron !== undefined) return { _tag: "Cron", cron: decodeSchedule(cron.schedule) }
+  return everyMs === undefined ? { _tag: "Once" } : { _tag: "Every", period: Duration.millis(everyMs) }
 }
 
 const payloadOf = (message: Message, input: unknown): unknown => {

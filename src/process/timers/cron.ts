@@ -13,6 +13,12 @@ export const encodeSchedule = (cron: Cron.Cron): string => {
   return JSON.stringify({ ...fields, and, zone }, (_, value) => value instanceof Set ? [...value] : value)
 }
 
+/** Returns the `Cron` that was encoded. It has no time zone if this runtime lacks the zone, in which case its timer can't fire. */
+export const decodeSchedule = (schedule: string): Cron.Cron => {
+  const { zone, ...fields } = JSON.parse(schedule)
+  return Cron.make({ ...fields, tz: Option.getOrUndefined(DateTime.zoneFromString(zone)) })
+}
+
 /** `Infinity` for a date that never comes, and for a time zone that this runtime lacks. */
 export const nextInSchedule = (schedule: string, afterMs: number): number => {
   try {

@@ -114,10 +114,9 @@ export class Timetable<P extends TimedProcess<P>> {
     return this.#upcoming.filter((timer) => timer.tag !== "" && ![id, ...inherited].includes(List.ownId(timer)))
   }
 
-  /** When the timer with this id is due next; `Infinity` if there is none. Code that only reads sees no unstored change. */
-  dueMs(id: string, isOfRead: boolean): number {
-    const timers = isOfRead ? this.#process.image.committedTimers : this.#upcoming
-    return List.earliestMs(timers.filter((timer) => List.ownId(timer) === id))
+  /** The timers as the process's code sees them. Code that only reads sees no unstored change. */
+  visible(isOfRead: boolean): List.TimerList {
+    return List.onePerId(isOfRead ? this.#process.image.committedTimers : this.#upcoming)
   }
 
   /** Whether its code has marked it as busy. */

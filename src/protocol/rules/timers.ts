@@ -172,6 +172,20 @@ export const droppedBy = (result: TimersOfCopy, timers: TimerList): TimerList =>
 /** `Infinity` for an empty list. */
 export const earliestMs = (timers: TimerList): number => Math.min(...timers.map(({ atMs }) => atMs))
 
+/**
+ * Returns one entry for each id that the process has set, in the order of their times. A timer that has replaced an overdue one has
+ * the time of the overdue message, which is still to be handled.
+ */
+export const onePerId = (timers: TimerList): TimerList => {
+  const own = timers.filter(({ tag }) => tag !== "")
+  const merged = Array.from(new Set(own.map(ownId)), (id): Timer => {
+    const same = own.filter((timer) => ownId(timer) === id)
+    const current = same.find((timer) => timer.id === id) ?? { ...same[0]!, id, cron: undefined }
+    return { ...current, atMs: earliestMs(same) }
+  })
+  return merged.sort((a, b) => a.atMs - b.atMs)
+}
+
 export const wakeAt = (atMs: number): Timer => ({ id: WAKE_ID, atMs, everyMs: undefined, tag: "", payload: null })
 
 export const withoutWake = (timers: TimerList): TimerList => withoutTimer(timers, WAKE_ID)
