@@ -296,6 +296,8 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     if (this.#status === "restarting") return this.#budget?.resume(true) === true
     // A reset replaces any row, so it would store the end that an outdated copy has decided.
     if (!this.#process.isMovable || this.#process.ending.isUnconfirmed) return false
+    // Timers outlast a reset, so those of the interrupted handlers must go. The rollback would bring dropped sends back, so it is first.
+    if (this.#process.image.rollBackTurns()) this.#process.timetable.publish()
     this.#process.ending.dropSends()
     this.#restart(this.#begin("reset", "Ended"), "", false)
     return true

@@ -459,6 +459,14 @@ export class ProcessImage {
     this.#goBack(turn.checkpoint, this.decode(packSavepoint(before)) ?? before.image, turn)
   }
 
+  /** Undoes the running turns, and ignores their later changes. Returns whether there are any. */
+  rollBackTurns(): boolean {
+    const outermost = this.turns.find((turn) => !turn.isVoid)
+    for (const turn of this.turns) turn.annul()
+    if (outermost !== undefined) this.rollBack(outermost)
+    return outermost !== undefined
+  }
+
   /** Undoes all changes that are not stored, after the store has refused them. */
   rollBackUnstored(): void {
     const checkpoint = this.stored ?? this.#past.initial!

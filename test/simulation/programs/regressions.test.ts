@@ -2,7 +2,7 @@
 import { expect, it } from "@effect/vitest"
 import { violationsOf } from "./judge.ts"
 import { play } from "./play.ts"
-import type { Operation, Program } from "./program.ts"
+import type { Operation, Program, Script } from "./program.ts"
 
 const ONE_NODE: Program = {
   seed: 2,
@@ -296,3 +296,16 @@ it("a stream whose finalizer changes the state is not reported as safe to repeat
   }
   expect(await violationsOf(program)).toEqual([])
 }, 60_000)
+
+it("a reset rolls back the handler that it interrupts", async () => {
+  const body: Script = [{ kind: "after", key: 0, ms: 500 }, { kind: "send" }, { kind: "sleep", ms: 1000 }]
+  const program: Program = {
+    ...ONE_NODE,
+    clients: [
+      { node: 0, atMs: 0, body: [{ kind: "call", body: [{ kind: "mark" }] }, { kind: "call", body }] },
+      { node: 0, atMs: 300, body: [{ kind: "reset" }] }
+    ]
+  }
+  expect(await violationsOf(program)).toEqual([])
+  expect((await play(program)).reports.map(({ tag }) => tag)).not.toContain("SendsDropped")
+})
