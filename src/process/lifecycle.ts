@@ -534,10 +534,11 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
         process.existing.arrival?.endLate()
         return this.#beginServing(process.epoch)
       }
-      owner.crashed(process, exit)
       // `late` is read again, since its list of tried nodes may have grown.
       const isMoved = process.late !== undefined && process.late.from !== owner.node.section
-      if (isMoved && owner.moveOn(process, process.late!, describe(exit))) return
+      const movesOn = isMoved && owner.moveOn(process, process.late!, describe(exit))
+      owner.crashed(process, exit, movesOn)
+      if (movesOn) return
       const stop = Object.assign(this.#begin("failedWake", "Crashed"), { restartsFrom: image })
       stop.keepsName = late !== undefined
       this.#restart(stop, describe(exit), true)

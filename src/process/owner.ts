@@ -65,7 +65,8 @@ export interface OwnerOf<P> {
   readonly workload: Workload
   /** Returns the epoch of a restart, or `undefined` if the process has lost its name. */
   readonly renew: (process: P, followsLink: boolean) => number | undefined
-  readonly crashed: (process: P, exit: Failed) => void
+  /** Called when a handler or a start has died. `movesOn` says that a move follows instead of a restart. */
+  readonly crashed: (process: P, exit: Failed, movesOn?: boolean) => void
   /** Called when the process ends for good: normally, beyond its restart limit, or by a crash of a `temporary` one. */
   readonly ended: (process: P, how: "Ended" | "GivenUp" | "Crashed", detail: string) => void
   /** Called when a process with a durable name exceeds its restart limit, and pauses. */
