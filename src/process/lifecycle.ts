@@ -254,6 +254,8 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     const process = this.#process
     const finalImage = this.#stop?.finalImage
     const stop = Object.assign(this.#begin("close", reason), { finalImage })
+    // The source of a withdrawn offer still has the changes that the offer has brought.
+    if (stop.from === "prepared" && reason === "Superseded") process.image.release(0)
     process.image.closed()
     process.snapshots?.abandonWrites()
     process.existing.followers?.end(reason)

@@ -93,6 +93,8 @@ class ImageHistory {
   packed: PackedState | undefined
   committedTimers: TimerList = NO_AGENDA.timers
   journal: Map<Writer | string, UnstoredChanges> | undefined
+  /** Whether a move has brought a loose change that is not stored yet. No rollback removes it, so the journal doesn't have it. */
+  hasInheritedChange = false
   /** The turns that have not ended, the outermost first. */
   turns: ReadonlyArray<Turn> = NO_TURNS
 }
@@ -254,8 +256,18 @@ export class ProcessImage {
     return this.#past.journal !== undefined
   }
 
+  get hasInheritedChange(): boolean {
+    return this.#past.hasInheritedChange
+  }
+
   get hasLooseChange(): boolean {
-    return this.hasUnstored && this.authorsSince(0).some((author) => typeof author === "string")
+    return this.hasInheritedChange ||
+      (this.hasUnstored && this.authorsSince(0).some((author) => typeof author === "string"))
+  }
+
+  /** Called on the target of a move whose source has not stored a loose change. This instance reports the loss of that change. */
+  inheritLooseChange(): void {
+    this.#history.hasInheritedChange = true
   }
 
   warnOfLoss(why: string): void {
@@ -277,8 +289,13 @@ export class ProcessImage {
     if (this.#process.isAtomic && (this.hasLooseChange || losesStop)) this.#warnOfClose()
   }
 
-  /** Called when the changes up to a version are safe: they are stored, or a move has taken them along. */
-  forgetUpTo(version: number): void {
+  /** Called when the changes up to a version are no concern of this instance: they are stored, dropped, or with another instance. */
+  release(version: number): void {
+    this.#past.hasInheritedChange &&= false
+    this.#forgetUpTo(version)
+  }
+
+  #forgetUpTo(version: number): void {
     const { journal } = this.#past
     if (version >= this.version) return void (this.#past.journal &&= undefined)
     for (const [author, { last }] of journal ?? []) if (last <= version) journal!.delete(author)
@@ -313,7 +330,7 @@ export class ProcessImage {
   endTurn(turn: Turn): void {
     turn.close()
     this.#past.turns = this.turns.length === 1 ? NO_TURNS : this.turns.filter((other) => other !== turn)
-    if (!this.#process.isAtomic && this.turns.length === 0) this.forgetUpTo(Infinity)
+    if (!this.#process.isAtomic && this.turns.length === 0) this.#forgetUpTo(Infinity)
   }
 
   /**
@@ -398,7 +415,7 @@ export class ProcessImage {
     // Both have the same state, and one buffer takes less memory.
     if (stored.version === history.version) history.packed = stored.packed
     history.committedTimers = (stored.image.agenda ?? NO_AGENDA).timers
-    this.forgetUpTo(stored.version)
+    this.release(stored.version)
   }
 
   /** Voids the sealed images, and replaces the stored one. */
@@ -500,7 +517,7 @@ export class ProcessImage {
       else if (repeat !== undefined && mayRepeat) this.#record(author, repeat, repeat)
       else this.warnOfLoss(why)
     }
-    this.forgetUpTo(this.#process.isAtomic ? this.stored?.version ?? 0 : 0)
+    this.#forgetUpTo(this.#process.isAtomic ? this.stored?.version ?? 0 : 0)
   }
 
   // ---- starts and merges
@@ -562,7 +579,7 @@ export class ProcessImage {
     this.#origin = NOT_STARTED
     this.#set({ answers: undefined, lastWrite: undefined })
     if (this.isStopping && !keepsStop) this.setAgenda({ isStopping: false })
-    this.forgetUpTo(Infinity)
+    this.release(Infinity)
     this.#rebase(undefined)
   }
 
@@ -570,9 +587,11 @@ export class ProcessImage {
   replace({ agenda, answers, form, lastWrite, ledger, state }: Image, dropsOwn: boolean): void {
     setUnwatched(this.ref, state)
     this.#set({ answers, form, lastWrite, ledger, ...this.#process.isAtomic && { agenda } })
-    if (dropsOwn) {
-      this.#reportRemoved(this.stored?.version ?? 0, "it continues with the state of another instance", false)
-    }
+    if (!dropsOwn) return
+    const why = "it continues with the state of another instance"
+    if (this.#past.hasInheritedChange) this.warnOfLoss(why)
+    this.#past.hasInheritedChange &&= false
+    this.#reportRemoved(this.stored?.version ?? 0, why, false)
   }
 }
 

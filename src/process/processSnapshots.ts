@@ -448,9 +448,11 @@ export class ProcessSnapshots {
   /** Called when the process begins to serve. The state of `init` needs no snapshot, since the next copy would begin with it, too. */
   serves(): void {
     const { hasRun, image, type, workload } = this.#process
-    const isChanged = image.hasUnstored || image.isStopping || image.timers !== image.committedTimers
+    const isChanged = image.hasUnstored || image.hasInheritedChange || image.isStopping ||
+      image.timers !== image.committedTimers
     if (this.packed !== undefined || isChanged || this.row.orders.length > 0) {
-      const mayWait = this.isEachCall && this.isFirstDue && !hasRun && workload.store.isOverloaded
+      const mayWait = this.isEachCall && this.isFirstDue && !hasRun && workload.store.isOverloaded &&
+        !image.hasInheritedChange
       this.schedule(mayWait ? OVERLOADED_FIRST_MS : 0)
     } else if (type.implementation?.run !== undefined) this.scheduleLooseChange()
   }

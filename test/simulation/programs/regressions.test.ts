@@ -309,3 +309,24 @@ it("a reset rolls back the handler that it interrupts", async () => {
   expect(await violationsOf(program)).toEqual([])
   expect((await play(program)).reports.map(({ tag }) => tag)).not.toContain("SendsDropped")
 })
+
+it("the target of a move reports the loss of a change that its source has not stored", async () => {
+  const program: Program = {
+    ...ONE_NODE,
+    ...{ backend: "strict", nodes: 2, storeMs: 30 },
+    hooks: [
+      { place: "run", times: 1, body: [{ kind: "ensuring", body: [{ kind: "wait" }], also: [{ kind: "mark" }] }] },
+      { place: "stop", reason: "Moved", times: 1, body: [OUTAGE] }
+    ],
+    clients: [{
+      node: 0,
+      atMs: 0,
+      body: [{ kind: "call", body: [{ kind: "mark" }] }, { kind: "fault", fault: { kind: "move", forMs: 500 } }]
+    }]
+  }
+  const warningsOf = async (program: Program) =>
+    (await play(program)).reports.filter(({ text }) => text.includes("outside a turn is not stored"))
+  expect(await violationsOf(program)).toEqual([])
+  expect(await warningsOf(program)).toHaveLength(1)
+  expect(await warningsOf({ ...program, hooks: program.hooks.slice(0, 1) })).toEqual([])
+})
