@@ -147,6 +147,8 @@ const make = Effect.fnUntraced(function* (
   }
   yield* listenToCommand
   const server = bind === undefined ? undefined : yield* listen(bind, limits)
+  // This step precedes any step that can fail, since the failure would release a port that another node may share.
+  const deathProofs = yield* makeDeathProofs(server?.bound, () => sockets.flush())
   if (server !== undefined) yield* info(`"${node.id}" listens on ${formatAddress(server.address)}`)
   const own = server === undefined ? undefined : yield* ownAddress(options.advertise, server.address)
   if (server !== undefined && own !== undefined && isIPv4(server.address.host) && isIPv6(own.host)) {
@@ -162,7 +164,6 @@ const make = Effect.fnUntraced(function* (
     yield* Effect.context<never>()
   )
   yield* Effect.addFinalizer(() => withClosingClock(sockets.close))
-  const deathProofs = yield* makeDeathProofs(server?.bound, sockets.flush)
   const transport = { ...yield* Relaying.make(node.id, sockets), deathProofs }
   const { discovery = Discovery.seeds(peersOfEnvironment() ?? []) } = options
   const self: Discovery.Self = {
