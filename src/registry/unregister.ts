@@ -174,7 +174,11 @@ export class Unregistering {
     // two concurrent calls may both have ended it: an external store can't tell which one did
     if (written !== undefined && authority !== undefined) return yield* unavailable(ending, UNKNOWN_END)
     if (written !== undefined && !hasLife(ending)) return written
-    const at = directory.find(sworm, name) ?? (yield* this.#parts.lookups.locate(sworm, name))
+    const { lookups } = this.#parts
+    const located = directory.find(sworm, name) ?? (yield* lookups.locate(sworm, name))
+    // A process can be deleted before it has started, but only its holder can remove an alias.
+    const isWakingAlias = located === "moving" && directory.bestOf(sworm, name) !== undefined
+    const at = isWakingAlias ? yield* lookups.holderOf(sworm, name) : located
     // the life may have ended long before this call, and the next one have begun behind a split
     if (written !== undefined) {
       return at === undefined ? written : at === "moving" ? AGAIN : yield* unavailable(ending, LIVES_AGAIN)

@@ -13,18 +13,22 @@ type Services = Handoff.Handoff | Membership.Membership | Registry.Registry | Su
 type Operation = (players: Context.Service.Shape<typeof Players>) => Effect.Effect<unknown, unknown, Services>
 
 const operations: Record<string, Operation> = {
+  "a call by its alias": (players) => players.client(Player, "countess").Ping(),
   whereisOrRegister: (players) => players.whereisOrRegister("ada", Player, {}),
   "whereisOrRegister, twice at once": (players) =>
     Effect.forEach(["ada", "ada"], (name) => players.whereisOrRegister(name, Player, {}), { concurrency: 2 }),
   ensureAll: (players) => players.ensureAll(Player, [{ name: "ada", args: {} }]),
   register: (players) => Effect.flip(players.register("ada", Player, {})),
+  "register of its alias": (players) => Effect.flip(players.register("countess", Player, {})),
   adopt: (players) => Effect.flip(Effect.scoped(players.adopt("ada"))),
   setMetadata: (players) => players.setMetadata("ada", { level: 2 }),
+  "setMetadata by its alias": (players) => players.setMetadata("countess", { level: 3 }),
   updateMetadata: (players) => players.updateMetadata("ada", () => ({ level: 4 })),
   join: (players) => players.join("guild", "ada"),
   leave: (players) => players.leave("guild", "ada"),
   renew: (players) => players.renew("ada"),
   alias: (players) => players.alias("lovelace", "ada"),
+  "unregister of an alias": (players) => players.unregister("lovelace"),
   lookup: () => Registry.Registry.use((registry) => registry.lookup("Players", "ada", "owner")),
   move: () =>
     Effect.gen(function* () {
@@ -47,6 +51,7 @@ for (const [how, acquire] of [["at once", Effect.void], ["after a promise", Effe
     Effect.gen(function* () {
       const players = yield* Players
       yield* players.register("ada", Player, {})
+      yield* players.alias("countess", "ada")
       for (const [name, operation] of Object.entries(operations)) {
         yield* TestClock.adjust("2 minutes")
         expect(yield* players.whereis("ada"), `before ${name}`).toEqual(Option.none())

@@ -265,6 +265,7 @@ export class Directory {
     if (isSameCopy(before, after)) return
     const { name, sworm } = slot
     this.#waiters.wake(sworm, name)
+    if (!this.#waiters.isEmpty) aliasesOf(slot).forEach((alias) => this.#waiters.wake(sworm, alias))
     if (!this.changes.hasSubscribers) return
     const ref = after === undefined ? undefined : slot.ref
     this.changes.publish({ sworm, name, ref, before: before === undefined ? undefined : slot.refOf(before) })
