@@ -353,6 +353,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
         return this.#endsStreams(plan) ? code.finishStreams(reason) : undefined
       case "run":
         if (plan.run === "end in time") return code.finishRun()
+        if (plan.run === "end briefly") return code.stopRunBriefly()
         return plan.run === "end" ? code.stopRun() : undefined
       case "commit":
         return this.#needsCommit(plan) ? this.#commit(stop) : this.#lateWrite(plan)

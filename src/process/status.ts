@@ -77,7 +77,8 @@ export interface StopPlan {
   readonly handlers: "continue" | "await" | "cancel" | "interrupt"
   /** Streams and `run` end before the commit if the changes of their finalizers count. */
   readonly streams: "continue" | "end if changed" | "end"
-  readonly run: "continue" | "end" | "end in time"
+  /** `end` waits until the caller gives up, `end in time` for `shutdownTimeout`, and `end briefly` for a few seconds. */
+  readonly run: "continue" | "end" | "end in time" | "end briefly"
   readonly image: "keep" | "roll back" | "reset" | "reset at once" | "commit" | `commit ${"if needed" | "with retries"}`
 }
 
@@ -92,7 +93,7 @@ export const STOP_PLANS: Readonly<Record<StopCause, StopPlan>> = {
   move: { status: "frozen", messages: "queue", handlers: "await", streams: "end if changed", run: "end", image: "commit if needed" },
   /** A move from a node that no longer hosts the sworm. */
   eviction: { status: "frozen", messages: "queue", handlers: "await", streams: "end", run: "end", image: "commit if needed" },
-  merge: { status: "frozen", messages: "queue", handlers: "await", streams: "continue", run: "end", image: "keep" },
+  merge: { status: "frozen", messages: "queue", handlers: "await", streams: "continue", run: "end briefly", image: "keep" },
   correction: { status: "frozen", messages: "queue", handlers: "await", streams: "continue", run: "end", image: "commit" },
   /** The store decides whether the name ends. The handler at hand may be the one that waits for this decision. */
   end: { status: "frozen", messages: "queue", handlers: "continue", streams: "continue", run: "continue", image: "keep" },

@@ -36,6 +36,13 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     test: [oneRun, "closes before the execution that follows a merge"]
   },
   {
+    id: "run-blocks-merge",
+    what: "a merge waits without a limit for a run that doesn't end",
+    rule: "one run at a time",
+    edits: edit("src/process/lifecycle.ts", "code.stopRunBriefly()", "code.stopRun()"),
+    test: [oneRun, "keeps the state and warns"]
+  },
+  {
     id: "move-outruns-finalizer",
     what: "a move waits for finalizers only for handoffTimeout",
     rule: "one run at a time",

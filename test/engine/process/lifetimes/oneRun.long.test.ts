@@ -107,6 +107,22 @@ describe("the execution after a failed move", () => {
   })
 })
 
+describe("a merge", () => {
+  it.each(["a", "b"])("keeps the state and warns, if the run on %s doesn't end", async (stuck) => {
+    const { call, cluster, events, warnings } = await openWorkers(
+      (note, node) => ({ run: () => node === stuck ? batch(note, Infinity) : Effect.never }),
+      { backend: "gossip" }
+    )
+    await call("Add")
+    await cluster.part(["a"], ["b"])
+    await cluster.until("both sides run the process", () => cluster.running().length === 2)
+    await cluster.heal()
+    await cluster.pass(15 * SECOND_MS)
+    expect([cluster.running().length, await call("Add"), events.includes("StateLost")]).toEqual([1, 2, false])
+    expect(warnings()).toContainEqual(expect.stringContaining("has not ended in time for a merge"))
+  })
+})
+
 describe("the execution of the next instance", () => {
   it.each(["strict", "gossip"] as const)(
     "waits for a finalizer that outlasts handoffTimeout, and the move keeps the state, on %s",

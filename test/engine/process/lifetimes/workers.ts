@@ -1,7 +1,7 @@
 /** Processes whose hooks are supplied by each test, and a log of what those hooks do on each node. */
-import { Effect, Layer, Ref, Schema, type Scope } from "effect"
+import { Effect, Layer, Ref, Schema, type Scope, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { type Handoff, Process, Sworm } from "@sworm/sworm"
+import { type Handoff, Process, Supervisor, Sworm } from "@sworm/sworm"
 import { steer } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
 
@@ -43,6 +43,13 @@ export const openWorkers = async (hooksOn: (note: Note, node: string) => Hooks, 
   const settings = { processes: [Worker], durable, placement: steer, redistribution: "passive" } as const
   class Workers extends Sworm.Service<{ readonly "~workers": never }>()("Workers", settings) {}
   const log: Array<string> = []
+  /** The tags of the supervisor's events on all nodes. */
+  const events: Array<string> = []
+  const noting = Layer.effectDiscard(
+    Supervisor.Supervisor.use((supervisor) =>
+      Effect.forkScoped(Stream.runForEach(supervisor.events, ({ _tag }) => Effect.sync(() => events.push(_tag))))
+    )
+  )
   const layerOn = (node: string) => {
     const note: Note = (what) => Effect.sync(() => void log.push(`${what} on ${node}`))
     const { acquire, beginHandoff, init = Effect.succeed(0), run, stop } = hooksOn(note, node)
@@ -60,7 +67,7 @@ export const openWorkers = async (hooksOn: (note: Note, node: string) => Hooks, 
     return acquire === undefined ? Workers.toLayer(Worker, code) : Workers.toLayer(Worker, () => acquire, code)
   }
   const cluster = new TestCluster(
-    (node) => ({ service: Workers, layer: Layer.provide(Workers.layer, layerOn(node)) }),
+    (node) => ({ service: Workers, layer: Layer.provide(Workers.layer, [noting, layerOn(node)]) }),
     {
       transactions: durable,
       settings: { callTimeout: "40 seconds", shutdownTimeout: "20 seconds" },
@@ -78,15 +85,18 @@ export const openWorkers = async (hooksOn: (note: Note, node: string) => Hooks, 
         ({ code }) => code
       ))
   const machines = [...cluster.world.nodes.values()].map(({ machine }) => machine)
+  const warnings = () => machines.flatMap((machine) => machine.warnings)
   return {
     cluster,
     log,
+    events,
+    warnings,
     Worker,
     /** Returns the response, or the code of the error. */
     call: async (tag: Parameters<typeof call>[0]) => Effect.runSync(Effect.catch(await call(tag), Effect.succeed)),
     move: async (to = "b") => (await cluster.ended(cluster.moving(NAME, to, cluster.whereis(to, NAME)!)))._tag,
     /** The warnings about code that has outlasted a wait. */
-    overdue: () => machines.flatMap(({ warnings }) => warnings).filter((line) => line.includes("may overlap"))
+    overdue: () => warnings().filter((line) => line.includes("may overlap"))
   }
 }
 
