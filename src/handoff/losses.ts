@@ -69,7 +69,9 @@ const lossLine = (count: number, lost: ReadonlyArray<Loss>): string => {
 
 /** Warns of a state that does not fit its schema. On the last node of a cluster no failed move would show that. */
 export const warnOfUnfit = (processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
-  const withState = processes.filter(({ lifecycle, type }) => type.hasState && lifecycle.hasServed)
+  const withState = processes.filter(({ image, lifecycle, type }) =>
+    type.hasState && lifecycle.hasServed && !image.awaitsInit
+  )
   for (const process of withState.slice(0, MAX_LOOKED_AT)) {
     const encoded = process.type.state.encode(Ref.getUnsafe(process.state))
     if (encoded._tag === "Success") continue

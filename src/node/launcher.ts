@@ -6,7 +6,6 @@ import type { RegistrationId } from "../protocol/rules/ids.ts"
 import { isDone } from "../util/done.ts"
 import { countProcess, onExitOfBegun } from "../util/effectInternals.ts"
 import type { Hosted, HostedType } from "../model/hosted/hosted.ts"
-import { indexesOf } from "../model/hosted/indexes.ts"
 import type { Attachments, GivenState } from "../process/image/image.ts"
 import type { Late } from "../process/arrival.ts"
 import { LocalProcess } from "../process/localProcess.ts"
@@ -191,8 +190,7 @@ export class Launcher {
     const { node, processes } = this.#core.parts
     if (handoff !== undefined) process.snapshots?.begin(handoff.ageMs)
     else if (process.type.hasState) process.snapshots?.forget()
-    // an index has to find a process that has had no message yet
-    if (handoff === undefined && indexesOf(process.type).length > 0) process.snapshots?.begin()
+    if (!process.image.awaitsInit) process.snapshots?.initialized()
     if (!this.#core.quorum.holds(hosted)) {
       const detail = "its sworm lost its quorum while the process started"
       return Effect.andThen(process.close("Shutdown"), Exit.fail(new StartOutvoted({ name, node: node.id, detail })))

@@ -43,6 +43,7 @@ export class Followers {
     const process = this.#process
     const { snapshots, status } = process
     if (status === "starting" || status === "prepared" || status === "restarting") return undefined
+    if (process.image.awaitsInit) return undefined
     if (process.isAtomic) return snapshots!.isStoredInEpoch ? () => snapshots!.lastState : undefined
     if (!process.isFree) return undefined
     process.image.watchState()

@@ -482,7 +482,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
         const exit = yield* Effect.exit(code.start(stop.restartsFrom))
         if (this.#stop !== stop) return yield* code.closeNow("Superseded")
         if (exit._tag === "Success") {
-          process.snapshots?.restarted()
+          process.snapshots?.initialized()
           return this.#beginServing(process.epoch)
         }
         why = describe(exit)
@@ -535,6 +535,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
       if (this.#status !== "waking") return yield* code.closeNow("Superseded")
       if (exit._tag === "Success") {
         process.existing.arrival?.endLate()
+        process.snapshots?.initialized()
         return this.#beginServing(process.epoch)
       }
       // `late` is read again, since its list of tried nodes may have grown.

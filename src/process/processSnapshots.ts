@@ -10,6 +10,7 @@
  */
 import { Deferred, Effect, Exit, Fiber } from "effect"
 import type { SnapshotPlan } from "../model/hosted/hosted.ts"
+import { indexesOf } from "../model/hosted/indexes.ts"
 import { RowCursor } from "../model/rows/rowCursor.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import { isPending } from "../protocol/rules/collections.ts"
@@ -276,9 +277,12 @@ export class ProcessSnapshots {
     this.#disown()
   }
 
-  /** Called after a restart. If that was from the args, the new state replaces the old one at the replicas. */
-  restarted(): void {
-    if (this.#isReset) this.begin()
+  /**
+   * Called when `init` has returned. After a reset, the new state replaces the old one at the replicas. A first state is stored if
+   * its type has an index, which has to find a process that has had no message yet.
+   */
+  initialized(): void {
+    if (this.#isReset || (this.packed === undefined && indexesOf(this.#process.type).length > 0)) this.begin()
   }
 
   /** Called when the store has refused the waiting turns. Timers wait for the next successful write, so one is scheduled. */
@@ -302,11 +306,13 @@ export class ProcessSnapshots {
 
   // ---- commits
 
-  /** Writes the working image. During a turn or a restart that has changes which don't count, so the stored image is written. */
+  /** Writes the working image, or else the stored one: the working image doesn't count during a turn or a restart, or without a state. */
   get commit(): Effect.Effect<CommitOutcome> {
     const process = this.#process
     return Effect.suspend(() =>
-      process.isFree && process.status !== "restarting" ? this.#commitWorking() : this.#commitStored()
+      process.isFree && process.status !== "restarting" && !process.image.awaitsInit
+        ? this.#commitWorking()
+        : this.#commitStored()
     )
   }
 

@@ -64,6 +64,17 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     test: [stopBeforeInit, "disturbs nothing if init fails"]
   },
   {
+    id: "state-before-init",
+    what: "a process whose init is deferred has undefined as its state",
+    rule: "order of a move",
+    edits: edit(
+      "src/process/processCode.ts",
+      "if (handoff !== undefined) process.image.start(handoff)",
+      "process.image.start(handoff ?? { state: undefined })"
+    ),
+    test: [`${folder}/awaitingInit.long.test.ts`, "shows its followers the state of init"]
+  },
+  {
     id: "move-costs-name",
     what: "a process that starts nowhere after a move loses its name",
     rule: "order of a move",

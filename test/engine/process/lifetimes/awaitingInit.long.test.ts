@@ -1,0 +1,111 @@
+// After a move without a state, a process has no state until its deferred `init` returns. Nothing may use a state meanwhile.
+import { describe, expect, it } from "@effect/vitest"
+import { Effect, Layer, Ref, Schema, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { Handoff, Index, Process, Supervisor, Sworm, View } from "@sworm/sworm"
+import { steer } from "../../support.ts"
+import { TestCluster } from "../../testCluster.ts"
+
+const NAME = "room@a"
+const INIT_MS = 3000
+
+const slowOnB = (node: string): Effect.Effect<void> => node === "b" ? Effect.sleep(INIT_MS) : Effect.void
+
+interface RoomOptions {
+  readonly durable?: boolean
+  /** Runs in `init` on each node. `setTimer` sets a timer that never fires during a test. */
+  readonly onInit?: (node: string, setTimer: Effect.Effect<unknown>) => Effect.Effect<unknown, string>
+}
+
+/** Moves a room, whose state is the node on which `init` has run, from `a` to `b`. Returns while `init` runs there. */
+const moveRoom = async ({ durable = false, onInit = slowOnB }: RoomOptions = {}) => {
+  const Room = Process.make("Room", {
+    state: Schema.Struct({ node: Schema.String }),
+    protocol: [Rpc.make("Tick"), Rpc.make("Crash")]
+  })
+  const Where = View.of(Room, "Where", Schema.String, ({ node }) => node)
+  const byNode = durable ? Index.of(Room, "byNode", ({ node }) => [node]) : undefined
+  const settings = { processes: [Room], durable, placement: steer, redistribution: "passive" } as const
+  class Rooms extends Sworm.Service<{ readonly "~rooms": never }>()("Rooms", settings) {}
+  const [events, saved]: [Array<string>, Array<unknown>] = [[], []]
+  const noting = Layer.effectDiscard(
+    Supervisor.Supervisor.use((supervisor) =>
+      Effect.forkScoped(Stream.runForEach(supervisor.events, ({ _tag }) => Effect.sync(() => events.push(_tag))))
+    )
+  )
+  const codeOn = (node: string) =>
+    Rooms.toLayer(Room, {
+      init: ({ timers }) => Effect.as(onInit(node, timers.after("Tick", "1 hour")), { node }),
+      beginHandoff: () => Effect.succeed(Handoff.restart),
+      stop: (_, { state }) => Effect.map(Ref.get(state), (last) => void saved.push(last)),
+      handlers: { Tick: () => Effect.void, Crash: () => Effect.die("as the test says") }
+    })
+  const cluster = new TestCluster(
+    (node) => ({ service: Rooms, layer: Layer.provide(Rooms.layer, [noting, codeOn(node)]) }),
+    { transactions: durable, strict: () => ({ sleepingNames: durable }) }
+  )
+  await cluster.form("a", "b")
+  await cluster.get("a", (rooms) => rooms.register(NAME, Room, {}))
+  await cluster.ended(cluster.moving(NAME, "b", "a"))
+  const warnings = () => cluster.world.nodes.get("b")!.machine.warnings
+  return { Room, Rooms, Where, byNode, cluster, events, saved, warnings }
+}
+
+describe("a process whose init is deferred, and that has got no state,", () => {
+  it("shows its followers the state of init as their first value", async () => {
+    const { cluster, Where } = await moveRoom()
+    expect(await cluster.get("b", (rooms) => Stream.runCollect(Stream.take(rooms.follow(Where, NAME), 1)))).toEqual([
+      "b"
+    ])
+  })
+
+  it("stores nothing while init runs, although that sets a timer", async () => {
+    const { cluster, warnings } = await moveRoom({
+      durable: true,
+      onInit: (node, setTimer) => node === "b" ? Effect.andThen(setTimer, slowOnB(node)) : Effect.void
+    })
+    await cluster.pass(2 * INIT_MS)
+    expect(warnings()).toEqual([])
+  })
+
+  it("is indexed by the state of init before its first message", async () => {
+    const { byNode, cluster, Rooms } = await moveRoom({ durable: true })
+    await cluster.pass(2 * INIT_MS)
+    const found = await cluster.get("b", () => Stream.runCollect(Index.find(Rooms, byNode!)) as Effect.Effect<unknown>)
+    expect(found).toEqual([{ name: NAME, key: ["b"] }])
+  })
+
+  it("reports no loss if it crashes with the state of init", async () => {
+    const { cluster, events, Room } = await moveRoom()
+    await cluster.pass(2 * INIT_MS)
+    events.length = 0
+    await cluster.ask("b", (rooms) => rooms.client(Room, NAME).Crash())
+    await cluster.pass(2 * INIT_MS)
+    expect(events).toContain("Crashed")
+    expect(events).not.toContain("StateLost")
+  })
+
+  it("doesn't warn of an invalid state if the last node leaves", async () => {
+    const { cluster, warnings } = await moveRoom({ onInit: (node) => node === "b" ? Effect.never : Effect.void })
+    const logged = warnings()
+    await cluster.leave("a")
+    await cluster.leave("b")
+    expect(logged.filter((line) => line.includes("could not move"))).toEqual([])
+  })
+
+  it("gets no call of its stop hook during a retry of init", async () => {
+    let starts = 0
+    // The process starts on a, fails on b and on a, and then retries.
+    const onInit = () =>
+      ++starts === 1
+        ? Effect.void
+        : starts < 4
+        ? Effect.fail("no setting")
+        : Effect.uninterruptible(Effect.sleep(20_000))
+    const { cluster, saved } = await moveRoom({ onInit })
+    await cluster.until("the retry has begun", () => starts === 4)
+    await cluster.get("a", (rooms) => rooms.unregister(NAME))
+    await cluster.pass(30_000)
+    expect(saved).toEqual([{ node: "a" }])
+  })
+})
