@@ -71,6 +71,15 @@ describe("a sender that is ending", () => {
     assert.strictEqual(bank.count("+late"), 0)
   })
 
+  it("keeps rejecting calls after its stop, and ends, although an unregister has failed meanwhile", async () => {
+    const bank = await openAlone()
+    await bank.done("a", ADA, `>${BO} wait door`, "stop")
+    assert.include(textOf(await bank.cluster.ask("a", (names) => names.unregister(ADA))), "stays registered")
+    assert.include(textOf(await bank.do("a", ADA, "+late")), "it is ending")
+    bank.opened.add("door")
+    await gone(bank, ADA)
+  })
+
   it("goes on as before if unregister fails, and keeps its refunds", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} sleep 500;fail`, `>${BO} wait door`)
