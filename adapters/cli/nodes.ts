@@ -136,6 +136,7 @@ export class LocalNodes {
         ...this.#env.inherited,
         ...this.#portVariable(at),
         SWORM_NUMBER: `${at + 1}`,
+        SWORM_RUN_PID: `${process.pid}`,
         SWORM_LISTEN: this.#listenOf(at),
         ...this.#peerVariables(),
         SWORM_SHOWN_AT: this.#shownAtOf(at)

@@ -39,7 +39,7 @@ export const mayBeSet = (name: string): boolean => !isReadable(name) || (process
 
 /** Reads a variable that replaces an omitted option: `sworm run` sets them for each of its nodes. */
 export const variable = (
-  name: "SWORM_LISTEN" | "SWORM_PEERS" | "SWORM_RUN_PEERS" | "SWORM_SHOWN_AT" | "SWORM_STRICT"
+  name: "SWORM_LISTEN" | "SWORM_PEERS" | "SWORM_RUN_PEERS" | "SWORM_RUN_PID" | "SWORM_SHOWN_AT" | "SWORM_STRICT"
 ): string | undefined => {
   const value = isReadable(name) ? process?.env[name] : undefined
   return value === "" ? undefined : value

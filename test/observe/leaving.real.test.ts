@@ -19,7 +19,7 @@ const start = Effect.fnUntraced(function* (on: RuntimeName, args: ReadonlyArray<
 })
 
 const cases: ReadonlyArray<readonly [on: RuntimeName, ...args: ReadonlyArray<string>]> = [
-  ...runtimeNames.flatMap((on) => [[on, "own"], [on, "windows"]] as const),
+  ...runtimeNames.flatMap((on) => [[on, "own", "managed"], [on, "windows"]] as const),
   ["node", "windows", "own"],
   ["node", "stays"]
 ]
@@ -46,3 +46,10 @@ for (const on of runtimeNames) {
       yield* waitUntil("the program has ended", () => said().includes("has ended (exit code 0)"))
     }), timeout_ms)
 }
+
+it.live("sends nothing through a channel of the program's own", () =>
+  Effect.gen(function* () {
+    const { said } = yield* start("node", ["forks"])
+    assert.include(said(), "the child has exited with 0")
+    assert.notInclude(said(), "the child has sent")
+  }), timeout_ms)

@@ -3,9 +3,13 @@
  *
  * - `windows` imitates that system, on which a program that signals itself is killed.
  * - `own` handles SIGTERM in the program, and uses the layers without `Setup`.
+ * - `managed` listens for the messages of a process manager.
+ * - `forks` first runs itself as a child, and prints that child's messages.
  * - `ends` closes the node and does nothing else, and `stays` closes the node and keeps running.
  */
 import { Console, Effect, Layer, ManagedRuntime } from "effect"
+import { fork } from "node:child_process"
+import { once } from "node:events"
 import process from "node:process"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Gossip from "@sworm/sworm/gossip"
@@ -18,6 +22,15 @@ if (has("windows")) {
   const kill = process.kill.bind(process)
   Object.defineProperty(process, "platform", { value: "win32" })
   process.kill = (pid) => kill(pid, "SIGKILL")
+}
+
+if (has("managed")) process.on("message", () => {})
+
+if (has("forks")) {
+  const child = fork(process.argv[1]!, ["ends"], { silent: true })
+  child.on("message", (message) => console.log("the child has sent", message))
+  const [code] = await once(child, "close")
+  console.log(`the child has exited with ${code}`)
 }
 
 const Job = Process.make("Job", { protocol: [] })

@@ -47,12 +47,15 @@ const onMessage = (message: unknown): void => {
   if (message === LEAVE) raiseSignal()
 }
 
+/** A program that a node has forked inherits the command's variables, but its channel leads to that node. */
+const isChildOfCommand = (): boolean => process.send !== undefined && variable("SWORM_RUN_PID") === `${process.ppid}`
+
 /** The number of open scopes of `listenToCommand`. They share one listener, so that a request raises one signal. */
 let scopes = 0
 
 /** Under `sworm run`, accepts the command's request while the scope is open. The listener keeps the program alive. */
 export const listenToCommand: Effect.Effect<void, never, Scope.Scope> = Effect.suspend(() =>
-  process.send === undefined || variable("SWORM_RUN_PEERS") === undefined ? Effect.void : Effect.acquireRelease(
+  !isChildOfCommand() ? Effect.void : Effect.acquireRelease(
     Effect.sync(() => {
       if (++scopes > 1) return
       process.on("message", onMessage)
@@ -63,6 +66,8 @@ export const listenToCommand: Effect.Effect<void, never, Scope.Scope> = Effect.s
         if (--scopes > 0) return
         send(process, STOPS_LISTENING)
         process.off("message", onMessage)
+        // A listener that the program has for a process manager, such as pm2, would keep the program alive through the channel.
+        process.channel?.unref()
       })
   )
 )
