@@ -10,6 +10,12 @@ export interface CallNumber {
   readonly settled: number
 }
 
+/**
+ * How often a rejected call is retried. The pauses add up to about 30 seconds, like the timeout of a call, because a busy
+ * process can stay overloaded until the cluster has noticed that a node was killed.
+ */
+const RETRIES = 11
+
 export class Calls {
   readonly #repeats: number
   /** Pending calls; numbers rise, so the lowest is first. */
@@ -30,7 +36,7 @@ export class Calls {
       this.#open.add(call)
       const attempt = (left: number): Effect.Effect<unknown, E> =>
         Effect.catchIf(
-          SwormError.retrySafely(Effect.suspend(() => request({ call, settled: this.#settled })), { times: 6 }),
+          SwormError.retrySafely(Effect.suspend(() => request({ call, settled: this.#settled })), { times: RETRIES }),
           (error) => left > 0 && isUnknown(error),
           () => {
             this.repeated++
