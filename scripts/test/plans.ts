@@ -65,7 +65,8 @@ export const ciList: ReadonlyArray<string> = [
 
 const simulation = (title: string, ...args: ReadonlyArray<string>): SimulationStage => ({ title, args })
 
-const generatedPrograms: SimulationStage = simulation("generated programs", "--programs", "--seeds", "800", "--brief")
+const generatedPrograms = (seeds: number): SimulationStage =>
+  simulation("generated programs", "--programs", "--seeds", `${seeds}`, "--brief")
 
 const otherSimulations: ReadonlyArray<SimulationStage> = [
   simulation("simulation", "--seeds", "80"),
@@ -90,7 +91,7 @@ const onOtherRuntimes = (files: Files): ReadonlyArray<TestStage> =>
 export const ciPlan = (files: Files): ReadonlyArray<Stage> => {
   const quick = files.filter((file) => suiteOf(file) === "quick")
   const listed = files.filter((file) => suiteOf(file) !== "quick" && ciList.some((prefix) => file.startsWith(prefix)))
-  return [...stagesOn("node", listed), ...onOtherRuntimes([...quick, ...listed]), generatedPrograms]
+  return [...stagesOn("node", listed), ...onOtherRuntimes([...quick, ...listed]), generatedPrograms(800)]
 }
 
 /** The stages of `npm run test:all`. */
@@ -98,7 +99,8 @@ export const allPlan = (files: Files): ReadonlyArray<Stage> => [
   ...stagesOn("node", files),
   ...onOtherRuntimes(files),
   ...otherSimulations,
-  generatedPrograms
+  // A series of this length also has to reach each row of `STOP_PLANS` and each kind of fault.
+  generatedPrograms(2000)
 ]
 
 /** Adapts a plan to a machine without a current Node: Node's files go to `substitute`, unless they run there anyway. */

@@ -61,7 +61,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["Membership.Membership", "membership", { "members changes awaitSynced": NO_MODEL }],
   ["Process", "Process"],
   ["Process.Self", "self", { token: NO_MODEL }],
-  ["Process.Timers", "timers", { "dueAt list": "They read the timers, whose firings are simulated." }],
+  ["Process.Timers", "timers", { dueAt: "It reads the list of timers, which is simulated." }],
   ["Sends.Sender", "self"],
   ["Log.LogOf", "log"],
   ["Collection.Collection", "statement|entries", { "type name": "They are constants." }],

@@ -223,7 +223,7 @@ class ScriptWriter {
   }
 
   /** Writes a client that prepares the others: it starts processes, and links them, joins a group or follows the view. */
-  writeRegular(): P.Script {
+  writePreparation(): P.Script {
     if (this.#theme.isLinked) {
       const starts = this.#names.map((target): P.Operation => ({ kind: "call", target, body: [{ kind: "mark" }] }))
       return [...starts, { kind: "link", key: this.#dice.below(2) }]
@@ -381,8 +381,8 @@ export const generate = (seed: number): P.Program => {
     const skips = (place === "acquire" || place === "init") && dice.chance(0.3) && { skips: 1 }
     return [{ place, ...reason, ...skips, times: dice.pick([1, 2, 4]), body: writer.writeHook(place) }]
   })
-  const regular: ReadonlyArray<P.Client> = dice.chance(0.8)
-    ? [{ node: dice.below(setup.nodes), atMs: 0, body: writer.writeRegular() }]
+  const preparing: ReadonlyArray<P.Client> = dice.chance(0.8)
+    ? [{ node: dice.below(setup.nodes), atMs: 0, body: writer.writePreparation() }]
     : []
   const clients = Array.from({ length: dice.pick([2, 3, 5, 8]) }, (): P.Client => ({
     node: dice.below(setup.nodes),
@@ -391,5 +391,5 @@ export const generate = (seed: number): P.Program => {
       dice.pick([0, writer.duration(), 3 * writer.duration(), 1500, 1500, dice.pick([5000, 12_000])]),
     body: writer.write("client", dice.pick([8, 15, 30]))
   }))
-  return withFaults({ ...setup, hooks, clients: [...regular, ...clients] }, theme.faults, writer, dice)
+  return withFaults({ ...setup, hooks, clients: [...preparing, ...clients] }, theme.faults, writer, dice)
 }

@@ -105,6 +105,8 @@ export interface Step extends Span {
   watched?: Map<string, string>
   /** The stream of a follower without a duration. */
   following?: Span
+  /** The ids in the list of timers, right after this step has set or cancelled a timer. */
+  listed?: ReadonlyArray<string>
   /** The names in the result of a `multicall`. */
   members?: ReadonlyArray<string>
 }

@@ -212,6 +212,8 @@ export class Interpreter {
     const [self, timers, entries] = [frame.self!, frame.timers!, this.declarations.entries!]
     const timer = [{ step: id }, { id: `timer${key}` }] as const
     const mark = () => Ref.update(self.state, (state) => ({ ...state, marks: [...state.marks, id] }))
+    const andList = (change: Effect.Effect<void>) =>
+      Effect.map(Effect.andThen(change, timers.list!), (entries) => step.listed = entries.map((entry) => entry.id))
     switch (kind) {
       case "mark":
         return mark()
@@ -243,13 +245,13 @@ export class Interpreter {
       case "count":
         return Effect.map(entries.count(self), (found) => step.count = found)
       case "after":
-        return timers.after("timer", ms, ...timer)
+        return andList(timers.after("timer", ms, ...timer))
       case "every":
-        return timers.every("timer", ms, ...timer)
+        return andList(timers.every("timer", ms, ...timer))
       case "cron":
-        return timers.cron!("timer", Cron.parseUnsafe(`*/${ms / 1000} * * * * *`), ...timer)
+        return andList(timers.cron!("timer", Cron.parseUnsafe(`*/${ms / 1000} * * * * *`), ...timer))
       case "cancel":
-        return timers.cancel(`timer${key}`)
+        return andList(timers.cancel(`timer${key}`))
       case "stop":
         return self.stop
       default:

@@ -120,8 +120,17 @@ const findAwake = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
     .map(({ name, status }) => `${name} is still in memory, and ${status}`)
 }
 
+/** "Rebalancing doesn't return the process to a node where it has failed, until that node has restarted." */
+const hasFailedOn = (node: string | undefined, name: string, { runs }: History): boolean =>
+  runs.some((run) =>
+    run.name === name && run.node === node && isOneOf(run.place, ["acquire", "init"]) && run.outcome !== "ok"
+  )
+
 const findMisplaced = async (cluster: Cluster): Promise<ReadonlyArray<string>> =>
-  (await explainAll(cluster)).filter(({ holder, home }) => holder !== undefined && holder.node !== home)
+  (await explainAll(cluster))
+    .filter(({ holder, home, name }) =>
+      holder !== undefined && holder.node !== home && !hasFailedOn(home, name, cluster.history)
+    )
     .map(({ name, why }) => `${name} is not at its home: ${why}`)
 
 const findDisagreements = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
@@ -236,9 +245,11 @@ const settle = async (cluster: Cluster, program: Program): Promise<void> => {
   await eventually(cluster, "watch", () => findStaleWatches(cluster))
   await eventually(cluster, "monitor", () => findStaleMonitors(cluster))
   if (hasHook(program, "singleton")) {
-    await eventually(cluster, "singleton", () => Promise.resolve(findWrongSingletons(cluster)))
+    await eventually(cluster, "singleton", () => Promise.resolve(findWrongSingletons(cluster)), T.RECOVERY_MS)
   }
-  if (openFollowers(cluster).length > 0) await eventually(cluster, "follow", () => findStaleFollowers(cluster))
+  if (openFollowers(cluster).length > 0) {
+    await eventually(cluster, "follow", () => findStaleFollowers(cluster), T.RECOVERY_MS)
+  }
 }
 
 // ---- the evidence
@@ -247,7 +258,7 @@ const settle = async (cluster: Cluster, program: Program): Promise<void> => {
 const pausesAfterStop = ({ options }: Program): boolean =>
   options.restart === "permanent" && options.restartLimit?.max === 0
 
-/** Every name must respond at once. Only the request by which a process notices lost writes may fail, and is repeated. */
+/** Every name must respond at the first attempt. Only the request by which a process notices lost writes may fail, and is repeated. */
 const callAll = (cluster: Cluster, kind: "read" | "call"): Promise<void> =>
   eventually(cluster, "response", async () => {
     const { history } = cluster

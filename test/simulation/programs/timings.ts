@@ -65,7 +65,7 @@ export const FOLLOW_EVERY_MS = 50
 
 export const closeMsOf = ({ options: { shutdownTimeout } }: Program): number =>
   resolveProcessOptions({ shutdownTimeout }).shutdownTimeoutMs
-export const startMsOf = ({ options }: Program): number => options.startTimeout ?? START_MS
+export const maxRestartsOf = ({ options }: Program): number => (options.restartLimit ?? defaults.restartLimit).max
 export const keysMsOf = ({ options }: Program): number => options.rememberKeys ?? defaults.rememberKeysMs
 
 // ---- the work of Sworm itself
@@ -89,3 +89,9 @@ const MOVE_TRIPS = 6
  */
 export const promptMs = (program: Program): number =>
   Math.max(DUE_NAMES_MS, LOOSE_CHANGE_MS, SYNC_MS) + (START_TRIPS + MOVE_TRIPS) * roundTripMs(program)
+
+/** A query may first build its index, in five steps that each need no more than a start. */
+export const queryMs = (program: Program): number => 5 * promptMs(program)
+
+/** An overloaded mailbox "accepts a call only if the handler can start within a quarter of the call's timeout". */
+export const admissionMs = (timeoutMs: number): number => timeoutMs / 4

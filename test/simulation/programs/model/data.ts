@@ -274,7 +274,9 @@ export const dataRules: ReadonlyArray<Rule> = [{
         place === "init" || (place === "stop" && reason !== "Superseded")
       )
       const hasGoneBack = later.some(({ place, state }) => place === "call" && !state.marks.includes(mark.id))
-      if (hasGoneBack && !hasStopped && !facts.isReported(mark.target, mark.startMs, /^Warning/)) {
+      if (
+        hasGoneBack && !hasStopped && !facts.isReported(mark.target, mark.startMs, /^Warning .*(earlier state|lost)/)
+      ) {
         yield { at: mark, text: "nothing reports its loss" }
       }
     }

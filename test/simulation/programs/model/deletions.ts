@@ -4,7 +4,7 @@ import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { each, type Rule } from "./rule.ts"
 import { is, isComplete } from "./terms.ts"
-import { DISTURBED_REQUEST, longestIdleMs, OWN_NAME_IN_HOOK, receiversOf } from "./waits.ts"
+import { DISTURBED_REQUEST, holdsMailbox, longestIdleMs, OWN_NAME_IN_HOOK, receiversOf } from "./waits.ts"
 
 const startsReceiver = ({ operation }: Step): boolean => operation.variant === "start"
 
@@ -56,7 +56,12 @@ export const deletionRules: ReadonlyArray<Rule> = [{
   cites: ["guarantees", "A busy sender doesn't block a deletion"],
   needs: "intact database",
   check: each(["unregister"], (step, facts) => {
-    const idleMs = longestIdleMs(receiversOf(step.target, step.end, facts), step, facts)
+    const idleMs = longestIdleMs(
+      receiversOf(step.target, step.end, facts),
+      step,
+      facts,
+      (run) => run !== step.run && holdsMailbox(run)
+    )
     return step.outcome !== "killed" && idleMs > T.END_CLOSE_MS + T.promptMs(facts.program) &&
       `it has waited for ${idleMs.toFixed()} ms in which neither the process nor its receivers were busy`
   }),

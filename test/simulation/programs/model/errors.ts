@@ -6,7 +6,15 @@ import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { type Allowance, each, type Quotation, type Rule } from "./rule.ts"
 import { extended, intersect, is, isComplete, isStart, lengthOf, overlap, ROUGH, STOPPING } from "./terms.ts"
-import { isBackingOff, longestIdleMs, needlessWaitMs, OWN_NAME_IN_HOOK, QUICK, receiversOf } from "./waits.ts"
+import {
+  holdsMailbox,
+  isBackingOff,
+  longestIdleMs,
+  needlessWaitMs,
+  OWN_NAME_IN_HOOK,
+  QUICK,
+  receiversOf
+} from "./waits.ts"
 
 export const REQUESTS = [...P.CALLS, "stream", "commit"] as const
 
@@ -28,10 +36,19 @@ const belongsToInstance = (request: Step): boolean => is(request, "stream", "com
 const startsOf = ({ id, end, target }: Step, { runs }: Facts): ReadonlyArray<Run> =>
   runs.filter((run) => run.name === target && isStart(run) && run.id < end && run.end > id)
 
-/** Whether a request has lasted as long as its own timeout, or as the shortest default timeout. */
-const hasReachedLimit = (request: Step, { program }: Facts): boolean =>
-  lengthOf(request) + T.roundTripMs(program) >=
-    Math.min((is(request, "stream") ? undefined : request.operation.ms) ?? Infinity, T.CHANGE_TIMEOUT_MS)
+/** Whether a request has lasted as long as its timeout. */
+const hasReachedLimit = (request: Step, { program }: Facts): boolean => {
+  const defaultMs = is(request, ...REQUESTS, "multicall", "relay") ? T.CALL_TIMEOUT_MS : T.CHANGE_TIMEOUT_MS
+  const ownMs = is(request, "stream") ? undefined : request.operation.ms
+  return lengthOf(request) + T.roundTripMs(program) >= (ownMs ?? defaultMs)
+}
+
+/** Whether the target of a request is itself waiting for a request. */
+const isTargetWaiting = (request: Step, { allSteps }: Facts): boolean =>
+  allSteps.some((step) =>
+    step.run.name === request.target && step.run.place !== "client" && is(step, ...REQUESTS, "relay") &&
+    overlap(step, request)
+  )
 
 /** Whether the user's code has kept a request waiting, apart from the short times that Sworm needs in between. */
 const waitsForCode = (request: Step, facts: Facts): boolean => {
@@ -49,7 +66,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
     "name has ended",
     ["NotRegistered", "Unregistered", "StartFailed", ...CUT_OFF],
     ["process-reference", "If the process is deleted, queued messages fail with Stopped."],
-    ({ end, target }, facts) => facts.mayEnd(target, end)
+    (request, facts) => facts.mayEndDuring(request.target, request)
   ),
   cause(
     "name is not registered yet",
@@ -67,13 +84,22 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
     "circular call",
     ["Reentrant"],
     ["calls", "Sworm detects the cycle, and fails B's call with Reentrant."],
-    ({ run }) => run.place !== "client"
+    (request, facts) => request.run.place !== "client" && isTargetWaiting(request, facts)
   ),
   cause(
     "full mailbox",
     ["MailboxFull"],
     ["calls", "The process has too many queued messages"],
-    (_, { program }) => program.options.mailboxCapacity !== undefined
+    (request, facts) =>
+      facts.program.options.mailboxCapacity !== undefined &&
+      (!facts.isUndisturbed(request.target, request) ||
+        facts.runs.some((run) =>
+          run.name === request.target && run.place !== "client" && run.id < request.end &&
+          run.endMs >= request.startMs - T.promptMs(facts.program)
+        ) ||
+        facts.allSteps.some((other) =>
+          other !== request && other.target === request.target && is(other, ...REQUESTS) && overlap(other, request)
+        ))
   ),
   cause(
     "overloaded mailbox",
@@ -82,10 +108,10 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
     (request, facts) => {
       // A process estimates the wait in its mailbox from its earlier turns, and from the restarts between them.
       const earlier = facts.runs.filter((run) =>
-        run.name === request.target && run.id < request.end && !P.isOneOf(run.place, ["client", "run"])
+        run.name === request.target && run.id < request.end && holdsMailbox(run)
       )
       const busyMs = earlier.reduce((sum, run) => sum + lengthOf(run) + T.commitMs(facts.program), 0)
-      return busyMs > (request.operation.ms ?? T.CALL_TIMEOUT_MS) / 4
+      return busyMs > T.admissionMs(request.operation.ms ?? T.CALL_TIMEOUT_MS)
     }
   ),
   cause(
@@ -105,16 +131,18 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
     ["Crashed"],
     ["supervision", "During the pause, calls fail immediately with Crashed."],
     (request, facts) =>
-      facts.events(request.target, "GivenUp").some(({ atMs }) =>
+      facts.failuresOf(request.target).some((atMs) =>
         intersect({ startMs: atMs, endMs: atMs + T.MAX_PAUSE_MS }, request)
       )
   ),
   cause(
     "process has crashed during the handler",
-    ["Crashed", "OutcomeUnknown"],
+    ["Crashed", "OutcomeUnknown", "Timeout"],
     ["calls", "The process was lost during the call."],
     (request, facts) =>
-      request.runs.some((run) => !isComplete(run) || facts.crashesDuring(run, { ...run, endMs: request.endMs }))
+      request.runs.some((run) =>
+        (!isComplete(run) && request.error !== "Timeout") || facts.crashesDuring(run, { ...run, endMs: request.endMs })
+      )
   ),
   cause(
     "instance of a stream or a commit has closed",
@@ -195,19 +223,29 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
     ["Unavailable"],
     ["process-reference", "the change that closes the cycle fails immediately with Unavailable."],
     (step, facts) =>
-      isStart(step.run) && is(step, ...P.NAMING) && startsOf(step, facts).some((start) => start !== step.run)
+      isStart(step.run) && is(step, ...P.NAMING) && lengthOf(step) < T.promptMs(facts.program) &&
+      startsOf(step, facts).some((start) =>
+        start !== step.run && start.steps.some((one) => is(one, ...P.NAMING) && overlap(one, step))
+      )
   ),
   cause(
     "index is being built",
     ["IndexUnavailable"],
     ["guarantees", "Otherwise, the query fails with IndexUnavailable."],
-    (request, { faults }) => request.detail!.includes("being built") || faults.during(request, STOPPING).length > 0
+    (request, { faults, history }) =>
+      // The hosts build an index when they start.
+      faults.during(request, STOPPING).length > 0 ||
+      history.uptimes.some(({ readyMs, startMs }) => intersect({ startMs, endMs: readyMs + T.RECOVERY_MS }, request))
   ),
   cause(
     "own name in a hook",
     ["Unavailable"],
     OWN_NAME_IN_HOOK.cites,
-    (step, facts) => OWN_NAME_IN_HOOK.applies(step, facts) || step.detail!.includes("its own name in init")
+    (step, facts) =>
+      OWN_NAME_IN_HOOK.applies(step, facts) ||
+      // Finalizers and fibers that outlive their instance follow the rule for the hook.
+      (step.target === step.run.name && step.run.place !== "client" &&
+        (step.isFinalizer || facts.outlivesInstance(step)))
   ),
   cause(
     "fault on its path",
@@ -229,11 +267,10 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
 const INTERRUPTION_CAUSES: ReadonlyArray<Allowance<Run>> = [{
   id: "caller has left",
   cites: ["internals/programs", "Sworm interrupts a handler only if its caller has left or its process stops"],
-  applies: (turn) => {
+  applies: (turn, facts) => {
     if (!isTurn(turn)) return false
     const { end, error, outcome } = turn.cause!
-    const hasTimedOut = error === "Timeout" ||
-      (is(turn.cause!, "multicall") && lengthOf(turn.cause!) >= T.CALL_TIMEOUT_MS - T.ROUNDING_MS)
+    const hasTimedOut = (error === "Timeout" || is(turn.cause!, "multicall")) && hasReachedLimit(turn.cause!, facts)
     return turn.place === "commit" ||
       (turn.place === "call" && (end < turn.end || hasTimedOut || outcome === "interrupted"))
   }
@@ -241,7 +278,7 @@ const INTERRUPTION_CAUSES: ReadonlyArray<Allowance<Run>> = [{
   id: "process stops",
   cites: ["process-reference", "Sworm interrupts the running handler."],
   applies: (turn, facts) =>
-    isTurn(turn) && (facts.crashesDuring(turn, turn) || facts.mayEnd(turn.name, turn.end) ||
+    isTurn(turn) && (facts.crashesDuring(turn, turn) || facts.mayEndDuring(turn.name, turn) ||
       facts.faults.onProcess(turn.name, turn).length > 0 || facts.faults.isSplit(turn.name, turn))
 }, {
   id: "caller is out of reach",

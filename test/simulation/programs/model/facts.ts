@@ -1,10 +1,10 @@
 /** The questions that several rules ask about a history: what has overlapped, crashed, ended or been reported. */
-import { type History, isTurn, type Report, type Run, type Shown, type Step } from "../history.ts"
+import { type History, isTurn, type Report, type Run, type Shown, type Span, type Step } from "../history.ts"
 import * as P from "../program.ts"
 import * as T from "../timings.ts"
 import { Fates } from "./fates.ts"
 import { Faults } from "./faults.ts"
-import { DISTURBING, extended, intersect, is, isComplete, isStart, overlap, type Period } from "./terms.ts"
+import { DISTURBING, extended, intersect, is, isComplete, isStart, lifeOf, overlap, type Period } from "./terms.ts"
 
 export class Facts {
   readonly history: History
@@ -77,12 +77,12 @@ export class Facts {
       )
     if (endMs >= (awaited?.interruptedMs ?? Infinity) + T.closeMsOf(this.program)) return true
     // With a `shutdownTimeout` of zero, only the next start shows that an instance has closed.
-    const isBrutal = T.closeMsOf(this.program) === 0
+    const skipsHook = T.closeMsOf(this.program) === 0
     return this.runs.some(({ id, name, node, place }) =>
       name === run.name && run.id < id && id < end &&
       (place === "stop"
         ? node === run.node
-        : place === "init" && run.place !== "acquire" && (isBrutal || node === run.node))
+        : place === "init" && run.place !== "acquire" && (skipsHook || node === run.node))
     )
   }
 
@@ -120,10 +120,23 @@ export class Facts {
 
   // ---- ends
 
+  /** The times at which a process has been marked as failed, after more restarts than its limit allows. */
+  failuresOf(name: string): ReadonlyArray<number> {
+    const names = this.isLinked(Infinity) ? this.program.names : [name]
+    const restarts = this.runs.filter((run) =>
+      names.includes(run.name) && run.place !== "stop" && this.crashes.includes(run)
+    )
+    const ends = this.program.options.restart === "permanent" ? names.flatMap((one) => this.endsOf(one)) : []
+    const exceedsLimit = (atMs: number): boolean =>
+      [...restarts, ...ends].filter(({ startMs }) => startMs <= atMs).length > T.maxRestartsOf(this.program)
+    return this.events(name, "GivenUp").map(({ atMs }) => atMs).filter(exceedsLimit)
+  }
+
   /** Whether a process without a durable name has failed permanently. */
   hasFailedForGood(name: string, beforeTick: number): boolean {
-    const mayFail = this.crashesOf(name, beforeTick).length > 0 || this.program.options.restart === "permanent"
-    return !this.program.durable && mayFail && this.events(name, "GivenUp").length > 0
+    // The event follows the close of the instance, so it can come after the errors that the failure causes.
+    const hasRestarted = this.crashesOf(name, beforeTick).length > 0 || this.program.options.restart === "permanent"
+    return !this.program.durable && hasRestarted && this.failuresOf(name).length > 0
   }
 
   /** Whether a name can have ended without a command: by its lease, by a failure, or with all nodes that knew it. */
@@ -147,6 +160,22 @@ export class Facts {
 
   mayEnd(name: string, beforeTick: number): boolean {
     return this.endsOf(name, beforeTick).length > 0 || this.mayEndByOptions(name, beforeTick)
+  }
+
+  /** The steps before a tick that can end the life which has begun with a run of `init`. Other ends were over by then. */
+  endsOfLife(name: string, life: number, beforeTick = Infinity): ReadonlyArray<Step> {
+    return this.endsOf(name, beforeTick).filter((end) =>
+      is(end, "stop") ? lifeOf(end) >= life : !isComplete(end) && end.error !== "NotRegistered" || end.end > life
+    )
+  }
+
+  /** Whether a name may be ending or may have ended during a span, and not only in one of its earlier lives. */
+  mayEndDuring(name: string, { end, id, startMs }: Span): boolean {
+    const birth = this.runs.findLast((run) =>
+      run.name === name && run.id === run.state.life && run.outcome === "ok" && run.id < id &&
+      run.endMs + T.promptMs(this.program) < startMs && !this.faults.mayFreeze(name, run)
+    )
+    return this.endsOfLife(name, birth?.id ?? 0, end).length > 0 || this.mayEndByOptions(name, end)
   }
 
   /** Whether the first registration of a name may not have been complete when a step began. */

@@ -53,7 +53,11 @@ export class Faults {
   endsQuorum(fault: Fault, node: string): boolean {
     const { nodes, options: { placement } } = this.#program
     if (!P.hasQuorum(this.#program) || !ABSENCES.includes(fault.kind)) return false
-    const meetsOtherAbsence = this.during(extended(fault, T.RECOVERY_MS), ABSENCES).some((other) => other !== fault)
+    // A node that returns counts again once it has a connection and a lease.
+    const absenceOf = (one: Fault): Period => extended(one, Math.max(T.SILENCE_MS, T.LEASE_MS))
+    const meetsOtherAbsence = this.#history.faults.some((other) =>
+      other !== fault && ABSENCES.includes(other.kind) && intersect(absenceOf(other), absenceOf(fault))
+    )
     return strikes(fault, node) || nodes < 3 || placement === "keepOldest" || placement === "downAll" ||
       meetsOtherAbsence
   }
@@ -134,17 +138,19 @@ export class Faults {
     )
   }
 
-  /** Whether two nodes have both started a process shortly before a period, the second one while a node was joining. */
+  /** Whether two nodes have both started a process shortly before a period, the second one while a node joined or left. */
   #startsTwice(name: string, period: Period): boolean {
     const { runs, uptimes } = this.#history
-    const isJoining = (atMs: number): boolean =>
-      uptimes.some(({ readyMs, startMs }) => startMs <= atMs && atMs <= readyMs + T.JOIN_GRACE_MS)
+    const isChanging = (atMs: number): boolean =>
+      uptimes.some(({ endMs, leavingMs, readyMs, startMs }) =>
+        (startMs <= atMs && atMs <= readyMs + T.JOIN_GRACE_MS) || (leavingMs <= atMs && atMs <= endMs + T.JOIN_GRACE_MS)
+      )
     const starts = runs.filter((run) => run.name === name && (isStart(run) || run.place === "singleton"))
     // A node claims a name once its start has ended. A singleton has no code for its start.
     const startingOf = (run: Run): Period => run.place === "singleton" ? { ...run, endMs: run.startMs } : run
     return this.during(period, [...KILLS, ...STOPPING, "addNode"]).length > 0 &&
       starts.some((second) =>
-        isJoining(second.startMs) && intersect(extended(startingOf(second), T.RECOVERY_MS), period) &&
+        isChanging(second.startMs) && intersect(extended(startingOf(second), T.RECOVERY_MS), period) &&
         starts.some((first) =>
           first.node !== second.node && first.id < second.id &&
           second.startMs <= startingOf(first).endMs + T.JOIN_GRACE_MS

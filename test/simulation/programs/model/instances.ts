@@ -28,8 +28,13 @@ const UNINTERRUPTIBLE_CALLER: Allowance<Step> = {
 const REMOTE_CALLER: Allowance<Step> = {
   id: "caller on another node",
   cites: ["guarantees", "on another node, can get the error of the interrupted call."],
-  // If no handler has seen the call, only a cluster of one node shows where the callee was.
-  applies: ({ run, runs }, { program }) => runs.length > 0 ? runs.at(-1)!.node !== run.node : program.nodes > 1
+
+  applies: (call, { faults, program }) => {
+    const { run, runs } = call
+    if (runs.length > 0) return runs.at(-1)!.node !== run.node
+    const nodes = faults.nodesOf(is(call, "relay") ? P.HELPER : call.target, call)
+    return nodes.length > 0 ? nodes.some((node) => node !== run.node) : program.nodes > 1
+  }
 }
 
 const LINKED_CALLER: Allowance<Step> = {

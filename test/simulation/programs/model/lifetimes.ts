@@ -3,7 +3,7 @@ import type { Run } from "../history.ts"
 import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import type { Allowance, Rule } from "./rule.ts"
-import { intersect, ISOLATING, isStart } from "./terms.ts"
+import { intersect, ISOLATING, isStart, lengthOf } from "./terms.ts"
 
 /** The tick at which a run has ended, together with the fibers and resources in its scope. */
 const endOf = ({ end, holdings }: Run): number => Math.max(end, ...holdings.map((holding) => holding.end))
@@ -14,22 +14,25 @@ const predecessorsOf = (run: Run, { runs }: Facts): ReadonlyArray<Run> =>
 
 /** The first sign that the instance of a run has been asked to close. Without such a sign, `Infinity`. */
 const closingMsOf = (run: Run, facts: Facts): number => {
-  const next = facts.runs.find((one) =>
-    one.place === "run" && one.name === run.name && one.node === run.node && one.id >= run.id
+  const onNode = facts.runs.filter(({ name, node }) => name === run.name && node === run.node)
+  const closing = facts.closingOf(run)
+  const nextStart = onNode.find((one) =>
+    one.id > run.id && one.place === (run.place === "acquire" ? "acquire" : "init")
   )
-  const ofInstance = facts.runs.filter((one) =>
-    one.name === run.name && one.node === run.node && one.id >= run.id && one.id <= (next?.id ?? run.id + 1)
+  // A close begins by interrupting the last execution of `run`, and the hook waits for that execution.
+  const awaited = onNode.findLast(({ endMs, id, place }) =>
+    place === "run" &&
+    (run.place === "stop" ? id < run.id && endMs >= run.startMs : id >= run.id && id < (nextStart?.id ?? Infinity))
   )
   const hasFailed = facts.crashes.includes(run) || (run.place === "singleton" && run.outcome !== "interrupted")
   return Math.min(
-    hasFailed ? run.endMs : Infinity,
-    facts.closingOf(run)?.startMs ?? Infinity,
-    ...[run, ...ofInstance].flatMap(({ holdings, interruptedMs = Infinity }) => [
+    hasFailed && run.place !== "stop" ? run.endMs : Infinity,
+    closing?.startMs ?? Infinity,
+    ...[run, awaited ?? run].flatMap(({ holdings, interruptedMs = Infinity }) => [
       interruptedMs,
       ...holdings.map(({ closingMs = Infinity }) => closingMs)
     ]),
-    ...facts.runs.filter((one) => one.name === run.name && one.node === run.node && one.id > run.id)
-      .flatMap(({ steps }) => steps.filter(({ outcome }) => outcome === "interrupted").map(({ startMs }) => startMs))
+    ...onNode.filter((one) => isStart(one) && one.id > run.id && one.outcome !== "ok").map(({ endMs }) => endMs)
   )
 }
 
@@ -37,7 +40,8 @@ const closingMsOf = (run: Run, facts: Facts): number => {
 const isOfLaterInstance = (run: Run, earlier: Run, { faults, runs }: Facts): boolean =>
   run.node !== earlier.node || run.place === "acquire" ||
   (run.place === "singleton"
-    ? earlier.interruptedMs === undefined || faults.losesLease(run.node, { ...earlier, endMs: run.startMs })
+    ? earlier.interruptedMs === undefined || faults.losesLease(run.node, { ...earlier, endMs: run.startMs }) ||
+      runs.some(({ id, node, place }) => place === "singleton" && node !== run.node && earlier.id < id && id < run.id)
     : runs.some((one) => isStart(one) && one.name === run.name && earlier.id < one.id && one.id < run.id))
 
 /** Whether a wait for an earlier execution has reached its limit, and Sworm has logged that. */
@@ -45,9 +49,9 @@ const hasWaited = (limitMs: number, run: Run, earlier: Run, facts: Facts): boole
   const closingMs = closingMsOf(earlier, facts)
   const name = run.place === "singleton" ? "0" : run.name
   // A node that is killed can't log the lines that its rate limit has held back.
-  const isLogged = limitMs === 0 || facts.isReported(name, closingMs, /may overlap/) ||
-    facts.faults.uptimeOf(earlier).endMs < facts.history.calmMs
-  return run.startMs >= closingMs + limitMs - T.ROUNDING_MS && isLogged
+  const { endMs, isKilled } = facts.faults.uptimeOf(earlier)
+  const isLogged = facts.isReported(name, closingMs, /may overlap/) || (isKilled && endMs < facts.history.calmMs)
+  return limitMs === 0 || (run.startMs >= closingMs + limitMs - T.ROUNDING_MS && isLogged)
 }
 
 const closeMsOf = ({ place }: Run, { program }: Facts): number =>
@@ -83,7 +87,8 @@ const OVERLAPS: ReadonlyArray<Omit<Allowance<Run>, "applies"> & { readonly expla
   explains: (run, earlier, { history }) =>
     run.node !== earlier.node &&
     history.faults.some((fault) =>
-      fault.kind === "stall" && fault.node === earlier.node && intersect(fault, { ...earlier, endMs: run.startMs })
+      fault.kind === "stall" && fault.node === earlier.node && lengthOf(fault) > T.SAFE_OUTAGE_MS &&
+      intersect(fault, { ...run, endMs: run.startMs })
     )
 }, {
   id: "lease or quorum lost",

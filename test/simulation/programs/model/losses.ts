@@ -122,6 +122,16 @@ const isAwaited = ({ id, run, startMs }: Step, { program }: Facts): boolean =>
   run.place === "run" && id < run.end &&
   startMs <= (run.interruptedMs ?? Infinity) + Math.min(T.closeMsOf(program), T.HANDOFF_MS) - T.ROUNDING_MS
 
+/** Whether a move or a shutdown closes the instance of a change, after at most an offer and a write that each take `handoffTimeout`. */
+const isLeaving = (change: Step, facts: Facts): boolean => {
+  const { name, node, place } = change.run
+  const closing = facts.closingOf(change.run)
+  // An instance that is passive or skips its hook shows no reason for its close.
+  if (place === "stop" || T.closeMsOf(facts.program) === 0) return facts.faults.mayFreeze(name, change)
+  return closing?.node === node && P.isOneOf(closing.reason, ["Moved", "Shutdown"]) &&
+    closing.startMs <= change.startMs + 2 * T.HANDOFF_MS
+}
+
 /** The exceptions for changes outside a turn. */
 export const LOOSE_LOSSES: ReadonlyArray<Allowance<Step>> = [
   KILLED_NODE,
@@ -135,7 +145,7 @@ export const LOOSE_LOSSES: ReadonlyArray<Allowance<Step>> = [
   {
     id: "state captured",
     cites: ["guarantees", "A move or a graceful shutdown has already captured the state."],
-    applies: (change, facts) => !isAwaited(change, facts) && facts.faults.mayFreeze(change.run.name, change)
+    applies: (change, facts) => !isAwaited(change, facts) && isLeaving(change, facts)
   },
   {
     id: "start abandoned",
@@ -143,8 +153,14 @@ export const LOOSE_LOSSES: ReadonlyArray<Allowance<Step>> = [
       "placement",
       "If anything fails before the old instance closes, the process keeps running on the old node."
     ],
-    applies: ({ run }, { faults, program }) =>
-      isStart(run) && (run.outcome !== "ok" || faults.mayFreeze(run.name, extended(run, T.promptMs(program))))
+    applies: ({ run }, { faults, program, runs }) => {
+      if (!isStart(run)) return false
+      const init = runs.find(({ id, name, node, place }) =>
+        place === "init" && name === run.name && node === run.node && id >= run.id
+      )
+      return run.outcome !== "ok" || init?.outcome !== "ok" ||
+        faults.mayFreeze(run.name, extended(run, T.promptMs(program)))
+    }
   },
   CONCURRENT_ROLLBACK,
   LATE_LAST_COMMIT,

@@ -4,14 +4,26 @@ import * as P from "../program.ts"
 import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { type Allowance, each, type Rule } from "./rule.ts"
-import { extended, intersect, is, ISOLATING, isStart, overlap, type Period, ROUGH, since, STOPPING } from "./terms.ts"
+import {
+  extended,
+  intersect,
+  is,
+  ISOLATING,
+  isStart,
+  lifeOf,
+  overlap,
+  type Period,
+  ROUGH,
+  since,
+  STOPPING
+} from "./terms.ts"
 import { longestIdleMs } from "./waits.ts"
 
 /** The acknowledged marks that the final state lacks, although nobody has asked for the end of their process. */
 export const lostMarks = (facts: Facts): ReadonlyArray<Step> =>
   facts.steps(...P.MARKS).filter((mark) =>
     facts.fates.acknowledgedAt(mark) < Infinity && !facts.finalStates.get(mark.target)!.marks.includes(mark.id) &&
-    facts.endsOf(mark.target).length === 0 && P.leaseOf(facts.program, mark.target) === undefined
+    facts.endsOfLife(mark.target, lifeOf(mark)).length === 0 && P.leaseOf(facts.program, mark.target) === undefined
   )
 
 // ---- where a mark has been
@@ -68,7 +80,7 @@ const lacksReplicas = (holder: Uptime, atMs: number, { faults, program }: Facts)
     (kind === "databaseOutage" && program.backend === "strict")
   )
 
-/** Whether the loss of a holder at a time takes the mark along. */
+/** Whether the loss of a holder at a time loses the mark, too. */
 const isOnlyCopy = (holder: Uptime, atMs: number, mark: Step, facts: Facts): boolean =>
   isUnsavedAt(atMs, mark, facts) || lacksReplicas(holder, atMs, facts)
 
@@ -83,7 +95,9 @@ const KILLED_HOLDER: Allowance<Step> = {
   cites: ["other-setups", "The process crashes, or its node is lost"],
   applies: (mark, facts) =>
     holdersOf(mark, facts).some((holder) =>
-      holder.isKilled && holder.endMs <= lossPeriodOf(mark, facts).endMs &&
+      holder.isKilled &&
+      // One of two instances can have the mark long after the other one has started without it.
+      (holder.endMs <= lossPeriodOf(mark, facts).endMs || facts.faults.isSplit(mark.target, holder)) &&
       isOnlyCopy(holder, holder.endMs, mark, facts) &&
       !(facts.program.backend === "strict" && isHandedOver(holder.endMs, mark, facts))
     )

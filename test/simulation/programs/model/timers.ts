@@ -10,31 +10,31 @@ import { isBackingOff, longestIdleMs } from "./waits.ts"
 
 const clockErrorMs = ({ program }: Facts): number => T.ROUNDING_MS + Math.max(0, ...program.clocksAheadMs ?? [])
 
-/** The time from when a timer is due until it first fires. */
-const delayOf = ({ endMs, operation, runs }: Step): Period => ({
-  startMs: endMs + operation.ms!,
-  endMs: runs[0]!.startMs
-})
+/** The time from when a timer is due at the latest until a firing. A repeating timer is due again within one period. */
+const delayOf = (firing: Run): Period => {
+  const { endMs, operation, runs } = firing.cause!
+  return { startMs: (runs[runs.indexOf(firing) - 1]?.endMs ?? endMs) + operation.ms!, endMs: firing.startMs }
+}
 
 /** Whether each node can still run a process, and commit its turns, during a fault. Gossip first has to declare the others dead. */
 const onlyDelaysWaking = ({ kind }: Fault, { program }: Facts): boolean =>
   kind === "partition" && program.backend === "strict" && P.storesEachTurn(program) && !P.hasQuorum(program) &&
   program.options.snapshot?.replicas === undefined
 
-const LATE_TIMERS: ReadonlyArray<Allowance<Step>> = [{
+const LATE_TIMERS: ReadonlyArray<Allowance<Run>> = [{
   id: "no node runs the process",
   cites: ["guarantees", "A timer that comes due while no node runs the process fires as soon as a node does."],
-  applies: (set, facts) => {
-    const period = { ...delayOf(set), startMs: delayOf(set).startMs - T.promptMs(facts.program) }
-    return facts.faults.onWork(set.target, period).some((fault) => !onlyDelaysWaking(fault, facts)) ||
-      isBackingOff(set.target, period, facts)
+  applies: (firing, facts) => {
+    const period = { ...delayOf(firing), startMs: delayOf(firing).startMs - T.promptMs(facts.program) }
+    return facts.faults.onWork(firing.name, period).some((fault) => !onlyDelaysWaking(fault, facts)) ||
+      isBackingOff(firing.name, period, facts)
   }
 }, {
   id: "partition",
   cites: ["guarantees", "delays the timer of a sleeping process by about ten seconds at most"],
-  applies: (set, facts) =>
-    facts.faults.onWork(set.target, delayOf(set)).length > 0 &&
-    longestIdleMs([set.target], delayOf(set), facts) <= T.BACKSTOP_DELAY_MS + T.promptMs(facts.program)
+  applies: (firing, facts) =>
+    facts.faults.onWork(firing.name, delayOf(firing)).length > 0 &&
+    longestIdleMs([firing.name], delayOf(firing), facts) <= T.BACKSTOP_DELAY_MS + T.promptMs(facts.program)
 }]
 
 /** The other steps that set or cancel the same timer. */
@@ -120,6 +120,17 @@ export const timerRules: ReadonlyArray<Rule> = [{
     return facts.program.backend === "gossip" && isRerun && `its handler has run ${runs.length} times`
   })
 }, {
+  id: "timer-unlisted",
+  cites: ["timers", "The list includes the changes that the running handler has made."],
+  needs: "always",
+  check: each(P.TIMER_CHANGES, (change, facts) => {
+    const { isLoose, listed, operation, run } = change
+    // Another fiber can change the timer before the list is read.
+    const isAlone = !rivalsOf(change, facts).some((other) => overlap(other, change))
+    return listed !== undefined && !isLoose && isAlone && run.outcome === "ok" && !facts.outlivesInstance(change) &&
+      listed.includes(`timer${operation.key}`) === is(change, "cancel") && `the list has [${listed.join()}]`
+  })
+}, {
   id: "timer-early",
   cites: ["internals/programs", "No timer fires before it is due."],
   needs: "intact database",
@@ -133,12 +144,21 @@ export const timerRules: ReadonlyArray<Rule> = [{
   id: "timer-late",
   cites: ["timers", "An overdue timer fires as soon as possible."],
   needs: "intact database",
-  check: each(["after", "every"], (set, facts) => {
-    if (set.runs.length === 0 || rivalsOf(set, facts).some(({ id }) => id < set.runs[0]!.id)) return false
-    const idleMs = longestIdleMs([set.target], delayOf(set), facts)
-    return idleMs > T.promptMs(facts.program) + clockErrorMs(facts) &&
-      `it was overdue for ${idleMs.toFixed()} ms while its process was free`
-  }),
+  *check(facts) {
+    for (const set of facts.steps(...P.TIMER_SETS)) {
+      // Retries have their own delays, and another change of the timer can move its due time.
+      const isOnSchedule = (firing: Run, at: number): boolean =>
+        (at === 0 ||
+          (!is(set, "after") && facts.fates.ofTurn(set.runs[at - 1]!) !== false && isComplete(set.runs[at - 1]!))) &&
+        rivalsOf(set, facts).every(({ id }) => id > firing.id)
+      for (const at of set.runs.filter(isOnSchedule)) {
+        const idleMs = longestIdleMs([set.target], delayOf(at), facts)
+        if (idleMs > T.promptMs(facts.program) + clockErrorMs(facts)) {
+          yield { at, text: `it was overdue for ${idleMs.toFixed()} ms while its process was free` }
+        }
+      }
+    }
+  },
   unless: LATE_TIMERS
 }, {
   id: "timer-backoff",

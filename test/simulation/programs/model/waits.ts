@@ -24,7 +24,7 @@ export const QUICK = [
 ] as const
 
 const isHook = (run: Run): boolean => isStart(run) || run.place === "stop" || run.place === "beginHandoff"
-const holdsMailbox = (run: Run): boolean => isHook(run) || isTurn(run) || run.place === "middleware"
+export const holdsMailbox = (run: Run): boolean => isHook(run) || isTurn(run) || run.place === "middleware"
 
 /** The times in which the code of a run keeps its process from serving or closing. */
 const busyPeriodsOf = (run: Run, blocks: (run: Run) => boolean): ReadonlyArray<Period> => [
@@ -67,9 +67,9 @@ export const isBackingOff = (name: string, period: Period, facts: Facts): boolea
   const restarts = facts.runs.filter((run) =>
     names.includes(run.name) && (facts.crashes.includes(run) || run.reason === "Ended")
   )
-  const pauses = names.flatMap((one) => facts.events(one, "GivenUp"))
+  const pauses = names.flatMap((one) => facts.failuresOf(one))
   return (backoff > 0 && restarts.some((run) => intersect(extended(run, backoff), period))) ||
-    pauses.some(({ atMs }) => intersect({ startMs: atMs, endMs: atMs + T.MAX_PAUSE_MS }, period))
+    pauses.some((atMs) => intersect({ startMs: atMs, endMs: atMs + T.MAX_PAUSE_MS }, period))
 }
 
 export const DISTURBED_REQUEST: Allowance<Step> = {
@@ -99,8 +99,8 @@ export const needlessWaitMs = (step: Step, facts: Facts): number => {
   return longestIdleMs(subjectsOf(step, facts), step, facts, blocks)
 }
 
-/** A query may first build its index, in five steps that each take at most as many round trips as a start. */
-const limitMsOf = (step: Step, { program }: Facts): number => (is(step, "query") ? 5 : 1) * T.promptMs(program)
+const limitMsOf = (step: Step, { program }: Facts): number =>
+  is(step, "query") ? T.queryMs(program) : T.promptMs(program)
 
 const isAnnouncement = (step: Step): boolean => is(step, "cast", "publish") && isHook(step.run)
 
