@@ -171,7 +171,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a turn stores the error of a sworm that has closed before its own",
     rule: "shutdown",
     edits: edit(closingSworms, "return Deferred.await(release)", "return Effect.void"),
-    test: [closingOrder, "is retried if a timer"]
+    test: [closingOrder, "has caused it"]
   },
   {
     id: "closed-sworm-deadline-in-shutdown",
@@ -192,7 +192,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a move waits for a turn whose call waits",
     rule: "shutdown",
     edits: edit(closingSworms, 'turn.process.status !== "running" &&', "false &&"),
-    test: [closingOrder, "move of its process if a timer"]
+    test: [closingOrder, "doesn't delay the move of its process"]
   },
   {
     id: "waiting-call-delays-shutdown",

@@ -116,7 +116,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     what: "only one host wakes due names",
     rule: "timers",
     edits: edit(dueNames, "this.#waking.wakerOf(sworm, name)?.id !== node.id", "true"),
-    test: [overdue, "cuts off a"]
+    test: [overdue, "both sides of a network partition"]
   },
   {
     id: "new-share-passed-over",

@@ -1,6 +1,6 @@
 // The mutants of `npm run sim:mutants` still apply to the sources, and the tests that catch them exist.
 import { assert, it } from "@effect/vitest"
-import { readFileSync } from "node:fs"
+import { readdirSync, readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { ciPlan } from "../../scripts/test/plans.ts"
@@ -36,10 +36,16 @@ it("each mutant has an id of its own, and names only rules and histories that th
   assert.deepStrictEqual([...named].filter((one) => !page.includes(`### ${one} `) && !page.includes(`| ${one} |`)), [])
 })
 
-const textOf = (file: string): string => readFileSync(fileURLToPath(new URL(`../../${file}`, import.meta.url)), "utf8")
+const pathOf = (file: string): string => fileURLToPath(new URL(`../../${file}`, import.meta.url))
+const textOf = (file: string): string => readFileSync(pathOf(file), "utf8")
+
+const CONFORMANCE = "src/testing/conformance"
 
 /** The text of a test, with that of the cases which it shares with another backend's test. */
 const withCases = (file: string): string => {
   const cases = [...textOf(file).matchAll(/from "(\.\/\w+Cases\.ts)"/g)].map(([, path]) => join(dirname(file), path!))
+  if (file.startsWith("test/conformance/")) {
+    cases.push(...readdirSync(pathOf(CONFORMANCE)).map((name) => join(CONFORMANCE, name)))
+  }
   return [file, ...cases].map(textOf).join("\n")
 }
