@@ -7,7 +7,6 @@
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffFailure } from "../SwormError.ts"
-import type { Members } from "../membership/backend.ts"
 import type { Core } from "../node/core.ts"
 import { sectionOf } from "../membership/views.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
@@ -34,19 +33,20 @@ export const refusedWithRun: WeakSet<LocalProcess> = new WeakSet()
 export const evicted: WeakSet<LocalProcess> = new WeakSet()
 
 export class Refusals {
-  readonly #hosts: Core["hosts"]
-  readonly #members: Members
-  readonly #nowMs: () => number
+  readonly #core: Core
   /** The time until which each node that has not answered an offer is avoided. */
   readonly #silent = new Map<SectionId, number>()
   #refused = new WeakMap<LocalProcess, Map<SectionId, MoveRefusal>>()
   /** Nodes that could not acquire the resource of a process: another try would close it where it is open. */
   readonly #unopened = new WeakMap<LocalProcess, ReadonlyArray<SectionId>>()
 
-  constructor({ hosts, parts: { members, nowMs } }: Core) {
-    this.#hosts = hosts
-    this.#members = members
-    this.#nowMs = nowMs
+  constructor(core: Core) {
+    this.#core = core
+  }
+
+  /** Returns the ids of the members whose current incarnations match. */
+  #members(matches: (section: SectionId) => boolean): ReadonlyArray<string> {
+    return this.#core.parts.members.view().present.filter((member) => matches(sectionOf(member))).map(({ id }) => id)
   }
 
   note(process: LocalProcess, by: SectionId, reason: HandoffFailure, detail: string): void {
@@ -55,7 +55,7 @@ export class Refusals {
     getOrInsert(this.#refused, process, () => new Map()).set(by, { isLasting, detail })
     if (reason !== "Unreachable") return
     for (const section of this.#silent.keys()) if (!this.#isSilent(section)) this.#silent.delete(section)
-    this.#silent.set(by, this.#nowMs() + SILENT_MS)
+    this.#silent.set(by, this.#core.parts.nowMs() + SILENT_MS)
   }
 
   /** Forgets all rejections, since an operator may have removed their causes. */
@@ -64,32 +64,29 @@ export class Refusals {
   }
 
   #isSilent(section: SectionId): boolean {
-    return (this.#silent.get(section) ?? -Infinity) > this.#nowMs()
+    return (this.#silent.get(section) ?? -Infinity) > this.#core.parts.nowMs()
   }
 
   /** Members that have recently left an offer unanswered. */
   silentMembers(): ReadonlyArray<string> {
-    if (this.#silent.size === 0) return NOBODY
-    return this.#members.view().present.filter((member) => this.#isSilent(sectionOf(member))).map(({ id }) => id)
+    return this.#silent.size === 0 ? NOBODY : this.#members((section) => this.#isSilent(section))
   }
 
   noteUnopened(process: LocalProcess, by: ReadonlyArray<string>): void {
-    const members = this.#members.view().present.filter(({ id }) => by.includes(id))
+    const members = this.#core.parts.members.view().present.filter(({ id }) => by.includes(id))
     if (members.length > 0) this.#unopened.set(process, members.map(sectionOf))
   }
 
   /** Whether that member, in its current incarnation, could not acquire the resource of the process. */
   isUnopened(process: LocalProcess, id: string): boolean {
     const unopened = this.#unopened.get(process)
-    return unopened !== undefined &&
-      this.#members.view().present.some((member) => member.id === id && unopened.includes(sectionOf(member)))
+    return unopened !== undefined && this.#members((section) => unopened.includes(section)).includes(id)
   }
 
   /** Members that have rejected the process in their current incarnation. */
   by(process: LocalProcess): ReadonlyArray<string> {
     const refused = this.#refused.get(process)
-    if (refused === undefined) return NOBODY
-    return this.#members.view().present.filter((member) => refused.has(sectionOf(member))).map(({ id }) => id)
+    return refused === undefined ? NOBODY : this.#members((section) => refused.has(section))
   }
 
   /** A reason that lasts, if any member has given one. */
@@ -104,14 +101,14 @@ export class Refusals {
    */
   next(process: LocalProcess, pick: (without: ReadonlyArray<string>) => string | undefined): string | undefined {
     const hasRoom = (id: string | undefined): boolean =>
-      id !== undefined && this.#hosts.at(process.sworm, id)?.hasRoom !== false
+      id !== undefined && this.#core.hosts.at(process.sworm, id)?.hasRoom !== false
     const silent = this.silentMembers()
     const responsive = silent.length === 0 ? undefined : pick([...this.by(process), ...silent])
     if (hasRoom(responsive)) return responsive
     const to = pick(this.by(process))
     const refused = this.#refused.get(process)
     if (refused === undefined || hasRoom(to)) return to
-    const triesAll = to === undefined || this.#hosts.own(process.sworm, process.type.name) === undefined
+    const triesAll = to === undefined || this.#core.hosts.own(process.sworm, process.type.name) === undefined
     const before = refused.size
     for (const [section, { isLasting }] of refused) {
       if (!isLasting && (triesAll || this.#isSilent(section))) refused.delete(section)

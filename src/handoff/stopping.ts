@@ -42,17 +42,17 @@ interface Minority {
 
 /** Stops the processes of sworms without a quorum. */
 export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
-  const { authority, fork, processes } = core.parts
+  const { parts: { authority, fork, processes }, quorum } = core
 
   /** Sworms without a quorum. Names of their processes stay registered, and start again with a quorum. */
-  const outvoted = (): ReadonlyArray<Hosted> => [...processes.sworms()].filter((hosted) => !core.quorum.holds(hosted))
+  const outvoted = (): ReadonlyArray<Hosted> => [...processes.sworms()].filter((hosted) => !quorum.holds(hosted))
 
   /**
    * The processes that can close now. A prepared copy may be left with the only image of its process, so that copy serves before it
    * closes, provided that no other side can start its name.
    */
   function* startedOf(hosted: Hosted): Generator<LocalProcess> {
-    const awaitsSources = core.quorum.isDeserted(hosted)
+    const awaitsSources = quorum.isDeserted(hosted)
     for (const process of processes.of(hosted.id)) {
       if (process.status !== "starting" && !(awaitsSources && process.status === "prepared")) yield process
     }
@@ -68,24 +68,21 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
    * processes don't wait for each other, since new nodes may form another side meanwhile.
    */
   const shutDownIfDeserted = (hosted: Hosted): void => {
-    if (!core.parts.hasSnapshotStore || !core.quorum.isDeserted(hosted)) return
+    if (!core.parts.hasSnapshotStore || !quorum.isDeserted(hosted)) return
     const stored = [...startedOf(hosted)].filter((process) => needsLastCommit(process) && !ending.has(process))
     for (const process of stored) {
       ending.add(process)
       committing.add(process)
     }
     const skipped = skipFirstWrites(stored)
-    const shutDown = (process: LocalProcess): Effect.Effect<void> => {
-      const exited = finalStates.exitWhenFree(process, "deserted", !skipped.has(process))
-      return Effect.map(exited, () => void committing.delete(process))
-    }
+    const shutDown = (process: LocalProcess): Effect.Effect<void> =>
+      Effect.map(finalStates.exitWhenFree(process, "deserted", !skipped.has(process)), () => committing.delete(process))
     deferringReplies(() => stored.forEach((process) => interruptTurns([process])))
-    fork(forkInSlices(stored, shutDown, core.quorum.withhold(hosted)))
+    fork(forkInSlices(stored, shutDown, quorum.withhold(hosted)))
   }
 
   const endLastCommits = (): void => {
     if (committing.size === 0) return
-    const { quorum } = core
     for (const hosted of [...processes.sworms()].filter((hosted) => !quorum.isDeserted(hosted))) {
       const waiting = [...committing].filter((process) => process.hosted === hosted)
       const close = (process: LocalProcess): void =>
@@ -116,7 +113,7 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
     Effect.suspend(() => {
       shutDownIfDeserted(hosted)
       const close = (process: LocalProcess) => giveUp(process) ? exit(process) : Effect.void
-      return forkInSlices(startedOf(hosted), close, core.quorum.withhold(hosted))
+      return forkInSlices(startedOf(hosted), close, quorum.withhold(hosted))
     })
 
   const stopMinority = Effect.suspend(() =>
@@ -137,9 +134,8 @@ export const closeInOrder = (core: Core, finalStates: FinalStates, processes: Pr
   for (const process of [...processes].reverse()) {
     const link = core.names.extras(process.sworm, process.name)?.link
     const line = link === undefined ? process : `${process.sworm}\n${link.names.join("\n")}`
-    lines.set(line, [...lines.get(line) ?? [], process])
     const rank = ({ name }: LocalProcess): number => link?.names.indexOf(name) ?? 0
-    if (link !== undefined) lines.get(line)!.sort((a, b) => rank(b) - rank(a))
+    lines.set(line, [...lines.get(line) ?? [], process].sort((a, b) => rank(b) - rank(a)))
   }
   const abandon = (line: Processes): Effect.Effect<void> =>
     Effect.sync(() => line.forEach((process) => finalStates.exit(process, "outOfTime")))
