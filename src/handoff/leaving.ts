@@ -1,6 +1,7 @@
 /** Hands off all processes of a node that leaves, or of a sworm that it stops hosting. */
 import { Effect } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
+import { sectionOf } from "../membership/views.ts"
 import type { Core } from "../node/core.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import { entrustAll } from "./unreadableStates.ts"
@@ -113,11 +114,14 @@ export const givingAway = (core: Core, { refusals }: Mover, inTime: InTime, ways
     const hasSecondTarget = (): boolean =>
       stayingMembers(core).length > 1 &&
       (refusals.silentMembers().length > 0 || rest().some(({ lifecycle }) => lifecycle.isStopped))
-    /** Ends when nothing has been moved for `standstillMs`, unless a second target is worth waiting for. */
+    /** Whether one of these members has gone, which may have held up an offer that a remaining member would take. */
+    const hasLostTarget = (before: ReadonlyArray<MemberRecord>): boolean =>
+      stayingMembers(core).length > 0 && before.some((member) => core.parts.members.isGone(sectionOf(member)))
+    /** Ends when nothing has been moved for `standstillMs`, unless another target is worth waiting for. */
     const standstill = Effect.gen(function* () {
-      let left = Infinity
-      while (rest().length < left || hasSecondTarget()) {
-        left = rest().length
+      let before = { left: Infinity, members: stayingMembers(core) }
+      while (rest().length < before.left || hasSecondTarget() || hasLostTarget(before.members)) {
+        before = { left: rest().length, members: stayingMembers(core) }
         yield* Effect.sleep(options.standstillMs)
       }
     })

@@ -431,6 +431,13 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/handoff/faultyTarget.long.test.ts", "stalls"]
   },
   {
+    id: "dead-target-ends-leave",
+    what: "a leaving node gives up when the target of its pending offers has been declared dead",
+    rule: "R6",
+    edits: edit("src/handoff/leaving.ts", " || hasLostTarget(before.members)", ""),
+    test: ["test/engine/handoff/faultyTarget.long.test.ts", "declared dead"]
+  },
+  {
     id: "full-target-preferred",
     what: "a leaving node prefers a full node to one that was silent",
     rule: "R6",

@@ -14,13 +14,15 @@ interface Setup {
   /** The duration of `beginHandoff`. */
   readonly hookMs?: number
   readonly handoffTimeout?: number
+  readonly leaseTtl?: number
+  readonly silenceTimeoutMs?: number
 }
 
 /** Starts `count` processes on the node "a", which is then full. Their next choice is "b", and their last choice is "c". */
 const startJobs = async (
   isStrict: boolean,
   count: number,
-  { handoffTimeout, hookMs, initOnB = Effect.void }: Setup = {}
+  { handoffTimeout, hookMs, initOnB = Effect.void, leaseTtl = 30_000, silenceTimeoutMs = 12_000 }: Setup = {}
 ) => {
   class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], placement: steer, maxChildren: count }) {}
   const jobLayerOn = (id: string) =>
@@ -34,8 +36,8 @@ const startJobs = async (
   const cluster = new TestCluster((id) => ({ service: Jobs, layer: Layer.provide(Jobs.layer, jobLayerOn(id)) }), {
     // The default of the product replaces that of the test cluster.
     settings: { shutdownTimeout: undefined },
-    silenceTimeoutMs: 12_000,
-    strict: () => isStrict ? { leaseTtl: "30 seconds", handoffTimeout } : undefined
+    silenceTimeoutMs,
+    strict: () => isStrict ? { leaseTtl, handoffTimeout } : undefined
   })
   /** Calls all processes of a home, and returns their distinct counts. */
   const increment = async (home: string): Promise<ReadonlyArray<number>> => {
@@ -93,6 +95,14 @@ it.each<Setup>([{ hookMs: 3000 }, { handoffTimeout: 15_000 }])(
     expect(await increment("a")).toEqual([2])
   }
 )
+
+it("a leaving node tries the last other node if its target is declared dead during the offer", async () => {
+  const { cluster, increment } = await startJobs(true, 3, { hookMs: 100, leaseTtl: 5000, silenceTimeoutMs: 30_000 })
+  cutOffFromStore(cluster.world)
+  cluster.world.network.partition(["a"], ["b"])
+  await cluster.leave("a")
+  expect(await increment("a")).toEqual([2])
+})
 
 it("a drain ends at once if one node rejects the processes and the other is full", async () => {
   const { cluster, increment } = await startJobs(true, 3, { initOnB: Effect.die("as the test says") })
