@@ -68,8 +68,8 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     ...ofPrograms,
     edits: edit(
       finalStates,
-      'image === "parked" && mode === "live"',
-      'image === "parked" && process.status !== "passive" && mode === "live"'
+      'image === "parked" && mode',
+      'image === "parked" && process.status !== "passive" && mode'
     )
   },
   {

@@ -505,6 +505,13 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     test: ["test/protocol/withdrawnCopies.test.ts", "has released its prepared claim"]
   },
   {
+    id: "prepared-state-dropped",
+    what: "a prepared instance without a quorum drops the only state, although its source leaves",
+    rule: "R6, H20",
+    edits: edit("src/storage/snapshots/finalStates.ts", "? leavingSourceOf(", "&& false ? leavingSourceOf("),
+    test: ["test/engine/supervisor/parkedStates.long.test.ts", "while its source leaves"]
+  },
+  {
     id: "replaced-state-unreported",
     what: "nothing reports a parked state whose successor has been deleted",
     rule: "reports",

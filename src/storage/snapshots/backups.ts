@@ -17,10 +17,13 @@ type Survivor = "process" | "cluster" | "store" | "nothing"
 const holdsState = ({ image, late, lifecycle, type }: LocalProcess): boolean =>
   type.hasState && lifecycle.hasServed && !image.awaitsInit && (late === undefined || late.state !== undefined)
 
-/** Returns the image of a process between two turns. It is encoded, since the code that is still running may change its objects. */
-export const finalImage = (process: LocalProcess): PackedState | undefined => {
+/**
+ * Returns the image of a process between two turns. It is encoded, since the code that is still running may change its objects.
+ * `isHeir` marks a prepared instance whose source takes its own image away.
+ */
+export const finalImage = (process: LocalProcess, isHeir = false): PackedState | undefined => {
   const { image, isAtomic, status, type } = process
-  if (!holdsState(process)) return undefined
+  if (!holdsState(process) && !isHeir) return undefined
   if (isAtomic || status === "restarting") return image.stored?.packed
   const saved = savepointOf(type, { ...image.capture(), state: process.handlers.settledState }, image.stored?.packed)
   return typeof saved === "string" ? undefined : packSavepoint(saved)
@@ -33,7 +36,7 @@ export const backupOf = (core: Core, process: LocalProcess, packed?: PackedState
   const [stored, replicas] = [snapshots?.packed, core.names.extras(sworm, name)?.replicas]
   const isEntrusted = (replicas?.epoch ?? 0) > epoch
   // An `"eachCall"` process acknowledges nothing before its first snapshot.
-  if (!holdsState(process) || isEntrusted || (isAtomic && stored === undefined)) return "complete"
+  if (!(packed ?? holdsState(process)) || isEntrusted || (isAtomic && stored === undefined)) return "complete"
   const mayAnswer = (one: SectionId): boolean =>
     one !== node.section && (core.hosts.of(sworm).some(({ section }) => section === one) || mayReturn(members, one))
   const isElsewhere = hasSnapshotStore ? by !== "nothing" : by === "cluster" && replicas?.nodes.some(mayAnswer)

@@ -32,8 +32,8 @@ interface FinalState extends Loss {
   /** `undefined` unless the state is parked. */
   readonly snapshot: Snapshot | undefined
   readonly registrations: ReadonlyArray<RegistrationId>
-  /** Whether the instance was frozen, so that the target of a move may have the same state. */
-  readonly wasFrozen: boolean
+  /** The source of an unfinished move, whose other node may have the same state. It is this node if the instance was frozen. */
+  readonly source: SectionId | undefined
   wasFetched: boolean
 }
 
@@ -51,6 +51,17 @@ export const needsLastCommit = ({ hosted, isAtomic, snapshots }: LocalProcess): 
 export const isParkable = ({ parts }: Core, { hasState, options }: HostedType): boolean =>
   hasState && (options.snapshot?.everyMs === 0 ? !parts.hasSnapshotStore : options.handoff)
 
+/**
+ * Returns the source of a prepared instance if that node leaves, and so won't keep the state that it has offered. A strict backend
+ * has that state itself.
+ */
+const leavingSourceOf = ({ hosts, parts }: Core, process: LocalProcess, continuity: number): SectionId | undefined => {
+  const { existing, name, sworm } = process
+  const source = existing.arrival?.preparedFrom
+  if (source === undefined || parts.authority || hosts.of(sworm).some(({ section }) => section === source)) return
+  return parts.directory.entryAt(source, sworm, name)?.claim?.continuity === continuity ? source : undefined
+}
+
 export class FinalStates {
   readonly #core: Core
   readonly #table: SnapshotTable
@@ -60,10 +71,8 @@ export class FinalStates {
   constructor(core: Core, table: SnapshotTable) {
     this.#core = core
     this.#table = table
-    core.parts.requests.answer(
-      Method.parked,
-      ({ epoch, name, sworm }) => Effect.sync(() => this.take(sworm, name, epoch))
-    )
+    const { requests } = core.parts
+    requests.answer(Method.parked, ({ epoch, name, sworm }) => Effect.sync(() => this.take(sworm, name, epoch)))
   }
 
   // ---- exits
@@ -106,14 +115,16 @@ export class FinalStates {
   }
 
   #leaveState(process: LocalProcess, { image, why }: ExitPlan, move?: Departure): void {
-    const { isAtomic, isFrozen: wasFrozen, key, name, options, ref, sworm, type } = process
+    const { isAtomic, isFrozen, key, name, options, ref, sworm, type } = process
     if (process.status === "closed" || (image === "dropped" && why === undefined)) return
     const core = this.#core
     const { fork, node: { section: holder } } = core.parts
     const { continuity = 0, epoch = 0, mode, registrations = [] } = core.names.entry(sworm, name)?.claim ?? {}
-    const parks = image === "parked" && mode === "live" && isParkable(core, type) && (isAtomic || options.handoff)
+    const heirOf = image === "parked" && !isAtomic ? leavingSourceOf(core, process, continuity) : undefined
+    const parks = image === "parked" && mode === (heirOf ? "prepared" : "live") && isParkable(core, type) &&
+      (isAtomic || options.handoff)
     const keeps = move === undefined && (parks || image === "retained")
-    const packed = keeps || (why !== undefined && process.snapshots !== undefined) ? finalImage(process) : undefined
+    const packed = keeps || (why && process.snapshots) ? finalImage(process, heirOf !== undefined) : undefined
     // The claim is above the instance if a failed move has raised it, and the instance has had no lease to resume.
     const id = { continuity, epoch: parks ? Math.max(epoch, process.epoch) : core.names.nextEpoch(sworm, name), holder }
     const kind = parks ? "parked" : "retained"
@@ -127,7 +138,8 @@ export class FinalStates {
     const earlier = this.#states.get(key)
     if (earlier !== undefined && this.#isLost(earlier) !== false) reportLoss(core, earlier)
     if (parks && isHost && this.#states.size === 0) core.reports.warn(`Processes of "${sworm}" ${PARKING}`)
-    this.#states.set(key, { ref, backup, why, snapshot, registrations, wasFrozen, wasFetched: false })
+    const source = isFrozen ? holder : heirOf
+    this.#states.set(key, { ref, backup, why, snapshot, registrations, source, wasFetched: false })
     this.#poll(fork)
   }
 
@@ -147,11 +159,14 @@ export class FinalStates {
 
   /** Returns the parked state of a name to its next holder, unless that state is older than this node's claim with this epoch. */
   take(sworm: string, name: string, epoch: number): ReadonlyArray<Snapshot> {
-    const { authority, changed, processes } = this.#core.parts
+    const { authority, changed, directory, node, processes } = this.#core.parts
     // After a stall, this request may be read before the timer that stops the processes.
     if (authority?.holds() === false && (processes.get(sworm, name)?.status ?? "closed") !== "closed") changed.emit()
     const state = this.#states.get(keyOf(sworm, name))
     if (state?.snapshot === undefined || state.snapshot.epoch < epoch) return []
+    // The state of a prepared instance is the last resort, since its source may have resumed, or have chosen another target.
+    const isRival = ({ section }: Held): boolean => section !== node.section && !directory.isGone(section)
+    if ((state.source ?? node.section) !== node.section && directory.view(sworm, name).claims.some(isRival)) return []
     state.wasFetched = true
     return [state.snapshot]
   }
@@ -175,20 +190,22 @@ export class FinalStates {
   }
 
   /** Whether no later instance has continued from a state; `undefined` if the next instance still can. */
-  #isLost({ ref, registrations, snapshot, wasFetched, wasFrozen }: FinalState): boolean | undefined {
+  #isLost({ ref, registrations, snapshot, source, wasFetched }: FinalState): boolean | undefined {
     if (snapshot === undefined) return true
     const { continuity, epoch, holder } = snapshot
     const view = this.#core.parts.directory.view(ref.sworm, ref.name)
     const claims = view.claims.filter(({ claim }) => overlap(claim.registrations, registrations))
     // The name has ended or is asleep. Unless it has ended at this epoch, another instance has run.
     if (claims.length === 0) return !wasFetched && view.endedEpoch !== epoch
+    // The source of a prepared instance may have offered the same epoch to another node.
+    const lastEpoch = (source ?? holder) === holder ? epoch : epoch - 1
     // A higher epoch proves nothing by itself, since a move may never finish, and a node may decline a name.
     const hasServed = ({ claim }: Held): boolean =>
-      claim.epoch > epoch && claim.mode !== "prepared" &&
+      claim.epoch > lastEpoch && claim.mode !== "prepared" &&
       (claim.mode !== "released" || claim.continuity !== continuity || (claim.extras?.replicas?.epoch ?? 0) > epoch)
     const continues = ({ claim }: Held): boolean =>
       claim.merged.includes(claimId(epoch, holder)) ||
-      (wasFrozen && (claim.continuity === continuity || claim.merged.map(sectionOfClaim).includes(holder)))
+      (source !== undefined && (claim.continuity === continuity || claim.merged.map(sectionOfClaim).includes(source)))
     const later = claims.filter(hasServed)
     return later.length === 0 ? undefined : !later.some(continues)
   }

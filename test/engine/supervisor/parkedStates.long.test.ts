@@ -1,6 +1,6 @@
 /** Tests the states that a node keeps when it loses its quorum or its lease. */
 import { describe, expect, it } from "@effect/vitest"
-import { Placement, Process, Sworm } from "@sworm/sworm"
+import { Handoff, Placement, Process, Sworm } from "@sworm/sworm"
 import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
@@ -34,6 +34,7 @@ const transfer = (
   })
 
 const RESTORE_MS = 200
+const RELEASE_MS = 200
 
 const FeedLive = Accounts.toLayer(Feed, {
   init: () => Effect.succeed(0),
@@ -46,7 +47,10 @@ const FeedLive = Accounts.toLayer(Feed, {
 const AccountLive = Accounts.toLayer(Account, {
   init: ({ handoff }) => Effect.as(Effect.sleep(handoff === undefined ? 0 : RESTORE_MS), { from: 100, to: 0 }),
   // The next instance must not get what this hook does to the objects of the state.
-  stop: (_, { state }) => Effect.map(Ref.get(state), (balances) => void Object.assign(balances, { from: -1 })),
+  stop: (reason, { state }) =>
+    Effect.map(Ref.get(state), (balances) => void Object.assign(balances, { from: -1 })).pipe(
+      Effect.delay(reason === "Moved" ? RELEASE_MS : 0)
+    ),
   handlers: {
     Transfer: transfer,
     TransferOnce: transfer,
@@ -158,6 +162,29 @@ it.each([["gossip", {}], ["a strict backend", { strict }]] as const)(
     expect([await states(), losses]).toEqual([[AFTER_ONE], []])
   }
 )
+
+it.each(
+  [
+    ["keeps the state if no other side has a quorum", ["a", "b", "c"], AFTER_ONE, 0],
+    ["reports the loss if the other side has started the process", ["a", "b", "c", "d"], { from: 100, to: 0 }, 1]
+  ] as const
+)("a prepared instance that loses its quorum while its source leaves %s", async (_, ids, state, lossCount) => {
+  const { cluster, losses, names, states } = await open(ids, 1)
+  const source = cluster.whereis("a", names[0]!)!
+  const [target, ...others] = ids.filter((id) => id !== source)
+  for (const id of others) await cluster.get(id, () => Handoff.Handoff.use((handoff) => handoff.cordon()))
+  await cluster.pass(1000)
+  const left = cluster.world.leave(source)!
+  await cluster.pass(RESTORE_MS + RELEASE_MS / 2)
+  cluster.world.network.partition([target!], [source, ...others])
+  await cluster.ended(left)
+  for (const id of others) await cluster.get(id, () => Handoff.Handoff.use((handoff) => handoff.uncordon()))
+  await cluster.pass(15_000)
+  await cluster.heal()
+  await cluster.pass(5000)
+  await cluster.form(source)
+  expect([await states(), losses.length]).toEqual([[state], lossCount])
+})
 
 it("a change that a stream has made during an interrupted handler survives", async () => {
   const { cluster, suspend } = await open(["a", "b"], 0, { strict })
