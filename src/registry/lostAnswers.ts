@@ -79,7 +79,10 @@ export class LostAnswers {
       onSuccess: (found): Effect.Effect<Registered | typeof AGAIN, NameTaken> => {
         if (found === undefined) return again
         if (!("waitsAt" in found)) {
-          const isHere = (): boolean => (directory.slot(sworm, name)?.top?.claim.epoch ?? -1) >= found.epoch
+          // The claim never arrives if the process has been deleted meanwhile, but then its tombstone does.
+          const isHere = (): boolean =>
+            Math.max(directory.slot(sworm, name)?.top?.claim.epoch ?? -1, directory.view(sworm, name).endedEpoch) >=
+              found.epoch
           return Effect.andThen(soon(isHere), Effect.suspend(() => unlessMade(new NameTaken({ ref: found }))))
         }
         // nobody has held the name since the copy that is known here, or nobody can run it for a while
