@@ -6,6 +6,7 @@ import { Effect, Exit, Random } from "effect"
 import { notPlain } from "../protocol/wire/plain.ts"
 import { weigh } from "../protocol/wire/weigh.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
+import { NoAnswer } from "../messaging/requests/requests.ts"
 import type { RequestKind } from "../messaging/requests/table.ts"
 import { attempted, isDone } from "../util/done.ts"
 import { InvalidInput, Unavailable } from "../SwormError.ts"
@@ -30,6 +31,29 @@ export const tryAsk = <Body, Reply>(
   body: NoInfer<Body>
 ): Effect.Effect<Reply | undefined> =>
   Effect.orElseSucceed(parts.requests.ask(node, kind, body, ASK_TIMEOUT_MS), () => undefined)
+
+const isAway = ({ parts: { members } }: Core, section: SectionId): boolean =>
+  members.isGone(section) || members.member(nodeOf(section))?.status === "suspect"
+
+/**
+ * Sends a request that may wait for user code. After each `ASK_TIMEOUT_MS`, the wait ends if the node is dead or suspected, so that a
+ * retry can reach its successor, or if `knowsOutcome` says that the caller needs no response.
+ */
+export const askWhileAlive = <Body, Reply>(
+  core: Core,
+  section: SectionId,
+  kind: RequestKind<Body, Reply>,
+  body: NoInfer<Body>,
+  timeoutMs: number,
+  knowsOutcome: () => boolean
+): Effect.Effect<Reply, NoAnswer> => {
+  const node = nodeOf(section)
+  const givenUp = Effect.repeat(Effect.sleep(ASK_TIMEOUT_MS), { until: () => isAway(core, section) || knowsOutcome() })
+  return Effect.raceFirst(
+    core.parts.requests.ask(node, kind, body, timeoutMs),
+    Effect.flatMap(givenUp, () => Exit.fail(new NoAnswer(node, "it has not responded")))
+  )
+}
 
 const JITTER_MS = 40
 const MAX_PAUSE_MS = 500
@@ -132,17 +156,17 @@ export const retryingUntilKept = <A extends WritePosition, E>(
  * the writer is dead or suspected.
  */
 export const keptUnlessLost = <A extends WritePosition>(
-  { parts: { members, node, sections } }: Core,
+  core: Core,
   written: A,
   operation: string
 ): Effect.Effect<A | typeof AGAIN, Unavailable> => {
+  const { node, sections } = core.parts
   const { section, version } = written
   const stored = section === node.section
     ? sections.stored(version, operation)
     : sections.have(section, version, operation)
   if (isDone(stored)) return Exit.succeed(written)
-  const isAway = (): boolean => members.isGone(section) || members.member(nodeOf(section))?.status === "suspect"
-  return Effect.catchIf(Effect.as(stored, written), isAway, () => again)
+  return Effect.catchIf(Effect.as(stored, written), () => isAway(core, section), () => again)
 }
 
 /** Metadata is replicated to every node, so it must be plain data of limited size. */

@@ -8,6 +8,7 @@ import {
   AGAIN,
   again,
   ASK_TIMEOUT_MS,
+  askWhileAlive,
   CHANGE_TIMEOUT_MS,
   retryingUntilKept,
   type WritePosition
@@ -37,6 +38,8 @@ interface Ending {
   readonly name: string
   /** The process whose handler waits for this end, if any. */
   readonly caller: CallingProcess | undefined
+  /** The time after which the holder gets no further request. `#begin` sets it. */
+  untilMs?: number
   /** Registrations to end. */
   registrations: ReadonlyArray<string>
   /** Set if a holder was asked and may have ended them: then a tombstone proves it. */
@@ -133,7 +136,7 @@ export class Unregistering {
    */
   #begin(ending: Ending, responded?: Responded<ToEnd, HolderAnswer>): Effect.Effect<WritePosition, EndError> {
     const { nowMs } = this.#core.parts
-    const untilMs = nowMs() + CHANGE_TIMEOUT_MS
+    const untilMs = ending.untilMs = nowMs() + CHANGE_TIMEOUT_MS
     let first = responded
     const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, EndError> => {
       if (first === undefined) {
@@ -239,10 +242,13 @@ export class Unregistering {
   }
 
   #endAt(section: SectionId, ending: Ending): Effect.Effect<WritePosition | typeof AGAIN> {
-    const { node, requests } = this.#core.parts
+    const { authority, node, nowMs } = this.#core.parts
     const answered = (answer: HolderAnswer) => this.#answered(ending, section, answer)
     if (section === node.section) return Effect.flatMapEager(this.#parts.ends.endIfHeld(ending), answered)
-    const asked = Effect.exit(requests.ask(nodeOf(section), Method.unregister, ending, ASK_TIMEOUT_MS))
+    // The holder waits for sends and finalizers. A retry would find the name gone, and only on gossip does a tombstone prove the outcome.
+    const timeoutMs = Math.max(0, ending.untilMs! - nowMs()) + ASK_TIMEOUT_MS
+    const hasProof = (): boolean => authority === undefined && this.#endedAt(ending) !== undefined
+    const asked = Effect.exit(askWhileAlive(this.#core, section, Method.unregister, ending, timeoutMs, hasProof))
     return Effect.flatMap(asked, (response) => answered(answerOf(response)))
   }
 

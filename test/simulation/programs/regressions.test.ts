@@ -330,3 +330,20 @@ it("the target of a move reports the loss of a change that its source has not st
   expect(await warningsOf(program)).toHaveLength(1)
   expect(await warningsOf({ ...program, hooks: program.hooks.slice(0, 1) })).toEqual([])
 })
+
+it("unregister waits for a slow deletion on another node", async () => {
+  const slowSend: Operation = { kind: "send", target: "y", body: [{ kind: "sleep", ms: 1500 }] }
+  for (const node of [0, 1]) {
+    const program: Program = {
+      ...ONE_NODE,
+      ...{ backend: "strict", nodes: 2, names: ["x", "y"] },
+      hooks: [{ place: "stop", reason: "Unregistered", times: 1, body: [{ kind: "sleep", ms: 4000 }] }],
+      clients: [{
+        node,
+        atMs: 0,
+        body: [{ kind: "call", target: "x", body: [slowSend] }, { kind: "unregister", target: "x" }]
+      }]
+    }
+    expect(await violationsOf(program)).toEqual([])
+  }
+})
