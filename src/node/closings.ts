@@ -1,6 +1,7 @@
 /**
- * Processes whose registration has ended and that still close (PROTOCOL R2). Their node marks the name meanwhile, and no
- * node starts the next copy: the resources of both would be open at once. The removal of a stored state holds the mark, too.
+ * The processes of this node that are still closing. This node doesn't start their names meanwhile, since the resources of both
+ * instances would be open at once. If a registration has ended (PROTOCOL R2), the node also marks the name, so that no other node
+ * starts it either. The removal of a stored state holds the mark, too.
  */
 import { Deferred, Effect, Exit } from "effect"
 import { nodeOf } from "../protocol/rules/ids.ts"
@@ -21,6 +22,8 @@ export class Closings {
   readonly #parts: ClosingsParts
   /** Processes of this node that are closing. */
   readonly #closing = new Map<LocalProcess, Deferred.Deferred<void>>()
+  /** The last close of each name in `#closing`, by the key of its mark. */
+  readonly #lastOfName = new Map<string, Deferred.Deferred<void>>()
   /** Keys of the marks that are written for processes. */
   readonly #marked = new Set<string>()
   /** The work that holds a mark, by its key. */
@@ -64,7 +67,7 @@ export class Closings {
     return held === undefined ? Exit.void : Effect.forEach([...held], Deferred.await, { discard: true })
   }
 
-  /** Closes a process, within its shutdown timeout. Further calls wait for the same close. */
+  /** Closes a process in the background, within its shutdown timeout. Further calls wait for the same close. */
   close(process: LocalProcess, reason: StopReason): Effect.Effect<void> {
     const before = this.#closing.get(process)
     if (before !== undefined) return Deferred.await(before)
@@ -74,14 +77,40 @@ export class Closings {
       return closing
     }
     const closed = Deferred.makeUnsafe<void>()
+    this.#add(process, closed)
+    this.#parts.fork(Effect.ensuring(closing, this.#delete(process, closed)))
+    return Deferred.await(closed)
+  }
+
+  /** Begins a close that continues on the fiber that runs the result. An interruption of that fiber ends all waits for the close. */
+  closeInForeground(process: LocalProcess, reason: StopReason): Effect.Effect<void> {
+    const closing = process.lifecycle.close(reason)
+    if (isDone(closing)) return closing
+    const closed = Deferred.makeUnsafe<void>()
+    // The entry is added only once its finalizer is in place, since a leaked entry would block the name.
+    const added = Effect.sync(() => this.#add(process, closed))
+    return Effect.ensuring(Effect.andThen(added, closing), this.#delete(process, closed))
+  }
+
+  /** Returns the wait for the instance of a name that is closing on this node; `undefined` if there is none. */
+  closed(sworm: string, name: string): Effect.Effect<void> | undefined {
+    const closed = this.#lastOfName.size === 0 ? undefined : this.#lastOfName.get(closingKey(sworm, name))
+    return closed && Deferred.await(closed)
+  }
+
+  #add(process: LocalProcess, closed: Deferred.Deferred<void>): void {
     this.#closing.set(process, closed)
-    const over = Effect.sync(() => {
+    this.#lastOfName.set(closingKey(process.sworm, process.name), closed)
+  }
+
+  #delete(process: LocalProcess, closed: Deferred.Deferred<void>): Effect.Effect<void> {
+    return Effect.sync(() => {
+      const key = closingKey(process.sworm, process.name)
       this.#closing.delete(process)
+      if (this.#lastOfName.get(key) === closed) this.#lastOfName.delete(key)
       this.#unmark(process)
       Deferred.doneUnsafe(closed, Exit.void)
     })
-    this.#parts.fork(Effect.ensuring(closing, over))
-    return Deferred.await(closed)
   }
 
   #unmark({ name, sworm }: LocalProcess): void {

@@ -13,6 +13,7 @@ import { type ProcessRef, StartFailed, TooManyProcesses, type Unavailable } from
 import type { Quorum } from "./placement/quorum.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { Refused } from "../membership/backend.ts"
+import type { Closings } from "./closings.ts"
 import type { CoreParts } from "./parts.ts"
 import type { Reports } from "./reports.ts"
 
@@ -47,6 +48,7 @@ export interface Adopted {
 /** The parts of `Core` that a launcher uses. */
 export interface LauncherCore {
   readonly parts: CoreParts
+  readonly closings: Closings
   readonly reports: Reports
   readonly quorum: Quorum
   readonly adopted: ReadonlyMap<string, Adopted>
@@ -96,7 +98,7 @@ export class Launcher {
     timers?: TimerList,
     move?: { readonly attachments: Attachments | undefined; readonly late: Late | undefined }
   ): Effect.Effect<LocalProcess, StartFailed | TooManyProcesses> {
-    const { node, owner, processes } = this.#core.parts
+    const { closings, parts: { node, owner, processes }, quorum } = this.#core
     const hosted = processes.hosted(sworm)
     const hostedType = hosted?.types.get(spec.type)
     if (hosted === undefined || hostedType?.implementation === undefined) {
@@ -107,10 +109,19 @@ export class Launcher {
     }
     const ended = processes.get(sworm, name)
     if (ended !== undefined) {
-      // the registration has ended, and the reconciler has not closed the process yet
+      // The instance is closing, or its registration has ended and the reconciler has yet to close it.
       this.#remove(ended)
-      const start = () => this.startNow(sworm, name, spec, epoch, handoff, timers, move)
-      return Effect.flatMap(ended.close("Unregistered"), start)
+      closings.close(ended, "Unregistered")
+    }
+    const closed = closings.closed(sworm, name)
+    if (closed !== undefined) {
+      return Effect.flatMap(
+        closed,
+        () =>
+          quorum.holds(hosted)
+            ? this.startNow(sworm, name, spec, epoch, handoff, timers, move)
+            : Exit.fail(this.#outvoted(name))
+      )
     }
     const full = this.fullFor(hosted, name)
     if (full !== undefined) return Exit.fail(full)
@@ -150,10 +161,10 @@ export class Launcher {
 
   /** Closes a process that is no longer wanted once it has started, and releases its name in the external store. */
   abandon(process: LocalProcess): Effect.Effect<void> {
-    const { authority, processes } = this.#core.parts
+    const { closings, parts: { authority, processes } } = this.#core
     processes.remove(process)
     return Effect.andThen(
-      process.close("Superseded"),
+      closings.close(process, "Superseded"),
       Effect.sync(() => authority?.release(process.sworm, process.name))
     )
   }
@@ -192,13 +203,17 @@ export class Launcher {
     else if (process.type.hasState) process.snapshots?.forget()
     if (!process.image.awaitsInit) process.snapshots?.initialized()
     if (!this.#core.quorum.holds(hosted)) {
-      const detail = "its sworm lost its quorum while the process started"
-      return Effect.andThen(process.close("Shutdown"), Exit.fail(new StartOutvoted({ name, node: node.id, detail })))
+      return Effect.andThen(process.close("Shutdown"), Exit.fail(this.#outvoted(name)))
     }
     // closed during `init`, because the node left or stopped hosting the sworm
     if (process.status === "closed" || processes.get(sworm, name) !== process) {
       return Exit.fail(new StartFailed({ name, node: node.id, detail: "it was stopped while it started" }))
     }
     return Exit.succeed(process)
+  }
+
+  #outvoted(name: string): StartOutvoted {
+    const detail = "its sworm lost its quorum while the process started"
+    return new StartOutvoted({ name, node: this.#core.parts.node.id, detail })
   }
 }

@@ -173,8 +173,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H7",
     edits: edit(
       "src/storage/snapshots/finalStates.ts",
-      "return process.lifecycle.close(",
-      'return cause === "moved" ? Exit.void : process.lifecycle.close('
+      "return this.#core.closings.closeInForeground(",
+      'return cause === "moved" ? Exit.void : this.#core.closings.closeInForeground('
     ),
     seeds: [1]
   },

@@ -111,7 +111,7 @@ export class FinalStates {
   /** Takes the first half of an exit immediately, without a commit or the lock of the name. `exit` has to follow. */
   close(process: LocalProcess, cause: ExitCause, move?: Departure): Effect.Effect<void> {
     this.#leaveState(process, EXIT_PLANS[cause], move)
-    return process.lifecycle.close(EXIT_PLANS[cause].reason)
+    return this.#core.closings.closeInForeground(process, EXIT_PLANS[cause].reason)
   }
 
   #leaveState(process: LocalProcess, { image, why }: ExitPlan, move?: Departure): void {
