@@ -75,11 +75,8 @@ export const warnOfUnfit = (processes: ReadonlyArray<LocalProcess>): Effect.Effe
   for (const process of withState.slice(0, MAX_LOOKED_AT)) {
     const encoded = process.type.state.encode(Ref.getUnsafe(process.state))
     if (encoded._tag === "Success") continue
-    const { name, sworm } = process
-    return about(
-      process,
-      warn(`The state of "${name}" of "${sworm}" could not move to another node: ${describe(encoded)}`)
-    )
+    const text = `The state of "${process.name}" of "${process.sworm}" could not move to another node`
+    return about(process, warn(`${text}: ${describe(encoded)}`))
   }
   return Effect.void
 }

@@ -57,7 +57,8 @@ export class Directory {
   readonly #sworms = new Map<string, SwormNames>()
   /** Caches the last sworm: most programs have few, and ask for the same one many times. */
   #last: SwormNames | undefined
-  readonly #waiters = new NameWaiters()
+  /** The callers of `changed`. */
+  readonly waiters: NameWaiters = new NameWaiters()
   /** Caches the last lookup: a registration asks for the same name ten times. */
   #lastName: string | undefined
   #lastSworm = ""
@@ -131,7 +132,7 @@ export class Directory {
         return this.#listener?.onGivenUp(parsed.sworm, parsed.name)
       case "Closing":
         this.closing.set(parsed.sworm, parsed.name, section, value)
-        return this.#waiters.wake(parsed.sworm, parsed.name)
+        return this.waiters.wake(parsed.sworm, parsed.name)
       case "Name":
         return this.#applyName(sworm, parsed.name, section, value as NameEntry | undefined)
     }
@@ -193,7 +194,7 @@ export class Directory {
       changes.publish({ sworm, name, ref: { sworm, name, node: nodeOf(section), epoch }, before: undefined })
     }
     return {
-      ...names.needed(this.#waiters, this.watches.watched(sworm), this.#listener?.isAwaited(sworm)),
+      ...names.needed(this.waiters, this.watches.watched(sworm), this.#listener?.isAwaited(sworm)),
       onStored: changes.hasSubscribers || orders.has(sworm) ? onStored : undefined,
       count: (arrived) => {
         this.#lastName = undefined
@@ -205,7 +206,7 @@ export class Directory {
   /** Whether the first claim of a name may go straight to cold storage: nothing on this node depends on the name. */
   mayBeginCold(sworm: string, name: string): boolean {
     return this.isUnknown(sworm, name) && !this.#hasFewNames(OWN_SHARE) &&
-      !this.#waiters.has(sworm, name) &&
+      !this.waiters.has(sworm, name) &&
       this.watches.watched(sworm)?.(name) !== true && this.#listener?.isAwaited(sworm)?.(name) !== true
   }
 
@@ -264,8 +265,8 @@ export class Directory {
   #notify(slot: Slot, before: Held | undefined, after: Held | undefined): void {
     if (isSameCopy(before, after)) return
     const { name, sworm } = slot
-    this.#waiters.wake(sworm, name)
-    if (!this.#waiters.isEmpty) aliasesOf(slot).forEach((alias) => this.#waiters.wake(sworm, alias))
+    this.waiters.wake(sworm, name)
+    if (!this.waiters.isEmpty) aliasesOf(slot).forEach((alias) => this.waiters.wake(sworm, alias))
     if (!this.changes.hasSubscribers) return
     const ref = after === undefined ? undefined : slot.ref
     this.changes.publish({ sworm, name, ref, before: before === undefined ? undefined : slot.refOf(before) })
@@ -273,7 +274,7 @@ export class Directory {
 
   #notifyAliases(slot: Slot, before: ReadonlyArray<string>): void {
     for (const alias of aliasesOf(slot)) {
-      if (this.#waiters.has(slot.sworm, alias) && !before.includes(alias)) this.#waiters.wake(slot.sworm, alias)
+      if (this.waiters.has(slot.sworm, alias) && !before.includes(alias)) this.waiters.wake(slot.sworm, alias)
     }
   }
 
@@ -531,6 +532,6 @@ export class Directory {
 
   /** Waits for the next change of the holder or of a closing copy, or until the name becomes an alias. */
   changed(sworm: string, name: string): Effect.Effect<void> {
-    return Effect.callback<void>((resume) => Effect.sync(this.#waiters.add(sworm, name, () => resume(Effect.void))))
+    return Effect.callback<void>((resume) => Effect.sync(this.waiters.add(sworm, name, () => resume(Effect.void))))
   }
 }

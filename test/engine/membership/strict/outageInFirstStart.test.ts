@@ -1,7 +1,7 @@
 /** Tests an outage that keeps the first claim of a process from the store. */
 import { expect, it } from "@effect/vitest"
 import { Process, Sworm } from "@sworm/sworm"
-import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
+import { Effect, Exit, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { steer } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
@@ -37,4 +37,21 @@ it.each([1, 2])("a process handles no message until the store has its first clai
   expect(await increment()).toEqual(Exit.succeed(1))
   await cluster.pass(5000)
   expect(events).not.toContain("StateLost")
+})
+
+it("a local caller that finds the unstored claim gets its response as soon as the store has that claim", async () => {
+  const JobLive = Jobs.toLayer(Job, {
+    init: () => Effect.succeed(0),
+    handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
+  })
+  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, { strict: () => ({}) })
+  await cluster.form("a")
+  await cluster.pass(6000)
+  const ended = (effect: Effect.Effect<unknown, unknown>) => Effect.map(effect, () => cluster.nowMs)
+  const [registeredMs, answeredMs] = await cluster.get("a", (jobs) => {
+    const isClaimed = Effect.repeat(Effect.delay(jobs.whereis(NAME), 1), { until: Option.isSome })
+    const call = Effect.andThen(isClaimed, jobs.client(Job, NAME).Increment())
+    return Effect.all([ended(jobs.register(NAME, Job, {})), ended(call)], { concurrency: 2 })
+  })
+  expect(answeredMs - registeredMs).toBeLessThan(5)
 })
