@@ -44,7 +44,7 @@ const setGroup = (member: DeclarationReflection, text: string): void => {
 
 /** Lists a field as a function. A field that is an effect or a stream is shown with its type instead of a signature. */
 const toFunction = (member: DeclarationReflection, name: string, group: string = "Functions"): void => {
-  const signatures = member.type?.type === "reflection" ? member.type.declaration.signatures : undefined
+  const signatures = member.type?.type === "reflection" ? member.type.declaration.signatures : member.signatures
   member.name = name
   member.kind = signatures === undefined ? ReflectionKind.Variable : ReflectionKind.Function
   member.flags.setFlag(ReflectionFlag.Readonly, false)

@@ -199,14 +199,15 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    * processes and adopted names, on every backend. Under `Effect.runSync`, it fails with `Unavailable` if it needs the database.
    */
   readonly exists: (name: Key) => Effect.Effect<boolean, Unavailable>
+  // `list`, `stored` and `countStored` are methods, so that a mock whose parameter is a `DurableQuery` is assignable to them.
   /**
    * Streams the registered names that match a prefix, group, process type or predicate. Includes running processes,
    * sleeping processes and adopted names, on every backend. The names are read page by page in UTF-8 byte order, and no
    * process is woken.
    */
-  readonly list: (
+  list(
     query?: ListingQuery<Metadata | undefined>
-  ) => Stream.Stream<DurableEntry<Metadata | undefined>, Unavailable>
+  ): Stream.Stream<DurableEntry<Metadata | undefined>, Unavailable>
   /**
    * Looks up a process in this node's replica of the registry. **Returns `None` for a sleeping process**, so use
    * `exists` to check whether a name is taken.
@@ -237,11 +238,11 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
    * processes. The names are read page by page in UTF-8 byte order, and no process is woken. On the gossip backend, the
    * stream fails unless the sworm is durable; `list` works for every sworm.
    */
-  readonly stored: (
+  stored(
     query?: ListingQuery<Metadata | undefined>
-  ) => Stream.Stream<DurableEntry<Metadata | undefined>, Unavailable>
+  ): Stream.Stream<DurableEntry<Metadata | undefined>, Unavailable>
   /** Counts the names that `stored` lists. It has to read each name, so a prefix or a group makes it faster. */
-  readonly countStored: (query?: ListingQuery<Metadata | undefined>) => Effect.Effect<number, Unavailable>
+  countStored(query?: ListingQuery<Metadata | undefined>): Effect.Effect<number, Unavailable>
   /** Returns the name of a process, followed by its aliases. **Returns an empty array for a sleeping process.** */
   readonly keys: (ref: ProcessRef) => Effect.Effect<ReadonlyArray<string>>
   /** Decodes the name in a process reference with the sworm's `key` schema. */

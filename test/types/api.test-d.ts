@@ -365,3 +365,19 @@ export const alone: Effect.Effect<number> = Effect.gen(function* () {
   same<typeof counts, ReadonlyMap<string, number>>(true)
   return counts.size
 }).pipe(Effect.provide(Memory.layer))
+
+// ---- mocks that were written for earlier releases
+
+declare const counterClient: Sworm.SwormClient<typeof Counter>
+declare const listMock: (query?: Registry.DurableQuery) => Stream.Stream<never>
+declare const countMock: (query?: Registry.DurableQuery) => Effect.Effect<number>
+declare const timersMock: Pick<Process.Timers<never>, "after" | "at" | "cancel" | "every">
+
+export const clientMock: typeof counterClient = {
+  ...counterClient,
+  list: listMock,
+  stored: listMock,
+  countStored: countMock
+}
+export const earlierTimers: Process.Timers<never> = timersMock
+export const fromSearchParams = counterClient.list({ prefix: null, after: null })
