@@ -33,6 +33,29 @@ describe("a message to a group that is not durable", { timeout: TIMEOUT_MS }, ()
     assert.include(String(results.at(-1)!.exit), "this node has no lease")
   })
 
+  it("doesn't delay an init in a failover, although that process is a member", async () => {
+    const calls: Array<{ readonly tookMs: number; readonly exits: ReadonlyArray<string> }> = []
+    let things: ThingsClient | undefined = undefined
+    const greet = Effect.gen(function* () {
+      if (things === undefined) return
+      const sinceMs = cluster.nowMs
+      const results = yield* things.multicall(Thing, "all", "Get")
+      calls.push({ tookMs: cluster.nowMs - sinceMs, exits: results.map(({ exit }) => String(exit)) })
+    })
+    const app = thingsOf(new Stage(), { init: (): Effect.Effect<void> => greet })
+    const cluster = new TestCluster(app, { strict: () => ({ leaseTtl: 5000 }) })
+    await cluster.form("a", "b")
+    await cluster.get(
+      "a",
+      (things) => Effect.andThen(things.register("one@b", Thing, { start: 0 }), things.join("all", "one@b"))
+    )
+    things = await cluster.get("a", Effect.succeed)
+    cluster.world.crash("b")
+    await cluster.untilLasting("the process has failed over", () => cluster.whereis("a", "one@b") === "a")
+    assert.deepStrictEqual(calls.map(({ exits, tookMs }) => [tookMs, exits.length]), [[0, 1]])
+    assert.include(calls[0]!.exits[0], "the member is not running")
+  })
+
   it("doesn't delay the stop hooks of the last node, and reports the members that have closed before", async () => {
     const outcomes: Array<string> = []
     let hooks = 0
