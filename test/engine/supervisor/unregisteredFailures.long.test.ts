@@ -81,6 +81,22 @@ describe.each(["strict", "gossip"] as const)(
       }
     )
 
+    it.each([0, 4])("takes neither the name nor the state of a reset that is %i ms ahead", async (leadMs) => {
+      const { cluster } = await withFailure()
+      cluster.world.stores.change({ delay: { minMs: 4, maxMs: 4 } })
+      const reset = cluster.begin("b", (feeds) => feeds.reset(NAME))
+      const unregister = cluster.begin("a", (feeds) => Effect.delay(feeds.unregister(NAME), leadMs))
+      for (const running of [reset, unregister]) same((await cluster.ended<unknown, unknown>(running))._tag, "Success")
+      const add = () => cluster.get("b", (feeds) => feeds.client(Feed, NAME).Add())
+      same(await add(), 2)
+      await cluster.pass(15_000)
+      cluster.world.crash("c")
+      await cluster.pass(15_000)
+      cluster.start("c")
+      await cluster.pass(15_000)
+      same(await add(), 3)
+    })
+
     it("holds while the dead node's section is kept for a process that waits for that node", async () => {
       const { cluster, failed, unregister } = await withFailure()
       await cluster.get("a", (feeds) => feeds.register("waiting@c", Feed, {}))
