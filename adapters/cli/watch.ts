@@ -56,9 +56,13 @@ export class ProgramFiles {
   })
 
   #poll(): ReadonlyArray<string> {
-    const changed = Array.from(this.#files).filter(([file, { version }]) => versionOf(file) !== version)
-    if (changed.length > 0) this.#scan()
-    return changed.map(([file]) => file)
+    const before = Array.from(this.#files)
+    if (before.every(([file, { version }]) => versionOf(file) === version)) return []
+    // The scan decides which files have changed, since it also records those that were saved a moment ago.
+    this.#scan()
+    return before
+      .filter(([file, { version }]) => (this.#files.get(file)?.version ?? versionOf(file)) !== version)
+      .map(([file]) => file)
   }
 
   /** Follows the imports from the roots on; reads only files that have changed. */
