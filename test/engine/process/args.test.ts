@@ -54,3 +54,12 @@ it("other schemas are rejected with the names of the option and the type", () =>
   // @ts-expect-error: a class is not a struct
   assert.throws(() => Process.make("Range", { args: Bounds, protocol }), message)
 })
+
+it("a generic function passes on fields or a whole definition", () => {
+  const byFields = <Args extends Schema.Struct.Fields>(args: Args) => Process.make("Range", { args, protocol })
+  const byDefinition = <Args extends Schema.Struct.Fields>(
+    definition: Process.Definition<Args, Schema.Void, typeof protocol>
+  ) => Process.make("Range", definition)
+  expectTypeOf(byFields(fields)).toEqualTypeOf(ByFields)
+  expectTypeOf(byDefinition({ args: fields, protocol })).toEqualTypeOf(ByFields)
+})
