@@ -226,8 +226,8 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   /** Whether `freeze` would have nothing to wait for. */
   freezesAtOnce(cause: Status.FreezeCause): boolean {
     const plan = Status.STOP_PLANS[cause]
-    return this.#process.isFree && !this.endsBackgroundWork(cause) && !this.#needsCommit(plan) &&
-      this.#lateWrite(plan) === undefined
+    return this.#process.isFree && !this.endsBackgroundWork(cause) && !this.#awaitsClosing(plan) &&
+      !this.#needsCommit(plan) && this.#lateWrite(plan) === undefined
   }
 
   /** Whether `freeze` would end `run` or a stream. */
@@ -354,6 +354,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
       case "run":
         if (plan.run === "end in time") return code.finishRun()
         if (plan.run === "end briefly") return code.stopRunBriefly()
+        if (this.#awaitsClosing(plan)) return code.awaitClosed()
         return plan.run === "end" ? code.stopRun() : undefined
       case "commit":
         return this.#needsCommit(plan) ? this.#commit(stop) : this.#lateWrite(plan)
@@ -417,6 +418,11 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
       if (process.isStopDue) process.image.markStopping()
       process.image.setStopDue(false)
     })
+  }
+
+  /** Whether the `run` that a plan has to end is part of the cleanup of a process that has just become passive. */
+  #awaitsClosing({ run }: Status.StopPlan): boolean {
+    return run === "end" && this.#process.code.isClosing
   }
 
   #endsStreams({ streams }: Status.StopPlan): boolean {

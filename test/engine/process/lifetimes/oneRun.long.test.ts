@@ -2,7 +2,17 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Ref } from "effect"
 import { Process } from "@sworm/sworm"
-import { batch, type Hooks, MINUTE_MS, NAME, openWorkers, resource, SECOND_MS } from "./workers.ts"
+import {
+  batch,
+  type Hooks,
+  MINUTE_MS,
+  NAME,
+  type Note,
+  openWorkers,
+  resource,
+  SECOND_MS,
+  type Self
+} from "./workers.ts"
 
 /** Makes each move to `b` fail after it has interrupted `run`. */
 const onlyOnA = (node: string): Hooks => node === "a" ? {} : { init: Effect.fail("a setting is missing") }
@@ -193,3 +203,20 @@ describe("a node that leaves", () => {
     expect([log, overdue().length]).toEqual([["begin on a", "stop on a"], 1])
   })
 })
+
+it.each(["run", "stop"] as const)(
+  "a move of a process that is falling asleep carries the last change of its %s",
+  async (hook) => {
+    const lastChange = (note: Note, { state }: Self): Effect.Effect<void> =>
+      Effect.andThen(note("ending"), Effect.delay(Ref.set(state, 10), SECOND_MS))
+    const { call, cluster, log, move } = await openWorkers((note, node) => {
+      if (node !== "a") return {}
+      return hook === "run"
+        ? { run: (self) => Effect.ensuring(Effect.never, lastChange(note, self)) }
+        : { stop: (self) => lastChange(note, self) }
+    }, { idleTimeout: 5 * SECOND_MS })
+    await cluster.until("the process falls asleep", () => log.includes("ending on a"))
+    expect(await move()).toBe("Success")
+    expect([await call("Where"), await call("Add")]).toEqual(["b", 11])
+  }
+)
