@@ -36,7 +36,9 @@ export interface SendsOwner<P> {
   /** Adds changes of the ledger to a turn that is about to be stored. */
   beforeCommit(process: P): void
   stored(process: P): void
-  /** Whether the process has to stay for its sends or senders. If so, `ending.stop` is called when they are settled. */
+  /** Whether the process has to stay for its sends or senders. They are settled only between its turns. */
+  isBound(process: P): boolean
+  /** Like `isBound`, for a process that has decided to end. If it has to stay, `ending.stop` is called when they are settled. */
   delaysEnd(process: P): boolean
   /** Drains the process for a limited time, and returns whether it may end now; `undefined` if it may anyway. */
   settle(process: P): Effect.Effect<boolean> | undefined

@@ -60,6 +60,10 @@ const HAS_SENDS =
   "it has pending sends, or senders that are not done with it, and stays registered. Retry when those " +
   "processes are available, or drop the sends by reset with dropState"
 
+const WAITS_FOR_OWN_TURN =
+  "it has made or received sends, so its deletion has to wait until this handler has ended. It stays registered. " +
+  "Run self.stop instead, which deletes the process after the handler"
+
 const WAITS_FOR_CALLER =
   "its deletion has to wait until this process has handled a send from it, which can't finish before this handler " +
   "ends. It stays registered. Let it run self.stop, or unregister it in a later turn, such as that of a timer"
@@ -140,6 +144,7 @@ export class Unregistering {
     let first = responded
     const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, EndError> => {
       if (first === undefined) {
+        if (this.#waitsForOwnTurn(ending)) return Exit.fail(unavailable(ending, WAITS_FOR_OWN_TURN))
         if (isDeadlocked(ending)) return Exit.fail(unavailable(ending, WAITS_FOR_CALLER))
         return nowMs() < untilMs ? this.#attempt(ending) : Exit.fail(unavailable(ending, this.#whyNotEnded(ending)))
       }
@@ -151,6 +156,12 @@ export class Unregistering {
     // each request has a timeout of its own
     return this.#parts.changes.refuseOwn(ending.sworm, ending.name, operationOf(ending), true) ??
       retryingUntilKept(this.#core, operationOf(ending), limitMs, attempt, () => true, () => NOT_CONFIRMED)
+  }
+
+  /** Whether a handler unregisters its own process, whose deletion can't interrupt that handler because it waits for sends. */
+  #waitsForOwnTurn({ caller, name, sworm }: Ending): boolean {
+    const process = caller && this.#core.parts.processes.get(sworm, name)
+    return process !== undefined && process === caller && process.owner.sends?.isBound(process) === true
   }
 
   /** Explains a failure while no request is under way. The name is known to stay only if the holder has refused every request. */

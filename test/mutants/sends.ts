@@ -342,7 +342,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-stop-at-once",
     what: "stop doesn't wait for pending sends",
     rule: "sends: ends",
-    edits: edit(storedSends, "if (!this.#isBound(process)) return false", "if (process !== undefined) return false"),
+    edits: edit(storedSends, "if (!this.isBound(process)) return false", "if (process !== undefined) return false"),
     test: [ends, "delivers its sends first"]
   },
   {

@@ -319,20 +319,19 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     return this.#tended.has(process) || Rules.isInUse(process.image.parts.ledger) || this.#marks.has(process)
   }
 
-  /** Whether the end of a process has to wait. */
-  #isBound(process: LocalProcess): boolean {
+  isBound(process: LocalProcess): boolean {
     return this.#hasWork(process) || this.#marks.mayLinger(process)
   }
 
   delaysEnd(process: LocalProcess): boolean {
-    if (!this.#isBound(process)) return false
+    if (!this.isBound(process)) return false
     this.#beginTending(process)
     this.#parts.core.parts.fork(this.#hurry(process))
     return true
   }
 
   settle(process: LocalProcess): Effect.Effect<boolean> | undefined {
-    if (!this.#isBound(process)) return void this.#reportRefunds(this.#offices.get(process))
+    if (!this.isBound(process)) return void this.#reportRefunds(this.#offices.get(process))
     const office = this.#officeOf(process)
     return Effect.suspend(() => {
       if (!office.isEnding) office.refunds = undefined
@@ -343,7 +342,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
         office.settledMs = process.nowMs()
         if (--office.settling === 0 && !process.image.isStopping) process.ending.drain(false)
       })
-      return Effect.map(Effect.ensuring(this.#hurry(process), resume), () => !this.#isBound(process))
+      return Effect.map(Effect.ensuring(this.#hurry(process), resume), () => !this.isBound(process))
     })
   }
 

@@ -203,3 +203,28 @@ describe("unregister of a process whose send waits for the calling handler", () 
     assert.strictEqual((await outcome()).text, "deleted")
   })
 })
+
+describe("unregister by a handler of the process itself", () => {
+  it.each([
+    ["a pending send", BO, [`>${ADA} +credit`, "code remove"]],
+    ["a sender that is not done", ADA, [`>${BO} code remove`]]
+  ])("fails immediately if the process has %s", async (_, name, steps) => {
+    const bank = await openBank()
+    const outcome = removing(bank)
+    await bank.done("a", name, ...steps)
+    assert.match((await outcome()).text, /It stays registered\. Run self\.stop instead/)
+    assert.strictEqual((await outcome()).tookMs, 0)
+    await bank.done("a", BO, "+alive")
+  })
+
+  it("deletes a process whose sends have been settled", async () => {
+    const bank = await openBank()
+    removing(bank)
+    await bank.done("a", BO, `>${ADA} +credit`)
+    await bank.settled()
+    // The mark of sends is removed after some quiet seconds.
+    await bank.cluster.pass(10_000)
+    await bank.do("a", BO, "code remove")
+    await bank.cluster.until("the process is deleted", () => !bank.cluster.isRegistered("a", BO), PROMPT_MS)
+  })
+})
