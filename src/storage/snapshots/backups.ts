@@ -14,8 +14,8 @@ export type Backup = "complete" | "earlier" | "none"
 type Survivor = "process" | "cluster" | "store" | "nothing"
 
 /** Whether an instance has a state of its own. Until it has served, its state is still where it came from. */
-const holdsState = ({ image, late, lifecycle, type }: LocalProcess): boolean =>
-  type.hasState && lifecycle.hasServed && !image.awaitsInit && (late === undefined || late.state !== undefined)
+const holdsState = ({ image, lifecycle, type }: LocalProcess): boolean =>
+  type.hasState && lifecycle.hasServed && !image.awaitsInit
 
 /**
  * Returns the image of a process between two turns. It is encoded, since the code that is still running may change its objects.
