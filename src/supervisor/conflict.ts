@@ -67,6 +67,9 @@ interface SupersededState extends SupersededCopy {
   readonly isGivenUp: boolean
 }
 
+/** Whether a copy has a state to send. A moved copy may be frozen before its deferred `init` has returned one. */
+const hasState = ({ image, type }: LocalProcess): boolean => type.hasState && !image.awaitsInit
+
 export class ConflictResolver {
   readonly #core: Core
   /** The superseded copies of this turn, by the surviving copy's node. */
@@ -120,7 +123,7 @@ export class ConflictResolver {
     if ((process.image.parts.answers?.size ?? 0) > 0) return false
     if (this.#triedSinceMs(process) !== undefined) return false
     const roomBytes = this.#core.parts.options.deltaBytes / MAX_TOGETHER
-    return !process.type.hasState || weigh(Ref.getUnsafe(process.state)) <= roomBytes
+    return !hasState(process) || weigh(Ref.getUnsafe(process.state)) <= roomBytes
   }
 
   /** Freezes the copies and sends their states. The reconciler looks again at those for which that fails. */
@@ -241,7 +244,7 @@ export class ConflictResolver {
   /** Reports a state that was not sent. `isRecalled`: the surviving copy has merged its last snapshot. */
   #ended(process: LocalProcess, isGivenUp: boolean, isRecalled: boolean): void {
     this.#since.delete(process)
-    if (!process.type.hasState || (!isGivenUp && !this.#unfit.has(process))) return
+    if (!hasState(process) || (!isGivenUp && !this.#unfit.has(process))) return
     if (isRecalled && process.snapshots?.current !== undefined) return
     const { ref } = process
     const why = isGivenUp
@@ -265,7 +268,7 @@ export class ConflictResolver {
     if (claim === undefined) return undefined
     // while the copy restarts or wakes, its state is not final
     if (process !== undefined && !process.lifecycle.isStopped) return undefined
-    const encoded = process?.type.hasState === true && !isGivenUp
+    const encoded = process !== undefined && hasState(process) && !isGivenUp
       ? encodeState(process.type, process.image.capture())
       : undefined
     const isRead = encoded?._tag === "Success"

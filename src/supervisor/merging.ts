@@ -88,7 +88,8 @@ export class Merging {
       if (claim === undefined || (claim.mode !== "adopted" && process === undefined)) return Exit.succeed(NOT_NOW)
       // an adopted name yields to a process, as soon as that claim arrives here
       if (claim.mode === "adopted" && theirs.claim.mode !== "adopted") return Exit.succeed(NOT_NOW)
-      const mayFreeze = process === undefined || process.isMovable || process.isFrozen
+      // A deferred start would replace the merged state.
+      const mayFreeze = process === undefined || process.isMovable || (process.isFrozen && process.late === undefined)
       // the claim of the later life ends the other copy
       const isOtherLife = hasLife(claim) && hasLife(theirs.claim) &&
         !overlap(claim.registrations, theirs.claim.registrations)

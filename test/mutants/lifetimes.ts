@@ -75,6 +75,27 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     test: [`${folder}/awaitingInit.long.test.ts`, "shows its followers the state of init"]
   },
   {
+    id: "conflict-before-init",
+    what: "a superseded instance whose deferred init has not returned reports a lost state",
+    rule: "order of a move",
+    edits: edit("src/supervisor/conflict.ts", "type.hasState && !image.awaitsInit", "type.hasState"),
+    test: [`${folder}/awaitingInit.long.test.ts`, "reports no loss if that instance is superseded"]
+  },
+  {
+    id: "merge-before-init",
+    what: "a deferred init replaces the result of a merge",
+    rule: "order of a move",
+    edits: edit("src/supervisor/merging.ts", "process.isMovable ||", "process.isServing ||"),
+    test: [`${folder}/awaitingInit.long.test.ts`, "is resolved after init if that instance survives"]
+  },
+  {
+    id: "correction-before-init",
+    what: "a deferred init replaces an operator's correction",
+    rule: "order of a move",
+    edits: edit("src/services/inspection/corrections.ts", "process.late !== undefined", "false"),
+    test: [`${folder}/awaitingInit.long.test.ts`, "refuses an operator's correction"]
+  },
+  {
     id: "move-costs-name",
     what: "a process that starts nowhere after a move loses its name",
     rule: "order of a move",

@@ -59,6 +59,8 @@ export const makeCorrect = ({ core, finalStates, merger, rows, takeovers }: Insp
   const { operations, parts: { directory, fork, node, processes, requests } } = core
 
   const whileFrozen = Effect.fnUntraced(function* (process: LocalProcess, correction: Correction) {
+    // A deferred start would replace the corrected state.
+    if (process.late !== undefined) return yield* Effect.fail(BUSY)
     yield* Effect.timeoutOption(process.lifecycle.freeze("correction"), FREEZE_MS)
     if (!process.lifecycle.isStopped) return yield* Effect.fail(BUSY)
     yield* commit(core, rows!, correction)

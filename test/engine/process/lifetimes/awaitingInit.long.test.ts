@@ -1,8 +1,9 @@
 // After a move without a state, a process has no state until its deferred `init` returns. Nothing may use a state meanwhile.
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Layer, Ref, Schema, Stream } from "effect"
+import { Effect, Latch, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { Handoff, Index, Process, Supervisor, Sworm, View } from "@sworm/sworm"
+import { Handoff, Index, Membership, Process, Supervisor, Sworm, View } from "@sworm/sworm"
+import { lookInside } from "../../../../src/services/inspection/inside.ts"
 import { steer } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
 
@@ -10,6 +11,14 @@ const NAME = "room@a"
 const INIT_MS = 3000
 
 const slowOnB = (node: string): Effect.Effect<void> => node === "b" ? Effect.sleep(INIT_MS) : Effect.void
+
+/** Records the tags of a node's events. */
+const noting = (events: Array<string>) =>
+  Layer.effectDiscard(
+    Supervisor.Supervisor.use((supervisor) =>
+      Effect.forkScoped(Stream.runForEach(supervisor.events, ({ _tag }) => Effect.sync(() => events.push(_tag))))
+    )
+  )
 
 interface RoomOptions {
   readonly durable?: boolean
@@ -28,11 +37,6 @@ const moveRoom = async ({ durable = false, onInit = slowOnB }: RoomOptions = {})
   const settings = { processes: [Room], durable, placement: steer, redistribution: "passive" } as const
   class Rooms extends Sworm.Service<{ readonly "~rooms": never }>()("Rooms", settings) {}
   const [events, saved]: [Array<string>, Array<unknown>] = [[], []]
-  const noting = Layer.effectDiscard(
-    Supervisor.Supervisor.use((supervisor) =>
-      Effect.forkScoped(Stream.runForEach(supervisor.events, ({ _tag }) => Effect.sync(() => events.push(_tag))))
-    )
-  )
   const codeOn = (node: string) =>
     Rooms.toLayer(Room, {
       init: ({ timers }) => Effect.as(onInit(node, timers.after("Tick", "1 hour")), { node }),
@@ -41,7 +45,7 @@ const moveRoom = async ({ durable = false, onInit = slowOnB }: RoomOptions = {})
       handlers: { Tick: () => Effect.void, Crash: () => Effect.die("as the test says") }
     })
   const cluster = new TestCluster(
-    (node) => ({ service: Rooms, layer: Layer.provide(Rooms.layer, [noting, codeOn(node)]) }),
+    (node) => ({ service: Rooms, layer: Layer.provide(Rooms.layer, [noting(events), codeOn(node)]) }),
     { transactions: durable, strict: () => ({ sleepingNames: durable }) }
   )
   await cluster.form("a", "b")
@@ -73,6 +77,20 @@ describe("a process whose init is deferred, and that has got no state,", () => {
     await cluster.pass(2 * INIT_MS)
     const found = await cluster.get("b", () => Stream.runCollect(Index.find(Rooms, byNode!)) as Effect.Effect<unknown>)
     expect(found).toEqual([{ name: NAME, key: ["b"] }])
+  })
+
+  it("refuses an operator's correction, which the state of init would replace", async () => {
+    const { cluster, Where } = await moveRoom({ durable: true })
+    const answer = await cluster.get("b", () =>
+      Effect.gen(function* () {
+        const node = lookInside(yield* Membership.Membership)!
+        const { revision } = yield* node.states.get("Rooms", NAME)
+        const correction = { sworm: "Rooms", name: NAME, revision, state: { node: "corrected" } }
+        return yield* Effect.match(node.correct(correction), { onFailure: String, onSuccess: () => "accepted" })
+      }))
+    await cluster.pass(2 * INIT_MS)
+    const shown = await cluster.get("b", (rooms) => Stream.runCollect(Stream.take(rooms.follow(Where, NAME), 1)))
+    expect({ answer, shown }).toEqual({ answer: expect.stringContaining("try again"), shown: ["b"] })
   })
 
   it("reports no loss if it crashes with the state of init", async () => {
@@ -107,5 +125,58 @@ describe("a process whose init is deferred, and that has got no state,", () => {
     await cluster.get("a", (rooms) => rooms.unregister(NAME))
     await cluster.pass(30_000)
     expect(saved).toEqual([{ node: "a" }])
+  })
+})
+
+/**
+ * Heals a network partition while `init` runs on `b`, and another instance runs on `c`. The instance with the higher epoch
+ * survives, and each crash on `c` raises the epoch there. The state lists the nodes on which `init` has run.
+ */
+const healDuringInit = async (crashesOnC: number) => {
+  const Hall = Process.make("Hall", {
+    state: Schema.Array(Schema.String),
+    protocol: [Rpc.make("Get", { success: Schema.Array(Schema.String) }), Rpc.make("Crash")]
+  })
+  const settings = { processes: [Hall], placement: steer, redistribution: "passive" } as const
+  class Halls extends Sworm.Service<{ readonly "~halls": never }>()("Halls", settings) {}
+  const events: Array<string> = []
+  const initOnB = Latch.makeUnsafe()
+  const codeOn = (node: string) =>
+    Halls.toLayer(Hall, {
+      init: () => Effect.as(node === "b" ? initOnB.await : Effect.void, [node]),
+      beginHandoff: () => Effect.succeed(Handoff.restart),
+      stop: () => Effect.void,
+      resolveConflict: (mine, theirs) => [...mine, ...theirs],
+      handlers: { Get: (_, { state }) => Ref.get(state), Crash: () => Effect.die("as the test says") }
+    })
+  const cluster = new TestCluster((node) => ({
+    service: Halls,
+    layer: Layer.provide(Halls.layer, [noting(events), codeOn(node)])
+  }))
+  await cluster.form("a", "b", "c")
+  await cluster.part(["a", "b"], ["c"])
+  for (const node of ["a", "c"]) await cluster.get(node, (halls) => halls.register(NAME, Hall, {}))
+  for (let n = 0; n < crashesOnC; n++) await cluster.ask("c", (halls) => halls.client(Hall, NAME).Crash())
+  await cluster.ended(cluster.moving(NAME, "b", "a"))
+  events.length = 0
+  await cluster.heal()
+  await cluster.pass(1000)
+  await cluster.get("b", () => initOnB.open)
+  await cluster.untilLasting("one instance is left", () => cluster.running().length === 1 && cluster.isAgreed())
+  const state = await cluster.get("a", (halls) => halls.client(Hall, NAME).Get())
+  return { events, node: cluster.whereis("a", NAME), state }
+}
+
+describe("a conflict with an instance whose deferred init has not returned", () => {
+  it("reports no loss if that instance is superseded", async () => {
+    const { events, ...survivor } = await healDuringInit(2)
+    expect(survivor).toEqual({ node: "c", state: ["c"] })
+    expect(events).not.toContain("StateLost")
+  })
+
+  it("is resolved after init if that instance survives", async () => {
+    const { events, ...survivor } = await healDuringInit(0)
+    expect(survivor).toEqual({ node: "b", state: ["b", "c"] })
+    expect(events).not.toContain("StateLost")
   })
 })
