@@ -481,14 +481,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       'noQuorum: { reason: "Shutdown", commits: false, image: "parked"',
       'noQuorum: { reason: "Shutdown", commits: false, image: "dropped"'
     ),
-    test: ["test/engine/supervisor/parkedStates.long.test.ts", "on gossip"]
+    test: ["test/engine/supervisor/parkedStates.long.test.ts", "each process continues from its state"]
   },
   {
     id: "half-turn-parked",
     what: "a parked state has half the changes of an interrupted handler",
     rule: "H20",
     edits: edit("src/storage/snapshots/backups.ts", ", state: process.handlers.settledState", ""),
-    test: ["test/engine/supervisor/parkedStates.long.test.ts", "after an outage"]
+    test: ["test/engine/supervisor/parkedStates.long.test.ts", "from its state between two turns"]
   },
   {
     id: "streamed-change-not-parked",
@@ -516,7 +516,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "nothing reports a parked state whose successor has been deleted",
     rule: "reports",
     edits: edit("src/storage/snapshots/finalStates.ts", "!wasFetched && view.endedEpoch !== epoch", "false"),
-    test: ["test/engine/supervisor/parkedStates.long.test.ts", "deleted since: true"]
+    test: ["test/engine/supervisor/parkedStates.long.test.ts", "a state that the other side has replaced"]
   },
   {
     id: "drain-remembers-rejections",

@@ -229,6 +229,15 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
       )
   ),
   cause(
+    "handler unregisters its own process",
+    ["Unavailable"],
+    ["guarantees", "If a handler unregisters its own process, and that process has made or received sends"],
+    (step, facts) =>
+      is(step, "unregister") && step.target === step.run.name && holdsMailbox(step.run) &&
+      lengthOf(step) < T.promptMs(facts.program) &&
+      facts.steps("send").some(({ id, run, target }) => id < step.end && [run.name, target].includes(step.target))
+  ),
+  cause(
     "index is being built",
     ["IndexUnavailable"],
     ["guarantees", "Otherwise, the query fails with IndexUnavailable."],

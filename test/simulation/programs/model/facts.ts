@@ -73,7 +73,7 @@ export class Facts {
     const awaited = run.place !== "stop"
       ? run
       : this.runs.findLast((one) =>
-        one.place === "run" && one.name === run.name && one.id < run.id && one.endMs >= run.startMs
+        one.place === "run" && one.name === run.name && one.end < run.id && one.endMs >= run.startMs
       )
     if (endMs >= (awaited?.interruptedMs ?? Infinity) + T.closeMsOf(this.program)) return true
     // With a `shutdownTimeout` of zero, only the next start shows that an instance has closed.
