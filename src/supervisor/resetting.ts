@@ -152,7 +152,6 @@ export class Resetting {
     if (!isBegun || process === undefined) return "busy"
     this.#reportDrop(process.ref)
     const { snapshots } = process
-    const isAtEnd = process.image.isStopping
     if (snapshots === undefined) return "restarts"
     // the order also drops a stored state that the process has yet to read
     snapshots.row.isReset = true
@@ -163,8 +162,8 @@ export class Resetting {
     count(1)
     const isStored = (): boolean => {
       snapshots.schedule(0)
-      // a process that has called `stop` may end without another snapshot
-      return snapshots.isStored || (isAtEnd && areEnded(registrations, directory.view(sworm, name).tombed))
+      // A process that calls `stop` or is unregistered may end without another snapshot.
+      return snapshots.isStored || areEnded(registrations, directory.view(sworm, name).tombed)
     }
     const stored = yield* Effect.repeat(Effect.sleep(LOOK_MS), { until: isStored }).pipe(
       Effect.timeoutOption(STORE_TIMEOUT_MS),

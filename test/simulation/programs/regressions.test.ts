@@ -347,3 +347,20 @@ it("unregister waits for a slow deletion on another node", async () => {
     expect(await violationsOf(program)).toEqual([])
   }
 })
+
+it("a reset returns if its process is deleted before the new state is stored", async () => {
+  const stream = { kind: "stream", target: "self", count: 99, ms: 0 } as const
+  const stuck: Script = [
+    { kind: "every", key: 1, ms: 10, body: [{ kind: "unregister", target: "self" }] },
+    { ...stream, variant: "push", body: [{ ...stream, variant: "pull" }] }
+  ]
+  const program: Program = {
+    ...ONE_NODE,
+    options: { reentrant: true },
+    clients: [
+      { node: 0, atMs: 1500, body: [{ kind: "call", body: [{ kind: "call", target: "self", body: stuck }] }] },
+      { node: 0, atMs: 5000, body: [{ kind: "reset" }] }
+    ]
+  }
+  expect(await violationsOf(program)).toEqual([])
+})
