@@ -4,7 +4,14 @@ import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { each, type Rule } from "./rule.ts"
 import { is, isComplete } from "./terms.ts"
-import { DISTURBED_REQUEST, holdsMailbox, longestIdleMs, OWN_NAME_IN_HOOK, receiversOf } from "./waits.ts"
+import {
+  DISTURBED_REQUEST,
+  holdsMailbox,
+  longestIdleMs,
+  OWN_NAME_IN_HOOK,
+  receiversOf,
+  UNDETECTED_CYCLE
+} from "./waits.ts"
 
 const startsReceiver = ({ operation }: Step): boolean => operation.variant === "start"
 
@@ -65,5 +72,5 @@ export const deletionRules: ReadonlyArray<Rule> = [{
     return step.outcome !== "killed" && idleMs > T.END_CLOSE_MS + T.promptMs(facts.program) &&
       `it has waited for ${idleMs.toFixed()} ms in which neither the process nor its receivers were busy`
   }),
-  unless: [DISTURBED_REQUEST, OWN_NAME_IN_HOOK]
+  unless: [DISTURBED_REQUEST, OWN_NAME_IN_HOOK, UNDETECTED_CYCLE]
 }]

@@ -13,7 +13,9 @@ import {
   needlessWaitMs,
   OWN_NAME_IN_HOOK,
   QUICK,
-  receiversOf
+  receiversOf,
+  UNDETECTED_CYCLE,
+  unregistersOwnSender
 } from "./waits.ts"
 
 export const REQUESTS = [...P.CALLS, "stream", "commit"] as const
@@ -233,10 +235,9 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
     ["Unavailable"],
     ["guarantees", "If a handler unregisters its own process, and that process has made or received sends"],
     (step, facts) =>
-      is(step, "unregister") && step.target === step.run.name && holdsMailbox(step.run) &&
-      lengthOf(step) < T.promptMs(facts.program) &&
-      facts.steps("send").some(({ id, run, target }) => id < step.end && [run.name, target].includes(step.target))
+      unregistersOwnSender(step, facts) && holdsMailbox(step.run) && lengthOf(step) < T.promptMs(facts.program)
   ),
+  cause(UNDETECTED_CYCLE.id, ["Unavailable"], UNDETECTED_CYCLE.cites, UNDETECTED_CYCLE.applies),
   cause(
     "index is being built",
     ["IndexUnavailable"],

@@ -34,8 +34,15 @@ export const KILLED_NODE: Allowance<Step> = {
   id: "node killed",
   cites: ["guarantees", "the change can be lost if the node is killed."],
   applies: (change, facts) => {
-    const { endMs, isKilled } = facts.faults.uptimeOf(change.run)
-    return isKilled && endMs < facts.history.calmMs && endMs <= unstoredPeriodOf(change, facts).endMs
+    // A move carries a loose change to its target, which then has to store the change.
+    const targets = facts.runs.filter((run) =>
+      change.isLoose && run.place === "init" && run.name === change.run.name && run.id > change.id &&
+      facts.closingOf(change.run)?.reason === "Moved"
+    )
+    return [change.run, ...targets].some((run) => {
+      const { endMs, isKilled } = facts.faults.uptimeOf(run)
+      return isKilled && endMs < facts.history.calmMs && endMs <= unstoredPeriodOf(change, facts).endMs
+    })
   }
 }
 

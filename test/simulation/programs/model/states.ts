@@ -35,8 +35,10 @@ const witnessesOf = (mark: Step, { runs }: Facts): ReadonlyArray<Run> =>
 /** The time in which a mark has disappeared: after the last start with the mark, and before the next start without it. */
 const lossPeriodOf = (mark: Step, facts: Facts): Period => {
   const last = witnessesOf(mark, facts).findLast((run) => isTurn(run) || run === mark.run)!
+  // A read doesn't see the changes of a turn that is in progress.
+  const isLaterRead = (run: Run): boolean => run.place === "read" && !(isTurn(mark.run) && run.id < mark.run.end)
   const without = facts.runs.find((run) =>
-    run.name === mark.target && run.id > Math.max(last.id, mark.end) && (isTurn(run) || run.place === "read") &&
+    run.name === mark.target && run.id > Math.max(last.id, mark.end) && (isTurn(run) || isLaterRead(run)) &&
     !run.state.marks.includes(mark.id)
   )
   return { startMs: Math.max(mark.startMs, last.startMs), endMs: without?.startMs ?? Infinity }
@@ -116,7 +118,7 @@ const WITHOUT_HANDOFF: Allowance<Step> = {
 const hasTarget = (leaving: Uptime, { faults, history }: Facts): boolean => {
   const shutdown = { startMs: leaving.leavingMs, endMs: leaving.endMs }
   const isCutOff = (node: string): boolean => faults.onNode(node, shutdown, [...ROUGH, "failingInit"]).length > 0
-  return !isCutOff(leaving.node) &&
+  return !isCutOff(leaving.node) && !faults.losesLease(leaving.node, shutdown) &&
     history.uptimes.some((other) =>
       other.readyMs < shutdown.startMs && Math.min(other.leavingMs, other.endMs) > shutdown.endMs &&
       !isCutOff(other.node)

@@ -87,6 +87,22 @@ export const OWN_NAME_IN_HOOK: Allowance<Step> = {
   applies: (step) => isHook(step.run) && is(step, ...P.NAMING, "unregister") && step.target === step.run.name
 }
 
+/** Whether a step unregisters its own process, which has made or received sends. */
+export const unregistersOwnSender = (step: Step, facts: Facts): boolean =>
+  is(step, "unregister") && step.target === step.run.name &&
+  facts.steps("send").some(({ id, run, target }) => id < step.end && [run.name, target].includes(step.target))
+
+export const UNDETECTED_CYCLE: Allowance<Step> = {
+  id: "own process unregistered from another fiber",
+  cites: ["sends", "Sworm detects these cycles only if the handler calls unregister on its own fiber."],
+  applies: (step, facts) => {
+    const isForked = step.run.steps.some((outer) =>
+      is(outer, "timeout", "race", "both", "fork") && outer.id < step.id && (is(outer, "fork") || step.end < outer.end)
+    )
+    return unregistersOwnSender(step, facts) && (step.run.place === "stream" || (holdsMailbox(step.run) && isForked))
+  }
+}
+
 /** The names whose starts and stops a request may have to wait for. */
 const subjectsOf = (step: Step, { program }: Facts): ReadonlyArray<string> =>
   is(step, "link", "unlink", "publish", "query") ? program.names : [step.target]
