@@ -10,7 +10,7 @@ import { historyLineOf, lineOf } from "./logging.ts"
 import type { CoreParts } from "./parts.ts"
 import { StoreFailures } from "./storeFailures.ts"
 
-const WARN_EVERY_MS = 5000
+export const WARN_EVERY_MS = 5000
 
 export const eventCounters: Partial<Record<SupervisorEvent["_tag"], Metric.Counter<number>>> = {
   StateLost: Metric.counter("sworm_states_lost", {

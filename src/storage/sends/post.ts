@@ -16,7 +16,7 @@ import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import { KeyedSemaphore } from "../../util/keyedSemaphore.ts"
 
 const FIRST_PAUSE_MS = 100
-const MAX_PAUSE_MS = 6400
+export const MAX_PAUSE_MS = 6400
 /** How far the clocks of a sender and of a node that ends a name may differ. */
 const SKEW_MS = 60 * 60_000
 /** Limit of the receivers whose lineage a node remembers. */

@@ -9,6 +9,20 @@ import type { Allowance, Rule } from "./rule.ts"
 import { lostMarks } from "./states.ts"
 import { is, isComplete, lifeOf, overlap, ROUGH } from "./terms.ts"
 
+const LOOSE_WARNING = /outside a turn is not stored|of a stream .* may be lost/
+
+const HELD_BACK_WARNING: Allowance<Step> = {
+  id: "warning held back until a kill",
+  cites: ["supervision", "kind of event every 5 seconds, and counts the events that it has left out."],
+  applies: ({ run, startMs }, { faults, history }) => {
+    const { endMs, isKilled } = faults.uptimeOf(run)
+    return isKilled &&
+      history.reports.some(({ atMs, node, text }) =>
+        node === run.node && LOOSE_WARNING.test(text) && atMs <= startMs && endMs <= atMs + T.WARN_EVERY_MS
+      )
+  }
+}
+
 /** Checks each change by itself. */
 const changesWhere = (text: string, isWrong: (change: Step, facts: Facts) => boolean): Rule["check"] => (facts) =>
   facts.steps(...CHANGES).filter((change) => isWrong(change, facts)).map((at) => ({ at, text }))
@@ -128,9 +142,9 @@ export const dataRules: ReadonlyArray<Rule> = [{
     "the change is lost without a warning",
     (change, facts) =>
       change.isLoose && isLost(change, facts) &&
-      !facts.isReported(change.run.name, change.startMs, /outside a turn is not stored|of a stream .* may be lost/)
+      !facts.isReported(change.run.name, change.startMs, LOOSE_WARNING)
   ),
-  unless: [KILLED_NODE]
+  unless: [KILLED_NODE, HELD_BACK_WARNING]
 }, {
   id: "rollback-kept",
   cites: ["guarantees", "A handler that is interrupted commits nothing."],

@@ -10,6 +10,7 @@ import {
   longestIdleMs,
   OWN_NAME_IN_HOOK,
   receiversOf,
+  RETRIED_SEND,
   UNDETECTED_CYCLE
 } from "./waits.ts"
 
@@ -72,5 +73,5 @@ export const deletionRules: ReadonlyArray<Rule> = [{
     return step.outcome !== "killed" && idleMs > T.END_CLOSE_MS + T.promptMs(facts.program) &&
       `it has waited for ${idleMs.toFixed()} ms in which neither the process nor its receivers were busy`
   }),
-  unless: [DISTURBED_REQUEST, OWN_NAME_IN_HOOK, UNDETECTED_CYCLE]
+  unless: [DISTURBED_REQUEST, OWN_NAME_IN_HOOK, RETRIED_SEND, UNDETECTED_CYCLE]
 }]

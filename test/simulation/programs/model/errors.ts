@@ -14,6 +14,7 @@ import {
   OWN_NAME_IN_HOOK,
   QUICK,
   receiversOf,
+  RETRIED_SEND,
   UNDETECTED_CYCLE,
   unregistersOwnSender
 } from "./waits.ts"
@@ -126,7 +127,10 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
     "handler has died",
     ["Crashed"],
     ["calls", "The handler died."],
-    ({ runs }) => runs.some((run) => !isComplete(run))
+    (request, facts) =>
+      request.runs.some((run) => !isComplete(run)) ||
+      // An uninterruptible handler can make another circular call after a nested handler has died.
+      (request.target === request.run.name && isTurn(request.run) && facts.crashesDuring(request.run, request))
   ),
   cause(
     "process pauses",
@@ -237,6 +241,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
     (step, facts) =>
       unregistersOwnSender(step, facts) && holdsMailbox(step.run) && lengthOf(step) < T.promptMs(facts.program)
   ),
+  cause(RETRIED_SEND.id, ["Unavailable"], RETRIED_SEND.cites, RETRIED_SEND.applies),
   cause(UNDETECTED_CYCLE.id, ["Unavailable"], UNDETECTED_CYCLE.cites, UNDETECTED_CYCLE.applies),
   cause(
     "index is being built",

@@ -63,6 +63,8 @@ export const timerRules: ReadonlyArray<Rule> = [{
     )
     if (!fates.of(set) || !facts.survives(set.run) || isReplaced) return false
     if (!is(set, "after")) return "the repeated timer has stopped"
+    // Nothing waits for a timer that is set during the final checks.
+    if (set.id > facts.history.calmTick) return false
     return set.runs.every((firing) => fates.ofTurn(firing) === false && !facts.mayBeSplit(firing)) &&
       !facts.isReported(set.target, set.startMs, /^TimerFailed/) && "no turn of the timer has committed"
   })
@@ -127,7 +129,9 @@ export const timerRules: ReadonlyArray<Rule> = [{
     const { isLoose, listed, operation, run } = change
     // Another fiber can change the timer before the list is read.
     const isAlone = !rivalsOf(change, facts).some((other) => overlap(other, change))
-    return listed !== undefined && !isLoose && isAlone && run.outcome === "ok" && !facts.outlivesInstance(change) &&
+    const isDropped = facts.outlivesInstance(change) || facts.crashesDuring(run, change) ||
+      facts.mayEndDuring(run.name, change)
+    return listed !== undefined && !isLoose && isAlone && run.outcome === "ok" && !isDropped &&
       listed.includes(`timer${operation.key}`) === is(change, "cancel") && `the list has [${listed.join()}]`
   })
 }, {

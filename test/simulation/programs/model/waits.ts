@@ -103,6 +103,19 @@ export const UNDETECTED_CYCLE: Allowance<Step> = {
   }
 }
 
+export const RETRIED_SEND: Allowance<Step> = {
+  id: "send waits for its retry",
+  cites: ["sends", "If the receiver is unavailable or its mailbox is full, the send is retried after pauses"],
+  applies: (step, facts) => {
+    const names = receiversOf(step.target, step.end, facts)
+    const hasPendingSend = facts.steps("send").some(({ id, run, runs }) =>
+      run.name === step.target && id < step.end && runs.every((turn) => turn.end > step.id)
+    )
+    return is(step, "unregister") && facts.program.options.mailboxCapacity !== undefined && hasPendingSend &&
+      longestIdleMs(names, step, facts) < T.SEND_PAUSE_MS + T.promptMs(facts.program)
+  }
+}
+
 /** The names whose starts and stops a request may have to wait for. */
 const subjectsOf = (step: Step, { program }: Facts): ReadonlyArray<string> =>
   is(step, "link", "unlink", "publish", "query") ? program.names : [step.target]
