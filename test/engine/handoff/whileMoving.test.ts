@@ -69,8 +69,7 @@ describe("a process that is moved", () => {
           Effect.tap(stage.note("answered"))
         )
       )
-      yield* until("it is prepared elsewhere", isMoving(b))
-      // frames keep their order, so an earlier commit would have arrived by now
+      // Frames keep their order, so an early offer or commit would have arrived after these calls.
       for (let i = 0; i < 10; i++) yield* b.things.client(Thing, "other@a").Get()
       assert.deepStrictEqual([stage.count("stopped Idle"), stage.count("answered")], [0, 0])
       yield* stage.open("closing")
