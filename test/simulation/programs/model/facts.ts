@@ -20,6 +20,7 @@ export class Facts {
   readonly crashes: ReadonlyArray<Run>
   readonly faults: Faults
   readonly fates: Fates
+  readonly #results = new Map<string, unknown>()
 
   constructor(history: History) {
     this.history = history
@@ -41,7 +42,13 @@ export class Facts {
   }
 
   steps(...kinds: ReadonlyArray<P.OperationKind>): ReadonlyArray<Step> {
-    return this.allSteps.filter((step) => is(step, ...kinds))
+    return this.#once(`steps ${kinds}`, () => this.allSteps.filter((step) => is(step, ...kinds)))
+  }
+
+  /** Remembers a result that the rules need for each run, since a crash loop makes thousands of runs. */
+  #once<A>(key: string, compute: () => A): A {
+    if (!this.#results.has(key)) this.#results.set(key, compute())
+    return this.#results.get(key) as A
   }
 
   /** Whether the state that a run began with still exists at the end. */
@@ -122,6 +129,10 @@ export class Facts {
 
   /** The times at which a process has been marked as failed, after more restarts than its limit allows. */
   failuresOf(name: string): ReadonlyArray<number> {
+    return this.#once(`failures ${name}`, () => this.#findFailures(name))
+  }
+
+  #findFailures(name: string): ReadonlyArray<number> {
     const names = this.isLinked(Infinity) ? this.program.names : [name]
     const restarts = this.runs.filter((run) =>
       names.includes(run.name) && run.place !== "stop" && this.crashes.includes(run)
