@@ -68,16 +68,16 @@ describe("the order of a move", () => {
     expect([await call("Add"), log]).toEqual([1, ["init on a", "stop on a", "init on b"]])
   })
 
-  it.each([["is running", 0, "Success"], ["has ended", SECOND_MS, "Failure"]])(
-    "depends on whether the hook of a passive process %s",
-    async (_, afterMs, outcome) => {
+  it.each([["is running", 0], ["has ended", 1000]])(
+    "has init after the hook of a passive process, and leaves the process where it is, if that hook %s",
+    async (_, afterMs) => {
       const { cluster, log, move } = await openWorkers((note, node) => ({
         init: init(note, () => node === "b"),
         stop: () => Effect.andThen(note("stopping"), Effect.delay(note("stop"), 500))
       }), { handoff: false, idleTimeout: 2000 })
       await cluster.until("the process sleeps", () => log.includes("stopping on a"))
       await cluster.pass(afterMs)
-      expect(await move()).toBe(outcome)
+      expect(await move()).toBe("Failure")
       expect(log.slice(0, 4)).toEqual(["init on a", "stopping on a", "stop on a", "failed on b"])
     }
   )
