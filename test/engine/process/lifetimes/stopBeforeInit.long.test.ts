@@ -68,7 +68,7 @@ describe("the order of a move", () => {
     expect([await call("Add"), log]).toEqual([1, ["init on a", "stop on a", "init on b"]])
   })
 
-  it.each([["is running", 0], ["has ended", 1000]])(
+  it.each([["is running", 0], ["has ended", SECOND_MS]])(
     "has init after the hook of a passive process, and leaves the process where it is, if that hook %s",
     async (_, afterMs) => {
       const { cluster, log, move } = await openWorkers((note, node) => ({

@@ -212,7 +212,7 @@ const isCutOff = (turn: Run, facts: Facts): boolean => {
 
 const PARTLY_COMMITTED: Allowance<Step> = {
   id: "partly committed",
-  cites: ["load", "and so do the changes of a handler that is partially committed."],
+  cites: ["load", "and so do the changes of a handler that is partially committed"],
   applies: ({ run }, facts) =>
     facts.mayBeSplit(run) ||
     facts.runs.some((one) => one.place === "stream" && one.name === run.name && overlap(one, run))
