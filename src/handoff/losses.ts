@@ -36,7 +36,8 @@ export const reportLosses = Effect.fnUntraced(function* (
     const loss = { ...state, ...isLast ? LAST : obstacles.get(keyOf(sworm, name)) }
     const isSummed = loss.backup === "none" && (isLast || loss.why === LEFT)
     if (isSummed) lost.push(loss)
-    reportLoss(core, loss, !isSummed && !(isLast && isOneProgram))
+    const isExpected = isLast && (isOneProgram || processes.hosted(sworm)?.durable === false)
+    reportLoss(core, loss, !isSummed && !isExpected)
     if (loss.backup !== "complete" || hasSnapshotStore) return
     const text =
       `The state of "${name}" of "${sworm}" is lost unless its next node reaches one of its replicas: ${state.why}`

@@ -53,17 +53,19 @@ export interface Loss {
   readonly isDeliberate?: boolean
 }
 
-/** Emits the event of a loss, unless the backup is complete. A sworm with `durable: false` accepts losses, so they are not logged. */
-export const reportLoss = ({ parts, reports }: Core, { backup, isDeliberate, ref, why }: Loss, mayLog = true): void => {
+/** Emits the event of a loss, unless the backup is complete. */
+export const reportLoss = ({ reports }: Core, { backup, isDeliberate, ref, why }: Loss, mayLog = true): void => {
   if (backup === "complete") return
   const detail = `${why}. A new instance starts from its ${backup === "none" ? "args" : "last snapshot"}`
   const _tag = backup === "none" && isDeliberate !== true ? "StateLost" : "StateDropped"
-  reports.emit({ _tag, ref, detail }, undefined, mayLog && parts.processes.hosted(ref.sworm)?.durable !== false)
+  reports.emit({ _tag, ref, detail }, undefined, mayLog)
 }
 
 /** Reports what a process is about to lose by a restart or a failure. The state of `init` is no loss, since `init` creates it again. */
 export const reportFailure = (core: Core, process: LocalProcess, why: string, by: Survivor = "process"): void => {
-  const { handlers, image, ref, snapshots, status } = process
+  const { handlers, hosted, image, ref, snapshots, status } = process
   if (status === "closed" || image.isInitial(handlers.settledState)) return
-  reportLoss(core, { ref, why, backup: backupOf(core, process, snapshots && finalImage(process), by) })
+  const backup = backupOf(core, process, snapshots && finalImage(process), by)
+  // A sworm with `durable: false` has declared that a restart may lose its states.
+  reportLoss(core, { ref, why, backup }, hosted.durable !== false)
 }
