@@ -37,16 +37,6 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     )
   },
   {
-    id: "last-commit-once",
-    what: "the last commit of a shutdown isn't retried",
-    ...ofPrograms,
-    edits: edit(
-      lifecycle,
-      "Effect.timeoutOption(Effect.repeat(commit, retries), COMMIT_MS)",
-      "Effect.timeoutOption(commit, COMMIT_MS)"
-    )
-  },
-  {
     id: "restart-unpublished",
     what: "followers aren't notified after a restart",
     ...ofPrograms,

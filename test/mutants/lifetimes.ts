@@ -119,5 +119,16 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     rule: "streams",
     edits: edit("src/process/ownTurns.ts", 'isOfStream ? lifecycle.step === "streams" : !hasRun', "!hasRun"),
     test: ["test/engine/process/turns/streamFinalizers.test.ts", "is stored once at"]
+  },
+  {
+    id: "last-commit-once",
+    what: "the last commit of a shutdown isn't retried",
+    rule: "changes outside a turn",
+    edits: edit(
+      "src/process/lifecycle.ts",
+      "Effect.timeoutOption(Effect.repeat(commit, retries), COMMIT_MS)",
+      "Effect.timeoutOption(commit, COMMIT_MS)"
+    ),
+    test: ["test/engine/process/places/looseChanges.test.ts", "if the store returns in time"]
   }
 ]

@@ -87,6 +87,15 @@ describe("a change outside a turn", () => {
     assert.deepStrictEqual([await stored(), losses()], [1, ""])
   })
 
+  it("is stored at a clean stop if the store returns in time", async () => {
+    const { leave, losses, pass, stored, world } = await started({ act: forked(add) }, "gossip")
+    world.stores.change({ away: "refusing" }, { store: "snapshots" })
+    world.run("a", Effect.forkDetach(Effect.delay(Effect.sync(() => world.stores.heal()), 2000)))
+    await pass(200)
+    await leave("a")
+    assert.deepStrictEqual([await stored(), losses()], [1, ""])
+  })
+
   it("is logged and not stored if the hook for a clean stop empties the state", async () => {
     const { leave, losses, stored } = await started({ act: add, Shutdown: ({ state }) => Ref.set(state, 0) })
     await leave("a")
