@@ -11,7 +11,7 @@ const Meter = Process.make("Meter", {
 class Meters
   extends Sworm.Service<Meters>()("Meters", { processes: [Meter], durable: false, redistribution: "passive" }) {}
 
-/** What the nodes of a test share outside the cluster. */
+/** The data that the nodes of a test share outside the cluster. */
 export interface Outside {
   saved: number
   /** The node on which `init` fails. */

@@ -284,7 +284,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     if (process.isDraining && !isEnding && !process.isEnding) process.ending.drain(false)
     if (this.#hasWork(process)) this.#beginTending(process)
     if (process.waiting < 2) return
-    // These messages have arrived during the start, and would now wait for a handler.
+    // Messages that have arrived during the start would now wait for a handler.
     for (const envelope of process.queued.slice(1)) {
       if (this.#needsNoTurn(process, envelope) && process.cancel(envelope)) this.answersBesideTurns(process, envelope)
     }
