@@ -10,7 +10,7 @@ import { mayReturn } from "./formerHolders.ts"
 /** `complete` also means that the instance has nothing to lose. `earlier` is a snapshot that lacks some changes. */
 export type Backup = "complete" | "earlier" | "none"
 
-/** The possible holders of a snapshot after an instance has ended: its restarting process, the replicas and the store, only the store, or none. */
+/** A survivor holds a snapshot after an instance has ended: its restarting process, the replicas and the store, or only the store. */
 type Survivor = "process" | "cluster" | "store" | "nothing"
 
 /** Whether an instance has a state of its own. Until it has served, its state is still where it came from. */
