@@ -11,6 +11,7 @@
  */
 import { Context, Effect, Exit, Fiber, Ref } from "effect"
 import type { HostedType } from "../model/hosted/hosted.ts"
+import type { Memo } from "../model/hosted/ownCode.ts"
 import type { PendingWrite } from "../protocol/rules/collections.ts"
 import { KeyedAnswers, momentOf } from "../protocol/rules/keyedAnswers.ts"
 import { EMPTY_LEDGER, type Ledger } from "../protocol/rules/sends.ts"
@@ -32,7 +33,7 @@ export interface ImageOwner {
   readonly isDraining: boolean
   readonly hasRun: boolean
   readonly isResident: boolean
-  readonly snapshots: { scheduleLooseChange(): void } | undefined
+  readonly snapshots: { readonly isStoredInEpoch: boolean; scheduleLooseChange(): void } | undefined
   /** Called when the process has answers, so that they expire without further messages. */
   remembers(): void
   /** Called when the working image has gone back to a checkpoint. */
@@ -97,6 +98,7 @@ class ImageHistory {
   hasInheritedChange = false
   /** The turns that have not ended, the outermost first. */
   turns: ReadonlyArray<Turn> = NO_TURNS
+  memo: ProcessMemo | undefined
 }
 
 const NO_HISTORY = new ImageHistory()
@@ -164,9 +166,9 @@ export class ProcessImage {
 
   /** Returns the working image as a snapshot has it. Unless turns are stored, the claim has the timers instead. */
   capture(): Image {
-    const { agenda, answers, form, lastWrite, ledger } = this.#parts
+    const { agenda, answers, form, lastWrite, ledger, memo } = this.#parts
     const state = Ref.getUnsafe(this.ref)
-    return { state, form, answers, agenda: this.#process.isAtomic ? agenda : undefined, ledger, lastWrite }
+    return { state, form, answers, agenda: this.#process.isAtomic ? agenda : undefined, ledger, lastWrite, memo }
   }
 
   #set(parts: Omit<WorkingImage, "state">): void {
@@ -191,6 +193,19 @@ export class ProcessImage {
 
   setLastWrite(lastWrite: PendingWrite): void {
     this.#set({ lastWrite })
+  }
+
+  setMemo(memo: unknown): void {
+    this.#set({ memo })
+  }
+
+  /** The object through which the code uses the memo, once the code has asked for it. */
+  get memo(): ProcessMemo | undefined {
+    return this.#past.memo
+  }
+
+  openMemo(): ProcessMemo {
+    return this.#history.memo ??= new ProcessMemo(this, this.#process)
   }
 
   setStopDue(isStopDue: boolean): void {
@@ -437,8 +452,9 @@ export class ProcessImage {
 
   checkpoint(): Checkpoint {
     const { packed, version } = this.#past
-    const { agenda, form, isStopDue, lastWrite, ledger } = this.#parts
-    return { image: { state: Ref.getUnsafe(this.ref), form, agenda, ledger, lastWrite, isStopDue }, packed, version }
+    const { agenda, form, isStopDue, lastWrite, ledger, memo } = this.#parts
+    const state = Ref.getUnsafe(this.ref)
+    return { image: { state, form, agenda, ledger, lastWrite, isStopDue, memo }, packed, version }
   }
 
   /** Whether the code has made a change since a checkpoint. A change in place goes unnoticed. */
@@ -494,10 +510,10 @@ export class ProcessImage {
 
   /** Installs a checkpoint. The second argument replaces the objects that may have been changed in place. */
   #goBack({ image, packed, version }: Checkpoint, { answers, form, state }: Image, cause?: Writer): void {
-    const { agenda, isStopDue, lastWrite, ledger } = image
+    const { agenda, isStopDue, lastWrite, ledger, memo } = image
     const { stored } = this
     setUnwatched(this.ref, state)
-    this.#set({ agenda, answers, form, isStopDue, lastWrite, ledger })
+    this.#set({ agenda, answers, form, isStopDue, lastWrite, ledger, memo })
     this.#history.packed = packed
     // Reads get the objects of the stored image, so they need the restored ones.
     if (state !== image.state && stored !== undefined && packed !== undefined && haveSameState(packed, stored.packed)) {
@@ -547,6 +563,7 @@ export class ProcessImage {
   start({ form, state }: Image): void {
     this.#ref = undefined
     this.#firstState = state
+    if (this.#parts.memo !== undefined) this.setMemo(undefined)
     if (this.#origin === NOT_STARTED) this.#origin = state
     // The previous state may have been encoded since the rollback. No later turn must go back to those bytes.
     if (this.#past.packed !== this.stored?.packed) this.#past.packed = undefined
@@ -564,7 +581,8 @@ export class ProcessImage {
     this.#set({
       answers: type.hasState ? kept?.answers : this.#parts.answers,
       ledger: kept?.ledger,
-      lastWrite: undefined
+      lastWrite: undefined,
+      memo: undefined
     })
     if (isAtomic) {
       this.#set({ agenda: stored === undefined && timers.length > 0 ? { ...NO_AGENDA, timers } : stored?.image.agenda })
@@ -577,7 +595,7 @@ export class ProcessImage {
   /** Drops the state and the answers before a start from the args. Timers and sends stay. */
   reset(keepsStop: boolean): void {
     this.#origin = NOT_STARTED
-    this.#set({ answers: undefined, lastWrite: undefined })
+    this.#set({ answers: undefined, lastWrite: undefined, memo: undefined })
     if (this.isStopping && !keepsStop) this.setAgenda({ isStopping: false })
     this.release(Infinity)
     this.#rebase(undefined)
@@ -586,12 +604,57 @@ export class ProcessImage {
   /** Installs the result of a merge. `dropsOwn` says that it is the other copy's image, which lacks the changes of this one. */
   replace({ agenda, answers, form, lastWrite, ledger, state }: Image, dropsOwn: boolean): void {
     setUnwatched(this.ref, state)
-    this.#set({ answers, form, lastWrite, ledger, ...this.#process.isAtomic && { agenda } })
+    this.#set({ answers, form, lastWrite, ledger, memo: undefined, ...this.#process.isAtomic && { agenda } })
     if (!dropsOwn) return
     const why = "it continues with the state of another instance"
     if (this.#past.hasInheritedChange) this.warnOfLoss(why)
     this.#past.hasInheritedChange &&= false
     this.#reportRemoved(this.stored?.version ?? 0, why, false)
+  }
+}
+
+// ---- the memo
+
+/** Implements `Process.memo`. The value is a field of the image, so it needs no rollback of its own. */
+export class ProcessMemo implements Memo<unknown> {
+  readonly #image: ProcessImage
+  readonly #process: Pick<ImageOwner, "snapshots">
+  #listener: ((value: unknown) => void) | undefined
+
+  constructor(image: ProcessImage, process: Pick<ImageOwner, "snapshots">) {
+    this.#image = image
+    this.#process = process
+  }
+
+  /** The turn of the calling fiber. A stream has none, although it is a writer. */
+  get #turn(): Writer | undefined {
+    const writer = this.#image.ifOpen(Fiber.getCurrent()?.getRef(CurrentWriter))
+    return writer?.kind === "turn" ? writer : undefined
+  }
+
+  /** The image that an instance has been given counts as stored before the store has confirmed it. */
+  get #isConfirmed(): boolean {
+    return this.#process.snapshots?.isStoredInEpoch === true
+  }
+
+  get(): unknown {
+    if (this.#turn !== undefined) return this.#image.parts.memo
+    return this.#isConfirmed ? this.#image.stored?.image.memo : undefined
+  }
+
+  set(value: unknown): boolean {
+    const turn = this.#turn
+    if (turn !== undefined) this.#image.write(turn, "memo", () => this.#image.setMemo(value))
+    return turn !== undefined
+  }
+
+  onStored(listener: (value: unknown) => void): void {
+    this.#listener = listener
+  }
+
+  /** Called when a new image is stored. */
+  publish(): void {
+    if (this.#isConfirmed) this.#listener?.(this.#image.stored?.image.memo)
   }
 }
 

@@ -100,6 +100,7 @@ export class ProcessSelf implements Self<unknown, never> {
     const process = this.#process
     return {
       entries: new ProcessEntries(process),
+      memo: () => process.image.openMemo(),
       logParts: process.snapshots?.storage.logParts,
       storedParts: this.#stateToRead ? undefined : process.snapshots?.row.base?.parts,
       commit: this.#stateToRead ? refuseCommit : (change, timeoutMs) => this.#commit(change, timeoutMs)

@@ -1,4 +1,4 @@
-/** The members of a running process that `Process.commit`, `Process.markBusy`, `Collection` and `Log` reach through its `self`. */
+/** The members of a running process that the functions of `Process`, `Collection` and `Log` reach through its `self`. */
 import type { Effect } from "effect"
 import type { CallError, SnapshotStoreError } from "../../SwormError.ts"
 
@@ -12,11 +12,25 @@ export interface LogParts {
   readonly newId: () => string
 }
 
+/**
+ * A cache of stored data that follows the turns of a durable process. The value is never encoded. It is rolled back with
+ * a turn, and is dropped when the process restarts, moves, or continues with the data of another instance.
+ */
+export interface Memo<A> {
+  /** In a turn, returns the working value. Other code gets the value of the last stored turn. */
+  get(): A | undefined
+  /** Replaces the value, which must be immutable. Outside a turn, it does nothing and returns `false`. */
+  set(value: A): boolean
+  /** Sets the function that receives the stored value after each commit. The function must not throw. */
+  onStored(listener: (value: A | undefined) => void): void
+}
+
 export interface SelfInternals {
   /** `undefined` without a snapshot store. */
   readonly logParts: LogParts | undefined
   /** Keys of the stored parts whose entries the state still has. */
   readonly storedParts: ReadonlyArray<string> | undefined
+  memo(): Memo<unknown>
   commit<A, E, R>(change: Effect.Effect<A, E, R>, timeoutMs: number): Effect.Effect<A, E | CallError, R>
 }
 

@@ -44,6 +44,8 @@ export interface Image extends Attachments {
   readonly state: unknown
   /** `undefined` if the state is written as a new one is. */
   readonly form?: StateForm | undefined
+  /** The value of `Process.memo`. It follows the turns of one instance, and is never encoded. */
+  readonly memo?: unknown
 }
 
 /** An image with which a process starts: its state replaces the one that `init` returns. */
