@@ -155,6 +155,10 @@ export class Ends {
     if (operations.isUnderWay(sworm, name) || this.lacksHost(sworm)) return Exit.succeed(null)
     // without its lease this node may not know of a later copy, whose sends the end would drop
     if (authority?.holds() === false && processes.hosted(sworm)?.names === "durable") return Exit.succeed(null)
+    // A strict backend rejects a tombstone from the target of a move until the source has passed the name on.
+    if (authority !== undefined && this.#core.names.entry(sworm, name)?.claim?.mode === "prepared") {
+      return Exit.succeed(null)
+    }
     const held = this.#held(sworm, name)
     if (!held.some((id) => registrations.includes(id))) return Exit.succeed(held.length === 0 ? null : held)
     if (registrations.includes(REPLACING) && this.#core.names.entry(sworm, name)?.claim?.mode === "adopted") {
