@@ -13,7 +13,7 @@
  * - The store does not answer, or its record does not decode: nobody knows whether the name exists. Callers wait,
  *   and get the reason if they time out.
  */
-import { Deferred, Effect, Exit } from "effect"
+import { Cause, Deferred, Effect, Exit } from "effect"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { claimToWake, type DurableName, endOf } from "../../protocol/rules/durableNames.ts"
 import { areEnded } from "../../protocol/rules/lives.ts"
@@ -45,6 +45,13 @@ export type Woken = "absent" | "coming" | { readonly trouble: string; readonly i
 const absent = Exit.succeed<Woken>("absent")
 const coming = Exit.succeed<Woken>("coming")
 const troubled = (trouble: string): Exit.Exit<Woken> => Exit.succeed({ trouble })
+
+/** Waits for a wake that runs in the node's scope. A shutdown interrupts that wake, but must not interrupt its callers. */
+const outcomeOf = (wake: Deferred.Deferred<Woken>): Effect.Effect<Woken> =>
+  Effect.catchCause(
+    Deferred.await(wake),
+    (cause) => Cause.hasInterruptsOnly(cause) ? troubled("this node is shutting down") : Exit.failCause(cause)
+  )
 
 /** Limit of remembered names with unreadable records. Callers that still wait find theirs again. */
 const MAX_UNREADABLE = 10_000
@@ -176,7 +183,7 @@ export class Waking {
       // the name may have been registered since that look-up has read its record
       const unlessOld = (woken: Woken) =>
         woken !== "absent" || hasWaited ? Exit.succeed(woken) : this.#wakeHere(sworm, name, undefined, true)
-      return Effect.flatMap(Deferred.await(before), unlessOld)
+      return Effect.flatMap(outcomeOf(before), unlessOld)
     }
     const { nowMs, workload: { store } } = this.#core.parts
     const trouble = timeoutMs && store.refusesStart(timeoutMs)
@@ -190,13 +197,13 @@ export class Waking {
       onSuccess: ({ found }) => found === undefined ? absent : this.#begin(sworm, found)
     })
     // a caller that gives up does not stop it for the others
-    this.#core.parts.fork(Effect.map(Effect.exit(look), (exit) => {
+    this.#core.parts.fork(Effect.onExit(look, (exit) => {
       this.#underWay.delete(key)
       if (Exit.isSuccess(exit) && exit.value === "coming") store.woke(nowMs() - sinceMs)
       store.starting--
-      Deferred.doneUnsafe(result, exit)
+      return Deferred.done(result, exit)
     }))
-    return Deferred.await(result)
+    return outcomeOf(result)
   }
 
   /** Reads the record of a name or an alias. */
@@ -284,7 +291,7 @@ export class Waking {
         (error) => error._tag === "Refused" ? coming : troubled(error.detail)
       )
     fork(Deferred.into(operations.run(sworm, name, owned) ?? coming, answer))
-    return Deferred.await(answer)
+    return outcomeOf(answer)
   }
 
   /** Returns the record of a name that this node owns. The result of a look-up still holds if the name has had no owner since. */
