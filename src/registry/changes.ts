@@ -118,7 +118,8 @@ export class Changes {
       const version = yield* tryAsk(this.#core, nodeOf(at.section), Method.change, body)
       return version === undefined ? AGAIN : { section: at.section, version }
     })
-    const kept = () => retryingUntilKept(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt)
+    const why = () => this.#lookups.whyNoHolder(sworm, name)
+    const kept = () => retryingUntilKept(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt, undefined, why)
     return Effect.andThen(this.#admitted(sworm, name, operation), kept)
   }
 
@@ -149,7 +150,8 @@ export class Changes {
       yield* this.#commit(sworm, at.name, change)
       return { section: node.section, version, metadata }
     })
-    const kept = () => retryingUntilKept(core, operation, CHANGE_TIMEOUT_MS, () => attempt)
+    const why = () => this.#lookups.whyNoHolder(sworm, name)
+    const kept = () => retryingUntilKept(core, operation, CHANGE_TIMEOUT_MS, () => attempt, undefined, why)
     const updated = this.starts.unlessCycle(sworm, name, Effect.andThen(this.#admitted(sworm, name, operation), kept))
     return Effect.map(updated, ({ metadata }) => metadata)
   }

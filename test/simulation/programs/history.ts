@@ -63,6 +63,8 @@ export interface Run extends Span {
   readonly reason: Process.StopReason | string | undefined
   /** The value of `self.held` at its beginning. */
   readonly held?: unknown
+  /** The `self` that the code was given. An instance gets a new one if the previous instance has not closed in time. */
+  readonly self?: object
   readonly steps: Array<Step>
   /** The fibers and resources that the run has tied to its scope. */
   readonly holdings: Array<Holding>
@@ -198,7 +200,7 @@ export class History {
   }
 
   beginRun(
-    given: Pick<Run, "place" | "name" | "node" | "state"> & Partial<Pick<Run, "cause" | "reason" | "held">>
+    given: Pick<Run, "place" | "name" | "node" | "state"> & Partial<Pick<Run, "cause" | "reason" | "held" | "self">>
   ): Run {
     const state = { ...given.state, marks: [...given.state.marks] }
     const run: Run = {

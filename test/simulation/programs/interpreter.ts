@@ -77,6 +77,7 @@ export class Interpreter {
       node: this.node,
       state: Ref.getUnsafe(self.state),
       held: "held" in self ? self.held : undefined,
+      self,
       ...origin
     })
     return { run, self, timers: self.timers }

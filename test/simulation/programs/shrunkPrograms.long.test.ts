@@ -1415,3 +1415,126 @@ holds("the finalizer of a child fiber calls its own process", {
     }]
   }]
 })
+
+holds("a start whose caller has left waits for the finalizers of its failed init", {
+  seed: 401184,
+  backend: "strict",
+  durable: false,
+  nodes: 3,
+  storeMs: 2,
+  names: ["u"],
+  options: { ensure: true },
+  hooks: [
+    {
+      place: "acquire",
+      skips: 1,
+      times: 2,
+      body: [{ kind: "resource", body: [{ kind: "sleep", ms: 300 }] }]
+    },
+    { place: "init", times: 4, body: [{ kind: "die", count: 2 }] }
+  ],
+  clients: [
+    { node: 0, atMs: 0, body: [{ kind: "call", target: "u", body: [] }] },
+    {
+      node: 2,
+      atMs: 50,
+      body: [
+        { kind: "timeout", ms: 50, body: [{ kind: "call", target: "u", body: [] }] },
+        { kind: "call", target: "u", body: [] }
+      ]
+    }
+  ]
+})
+
+holds("unregister waits until the source of a move has passed the name on", {
+  seed: 400635,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["w"],
+  options: {},
+  hooks: [
+    {
+      place: "run",
+      times: 1,
+      body: [{ kind: "resource", body: [{ kind: "sleep", ms: 11000 }] }]
+    }
+  ],
+  clients: [
+    {
+      node: 1,
+      atMs: 0,
+      body: [{ kind: "fault", target: "self", fault: { kind: "restartNode", forMs: 15000 } }]
+    },
+    { node: 1, atMs: 1500, body: [{ kind: "unregister", target: "w" }] }
+  ]
+})
+
+holds("a shutdown doesn't interrupt a client that waits for a wake", {
+  seed: 400418,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["v", "w"],
+  options: { idleTimeout: 30 },
+  hooks: [],
+  clients: [
+    {
+      node: 1,
+      atMs: 1500,
+      body: [
+        {
+          kind: "call",
+          target: "v",
+          body: [{ kind: "fault", target: "self", ms: 3, fault: { kind: "restartAll", forMs: 3000 } }]
+        },
+        { kind: "join", target: "w", key: 0 }
+      ]
+    }
+  ]
+})
+
+holds("a change of a name waits while the failed wake of its process is retried", {
+  seed: 400524,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["v", "w"],
+  options: { idleTimeout: 30 },
+  hooks: [],
+  clients: [
+    { node: 0, atMs: 5000, body: [{ kind: "setMetadata", target: "w" }] },
+    {
+      node: 0,
+      atMs: 1500,
+      body: [
+        {
+          kind: "call",
+          target: "v",
+          body: [{ kind: "fault", target: "self", fault: { kind: "failingInit", forMs: 40000 } }]
+        }
+      ]
+    }
+  ]
+})
+
+holds("the late Idle hook of an earlier instance doesn't close the current instance", {
+  seed: 400655,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 100,
+  names: ["p", "r"],
+  options: { idleTimeout: 30 },
+  hooks: [
+    {
+      place: "run",
+      times: 4,
+      body: [{ kind: "uninterruptible", body: [{ kind: "sleep", ms: 27000 }] }]
+    }
+  ],
+  clients: [{ node: 0, atMs: 15, body: [{ kind: "call", target: "p", body: [{ kind: "stop" }] }] }]
+})

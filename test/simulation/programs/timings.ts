@@ -31,7 +31,7 @@ export { LOOK_MS as INDEX_CHECK_MS } from "../../../src/storage/indexes/hostedIn
 export { AUDIT_MS } from "../../../src/storage/names/audit.ts"
 export { MAX_PAUSE_MS as SEND_PAUSE_MS } from "../../../src/storage/sends/post.ts"
 export { SILENCE_MS as SILENT_STORE_MS } from "../../../src/testing/simulation/StoreLinks.ts"
-export { CHANGE_TIMEOUT_MS, LOOSE_CHANGE_MS }
+export { CHANGE_TIMEOUT_MS, FAILOVER_RETRY_MS, LOOSE_CHANGE_MS }
 
 // ---- the options of the nodes, which are those of `Setup`
 

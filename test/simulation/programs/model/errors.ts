@@ -15,6 +15,7 @@ import {
   QUICK,
   receiversOf,
   RETRIED_SEND,
+  RETRIED_START,
   UNDETECTED_CYCLE,
   unregistersOwnSender
 } from "./waits.ts"
@@ -242,6 +243,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
       unregistersOwnSender(step, facts) && holdsMailbox(step.run) && lengthOf(step) < T.promptMs(facts.program)
   ),
   cause(RETRIED_SEND.id, ["Unavailable"], RETRIED_SEND.cites, RETRIED_SEND.applies),
+  cause(RETRIED_START.id, TIMEOUTS, RETRIED_START.cites, RETRIED_START.applies),
   cause(UNDETECTED_CYCLE.id, ["Unavailable"], UNDETECTED_CYCLE.cites, UNDETECTED_CYCLE.applies),
   cause(
     "index is being built",

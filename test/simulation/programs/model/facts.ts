@@ -69,8 +69,13 @@ export class Facts {
 
   /** The `stop` hook that has closed the instance of a run. */
   closingOf(run: Run): Run | undefined {
-    return this.runs.find(({ id, name, node, place }) =>
-      place === "stop" && name === run.name && node === run.node && id >= run.id
+    // The hook of an instance that has not closed in time can begin after the next instance has started.
+    const isOfEarlierInstance = ({ self }: Run): boolean =>
+      (isTurn(run) || run.place === "run") && self !== run.self &&
+      this.runs.some((earlier) => earlier.id < run.id && earlier.self === self)
+    return this.runs.find((hook) =>
+      hook.place === "stop" && hook.name === run.name && hook.node === run.node && hook.id >= run.id &&
+      !isOfEarlierInstance(hook)
     )
   }
 

@@ -78,6 +78,25 @@ export const DISTURBED_REQUEST: Allowance<Step> = {
   applies: (request, { faults }) => faults.onRequest(request).length > 0
 }
 
+export const RETRIED_START: Allowance<Step> = {
+  id: "start is retried",
+  cites: ["supervision", "Calls to the process and changes of its name wait until their timeout meanwhile."],
+  applies: (request, facts) => {
+    const names = subjectsOf(request, facts)
+    // A failed first start is not retried. Its caller gets the error, and no event reports it.
+    const pauses = facts.runs.filter((run) =>
+      names.includes(run.name) && isStart(run) && run.outcome !== "ok" &&
+      facts.history.reports.some(({ atMs, tag, text }) =>
+        tag === "StartFailed" && text.includes(`"${run.name}"`) &&
+        intersect(extended(run, T.closeMsOf(facts.program)), { startMs: atMs, endMs: atMs })
+      )
+    ).map((run) => extended(run, T.FAILOVER_RETRY_MS))
+    const starts = facts.runs.filter((run) => names.includes(run.name) && holdsMailbox(run))
+    return pauses.some((pause) => intersect(pause, request)) &&
+      longestGapMs(request, [...pauses, ...starts]) < T.promptMs(facts.program)
+  }
+}
+
 export const OWN_NAME_IN_HOOK: Allowance<Step> = {
   id: "own name in a hook",
   cites: [
@@ -210,5 +229,5 @@ export const waitRules: ReadonlyArray<Rule> = [{
     const waitMs = needlessWaitMs(step, facts)
     return waitMs > limitMsOf(step, facts) && `it has waited for ${waitMs.toFixed()} ms without a reason`
   }),
-  unless: [DISTURBED_REQUEST, OWN_NAME_IN_HOOK]
+  unless: [DISTURBED_REQUEST, OWN_NAME_IN_HOOK, RETRIED_START]
 }]
