@@ -208,12 +208,12 @@ const pool = <E, R>(
       maxChildren: Infinity,
       maxResident: Infinity
     })
-    const keep = Effect.forEach(Array.from({ length: size }, (_, index) => index), (index) =>
+    const ensureDaemons = Effect.forEach(Array.from({ length: size }, (_, index) => index), (index) =>
       Effect.flatMap(registry.whereis(sworm, String(index)), (found) =>
         Option.isSome(found) ? Effect.void : Effect.ignore(
           supervisor.start({ sworm, name: String(index), type: type.name, args: { index }, restart: "permanent" })
         )), { concurrency: 16, discard: true })
-    yield* Effect.forkScoped(Effect.forever(Effect.andThen(keep, Effect.sleep(LOOK_EVERY))))
+    yield* Effect.forkScoped(Effect.forever(Effect.andThen(ensureDaemons, Effect.sleep(LOOK_EVERY))))
   }))
 
 const LONG_RUN_NANOS = 60_000_000_000n

@@ -9,7 +9,7 @@ import { Registry } from "../../src/Registry.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
 
 /** Number of recent events kept for new readers. */
-const KEPT = 200
+const MAX_RECENT_EVENTS = 200
 /** Maximum number of move events per second; thousands of processes may move at once. */
 const MAX_MOVES = 50
 
@@ -61,7 +61,7 @@ export const watch: Effect.Effect<EventFeed, never, Membership | Supervisor | Re
     yield* Effect.forkScoped(Stream.runForEach(Stream.merge(common, ownMoves), (one) =>
       Effect.sync(() => {
         recent.push(one)
-        if (recent.length > KEPT) recent.shift()
+        if (recent.length > MAX_RECENT_EVENTS) recent.shift()
       })))
     return { all: Stream.merge(common, moves), lately: () => recent }
   })

@@ -16,16 +16,16 @@ const byStatus = <A>(make: (status: ExecutionStatus) => A): Record<ExecutionStat
 
 /** The executions with one status. */
 class StatusGroup {
-  readonly kept: Map<string, ExecutionEntry> = new Map()
+  readonly newestEntries: Map<string, ExecutionEntry> = new Map()
   /** The number of those that are counted but not kept, and the latest start among them. */
   readonly older = { count: 0, startedMs: -Infinity }
 
   add(entry: ExecutionEntry): void {
-    const { kept, older } = this
-    kept.set(entry.id, entry)
-    if (kept.size < 2 * MAX_NEWEST) return
-    for (const dropped of [...kept.values()].sort(newestFirst).slice(MAX_NEWEST)) {
-      kept.delete(dropped.id)
+    const { newestEntries, older } = this
+    newestEntries.set(entry.id, entry)
+    if (newestEntries.size < 2 * MAX_NEWEST) return
+    for (const dropped of [...newestEntries.values()].sort(newestFirst).slice(MAX_NEWEST)) {
+      newestEntries.delete(dropped.id)
       older.count++
       older.startedMs = Math.max(older.startedMs, startOf(dropped))
     }
@@ -37,27 +37,29 @@ export class ExecutionTally {
 
   /** Counts an execution, in place of its entry if that is kept. */
   add(entry: ExecutionEntry): void {
-    this.#removeKept(entry.id)
+    this.#removeFromNewest(entry.id)
     this.#groups[entry.status].add(entry)
   }
 
   /** Replaces or removes an execution. One that isn't kept is assumed to be counted, unless it is too new for that. */
   change(before: ExecutionEntry, after: ExecutionEntry | undefined): void {
     const { older } = this.#groups[before.status]
-    if (!this.#removeKept(before.id) && older.count > 0 && startOf(before) <= older.startedMs) older.count--
+    if (!this.#removeFromNewest(before.id) && older.count > 0 && startOf(before) <= older.startedMs) older.count--
     if (after !== undefined) this.#groups[after.status].add(after)
   }
 
-  #removeKept(id: string): boolean {
-    return statuses.some((status) => this.#groups[status].kept.delete(id))
+  #removeFromNewest(id: string): boolean {
+    return statuses.some((status) => this.#groups[status].newestEntries.delete(id))
   }
 
   get counts(): StatusCounts {
-    return byStatus((status) => this.#groups[status].kept.size + this.#groups[status].older.count)
+    return byStatus((status) => this.#groups[status].newestEntries.size + this.#groups[status].older.count)
   }
 
   newest(status?: ExecutionStatus): ReadonlyArray<ExecutionEntry> {
-    const kept = (status === undefined ? statuses : [status]).flatMap((one) => [...this.#groups[one].kept.values()])
-    return kept.sort(newestFirst).slice(0, MAX_NEWEST)
+    const newestEntries = (status === undefined ? statuses : [status]).flatMap((
+      one
+    ) => [...this.#groups[one].newestEntries.values()])
+    return newestEntries.sort(newestFirst).slice(0, MAX_NEWEST)
   }
 }

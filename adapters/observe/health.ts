@@ -59,7 +59,7 @@ export const ready: Effect.Effect<Health, never, Membership> = Effect.flatMap(
   (membership) =>
     Effect.flatMap(readyNow(membership), (health) => {
       if (health !== UNANNOUNCED) return Effect.succeed(health)
-      // without `keepAnnounced`, this check itself has begun the announcement
+      // without `announceOnEachJoin`, this check itself has begun the announcement
       const announced = Effect.ignore(Effect.timeout(membership.awaitSynced, ANNOUNCED_WITHIN))
       return Effect.andThen(announced, readyNow(membership))
     })
@@ -69,7 +69,7 @@ export const ready: Effect.Effect<Health, never, Membership> = Effect.flatMap(
  * Announces the node to all members whenever it has joined or rejoined. Otherwise a check would begin that, and a silent
  * member delays it for longer than a check can wait.
  */
-export const keepAnnounced = (membership: Membership): Effect.Effect<void> => {
+export const announceOnEachJoin = (membership: Membership): Effect.Effect<void> => {
   const announce = Effect.sync(() => void lookInside(membership)?.isReady())
   return Effect.andThen(announce, Stream.runForEach(membership.changes, () => announce))
 }

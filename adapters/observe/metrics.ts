@@ -14,7 +14,7 @@ import { Supervisor, type SupervisorEvent } from "../../src/Supervisor.ts"
 import { makeTimesMetrics } from "./callTimes.ts"
 import { CONDITIONS, conditionsOf, type NodeObstacles, obstaclesIn } from "./conditions.ts"
 import type { ExecutionScan } from "./executionScan.ts"
-import { keepAnnounced } from "./health.ts"
+import { announceOnEachJoin } from "./health.ts"
 import { MissingNodes } from "./missingNodes.ts"
 import { watchNode } from "./nodeWatch.ts"
 import { countSleepers, type Sleepers } from "./sleepers.ts"
@@ -283,7 +283,7 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
       (members, nowMs) => tracker.update(members, nowMs)
     )
     yield* Effect.forkScoped(Stream.runForEach(membership.changes, () => missing))
-    yield* Effect.forkScoped(keepAnnounced(membership))
+    yield* Effect.forkScoped(announceOnEachJoin(membership))
     for (const counter of counters) yield* Metric.update(counter, 0)
     const refresh = makeRefresh({ registry, membership, missing, obstacles, sleepers }, yield* makeGauges)
     const now = Effect.andThen(calls.flush, refresh)

@@ -41,7 +41,7 @@ const logSetback = (backMs: number): Effect.Effect<void> =>
       "repeated ones may wait that much longer. To end the wait, cancel them and set them again"
   )
 
-const keepLooking = Effect.fnUntraced(function* (node: string, inside: Inside, { calls, own }: NodeWatch) {
+const lookPeriodically = Effect.fnUntraced(function* (node: string, inside: Inside, { calls, own }: NodeWatch) {
   /** The totals at each look of the last minute. */
   const totals: Array<ReadonlyArray<MessageTotals>> = [[]]
   let logged: ReadonlyArray<ConditionFinding> = []
@@ -84,6 +84,6 @@ export const watchNode: Effect.Effect<NodeWatch, never, Membership | Registry | 
       inside.setObstacles([])
     })
   )
-  yield* Effect.forkScoped(keepLooking(id, inside, watch))
+  yield* Effect.forkScoped(lookPeriodically(id, inside, watch))
   return watch
 })

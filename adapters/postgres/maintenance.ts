@@ -18,7 +18,7 @@ const LOOK_MS_MIN = 100
 const LOOK_MS_MAX = 500
 
 /** A watch may be this far behind; then it reads all keys anew. */
-const KEPT_MS = 60_000
+const RETENTION_MS = 60_000
 const PRUNE_EVERY_MS = 10_000
 
 /** How long a node's own notification may take to arrive. */
@@ -108,7 +108,7 @@ class Attendant {
       const now = this.#nowMs()
       if (now - (this.#past.at(-1)?.atMs ?? -Infinity) < PRUNE_EVERY_MS) return Effect.void
       this.#past = [...this.#past, { revision, atMs: now }]
-      const old = this.#past.filter(({ atMs }) => now - atMs >= KEPT_MS)
+      const old = this.#past.filter(({ atMs }) => now - atMs >= RETENTION_MS)
       this.#past = this.#past.slice(old.length)
       const upTo = old.at(-1)
       return upTo === undefined ? Effect.void : this.#store.prune(upTo.revision)

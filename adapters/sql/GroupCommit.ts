@@ -225,10 +225,10 @@ export class GroupCommit {
   }
 
   #transact(writes: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
-    return Effect.catch(this.#attempt(writes, SHARED_LOCK_MS), ({ error, isOfRows }) => {
+    return Effect.catch(this.#attempt(writes, SHARED_LOCK_MS), ({ error, isCausedByRows }) => {
       if (isLocked(error)) return this.#setAside(writes)
       if (isTimedOut(error) && writes.length > 1) return this.#repeatSmaller(writes, error)
-      return isOfRows && writes.length > 1
+      return isCausedByRows && writes.length > 1
         ? Effect.forEach(halvesOf(writes), (half) => this.#transact(half), { discard: true })
         : Effect.sync(() => fail(writes, error))
     })
@@ -264,8 +264,8 @@ export class GroupCommit {
     }
     return Effect.matchEffect(this.#asideTurn.withPermits(1)(this.#attempt(writes, 1)), {
       onSuccess: () => Effect.sync(() => end()),
-      onFailure: ({ error, isOfRows }) => {
-        if (writes.length > 1 && (isOfRows || isLocked(error))) {
+      onFailure: ({ error, isCausedByRows }) => {
+        if (writes.length > 1 && (isCausedByRows || isLocked(error))) {
           return Effect.forEach(halvesOf(writes), (half) => this.#writeAside(half), { concurrency: 2, discard: true })
         }
         const { call, place } = writes[0]!
@@ -277,13 +277,13 @@ export class GroupCommit {
   }
 
   #attempt(writes: ReadonlyArray<Write>, lockMs: number): Effect.Effect<void, FailedAttempt> {
-    const failureOf = (defect: unknown, isOfRows: boolean): FailedAttempt => ({
+    const failureOf = (defect: unknown, isCausedByRows: boolean): FailedAttempt => ({
       error: new SnapshotStoreError({ detail: String(defect) }),
-      isOfRows
+      isCausedByRows
     })
     return Effect.try({ try: () => byKind(writes).map(groupOf), catch: (defect) => failureOf(defect, true) }).pipe(
       Effect.flatMap((groups) =>
-        Effect.mapError(this.#write(groups, lockMs), (error) => ({ error, isOfRows: isAboutRows(error) }))
+        Effect.mapError(this.#write(groups, lockMs), (error) => ({ error, isCausedByRows: isAboutRows(error) }))
       ),
       // a defect of the driver must not end the loop
       Effect.catchDefect((defect) => Effect.fail(failureOf(defect, false)))
@@ -313,7 +313,7 @@ const closed = (): SnapshotStoreError => new SnapshotStoreError({ detail: CLOSED
 interface FailedAttempt {
   readonly error: SnapshotStoreError
   /** Whether some of the rows are the cause. After other failures they may have been written. */
-  readonly isOfRows: boolean
+  readonly isCausedByRows: boolean
 }
 
 const bytesOf = (writes: ReadonlyArray<Write>): number => writes.reduce((sum, { bytes }) => sum + bytes, 0)

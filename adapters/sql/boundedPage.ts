@@ -8,11 +8,11 @@ export const boundedPage = (table: string, dialect: Dialect, query: DataQuery, i
   const columns = query.columns.join(", ")
   const order = `ORDER BY name${isReversed ? " DESC" : ""}`
   // SQLite would copy all values into the window, where PostgreSQL has pointers to the large ones
-  const [kept, data] = dialect === "pg"
+  const [innerColumn, data] = dialect === "pg"
     ? ["data", "data"]
     : ["rowid AS id", `(SELECT data FROM ${table} WHERE rowid = v.id)`]
   const summed = `SELECT *, sum(size) OVER (${order} ROWS UNBOUNDED PRECEDING) AS total
-    FROM (SELECT ${columns}, ${kept}, length(data) AS size FROM ${query.from}) v`
+    FROM (SELECT ${columns}, ${innerColumn}, length(data) AS size FROM ${query.from}) v`
   const fitting = `SELECT ${columns.replaceAll("n.", "")}, ${data} AS data
     FROM (${summed}) v WHERE total - size < ${MAX_REQUEST_BYTES}`
   return { ...query, from: `(${fitting}) n ${order}` }

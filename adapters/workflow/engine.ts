@@ -23,7 +23,7 @@ import { type AnyResult, codecsOf, deferredExits } from "./values.ts"
 
 /** The options of a node that runs workflows. */
 export interface HostSettings {
-  readonly keepMs: number
+  readonly retentionMs: number
   readonly finishMs: number
   readonly placement: Placement.Placement | undefined
 }
@@ -99,7 +99,7 @@ const makeRegister = (
   backend: Context.Context<Sworm.Backend>,
   parts: { readonly clients: Clients; readonly insisting: Insisting; readonly engine: () => EngineService },
   messenger: Messenger,
-  { finishMs, keepMs, placement }: HostSettings
+  { finishMs, retentionMs, placement }: HostSettings
 ): WorkflowEngine.Encoded["register"] => {
   const hosted = new Set<string>()
   const jobs = jobsOn(backend)
@@ -122,7 +122,7 @@ const makeRegister = (
     }
     const scope = yield* Effect.scope
     const sworm = swormOf(tag, placement)
-    const executions = sworm.toLayer(Execution, () => Effect.sync(() => new ResidentExecution(keepMs)), {
+    const executions = sworm.toLayer(Execution, () => Effect.sync(() => new ResidentExecution(retentionMs)), {
       // the mark is part of the name's first record then, which saves a write
       init: (context) =>
         Effect.as(context.handoff === undefined ? Process.markBusy(context, true) : Effect.void, NOT_STARTED),

@@ -85,7 +85,7 @@ export type WorkflowServices = WorkflowEngine.WorkflowEngine | Executions
 export type QueueServices = PersistedQueue.PersistedQueueFactory | PersistedQueue.PersistedQueueStore
 
 /** A caller that waits asks again after 30 seconds at most, and must still find the result. */
-const MIN_KEEP_MS = 60_000
+const MIN_RETENTION_MS = 60_000
 
 const millisOf = (what: string, given: Duration.Input, leastMs: number): Effect.Effect<number> => {
   const millis = Option.match(Duration.fromInput(given), { onNone: () => NaN, onSome: Duration.toMillis })
@@ -112,7 +112,7 @@ export const layer = (
 ): Layer.Layer<WorkflowServices, never, Sworm.Backend> => {
   Sworm.warnOfUnknownOptions("Workflows.layer", ["finishWithin", "keepFor", "placement"], others)
   return engineWith(Effect.all({
-    keepMs: millisOf("keepFor", keepFor, MIN_KEEP_MS),
+    retentionMs: millisOf("keepFor", keepFor, MIN_RETENTION_MS),
     finishMs: millisOf("finishWithin", finishWithin, 0),
     placement: Effect.succeed(placement)
   }))

@@ -28,7 +28,7 @@ export interface ParkedPass {
 }
 
 /** Keeps the process awake with empty commits, which write nothing. Returns when the parked pass has expired. */
-export const keepParked = (self: ExecutionSelf, { size }: ParkedPass): Effect.Effect<void> =>
+export const stayAwakeWhileParked = (self: ExecutionSelf, { size }: ParkedPass): Effect.Effect<void> =>
   Effect.ignore(Process.commit(self, Effect.void)).pipe(
     Effect.delay(KEEP_AWAKE_MS),
     Effect.forever,

@@ -182,8 +182,8 @@ const makeCleanup = (queues: QueuesClient): QueueStoreService["cleanup"] =>
   Effect.fnUntraced(function* ({ failedTimeToLive, timeToLive }) {
     const nowMs = yield* Clock.currentTimeMillis
     const isOld = ({ sinceMs, status }: ItemListed): boolean => {
-      const keep = status === "Done" ? timeToLive : status === "Failed" ? failedTimeToLive : undefined
-      return keep !== undefined && sinceMs <= nowMs - Duration.toMillis(keep)
+      const retention = status === "Done" ? timeToLive : status === "Failed" ? failedTimeToLive : undefined
+      return retention !== undefined && sinceMs <= nowMs - Duration.toMillis(retention)
     }
     yield* queues.stored({ where: ({ metadata }) => metadata !== undefined && isOld(metadata) }).pipe(
       Stream.mapEffect(

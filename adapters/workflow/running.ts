@@ -8,7 +8,7 @@ import { childKey, stepOf } from "./entries.ts"
 import { CHECK, Entries, Execution, type ExecutionState, hasEnded, outcomeOf, type Parent } from "./execution.ts"
 import { Journal } from "./journal.ts"
 import type { Messenger } from "./messenger.ts"
-import { keepParked } from "./parking.ts"
+import { stayAwakeWhileParked } from "./parking.ts"
 import { Pass, type PassOutcome, type RegisteredWorkflow, stuckBy } from "./pass.ts"
 import { type Insisting, orAbsent, type Trouble } from "./retry.ts"
 import type { Clients } from "./sworms.ts"
@@ -173,7 +173,7 @@ export class RunningExecution {
     }
     const pass = this.#passes.at(-1)
     if (pass?.parked !== undefined && state.status === "Suspended") {
-      const expired = Effect.as(keepParked(self, pass.parked), true)
+      const expired = Effect.as(stayAwakeWhileParked(self, pass.parked), true)
       if (yield* Effect.raceFirst(Effect.as(held.changed.await, false), expired)) return yield* this.#expire(pass)
     }
     yield* held.changed.await

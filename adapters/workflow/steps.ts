@@ -97,7 +97,7 @@ const nameFailure = (cause: Cause.Cause<unknown>, notes: EntryNotes): string => 
 }
 
 /** Keeps a failure that the journal doesn't get, under `SuspendOnFailure` or without `CaptureDefects`. */
-const keepUnstored = Effect.fnUntraced(
+const noteUnjournaledFailure = Effect.fnUntraced(
   function* (pass: Pass, key: string, notes: EntryNotes, cause: Cause.Cause<unknown>) {
     const text = yield* Effect.orElseSucceed(activityExits.write(Exit.failCause(cause)), () => "null")
     const words = nameFailure(cause, notes)
@@ -155,15 +155,21 @@ const runActivity = (
     pass.self.held.running.delete(key)
     if (failure !== undefined && !pass.isAbandoned) {
       yield* warnOfFailure(pass, key, notes, failure)
-      if (exit._tag === "Failure" || exit.value._tag === "Suspended") yield* keepUnstored(pass, key, notes, failure)
+      if (exit._tag === "Failure" || exit.value._tag === "Suspended") {
+        yield* noteUnjournaledFailure(pass, key, notes, failure)
+      }
     }
     const result = yield* exit
     if (result._tag === "Suspended") {
       return pass.isCompensating ? yield* pass.stuck(whySuspended(result, pass.failures)) : result
     }
     // the interruption of a compensation by a move is no result
-    if (pass.isAbandoned) return yield* Effect.interrupt
-    if (result.exit._tag === "Success") pass.branches.owed.owe(caller)
+    if (pass.isAbandoned) {
+      return yield* Effect.interrupt
+    }
+    if (result.exit._tag === "Success") {
+      pass.branches.owed.owe(caller)
+    }
     const text = yield* pass.journal.record(
       key,
       yield* orStuck(pass, key, activityExits.write(result.exit), notes),

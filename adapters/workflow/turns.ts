@@ -41,7 +41,7 @@ export class ResidentExecution {
   /** Keys for which branches wait in memory. */
   awaited: () => Iterable<string> = () => []
   /** How long it is kept after its end. */
-  readonly keepMs: number
+  readonly retentionMs: number
   known: KnownEntries = new KnownEntries()
   /** Completed when it next ceases to run. */
   settled: Deferred.Deferred<ExecutionOutcome> = Deferred.makeUnsafe()
@@ -50,8 +50,8 @@ export class ResidentExecution {
   /** What it shows during a quarantine, until the next poke. */
   quarantine: Pick<ExecutionState, "pokes" | "reason" | "result" | "status"> | undefined
 
-  constructor(keepMs: number) {
-    this.keepMs = keepMs
+  constructor(retentionMs: number) {
+    this.retentionMs = retentionMs
   }
 }
 
@@ -87,8 +87,8 @@ export const change = Effect.fnUntraced(function* (self: ExecutionSelf, changes:
   if (before.status === "Running" && after.status === "Running") return
   yield* Process.markBusy(self, isBusy(after))
   if (before.status === "Suspended" && after.status !== "Suspended") yield* timers.cancel("Poke")
-  yield* mayExpire(after) && !after.isExpired && held.keepMs < Infinity
-    ? timers.after("Expire", held.keepMs)
+  yield* mayExpire(after) && !after.isExpired && held.retentionMs < Infinity
+    ? timers.after("Expire", held.retentionMs)
     : timers.cancel("Expire")
 })
 

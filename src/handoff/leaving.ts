@@ -144,7 +144,12 @@ export const givingAway = (core: Core, { refusals }: Mover, inTime: InTime, ways
 }
 
 /** Leaves the cluster, once: hands off the processes, waits until another node has this one's last writes, and announces it. */
-export const makeLeave = (core: Core, giveAway: GiveAway, inTime: InTime, kept: SnapshotTable): Effect.Effect<void> => {
+export const makeLeave = (
+  core: Core,
+  giveAway: GiveAway,
+  inTime: InTime,
+  heldSnapshots: SnapshotTable
+): Effect.Effect<void> => {
   const { members, sections } = core.parts
   const stored = () => Effect.ignore(sections.stored(sections.replica.version(sections.replica.own), "leave"))
   let leaving = false
@@ -152,7 +157,7 @@ export const makeLeave = (core: Core, giveAway: GiveAway, inTime: InTime, kept: 
     if (leaving) return
     leaving = true
     members.announce({ status: "leaving" })
-    yield* inTime(() => giveAway().pipe(Effect.andThen(passOn(core, kept)), Effect.andThen(stored)))
+    yield* inTime(() => giveAway().pipe(Effect.andThen(passOn(core, heldSnapshots)), Effect.andThen(stored)))
     members.announce({ status: "left" })
   })
 }

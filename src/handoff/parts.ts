@@ -18,7 +18,7 @@ export interface HandoffParts {
   readonly leave: Effect.Effect<void>
 }
 
-export const makeHandoff = (core: Core, { finalStates, keeper }: SnapshotParts): HandoffParts => {
+export const makeHandoff = (core: Core, { finalStates, heldReplicas }: SnapshotParts): HandoffParts => {
   const mover = new Mover(core, finalStates)
   // only answers requests
   new MoveTarget(core, mover.refusals)
@@ -30,6 +30,6 @@ export const makeHandoff = (core: Core, { finalStates, keeper }: SnapshotParts):
     budget,
     redistribution,
     draining: new Draining(core, mover),
-    leave: makeLeave(core, redistribution.giveAway, inTime, keeper.table)
+    leave: makeLeave(core, redistribution.giveAway, inTime, heldReplicas.table)
   }
 }

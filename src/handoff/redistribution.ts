@@ -285,7 +285,7 @@ export const makeRedistribution = (
     yield* Effect.sleep(SETTLE_MS)
     yield* stopMinority
   })
-  const keepRunning = (loop: Effect.Effect<void>): Effect.Effect<unknown, never, Scope.Scope> =>
+  const forkLoop = (loop: Effect.Effect<void>): Effect.Effect<unknown, never, Scope.Scope> =>
     Effect.forkScoped(Effect.forever(
       Effect.catchCause(
         loop,
@@ -293,7 +293,7 @@ export const makeRedistribution = (
       )
     ))
 
-  const drive = Effect.forEach([round, minority], keepRunning, { discard: true })
+  const drive = Effect.forEach([round, minority], forkLoop, { discard: true })
   const giveAway = givingAway(core, mover, inTime, { finalStates, givenAway, moveAll, next })
   return { drive, clusterChanged, look, arrived, serves, giveAway, target }
 }

@@ -18,12 +18,12 @@ const CONCURRENCY = 16
 const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Effect.Effect<void> => {
   const { node } = core.parts
   const { name, snapshots, sworm } = process
-  const keepAt = (section: SectionId, snapshot: Snapshot): Effect.Effect<boolean> => {
+  const replicateTo = (section: SectionId, snapshot: Snapshot): Effect.Effect<boolean> => {
     const sending = { whole: () => ({ sworm, name, snapshot }), changes: undefined, bytes: snapshot.state.byteLength }
-    const isKept = Effect.map(sender.send(section, sending), ({ outcome }) => outcome === "kept")
-    return Effect.orElseSucceed(isKept, () => false)
+    const isReplicated = Effect.map(sender.send(section, sending), ({ outcome }) => outcome === "kept")
+    return Effect.orElseSucceed(isReplicated, () => false)
   }
-  const keep = Effect.gen(function* () {
+  const replicate = Effect.gen(function* () {
     const claim = core.names.entry(sworm, name)?.claim
     const image = process.image.capture()
     const encoded = encodeState(process.type, image)
@@ -39,15 +39,15 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
     const wanted = Math.max(1, snapshots?.plan.replicas ?? 1)
     const nodes: Array<string> = []
     for (const { section } of others) {
-      if (nodes.length < wanted && (yield* keepAt(section, snapshot))) nodes.push(section)
+      if (nodes.length < wanted && (yield* replicateTo(section, snapshot))) nodes.push(section)
     }
     if (nodes.length === 0 || core.names.entry(sworm, name)?.claim?.mode !== "live") return
     // without snapshots of its type, nothing else would mark this one as superseded later
     const spent = snapshots === undefined ? [claimId(epoch, node.section)] : snapshot.after
-    const change = { _tag: "Kept", replicas: { epoch, seq: snapshot.seq, nodes, after: spent } } as const
+    const change = { _tag: "Replicated", replicas: { epoch, seq: snapshot.seq, nodes, after: spent } } as const
     core.names.apply(sworm, name, { _tag: "Change", change })
   })
-  return Effect.andThen(process.lifecycle.freeze("eviction"), keep)
+  return Effect.andThen(process.lifecycle.freeze("eviction"), replicate)
 }
 
 export const entrustAll = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<unknown> => {

@@ -135,7 +135,7 @@ export interface WritePosition {
  * Like `retrying`, and also waits until the change is replicated. If its writer dies before another node has the
  * change, it is made again, within what is left of `timeoutMs`. The wait for the replication has a limit of its own.
  */
-export const retryingUntilKept = <A extends WritePosition, E>(
+export const retryingUntilReplicated = <A extends WritePosition, E>(
   core: Core,
   operation: string,
   timeoutMs: number,
@@ -146,7 +146,7 @@ export const retryingUntilKept = <A extends WritePosition, E>(
   const made = (): Effect.Effect<A | typeof AGAIN, E | Unavailable> =>
     Effect.flatMapEager(
       retrying(core, operation, timeoutMs, attempt, hasLimit, why),
-      (written) => keptUnlessLost(core, written, operation)
+      (written) => replicatedUnlessLost(core, written, operation)
     )
   return retrying(core, operation, timeoutMs, made, () => true, why)
 }
@@ -155,7 +155,7 @@ export const retryingUntilKept = <A extends WritePosition, E>(
  * Waits until a second node has a write: another one if it was made here, else this one. Returns `AGAIN` if that fails and
  * the writer is dead or suspected.
  */
-export const keptUnlessLost = <A extends WritePosition>(
+export const replicatedUnlessLost = <A extends WritePosition>(
   core: Core,
   written: A,
   operation: string

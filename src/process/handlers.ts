@@ -221,11 +221,12 @@ export class ProcessHandlers {
   mayBegin(next: Envelope | undefined): boolean {
     const concurrent = this.#concurrent
     if (this.#current !== undefined || concurrent === undefined) return this.#current === undefined
-    return (concurrent.nested?.size ?? 0) === 0 && (concurrent.held === 0 || (next !== undefined && this.#shares(next)))
+    return (concurrent.nested?.size ?? 0) === 0 &&
+      (concurrent.held === 0 || (next !== undefined && this.#mayShareCommit(next)))
   }
 
   /** Whether the turn of a message may share a commit with those before and after it. */
-  #shares({ message }: Envelope): boolean {
+  #mayShareCommit({ message }: Envelope): boolean {
     const { mailboxCapacity, snapshot } = this.#process.options
     return (snapshot?.groupCommit === true || message.isOfSends === true) && !message.isStream &&
       !this.#process.isStopDue && (this.#concurrent?.held ?? 0) < mailboxCapacity
@@ -251,7 +252,7 @@ export class ProcessHandlers {
     const waits = this.#process.snapshots && this.#commit(envelope, exit, this.#finish)
     if (waits === undefined) return this.#finish(envelope, exit)
     // the message of a timer stays at hand, so that the timer doesn't fire again
-    const isHeld = waits === "shareable" && this.#current === envelope && this.#shares(envelope) &&
+    const isHeld = waits === "shareable" && this.#current === envelope && this.#mayShareCommit(envelope) &&
       envelope.timer === undefined && (this.#concurrent?.nested?.size ?? 0) === 0
     if (isHeld) {
       envelope.isHeld = true

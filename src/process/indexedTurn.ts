@@ -23,7 +23,7 @@ export const refuseIfUnindexable = (process: ProcessBasics, writer: Writer | und
 }
 
 /** Wraps the user's code itself, so that the answer of a refused turn is not remembered by its key. */
-export const keepingIndexes = <A, E>(process: ProcessBasics, handled: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+export const withIndexCheck = <A, E>(process: ProcessBasics, handled: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   !process.isAtomic || indexesOf(process.type).length === 0 ? handled : Effect.onExit(
     handled,
     (exit) => Exit.hasDies(exit) ? Effect.void : Effect.map(CurrentWriter, (turn) => refuseIfUnindexable(process, turn))

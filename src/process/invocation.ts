@@ -7,7 +7,7 @@ import { nestingOf } from "../protocol/wire/nesting.ts"
 import { hasTracer } from "../util/traceContext.ts"
 import { checkForMutation, stateToRead } from "./codeMistakes.ts"
 import { callError, type Envelope, isRead, NO_CHAIN, refuseInTurn } from "./envelope.ts"
-import { keepingIndexes } from "./indexedTurn.ts"
+import { withIndexCheck } from "./indexedTurn.ts"
 import { handleOnce, type Remembering } from "./keyedCalls.ts"
 import { protect } from "./middleware.ts"
 import type { OwnerOf } from "./owner.ts"
@@ -92,18 +92,18 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): Invoked => {
       return process.owner.sends?.handle(process, envelope) ??
         callError(process, "NotRegistered", "the name is adopted")
     }
-    if (message === OwnTurn) return keepingIndexes(process, (payload as () => Invoked)())
+    if (message === OwnTurn) return withIndexCheck(process, (payload as () => Invoked)())
     const detail = `it is a "${process.type.name}", which has no "${message.tag}" of "${message.type}"`
     return refuseInTurn(envelope, notRun(process.name, "UnknownMessage", detail))
   }
   // each message of a timer is meant, also if it has the same payload again
   if (message.hasKey === true && timer === undefined) {
-    return handleOnce(process, envelope, () => keepingIndexes(process, handler(payload, process.self) as Invoked))
+    return handleOnce(process, envelope, () => withIndexCheck(process, handler(payload, process.self) as Invoked))
   }
   const self = message.isRead === true
     ? process.readingSelf(stateToRead(message, process.handlers.stateFor(envelope)))
     : process.self
   const result = handler(payload, self)
   if (message.isStream) return Exit.succeed(result)
-  return message.isRead === true ? result as Invoked : keepingIndexes(process, result as Invoked)
+  return message.isRead === true ? result as Invoked : withIndexCheck(process, result as Invoked)
 }

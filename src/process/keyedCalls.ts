@@ -184,8 +184,8 @@ const remember = (
   answer: PlainAnswer,
   origin?: Origin
 ): void => {
-  const add = (kept: PlainAnswer): void =>
-    known.add(id, kept, momentOf(process), process.type.options.rememberKeysMs, origin)
+  const add = (response: PlainAnswer): void =>
+    known.add(id, response, momentOf(process), process.type.options.rememberKeysMs, origin)
   try {
     add(weigh(answer[1]) > process.owner.maxAnswerBytes ? TOO_LARGE : answer)
   } catch (error) {

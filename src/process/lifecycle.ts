@@ -52,7 +52,7 @@ interface LivingProcess<P> extends ProcessBasics {
   readonly existing: { readonly arrival: Arrival | undefined; readonly followers: Followers | undefined }
   rise(epoch: number): void
   beginProbation(isMoved: boolean): void
-  keepResident(): void
+  markAsUsed(): void
   takeWaiting(): ReadonlyArray<Envelope>
 }
 
@@ -69,7 +69,7 @@ interface Stop {
   /** The image from which the process restarts. Without one, it starts from its args. */
   restartsFrom?: GivenState | undefined
   /** Whether the process has failed to start after a move, so that neither its restart policy nor its limit may end it. */
-  keepsName?: boolean
+  mustNotEnd?: boolean
   /** The image that a move or a shutdown has taken. */
   finalImage?: Checkpoint | undefined
   /** The latch at which streams wait while the image differs from `finalImage`. */
@@ -200,7 +200,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     owner.serves(process, true)
     if (arrival === undefined) process.probation?.serves()
     snapshots?.serves()
-    process.keepResident()
+    process.markAsUsed()
     if (arrival !== undefined) owner.arrived?.(process, arrival)
     if (this.#status !== "passive") return process.pump()
     // `run` may have to act on a state that has come from another copy.
@@ -471,7 +471,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     this.#fork(Effect.gen({ self: this }, function* () {
       yield* this.#advance(stop)
       code.abandonClosing()
-      const mayEnd = stop.keepsName !== true
+      const mayEnd = stop.mustNotEnd !== true
       const isTemporary = process.spec.restart === "temporary"
       if (mayEnd && isTemporary && stop.reason === "Crashed" && !process.ending.staysForSends()) {
         if (yield* process.ending.commit() ?? Exit.succeed(true)) return owner.ended(process, "Crashed", why)
@@ -550,7 +550,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
       owner.crashed(process, exit, movesOn)
       if (movesOn) return
       const stop = Object.assign(this.#begin("failedWake", "Crashed"), { restartsFrom: image })
-      stop.keepsName = late !== undefined
+      stop.mustNotEnd = late !== undefined
       this.#restart(stop, describe(exit), true)
     }))
   }

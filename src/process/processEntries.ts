@@ -308,7 +308,7 @@ export class ProcessEntries implements EntryAccess {
     if (cursor.isAnew) return Exit.succeed([])
     const head = cursor.base?.head
     // the sweeper may have deleted entries of a generation that a commit has dropped, even before the answer to that is here
-    const isKeptIn = (others: Generations | undefined): boolean =>
+    const hasSameGeneration = (others: Generations | undefined): boolean =>
       others?.get(collection) === generations.get(collection)
     // code beside the turns may have seen a commit in the store whose answer is not here yet, and must not go back behind that
     const mayBeAhead = "keys" in query && lastWrite === undefined && isPending(this.#process.image.parts.lastWrite)
@@ -316,8 +316,8 @@ export class ProcessEntries implements EntryAccess {
     return Effect.flatMap(known ? Exit.succeed(known) : this.#readPages(access, query), ({ id, items }) => {
       // a store that has lost commits answers with an earlier one of this copy
       if (id === undefined || (head !== undefined && isBefore({ id }, head))) return OVERTAKEN
-      const isWhole = (id === head?.id && isKeptIn(head.collections)) ||
-        (isAmong(cursor.included, { id }) && isKeptIn(this.generations))
+      const isWhole = (id === head?.id && hasSameGeneration(head.collections)) ||
+        (isAmong(cursor.included, { id }) && hasSameGeneration(this.generations))
       return isWhole ? Exit.succeed(items) : OVERTAKEN
     })
   }

@@ -574,29 +574,29 @@ export class ProcessImage {
   recover(): GivenState | undefined {
     const { isAtomic, type } = this.#process
     const { committedTimers: timers, stored } = this
-    const kept = this.decode(stored?.packed)
-    this.#origin = kept === undefined ? NOT_STARTED : CHANGED
+    const restored = this.decode(stored?.packed)
+    this.#origin = restored === undefined ? NOT_STARTED : CHANGED
     this.#parts.answers?.running.clear()
     // Without a state, a crash undoes nothing that an answer reports.
     this.#set({
-      answers: type.hasState ? kept?.answers : this.#parts.answers,
-      ledger: kept?.ledger,
+      answers: type.hasState ? restored?.answers : this.#parts.answers,
+      ledger: restored?.ledger,
       lastWrite: undefined,
       memo: undefined
     })
     if (isAtomic) {
       this.#set({ agenda: stored === undefined && timers.length > 0 ? { ...NO_AGENDA, timers } : stored?.image.agenda })
-      this.#rebase(stored && kept && { ...stored, image: { ...stored.image, state: kept.state } })
+      this.#rebase(stored && restored && { ...stored, image: { ...stored.image, state: restored.state } })
       this.#reportRemoved(stored?.version ?? 0, "its process has crashed", false)
     }
-    return kept && { ...kept, ageMs: Math.max(0, this.#process.wallMs() - stored!.takenMs) }
+    return restored && { ...restored, ageMs: Math.max(0, this.#process.wallMs() - stored!.takenMs) }
   }
 
   /** Drops the state and the answers before a start from the args. Timers and sends stay. */
-  reset(keepsStop: boolean): void {
+  reset(preservesStop: boolean): void {
     this.#origin = NOT_STARTED
     this.#set({ answers: undefined, lastWrite: undefined, memo: undefined })
-    if (this.isStopping && !keepsStop) this.setAgenda({ isStopping: false })
+    if (this.isStopping && !preservesStop) this.setAgenda({ isStopping: false })
     this.release(Infinity)
     this.#rebase(undefined)
   }

@@ -76,8 +76,8 @@ export const answer = (
     process.crash(crash, envelope)
   } else if (process.isStopDue && process.status === "running" && process.isFree) {
     process.ending.stop()
-    const kept = process.ending.awaitStored()
-    if (kept !== undefined) return answerAfter(process, kept, envelope, reply)
+    const endStored = process.ending.awaitStored()
+    if (endStored !== undefined) return answerAfter(process, endStored, envelope, reply)
   } else if (process.isStopDue && process.status === "frozen" && process.isFree && process.isAtomic) {
     if (!process.isDraining) return answerAfter(process, endAfterMove(process), envelope, reply)
   }
@@ -103,7 +103,7 @@ const answerAfter = (
   process.ending.holdAnswer(envelope.record?.(reply))
   Effect.runFork(end).addObserver((exit) => {
     process.ending.holdAnswer(undefined)
-    const isKept = exit._tag === "Success" && exit.value
-    envelope.answer(isKept ? reply : callError(process, "OutcomeUnknown", "it has ended, but that is not stored"))
+    const isStored = exit._tag === "Success" && exit.value
+    envelope.answer(isStored ? reply : callError(process, "OutcomeUnknown", "it has ended, but that is not stored"))
   })
 }

@@ -16,13 +16,13 @@ interface DueSnapshot extends Alarm {
 export class SnapshotQueue {
   readonly #alarms: Alarms
   readonly #nowMs: () => number
-  readonly #keep: (process: DueProcess) => void
+  readonly #takeSnapshot: (process: DueProcess) => void
   readonly #due = new Map<DueProcess, DueSnapshot>()
 
-  constructor(alarms: Alarms, nowMs: () => number, keep: (process: DueProcess) => void) {
+  constructor(alarms: Alarms, nowMs: () => number, takeSnapshot: (process: DueProcess) => void) {
     this.#alarms = alarms
     this.#nowMs = nowMs
-    this.#keep = keep
+    this.#takeSnapshot = takeSnapshot
   }
 
   /** Schedules a snapshot; an earlier time that is already scheduled stays. */
@@ -45,7 +45,7 @@ export class SnapshotQueue {
 
   readonly #ring = ({ process }: DueSnapshot): void => {
     this.#due.delete(process)
-    this.#keep(process)
+    this.#takeSnapshot(process)
   }
 }
 

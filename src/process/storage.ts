@@ -36,12 +36,12 @@ export interface Taken {
   /** Replies that wait for this snapshot. They are stored with it, for the deduplication of retried calls. */
   readonly answered: ReadonlyArray<MovedCall>
   /** The previous snapshot, which the replicas may have: then only the difference is sent. */
-  readonly before: KeptState | undefined
+  readonly before: ReplicatedState | undefined
   /** Whether the process has replaced its image since: then this one must not be written. */
   readonly isVoid: () => boolean
 }
 
-export interface KeptState extends SnapshotId {
+export interface ReplicatedState extends SnapshotId {
   readonly state: PackedState
 }
 

@@ -55,7 +55,7 @@ export class StreamWriter extends Writer {
   /** What has become of its changes since its last commit. Once one is discarded, the following ones are ignored. */
   #pending: "none" | "state" | "entries" | "discarded" = "none"
   /** The version of the image before the first of its changes that still counts. */
-  #firstKept = Infinity
+  #versionBeforeChanges = Infinity
   #hasStopped = false
   #isOpen = true
 
@@ -85,7 +85,7 @@ export class StreamWriter extends Writer {
 
   /** Whether any of its changes is stored, or is still in the image. */
   get hasEffect(): boolean {
-    return this.#firstKept < Infinity
+    return this.#versionBeforeChanges < Infinity
   }
 
   /** Whether it has failed, so that its running code is ignored. Finalizers count if there is a change for them to clean up. */
@@ -104,7 +104,7 @@ export class StreamWriter extends Writer {
     const isTooLate = status === "frozen" && isFree && lifecycle.step !== "streams"
     if (isTooLate || this.#isDiscarded) return void (this.#pending = "discarded")
     if (this.#pending === "none") this.advance()
-    this.#firstKept = Math.min(this.#firstKept, this.checkpoint.version)
+    this.#versionBeforeChanges = Math.min(this.#versionBeforeChanges, this.checkpoint.version)
     const { lastWrite } = this.image.parts
     const result = change()
     this.#pending = this.hasWrittenEntries || lastWrite !== this.image.parts.lastWrite ? "entries" : "state"
@@ -113,7 +113,7 @@ export class StreamWriter extends Writer {
 
   undone(version: number): void {
     if (this.#pending !== "none") this.#pending = "discarded"
-    if (this.#firstKept >= version) this.#firstKept = Infinity
+    if (this.#versionBeforeChanges >= version) this.#versionBeforeChanges = Infinity
   }
 
   /** Also rolls the pending changes back, unless other code has built on them, or has sealed some. */
@@ -129,7 +129,7 @@ export class StreamWriter extends Writer {
 
   /** Called when it begins a commit, which may be stored even if it fails. */
   noteCommit(): void {
-    this.#firstKept = -1
+    this.#versionBeforeChanges = -1
   }
 
   /** Commits the pending changes and a `stop`. An error fails the stream, and is logged, since the reader may leave before it. */

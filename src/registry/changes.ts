@@ -13,7 +13,7 @@ import {
   again,
   CHANGE_TIMEOUT_MS,
   checkMetadata,
-  retryingUntilKept,
+  retryingUntilReplicated,
   tryAsk,
   type WritePosition
 } from "../node/attempts.ts"
@@ -119,8 +119,9 @@ export class Changes {
       return version === undefined ? AGAIN : { section: at.section, version }
     })
     const why = () => this.#lookups.whyNoHolder(sworm, name)
-    const kept = () => retryingUntilKept(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt, undefined, why)
-    return Effect.andThen(this.#admitted(sworm, name, operation), kept)
+    const replicated = () =>
+      retryingUntilReplicated(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt, undefined, why)
+    return Effect.andThen(this.#admitted(sworm, name, operation), replicated)
   }
 
   /** Computes new metadata from the current one. Only the holder can do so atomically: others fail with `NotOwner`. */
@@ -151,8 +152,12 @@ export class Changes {
       return { section: node.section, version, metadata }
     })
     const why = () => this.#lookups.whyNoHolder(sworm, name)
-    const kept = () => retryingUntilKept(core, operation, CHANGE_TIMEOUT_MS, () => attempt, undefined, why)
-    const updated = this.starts.unlessCycle(sworm, name, Effect.andThen(this.#admitted(sworm, name, operation), kept))
+    const replicated = () => retryingUntilReplicated(core, operation, CHANGE_TIMEOUT_MS, () => attempt, undefined, why)
+    const updated = this.starts.unlessCycle(
+      sworm,
+      name,
+      Effect.andThen(this.#admitted(sworm, name, operation), replicated)
+    )
     return Effect.map(updated, ({ metadata }) => metadata)
   }
 
@@ -164,7 +169,7 @@ export class Changes {
   #commit(sworm: string, name: string, order: Order): Effect.Effect<void> {
     const { nowMs, processes } = this.#core.parts
     const inRow = processes.get(sworm, name)?.snapshots?.commitOrder(order) ?? Exit.void
-    if (!this.#durable.keeps(sworm)) return inRow
+    if (!this.#durable.storesNamesOf(sworm)) return inRow
     const untilMs = nowMs() + ORDER_MS
     const inRecord = this.#durable.settled(sworm, name, "store")
     return Effect.andThen(inRow, () => Effect.ignore(Effect.timeout(inRecord, untilMs - nowMs())))

@@ -115,11 +115,11 @@ export class GarbageCollector {
     this.#waiting.delete(section)
     const search: SectionSearch = { after: 0, epoch: 0, isNeeded: false, changed: new Set() }
     if (replica.sizeOf(section).keys > SLICE) return this.#searchInSlices(section, search)
-    if (this.#areKept(section, replica.keysOf(section), search)) this.#end(section, search)
+    if (this.#arePreserved(section, replica.keysOf(section), search)) this.#end(section, search)
   }
 
   /** Looks at keys of a dead section. Returns `false` if one waits for failover: then the others wait, too. */
-  #areKept(section: SectionId, keys: Iterable<string>, search: SectionSearch): boolean {
+  #arePreserved(section: SectionId, keys: Iterable<string>, search: SectionSearch): boolean {
     const { replica } = this.#core.parts.sections
     for (const key of keys) {
       // waits for copies of other nodes only after this node has made all of its own
@@ -154,9 +154,9 @@ export class GarbageCollector {
       if (this.#searches.get(section) !== search || replica.version(section) !== version) return false
       const written = replica.keysAfter(section, search.after, SLICE)
       search.after = written.at(-1)?.version ?? search.after
-      if (!this.#areKept(section, written.map(({ key }) => key), search)) return false
+      if (!this.#arePreserved(section, written.map(({ key }) => key), search)) return false
       if (written.length === SLICE) return true
-      if (this.#areKept(section, [...search.changed], search)) this.#end(section, search)
+      if (this.#arePreserved(section, [...search.changed], search)) this.#end(section, search)
       return false
     }
     const look = (): boolean => {
@@ -233,7 +233,9 @@ export class GarbageCollector {
       const { convergence, directory } = this.#core.parts
       // the superseding claim was erased when its durable name left memory: only the store knows the name now
       if (directory.isStored(sworm) && convergence?.isSuperseded(section) === true) return undefined
-      return this.#keep(slot, section, entry.claim!) ? this.#nameNeeds(section, sworm, name, entry) : "takeover"
+      return this.#preserveClaim(slot, section, entry.claim!)
+        ? this.#nameNeeds(section, sworm, name, entry)
+        : "takeover"
     }
     if (left._tag === "Nothing") return undefined
     // an external store keeps the tombstones of a dead section itself, for as long as they count
@@ -249,7 +251,7 @@ export class GarbageCollector {
    * Preserves a name that no node can start now: copies its claim to a living section, for the return of its last holder
    * (R11).
    */
-  #keep({ name, sworm, view }: Slot, section: SectionId, claim: Claim): boolean {
+  #preserveClaim({ name, sworm, view }: Slot, section: SectionId, claim: Claim): boolean {
     const core = this.#core
     if (!core.parts.convergence?.isForgotten(section)) return false
     if (!this.#isMine(name) || core.operations.isUnderWay(sworm, name)) return false
@@ -381,23 +383,25 @@ export class GarbageCollector {
     const { convergence, members, options: { maxTombs, tombAgeMs } } = this.#core.parts
     const share = maxTombs / members.view().present.length
     if (this.#core.names.tombs.size <= share || !members.everyone().some(({ status }) => status === "dead")) return
-    const kept = this.#kept(DEAD_TOMB_AGES * share)
-    if (kept <= share) return
+    const blockedTombs = this.#countBlockedTombs(DEAD_TOMB_AGES * share)
+    if (blockedTombs <= share) return
     const forgotten = convergence?.forgetLongestDead(
-      tombAgeMs * Math.max(1, DEAD_TOMB_AGES * share / kept)
+      tombAgeMs * Math.max(1, DEAD_TOMB_AGES * share / blockedTombs)
     )
     if (forgotten === undefined) return
     this.#core.reports.warn(
       `Node "${forgotten}" was evicted before forgetAfter was over: because of dead nodes, this node keeps the ` +
-        `tombstones of ${this.#kept(Infinity)} names (maxTombs: ${maxTombs})`
+        `tombstones of ${this.#countBlockedTombs(Infinity)} names (maxTombs: ${maxTombs})`
     )
   }
 
   /** Counts the tombstones of this node that could be dropped if no member were dead, until there are more than `enough`. */
-  #kept(enough: number): number {
+  #countBlockedTombs(enough: number): number {
     const { nowMs, options } = this.#core.parts
-    let kept = 0
-    for (const _ of this.#writtenUntil(nowMs() - options.tombAgeMs - this.#turnsMs())) if (++kept > enough) break
-    return kept
+    let blockedTombs = 0
+    for (const _ of this.#writtenUntil(nowMs() - options.tombAgeMs - this.#turnsMs())) {
+      if (++blockedTombs > enough) break
+    }
+    return blockedTombs
   }
 }

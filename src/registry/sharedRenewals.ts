@@ -36,7 +36,7 @@ export class SharedRenewals {
 
   mayRunTwice(lease: SharedLease): boolean {
     const { authority, members } = this.#core.parts
-    if (authority !== undefined || !this.#durable.keeps(lease.sworm)) return false
+    if (authority !== undefined || !this.#durable.storesNamesOf(lease.sworm)) return false
     const statuses = members.everyone().map(({ status }) => status)
     return (lease.isShared ||= statuses.includes("dead")) || statuses.includes("suspect")
   }

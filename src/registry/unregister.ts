@@ -10,7 +10,7 @@ import {
   ASK_TIMEOUT_MS,
   askWhileAlive,
   CHANGE_TIMEOUT_MS,
-  retryingUntilKept,
+  retryingUntilReplicated,
   type WritePosition
 } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
@@ -93,18 +93,18 @@ export class Unregistering {
     return Effect.suspend(() => {
       const ending = this.#want(sworm, name)
       const finish = (written: WritePosition) =>
-        Effect.flatMapEager(notifyRegistrars(this.#core, [[name, written]]), () => this.#kept(sworm, [ending]))
+        Effect.flatMapEager(notifyRegistrars(this.#core, [[name, written]]), () => this.#awaitDurable(sworm, [ending]))
       return Effect.flatMapEager(this.#begin(ending), finish)
     })
   }
 
   /** Waits until the ends are durable, if the names of the sworm are. */
-  #kept(sworm: string, endings: ReadonlyArray<Ending>): Effect.Effect<void, Unavailable> {
+  #awaitDurable(sworm: string, endings: ReadonlyArray<Ending>): Effect.Effect<void, Unavailable> {
     // without a registration it was an alias
     const ended = endings.flatMap(({ isStored, name, registrations }): ReadonlyArray<EndedName> =>
       registrations.length === 0 || isStored === true ? [] : [[name, registrations]]
     )
-    return (ended.length === 0 ? undefined : this.#parts.storedEnds.kept(sworm, ended)) ?? Exit.void
+    return (ended.length === 0 ? undefined : this.#parts.storedEnds.awaitDurable(sworm, ended)) ?? Exit.void
   }
 
   /** Ends a list of names. The first requests to each holder are sent as one. */
@@ -120,8 +120,10 @@ export class Unregistering {
       )
       const ended = exits.flatMap((exit, at) => exit._tag === "Success" ? [[names[at]!, exit.value] as const] : [])
       yield* notifyRegistrars(this.#core, ended)
-      const kept = yield* Effect.exit(this.#kept(sworm, endings.filter((_, at) => exits[at]!._tag === "Success")))
-      return exits.map((exit) => exit._tag === "Success" ? kept : Exit.asVoid(exit))
+      const durableExit = yield* Effect.exit(
+        this.#awaitDurable(sworm, endings.filter((_, at) => exits[at]!._tag === "Success"))
+      )
+      return exits.map((exit) => exit._tag === "Success" ? durableExit : Exit.asVoid(exit))
     })
   }
 
@@ -155,7 +157,7 @@ export class Unregistering {
     const limitMs = CHANGE_TIMEOUT_MS + ASK_TIMEOUT_MS
     // each request has a timeout of its own
     return this.#parts.changes.refuseOwn(ending.sworm, ending.name, operationOf(ending), true) ??
-      retryingUntilKept(this.#core, operationOf(ending), limitMs, attempt, () => true, () => NOT_CONFIRMED)
+      retryingUntilReplicated(this.#core, operationOf(ending), limitMs, attempt, () => true, () => NOT_CONFIRMED)
   }
 
   /** Whether a handler unregisters its own process, whose deletion can't interrupt that handler because it waits for sends. */
@@ -266,7 +268,7 @@ export class Unregistering {
   #answered(ending: Ending, section: SectionId, answer: HolderAnswer): Effect.Effect<WritePosition | typeof AGAIN> {
     if (answer === "perhaps" || typeof answer === "number") ending.mayHaveEnded = true
     ending.isStored = typeof answer === "number" && hasLife(ending) &&
-      this.#parts.lives.areKeptBy(ending.sworm, section)
+      this.#parts.lives.areTransactionalOn(ending.sworm, section)
     if (typeof answer === "number") return Exit.succeed({ section, version: answer })
     if (!Array.isArray(answer) || ending.mayHaveEnded) return again
     // the holder has other registrations than this node knew: ends those

@@ -44,9 +44,9 @@ export const whatIsLost = (
 ): string | undefined => {
   if (durable === false) return undefined
   const all = [...types.values()]
-  const kept = all.filter(takesSnapshots)
+  const withSnapshots = all.filter(takesSnapshots)
   const doNamesLast = isStrict || isLasting(names)
-  const wantsStore = wanted === "durable" || kept.length > 0
+  const wantsStore = wanted === "durable" || withSnapshots.length > 0
   if (isStoreMisplaced && wantsStore) {
     return `The store that is provided to "${id}" is not used, so a restart loses its states. ${ORDER}`
   }
@@ -58,17 +58,19 @@ export const whatIsLost = (
     return `Option names: "durable" of sworm "${id}" is not met: this node's store keeps only states, so the names are ` +
       `in memory, and gone after a restart. Provide a store that keeps both: ${SQL}`
   }
-  if (wanted === "durable" && !isLasting(snapshots) && doNamesLast && kept.length > 0) {
-    return `The names of "${id}" are durable, but no store keeps the snapshots of ${listed(kept)}: after the loss ` +
+  if (wanted === "durable" && !isLasting(snapshots) && doNamesLast && withSnapshots.length > 0) {
+    return `The names of "${id}" are durable, but no store keeps the snapshots of ${
+      listed(withSnapshots)
+    }: after the loss ` +
       `of all nodes, these processes start from their args. Provide a store to the backend, such as ${SQL}`
   }
-  const unkept = all.filter((type) => type.hasState && !takesSnapshots(type))
-  const looksDurable = wanted === "durable" ? doNamesLast : isLasting(snapshots) && kept.length === 0
-  if (looksDurable && unkept.length > 0) {
-    return `The store does not keep the states of ${listed(unkept)} of "${id}", which take no snapshots: ` +
+  const withoutSnapshots = all.filter((type) => type.hasState && !takesSnapshots(type))
+  const looksDurable = wanted === "durable" ? doNamesLast : isLasting(snapshots) && withSnapshots.length === 0
+  if (looksDurable && withoutSnapshots.length > 0) {
+    return `The store does not keep the states of ${listed(withoutSnapshots)} of "${id}", which take no snapshots: ` +
       `a restart loses them. ${DECLARE}`
   }
-  const dropped = kept.filter(({ options }) => !options.handoff)
+  const dropped = withSnapshots.filter(({ options }) => !options.handoff)
   if (wanted !== "durable" || dropped.length === 0) return undefined
   return `Option handoff: false drops the states of ${listed(dropped)} of "${id}" with each move, ` +
     `although their names are durable. ${DECLARE}`

@@ -92,12 +92,12 @@ const exists = Effect.fnUntraced(function* (engine: EngineParts, sworm: string, 
   if (lookups.isKnown(sworm, name)) return true
   if (directory.isStored(sworm) && (yield* cannotWait)) return yield* unavailable(CANNOT_WAIT)
   if (yield* lookups.isInMemory(sworm, name)) return true
-  const keepers = durable.keepers(sworm)
-  const found = durable.keeps(sworm)
+  const storeHosts = durable.storeHostsOf(sworm)
+  const found = durable.storesNamesOf(sworm)
     ? yield* readAsleep(engine, sworm, name)
-    : keepers.length === 0
+    : storeHosts.length === 0
     ? undefined
-    : yield* Effect.catch(names.storeHosts.ask(keepers, Method.asleep, { sworm, name }), Effect.succeed)
+    : yield* Effect.catch(names.storeHosts.ask(storeHosts, Method.asleep, { sworm, name }), Effect.succeed)
   return typeof found === "string" ? yield* unavailable(found) : found !== undefined
 })
 
@@ -130,19 +130,19 @@ const monitor = (engine: EngineParts, sworm: string, name: string): Stream.Strea
     })
   })
 
-const tables = ({ core, keeper }: EngineParts): RegistryTables => {
+const tables = ({ core, heldReplicas }: EngineParts): RegistryTables => {
   const { parts: { dispatch, members, sections: { replica }, requests }, names: { tombs } } = core
   const sections = [...replica.sections()]
-  const kept = sections.map((section) => replica.sizeOf(section))
+  const sectionSizes = sections.map((section) => replica.sizeOf(section))
   return {
     sections: sections.length,
     goneSections: sections.filter((section) => members.isGone(section)).length,
-    keys: kept.reduce((sum, { keys }) => sum + keys, 0),
+    keys: sectionSizes.reduce((sum, { keys }) => sum + keys, 0),
     tombs: tombs.size,
     erased: replica.sizeOf(replica.own).erased,
     buried: replica.buried.size,
-    snapshots: keeper.table.size,
-    snapshotBytes: keeper.table.bytes,
+    snapshots: heldReplicas.table.size,
+    snapshotBytes: heldReplicas.table.bytes,
     ...dispatch.underWay(),
     questions: requests.underWay()
   }

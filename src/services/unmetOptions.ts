@@ -57,7 +57,7 @@ export class UnmetOptions {
       if (this.#needsReplicas(type)) this.#needs.add({ hosted, lack: () => this.#lackOfReplicas(hosted, type) })
     }
     if (hosted.names === "durable" && this.#core.parts.authority === undefined) {
-      this.#needs.add({ hosted, lack: () => this.#lackOfKeepers(hosted) })
+      this.#needs.add({ hosted, lack: () => this.#lackOfDurableNames(hosted) })
     }
     this.look()
     const { authority } = this.#core.parts
@@ -87,7 +87,7 @@ export class UnmetOptions {
       : `${lack}. Run ${replicas + 1} such nodes, or lower snapshot.replicas`
   }
 
-  #lackOfKeepers({ id }: Hosted): string | undefined {
+  #lackOfDurableNames({ id }: Hosted): string | undefined {
     const { hosts, parts: { directory } } = this.#core
     const other = hosts.of(id).find(({ section }) => directory.storeOf(id, section) === undefined)
     return other === undefined

@@ -94,7 +94,7 @@ export class Merging {
       const isOtherLife = hasLife(claim) && hasLife(theirs.claim) &&
         !overlap(claim.registrations, theirs.claim.registrations)
       if (!mayFreeze || isOtherLife) return Exit.succeed(NOT_NOW)
-      if (claim.merged.includes(id)) return this.#kept(process, id)
+      if (claim.merged.includes(id)) return this.#commitMerge(process, id)
       if (compareClaims({ section: core.parts.node.section, claim }, theirs) > 0) return Exit.succeed(NOT_NOW)
       // the row has all that either copy has acknowledged
       const isCached = process !== undefined && this.#sharing.isCached(process)
@@ -151,7 +151,7 @@ export class Merging {
             merged: union(withState ? theirs.claim.merged : [], claim.merged, [id]).slice(-MAX_MERGED)
           }
         })
-        return this.#kept(process, id)
+        return this.#commitMerge(process, id)
       })
     }
     return core.operations.run(sworm, name, merge) ?? Exit.succeed(NOT_NOW)
@@ -198,7 +198,7 @@ export class Merging {
    * Confirms the merge, with snapshots once the replicas have the merged state: the superseded copy closes then, and a later loss
    * of this node must not lose what it had.
    */
-  #kept(process: LocalProcess | undefined, id: ClaimId): Effect.Effect<MergeReply> {
+  #commitMerge(process: LocalProcess | undefined, id: ClaimId): Effect.Effect<MergeReply> {
     const { replica } = this.#core.parts.sections
     const isRecalled = process !== undefined && this.#recalled.get(process)?.get(id) === true
     const done = (version: number): MergeReply => ({ ok: true, version, isRecalled: isRecalled || undefined })

@@ -177,7 +177,7 @@ export class OutdatedCopies {
   /** Reads the record again: the other copy may have changed its metadata, groups or aliases since the refusal. */
   #withLatestClaim(copy: Outdated): Effect.Effect<Outdated, string> {
     const { name, registrations, stored, sworm } = copy
-    if (!this.#durable.keeps(sworm)) return Effect.succeed(copy)
+    if (!this.#durable.storesNamesOf(sworm)) return Effect.succeed(copy)
     return Effect.map(this.#durable.read(sworm, name), (record) => {
       const claim = record?.holder === this.#core.parts.node.section ? undefined : record?.claim
       const isLater = claim !== undefined && claim.epoch >= stored.epoch &&

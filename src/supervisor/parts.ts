@@ -35,7 +35,7 @@ export const makeSupervision = Effect.fnUntraced(function* (
 ): Effect.fn.Return<SupervisionParts, never, Scope.Scope> {
   const { merger, rows, sharing } = snapshots
   const outdated = new OutdatedCopies(core, ends, snapshots, durable)
-  durable.onRefusal.connect((sworm, name, outcome, kept) => outdated.refused(sworm, name, outcome, kept))
+  durable.onRefusal.connect((sworm, name, outcome, stored) => outdated.refused(sworm, name, outcome, stored))
   const resolver = new ConflictResolver(core, merger, sharing)
   const reconciler = new Reconciler({ ...snapshots, core, resolver, leases, durable })
   const { takeovers } = reconciler

@@ -65,8 +65,8 @@ export const comeBack = (
       pass(core, known)
       // under their old registrations, so that the ends which the others have published apply
       const settled = settle(core, finalStates, own, isLast && mode === "stop" ? "merge" : mode)
-      if (isLast) keepForOthers(core, known, () => true)
-      else if (mode === "register") keepForOthers(core, known, convergence.isForgotten)
+      if (isLast) preserveNamesOfOthers(core, known, () => true)
+      else if (mode === "register") preserveNamesOfOthers(core, known, convergence.isForgotten)
       return settled
     })
   })
@@ -97,7 +97,7 @@ const isServing = ({ mode }: Claim): boolean => mode === "live" || mode === "ado
  * Preserves names of other nodes of this node's former partition that nobody else knows: if those nodes are dead, any
  * host can start them. `hasLostClaims`: whether the cluster lacks what a section had.
  */
-const keepForOthers = (
+const preserveNamesOfOthers = (
   core: Core,
   known: ReadonlyArray<Known>,
   hasLostClaims: (section: SectionId) => boolean

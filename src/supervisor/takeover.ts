@@ -96,7 +96,7 @@ interface How {
 }
 
 /** Why a process starts from its args although it had a state: only these nodes had it, or `reset` has discarded it. */
-type MissingState = { readonly keepers: ReadonlyArray<SectionId> } | UndecodableSnapshot
+type MissingState = { readonly stateHolders: ReadonlyArray<SectionId> } | UndecodableSnapshot
 
 /** The decoding error, if that is why the process did not start. */
 type Unreadable = string | undefined
@@ -390,17 +390,19 @@ export class Takeovers {
       if (isUndecodable(found)) {
         return isAnew ? start(still, undefined, found) : Effect.succeed(found.undecodable)
       }
-      const replicas = found === undefined ? this.#care.recall.keepers(slot) : []
+      const replicas = found === undefined ? this.#care.recall.listedReplicas(slot) : []
       if (replicas.length === 0) return start(still, found)
       const holders = slot.view.claims.filter(({ claim }) => claim.mode === "live").map(({ section }) => section)
-      return start(still, undefined, { keepers: [...new Set([...holders, ...replicas])] })
+      return start(still, undefined, { stateHolders: [...new Set([...holders, ...replicas])] })
     })
   }
 
   /** Reads the row of a life whose type has lost its snapshot option, since it may have later timers than the claim. */
   #lastRow(slot: Slot, claim: Claim): Effect.Effect<Recovery> | undefined {
     const { durable, rows } = this.#care
-    if (rows === undefined || !durable.keeps(slot.sworm) || !hasLife(claim) || isUnstored(claim)) return undefined
+    if (rows === undefined || !durable.storesNamesOf(slot.sworm) || !hasLife(claim) || isUnstored(claim)) {
+      return undefined
+    }
     return Effect.match(Effect.zipWith(orMissing(rows.load(slot)), durable.read(slot.sworm, slot.name), ofLastCopy), {
       onFailure: (why) => ({ found: { unread: typeof why === "string" ? why : why.detail } }),
       onSuccess: (row) => ({ found: undefined, row })
@@ -450,7 +452,7 @@ export class Takeovers {
     }
     if (recalled !== undefined) core.reports.emit({ _tag: "Restored", ref, ageMs: recalled.ageMs })
     if (missing === undefined) return
-    if ("keepers" in missing) return this.#unreachable.report(ref, missing.keepers)
+    if ("stateHolders" in missing) return this.#unreachable.report(ref, missing.stateHolders)
     const detail = `it starts from its args, because it was reset: ${missing.undecodable}`
     core.reports.emit({ _tag: "StateLost", ref, detail })
   }

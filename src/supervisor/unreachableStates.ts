@@ -28,24 +28,24 @@ export class UnreachableStates {
   }
 
   /** Reports a process whose state only these nodes had. */
-  report(ref: ProcessRef, keepers: ReadonlyArray<SectionId>): void {
+  report(ref: ProcessRef, stateHolders: ReadonlyArray<SectionId>): void {
     const { fork, members } = this.#core.parts
-    const away = keepers.filter((section) => mayReturn(members, section))
-    if (away.length === 0) return this.#lost(ref, keepers)
+    const away = stateHolders.filter((section) => mayReturn(members, section))
+    if (away.length === 0) return this.#lost(ref, stateHolders)
     const detail =
       `it starts from its args, because the nodes that keep its state are dead or cut off: ${listed(away)}. ` +
       "If one of them returns, the two states are merged"
     this.#core.reports.emit({ _tag: "StateUnreachable", ref, detail })
     if (this.#count >= MAX_WATCHED) return
     this.#count++
-    const key = JSON.stringify(keepers)
+    const key = JSON.stringify(stateHolders)
     const refs = this.#watched.get(key)
     if (refs !== undefined) return void refs.push(ref)
     this.#watched.set(key, [ref])
-    fork(this.#watch(key, keepers, away))
+    fork(this.#watch(key, stateHolders, away))
   }
 
-  #watch(key: string, keepers: ReadonlyArray<SectionId>, away: ReadonlyArray<SectionId>): Effect.Effect<void> {
+  #watch(key: string, stateHolders: ReadonlyArray<SectionId>, away: ReadonlyArray<SectionId>): Effect.Effect<void> {
     const { members } = this.#core.parts
     const isBack = (): boolean =>
       away.some((section) => members.view().present.some((member) => sectionOf(member) === section))
@@ -55,12 +55,14 @@ export class UnreachableStates {
       const refs = this.#watched.get(key)!
       this.#watched.delete(key)
       this.#count -= refs.length
-      if (!isBack()) yield* inSlices(refs, (ref) => this.#lost(ref, keepers))
+      if (!isBack()) yield* inSlices(refs, (ref) => this.#lost(ref, stateHolders))
     })
   }
 
-  #lost(ref: ProcessRef, keepers: ReadonlyArray<SectionId>): void {
-    const detail = `it has started from its args, because the nodes that kept its state are gone: ${listed(keepers)}`
+  #lost(ref: ProcessRef, stateHolders: ReadonlyArray<SectionId>): void {
+    const detail = `it has started from its args, because the nodes that kept its state are gone: ${
+      listed(stateHolders)
+    }`
     this.#core.reports.emit({ _tag: "StateLost", ref, detail })
   }
 }

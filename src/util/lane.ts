@@ -66,11 +66,11 @@ export class WorkLane {
     }
     this.idleSinceMs = this.#nowMs()
     // jobs that have run are removed in batches
-    if (this.#first >= this.size) this.#keep(this.#jobs.slice(this.#first))
+    if (this.#first >= this.size) this.#replaceJobs(this.#jobs.slice(this.#first))
     if (this.#backlog.served(served, this.size, this.idleSinceMs)) this.#refuseLate()
   }
 
-  #keep(jobs: Array<Job>): void {
+  #replaceJobs(jobs: Array<Job>): void {
     this.#jobs = jobs
     this.#first = 0
   }
@@ -80,7 +80,7 @@ export class WorkLane {
     const late = this.#backlog.late(jobs, ({ call }) => call, ({ kind }) => kind, this.idleSinceMs)
     if (late.size === 0) return
     const why = this.#why()
-    this.#keep(jobs.filter((job) => !late.has(job)))
+    this.#replaceJobs(jobs.filter((job) => !late.has(job)))
     for (const { call } of late) call!.refuse(why)
   }
 }

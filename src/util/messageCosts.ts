@@ -6,7 +6,7 @@ interface Cost {
 }
 
 /** The weight that older measurements keep at each estimate. */
-const KEPT = 7 / 8
+const DECAY = 7 / 8
 /** Other nodes choose the kinds. */
 const MAX_KINDS = 256
 
@@ -30,8 +30,8 @@ export class MessageCosts {
   estimate(): void {
     let [ms, count] = [0, 0]
     for (const cost of this.#kinds.values()) {
-      ms += cost.ms *= KEPT
-      count += cost.count *= KEPT
+      ms += cost.ms *= DECAY
+      count += cost.count *= DECAY
     }
     this.#meanMs = count === 0 ? 0 : ms / count
   }

@@ -139,11 +139,11 @@ export class StoreQueue {
       this.#votes.clear()
     }
     const intervalMs = isFirst ? 0 : nowMs - this.#answeredMs
-    const kept = isFirst ? 0 : Math.exp(-intervalMs / MEMORY_MS)
+    const decay = isFirst ? 0 : Math.exp(-intervalMs / MEMORY_MS)
     // The store may have been idle before this request began.
-    this.#spanMs = this.#spanMs * kept + Math.min(intervalMs, tookMs)
-    this.#sumMs = this.#sumMs * kept + tookMs
-    this.#squares = this.#squares * kept + tookMs ** 2
+    this.#spanMs = this.#spanMs * decay + Math.min(intervalMs, tookMs)
+    this.#sumMs = this.#sumMs * decay + tookMs
+    this.#squares = this.#squares * decay + tookMs ** 2
     this.#latencyMs = isFirst ? tookMs : Math.min(this.#latencyMs, tookMs)
     this.#answeredMs = nowMs
     this.#behind = this.open

@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { decode, encode, type LanAnnouncement, MAX_BYTES, MAX_HEARD } from "../../adapters/discovery/lan/datagram.ts"
 import { choose } from "../../adapters/discovery/lan/interfaces.ts"
-import { KEEP_MS, Neighbours } from "../../adapters/discovery/lan/neighbours.ts"
+import { Neighbours, RETENTION_MS } from "../../adapters/discovery/lan/neighbours.ts"
 import { DroppedDatagrams } from "../../adapters/discovery/lan/droppedDatagrams.ts"
 import { signing } from "../../adapters/websocket/signing.ts"
 
@@ -115,11 +115,11 @@ describe("neighbours in the local network", () => {
     neighbours.announce(nonceOf(50))
     const recorded = from("a:1", nonceOf(50))
     neighbours.receive(recorded)
-    time.ms = KEEP_MS - 1
+    time.ms = RETENTION_MS - 1
     neighbours.announce(nonceOf(51))
     expect(neighbours.receive(recorded)).toBe(false)
     expect(neighbours.addresses()).toEqual(["a:1"])
-    time.ms = KEEP_MS
+    time.ms = RETENTION_MS
     expect(neighbours.addresses()).toEqual([])
     expect(neighbours.receive(recorded)).toBe(false)
     neighbours.announce(nonceOf(52))

@@ -90,10 +90,10 @@ const r4GoneTop = (look: Look): void => {
 const keeperOf = (s: State, node: Node, claims: ReadonlyArray<Held>): Node | undefined => {
   let latest: Node | undefined
   for (const { claim, section } of claims) {
-    const keeper = s.nodes[nodeOf(section)]!
-    const canBeAsked = keeper === node || (!isGone(node, section) && linked(s, node.id, keeper.id))
-    if (claim.mode !== "released" || !canBeAsked || keeper.kept === undefined) continue
-    if (keeper.kept.epoch > (latest?.kept?.epoch ?? 0)) latest = keeper
+    const stateHolder = s.nodes[nodeOf(section)]!
+    const canBeAsked = stateHolder === node || (!isGone(node, section) && linked(s, node.id, stateHolder.id))
+    if (claim.mode !== "released" || !canBeAsked || stateHolder.kept === undefined) continue
+    if (stateHolder.kept.epoch > (latest?.kept?.epoch ?? 0)) latest = stateHolder
   }
   return latest
 }

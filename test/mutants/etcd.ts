@@ -41,7 +41,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     rule: "etcd",
     edits: edit(
       "src/membership/strict/sections.ts",
-      `mode === "live" || mode === "adopted" ? this.#keptClaim(key, before?.claim) : undefined`,
+      `mode === "live" || mode === "adopted" ? this.#claimToPreserve(key, before?.claim) : undefined`,
       "mode === undefined ? before?.claim : undefined"
     ),
     test: [restated, "leaves this node's earlier claim until another is above it"]

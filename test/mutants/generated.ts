@@ -48,7 +48,7 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     ...ofPrograms,
     edits: edit(
       "src/process/processImage.ts",
-      "type.hasState ? kept?.answers : this.#parts.answers",
+      "type.hasState ? restored?.answers : this.#parts.answers",
       "type.hasState ? undefined : this.#parts.answers"
     )
   },

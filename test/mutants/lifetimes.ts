@@ -99,7 +99,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "move-costs-name",
     what: "a process that starts nowhere after a move loses its name",
     rule: "order of a move",
-    edits: edit("src/process/lifecycle.ts", "stop.keepsName = late !== undefined", ""),
+    edits: edit("src/process/lifecycle.ts", "stop.mustNotEnd = late !== undefined", ""),
     test: [stopBeforeInit, "keeps its name, pauses and retries"]
   },
   {

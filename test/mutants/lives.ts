@@ -84,7 +84,11 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "life-beside-earlier-host",
     what: "a life begins although a host keeps none",
     rule: "lives: 1",
-    edits: edit("src/storage/names/lives.ts", "(member) => this.areKeptBy(sworm, sectionOf(member))", "() => true"),
+    edits: edit(
+      "src/storage/names/lives.ts",
+      "(member) => this.areTransactionalOn(sworm, sectionOf(member))",
+      "() => true"
+    ),
     test: [rules, "becomes a life once all hosts"]
   },
   {
@@ -195,7 +199,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "forgotten-life-returns",
     what: "a copy writes its record again after the store has forgotten its end",
     rule: "lives: 4",
-    edits: edit("src/protocol/rules/durableNames.ts", "atMs - livedMs >= KEEP_ENDS_MS", "false"),
+    edits: edit("src/protocol/rules/durableNames.ts", "atMs - livedMs >= END_RETENTION_MS", "false"),
     test: [rules, "is forgotten stays ended"]
   },
   {
@@ -209,7 +213,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "reset-undoes-stop",
     what: "`reset` revives a process whose `stop` waits for its sends",
     rule: "lives: 5",
-    edits: edit("src/process/processImage.ts", " && !keepsStop", ""),
+    edits: edit("src/process/processImage.ts", " && !preservesStop", ""),
     test: [rules, "reset doesn't undo a stop"]
   },
   {

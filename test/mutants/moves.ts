@@ -295,7 +295,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R7, H18",
     edits: edit(
       merging,
-      "      if (claim.merged.includes(id)) return this.#kept(process, id)\n",
+      "      if (claim.merged.includes(id)) return this.#commitMerge(process, id)\n",
       ""
     ),
     test: ["test/engine/supervisor/mergedOnce.test.ts", "[R7] [H18]"]

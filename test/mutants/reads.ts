@@ -49,7 +49,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     id: "reads-swept-generation",
     what: "a read accepts the answer of a commit that has cleared its collection",
     rule,
-    edits: edit("src/process/processEntries.ts", " && isKeptIn(this.generations)", ""),
+    edits: edit("src/process/processEntries.ts", " && hasSameGeneration(this.generations)", ""),
     test: [TESTS, "before a slow read"]
   },
   {

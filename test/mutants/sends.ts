@@ -244,14 +244,14 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-mark-overwritten",
     what: "a new holder removes the mark before it has stored its state",
     rule: "sends: marks",
-    edits: edit(names, "keepsMark === true && wasMarked ?", "false ?"),
+    edits: edit(names, "preservesMark === true && wasMarked ?", "false ?"),
     test: ["test/protocol/durableNames.test.ts", "keeps it until the next holder"]
   },
   {
     id: "send-mark-lingers",
     what: "a record keeps the mark that its claim has lost",
     rule: "sends: marks",
-    edits: edit("src/storage/names/nameWriter.ts", "hasKeptMark(after, pending.write)", "false"),
+    edits: edit("src/storage/names/nameWriter.ts", "hasPreservedMark(after, pending.write)", "false"),
     test: [ends, "removes the mark from its record"]
   },
   {
@@ -416,7 +416,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "receipt-forgotten-during-turn",
     what: "a receipt is forgotten while a rollback could restore its send",
     rule: "sends: deletion",
-    edits: edit(outbox, 'if (typeof writer !== "string") keep(writer.checkpoint.image.ledger)', ""),
+    edits: edit(outbox, 'if (typeof writer !== "string") collect(writer.checkpoint.image.ledger)', ""),
     test: [busy, "back by a rollback"]
   },
   {

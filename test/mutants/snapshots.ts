@@ -83,11 +83,11 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
         replace: "true"
       },
       {
-        file: "src/storage/snapshots/keptForOthers.ts",
+        file: "src/storage/snapshots/heldReplicas.ts",
         find: "    if (top === undefined) return this.table.drop(key)\n",
         replace: "    if (top === undefined) return\n"
       },
-      { file: "src/storage/snapshots/keptForOthers.ts", find: "kept.epoch <= view.endedEpoch || ", replace: "" }
+      { file: "src/storage/snapshots/heldReplicas.ts", find: "held.epoch <= view.endedEpoch || ", replace: "" }
     ],
     test: [tests, "is deleted with its registration: a new one starts from its args"]
   },
@@ -115,7 +115,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23, R7",
     edits: [
       { file: "src/supervisor/reconciler.ts", find: "      else this.#mergeSnapshots(slot)\n", replace: "" },
-      { file: "src/storage/snapshots/keptForOthers.ts", find: "        this.#notifySoon(slot)\n", replace: "" }
+      { file: "src/storage/snapshots/heldReplicas.ts", find: "        this.#notifySoon(slot)\n", replace: "" }
     ],
     test: ["test/engine/storage/snapshots/faults.long.test.ts", "returns"]
   },
@@ -130,7 +130,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "debts-not-paid-here",
     what: "a node that now runs the name doesn't merge the lost copy's state that it has stored itself",
     rule: "H23, R7",
-    edits: edit("src/storage/snapshots/keptForOthers.ts", "? this.#takeIn(sworm, name, unmerged)", "? Effect.void"),
+    edits: edit("src/storage/snapshots/heldReplicas.ts", "? this.#takeIn(sworm, name, unmerged)", "? Effect.void"),
     test: [
       "test/engine/storage/snapshots/faults.long.test.ts",
       "returns it although it was declared dead when it was asked"

@@ -8,8 +8,8 @@ import {
   dueAt,
   type DurableName,
   encodeDurableName,
+  END_RETENTION_MS,
   hasEndedByForce,
-  KEEP_ENDS_MS,
   type NameWrite,
   written
 } from "../../src/protocol/rules/durableNames.ts"
@@ -62,9 +62,9 @@ describe("a name with the mark hasSends", () => {
     assert.strictEqual(hasEndedByForce(after(...writes), tombed, -1), isForced)
   })
 
-  it.each([true, false])("keeps it until the next holder has stored a snapshot: %s", (keepsMark) => {
-    const { claim } = after(marked, { ...running(B, 6, "1"), keepsMark })
-    assert.strictEqual(claim?.extras?.hasSends === true, keepsMark)
+  it.each([true, false])("keeps it until the next holder has stored a snapshot: %s", (preservesMark) => {
+    const { claim } = after(marked, { ...running(B, 6, "1"), preservesMark })
+    assert.strictEqual(claim?.extras?.hasSends === true, preservesMark)
   })
 })
 
@@ -104,7 +104,7 @@ describe("a write of a durable name", () => {
 
   it("forgets ends after a week", () => {
     const ended = after(running(A, 5, "1"), ending(A, 5, "1"))
-    const later = written(ended, { ...running(B, 6, "2"), atMs: KEEP_ENDS_MS })
+    const later = written(ended, { ...running(B, 6, "2"), atMs: END_RETENTION_MS })
     assert.deepStrictEqual(later[0].ended, [])
   })
 

@@ -1,7 +1,7 @@
 // The order of lives in the registry, the record and the row.
 import { assert, describe, it } from "@effect/vitest"
 import { type Claim, type NameEntry, viewOf } from "../../src/protocol/rules/claims.ts"
-import { type DurableName, KEEP_ENDS_MS, type NameWrite, written } from "../../src/protocol/rules/durableNames.ts"
+import { type DurableName, END_RETENTION_MS, type NameWrite, written } from "../../src/protocol/rules/durableNames.ts"
 import { areEnded } from "../../src/protocol/rules/lives.ts"
 import { endedRow, firstRow, hasEndOf, isErasedBy, isTombed, NO_HEAD } from "../../src/protocol/rules/rows.ts"
 
@@ -55,7 +55,7 @@ describe("a record", () => {
     claim: claim === "" ? undefined : claimOf(claim),
     ended: []
   })
-  const write: NameWrite = { holder: "1/b", atMs: KEEP_ENDS_MS, claim: undefined, ended: [], endedEpoch: 0 }
+  const write: NameWrite = { holder: "1/b", atMs: END_RETENTION_MS, claim: undefined, ended: [], endedEpoch: 0 }
 
   it.each([
     ["b #7@8", "b #7@9", "written"],

@@ -140,34 +140,34 @@ describe("the lineages among snapshots", () => {
 describe("a table of snapshots", () => {
   it("keeps the newest snapshot of each holder, also if it is sent again", () => {
     const table = new SnapshotTable(1000)
-    assert.strictEqual(table.keep("n", snapshot({ seq: 2 })), "kept")
-    assert.strictEqual(table.keep("n", snapshot({ seq: 2 })), "kept")
-    assert.strictEqual(table.keep("n", snapshot({ seq: 1 })), "stale")
-    assert.strictEqual(table.keep("n", snapshot({ holder: B, seq: 1 })), "kept")
-    assert.strictEqual(table.keep("n", snapshot({ seq: 1, epoch: 2 })), "kept")
+    assert.strictEqual(table.put("n", snapshot({ seq: 2 })), "kept")
+    assert.strictEqual(table.put("n", snapshot({ seq: 2 })), "kept")
+    assert.strictEqual(table.put("n", snapshot({ seq: 1 })), "stale")
+    assert.strictEqual(table.put("n", snapshot({ holder: B, seq: 1 })), "kept")
+    assert.strictEqual(table.put("n", snapshot({ seq: 1, epoch: 2 })), "kept")
     assert.deepStrictEqual(table.of("n").map(({ epoch, seq }) => [epoch, seq]), [[2, 1], [1, 1]])
     assert.strictEqual(table.size, 2)
   })
 
   it("refuses snapshots below the epoch that it has promised, which only rises", () => {
     const table = new SnapshotTable(1000)
-    table.keep("n", snapshot())
+    table.put("n", snapshot())
     assert.lengthOf(table.promise("n", 5), 1)
     assert.lengthOf(table.promise("n", 3), 1)
     assert.strictEqual(table.promised("n"), 5)
-    assert.strictEqual(table.keep("n", snapshot({ epoch: 4, seq: 100 })), "stale")
-    assert.strictEqual(table.keep("n", snapshot({ epoch: 5 })), "kept")
-    assert.strictEqual(table.keep("other", snapshot()), "kept")
+    assert.strictEqual(table.put("n", snapshot({ epoch: 4, seq: 100 })), "stale")
+    assert.strictEqual(table.put("n", snapshot({ epoch: 5 })), "kept")
+    assert.strictEqual(table.put("other", snapshot()), "kept")
   })
 
   it("is bounded, counts the remembered answers, and has room again after a snapshot is dropped", () => {
     const table = new SnapshotTable(1000)
-    assert.strictEqual(table.keep("n", snapshot({ state: new Uint8Array(400) })), "kept")
-    assert.strictEqual(table.keep("m", snapshot({ state: new Uint8Array(1000) })), "full")
-    assert.strictEqual(table.keep("m", snapshot({ handled: [["1/c", 1, 0, [0, "x".repeat(1000)]]] })), "full")
+    assert.strictEqual(table.put("n", snapshot({ state: new Uint8Array(400) })), "kept")
+    assert.strictEqual(table.put("m", snapshot({ state: new Uint8Array(1000) })), "full")
+    assert.strictEqual(table.put("m", snapshot({ handled: [["1/c", 1, 0, [0, "x".repeat(1000)]]] })), "full")
     assert.isFalse(table.has("m"))
     assert.strictEqual(
-      table.keep("n", snapshot({ seq: 2, state: new Uint8Array(900) })),
+      table.put("n", snapshot({ seq: 2, state: new Uint8Array(900) })),
       "kept",
       "in place of the other"
     )
@@ -181,7 +181,7 @@ describe("a table of snapshots", () => {
 
   it("keeps names apart, whatever characters they have", () => {
     const table = new SnapshotTable(1000)
-    table.keep("s\na\nb", snapshot())
+    table.put("s\na\nb", snapshot())
     assert.deepStrictEqual([...table.names()], [["s", "a\nb"]])
   })
 
@@ -202,7 +202,7 @@ describe("a table of snapshots", () => {
       const before = table.of(name).find((one) => one.holder === holder)
       if (what === "keep") {
         const one = snapshot({ epoch, seq, holder, state: new Uint8Array(bytes) })
-        const kept = table.keep(name, one)
+        const kept = table.put(name, one)
         const now = table.of(name).find((other) => other.holder === holder)
         assert.strictEqual(now, kept === "kept" ? one : before)
         if (before !== undefined) assert.isFalse(now === undefined || isNewer(before, now))

@@ -5,7 +5,7 @@
 import { type LanAnnouncement, MAX_HEARD } from "./datagram.ts"
 
 /** How long an address stays valid after the creation of the nonce that confirmed it. */
-export const KEEP_MS = 10_000
+export const RETENTION_MS = 10_000
 const MAX_ADDRESSES = 1000
 
 export class Neighbours {
@@ -24,7 +24,7 @@ export class Neighbours {
 
   /** Starts an announcement with this nonce; returns the nonces received since the last one. */
   announce(nonce: string): ReadonlyArray<string> {
-    const oldestMs = this.#now() - KEEP_MS
+    const oldestMs = this.#now() - RETENTION_MS
     for (const [own, madeMs] of this.#own) if (madeMs <= oldestMs) this.#own.delete(own)
     this.#own.set(nonce, this.#now())
     return this.#heard.splice(0)
@@ -39,7 +39,7 @@ export class Neighbours {
   receive({ address, heard, nonce }: LanAnnouncement): boolean {
     this.#note(nonce)
     const madeMs = Math.max(...heard.map((own) => this.#own.get(own) ?? -Infinity))
-    const untilMs = madeMs + KEEP_MS
+    const untilMs = madeMs + RETENTION_MS
     if (address === "" || untilMs <= this.#now()) return false
     const before = this.#addresses.get(address)
     const isNews = before === undefined || before <= this.#now()

@@ -106,11 +106,14 @@ export class StoreAuthority implements Authority {
     if (owned !== undefined) return Exit.succeed({ ...owned, epoch: Math.max(epoch, owned.epoch) })
     return Effect.flatMap(this.#acquire(sworm, name, epoch), ({ before, epoch, state }): Effect.Effect<Acquired> => {
       if (state !== undefined) this.#parts.sections.noteMoveState(nameKey(sworm, name))
-      const kept = state === undefined ? undefined : decodeState(state)
-      const isLost = kept !== undefined && this.#isUnfinishedMove(nameKey(sworm, name), kept.epoch)
+      const moveState = state === undefined ? undefined : decodeState(state)
+      const isLost = moveState !== undefined && this.#isUnfinishedMove(nameKey(sworm, name), moveState.epoch)
       if (!isLost) return Effect.succeed({ epoch, state: undefined, wasFree: before === undefined })
-      const answers = this.#moving.answersOf(nameKey(sworm, name), kept.epoch)
-      return Effect.map(answers, (answers) => ({ epoch, state: { epoch: kept.epoch, encoded: kept.state, answers } }))
+      const answers = this.#moving.answersOf(nameKey(sworm, name), moveState.epoch)
+      return Effect.map(
+        answers,
+        (answers) => ({ epoch, state: { epoch: moveState.epoch, encoded: moveState.state, answers } })
+      )
     })
   }
 
@@ -168,7 +171,7 @@ export class StoreAuthority implements Authority {
   }
 
   keep(sworm: string, name: string, epoch: number, state: unknown, answers?: Uint8Array): Effect.Effect<void, NotKept> {
-    return this.#moving.keep(nameKey(sworm, name), epoch, state, answers)
+    return this.#moving.store(nameKey(sworm, name), epoch, state, answers)
   }
 
   forget(sworm: string, name: string): void {

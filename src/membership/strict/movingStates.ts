@@ -13,7 +13,7 @@ import type { Compare, Step } from "./sharedStore.ts"
 import { whileAnswered } from "./whileAnswered.ts"
 import type { Alarms } from "../../util/alarms.ts"
 
-const KEEP_TIMEOUT_MS = 5000
+const STORE_TIMEOUT_MS = 5000
 
 export interface MovingStatesParts {
   /** The store's name, for texts. */
@@ -27,25 +27,25 @@ export interface MovingStatesParts {
   readonly maxKeptBytes: number
 }
 
-const notKept = (reason: NotKept["reason"], detail: string): NotKept => ({ _tag: "NotKept", reason, detail })
+const notStored = (reason: NotKept["reason"], detail: string): NotKept => ({ _tag: "NotKept", reason, detail })
 
 export class MovingStates {
   readonly #parts: MovingStatesParts
   readonly #pending: PendingChanges
   /** The states that this node has stored. The condition of a deletion fails if a later move has stored another state. */
-  readonly #keeping = new Map<string, { condition: Compare }>()
+  readonly #storedStates = new Map<string, { condition: Compare }>()
 
   constructor(parts: MovingStatesParts, pending: PendingChanges) {
     this.#parts = parts
     this.#pending = pending
   }
 
-  keep(key: string, epoch: number, state: unknown, answers?: Uint8Array): Effect.Effect<void, NotKept> {
+  store(key: string, epoch: number, state: unknown, answers?: Uint8Array): Effect.Effect<void, NotKept> {
     const { commits, layout, maxKeptBytes, raiseLimit, store } = this.#parts
     const value = encodeState(epoch, state)
     if (value.byteLength > maxKeptBytes) {
       const detail = `its state takes ${value.byteLength} bytes in ${store}, more than maxKeptBytes (${maxKeptBytes})`
-      return Effect.fail(notKept("StateTooLarge", detail))
+      return Effect.fail(notStored("StateTooLarge", detail))
     }
     // a state without its answers is better than none
     const hasAnswers = answers !== undefined && value.byteLength + answers.byteLength < maxKeptBytes
@@ -53,9 +53,9 @@ export class MovingStates {
       { put: layout.state(key), value },
       ...hasAnswers ? [{ put: layout.answers(key), value: encodeState(epoch, answers) }] : []
     ]
-    const keeping: { condition: Compare } = { condition: { key: layout.state(key), value } }
-    this.#keeping.set(key, keeping)
-    const kept = this.#pending.send<void, NotKept>(() => notKept("Unreachable", leaseLost(store)), (done) => {
+    const entry: { condition: Compare } = { condition: { key: layout.state(key), value } }
+    this.#storedStates.set(key, entry)
+    const stored = this.#pending.send<void, NotKept>(() => notStored("Unreachable", leaseLost(store)), (done) => {
       let isWanted = true
       const detail = `${store} rejects its state: ${raiseLimit}, or lower maxKeptBytes`
       commits.add({
@@ -64,27 +64,27 @@ export class MovingStates {
         isWanted: () => isWanted,
         onDone: (_owned, _deleted, revision) => {
           // This condition also holds if the target has deleted the state. If it failed, its batch would be written one by one.
-          keeping.condition = { key: layout.state(key), modRevision: revision + 1, is: "<" }
+          entry.condition = { key: layout.state(key), modRevision: revision + 1, is: "<" }
           done(Exit.void)
         },
-        onRefused: () => done(Exit.fail(notKept("StateTooLarge", detail)))
+        onRefused: () => done(Exit.fail(notStored("StateTooLarge", detail)))
       })
       return () => void (isWanted = false)
     })
-    return whileAnswered(kept, {
+    return whileAnswered(stored, {
       deadlines: this.#parts.deadlines,
       answered: () => commits.answered,
-      limitMs: KEEP_TIMEOUT_MS,
-      orElse: (ms) => notKept("Unreachable", `${store} did not store its state within ${ms} ms`)
+      limitMs: STORE_TIMEOUT_MS,
+      orElse: (ms) => notStored("Unreachable", `${store} did not store its state within ${ms} ms`)
     })
   }
 
   forget(moved: string): void {
     const { commits, layout } = this.#parts
-    const kept = this.#keeping.get(moved)
-    if (kept === undefined) return
-    this.#keeping.delete(moved)
-    commits.add({ requests: [], when: [kept.condition], writes: deletingMoveState(layout, moved) })
+    const stored = this.#storedStates.get(moved)
+    if (stored === undefined) return
+    this.#storedStates.delete(moved)
+    commits.add({ requests: [], when: [stored.condition], writes: deletingMoveState(layout, moved) })
   }
 
   /** Reads the answers that were stored with a state. */
@@ -93,14 +93,14 @@ export class MovingStates {
     return Effect.match(lookups.look(layout.answers(name)), {
       onFailure: () => undefined,
       onSuccess: (found) => {
-        const kept = found === undefined ? undefined : decodeState(found.value)
-        return kept?.epoch === epoch && kept.state instanceof Uint8Array ? kept.state : undefined
+        const stored = found === undefined ? undefined : decodeState(found.value)
+        return stored?.epoch === epoch && stored.state instanceof Uint8Array ? stored.state : undefined
       }
     })
   }
 
   /** The session has ended: what it has kept is no longer this node's to delete. */
   clear(): void {
-    this.#keeping.clear()
+    this.#storedStates.clear()
   }
 }

@@ -138,8 +138,8 @@ export class StoreSections implements Contract {
     if (claim?.mode === "released") {
       return [[key, { _tag: "Pass", to: claim.successor ?? "", epoch: claim.epoch }]]
     }
-    const unaliased = (kept: ReadonlyArray<string>) =>
-      this.#parts.commits.possibleAliases(key).filter((name) => !kept.includes(name))
+    const unaliased = (remaining: ReadonlyArray<string>) =>
+      this.#parts.commits.possibleAliases(key).filter((name) => !remaining.includes(name))
         .map((name) => [name, { _tag: "Unalias", of: key }] as const)
     if (claim === undefined) {
       const tombstone = entry?.tombstone === mine?.tombstone ? undefined : entry?.tombstone
@@ -215,7 +215,7 @@ export class StoreSections implements Contract {
       return void this.write(key, { ...before, claim: withExtras(before.claim, { timers: extras?.timers ?? [] }) })
     }
     // the claim is void; its tombstone, and a process that waits for a node, still count
-    const left = mode === "live" || mode === "adopted" ? this.#keptClaim(key, before?.claim) : undefined
+    const left = mode === "live" || mode === "adopted" ? this.#claimToPreserve(key, before?.claim) : undefined
     this.#accepted.delete(key)
     this.#rewrite(key, left, before?.tombstone)
     this.#parts.onRefused(key)
@@ -320,7 +320,7 @@ export class StoreSections implements Contract {
       const before = inStore?.claim
       const isMine = this.#owns(key)
       const latest = hasLife(entry?.claim) ? before : entry?.claim ?? before
-      const claim = isMine ? latest : this.#keptClaim(key, before)
+      const claim = isMine ? latest : this.#claimToPreserve(key, before)
       const isVoid = entry?.tombstone !== undefined && this.#isOutdated(key, entry.tombstone)
       const tombstone = (isVoid ? inStore : entry)?.tombstone
       // a stored tombstone has freed its name already, which may belong to a later registration by now
@@ -377,7 +377,7 @@ export class StoreSections implements Contract {
    * The claim that this node keeps in the store for a name that it doesn't own any more. The new owner may die before it
    * writes a claim. Until a claim supersedes this one, it is the only record of what to start, and of the node with the state.
    */
-  #keptClaim(key: string, claim: Claim | undefined): Claim | undefined {
+  #claimToPreserve(key: string, claim: Claim | undefined): Claim | undefined {
     const record = this.#parts.mirror.names.get(key)?.record
     if (claim === undefined || record?._tag !== "Held" || record.isNew) return undefined
     if (claim.mode === "prepared" && !this.#servedEarly.has(key)) return undefined

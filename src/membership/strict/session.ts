@@ -186,9 +186,9 @@ export class StoreSession {
     const renewal = Effect.suspend(() => {
       const asked = leaseClock.now()
       return Effect.matchEffect(store.keepAlive(lease), {
-        onSuccess: (kept) => {
+        onSuccess: (renewedLease) => {
           const wasValid = leaseClock.holds()
-          leaseClock.renewed(asked, Math.min(kept.ttlSeconds, ttlSeconds))
+          leaseClock.renewed(asked, Math.min(renewedLease.ttlSeconds, ttlSeconds))
           authority.renewed()
           if (!wasValid && leaseClock.holds()) onChange()
           // measured from the request, since the renewed lease may begin then

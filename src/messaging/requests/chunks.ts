@@ -42,7 +42,7 @@ export const MIN_CHUNK_BYTES = 256
 const MAX_PARTIAL = 64
 const MAX_COMPLETE = 256
 /** Maximum time for which an incomplete message is kept, whatever deadline its sender gives. */
-const MAX_KEPT_MS = 10 * 60_000
+const MAX_BUFFERED_MS = 10 * 60_000
 
 export type SendFailure = "TooLarge" | "Unreachable" | "TooMuch"
 
@@ -294,7 +294,7 @@ export class IncomingChunks {
       return undefined
     }
     sender.reservedBytes += totalBytes
-    const deadlineMs = nowMs() + Math.min(leftMs, MAX_KEPT_MS)
+    const deadlineMs = nowMs() + Math.min(leftMs, MAX_BUFFERED_MS)
     const message = { count, totalBytes, deadlineMs, parts: new Map<number, Uint8Array>() }
     sender.partial.set(key, message)
     return message

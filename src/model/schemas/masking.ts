@@ -165,15 +165,19 @@ interface DroppedField {
 }
 
 /** Finds a field of `given` that `kept` lacks. A schema may omit a `null` that it has read, as `OptionFromOptionalNullOr` does. */
-const droppedField = (given: unknown, kept: unknown, types: ReadonlyArray<SchemaAST.AST>): DroppedField | undefined => {
-  if (!isObject(given) || !isObject(kept) || isPlaceholder(given)) return undefined
+const droppedField = (
+  given: unknown,
+  reencoded: unknown,
+  types: ReadonlyArray<SchemaAST.AST>
+): DroppedField | undefined => {
+  if (!isObject(given) || !isObject(reencoded) || isPlaceholder(given)) return undefined
   for (const [key, part] of Object.entries(given)) {
-    const isKept = Object.hasOwn(kept, key) || Array.isArray(given) || isPlaceholder(part)
-    if (isKept && !isObject(part)) continue
+    const isPreserved = Object.hasOwn(reencoded, key) || Array.isArray(given) || isPlaceholder(part)
+    if (isPreserved && !isObject(part)) continue
     const declared = typesAt(types, given, unescapeKey(key))
     const isDeclared = declared.length > 0
-    if (!isKept && !(isDeclared && part === null)) return { path: [key], isDeclared }
-    const dropped = droppedField(part, kept[key], declared)
+    if (!isPreserved && !(isDeclared && part === null)) return { path: [key], isDeclared }
+    const dropped = droppedField(part, reencoded[key], declared)
     if (dropped !== undefined) return { ...dropped, path: [key, ...dropped.path] }
   }
   return undefined
@@ -230,8 +234,8 @@ const unknownLeaf = (
 }
 
 /** Names a value that decoding has changed, as when `Date` guesses. It quotes only from `shown`, which has no secrets. */
-const rewrittenValue = (given: unknown, kept: unknown, shown: unknown, use: Use): string | undefined => {
-  const lost = unknownLeaf(given, leavesOf(kept))
+const rewrittenValue = (given: unknown, reencoded: unknown, shown: unknown, use: Use): string | undefined => {
+  const lost = unknownLeaf(given, leavesOf(reencoded))
   if (lost === undefined) return undefined
   const result = JSON.stringify(unknownLeaf(shown, leavesOf(given), lost.path)?.value) ?? "another one"
   return `a value would be ${use} as ${result}: write what you mean in the ${use} form${showPath(lost.path)}`
@@ -241,12 +245,12 @@ const rewrittenValue = (given: unknown, kept: unknown, shown: unknown, use: Use)
 const whyAltered = (
   { schema }: PlainCodec,
   given: unknown,
-  kept: unknown,
+  reencoded: unknown,
   shown: unknown,
   use: Use
 ): string | undefined => {
-  const dropped = droppedField(given, kept, [SchemaAST.toEncoded(schema)])
-  if (dropped === undefined) return rewrittenValue(given, kept, shown, use)
+  const dropped = droppedField(given, reencoded, [SchemaAST.toEncoded(schema)])
+  if (dropped === undefined) return rewrittenValue(given, reencoded, shown, use)
   const why = dropped.isDeclared ? `this field would not be ${use}: leave it out` : "the schema has no such field"
   return why + showPath(dropped.path)
 }
@@ -297,8 +301,8 @@ export const unmask = (codec: PlainCodec, data: unknown, corrected: unknown): Re
   if (bared !== undefined) return moved(bared[0])
   const [version, value] = untagVersion(encoded.value)
   const inLatest = latest.encode(decoded.value)
-  const kept = inLatest._tag === "Success" ? toTaggedJson(inLatest.value) : corrected
-  const altered = whyAltered(latest, corrected, kept, after.shown, "stored")
+  const reencoded = inLatest._tag === "Success" ? toTaggedJson(inLatest.value) : corrected
+  const altered = whyAltered(latest, corrected, reencoded, after.shown, "stored")
   if (altered !== undefined) return Result.fail(altered)
   const schema = SchemaAST.toEncoded(writer.schema)
   const unknown = version === storedVersion ? collectUnknownFields(schema, stored) : undefined

@@ -36,7 +36,7 @@ const isApart = (first: AST, other: AST): boolean =>
 
 const isAlike = (first: AST, other: AST): boolean => {
   if (first.encoding || other.encoding) return false
-  if (first._tag === "Objects" && other._tag === "Objects") return keepsFields(first, other)
+  if (first._tag === "Objects" && other._tag === "Objects") return preservesFields(first, other)
   if (first._tag === "Arrays" && other._tag === "Arrays") {
     return sparesEach(first.elements, other.elements) && sparesEach(first.rest, other.rest)
   }
@@ -60,7 +60,7 @@ const sparesEach = (first: ReadonlyArray<AST>, other: ReadonlyArray<AST>): boole
   first.length === other.length && first.every((type, at) => spares(type, other[at]!))
 
 /** Whether it has every field of `other`, and adds none. */
-const keepsFields = (first: SchemaAST.Objects, other: SchemaAST.Objects): boolean => {
+const preservesFields = (first: SchemaAST.Objects, other: SchemaAST.Objects): boolean => {
   if (first.indexSignatures.length > 0 || other.indexSignatures.length > 0) return false
   const [own, others] = [fieldsOf(first), fieldsOf(other)]
   return [...others].every(([name, type]) => own.has(name) && spares(own.get(name)!, type)) &&

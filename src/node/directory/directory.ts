@@ -113,8 +113,8 @@ export class Directory {
     const text = typeof value === "string" ? value : undefined
     const undecodable = parseUndecodableKey(key)
     if (undecodable !== undefined) return this.undecodable.set(undecodable.sworm, undecodable.name, section, text)
-    const kept = parseStoreKey(key)
-    if (kept !== undefined) return this.#stores.set(kept, "", section, text)
+    const storeKey = parseStoreKey(key)
+    if (storeKey !== undefined) return this.#stores.set(storeKey, "", section, text)
     const parsed = parseKey(key)
     if (parsed === undefined) return
     const sworm = this.#sworm(parsed.sworm)

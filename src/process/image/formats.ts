@@ -78,12 +78,12 @@ const LEDGER_ID = "sends"
 const entries = new WeakMap<object, Uint8Array>()
 
 /** A smaller part is encoded again in less time than it takes to keep it. */
-const MIN_KEPT_BYTES = 1024
+const MIN_CACHED_BYTES = 1024
 
 /** Encodes a large part once: a turn that changes it replaces it. */
 const entryOf = <Part extends object>(id: string, part: Part, encode: (part: Part) => unknown): Uint8Array => {
   const bytes = entries.get(part) ?? msgpack.encode([id, 0, 0, encode(part)])
-  if (bytes.length >= MIN_KEPT_BYTES && !entries.has(part)) entries.set(part, bytes.slice())
+  if (bytes.length >= MIN_CACHED_BYTES && !entries.has(part)) entries.set(part, bytes.slice())
   return bytes
 }
 

@@ -19,7 +19,7 @@ interface Handling {
 }
 
 /** The parts of a node that keep the tables of its processes. */
-export interface HandledKeeper<P> {
+export interface HandledTables<P> {
   readonly dispatch: {
     readonly calls: Pick<CallTable, "extract" | "settleBelow">
     readonly casts: {
@@ -50,13 +50,13 @@ export interface HandledTableOptions {
 
 /** Captures and encodes the table. */
 export const encodeHandled = <P>(
-  { dispatch, nowMs }: HandledKeeper<P>,
+  { dispatch, nowMs }: HandledTables<P>,
   sworm: string,
   name: string,
   process: P | undefined,
   { answered = [], floors, isForLoss = false }: HandledTableOptions
 ): ReadonlyArray<unknown> => [
-  (isForLoss ? keptCalls : movedCalls)(dispatch.calls.extract(keyOf(sworm, name)).concat(answered), nowMs()),
+  (isForLoss ? callsForLoss : movedCalls)(dispatch.calls.extract(keyOf(sworm, name)).concat(answered), nowMs()),
   process === undefined ? [] : movedCasts(dispatch.casts.progress(process)),
   floors
 ]
@@ -93,13 +93,13 @@ const readFloors = (u: unknown): Floors =>
     return [asSection(caller), asCount(floor)]
   })
 
-export const applyFloors = <P>({ dispatch }: Pick<HandledKeeper<P>, "dispatch">, floors: Floors): void => {
+export const applyFloors = <P>({ dispatch }: Pick<HandledTables<P>, "dispatch">, floors: Floors): void => {
   for (const [caller, floor] of floors) dispatch.calls.settleBelow(caller, floor)
 }
 
 /** Installs a table, or merges it into the node's. */
 export const applyHandled = <P extends Handling>(
-  { dispatch }: Pick<HandledKeeper<P>, "dispatch">,
+  { dispatch }: Pick<HandledTables<P>, "dispatch">,
   sworm: string,
   name: string,
   process: P | undefined,
@@ -129,7 +129,7 @@ const movedCalls = (calls: ReadonlyArray<MovedCall>, nowMs: number): ReadonlyArr
 const LOST_STREAM = [CALL_ERROR, ["OutcomeUnknown", "the stream's node was lost"]]
 
 /** Encodes responses for a reader that continues without this node: streams count as ended. */
-const keptCalls = (calls: ReadonlyArray<MovedCall>, nowMs: number): ReadonlyArray<unknown> =>
+const callsForLoss = (calls: ReadonlyArray<MovedCall>, nowMs: number): ReadonlyArray<unknown> =>
   calls.map((call) => encodeMovedCall(isStream(call) ? { ...call, reply: LOST_STREAM } : call, nowMs))
 
 const isStream = ({ reply }: MovedCall): boolean => (reply as readonly [number])[0] === STREAM

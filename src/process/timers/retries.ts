@@ -64,19 +64,19 @@ export const suspend = (process: object, timer: Timer, wallMs: number): void =>
   void Object.assign(open(process, timer), { timer, isUnreadable: true, untilMs: wallMs + (timer.everyMs ?? Infinity) })
 
 /** A timer that needs an operator. */
-export interface KeptTimer {
+export interface StuckTimer {
   readonly id: string
   /** Whether its turn has failed too often. Otherwise its message can't be read. */
   readonly hasFailed: boolean
 }
 
-const NONE_KEPT: ReadonlyArray<KeptTimer> = []
+const NO_STUCK_TIMERS: ReadonlyArray<StuckTimer> = []
 
-export const keptTimersOf = (process: object): ReadonlyArray<KeptTimer> =>
+export const stuckTimersOf = (process: object): ReadonlyArray<StuckTimer> =>
   attempts.get(process)?.flatMap(({ failures, isUnreadable, timer }) => {
     const hasFailed = failures >= QUICK_TRIES
     return hasFailed || isUnreadable ? [{ id: ownId(timer), hasFailed }] : []
-  }) ?? NONE_KEPT
+  }) ?? NO_STUCK_TIMERS
 
 /** Counts a failed turn, and pauses its timer. `persists`: whether a single timer goes on after its quick tries. */
 export const countFailure = (
@@ -107,7 +107,7 @@ export const forget = (process: object, timer: Timer, listed: ReadonlyArray<Time
 export const forgetAll = (process: object): boolean => attempts.delete(process)
 
 /** Forgets the attempts of timers that are consumed or cancelled. */
-export const keepAttemptsOf = (process: object, timers: ReadonlyArray<Timer>): void => {
+export const pruneAttemptsOf = (process: object, timers: ReadonlyArray<Timer>): void => {
   const left = attempts.get(process)?.filter((one) => timers.some((timer) => areOf(one, timer)))
   if (left === undefined) return
   if (left.length === 0) attempts.delete(process)

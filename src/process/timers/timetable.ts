@@ -94,7 +94,7 @@ export class Timetable<P extends TimedProcess<P>> {
     const process = this.#process
     if (!process.isServing) return
     const timers = List.withoutBusy(process.image.committedTimers)
-    Retries.keepAttemptsOf(process, timers)
+    Retries.pruneAttemptsOf(process, timers)
     const alarms = timers.map((timer) => [timer.id, Retries.dueMs(process, timer)] as const)
     process.owner.armTimers(process, new Map(alarms.filter(([, atMs]) => atMs < Infinity)))
   }
@@ -142,14 +142,14 @@ export class Timetable<P extends TimedProcess<P>> {
     const isAboutToFire = (other: Timer): boolean =>
       List.ownId(other) === timer.id && other.atMs <= wallMs &&
       (process.isFree || (isAtomic && !this.#hasMessageOf(other)))
-    const keepsOverdue = isOfInit || (writer === undefined && image.timers.some(isAboutToFire))
+    const preservesOverdue = isOfInit || (writer === undefined && image.timers.some(isAboutToFire))
     // A timer outlasts its own handler. Unless turns are stored, its waiting message is handled, too.
     const isOwed = (replaced: Timer): boolean =>
       isAtomic ? writer === atHand?.turn && isMessageOf(atHand, replaced) : this.#hasMessageOf(replaced)
     this.#write(writer, timer.id, (timers) => {
       // An unchanged cron timer stays, since its replacement would skip a run that is due.
       if (timer.cron !== undefined && timers.some((other) => List.isSameSetting(other, timer))) return timers
-      return keepsOverdue
+      return preservesOverdue
         ? List.withTimerOfInit(timers, withSharedRun(timers, timer), wallMs)
         : List.withTimer(timers, timer, isOwed)
     })

@@ -167,7 +167,7 @@ export class CastLog<A> {
     const record = this.#sender(sender, cast, nowMs)
     if (isPast(record, cast)) return undefined
     if (record.early.length === 0 && isExpected(record, cast)) return this.#deliver(record, cast, item)
-    this.#keep(record, { series: cast.series, number: cast.number, item, sinceMs: nowMs })
+    this.#bufferEarly(record, { series: cast.series, number: cast.number, item, sinceMs: nowMs })
     return this.#next(record, nowMs)
   }
 
@@ -178,7 +178,7 @@ export class CastLog<A> {
   adopt(sender: SectionId, cast: CastNumber, item: A, nowMs: number): A | undefined {
     const record = this.#sender(sender, cast, nowMs)
     if (isPast(record, cast)) return undefined
-    this.#keep(record, { series: cast.series, number: cast.number, item, sinceMs: -Infinity })
+    this.#bufferEarly(record, { series: cast.series, number: cast.number, item, sinceMs: -Infinity })
     return this.#next(record, nowMs)
   }
 
@@ -238,7 +238,7 @@ export class CastLog<A> {
     }
   }
 
-  #keep({ early }: SenderRecord<A>, item: Early<A>): void {
+  #bufferEarly({ early }: SenderRecord<A>, item: Early<A>): void {
     let at = early.length
     while (at > 0 && compare(early[at - 1]!, item) > 0) at--
     const before = early[at - 1]

@@ -49,7 +49,7 @@ export interface NameWrite {
   readonly erased?: ReadonlyArray<RegistrationId> | undefined
   readonly renewedMs?: number | undefined
   /** Set until the holder has stored a snapshot: the store may have sends of another copy, so their mark has to stay. */
-  readonly keepsMark?: boolean | undefined
+  readonly preservesMark?: boolean | undefined
   /** Set for a process with snapshots, which must not replace a rival: the registrations that are known to have ended. */
   readonly tombed?: ReadonlyArray<RegistrationId> | undefined
   /** Set before `reset` drops the senders of a process: they must not repeat what it has handled. */
@@ -65,7 +65,7 @@ export interface NameWrite {
 export type WriteOutcome = "written" | "outdated" | "ended"
 
 /** How long an end is kept at least: a node that returns later may register the name again. */
-export const KEEP_ENDS_MS = 7 * 24 * 60 * 60 * 1000
+export const END_RETENTION_MS = 7 * 24 * 60 * 60 * 1000
 /** Limit of ended registrations in a record, which is written as a whole. */
 const MAX_ENDED = 100
 
@@ -136,10 +136,10 @@ export const claimToWake = (claim: Claim, dueMs: number | undefined, wallMs: num
 export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
   const ended = union(before.ended, after.ended)
   const claim = after.claim ?? before.claim
-  const { keepsMark, livedMs, tombed } = after.claim === undefined ? before : after
+  const { preservesMark, livedMs, tombed } = after.claim === undefined ? before : after
   return {
     ...after,
-    keepsMark,
+    preservesMark,
     livedMs,
     tombed,
     renewedMs: after.renewedMs ?? before.renewedMs,
@@ -153,19 +153,19 @@ export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
 
 /** Whether a life without a record may have ended, and been forgotten. Otherwise the store has lost its record. */
 const mayBeForgotten = ({ atMs, claim, livedMs = atMs }: NameWrite): boolean =>
-  hasLife(claim) && atMs - livedMs >= KEEP_ENDS_MS
+  hasLife(claim) && atMs - livedMs >= END_RETENTION_MS
 
 /** Returns the record after a write, and what became of the write. */
 export const written = (
   before: DurableName | undefined,
   write: NameWrite
 ): readonly [after: DurableName, outcome: WriteOutcome] => {
-  const { atMs, claim, endedEpoch, holder, keepsMark, renewedMs = before?.renewedMs, tombed } = write
+  const { atMs, claim, endedEpoch, holder, preservesMark, renewedMs = before?.renewedMs, tombed } = write
   const named = before === undefined && mayBeForgotten(write) ? [...write.ended, ...claim!.registrations] : write.ended
   // an expiry may arrive after a failover, and the next copy's lease may have been renewed
   const continued = before?.claim !== undefined && before.claim.epoch > endedEpoch ? before.claim.registrations : []
   const more = [...new Set(endedIn(named.filter((id) => !isLapse(id) || !continued.includes(lapsedIn(id)))))]
-  const known = (before?.ended ?? []).filter((one) => atMs - one.atMs < KEEP_ENDS_MS)
+  const known = (before?.ended ?? []).filter((one) => atMs - one.atMs < END_RETENTION_MS)
   const isNew = (id: RegistrationId): boolean => !known.some(({ registration }) => registration === id)
   const ended = [...known, ...more.filter(isNew).map((registration) => ({ registration, atMs }))].slice(-MAX_ENDED)
   const ids = ended.map(({ registration }) => registration)
@@ -174,25 +174,25 @@ export const written = (
   const epoch = Math.max(before?.epoch ?? 0, hasLife(rest) ? 0 : endedEpoch)
   const isDropped = rest === undefined || write.dropsSenders === true
   const forcedEndMs = isDropped && before?.claim?.extras?.hasSends === true ? atMs : before?.forcedEndMs
-  const forced = forcedEndMs !== undefined && atMs - forcedEndMs < KEEP_ENDS_MS ? { forcedEndMs } : {}
+  const forced = forcedEndMs !== undefined && atMs - forcedEndMs < END_RETENTION_MS ? { forcedEndMs } : {}
   const renewed = renewedMs === undefined || rest === undefined ? {} : { renewedMs }
-  const kept: DurableName = { epoch, holder: before?.holder ?? holder, claim: rest, ended, ...forced, ...renewed }
-  if (claim === undefined) return [kept, "written"]
-  if (isOverIn({ ...kept, epoch: before?.epoch ?? 0 }, claim.registrations)) return [kept, "ended"]
+  const base: DurableName = { epoch, holder: before?.holder ?? holder, claim: rest, ended, ...forced, ...renewed }
+  if (claim === undefined) return [base, "written"]
+  if (isOverIn({ ...base, epoch: before?.epoch ?? 0 }, claim.registrations)) return [base, "ended"]
   const isLater = before === undefined || claim.epoch > before.epoch ||
     (claim.epoch === before.epoch && holder === before.holder)
   const isSecond = tombed !== undefined && isRival(rest, claim) && !areEnded(rest.registrations, tombed)
-  if (!isLater || isSecond) return [kept, "outdated"]
+  if (!isLater || isSecond) return [base, "outdated"]
   const wasMarked = rest?.extras?.hasSends === true
-  const marked = keepsMark === true && wasMarked ? withExtras(claim, { hasSends: true }) : claim
+  const marked = preservesMark === true && wasMarked ? withExtras(claim, { hasSends: true }) : claim
   // the next registration may reach the store before the end of this one
   const isReplaced = wasMarked && !overlap(claim.registrations, rest.registrations)
-  const after = { ...kept, epoch: Math.max(claim.epoch, epoch), holder, claim: marked }
+  const after = { ...base, epoch: Math.max(claim.epoch, epoch), holder, claim: marked }
   return [isReplaced ? { ...after, forcedEndMs: atMs } : after, "written"]
 }
 
 /** Whether a record has the mark `hasSends` after the write of a claim without it. */
-export const hasKeptMark = (after: DurableName, { claim }: NameWrite): boolean =>
+export const hasPreservedMark = (after: DurableName, { claim }: NameWrite): boolean =>
   claim !== undefined && claim.extras?.hasSends !== true && after.claim?.extras?.hasSends === true
 
 /** Whether a name has ended with the mark `hasSends` since this time. `tombed`: ends that the record may not have yet. */

@@ -46,8 +46,8 @@ const hasFired = (timers: TimerList, timer: Timer): boolean => timers.some(({ id
 /** Sets a timer. One timer with its id is kept beside it, if `isOwed` says that its message has yet to be handled. */
 export const withTimer = (timers: TimerList, timer: Timer, isOwed: (replaced: Timer) => boolean): TimerList => {
   const owed = timers.filter((other) => ownId(other) === timer.id && isOwed(other))
-  const kept = owed.find(({ id }) => id.endsWith(FIRED)) ?? (owed[0] && fired(owed[0]))
-  return withoutTimer(timers, timer.id).concat(kept ?? [], timer)
+  const remaining = owed.find(({ id }) => id.endsWith(FIRED)) ?? (owed[0] && fired(owed[0]))
+  return withoutTimer(timers, timer.id).concat(remaining ?? [], timer)
 }
 
 /** The entry that replaces a timer once a part of its turn is committed. It has no message, and goes when that turn ends. */
@@ -166,7 +166,7 @@ export const mergedTimers = (mine: TimersOfCopy, theirs: TimersOfCopy): TimersOf
  */
 export const droppedBy = (result: TimersOfCopy, timers: TimerList): TimerList =>
   withoutBusy(withoutWake(timers)).filter((timer) =>
-    !result.ended.includes(keyOf(timer)) && !result.timers.some((kept) => isSameSetting(kept, timer))
+    !result.ended.includes(keyOf(timer)) && !result.timers.some((remaining) => isSameSetting(remaining, timer))
   )
 
 /** `Infinity` for an empty list. */

@@ -106,7 +106,7 @@ export type ClaimChange =
   /** The process has set, cancelled or consumed timers. */
   | { readonly _tag: "Timers"; readonly timers: ReadonlyArray<Timer> }
   /** Snapshots of the state are replicated to other nodes. */
-  | { readonly _tag: "Kept"; readonly replicas: Replicas }
+  | { readonly _tag: "Replicated"; readonly replicas: Replicas }
   /** The process is about to store sends or senders, or has stored that none are left. */
   | { readonly _tag: "Sends"; readonly hasSends: boolean }
   /** A marked attempt of the process begins or ends. */
@@ -131,7 +131,7 @@ const changed = (claim: Claim, change: ClaimChange): Claim => {
       return withExtras(claim, { isDown: true })
     case "Timers":
       return withExtras(claim, { timers: change.timers })
-    case "Kept":
+    case "Replicated":
       return withExtras(claim, { replicas: change.replicas })
     case "Sends": {
       const hasSends = change.hasSends || undefined

@@ -21,7 +21,7 @@ const MAX_NODES = 500
 /** Each node is asked once in this time, however many people look. */
 const FRESH_MS = 1000
 /** Records are dropped when nobody has looked for this long. */
-const KEPT_MS = 60_000
+const CACHE_MS = 60_000
 const MAX_EVENTS = 600
 /** The nodes with the longest memory are asked for events of nodes, which all others have seen, too. */
 const OBSERVERS = 2
@@ -50,7 +50,7 @@ export interface ClusterRecord {
 }
 
 /** The record of another node. */
-class KeptRecord {
+class CachedRecord {
   readonly node: string
   /** The node's section, which changes when it starts again. */
   #section = ""
@@ -127,20 +127,20 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
   const present = (): ReadonlyArray<MemberRecord> =>
     members.everyone().filter(({ status }) => !isGone(status)).slice(0, MAX_NODES)
 
-  const kept = new Map<string, KeptRecord>()
+  const cachedRecords = new Map<string, CachedRecord>()
   let askedAtMs = 0
   let isForgetting = false
   /** Drops the records when nobody has looked for a while. */
   const forget = Effect.gen(function* () {
-    while (nowMs() - askedAtMs < KEPT_MS) yield* Effect.sleep(KEPT_MS)
-    kept.clear()
+    while (nowMs() - askedAtMs < CACHE_MS) yield* Effect.sleep(CACHE_MS)
+    cachedRecords.clear()
     yield* drop
     isForgetting = false
   })
 
   const askForNews = ({ id }: MemberRecord, withNodes: boolean): Effect.Effect<void> => {
-    const record = kept.get(id) ?? new KeptRecord(id)
-    kept.set(id, record)
+    const record = cachedRecords.get(id) ?? new CachedRecord(id)
+    cachedRecords.set(id, record)
     return Effect.match(requests.ask(id, Method.record, { ...record.known, withNodes }, ASK_MS), {
       onFailure: () => void (record.isSilent = true),
       onSuccess: (news) => record.take(news, recorder.slot)
@@ -166,9 +166,11 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
     })
     return Effect.map(asked, () => {
       const alive = new Set(others.map(({ id }) => id))
-      for (const record of kept.values()) if (!alive.has(record.node)) record.gone(recorder.slot)
-      for (const { isSilent, node } of kept.values()) if (isSilent && kept.size > MAX_NODES) kept.delete(node)
-      return [own(), ...Array.from(kept.values(), ({ record }) => record)]
+      for (const record of cachedRecords.values()) if (!alive.has(record.node)) record.gone(recorder.slot)
+      for (const { isSilent, node } of cachedRecords.values()) {
+        if (isSilent && cachedRecords.size > MAX_NODES) cachedRecords.delete(node)
+      }
+      return [own(), ...Array.from(cachedRecords.values(), ({ record }) => record)]
     })
   })
 

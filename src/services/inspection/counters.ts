@@ -3,7 +3,7 @@ import type { Metric } from "effect"
 import { dropped, lost } from "../../messaging/calls/droppedCasts.ts"
 import { overloaded } from "../../process/workload.ts"
 import { eventCounters } from "../../node/reports.ts"
-import { notKept } from "../../storage/snapshots/replication.ts"
+import { notReplicated } from "../../storage/snapshots/replication.ts"
 import { settled } from "../../supervisor/merging.ts"
 import { refused } from "../../messaging/transport/refusing.ts"
 
@@ -12,7 +12,7 @@ export const counters: ReadonlyArray<Metric.Counter<number>> = [
   lost,
   overloaded,
   ...Object.values(eventCounters),
-  notKept,
+  notReplicated,
   settled,
   refused
 ]

@@ -197,10 +197,10 @@ const candidatesOf = (core: Core, sworm: string, change: PlanChange): Array<Plan
   const without = new Set(change.without ?? [])
   const hosts = core.hosts.of(sworm).filter(({ id }) => !without.has(id))
   const open = hosts.filter(({ isCordoned }) => !isCordoned)
-  const kept = open.length > 0 || (change.with ?? []).length > 0 ? open : hosts
+  const remainingHosts = open.length > 0 || (change.with ?? []).length > 0 ? open : hosts
   const max = core.parts.processes.hosted(sworm)?.maxChildren ?? Infinity
   const added = (change.with ?? []).map(({ id, labels = {} }) => ({ id, labels, hash: hash32(id), load: 0, max }))
-  return [...kept.map(({ hash, id, labels, load, max }) => ({ hash, id, labels, load, max })), ...added]
+  return [...remainingHosts.map(({ hash, id, labels, load, max }) => ({ hash, id, labels, load, max })), ...added]
 }
 
 const hasRoom = ({ load, max }: Planned): boolean => load < max
@@ -231,7 +231,7 @@ export const plan = (core: Core, sworm: string, change: PlanChange): Plan | unde
   const candidates = candidatesOf(core, sworm, change)
   // a cordoned node neither receives nor gives away processes
   const cordoned = core.hosts.of(sworm).filter(({ id, isCordoned }) => isCordoned && !change.without?.includes(id))
-  const keeps = new Set(cordoned.map(({ id }) => id))
+  const cordonedIds = new Set(cordoned.map(({ id }) => id))
   const byId = new Map(candidates.map((candidate) => [candidate.id, candidate]))
   const moves: Array<Plan["moves"][number]> = []
   const place = (name: string, from: string): boolean => {
@@ -247,7 +247,7 @@ export const plan = (core: Core, sworm: string, change: PlanChange): Plan | unde
   const waiting: Array<readonly [name: string, from: string]> = []
   for (const [{ name }, { claim, section }] of presentNames(directory, sworm)) {
     const from = nodeOf(section)
-    if (claim.spec === undefined || keeps.has(from)) continue
+    if (claim.spec === undefined || cordonedIds.has(from)) continue
     if (!place(name, from)) waiting.push([name, from])
   }
   // moves may have made room elsewhere

@@ -145,7 +145,7 @@ export const insideOf = (engine: InspectedParts): Inside => {
     names: (sworm) => countPresent(directory, sworm),
     isStored: (sworm) => directory.isStored(sworm),
     isDurable: (sworm) => core.parts.authority !== undefined || directory.isStored(sworm),
-    countStored: (sworm, query) => durable.keeps(sworm) ? durable.access.count(sworm, query) : undefined,
+    countStored: (sworm, query) => durable.storesNamesOf(sworm) ? durable.access.count(sworm, query) : undefined,
     loads: () => {
       const counts = directory.sworms().flatMap((sworm) => [...directory.counts(sworm)])
       return Object.fromEntries(countsByNode(directory, counts))

@@ -1,6 +1,6 @@
 /** What is wrong on one node and needs an operator, for `sworm doctor` and `sworm status` on any node. */
 import type { Envelope } from "../../process/envelope.ts"
-import { keptTimersOf } from "../../process/timers/retries.ts"
+import { stuckTimersOf } from "../../process/timers/retries.ts"
 import { storeTrouble } from "../../supervisor/unreadable.ts"
 import { lastWarnings, type Warning } from "../../util/log.ts"
 import { MAX_WARNINGS } from "../../messaging/requests/messages/reports.ts"
@@ -112,7 +112,7 @@ export const obstaclesOf = (
       const timer = `A timer of "${name}" of "${sworm}" has fired over ${HANGING_MINUTES} minutes ago`
       add("hanging timer", `${timer}, and the handler "${atHand.message.tag}" still runs`)
     }
-    for (const { hasFailed, id } of keptTimersOf(process)) {
+    for (const { hasFailed, id } of stuckTimersOf(process)) {
       const timer = `Timer "${id}" of "${name}" of "${sworm}" is kept`
       if (hasFailed) add("crashed timer", `${timer}: it has failed or crashed its process too often`)
       else add("unreadable timer", `${timer}, and does not fire: its message can't be read`)

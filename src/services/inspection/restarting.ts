@@ -3,7 +3,7 @@
  * that were kept fire again.
  */
 import { Effect, Exit } from "effect"
-import { keptTimersOf } from "../../process/timers/retries.ts"
+import { stuckTimersOf } from "../../process/timers/retries.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import { NotRegistered, Unavailable } from "../../SwormError.ts"
 import type { InspectedParts } from "./parts.ts"
@@ -24,7 +24,7 @@ export const makeRestart = (engine: InspectedParts): RestartByHand => {
     if (process === undefined) return false
     if (process.isPaused) return process.lifecycle.endPause()
     const isHeldBack = process.probation?.quarantine !== undefined ||
-      (process.status === "passive" && keptTimersOf(process).length > 0)
+      (process.status === "passive" && stuckTimersOf(process).length > 0)
     if (!isHeldBack && process.status !== "running") return false
     // A process that is held back is woken by its timers.
     if (!isHeldBack) process.crash(Exit.die(new Error("a restart was requested")) as Failed)

@@ -28,7 +28,7 @@ type ReadAsleep = (engine: InspectedParts, sworm: string, name: string) => Effec
 
 /** The holder of a name answers from its claim. A record may lack the latest changes of timers, which the row has. */
 export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durable, rows, waking }, sworm, name) {
-  if (!durable.keeps(sworm)) return `the node has stopped hosting "${sworm}"`
+  if (!durable.storesNamesOf(sworm)) return `the node has stopped hosting "${sworm}"`
   const own = core.names.entry(sworm, name)?.claim
   if (own?.mode === "live") return summaryOf(name, own)
   const found = yield* waking.find(sworm, name)
@@ -49,7 +49,8 @@ export const cannotWait: Effect.Effect<boolean> = Effect.withFiber(({ cache: { s
 export const askAsleep: ReadAsleep = (engine, sworm, name) =>
   Effect.flatMap(cannotWait, (isSync) => {
     const { core: { parts: { directory, node, requests } }, durable } = engine
-    const host = directory.ref(sworm, name)?.node ?? (durable.keeps(sworm) ? node : durable.keepers(sworm)[0])?.id
+    const host = directory.ref(sworm, name)?.node ??
+      (durable.storesNamesOf(sworm) ? node : durable.storeHostsOf(sworm)[0])?.id
     if (host === undefined || isSync) return Effect.undefined
     return host === node.id ? readAsleep(engine, sworm, name) : Effect.catch(
       requests.ask(host, Method.asleep, { sworm, name }, ASK_MS),

@@ -17,7 +17,7 @@ import { isInUse } from "../../protocol/rules/sends.ts"
 import { areSameTimers, type TimerList } from "../../protocol/rules/timers.ts"
 import { hasLife } from "../../protocol/rules/lives.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
-import { keepsTimersInRow, movesRecord } from "./rowTimers.ts"
+import { movesRecord, storesTimersInRow } from "./rowTimers.ts"
 
 /** The copies whose writes a store has refused. The supervisor keeps them: see `supervisor/outdatedCopies.ts`. */
 export interface RefusedCopies {
@@ -55,13 +55,15 @@ export class RecordWriter {
   goesWithRow(process: LocalProcess, taken: Taken): boolean {
     const { core, durable, lives, replication, rows } = this.#parts
     const { name, snapshots, sworm } = process
-    if (!durable.isIn(rows?.transactions?.names) || !durable.keeps(sworm) || !snapshots!.isEachCall) return false
+    if (!durable.isIn(rows?.transactions?.names) || !durable.storesNamesOf(sworm) || !snapshots!.isEachCall) {
+      return false
+    }
     const claim = core.names.claimOf(process)
     if (claim === undefined || snapshots!.row.base?.over.fence !== "none") return false
     if (taken.image.agenda?.isStopping === true) return false
     const [before, after] = [extrasOf(claim).timers, timersOf(claim, taken)]
     const isChanged = isUnstored(claim) ||
-      (!areSameTimers(before, after) && (movesRecord(process, before, after) || !keepsTimersInRow(lives, process)))
+      (!areSameTimers(before, after) && (movesRecord(process, before, after) || !storesTimersInRow(lives, process)))
     return durable.canLend(sworm, name, isChanged) && replication.replicasOf(process).length === 0
   }
 
@@ -86,7 +88,7 @@ export class RecordWriter {
     const { core, durable } = this.#parts
     const { name, sworm } = process
     const dueMs = noteDue(process, taken)
-    const claim = durable.keeps(sworm) ? core.names.entry(sworm, name)?.claim : undefined
+    const claim = durable.storesNamesOf(sworm) ? core.names.entry(sworm, name)?.claim : undefined
     if (claim === undefined) return stored
     // otherwise the record is early enough, once the writes that are under way have ended
     if (dueMs < Infinity && dueMs < (dueAt(claim, core.parts.wallMs()) ?? Infinity)) durable.claimed(sworm, name, claim)
@@ -106,7 +108,7 @@ export class RecordWriter {
   /** Waits until the record has the claim. */
   settled(process: LocalProcess): Effect.Effect<CommitOutcome> {
     const { durable, outdated } = this.#parts
-    if (!durable.keeps(process.sworm) || (durable.isSettled && !outdated.has(process))) return stored
+    if (!durable.storesNamesOf(process.sworm) || (durable.isSettled && !outdated.has(process))) return stored
     return Effect.matchEager(durable.settled(process.sworm, process.name, "store"), {
       onFailure: () => FAILED,
       onSuccess: (outcome) => outcome === "written" && !outdated.has(process) ? STORED : SUPERSEDED

@@ -83,9 +83,9 @@ const entriesOf = (process: LocalProcess, { lastWrite }: Image) => {
   }
 }
 
-const without = (all: ReadonlyArray<string>, kept: ReadonlyArray<string>): ReadonlyArray<string> => {
+const without = (all: ReadonlyArray<string>, excluded: ReadonlyArray<string>): ReadonlyArray<string> => {
   if (all.length === 0) return NONE
-  const set = new Set(kept)
+  const set = new Set(excluded)
   return all.filter((key) => !set.has(key))
 }
 

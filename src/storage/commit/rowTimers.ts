@@ -10,7 +10,7 @@ import { isOfRegistration, type ProcessRow } from "../../protocol/rules/rows.ts"
 import { earliestMs, type TimerList } from "../../protocol/rules/timers.ts"
 import type { Lives } from "../names/lives.ts"
 
-export const keepsTimersInRow = (lives: Lives, process: LocalProcess): boolean =>
+export const storesTimersInRow = (lives: Lives, process: LocalProcess): boolean =>
   process.snapshots!.storage.hasLife(process) && lives.mayBegin(process.sworm, process.type)
 
 /**

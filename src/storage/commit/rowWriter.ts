@@ -267,7 +267,7 @@ export class RowWriter {
     })
     const isOwn = isOfRegistration(row, registrations) || row.continuity === claim.continuity ||
       isAmong(included, row.head)
-    if (isOwn || verdict === "end" || verdict === "yield" || !durable.keeps(sworm)) return verdict
+    if (isOwn || verdict === "end" || verdict === "yield" || !durable.storesNamesOf(sworm)) return verdict
     // of two registrations, the record knows which one has the name
     const recorded = yield* records.confirm(process)
     if (recorded !== STORED) return recorded === SUPERSEDED ? "yield" : undefined

@@ -23,7 +23,7 @@ const awaitState = Effect.fnUntraced(
     if (record === "undecodable" || record.claim?.spec?.type !== type.name) return
     const isSettled = Effect.gen(function* () {
       if ((yield* rows.read(stored))?.type === type.name) return true
-      return durable.keeps(sworm) && (yield* waking.wake(sworm, stored.name)) === "absent"
+      return durable.storesNamesOf(sworm) && (yield* waking.wake(sworm, stored.name)) === "absent"
     })
     if (!(yield* Effect.repeat(isSettled, { ...POLLING, until: (is) => is }))) return yield* Effect.fail(stored.name)
   }

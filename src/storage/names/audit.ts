@@ -41,7 +41,7 @@ export const auditSworm = (core: Core, durable: DurableNames, sworm: string): Ef
     )
   })
   return repeatWhile(
-    () => durable.keeps(sworm),
+    () => durable.storesNamesOf(sworm),
     () => durable.isPrivate ? durable.nextChange() : Effect.delay(auditAll, AUDIT_MS)
   )
 }
@@ -54,7 +54,7 @@ const overdueNames = (core: Core, durable: DurableNames, sworm: string): Effect.
 
 const audit = (core: Core, durable: DurableNames, process: LocalProcess, isUsed: boolean): Effect.Effect<void> => {
   const { name, sworm } = process
-  if (!process.isServing || !durable.keeps(sworm)) return Effect.void
+  if (!process.isServing || !durable.storesNamesOf(sworm)) return Effect.void
   const { node, wallMs } = core.parts
   return Effect.match(durable.read(sworm, name), {
     // the store's errors are logged where they occur

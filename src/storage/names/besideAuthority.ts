@@ -27,30 +27,30 @@ export interface BesideAuthorityParts {
   readonly durable: DurableNames
   readonly paced: PacedWaking
   /** Called when this node begins to keep the names of a sworm. */
-  readonly onKept: (sworm: string) => void
+  readonly onDurable: (sworm: string) => void
 }
 
 export class BesideAuthority {
   readonly #parts: BesideAuthorityParts
   /** Hosted sworms with durable names for which this node doesn't use its store. */
-  readonly #unkept = new Set<string>()
+  readonly #notYetDurable = new Set<string>()
 
   constructor(parts: BesideAuthorityParts) {
     this.#parts = parts
   }
 
   clusterChanged(): void {
-    for (const sworm of this.#unkept) if (this.#isUsedByOthers(sworm)) this.#keep(sworm)
+    for (const sworm of this.#notYetDurable) if (this.#isUsedByOthers(sworm)) this.#makeDurable(sworm)
   }
 
   /** Called before this node hosts a sworm with durable names, if it has a store of names. */
   host(sworm: string, letsSleep: boolean): Effect.Effect<void> {
     const { core, durable } = this.#parts
-    this.#unkept.add(sworm)
-    if (letsSleep || this.#isUsedByOthers(sworm)) return Effect.sync(() => this.#keep(sworm))
+    this.#notYetDurable.add(sworm)
+    if (letsSleep || this.#isUsedByOthers(sworm)) return Effect.sync(() => this.#makeDurable(sworm))
     const look = durable.access.use("list names", (store) => store.list(sworm, { limit: 1 })).pipe(
-      Effect.retry({ schedule: Schedule.spaced(LOOK_MS), while: () => this.#unkept.has(sworm) }),
-      Effect.map((found) => found.length > 0 ? this.#keep(sworm) : undefined),
+      Effect.retry({ schedule: Schedule.spaced(LOOK_MS), while: () => this.#notYetDurable.has(sworm) }),
+      Effect.map((found) => found.length > 0 ? this.#makeDurable(sworm) : undefined),
       Effect.ignore
     )
     const answered = Effect.callback<void>((resume) => core.parts.fork(Effect.map(look, () => resume(Effect.void))))
@@ -58,7 +58,7 @@ export class BesideAuthority {
   }
 
   unhost(sworm: string): void {
-    this.#unkept.delete(sworm)
+    this.#notYetDurable.delete(sworm)
   }
 
   #isUsedByOthers(sworm: string): boolean {
@@ -66,12 +66,12 @@ export class BesideAuthority {
     return hosts.of(sworm).some(({ section }) => directory.storeOf(sworm, section) === durable.access.id)
   }
 
-  #keep(sworm: string): void {
-    if (!this.#unkept.delete(sworm)) return
-    const { core, durable, onKept } = this.#parts
+  #makeDurable(sworm: string): void {
+    if (!this.#notYetDurable.delete(sworm)) return
+    const { core, durable, onDurable } = this.#parts
     durable.host(sworm)
     this.#writeKnown(sworm)
-    onKept(sworm)
+    onDurable(sworm)
     core.parts.fork(this.#watchMembers(sworm))
   }
 
@@ -102,8 +102,8 @@ export class BesideAuthority {
     const { core, durable } = this.#parts
     return Effect.gen({ self: this }, function* () {
       yield* core.warming.awaited
-      for (let isComplete = false; durable.keeps(sworm); yield* Effect.sleep(LOOK_MS)) {
-        if (!durable.isKeeper(sworm) || (yield* allLetSleep(core)) === true) isComplete = false
+      for (let isComplete = false; durable.storesNamesOf(sworm); yield* Effect.sleep(LOOK_MS)) {
+        if (!durable.isScannerOf(sworm) || (yield* allLetSleep(core)) === true) isComplete = false
         else if (!isComplete) {
           isComplete = yield* Effect.orElseSucceed(this.#wakeAll(sworm), () => false)
           if (isComplete) {
@@ -121,7 +121,7 @@ export class BesideAuthority {
     return Effect.gen(function* () {
       let isComplete = true
       for (let after: string | undefined, isMore = true; isMore;) {
-        if ((yield* allLetSleep(core)) !== false || !durable.isKeeper(sworm)) return false
+        if ((yield* allLetSleep(core)) !== false || !durable.isScannerOf(sworm)) return false
         const page = yield* durable.access.use("list names", (store) => store.list(sworm, { after, limit: PAGE }))
         const asleep = page.map(({ name }) => name).filter((name) => !directory.isClaimed(sworm, name))
         yield* paced.each(sworm, asleep, (_, outcome) =>

@@ -42,7 +42,7 @@ export class CronJobs {
     const { directory, fork } = this.#core.parts
     if (!directory.isStored(sworm)) return
     const claim = directory.firstClaim(sworm, name)
-    if (claim !== undefined || !this.#durable.keeps(sworm)) return this.#remember(sworm, name, claim)
+    if (claim !== undefined || !this.#durable.storesNamesOf(sworm)) return this.#remember(sworm, name, claim)
     // The process has fallen asleep while the rest of its batch was starting. The store's errors are logged where they occur.
     const record = this.#durable.read(sworm, name)
     fork(Effect.ignore(Effect.map(record, (stored) => this.#remember(sworm, name, stored?.claim))))

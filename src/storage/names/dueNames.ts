@@ -1,6 +1,6 @@
 /**
  * Wakes durable names that only the store knows when a timer is due, or when their lease may have expired. One host of the
- * sworm, its keeper, does that for all names. The keeper may be cut off from other hosts, or have a slow clock, so each other host
+ * sworm, its scanner, does that for all names. The scanner may be cut off from other hosts, or have a slow clock, so each other host
  * also wakes the overdue names whose waker it is.
  *
  * A cursor goes through the records in the order of their times, as fast as `pacedWaking.ts` admits their names. A name is
@@ -8,7 +8,7 @@
  * is tried again beside the cursor.
  */
 import { Effect } from "effect"
-import { endOf, KEEP_ENDS_MS } from "../../protocol/rules/durableNames.ts"
+import { END_RETENTION_MS, endOf } from "../../protocol/rules/durableNames.ts"
 import type { Core } from "../../node/core.ts"
 import type { WakeOutcome } from "../../Registry.ts"
 import type { DurableNames } from "./durableNames.ts"
@@ -20,7 +20,7 @@ import { repeatWhile } from "../../util/loops.ts"
 import { MAX_SKEW_MS, whySkipping } from "../../process/timers/cron.ts"
 
 export const LOOK_MS = 1000
-/** The other hosts look this often, and leave a due name to the keeper for this long. */
+/** The other hosts look this often, and leave a due name to the scanner for this long. */
 export const BACKSTOP_MS = 5000
 /** The longest time between two looks into a private store. */
 const REST_MS = 24 * 60 * 60 * 1000
@@ -62,7 +62,10 @@ interface PendingName {
 
 /** The progress of this node with the due names of a sworm. */
 interface DueSearch {
-  /** The hosts among which the names are divided, or `undefined` on the keeper. The cursor has skipped the names of the others. */
+  /**
+   * The hosts among which the names are divided, or `undefined` on the scanner. The cursor has skipped the names of the
+   * others.
+   */
   readonly wakers: string | undefined
   /** When the last look began. */
   lookedMs: number
@@ -112,7 +115,7 @@ export class DueNames {
     // the store's errors are logged where they occur
     const repeated = (step: () => Effect.Effect<void, string>): Effect.Effect<void> =>
       repeatWhile(
-        () => this.#durable.keeps(sworm),
+        () => this.#durable.storesNamesOf(sworm),
         () => Effect.andThen(Effect.ignore(Effect.suspend(step)), () => this.#pause(sworm))
       )
     const both = [() => this.#look(sworm), () => this.#retry(sworm)]
@@ -138,21 +141,21 @@ export class DueNames {
     const nowMs = this.#core.parts.nowMs()
     if (nowMs - this.#forgotAtMs < FORGET_EVERY_MS) return Effect.void
     this.#forgotAtMs = nowMs
-    return this.#durable.access.use("forget ended names", (store) => store.forget(wallMs - KEEP_ENDS_MS))
+    return this.#durable.access.use("forget ended names", (store) => store.forget(wallMs - END_RETENTION_MS))
   }
 
   /** Returns the search of this node, which starts over when the node becomes responsible for other names. */
   #searchOf(sworm: string): DueSearch | undefined {
     const { node, nowMs, sections } = this.#core.parts
-    const hosts = this.#durable.keepers(sworm)
+    const hosts = this.#durable.storeHostsOf(sworm)
     if (!sections.synced || !hosts.some(({ id }) => id === node.id)) return void this.#searches.delete(sworm)
-    const wakers = this.#durable.isKeeper(sworm) ? undefined : hosts.map(({ id }) => id).join(" ")
+    const wakers = this.#durable.isScannerOf(sworm) ? undefined : hosts.map(({ id }) => id).join(" ")
     const known = this.#searches.get(sworm)
     if (known !== undefined && known.wakers === wakers) return known
     const search: DueSearch = {
       wakers,
       lookedMs: -Infinity,
-      clocks: new HostClocks(this.#core, () => this.#durable.keepers(sworm)),
+      clocks: new HostClocks(this.#core, () => this.#durable.storeHostsOf(sworm)),
       cursor: START,
       pending: new Map(),
       overflowMs: Infinity,
@@ -167,10 +170,10 @@ export class DueNames {
     if (search === undefined) return Effect.void
     const { node } = this.#core.parts
     const nowMs = this.#core.parts.nowMs()
-    const isKeeper = search.wakers === undefined
-    if (!isKeeper && nowMs - search.lookedMs < BACKSTOP_MS) return Effect.void
+    const isScanner = search.wakers === undefined
+    if (!isScanner && nowMs - search.lookedMs < BACKSTOP_MS) return Effect.void
     search.lookedMs = nowMs
-    const untilMs = this.#core.parts.wallMs() - (isKeeper ? 0 : BACKSTOP_MS)
+    const untilMs = this.#core.parts.wallMs() - (isScanner ? 0 : BACKSTOP_MS)
     // A cursor in the future shows that the clock has been set back.
     if (search.cursor.dueMs > untilMs) search.ahead = undefined
     if (nowMs - search.rewoundMs >= REWIND_MS) [search.cursor, search.rewoundMs] = [START, nowMs]
@@ -182,7 +185,7 @@ export class DueNames {
         for (const stored of found) {
           const { dueMs = 0, name } = stored
           after = { dueMs, name }
-          if (!isKeeper && this.#waking.wakerOf(sworm, name)?.id !== node.id) continue
+          if (!isScanner && this.#waking.wakerOf(sworm, name)?.id !== node.id) continue
           const record = this.#core.parts.directory.isClaimed(sworm, name)
             ? undefined
             : this.#durable.access.decode(stored)
@@ -197,7 +200,7 @@ export class DueNames {
       }
       search.cursor = { dueMs: Math.min(untilMs - OVERLAP_MS, search.overflowMs), name: "" }
       search.overflowMs = Infinity
-      if (!isKeeper) return
+      if (!isScanner) return
       yield* this.#forget(untilMs)
       if (nowMs >= (search.ahead?.resumeMs ?? nowMs)) search.ahead = yield* this.#lookAhead(sworm, search)
     })

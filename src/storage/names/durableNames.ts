@@ -62,7 +62,7 @@ export class DurableNames {
   readonly onRefusal: Port<NameWriterParts["refused"]> = new Port()
 
   /** Learns of each record with a mark of sends that its claim lacks. */
-  readonly onKeptMark: Port<NameWriterParts["keptMark"]> = new Port()
+  readonly onMarkPreserved: Port<NameWriterParts["markPreserved"]> = new Port()
 
   constructor(core: Core, store: NameStore | undefined) {
     const { fork, nowMs } = core.parts
@@ -79,7 +79,7 @@ export class DurableNames {
       fork,
       hasRow: (sworm, claim) => mayHaveRow(core, sworm, claim),
       refused: (...refusal) => this.onRefusal.connected?.(...refusal),
-      keptMark: (sworm, name) => this.onKeptMark.connected?.(sworm, name),
+      markPreserved: (sworm, name) => this.onMarkPreserved.connected?.(sworm, name),
       endedByForce: (sworm, name, epoch) => this.#reportForced(sworm, name, epoch)
     })
     this.#reader = new NameReader(this.#access, recent, fork)
@@ -129,20 +129,20 @@ export class DurableNames {
   }
 
   /** Whether this node keeps the names of a sworm in its store. */
-  keeps(sworm: string): boolean {
+  storesNamesOf(sworm: string): boolean {
     return this.#sworms.size > 0 && this.#sworms.has(sworm)
   }
 
   /** The hosts of a sworm that keep its names in a store. */
-  keepers(sworm: string): ReadonlyArray<Host> {
+  storeHostsOf(sworm: string): ReadonlyArray<Host> {
     const { hosts, parts: { directory } } = this.#core
     return hosts.of(sworm).filter(({ section }) => directory.storeOf(sworm, section) !== undefined)
   }
 
   /** Whether this node is the one host that works through all stored names of a sworm. */
-  isKeeper(sworm: string): boolean {
+  isScannerOf(sworm: string): boolean {
     const { node, sections } = this.#core.parts
-    return sections.synced && rendezvous(hash32(sworm), this.keepers(sworm))?.id === node.id
+    return sections.synced && rendezvous(hash32(sworm), this.storeHostsOf(sworm))?.id === node.id
   }
 
   /** The store, for operations on many names. Only where `hasStore`. */
@@ -153,12 +153,12 @@ export class DurableNames {
   /** Whether the other side of a split may have registered the name of this claim, too. Only the record tells. */
   mayHaveRival(sworm: string, claim: Claim | undefined): boolean {
     return claim !== undefined && Rules.isUnstored(claim) && this.#core.parts.authority === undefined &&
-      this.keeps(sworm)
+      this.storesNamesOf(sworm)
   }
 
   /** Writes a claim of this node, and perhaps the time at which its lease was renewed. */
   claimed(sworm: string, name: string, claim: Claim | undefined, renewedMs?: number): void {
-    if (claim?.mode !== "live" || !this.keeps(sworm)) return
+    if (claim?.mode !== "live" || !this.storesNamesOf(sworm)) return
     this.#changed()
     const cursor = this.#core.parts.processes.get(sworm, name)?.snapshots?.row
     if (cursor !== undefined) cursor.recordedMs = earliestMs(extrasOf(claim).timers)
@@ -199,7 +199,7 @@ export class DurableNames {
       holder: node.section,
       atMs: wallMs(),
       claim: Rules.claimToStore(claim, wallMs(), snapshots?.dueMs),
-      keepsMark: snapshots?.packed !== undefined && !snapshots.isStoredInEpoch,
+      preservesMark: snapshots?.packed !== undefined && !snapshots.isStoredInEpoch,
       tombed: mayHaveRival ? directory.view(sworm, name).tombed : undefined,
       livedMs: Math.max(stampMillis(claim.start), processes.get(sworm, name)?.image.stored?.takenMs ?? 0),
       renewedMs,
@@ -210,7 +210,7 @@ export class DurableNames {
 
   /** Notes whether the store refuses a change of metadata. Call it after `claimed`. */
   watchMetadata(sworm: string, name: string, before: Claim | undefined, claim: Claim | undefined): void {
-    if (!this.keeps(sworm) || before === undefined || before.epoch !== claim?.epoch) return
+    if (!this.storesNamesOf(sworm) || before === undefined || before.epoch !== claim?.epoch) return
     const { authority, isAlone, processes } = this.#core.parts
     const process = authority !== undefined || isAlone() ? undefined : processes.get(sworm, name)
     if (process === undefined || before.metadata === claim.metadata) return
@@ -244,7 +244,7 @@ export class DurableNames {
   }
 
   #put(sworm: string, name: string, change: Partial<Rules.NameWrite>): void {
-    if (!this.keeps(sworm)) return
+    if (!this.storesNamesOf(sworm)) return
     const { node, wallMs } = this.#core.parts
     const nothing = { holder: node.section, atMs: wallMs(), claim: undefined, ended: NONE, endedEpoch: 0 }
     this.#writer!.put(sworm, name, { ...nothing, ...change })

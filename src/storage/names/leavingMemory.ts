@@ -146,11 +146,11 @@ export class LeavingMemory {
     const leave = Effect.gen({ self: this }, function* () {
       // written again, since calls that changed nothing are only in the deduplication table
       process.snapshots?.expire()
-      const kept = process.snapshots === undefined ? STORED : yield* process.snapshots.commit
+      const commitOutcome = process.snapshots === undefined ? STORED : yield* process.snapshots.commit
       // begins the merge with the copy that has written the store, which may be asleep
-      if (kept === SUPERSEDED) mustReload = !(yield* process.snapshots!.storage.isOutdated(process))
+      if (commitOutcome === SUPERSEDED) mustReload = !(yield* process.snapshots!.storage.isOutdated(process))
       const claim = this.#onlyClaim(process)
-      if (kept !== STORED || claim === undefined) return
+      if (commitOutcome !== STORED || claim === undefined) return
       // with the time of the next timer as it is now
       // and without a suspicion, so that the next wake begins a new count of takeovers
       this.#durable.claimed(sworm, name, withExtras(claim, { suspicion: undefined }))

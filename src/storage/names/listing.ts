@@ -174,7 +174,8 @@ export class Listing {
       const trouble = this.whyIncomplete(sworm, which)
       if (trouble !== undefined) return yield* Effect.fail(trouble)
       const known = new Map(names.map((name) => [name, claimed(name)]))
-      const mayBeAsleep = which === "stored" || this.#durable.keeps(sworm) || this.#durable.keepers(sworm).length > 0
+      const mayBeAsleep = which === "stored" || this.#durable.storesNamesOf(sworm) ||
+        this.#durable.storeHostsOf(sworm).length > 0
       const stored = mayBeAsleep ? yield* this.#inStore(sworm, { ...query, after }) : []
       for (const one of stored) known.set(one.name, one)
       // beyond the last name of either source, that one may have more
@@ -201,32 +202,32 @@ export class Listing {
       return `this node has no lease in ${authority.store}`
     }
     if (!warming.isHere) return "this node has not caught up with its cluster"
-    if (which === "registered") return this.#waking.lacksHost(sworm) ? noKeeper(sworm) : undefined
+    if (which === "registered") return this.#waking.lacksHost(sworm) ? noStoreHost(sworm) : undefined
     const isUnknown = hosts.of(sworm).length === 0 && !directory.sworms().includes(sworm)
-    return isUnknown ? noKeeper(sworm) : undefined
+    return isUnknown ? noStoreHost(sworm) : undefined
   }
 
   // ---- the store
 
   /** The next names in the store; none after the last, or if the registry has all names. */
   #inStore(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<Listed>, string> {
-    if (this.#durable.keeps(sworm)) return this.#read(sworm, query)
+    if (this.#durable.storesNamesOf(sworm)) return this.#read(sworm, query)
     const { authority, directory } = this.#core.parts
     const hosts = this.#core.hosts.of(sworm)
-    const keepers = this.#durable.keepers(sworm)
-    if (keepers.length > 0) {
-      return this.#storeHosts.ask(keepers, Method.stored, { ...query, sworm, limit: query.limit ?? MAX_PAGE })
+    const storeHosts = this.#durable.storeHostsOf(sworm)
+    if (storeHosts.length > 0) {
+      return this.#storeHosts.ask(storeHosts, Method.stored, { ...query, sworm, limit: query.limit ?? MAX_PAGE })
     }
     if (authority !== undefined) {
       // hosts that have left have taken back their entries of the store
       const mayBeAsleep = hosts.length === 0 && (directory.isStored(sworm) || authority.letsSleep)
-      return mayBeAsleep ? Effect.fail(noKeeper(sworm)) : Effect.succeed([])
+      return mayBeAsleep ? Effect.fail(noStoreHost(sworm)) : Effect.succeed([])
     }
-    return Effect.fail(hosts.length === 0 || directory.isStored(sworm) ? noKeeper(sworm) : NOT_DURABLE)
+    return Effect.fail(hosts.length === 0 || directory.isStored(sworm) ? noStoreHost(sworm) : NOT_DURABLE)
   }
 
   #read(sworm: string, query: StoredQuery): Effect.Effect<ReadonlyArray<Listed>, string> {
-    if (!this.#durable.keeps(sworm)) return Effect.fail("it is not hosted here any more")
+    if (!this.#durable.storesNamesOf(sworm)) return Effect.fail("it is not hosted here any more")
     const { access } = this.#durable
     const limit = Math.min(query.limit ?? MAX_PAGE, MAX_PAGE)
     return Effect.flatMap(access.use("list names", (store) => store.list(sworm, { ...query, limit })), (records) => {
@@ -252,7 +253,7 @@ export class Listing {
 
 const NOT_DURABLE = 'its hosts keep no names in a store: give it the option names: "durable", or use list'
 
-const noKeeper = (sworm: string): string => `no node that keeps the names of "${sworm}" is there`
+const noStoreHost = (sworm: string): string => `no node that keeps the names of "${sworm}" is there`
 
 const unavailable = (sworm: string, detail: string): Unavailable =>
   new Unavailable({ operation: `list the stored names of "${sworm}"`, detail })

@@ -76,24 +76,24 @@ export class Lives {
   }
 
   /** Whether a node ends the lives of a sworm by transactions. */
-  areKeptBy(sworm: string, section: SectionId): boolean {
+  areTransactionalOn(sworm: string, section: SectionId): boolean {
     return this.#hasAnnounced(section) && this.#core.parts.directory.storeOf(sworm, section) !== undefined
   }
 
   /** Whether a claim is that of a life which this node can end. */
   has(sworm: string, claim: Claim | undefined): boolean {
-    return hasLife(claim) && this.#durable.keeps(sworm) && this.#hasStore
+    return hasLife(claim) && this.#durable.storesNamesOf(sworm) && this.#hasStore
   }
 
   /** Whether a registration of this type gets a life now. */
   mayBegin(sworm: string, type: HostedType | undefined): boolean {
-    if (type === undefined || !this.#durable.keeps(sworm) || !this.#hasStore) return false
-    return hasImage(type) && this.#sharing.canCache(type) && this.areKeptByAll(sworm)
+    if (type === undefined || !this.#durable.storesNamesOf(sworm) || !this.#hasStore) return false
+    return hasImage(type) && this.#sharing.canCache(type) && this.areTransactionalOnAllHosts(sworm)
   }
 
   /** Whether all hosts of a sworm keep lives. */
-  areKeptByAll(sworm: string): boolean {
-    return possibleHosts(this.#core, sworm).every((member) => this.areKeptBy(sworm, sectionOf(member)))
+  areTransactionalOnAllHosts(sworm: string): boolean {
+    return possibleHosts(this.#core, sworm).every((member) => this.areTransactionalOn(sworm, sectionOf(member)))
   }
 
   /**

@@ -58,7 +58,7 @@ export interface NameWriterParts {
   /** Called before an end is written over a claim with the mark `hasSends`: the answer, or this node, may be lost after it. */
   readonly endedByForce?: ((sworm: string, name: string, epoch: number) => void) | undefined
   /** Called when a record has kept the mark `hasSends`, which the written claim lacks. */
-  readonly keptMark?: ((sworm: string, name: string) => void) | undefined
+  readonly markPreserved?: ((sworm: string, name: string) => void) | undefined
   /** Whether the end of a claim leaves a row to be erased. */
   readonly hasRow?: ((sworm: string, claim: Claim) => boolean) | undefined
   readonly access: StoreAccess
@@ -127,7 +127,7 @@ export class NameWriter {
   /** Leaves a write to the caller, with the one that waits; `undefined` if the record would not simply take it. */
   lend(sworm: string, name: string, own: Rules.NameWrite, final: Claim): LentRecord | undefined {
     if (!this.canLend(sworm, name, true)) return undefined
-    const { access, keptMark, recent } = this.#parts
+    const { access, markPreserved, recent } = this.#parts
     const key = keyOf(sworm, name)
     const pending = this.#waiting.get(key)
     const stored = recent.take(sworm, name)?.stored
@@ -142,7 +142,7 @@ export class NameWriter {
     const giveBack = (isWritten: boolean): void => {
       this.#lent.delete(key)
       if (isWritten) recent.note(sworm, name, record)
-      if (isWritten && Rules.hasKeptMark(after, write)) keptMark?.(sworm, name)
+      if (isWritten && Rules.hasPreservedMark(after, write)) markPreserved?.(sworm, name)
       if (pending !== undefined) isWritten ? settle(pending, "written") : this.#putBack([pending])
       if (this.#waiting.has(key)) this.#begin()
     }
@@ -218,7 +218,7 @@ export class NameWriter {
 
   /** Writes what it can, and returns the names whose records have to be read: another node may have replaced them. */
   #attempt(replacements: ReadonlyArray<Replacement>): Effect.Effect<ReadonlyArray<UnwrittenName>, string> {
-    const { access, endedByForce, hasRow, keptMark, recent, refused } = this.#parts
+    const { access, endedByForce, hasRow, markPreserved, recent, refused } = this.#parts
     return Effect.gen({ self: this }, function* () {
       const unsure = new Set<UnwrittenName>()
       const decided = replacements.flatMap(({ isRead, pending, stored }) => {
@@ -261,7 +261,7 @@ export class NameWriter {
         if (outcome === "written") this.#writing.delete(keyOf(pending.sworm, pending.name))
         settle(pending, outcome)
         if (outcome !== "written") refused(pending.sworm, pending.name, outcome, after)
-        else if (Rules.hasKeptMark(after, pending.write)) keptMark?.(pending.sworm, pending.name)
+        else if (Rules.hasPreservedMark(after, pending.write)) markPreserved?.(pending.sworm, pending.name)
       }
       return [...unsure]
     })

@@ -45,8 +45,8 @@ export class NamesInStore implements Registry.StoredNames {
     this.#jobs = new CronJobs(core, durable, this.#paced)
     this.storeHosts = new StoreHosts(core)
     this.listing = new Listing(core, durable, waking, this.storeHosts)
-    const onKept = (sworm: string): void => core.parts.fork(this.due.watch(sworm))
-    this.besideAuthority = core.parts.authority && new BesideAuthority({ core, durable, paced: this.#paced, onKept })
+    const onDurable = (sworm: string): void => core.parts.fork(this.due.watch(sworm))
+    this.besideAuthority = core.parts.authority && new BesideAuthority({ core, durable, paced: this.#paced, onDurable })
   }
 
   clusterChanged(): void {

@@ -18,7 +18,7 @@ export const replaceStale = (core: Core, durable: DurableNames, slot: Slot): Eff
   const { name, sworm, view } = slot
   const { directory, wallMs } = core.parts
   // a living node has made its claim from the record
-  if (!durable.keeps(sworm) || !view.claims.every(({ section }) => directory.isGone(section))) {
+  if (!durable.storesNamesOf(sworm) || !view.claims.every(({ section }) => directory.isGone(section))) {
     return Effect.succeed(false)
   }
   return Effect.map(durable.read(sworm, name), (record) => {

@@ -49,29 +49,29 @@ export class StoredEnds {
     this.#durable = durable
     core.parts.requests.answer(Method.keepEnds, ({ ended, sworm }) => {
       // a node that leaves finishes its writes, but begins none
-      const isRefused = !durable.keeps(sworm) && ended.some(([, registrations]) => registrations.length > 0)
-      return isRefused ? Exit.succeed(false) : Effect.isSuccess(this.#keep(sworm, ended))
+      const isRefused = !durable.storesNamesOf(sworm) && ended.some(([, registrations]) => registrations.length > 0)
+      return isRefused ? Exit.succeed(false) : Effect.isSuccess(this.#storeEnds(sworm, ended))
     })
   }
 
   /** Waits until the ends are durable, if the names of the sworm are. */
-  kept(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> | undefined {
-    if (this.#durable.keeps(sworm)) return this.#keep(sworm, ended)
+  awaitDurable(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> | undefined {
+    if (this.#durable.storesNamesOf(sworm)) return this.#storeEnds(sworm, ended)
     // the last host may have left while it was writing the end
     if (!this.#core.parts.directory.isStored(sworm)) {
-      return this.#durable.hasStore ? this.#keep(sworm, ended) : undefined
+      return this.#durable.hasStore ? this.#storeEnds(sworm, ended) : undefined
     }
-    if (this.#durable.keepers(sworm).length === 0) return Effect.fail(notStored(ended))
+    if (this.#durable.storeHostsOf(sworm).length === 0) return Effect.fail(notStored(ended))
     return Effect.forEach(inGroups(ended, MAX_NAMES), (batch) => this.#ask(sworm, batch), { discard: true })
   }
 
   /** Returns whether the holder of a name has stored what it has written of it; `true` if it keeps no names. */
-  isKeptBy(holder: SectionId, sworm: string, name: string): Effect.Effect<boolean> {
+  isStoredBy(holder: SectionId, sworm: string, name: string): Effect.Effect<boolean> {
     const { directory, node } = this.#core.parts
     if (directory.storeOf(sworm, holder) === undefined) return Exit.succeed(true)
     const ended: ReadonlyArray<EndedName> = [[name, []]]
     return holder === node.section
-      ? Effect.isSuccess(this.#keep(sworm, ended))
+      ? Effect.isSuccess(this.#storeEnds(sworm, ended))
       : Effect.map(tryAsk(this.#core, nodeOf(holder), Method.keepEnds, { sworm, ended }), (is) => is === true)
   }
 
@@ -94,8 +94,10 @@ export class StoredEnds {
       const view = directory.view(sworm, name)
       const ended: ReadonlyArray<EndedName> = [[name, asEnded(view, view.tombed)]]
       // the erasure that follows fences other copies, and needs no read for it
-      yield* this.#durable.keeps(sworm) ? this.#writeRecords(sworm, ended) : this.kept(sworm, ended) ?? written
-      if (authority !== undefined || !this.#durable.keeps(sworm)) return epoch
+      yield* this.#durable.storesNamesOf(sworm)
+        ? this.#writeRecords(sworm, ended)
+        : this.awaitDurable(sworm, ended) ?? written
+      if (authority !== undefined || !this.#durable.storesNamesOf(sworm)) return epoch
       const read = this.#durable.read(sworm, name)
       const record = yield* Effect.mapError(read, (detail) => new Unavailable({ operation, detail }))
       return record?.claim === undefined ? Math.max(epoch, record?.epoch ?? 0) : undefined
@@ -115,7 +117,7 @@ export class StoredEnds {
     })
   }
 
-  #keep(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
+  #storeEnds(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
     return Effect.flatMap(this.#writeRecords(sworm, ended), () => this.#fenceCopies(sworm, ended))
   }
 
@@ -156,7 +158,7 @@ export class StoredEnds {
   #ask(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
     const asked = Effect.gen({ self: this }, function* () {
       for (let tries = 0;; tries++) {
-        const hosts = this.#durable.keepers(sworm)
+        const hosts = this.#durable.storeHostsOf(sworm)
         const host = hosts[tries % Math.max(1, hosts.length)]
         if (host !== undefined && (yield* tryAsk(this.#core, host.id, Method.keepEnds, { sworm, ended }))) return
         yield* Effect.sleep(RETRY_MS)

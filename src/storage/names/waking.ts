@@ -102,7 +102,7 @@ export class Waking {
     const { authority, directory, processes, requests } = core.parts
     requests.answer(Method.wake, ({ name, sworm, timeoutMs }) => this.#wakeHere(sworm, name, timeoutMs))
     requests.answer(Method.wakeOwn, ({ name, sworm }) => {
-      if (authority === undefined || !durable.keeps(sworm)) return this.#wakeHere(sworm, name)
+      if (authority === undefined || !durable.storesNamesOf(sworm)) return this.#wakeHere(sworm, name)
       recall.readAhead(sworm, name, true)
       return this.#beginOwned(authority, sworm, name, core.parts.node.section)
     })
@@ -123,7 +123,8 @@ export class Waking {
 
   /** Whether the names of a sworm are known to be durable, and no node could store a change of them. */
   lacksHost(sworm: string): boolean {
-    return this.#declared.has(sworm) && !this.#durable.keeps(sworm) && this.#durable.keepers(sworm).length === 0
+    return this.#declared.has(sworm) && !this.#durable.storesNamesOf(sworm) &&
+      this.#durable.storeHostsOf(sworm).length === 0
   }
 
   /** Drops what was read ahead of a name that has started or ended since. */
@@ -140,7 +141,7 @@ export class Waking {
 
   /** The host that looks a name up for all nodes. */
   wakerOf(sworm: string, name: string): Host | undefined {
-    return rendezvous(hash32(name), this.#durable.keepers(sworm))
+    return rendezvous(hash32(name), this.#durable.storeHostsOf(sworm))
   }
 
   /** Looks up a name that no node knows, and wakes it if it exists. `timeoutMs`: that of a call which may be refused. */
@@ -176,7 +177,9 @@ export class Waking {
   /** Callers that ask for the same name at once share one look-up. `hasWaited`: any that is under way has begun after the call. */
   #wakeHere(sworm: string, name: string, timeoutMs?: number, hasWaited = false): Effect.Effect<Woken> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return coming
-    if (!this.#durable.keeps(sworm)) return troubled(`"${this.#core.parts.node.id}" has stopped hosting "${sworm}"`)
+    if (!this.#durable.storesNamesOf(sworm)) {
+      return troubled(`"${this.#core.parts.node.id}" has stopped hosting "${sworm}"`)
+    }
     const key = keyOf(sworm, name)
     const before = this.#underWay.get(key)
     if (before !== undefined) {
@@ -192,7 +195,7 @@ export class Waking {
     this.#underWay.set(key, result)
     store.starting++
     const sinceMs = nowMs()
-    const look = Effect.matchEffect(this.#readAndKeep(sworm, name, false), {
+    const look = Effect.matchEffect(this.#readAndCache(sworm, name, false), {
       onFailure: troubled,
       onSuccess: ({ found }) => found === undefined ? absent : this.#begin(sworm, found)
     })
@@ -213,11 +216,11 @@ export class Waking {
 
   /** Begins the reads of a registration, unless a look-up has. On a strict backend they run while the name is acquired. */
   readAhead(sworm: string, name: string): void {
-    if (!this.#ahead.has(sworm, name)) this.#core.parts.fork(Effect.ignore(this.#readAndKeep(sworm, name, true)))
+    if (!this.#ahead.has(sworm, name)) this.#core.parts.fork(Effect.ignore(this.#readAndCache(sworm, name, true)))
   }
 
   /** Keeps the row for the start that may follow, and the records unless that has begun. `isHere`: it is on this node. */
-  #readAndKeep(sworm: string, name: string, isHere: boolean, hasBegun = false): Effect.Effect<LookedUp, string> {
+  #readAndCache(sworm: string, name: string, isHere: boolean, hasBegun = false): Effect.Effect<LookedUp, string> {
     const result = Deferred.makeUnsafe<LookedUp, string>()
     if (!hasBegun) this.#ahead.put(sworm, name, Deferred.await(result))
     const transactions = this.#rows?.transactions
@@ -268,7 +271,7 @@ export class Waking {
     const hosted = processes.hosted(sworm)
     const target = hosted && claim.spec && placing.target(hosted, name, claim.spec.type, node.id)?.id
     const here = () => this.#beginOwned(authority, sworm, name, target === node.id ? node.section : undefined)
-    if (target === node.id || !this.#durable.keepers(sworm).some(({ id }) => id === target)) return here()
+    if (target === node.id || !this.#durable.storeHostsOf(sworm).some(({ id }) => id === target)) return here()
     return Effect.catch(requests.ask(target!, Method.wakeOwn, { sworm, name }, ASK_TIMEOUT_MS), here)
   }
 
@@ -338,7 +341,7 @@ export class Waking {
       found === undefined || found.name === name
         ? this.#restoreIfStored(sworm, name, undefined, Exit.succeed(record))
         : Effect.as(this.#begin(sworm, found), "woken")
-    const readNow = () => Effect.flatMap(this.#readAndKeep(sworm, name, true, true), wakeFound)
+    const readNow = () => Effect.flatMap(this.#readAndCache(sworm, name, true, true), wakeFound)
     return ahead === undefined || !isConditional ? readNow() : Effect.matchEffect(ahead, {
       onFailure: readNow,
       onSuccess: ({ found, record }) => found === undefined ? Exit.succeed(record && endOf(record)) : readNow()

@@ -15,13 +15,13 @@ import { Method } from "../../messaging/requests/table.ts"
 
 export class Marks {
   readonly #core: Core
-  readonly #durable: Pick<DurableNames, "claimed" | "keeps" | "settled">
+  readonly #durable: Pick<DurableNames, "claimed" | "settled" | "storesNamesOf">
   /** Processes whose mark the backend and the earlier hosts are known to have. */
   readonly #stored = new WeakSet<LocalProcess>()
   /** The epoch in which a process has removed the mark from its record. */
   readonly #removed = new WeakMap<LocalProcess, number>()
 
-  constructor(core: Core, durable: Pick<DurableNames, "claimed" | "keeps" | "settled">) {
+  constructor(core: Core, durable: Pick<DurableNames, "claimed" | "settled" | "storesNamesOf">) {
     this.#core = core
     this.#durable = durable
   }
@@ -35,7 +35,8 @@ export class Marks {
    * end would count as forced then, and its senders would doubt their outcomes.
    */
   mayLinger(process: LocalProcess): boolean {
-    return process.image.parts.ledger !== undefined && process.isServing && this.#durable.keeps(process.sworm) &&
+    return process.image.parts.ledger !== undefined && process.isServing &&
+      this.#durable.storesNamesOf(process.sworm) &&
       this.#removed.get(process) !== process.epoch
   }
 
@@ -55,7 +56,7 @@ export class Marks {
     const { epoch, name, sworm } = process
     const isInClaim = this.has(process)
     if (this.#write(process, false) === undefined) return Exit.succeed(false)
-    if (!this.#durable.keeps(sworm)) return Exit.succeed(true)
+    if (!this.#durable.storesNamesOf(sworm)) return Exit.succeed(true)
     if (!isInClaim) this.#durable.claimed(sworm, name, this.#core.names.entry(sworm, name)?.claim)
     return Effect.match(this.#durable.settled(sworm, name, "store"), {
       onFailure: () => false,

@@ -14,7 +14,7 @@ import { describe } from "../../util/describe.ts"
 import { decodeReturned, toBytes } from "./payloads.ts"
 import { TurnSteps } from "./steps.ts"
 import { isTestClock } from "../../util/clocks.ts"
-import { keepingIndexes } from "../../process/indexedTurn.ts"
+import { withIndexCheck } from "../../process/indexedTurn.ts"
 
 /** This copy's knowledge of a send that it has made. It holds while the epoch stays: then no other copy has had the send. */
 export interface OwnSend {
@@ -153,12 +153,12 @@ export class Outbox {
   tidy(): void {
     const { image } = this.process
     const left = new Set<number | string>()
-    const keep = (ledger: Rules.Ledger | undefined): void =>
+    const collect = (ledger: Rules.Ledger | undefined): void =>
       ledger?.pending.forEach((send) => left.add(this.#idOf(send)))
-    keep(image.stored?.image.ledger)
-    keep(image.parts.ledger)
+    collect(image.stored?.image.ledger)
+    collect(image.parts.ledger)
     for (const writer of [...image.turns, ...image.authorsSince(0)]) {
-      if (typeof writer !== "string") keep(writer.checkpoint.image.ledger)
+      if (typeof writer !== "string") collect(writer.checkpoint.image.ledger)
     }
     for (const id of this.#handled) if (!left.has(id)) this.#handled.delete(id)
     for (const id of this.#refused.keys()) if (!left.has(id)) this.#refused.delete(id)
@@ -221,7 +221,7 @@ export class Outbox {
     this.#returning.add(turn)
     return new TurnSteps(process, turn).run(() => {
       process.image.changeLedger((ledger) => Rules.withoutRefused(ledger, send))
-      const handled = keepingIndexes(process, returned!(decoded.value, process.self))
+      const handled = withIndexCheck(process, returned!(decoded.value, process.self))
       const span = decodeSpan(send.span)
       return span === undefined ? handled : Effect.withParentSpan(handled, span)
     }, (exit) => {

@@ -128,7 +128,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     this.#post = new Post(parts)
     this.#marks = new Marks(parts.core, parts.durable)
     // a record with the mark is due, and would stay so
-    parts.durable.onKeptMark.connect((sworm, name) => {
+    parts.durable.onMarkPreserved.connect((sworm, name) => {
       const process = parts.core.parts.processes.get(sworm, name)
       if (process !== undefined) this.#beginTending(process)
     })
@@ -326,7 +326,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   delaysEnd(process: LocalProcess): boolean {
     if (!this.isBound(process)) return false
     this.#beginTending(process)
-    this.#parts.core.parts.fork(this.#hurry(process))
+    this.#parts.core.parts.fork(this.#tendUntilSettled(process))
     return true
   }
 
@@ -342,7 +342,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
         office.settledMs = process.nowMs()
         if (--office.settling === 0 && !process.image.isStopping) process.ending.drain(false)
       })
-      return Effect.map(Effect.ensuring(this.#hurry(process), resume), () => !this.isBound(process))
+      return Effect.map(Effect.ensuring(this.#tendUntilSettled(process), resume), () => !this.isBound(process))
     })
   }
 
@@ -364,7 +364,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   }
 
   /** Tends a process often, until that is over or for `SETTLE_MS`. */
-  #hurry(process: LocalProcess): Effect.Effect<void> {
+  #tendUntilSettled(process: LocalProcess): Effect.Effect<void> {
     const untilMs = process.nowMs() + SETTLE_MS
     let looks = 0
     return Effect.whileLoop({

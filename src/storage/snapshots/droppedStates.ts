@@ -9,14 +9,18 @@ import { droppedBy, ownId, type TimerList } from "../../protocol/rules/timers.ts
 type Copy = Pick<Side, "section" | "continuity">
 
 /** Whether no acknowledged change is dropped: within one lineage, the store has all those of an `"eachCall"` copy. */
-const isAllStored = ({ parts }: Core, { type }: Merged, kept: Copy, dropped: Copy): boolean =>
-  parts.hasSnapshotStore && type.options.snapshot?.everyMs === 0 && kept.continuity === dropped.continuity
+const isAllStored = ({ parts }: Core, { type }: Merged, surviving: Copy, dropped: Copy): boolean =>
+  parts.hasSnapshotStore && type.options.snapshot?.everyMs === 0 && surviving.continuity === dropped.continuity
 
-const report = (core: Core, process: Merged, kept: Copy & Pick<Side, "epoch">, dropped: Copy): void => {
+const report = (core: Core, process: Merged, surviving: Copy & Pick<Side, "epoch">, dropped: Copy): void => {
   const { name, sworm } = process
-  const detail = `it ran twice: the state from "${nodeOf(kept.section)}" is kept, and replaces the state from ` +
+  const detail = `it ran twice: the state from "${nodeOf(surviving.section)}" is kept, and replaces the state from ` +
     `"${nodeOf(dropped.section)}". A resolveConflict can keep both`
-  core.reports.emit({ _tag: "StateDropped", ref: { sworm, name, node: core.parts.node.id, epoch: kept.epoch }, detail })
+  core.reports.emit({
+    _tag: "StateDropped",
+    ref: { sworm, name, node: core.parts.node.id, epoch: surviving.epoch },
+    detail
+  })
 }
 
 const reportTimers = (core: Core, { name, sworm }: Merged, epoch: number, of: SectionId, timers: TimerList): void => {
@@ -53,6 +57,6 @@ export const reportClaimedTimers = (core: Core, process: Merged, mine: Claim, { 
 
 /** Reports the state of another copy that can't be decoded here, and that the copy with this claim would replace anyway. */
 export const reportUndecoded = (core: Core, process: Merged, { continuity, epoch }: Claim, dropped: Copy): void => {
-  const kept = { section: core.parts.node.section, continuity, epoch }
-  if (!isAllStored(core, process, kept, dropped)) report(core, process, kept, dropped)
+  const surviving = { section: core.parts.node.section, continuity, epoch }
+  if (!isAllStored(core, process, surviving, dropped)) report(core, process, surviving, dropped)
 }

@@ -123,13 +123,15 @@ export class FinalStates {
     const heirOf = image === "parked" && !isAtomic ? leavingSourceOf(core, process, continuity) : undefined
     const parks = image === "parked" && mode === (heirOf ? "prepared" : "live") && isParkable(core, type) &&
       (isAtomic || options.handoff)
-    const keeps = move === undefined && (parks || image === "retained")
-    const packed = keeps || (why && process.snapshots) ? finalImage(process, heirOf !== undefined) : undefined
+    const needsFinalState = move === undefined && (parks || image === "retained")
+    const packed = needsFinalState || (why && process.snapshots) ? finalImage(process, heirOf !== undefined) : undefined
     // The claim is above the instance if a failed move has raised it, and the instance has had no lease to resume.
     const id = { continuity, epoch: parks ? Math.max(epoch, process.epoch) : core.names.nextEpoch(sworm, name), holder }
     const kind = parks ? "parked" : "retained"
-    const snapshot = keeps && packed !== undefined ? finalSnapshot(core, process, kind, packed, id) : move?.snapshot
-    if (snapshot !== undefined && !parks) return void this.#table.keep(key, snapshot, Infinity)
+    const snapshot = needsFinalState && packed !== undefined
+      ? finalSnapshot(core, process, kind, packed, id)
+      : move?.snapshot
+    if (snapshot !== undefined && !parks) return void this.#table.put(key, snapshot, Infinity)
     const isHost = core.hosts.own(sworm) !== undefined
     // A type that opts out of handoff discards its state on purpose when its node leaves.
     if (why === undefined || !(options.handoff || isHost)) return

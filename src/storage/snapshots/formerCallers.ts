@@ -24,7 +24,7 @@ export class FormerCallers {
     const { members, wallMs } = this.#parts
     const nowMs = this.#parts.nowMs()
     const statusOf = (section: SectionId) => members.member(nodeOf(section))?.status
-    const isKept = (caller: SectionId, kind: "call" | "cast", number: number, remainingMs = 0): boolean => {
+    const isStillNeeded = (caller: SectionId, kind: "call" | "cast", number: number, remainingMs = 0): boolean => {
       if (statusOf(caller) !== undefined && !members.isGone(caller)) return true
       const key = `${kind} ${caller}`
       const known = this.#sightings.get(key)
@@ -36,9 +36,9 @@ export class FormerCallers {
     }
     const { calls, casts, floors } = decodeHandled(handled, nowMs)
     return {
-      calls: calls.filter(({ caller, deadlineMs, seq }) => isKept(caller, "call", seq, deadlineMs - nowMs)),
-      casts: casts.filter(({ sender, series }) => isKept(sender, "cast", series)),
-      floors: floors.filter(([caller, floor]) => isKept(caller, "call", floor))
+      calls: calls.filter(({ caller, deadlineMs, seq }) => isStillNeeded(caller, "call", seq, deadlineMs - nowMs)),
+      casts: casts.filter(({ sender, series }) => isStillNeeded(sender, "cast", series)),
+      floors: floors.filter(([caller, floor]) => isStillNeeded(caller, "call", floor))
     }
   }
 }

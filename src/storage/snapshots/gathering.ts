@@ -31,7 +31,7 @@ const ASK_TIMEOUT_MS = 1000
  * Timeout of listed replicas, which may have a large state to send over a slow link. Only their death ends the wait
  * earlier.
  */
-const KEEPER_TIMEOUT_MS = 20_000
+const REPLICA_TIMEOUT_MS = 20_000
 const RETRY_MS = 100
 /** A former holder that answers nothing for this long is taken for dead, and is not asked again for a while. */
 const SILENT_MS = 500
@@ -113,12 +113,17 @@ export class Gathering {
 
   #ask(section: SectionId, body: BodyOf<typeof Method.recall>, untilMs: number): Effect.Effect<Snapshots> {
     const { members, nowMs, requests } = this.#core.parts
-    const isKeeper = untilMs > 0
-    const answer = requests.ask(nodeOf(section), Method.recall, body, isKeeper ? KEEPER_TIMEOUT_MS : ASK_TIMEOUT_MS)
+    const isListedReplica = untilMs > 0
+    const answer = requests.ask(
+      nodeOf(section),
+      Method.recall,
+      body,
+      isListedReplica ? REPLICA_TIMEOUT_MS : ASK_TIMEOUT_MS
+    )
     const gone = Effect.as(Effect.repeat(Effect.sleep(RETRY_MS), { until: () => members.isGone(section) }), [])
     const orAgain = (): Effect.Effect<Snapshots> =>
       nowMs() >= untilMs || members.isGone(section) ? Effect.succeed([]) : Effect.delay(ask, RETRY_MS)
-    const ask = Effect.catch(isKeeper ? Effect.raceFirst(answer, gone) : answer, orAgain)
+    const ask = Effect.catch(isListedReplica ? Effect.raceFirst(answer, gone) : answer, orAgain)
     return ask
   }
 
@@ -208,7 +213,7 @@ export class Gathering {
       Effect.suspend((): Effect.Effect<Snapshots, unknown> =>
         members.member(nodeOf(section)) === undefined
           ? Effect.fail("no member")
-          : requests.ask(nodeOf(section), method, body, KEEPER_TIMEOUT_MS)
+          : requests.ask(nodeOf(section), method, body, REPLICA_TIMEOUT_MS)
       ),
       isTogether,
       () => Effect.delay(ask, RETRY_MS)

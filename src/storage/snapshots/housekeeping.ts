@@ -1,6 +1,6 @@
 /** The items by which commits queue work for the sweeper, and by which collections outlast a node of an earlier release. */
 import type { RowBase } from "../../model/rows/rowCursor.ts"
-import { KEEP_ENDS_MS } from "../../protocol/rules/durableNames.ts"
+import { END_RETENTION_MS } from "../../protocol/rules/durableNames.ts"
 import type { ProcessRow, RowHead } from "../../protocol/rules/rows.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
@@ -30,7 +30,7 @@ const encoded = (fields: ReadonlyArray<unknown>): Uint8Array => new Uint8Array(m
 
 /** Queues the deletion of an ended row. */
 export const sweepRow = ({ name, sworm }: NamedProcess, id: string, wallMs: number): ItemWrite => [
-  sweepKey(wallMs + KEEP_ENDS_MS, id),
+  sweepKey(wallMs + END_RETENTION_MS, id),
   encoded(["row", id, sworm, name])
 ]
 
@@ -62,9 +62,11 @@ export const collectionItems = (
   { head: { collections }, snapshot: { continuity } }: { readonly head: RowHead; readonly snapshot: Snapshot }
 ): { readonly directory: ReadonlyArray<ItemWrite>; readonly trash: ReadonlyArray<RangeEntry> } => {
   if (collections === base.head.collections && continuity === base.continuity) return { directory: [], trash: [] }
-  const kept = new Set(collections.values())
+  const current = new Set(collections.values())
   return {
     directory: [[directoryKey(process), collections.size === 0 ? undefined : encoded([continuity, [...collections]])]],
-    trash: [...new Set(base.head.collections.values())].filter((generation) => !kept.has(generation)).map(sweepEntries)
+    trash: [...new Set(base.head.collections.values())].filter((generation) => !current.has(generation)).map(
+      sweepEntries
+    )
   }
 }

@@ -4,7 +4,7 @@ import type { Core } from "../../node/core.ts"
 import { SnapshotTable } from "../../protocol/rules/snapshots.ts"
 import { FinalStates } from "./finalStates.ts"
 import { Gathering } from "./gathering.ts"
-import { SnapshotKeeper } from "./keptForOthers.ts"
+import { HeldReplicas } from "./heldReplicas.ts"
 import { Recall } from "./recall.ts"
 import { SnapshotReplication } from "./replication.ts"
 import { RowStore } from "./rowStore.ts"
@@ -21,7 +21,7 @@ export interface SnapshotParts {
   readonly gathering: Gathering
   readonly recall: Recall
   readonly merger: SnapshotMerger
-  readonly keeper: SnapshotKeeper
+  readonly heldReplicas: HeldReplicas
   readonly replication: SnapshotReplication
 }
 
@@ -40,7 +40,7 @@ export const makeSnapshots = (core: Core, store: SnapshotStore | undefined): Sna
     gathering,
     recall: new Recall(core, gathering, sharing, rows),
     merger,
-    keeper: new SnapshotKeeper(core, table, (sworm, name, unmerged) => merger.takeIn(sworm, name, unmerged)),
+    heldReplicas: new HeldReplicas(core, table, (sworm, name, unmerged) => merger.takeIn(sworm, name, unmerged)),
     replication: new SnapshotReplication(core, sharing)
   }
 }

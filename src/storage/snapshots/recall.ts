@@ -172,12 +172,12 @@ export class Recall {
   }
 
   /** Whether the process type has the snapshot option. */
-  isKept(sworm: string, { type }: Spec): boolean {
+  takesSnapshots(sworm: string, { type }: Spec): boolean {
     return this.#typeOf(sworm, type)?.options.snapshot !== undefined
   }
 
   mayBeStored(sworm: string, spec: Spec): boolean {
-    return this.#rows !== undefined && this.isKept(sworm, spec)
+    return this.#rows !== undefined && this.takesSnapshots(sworm, spec)
   }
 
   /**
@@ -199,18 +199,18 @@ export class Recall {
     const load = !isCached || anyway || ahead === undefined
       ? undefined
       : Effect.flatMap(ahead, (row) => hasState(row) ? Exit.succeed(row) : this.#rows!.load(slot))
-    const isReplicated = isCached ? this.keepers(slot).length > 0 : this.#mayBeAnywhere(slot, spec)
+    const isReplicated = isCached ? this.listedReplicas(slot).length > 0 : this.#mayBeAnywhere(slot, spec)
     const snapshots = this.#mayHaveSnapshot(slot, spec)
       ? Effect.suspend(() =>
         this.#gathering.gather(slot, epoch, isReplicated ? this.#gathering.others() : this.#leftBy(slot), load)
       )
       : Effect.succeed<Gathered>({ found: [] })
     const withParked = (parked: Snapshots) =>
-      Effect.map(snapshots, (kept) => {
-        const found = ofLife([...kept.found, ...parked], kept.stored, held)
+      Effect.map(snapshots, (gathered) => {
+        const found = ofLife([...gathered.found, ...parked], gathered.stored, held)
         const ofMove = moved && type && snapshotOfMove(this.#core, type, held, moved)
         const isLatest = ofMove !== undefined && !found.some((one) => outdatesMove(one, ofMove))
-        return { ...kept, found: isLatest ? ofLife([...found, ofMove], kept.stored, held) : found }
+        return { ...gathered, found: isLatest ? ofLife([...found, ofMove], gathered.stored, held) : found }
       })
     const all = Effect.flatMapEager(this.#gathering.fetchParked(slot, epoch), withParked)
     const recovered = Effect.map(all, (gathered): Recovery => {
@@ -286,11 +286,11 @@ export class Recall {
    * Whether there may be a snapshot: by the snapshot option, or because a leaving node entrusted its state to replicas.
    */
   #mayBeAnywhere(slot: Slot, spec: Spec): boolean {
-    return this.isKept(slot.sworm, spec) || this.keepers(slot).length > 0
+    return this.takesSnapshots(slot.sworm, spec) || this.listedReplicas(slot).length > 0
   }
 
   /** Replicas that the claims of a name list. */
-  keepers({ view }: Slot): ReadonlyArray<SectionId> {
+  listedReplicas({ view }: Slot): ReadonlyArray<SectionId> {
     return view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? [])
   }
 

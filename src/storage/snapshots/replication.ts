@@ -24,7 +24,7 @@ const sentBytes = Metric.counter("sworm_snapshots_sent_bytes", {
   description: "Bytes of the states in these snapshots"
 })
 
-export const notKept = Metric.counter("sworm_snapshots_not_kept", {
+export const notReplicated = Metric.counter("sworm_snapshots_not_kept", {
   description: "Snapshots that no other node has stored: each is sent again",
   incremental: true
 })
@@ -71,7 +71,7 @@ export class SnapshotReplication {
     const all = Effect.forEach(replicas, (at) => this.#sendTo(process, at, sending), { concurrency: "unbounded" })
     return Effect.flatMap(Effect.andThen(noteSent(replicas.length, taken.state.byteLength), all), (outcomes) => {
       if (outcomes.every((outcome) => outcome === STORED)) return Exit.succeed(STORED)
-      return Effect.as(Metric.update(notKept, 1), outcomes.includes(SUPERSEDED) ? SUPERSEDED : FAILED)
+      return Effect.as(Metric.update(notReplicated, 1), outcomes.includes(SUPERSEDED) ? SUPERSEDED : FAILED)
     })
   }
 
@@ -164,7 +164,7 @@ export class SnapshotReplication {
     if (claim?.epoch !== epoch) return false
     const before = extrasOf(claim).replicas
     if (before?.epoch !== epoch || !areSameItems(before.nodes, nodes) || !areSameItems(before.after, after)) {
-      const change = { _tag: "Kept", replicas: { epoch, seq, nodes, after } } as const
+      const change = { _tag: "Replicated", replicas: { epoch, seq, nodes, after } } as const
       this.#core.names.apply(process.sworm, process.name, { _tag: "Change", change })
     }
     this.#compare(process, nodes)

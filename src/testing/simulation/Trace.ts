@@ -23,12 +23,12 @@ export class Trace {
   note(atMs: number, text: string): void {
     this.#mix(atMs)
     this.#hash = mix32(this.#hash ^ hash32(text))
-    this.#keep(`${atMs.toFixed(1)} ${text}`)
+    this.#append(`${atMs.toFixed(1)} ${text}`)
   }
 
   /** Keeps a line that doesn't count for the hash, such as one whose text differs between runtimes. */
   remark(atMs: number, text: string): void {
-    this.#keep(`${atMs.toFixed(1)} ${text}`)
+    this.#append(`${atMs.toFixed(1)} ${text}`)
   }
 
   delivered(atMs: number, { body, channel, from, to }: Delivery): void {
@@ -36,14 +36,14 @@ export class Trace {
     let sum = hash32(from, hash32(to, channel))
     for (let i = 0; i < body.length; i++) sum = Math.imul(sum ^ body[i]!, 0x01000193)
     this.#hash = mix32(this.#hash ^ sum)
-    if (this.isVerbose) this.#keep(`${atMs.toFixed(1)} ${from}>${to} ${channel} ${body.length} bytes`)
+    if (this.isVerbose) this.#append(`${atMs.toFixed(1)} ${from}>${to} ${channel} ${body.length} bytes`)
   }
 
   #mix(atMs: number): void {
     this.#hash = mix32(this.#hash ^ Math.floor(atMs * 1000))
   }
 
-  #keep(line: string): void {
+  #append(line: string): void {
     this.#lines.push(line)
     if (!this.isVerbose && this.#lines.length > LINES) this.#lines.shift()
   }

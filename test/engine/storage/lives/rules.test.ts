@@ -1,7 +1,7 @@
 // The five rules of lives (docs/internals/storage.md), and how a registration without a number gets one.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { KEEP_ENDS_MS } from "../../../../src/protocol/rules/durableNames.ts"
+import { END_RETENTION_MS } from "../../../../src/protocol/rules/durableNames.ts"
 import { lifeIn } from "../../../../src/protocol/rules/lives.ts"
 import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
 import type { RowCommit } from "../../../../src/model/rows/transactions.ts"
@@ -161,7 +161,7 @@ describe("in a split", () => {
   })
 
   it.each([
-    ["a name that is forgotten stays ended", KEEP_ENDS_MS, "NotRegistered"],
+    ["a name that is forgotten stays ended", END_RETENTION_MS, "NotRegistered"],
     ["a store that has lost a name gets it again", 0, "ok"]
   ])("Without record and row, %s", async (_, awayMs, expected) => {
     const { carts, holder, other } = await withEndedCopy()

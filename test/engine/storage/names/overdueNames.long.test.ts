@@ -73,7 +73,7 @@ describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
     const { cluster, names, passDueBy, rung } = await withSleepers(backend, 12)
     cluster.world.nodes.get(KEEPER)!.machine.jump(-300_000)
     await passDueBy(4000)
-    assert.deepStrictEqual(rung, [], "the other hosts leave a name to the keeper at first")
+    assert.deepStrictEqual(rung, [], "the other hosts leave a name to the scanner at first")
     await passDueBy(BACKSTOP_MS)
     assert.deepStrictEqual(rung.toSorted(), names.filter((name) => hostOf(name) !== KEEPER))
     assert.isNotEmpty(rung)
@@ -91,7 +91,7 @@ describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
     assert.isAbove(rung.length, before)
   })
 
-  it("cost each other host one query in five seconds, which finds no name that the keeper has woken", async () => {
+  it("cost each other host one query in five seconds, which finds no name that the scanner has woken", async () => {
     for (const count of [10, 100]) {
       const { cluster, passDueBy, rung } = await withSleepers("strict", count)
       await passDueBy(-5000)

@@ -82,14 +82,14 @@ describe("[H23] a large state that is stored with each call", { timeout: TIMEOUT
     const cluster = await filled(20_000, ["b", "c"], { weather: { delay: { minMs: 150, maxMs: 151 } } })
     const before = await sum(cluster, "a")
     const explained = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.explain("Books", NAME))
-    const [keeper] = cluster.look("a", Effect.map(explained, ({ keptBy }) => keptBy), [])
+    const [replica] = cluster.look("a", Effect.map(explained, ({ keptBy }) => keptBy), [])
     // cordons the replica, which would otherwise continue from its own copy
-    await cluster.get("a", () => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.cordon(keeper)))
+    await cluster.get("a", () => Effect.flatMap(Handoff.Handoff, (handoff) => handoff.cordon(replica)))
     await cluster.pass(1000)
     cluster.world.crash("a")
     await cluster.until("the third goes on", () => cluster.running().length === 1)
-    assert.notInclude(cluster.running(), `${NAME} on ${keeper}`)
-    assert.strictEqual(await sum(cluster, keeper!), before)
+    assert.notInclude(cluster.running(), `${NAME} on ${replica}`)
+    assert.strictEqual(await sum(cluster, replica!), before)
   })
 })
 

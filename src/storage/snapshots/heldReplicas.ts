@@ -25,7 +25,7 @@ const OWED_TIMEOUT_MS = 5000
 type TakeIn = (sworm: string, name: string, unmerged: Snapshot) => Effect.Effect<unknown>
 
 /** Answers the requests of holders, and drops snapshots that are no longer needed. */
-export class SnapshotKeeper {
+export class HeldReplicas {
   readonly #core: Core
   readonly table: SnapshotTable
   readonly #takeIn: TakeIn
@@ -40,7 +40,10 @@ export class SnapshotKeeper {
     this.table = table
     this.look = reviewing(() => this.table.names(), (name) => this.#lookAtName(...name), core.parts.fork)
     const { requests } = core.parts
-    requests.answer(Method.keep, ({ name, snapshot, sworm }) => Effect.sync(() => this.#onKeep(sworm, name, snapshot)))
+    requests.answer(
+      Method.keep,
+      ({ name, snapshot, sworm }) => Effect.sync(() => this.#onSnapshot(sworm, name, snapshot))
+    )
     requests.answer(Method.patch, (body) => Effect.sync(() => this.#onPatch(body)))
     requests.answer(Method.patchParts, (body) => Effect.sync(() => this.#onPatch(body)))
     requests.answer(
@@ -49,25 +52,25 @@ export class SnapshotKeeper {
     )
   }
 
-  #onKeep(sworm: string, name: string, snapshot: Snapshot): ReplicaReply {
+  #onSnapshot(sworm: string, name: string, snapshot: Snapshot): ReplicaReply {
     const { directory } = this.#core.parts
     const { claims: [top], endedEpoch } = directory.view(sworm, name)
     const isSuperseded = top !== undefined && !directory.isGone(top.section) && top.claim.epoch > snapshot.epoch
     if (isSuperseded || snapshot.epoch <= endedEpoch) return { outcome: "superseded", promised: 0 }
     if (this.#core.parts.memory.isFull(snapshot.state.byteLength)) return { outcome: "full", promised: 0 }
     const key = keyOf(sworm, name)
-    const kept = this.table.keep(key, snapshot)
-    if (kept === "full") return { outcome: "full", promised: 0 }
+    const result = this.table.put(key, snapshot)
+    if (result === "full") return { outcome: "full", promised: 0 }
     const promised = this.table.promised(key)
-    return kept === "stale" && promised > snapshot.epoch
+    return result === "stale" && promised > snapshot.epoch
       ? { outcome: "promised", promised }
       : { outcome: "kept", promised: 0 }
   }
 
   /** Keeps the snapshot that results from a patch, if its base is here. */
   #onPatch({ epoch, name, patch, seq, snapshot, sworm }: PatchedSnapshot): ReplicaReply {
-    const before = this.table.of(keyOf(sworm, name)).find((kept) =>
-      kept.holder === snapshot.holder && kept.epoch === epoch && kept.seq === seq
+    const before = this.table.of(keyOf(sworm, name)).find((held) =>
+      held.holder === snapshot.holder && held.epoch === epoch && held.seq === seq
     )?.state
     if (before === undefined) return { outcome: "no base", promised: 0 }
     const base = before instanceof Uint8Array ? new PatchedBytes([before]) : before
@@ -75,7 +78,7 @@ export class SnapshotKeeper {
     const state = "at" in patch
       ? base.patchSplit(checkSplitPatch(patch, before.byteLength, maxBytes))
       : base.patch(checkPatch(patch, before.byteLength, maxBytes))
-    return this.#onKeep(sworm, name, { ...snapshot, state })
+    return this.#onSnapshot(sworm, name, { ...snapshot, state })
   }
 
   #lookAtName(sworm: string, name: string): void {
@@ -93,10 +96,10 @@ export class SnapshotKeeper {
     const { view } = slot
     const top = view.claims[0]
     if (top === undefined) return this.table.drop(key)
-    for (const kept of this.table.of(key)) {
-      if (kept.epoch <= view.endedEpoch || (!directory.isGone(top.section) && this.#isSpent(kept, top, sworm))) {
-        this.table.drop(key, kept.holder)
-      } else if (this.#isUnmerged(slot, kept)) {
+    for (const held of this.table.of(key)) {
+      if (held.epoch <= view.endedEpoch || (!directory.isGone(top.section) && this.#isSpent(held, top, sworm))) {
+        this.table.drop(key, held.holder)
+      } else if (this.#isUnmerged(slot, held)) {
         this.#notifySoon(slot)
       }
     }
@@ -109,17 +112,17 @@ export class SnapshotKeeper {
    * Whether nobody needs the snapshot: the replicas that the claim lists have its content, or the live process takes
    * none.
    */
-  #isSpent(kept: Snapshot, { claim, section }: Held, sworm: string): boolean {
+  #isSpent(held: Snapshot, { claim, section }: Held, sworm: string): boolean {
     const { node, processes } = this.#core.parts
     const listed = extrasOf(claim).replicas
     if (listed === undefined) {
       const type = processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")
       // a process with snapshots lists its replicas soon
-      return type?.options.snapshot === undefined && claim.mode === "live" && claim.epoch >= kept.epoch
+      return type?.options.snapshot === undefined && claim.mode === "live" && claim.epoch >= held.epoch
     }
-    return kept.holder === section
-      ? !isNewer(kept, listed) && !listed.nodes.includes(node.section)
-      : isIn(listed.after, kept)
+    return held.holder === section
+      ? !isNewer(held, listed) && !listed.nodes.includes(node.section)
+      : isIn(listed.after, held)
   }
 
   /** Whether the live copy may lack this snapshot, and nobody else will merge it. */
@@ -139,7 +142,7 @@ export class SnapshotKeeper {
       yield* Effect.sleep(OWED_AFTER_MS)
       const slot = directory.slot(sworm, name)
       const top = slot?.view.claims[0]
-      const unmerged = this.table.of(key).find((kept) => slot !== undefined && this.#isUnmerged(slot, kept))
+      const unmerged = this.table.of(key).find((held) => slot !== undefined && this.#isUnmerged(slot, held))
       if (top === undefined || unmerged === undefined) return void this.#notifying.delete(key)
       const { epoch, holder, seq } = unmerged
       const notified: Effect.Effect<unknown, unknown> = top.section === node.section
