@@ -39,7 +39,7 @@ export const conversionOf = (direction: "encode" | "decode", schema: Schema.Top,
   const codec = plainSchema(schema) as unknown as Schema.Codec<unknown>
   const convert = explained({ encode: Schema.encodeUnknownExit(codec), decode: Schema.decodeUnknownExit(codec) }, what)
   return (name, value) => {
-    const exit = convert[direction](value)
+    const exit = direction === "encode" ? convert.encode(value) : convert.decode(value)
     return exit._tag === "Success"
       ? Exit.succeed(exit.value)
       : Exit.fail(misfit(name, String(Cause.squash(exit.cause)), direction === "decode"))

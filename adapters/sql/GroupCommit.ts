@@ -257,7 +257,8 @@ export class GroupCommit {
       if (this.#locked.size >= LOCKED_PLACES_MAX) this.#locked.clear()
       for (const { place } of writes) {
         this.#aside.delete(place)
-        this.#locked[error !== undefined && isLocked(error) ? "add" : "delete"](place)
+        if (error !== undefined && isLocked(error)) this.#locked.add(place)
+        else this.#locked.delete(place)
       }
       this.#wakeWriter()
       if (error !== undefined) fail(writes, error)

@@ -166,7 +166,8 @@ export class Branches {
   }
 
   #update(step: RunningStep): RunningStep {
-    this.#working[step.isOver || step.waiters > 0 ? "delete" : "add"](step)
+    if (step.isOver || step.waiters > 0) this.#working.delete(step)
+    else this.#working.add(step)
     return step
   }
 

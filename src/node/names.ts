@@ -95,7 +95,8 @@ export class Names {
     if (event._tag === "Drop") this.tombs.delete(keyOf(sworm, name))
     const version = this.#write(sworm, name, before, after)
     const output = outputOf(event)
-    if (output !== undefined) this.#parts.processes.get(sworm, name)?.[output](after.claim!.epoch)
+    if (output === "serve") this.#parts.processes.get(sworm, name)?.serve(after.claim!.epoch)
+    else if (output === "rise") this.#parts.processes.get(sworm, name)?.rise(after.claim!.epoch)
     return version
   }
 

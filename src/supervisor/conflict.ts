@@ -272,7 +272,10 @@ export class ConflictResolver {
       ? encodeState(process.type, process.image.capture())
       : undefined
     const isRead = encoded?._tag === "Success"
-    if (process !== undefined) this.#unfit[encoded?._tag === "Failure" ? "add" : "delete"](process)
+    if (process !== undefined) {
+      if (encoded?._tag === "Failure") this.#unfit.add(process)
+      else this.#unfit.delete(process)
+    }
     if (isRead && bytesAbove(encoded.value, parts.options.maxStateBytes) !== undefined) return undefined
     const handled = encodeHandled(parts, sworm, name, process, { floors })
     const hasAnswers = process !== undefined && (isRead || !process.type.hasState) && this.#sendsAnswers(process)

@@ -156,7 +156,10 @@ export class JournalStage {
   /** Ends all nodes at once, and starts the nodes x and y. */
   restart(how: "kill" | "stop"): Effect.Effect<readonly [TestNode, TestNode], unknown> {
     return Effect.gen({ self: this }, function* () {
-      yield* Effect.forEach(this.cluster.nodes(), (node) => node[how], { concurrency: "unbounded", discard: true })
+      yield* Effect.forEach(this.cluster.nodes(), (node) => how === "kill" ? node.kill : node.stop, {
+        concurrency: "unbounded",
+        discard: true
+      })
       return [yield* this.cluster.start("x"), yield* this.cluster.start("y")] as const
     })
   }

@@ -132,7 +132,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           const source = sourceOn(reader, name)
           const { fiber, read } = yield* reading(source.Hang())
           yield* eventually(Effect.sync(() => read.length === 1), "the first element")
-          const ending: Effect.Effect<void, unknown> = end === "unregister" ? unregister(name) : source[end]()
+          const ending: Effect.Effect<void, unknown> = end === "unregister"
+            ? unregister(name)
+            : end === "Stop"
+            ? source.Stop()
+            : source.Crash()
           yield* Effect.exit(ending)
           const exit = yield* Fiber.join(fiber)
           yield* callFails(exit, "Stopped", `${end} of "${name}", read on ${reader.id}`)
