@@ -66,7 +66,7 @@ export class LeavingMemory {
   note(process: LocalProcess): void {
     const { authority, hasSnapshotStore } = this.#core.parts
     const isStored = !process.type.hasState || (process.snapshots !== undefined && hasSnapshotStore)
-    if (!isStored || authority?.letsSleep === false || !this.#durable.keeps(process.sworm)) return
+    if (!isStored || authority?.letsSleep === false || !this.#durable.storesNamesOf(process.sworm)) return
     this.#passive.set(process, { sinceMs: this.#core.parts.nowMs() })
     this.#poll(this.#core.parts.fork)
   }
