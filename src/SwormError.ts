@@ -422,10 +422,13 @@ const TRANSIENT: ReadonlyArray<CallFailure> = ["MailboxFull", "Stopped", "Timeou
 
 /**
  * Whether a retry is safe and may succeed: either the call has not run and the cause is transient, such as an overloaded node or an
- * unreachable server, or the error is `Repeatable` because the message has an idempotency key.
+ * unreachable server, or the error is `Repeatable` because the message has an idempotency key. A call through a client
+ * or node that you have closed is never retryable.
  */
-export const isRetryable = (error: unknown): boolean =>
-  hasNotRun(error) ? !(error instanceof CallError) || TRANSIENT.includes(error.reason) : error instanceof Repeatable
+export const isRetryable = (error: unknown): boolean => {
+  if (!hasNotRun(error)) return error instanceof Repeatable
+  return !("isClosed" in Object(error)) && (!(error instanceof CallError) || TRANSIENT.includes(error.reason))
+}
 
 /** The options of `retrySafely`. */
 export interface RetryOptions {

@@ -87,7 +87,7 @@ export type PromiseClient<E> = E extends Exposed<infer T, infer Tags, infer V, i
 
 /** A client that can be closed. */
 export interface Closable {
-  /** Closes the connection. Calls in flight reject with `Unreachable`, and view stores end. */
+  /** Closes the connection. Calls reject with an `Unreachable` that is not retryable, and view stores end without an error. */
   readonly close: () => Promise<void>
 }
 

@@ -29,7 +29,7 @@ export interface PromiseRunner {
     signal: AbortSignal | undefined
   ) => Promise<Exit.Exit<A, unknown>>
   /** The error of an effect that the close has interrupted. */
-  readonly closed: (name: string, mayHaveRun: boolean) => unknown
+  readonly closed: (name: string, mayHaveRun: boolean) => object
 }
 
 export type PromiseOf = <A>(
@@ -51,7 +51,10 @@ export const promising = (runner: PromiseRunner): PromiseOf =>
     if (exit._tag === "Success") return { ok: true, value: exit.value }
     signal?.throwIfAborted()
     if (Cause.hasDies(exit.cause)) throw Cause.squash(exit.cause)
-    const error = Cause.hasInterruptsOnly(exit.cause) ? runner.closed(name, isOpen) : Cause.squash(exit.cause)
+    // `isRetryable` reads the mark, since a runner never opens again.
+    const error = Cause.hasInterruptsOnly(exit.cause)
+      ? Object.assign(runner.closed(name, isOpen), { isClosed: true })
+      : Cause.squash(exit.cause)
     return { ok: false, error }
   }
   const result = settled()

@@ -73,6 +73,7 @@ it("close lets a call finish, refuses later ones, and removes its listeners", as
   expect(process.listenerCount("SIGTERM")).toBe(listeners + 1)
   await Promise.all([ada.Wait({ ms: 100 }), node.close(), node.close(), seen("closed")])
   await expect(ada.Balance()).rejects.toMatchObject({ reason: "Stopped", mayHaveRun: false })
+  expect(await ada.Balance().catch(Remote.isRetryable)).toBe(false)
   expect(process.listenerCount("SIGTERM")).toBe(listeners)
 })
 

@@ -95,8 +95,15 @@ describe.for(["websocket", "http"] as const)("the client with promises over %s",
     await soon(isBusy)
     await rooms.close()
     expect((await waiting).error).toMatchObject({ _tag: "Unreachable", mayHaveRun: true })
-    expect((await kitchen.Lines().result()).error).toMatchObject({ _tag: "Unreachable", mayHaveRun: false })
+    const { error } = await kitchen.Lines().result()
+    expect(error).toMatchObject({ _tag: "Unreachable", mayHaveRun: false })
+    assert.isFalse(Remote.isRetryable(error))
     await soon(() => store.getSnapshot().connection === "ended")
+    assert.deepStrictEqual(store.getSnapshot(), {
+      value: { count: 0, last: "" },
+      error: undefined,
+      connection: "ended"
+    })
   })
 
   it("has a store that shows the value, the error and the connection", async () => {
