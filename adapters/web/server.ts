@@ -7,7 +7,7 @@
  */
 import { Context, Duration, Effect, Layer } from "effect"
 import { HttpServer, HttpServerResponse } from "effect/http"
-import { TransportError } from "../../src/SwormError.ts"
+import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
 import { type Address, parseAddress } from "../websocket/address.ts"
 import { type HttpRequest, type HttpResponse, notServing, refuse } from "./access.ts"
@@ -37,6 +37,11 @@ export interface ServerOptions {
    */
   readonly idleTimeout?: Duration.Input | undefined
   /**
+   * The time within which the server closes the WebSocket of a client that has vanished, and ends that client's streams.
+   * The server pings a quiet client, which has half of this time to respond. Default 20 seconds.
+   */
+  readonly silenceTimeout?: Duration.Input | undefined
+  /**
    * The largest message over a WebSocket in bytes; a larger one closes the connection. Default 1 MiB, or the `maxBytes` of
    * the exposed messages if that is more.
    */
@@ -47,6 +52,9 @@ export interface ServerOptions {
 
 /** The limit of `node:http` for receiving a request. */
 const RECEIVE_MS = 300_000
+
+/** A client waits equally long for a silent server. */
+const SILENCE_MS = 20_000
 
 /** The longest delay that timers take. */
 const MAX_TIMER_MS = 2 ** 31 - 10_000
@@ -59,6 +67,10 @@ const make = Effect.fnUntraced(function* (
   const leaving = new Leaving()
   const filters = new Set<RequestFilter>()
   const idleMs = Math.min(MAX_TIMER_MS, Math.ceil(Duration.toMillis(options.idleTimeout ?? IDLE_MS)))
+  const silenceMs = Math.min(MAX_TIMER_MS, Duration.toMillis(options.silenceTimeout ?? SILENCE_MS))
+  if (!(silenceMs > 0)) {
+    throw new InvalidInput({ what: "option silenceTimeout of Web.layerServer", detail: "give a duration above 0" })
+  }
   let hasBalancer = false
 
   const screen = (request: HttpRequest, isServing: boolean): HttpRequest | HttpResponse => {
@@ -81,7 +93,7 @@ const make = Effect.fnUntraced(function* (
     receiveMs: { head: Math.max(IDLE_MS, idleMs), all: Math.max(RECEIVE_MS, idleMs) },
     screen,
     isLeaving: () => leaving.isLeaving,
-    webSockets: makeSockets(options.maxMessageBytes)
+    webSockets: makeSockets(options.maxMessageBytes, silenceMs)
   })
 
   const leave = Effect.gen(function* () {

@@ -6,9 +6,7 @@ import { nextTick } from "node:process"
 import type { Duplex } from "node:stream"
 import { type WebSocket, WebSocketServer } from "ws"
 import type { UpgradeRequest, WebSocketAcceptor } from "../internal/httpServer/upgrades.ts"
-
-/** A client must answer a ping, or send something else, within this time. */
-const HEARTBEAT_MS = 30_000
+import { SilenceWatch } from "./silence.ts"
 
 const MAX_MESSAGE_BYTES = 1024 * 1024
 
@@ -18,29 +16,12 @@ export const NeededMessageBytes: Context.Reference<number> = Context.Reference<n
   { defaultValue: () => 0 }
 )
 
-/**
- * Ends a connection whose client has gone, or never reads. On a slow link a ping waits behind a large message, and so
- * does its pong, so any byte of the client counts.
- */
-const watch = (socket: WebSocket, stream: NetSocket): void => {
-  let isAlive = true
-  let bytesRead = stream.bytesRead
-  // Bun doesn't count the bytes of an upgraded connection
-  for (const event of ["pong", "message"]) socket.on(event, () => isAlive = true)
-  const timer = setInterval(() => {
-    // the pong is not read while the app is behind with the messages before it
-    const isHeldUp = socket.isPaused && socket.bufferedAmount === 0
-    if (!isAlive && !isHeldUp && stream.bytesRead === bytesRead) return socket.terminate()
-    isAlive = false
-    bytesRead = stream.bytesRead
-    socket.ping()
-  }, HEARTBEAT_MS)
-  socket.once("close", () => clearInterval(timer))
-  socket.on("error", () => {})
-}
+/** `ws` closes a socket after an error, and the socket's reader reports that. */
+const ignoreError = (): void => {}
 
 const handshake = (
   server: WebSocketServer,
+  silence: SilenceWatch,
   { head, incoming, onOpen, stream }: UpgradeRequest
 ): Effect.Effect<WebSocket, Socket.SocketError> =>
   Effect.callback((resume) => {
@@ -54,7 +35,8 @@ const handshake = (
     server.handleUpgrade(incoming, stream, head as Buffer, (socket) => {
       stream.off("close", fail)
       onOpen()
-      watch(socket, stream as NetSocket)
+      socket.on("error", ignoreError)
+      silence.add(socket, stream as NetSocket)
       resume(Effect.succeed(socket))
     })
   })
@@ -97,10 +79,10 @@ const closeCode = (exit: Exit.Exit<unknown, unknown>): number =>
   Exit.isSuccess(exit) ? 1000 : Cause.hasInterruptsOnly(exit.cause) ? GOING_AWAY : 1011
 
 /** A socket that opens with its reader or its first write, and closes with its reader or its request. */
-const toSocket = Effect.fnUntraced(function* (server: WebSocketServer, request: UpgradeRequest) {
+const toSocket = Effect.fnUntraced(function* (server: WebSocketServer, silence: SilenceWatch, request: UpgradeRequest) {
   let opened: WebSocket
   const acquire = Effect.acquireRelease(
-    Effect.map(handshake(server, request), (socket) => (opened = socket) as unknown as Socket.WebSocketLike),
+    Effect.map(handshake(server, silence, request), (socket) => (opened = socket) as unknown as Socket.WebSocketLike),
     (socket, exit) => Effect.sync(() => socket.close(closeCode(exit)))
   )
   const scope = yield* Scope.fork(request.scope)
@@ -112,7 +94,8 @@ const toSocket = Effect.fnUntraced(function* (server: WebSocketServer, request: 
   })
 })
 
-export const makeSockets = (maxMessageBytes: number | undefined): WebSocketAcceptor => {
+export const makeSockets = (maxMessageBytes: number | undefined, silenceMs: number): WebSocketAcceptor => {
+  const silence = new SilenceWatch(silenceMs)
   /** The servers of `ws` by their limit of a message, which can't be set for one connection. */
   const servers = new Map<number, WebSocketServer>()
   const serverFor = (maxPayload: number): WebSocketServer => {
@@ -125,7 +108,7 @@ export const makeSockets = (maxMessageBytes: number | undefined): WebSocketAccep
     accept: (request) =>
       Effect.flatMap(
         NeededMessageBytes,
-        (needed) => toSocket(serverFor(maxMessageBytes ?? Math.max(MAX_MESSAGE_BYTES, needed)), request)
+        (needed) => toSocket(serverFor(maxMessageBytes ?? Math.max(MAX_MESSAGE_BYTES, needed)), silence, request)
       ),
     closeAll: () => {
       for (const { clients } of servers.values()) for (const socket of clients) socket.close(GOING_AWAY)

@@ -185,7 +185,7 @@ const ofViews = (): ReadonlyArray<Limit> => [
   ],
   ["concurrent calls on one connection", count("adapters/web/connections.ts", "MAX_RUNNING")],
   [
-    "silence on a web client's connection",
+    "how long a web client waits for a silent server",
     `${time("adapters/remote/frames.ts", "HEARTBEAT_MS", valueIn("adapters/remote/webSocket.ts", "SILENT_TICKS"))}; ` +
     `a heartbeat comes every ${time("adapters/remote/frames.ts", "HEARTBEAT_MS")}`
   ],

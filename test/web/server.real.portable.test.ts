@@ -9,7 +9,7 @@ import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
 import { waitUntil } from "../cluster/wait.ts"
 import { type Middleware, node, Room, RoomApi, Rooms, serve } from "./rooms.ts"
-import { converse, head } from "./wire.ts"
+import { converse, head, upgradeOf } from "./wire.ts"
 
 const webSocket = (url: string) => new WebSocket(url) as never
 
@@ -27,6 +27,29 @@ it.live("An idle connection stays open for longer than a balancer keeps it, and 
       const { headers } = yield* Effect.promise(() => fetch(`${url}/kitchen/Lines`))
       assert.strictEqual(headers.get("keep-alive"), `timeout=${seconds}`)
     }
+  }))
+
+it.live("The server closes the WebSocket of a silent client, and keeps that of an idle one", () =>
+  Effect.gen(function* () {
+    const { port, url } = yield* serve(yield* node, {}, { silenceTimeout: "2 seconds" })
+    const idle = new WebSocket(url.replace("http", "ws"))
+    yield* waitUntil("the idle client is connected", () => idle.readyState === WebSocket.OPEN)
+    // This client completes the handshake, and then responds to nothing.
+    let received = ""
+    const silent = connect(port, "127.0.0.1").on("data", (data) => received += data).on("error", () => {})
+    silent.write(upgradeOf("/rooms"))
+    yield* Effect.timeout(waitUntil("the silent client is cut", () => silent.destroyed), "14 seconds")
+    assert.match(received, /^HTTP\/1.1 101/)
+    let hasResponded = false
+    idle.on("message", () => hasResponded = true).send('{"_tag":"Ping"}')
+    yield* waitUntil("the idle client gets a response", () => hasResponded)
+    idle.close()
+  }))
+
+it.live("A silenceTimeout of 0 is rejected", () =>
+  Effect.gen(function* () {
+    const exit = yield* Effect.exit(portOf(Web.layerServer({ listen: "127.0.0.1:0", silenceTimeout: 0 })))
+    assert.match(String(exit), /silenceTimeout.*above 0/)
   }))
 
 it.live("A server without routes refuses with 503, marked as not begun, which any page can read", () =>

@@ -6,6 +6,16 @@ import { connect } from "node:net"
 export const head = (line: string, ...fields: ReadonlyArray<string>): string =>
   [`${line} HTTP/1.1`, "host: here", ...fields, "\r\n"].join("\r\n")
 
+/** Returns the request that opens a WebSocket. */
+export const upgradeOf = (path: string): string =>
+  head(
+    `GET ${path}`,
+    "connection: upgrade",
+    "upgrade: websocket",
+    "sec-websocket-version: 13",
+    "sec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA=="
+  )
+
 /** A request, or the rest of one that has had an interim response. */
 export type Step = string | { readonly rest: string }
 

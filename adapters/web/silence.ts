@@ -1,0 +1,88 @@
+/**
+ * Ends the WebSockets of clients that have vanished or never read. One timer serves all sockets of a server.
+ *
+ * Silence is counted in checks instead of being read from a clock, because a server that was stalled has not listened.
+ */
+import type { Socket as NetSocket } from "node:net"
+import type { WebSocket } from "ws"
+
+/** Each socket is checked this many times within the limit. */
+const CHECKS = 4
+
+/** The sockets are checked in this many groups, one after another, so that thousands of pings don't block the event loop. */
+const GROUPS = 10
+
+interface WatchedSocket {
+  readonly stream: Pick<NetSocket, "bytesRead">
+  readonly group: number
+  /** The stream's count at the previous check. */
+  bytesRead: number
+  /** Whether a message or a pong has arrived since the previous check. Bun doesn't count the bytes of an upgraded connection. */
+  hasReceived: boolean
+  /** The number of consecutive checks that found no sign of life. */
+  silentChecks: number
+}
+
+export class SilenceWatch {
+  readonly #stepMs: number
+  readonly #sockets = new Map<WebSocket, WatchedSocket>()
+  /** All sockets share these listeners, which saves two closures for each client. */
+  readonly #onReceive: (this: WebSocket) => void
+  readonly #onClose: (this: WebSocket) => void
+  /** Invariant: the timer runs exactly while there are sockets. */
+  #timer: ReturnType<typeof setInterval> | undefined
+  #lastAddedGroup = 0
+  #lastCheckedGroup = 0
+
+  /** A socket is terminated after a silence of between three quarters of `limitMs` and all of it. */
+  constructor(limitMs: number) {
+    this.#stepMs = limitMs / CHECKS / GROUPS
+    const sockets = this.#sockets
+    const remove = (socket: WebSocket): void => this.#remove(socket)
+    this.#onReceive = function () {
+      const watched = sockets.get(this)
+      if (watched !== undefined) watched.hasReceived = true
+    }
+    this.#onClose = function () {
+      remove(this)
+    }
+  }
+
+  /** Watches a socket until it closes. */
+  add(socket: WebSocket, stream: WatchedSocket["stream"]): void {
+    const group = this.#lastAddedGroup = (this.#lastAddedGroup + 1) % GROUPS
+    this.#sockets.set(socket, { stream, group, bytesRead: stream.bytesRead, hasReceived: true, silentChecks: 0 })
+    socket.on("message", this.#onReceive)
+    socket.on("pong", this.#onReceive)
+    socket.on("close", this.#onClose)
+    this.#timer ??= setInterval(() => this.#checkNextGroup(), this.#stepMs)
+  }
+
+  #remove(socket: WebSocket): void {
+    this.#sockets.delete(socket)
+    if (this.#sockets.size > 0) return
+    clearInterval(this.#timer)
+    this.#timer = undefined
+  }
+
+  #checkNextGroup(): void {
+    const group = this.#lastCheckedGroup = (this.#lastCheckedGroup + 1) % GROUPS
+    this.#sockets.forEach((watched, socket) => {
+      if (watched.group === group) check(socket, watched)
+    })
+  }
+}
+
+const check = (socket: WebSocket, watched: WatchedSocket): void => {
+  const { bytesRead } = watched.stream
+  // A pong is not read while the app is behind with the messages before it.
+  const isHeldUp = socket.isPaused && socket.bufferedAmount === 0
+  // On a slow link, a pong waits behind a large message, so any byte from the client counts.
+  const isAlive = watched.hasReceived || isHeldUp || bytesRead !== watched.bytesRead
+  watched.bytesRead = bytesRead
+  watched.hasReceived = false
+  watched.silentChecks = isAlive ? 0 : watched.silentChecks + 1
+  // The silence began up to one interval before the last check that found a sign of life.
+  if (watched.silentChecks >= CHECKS - 1) socket.terminate()
+  else if (!isAlive) socket.ping()
+}
