@@ -38,7 +38,7 @@ export interface GossipOptions extends EngineOptions {
 export const gossipRules: Rules<GossipOptions> = {
   ...engineRules,
   redialInterval: interval(),
-  // `others >= NaN` is never true: the node would wait for ever
+  // The check `others >= NaN` is never true, so a node with `expect: NaN` would wait forever.
   expect: { ...atLeast(1, Number.isNaN), words: ["existing"] },
   formDelay: time(),
   forgetAfter: interval()
@@ -51,12 +51,12 @@ export type Preset = "lan" | "wan" | "local"
 export interface ResolvedGossipOptions extends ResolvedOptions {
   readonly swim: SwimConfig
   readonly redialIntervalMs: number
-  /** `Infinity`: this node never forms a cluster. */
+  /** The number of nodes that must be present to form a cluster. With `Infinity`, this node never forms a cluster. */
   readonly expect: number
   readonly formDelayMs: number
 }
 
-const lan = {
+const lanTimings = {
   probeIntervalMs: 500,
   probeTimeoutMs: 300,
   indirectProbes: 3,
@@ -65,22 +65,22 @@ const lan = {
   retransmit: 4
 }
 
-const scaled = (factor: number): typeof lan => ({
-  ...lan,
-  probeIntervalMs: lan.probeIntervalMs * factor,
-  probeTimeoutMs: lan.probeTimeoutMs * factor,
-  suspicionMaxMs: lan.suspicionMaxMs * factor,
-  suspicionMinMs: lan.suspicionMinMs * factor
+const scaledTimings = (factor: number): typeof lanTimings => ({
+  ...lanTimings,
+  probeIntervalMs: lanTimings.probeIntervalMs * factor,
+  probeTimeoutMs: lanTimings.probeTimeoutMs * factor,
+  suspicionMaxMs: lanTimings.suspicionMaxMs * factor,
+  suspicionMinMs: lanTimings.suspicionMinMs * factor
 })
 
-/** The timings behind the presets. */
+/** The timings of failure detection for each preset. */
 const presets: Readonly<Record<Preset, Omit<SwimConfig, "forgetAfterMs">>> = {
-  lan,
-  wan: scaled(3),
-  local: scaled(0.25)
+  lan: lanTimings,
+  wan: scaledTimings(3),
+  local: scaledTimings(0.25)
 }
 
-/** The engine's options, with defaults that depend on the preset. */
+/** Returns the engine's options, with the defaults that depend on the preset. */
 export const engineOptions = (options: GossipOptions): EngineOptions => ({
   ...options,
   stopWithin: options.stopWithin ?? 4 * presets[options.preset ?? "lan"].probeIntervalMs

@@ -1,6 +1,6 @@
 /**
- * The wire format of replication and membership messages, as positional arrays. Decoders accept any input, and either
- * return a well-formed message or throw `BadFrame`: no message is applied in part.
+ * The wire format of replication and membership messages, as positional arrays. The decoders accept any input, and
+ * either return a well-formed message or throw `BadFrame`, so that a message is never applied in part.
  */
 import { decodeValue, encodeValue } from "../../src/protocol/wire/entries.ts"
 import type { Status, Update } from "../../src/protocol/rules/members.ts"
@@ -20,23 +20,30 @@ import type { SwimMessage } from "./swim/messages.ts"
 // ---- replication
 
 export type SyncMessage =
-  /** Digest of the sender's whole state. The receiver answers `Same`, or `Digest` if its own differs. */
+  /**
+   * Carries a hash of the sender's whole state. The receiver responds with `Same`, or with `Digest` if its own hash
+   * differs.
+   */
   | { readonly _tag: "Hash"; readonly hash: number }
-  /** The version of each section that the sender has. `wants`: the receiver should answer with its own digest. */
+  /**
+   * Lists the version of each section that the sender has. If `wants` is set, the receiver responds with its own
+   * digest.
+   */
   | {
     readonly _tag: "Digest"
     readonly versions: ReadonlyMap<string, number>
-    /** Sections of dead nodes that the sender has dropped, with their last version (R9). */
+    /** The sections of dead nodes that the sender has dropped, each with its last version (protocol rule R9). */
     readonly buried: ReadonlyMap<string, number>
     readonly synced: boolean
     readonly floor: number
     readonly wants: boolean
-    /** Number of keys that the sender stores. Absent in earlier releases. */
+    /** The number of keys that the sender stores. Earlier releases omit this field. */
     readonly keys?: number | undefined
   }
   /**
-   * `complete`: nothing was left out to bound the frame's size. `awaited`: the sender waits for the acknowledgement;
-   * otherwise it may be delayed, to cover several messages.
+   * Carries replicated entries. `complete` is `false` if entries were left out to limit the frame's size. `awaited`
+   * means that the sender is waiting for the acknowledgement. Otherwise the receiver may delay its acknowledgement to
+   * cover several messages.
    */
   | {
     readonly _tag: "Deltas"
@@ -45,9 +52,9 @@ export type SyncMessage =
     readonly awaited: boolean
     readonly floor: number
   }
-  /** Acknowledgement: the sender has stored the receiver's section up to this version. */
+  /** Acknowledges that the sender has stored the receiver's section up to this version. */
   | { readonly _tag: "Stored"; readonly version: number }
-  /** The sender's state has the same digest. */
+  /** Confirms that the sender's state has the same hash as the receiver's. */
   | { readonly _tag: "Same"; readonly hash: number }
 
 export const encodeSync = (message: SyncMessage): ReadonlyArray<unknown> => {
@@ -85,8 +92,8 @@ export const encodeSync = (message: SyncMessage): ReadonlyArray<unknown> => {
   }
 }
 
-export const decodeSync = (u: unknown): SyncMessage => {
-  const message = asArray(u)
+export const decodeSync = (input: unknown): SyncMessage => {
+  const message = asArray(input)
   switch (message[0]) {
     case 0:
       return { _tag: "Hash", hash: asCount(message[1]) }
@@ -117,26 +124,26 @@ export const decodeSync = (u: unknown): SyncMessage => {
   }
 }
 
-const decodeVersions = (u: unknown): Map<string, number> => {
-  const flat = asArray(u)
+const decodeVersions = (input: unknown): Map<string, number> => {
+  const pairs = asArray(input)
   const versions = new Map<string, number>()
-  for (let i = 0; i < flat.length; i += 2) versions.set(asSection(flat[i]), asCount(flat[i + 1]))
+  for (let i = 0; i < pairs.length; i += 2) versions.set(asSection(pairs[i]), asCount(pairs[i + 1]))
   return versions
 }
 
-const decodeDelta = (u: unknown): Delta => {
-  const [section, from, to, swept, flat] = asArray(u, 5)
-  const items = asArray(flat)
+const decodeDelta = (input: unknown): Delta => {
+  const [section, from, to, swept, encodedEntries] = asArray(input, 5)
+  const items = asArray(encodedEntries)
   const entries: Array<readonly [string, number, unknown]> = []
-  let last = asCount(from)
+  let lastVersion = asCount(from)
   for (let i = 0; i < items.length; i += 3) {
     const key = asText(items[i])
     const version = asCount(items[i + 1])
-    if (version <= last) fail("rising versions")
-    last = version
+    if (version <= lastVersion) fail("rising versions")
+    lastVersion = version
     entries.push([key, version, decodeValue(key, items[i + 2])])
   }
-  if (asCount(to) < last) fail("a delta that ends at its last version")
+  if (asCount(to) < lastVersion) fail("a delta that ends at its last version")
   return { section: asSection(section), from: asCount(from), to: asCount(to), swept: asCount(swept), entries }
 }
 
@@ -160,16 +167,16 @@ const encodeUpdates = (updates: ReadonlyArray<Update>): ReadonlyArray<unknown> =
     update.forgotten === true
   ])
 
-const decodeUpdates = (u: unknown): ReadonlyArray<Update> =>
-  asArray(u).map((item) => {
+const decodeUpdates = (input: unknown): ReadonlyArray<Update> =>
+  asArray(input).map((item) => {
     const [id, boot, incarnation, status, address, synced, labels, life, cordoned, goneMs, forgotten] = asArray(
       item,
       11
     )
-    const flat = asTexts(labels)
-    if (flat.length % 2 !== 0) fail("pairs of labels")
+    const labelPairs = asTexts(labels)
+    if (labelPairs.length % 2 !== 0) fail("pairs of labels")
     const record: Record<string, string> = Object.create(null)
-    for (let i = 0; i + 1 < flat.length; i += 2) record[flat[i]!] = flat[i + 1]!
+    for (let i = 0; i + 1 < labelPairs.length; i += 2) record[labelPairs[i]!] = labelPairs[i + 1]!
     return {
       id: asText(id),
       boot: asCount(boot),
@@ -202,8 +209,8 @@ export const encodeSwim = (message: SwimMessage): ReadonlyArray<unknown> => {
   }
 }
 
-export const decodeSwim = (u: unknown): SwimMessage => {
-  const message = asArray(u)
+export const decodeSwim = (input: unknown): SwimMessage => {
+  const message = asArray(input)
   switch (message[0]) {
     case 0:
       return { _tag: "Ping", seq: asCount(message[1]), updates: decodeUpdates(message[2]) }

@@ -48,7 +48,7 @@ export const layer = (
   Layer.unwrap(Effect.gen(function* () {
     yield* noticeRebuilding("Gossip.layer()")
     reportOptions("Gossip.layer", Known.backend, options)
-    const checked = yield* Effect.orDie(usable("Gossip.layer", options, gossipRules))
-    yield* warnOfStrictOptions(checked)
-    return Engine.layer(makeBackend(checked), engineOptions(checked))
+    const validOptions = yield* Effect.orDie(usable("Gossip.layer", options, gossipRules))
+    yield* warnOfStrictOptions(validOptions)
+    return Engine.layer(makeBackend(validOptions), engineOptions(validOptions))
   }))

@@ -1,6 +1,6 @@
 /**
- * The backend of a visitor: it receives the list of members and their data, and sends none. So visitors never affect
- * the decisions of members, whatever their number and however often they come and go.
+ * The backend of a visitor. A visitor receives the member list and the members' data, but sends no data of its own.
+ * Visitors therefore never affect the decisions of members, however many there are and however often they come and go.
  */
 import { Clock, Effect, PubSub, type Scope, Stream } from "effect"
 import type { Backend, EngineEvents } from "../../src/membership/backend.ts"
@@ -28,8 +28,8 @@ import type { ResolvedGossipOptions } from "./Options.ts"
 import { Replication } from "./replication/replication.ts"
 
 /**
- * Members send their full list with each round of dials: a member that is missing for this many rounds has been
- * evicted.
+ * Members send their full list with each round of dials. A member that is missing from the lists for this many rounds
+ * has been evicted.
  */
 const UNLISTED_ROUNDS = 3
 
@@ -61,7 +61,7 @@ export const makeVisitorsBackend = Effect.fnUntraced(function* (
       onWrite: ticker.wake
     }
   )
-  const dropUnknown = (): void => {
+  const dropSectionsOfUnknownNodes = (): void => {
     for (const section of [...replication.replica.sections()]) {
       if (members.member(nodeOf(section)) === undefined) replication.bury(section)
     }
@@ -70,7 +70,7 @@ export const makeVisitorsBackend = Effect.fnUntraced(function* (
     members,
     sections: replication,
     begin: Effect.andThen(
-      drive(ticker, replication, transport, options, dropUnknown, () => false),
+      drive(ticker, replication, transport, options, dropSectionsOfUnknownNodes, () => false),
       Effect.asVoid(Effect.forkScoped(Joiner.join(members, replication, { ...options, expect: Infinity }, true)))
     )
   }
@@ -85,7 +85,7 @@ const makeMembers = Effect.fnUntraced(function* (
 ): Effect.fn.Return<GossipMembers, never, Scope.Scope> {
   const now = steadyMs(yield* Clock.Clock)
   const changes = yield* PubSub.sliding<MemberChange>(1024)
-  const known = new Map<string, MemberRecord>()
+  const knownMembers = new Map<string, MemberRecord>()
   const listedAtMs = new Map<string, number>()
   const views = new Views([], options.joinGraceMs, now)
   let self: MemberRecord = {
@@ -99,8 +99,8 @@ const makeMembers = Effect.fnUntraced(function* (
     hash: hash32(id)
   }
 
-  const changed = (member: MemberRecord, before: MemberRecord | undefined): void => {
-    views.change([...known.values()].filter(({ status }) => !isGone(status)))
+  const publishChange = (member: MemberRecord, before: MemberRecord | undefined): void => {
+    views.change([...knownMembers.values()].filter(({ status }) => !isGone(status)))
     onChange(member, before)
     publish(changes, {
       member: publicMember(member),
@@ -110,37 +110,37 @@ const makeMembers = Effect.fnUntraced(function* (
 
   const applyUpdate = ({ goneMs: _, ...update }: Update): void => {
     listedAtMs.set(update.id, now())
-    const before = known.get(update.id)
+    const before = knownMembers.get(update.id)
     if (before === undefined ? isGone(update.status) : !overrides(update, before)) return
     const member: MemberRecord = { ...update, hash: before?.hash ?? hash32(update.id) }
-    known.set(member.id, member)
+    knownMembers.set(member.id, member)
     if (member.address !== "") transport.learn(member.id, member.address)
-    changed(member, before)
+    publishChange(member, before)
   }
 
   /**
-   * Drops members that are no longer listed. Called only after a full list has arrived: a visitor that is cut off keeps
-   * its last view.
+   * Drops the members that peers have stopped listing. This runs only after a full list has arrived, so a visitor that
+   * is cut off retains its last view.
    */
   const dropUnlisted = (): void => {
-    for (const [id, member] of known) {
+    for (const [id, member] of knownMembers) {
       if (now() - (listedAtMs.get(id) ?? 0) < UNLISTED_ROUNDS * options.redialIntervalMs) continue
-      known.delete(id)
+      knownMembers.delete(id)
       listedAtMs.delete(id)
-      if (!isGone(member.status)) changed({ ...member, status: "dead" }, member)
+      if (!isGone(member.status)) publishChange({ ...member, status: "dead" }, member)
     }
   }
 
-  const endReceive = transport.receive(Channel.swim, (_, body) => {
+  const stopReceiving = transport.receive(Channel.swim, (_, body) => {
     const message = decodeSwim(msgpack.decode(body))
     if (!("updates" in message)) return
     for (const update of message.updates) applyUpdate(update)
     if (message._tag === "State") dropUnlisted()
   })
-  yield* Effect.addFinalizer(() => Effect.sync(endReceive))
+  yield* Effect.addFinalizer(() => Effect.sync(stopReceiving))
 
   const hasEnded = (section: SectionId): boolean => {
-    const member = known.get(nodeOf(section))
+    const member = knownMembers.get(nodeOf(section))
     return member === undefined || member.boot > bootOf(section) ||
       (member.boot === bootOf(section) && isGone(member.status))
   }
@@ -148,8 +148,8 @@ const makeMembers = Effect.fnUntraced(function* (
   return {
     view: () => views.current,
     previous: () => views.previous,
-    member: (other) => known.get(other),
-    everyone: () => [...known.values()],
+    member: (memberId) => knownMembers.get(memberId),
+    everyone: () => [...knownMembers.values()],
     isGone: hasEnded,
     awaited: () => [],
     isKnown: () => true,
@@ -164,7 +164,7 @@ const makeMembers = Effect.fnUntraced(function* (
     announce: (change) => {
       const before = self
       self = { ...self, ...change, incarnation: self.incarnation + 1 }
-      changed(self, before)
+      publishChange(self, before)
     },
     changes: Stream.fromPubSub(changes),
     dial: makeDial({
@@ -174,7 +174,7 @@ const makeMembers = Effect.fnUntraced(function* (
       dialler: new Dialler(transport, now, options.redialIntervalMs),
       now,
       redialIntervalMs: options.redialIntervalMs,
-      members: () => [...known.values()],
+      members: () => [...knownMembers.values()],
       connected: () => {}
     }),
     discoveryChanged: discovery.changed

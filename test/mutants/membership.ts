@@ -22,8 +22,8 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "H19",
     edits: edit(
       detector,
-      "const isSeenByTwo = probe.refusedThere || this.#suspicions.hasOtherObserver(id, this.#roster.self.id)",
-      "const isSeenByTwo = probe.refusedHere"
+      "const hasSecondObserver = probe.refusedThere || this.#suspicions.hasOtherObserver(id, this.#roster.self.id)",
+      "const hasSecondObserver = probe.refusedHere"
     ),
     test: ["test/gossip/swim.test.ts", "[H19]"]
   },
@@ -31,7 +31,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     id: "no-refutation",
     what: "a node doesn't refute its own death",
     rule: "R14, H9",
-    edits: edit(swim, "    this.#restate({ ...self, incarnation: update.incarnation + 1 })\n", ""),
+    edits: edit(swim, "    this.#updateSelf({ ...self, incarnation: update.incarnation + 1 })\n", ""),
     test: ["test/gossip/swim.test.ts", "[P77] that receives an update that says"]
   },
   {
@@ -88,8 +88,8 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R13, H13",
     edits: edit(
       "adapters/gossip/joining/join.ts",
-      "  let othersBefore = 0\n",
-      "  replication.synced = true\n  let othersBefore = 0\n"
+      "  let previousOtherCount = 0\n",
+      "  replication.synced = true\n  let previousOtherCount = 0\n"
     ),
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H13]"]
   },
@@ -162,7 +162,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "SWIM",
     edits: edit(
       swim,
-      "if (message.digest !== this.digest) this.#exchange(from, now)",
+      "if (message.digest !== this.digest) this.#startFullExchange(from, now)",
       "if (message.digest !== this.digest) break"
     ),
     test: [
@@ -188,7 +188,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     id: "views-exchanged-with-each-answer",
     what: "all members are sent with every probe while two member lists differ",
     rule: "SWIM",
-    edits: edit(swim, "if (now < this.#nextExchange) return", "if (now < this.#nextExchange - 1e9) return"),
+    edits: edit(swim, "if (now < this.#nextExchangeAtMs) return", "if (now < this.#nextExchangeAtMs - 1e9) return"),
     test: [
       "test/gossip/swim.test.ts",
       "[P78] exchange differences when a probe is answered, but not with each answer"
@@ -212,7 +212,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     id: "dead-dialled-rarely",
     what: "dead nodes are only dialled together with all addresses",
     rule: "R14",
-    edits: edit("adapters/gossip/membership/redialing.ts", "      redialling(id, redial(id))\n", ""),
+    edits: edit("adapters/gossip/membership/redialing.ts", "      runRedialLoop(id, redial(id))\n", ""),
     test: [
       "test/engine/membership/afterACut.long.test.ts",
       ": a few seconds long, all nodes are one cluster at once"
@@ -222,7 +222,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     id: "seen-not-dialled",
     what: "a dead node that others see waits for its turn to be dialled",
     rule: "R14",
-    edits: edit(swim, 'this.#out.push({ _tag: "Seen", id })', "void id"),
+    edits: edit(swim, 'this.#outputs.push({ _tag: "Seen", id })', "void id"),
     test: [
       "test/gossip/swim.test.ts",
       "[T2] make a node dial a member at once that it takes for dead and another reports as alive"
@@ -232,7 +232,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     id: "all-step-back",
     what: "nodes that flap together leave too few to run the processes",
     rule: "H19",
-    edits: edit("adapters/gossip/failover/flapDamping.ts", " && !this.#areTooManyOut()", ""),
+    edits: edit("adapters/gossip/failover/flapDamping.ts", " && !this.#areTooFewNodesActive()", ""),
     test: ["test/engine/membership/damping.test.ts", "too few nodes remain"]
   },
   {
@@ -252,8 +252,8 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R14",
     edits: edit(
       "adapters/gossip/swim/redials.ts",
-      "oneMs * Math.max(1, dead / AT_ONCE)",
-      "oneMs * Math.max(1, 0 * dead / AT_ONCE)"
+      "baseIntervalMs * Math.max(1, deadCount / MAX_DEAD_AT_FULL_RATE)",
+      "baseIntervalMs * Math.max(1, 0 * deadCount / MAX_DEAD_AT_FULL_RATE)"
     ),
     test: ["test/gossip/redials.test.ts", "are limited per second and at a time, however many nodes are dead"]
   },

@@ -124,8 +124,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, R2, H1, H2",
     edits: edit(
       "adapters/gossip/replication/pushes.ts",
-      "this.#storedTo = others.length === 0 ? Infinity : 0",
-      "this.#storedTo = others.length >= 0 ? Infinity : 0"
+      "this.#replicatedVersion = others.length === 0 ? Infinity : 0",
+      "this.#replicatedVersion = others.length >= 0 ? Infinity : 0"
     ),
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "an acknowledged change"]
   },

@@ -122,8 +122,8 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     edits: [
       ...edit(
         replication,
-        "this.replica.sweep(Math.min(this.#seenByAll.version, ...seen))",
-        "this.replica.sweep(Math.max(this.replica.version(own), ...seen))"
+        "this.replica.sweep(Math.min(this.#seenByAll.version, ...peerVersions))",
+        "this.replica.sweep(Math.max(this.replica.version(ownSection), ...peerVersions))"
       ),
       ...edit(replication, "    if (nowMs - this.#seenByAll.sinceMs < SWEEP_AFTER_MS) return\n", "")
     ],
@@ -135,8 +135,8 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R12",
     edits: edit(
       replication,
-      "this.replica.sweep(Math.min(this.#seenByAll.version, ...seen))",
-      "this.replica.sweep(Math.min(0, ...seen))"
+      "this.replica.sweep(Math.min(this.#seenByAll.version, ...peerVersions))",
+      "this.replica.sweep(Math.min(0, ...peerVersions))"
     ),
     test: ["test/engine/registry/endedNames.long.test.ts", "other names are registered and unregistered"]
   },
@@ -336,8 +336,8 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R11",
     edits: edit(
       "adapters/gossip/swim/roster.ts",
-      "const isAgreed = this.others().every(({ id }) => this.#agreed.has(id))",
-      "const isAgreed = true"
+      "const haveAllAgreed = this.others().every(({ id }) => this.#agreeingMembers.has(id))",
+      "const haveAllAgreed = true"
     ),
     test: ["test/gossip/forgotten.long.test.ts", "keeps tombstones until all nodes know of the eviction"]
   },
@@ -365,7 +365,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R11",
     edits: edit(
       "adapters/gossip/swim/reunion.ts",
-      "if (known !== undefined && known.boot >= own.boot && known.synced) return false",
+      "if (known !== undefined && known.boot >= sender.boot && known.synced) return false",
       "if (now >= 0) return false"
     ),
     test: [

@@ -1,7 +1,8 @@
 /**
- * Pauses failover on a node that was wrongly declared dead (R14): the others may have taken over names that it does not
- * know of yet. The pause normally ends when replication has caught up with a synced peer. If no such peer is left, it ends
- * here, or the last node of a cluster would never start the names of the others.
+ * Pauses failover on a node that was wrongly declared dead (protocol rule R14), because other nodes may have taken over
+ * names without its knowledge. The pause normally ends when replication has caught up with a synced peer. If no synced
+ * peer is left, this module ends the pause. Otherwise the last node of a cluster would never take over the names of the
+ * others.
  */
 import type { EngineEvents, Members } from "../../../src/membership/backend.ts"
 import { isGone, type MemberRecord } from "../../../src/protocol/rules/members.ts"
@@ -9,10 +10,12 @@ import type { After } from "../../../src/util/alarms.ts"
 
 export interface FailoverPauseParts extends Pick<EngineEvents, "onCaughtUp" | "thoughtDead"> {
   readonly members: () => Members
-  /** False while this node joins or rejoins: then the end of joining ends the pause. */
+  /** Returns `false` while this node joins or rejoins. In that case the pause ends when the node has joined. */
   readonly isSynced: () => boolean
   readonly after: After
-  /** Time that peers have to refute their own deaths: a node that was cut off believes all of them dead. */
+  /**
+   * The time that peers get to refute their own deaths, since a node that was cut off considers all of its peers dead.
+   */
   readonly refuteWithinMs: number
 }
 
@@ -20,25 +23,25 @@ const isSyncedAndLiving = ({ status, synced }: MemberRecord): boolean => synced 
 
 export class FailoverPause {
   readonly #parts: FailoverPauseParts
-  #pauses = 0
+  #latestPauseId = 0
 
   constructor(parts: FailoverPauseParts) {
     this.#parts = parts
   }
 
-  /** This node has learnt that it was declared dead. */
+  /** Starts a pause when this node learns that it was declared dead. */
   begin(): void {
     const { after, refuteWithinMs, thoughtDead } = this.#parts
-    const pause = ++this.#pauses
+    const pauseId = ++this.#latestPauseId
     thoughtDead()
-    after(refuteWithinMs, () => pause === this.#pauses && this.#endWithoutPeers())
+    after(refuteWithinMs, () => pauseId === this.#latestPauseId && this.#endIfNoSyncedPeer())
   }
 
   memberChanged(member: MemberRecord, before: MemberRecord | undefined): void {
-    if (before !== undefined && isSyncedAndLiving(before) && !isSyncedAndLiving(member)) this.#endWithoutPeers()
+    if (before !== undefined && isSyncedAndLiving(before) && !isSyncedAndLiving(member)) this.#endIfNoSyncedPeer()
   }
 
-  #endWithoutPeers(): void {
+  #endIfNoSyncedPeer(): void {
     const { isSynced, members, onCaughtUp } = this.#parts
     const self = members().self().id
     const hasPeer = members().view().present.some(({ id, synced }) => synced && id !== self)

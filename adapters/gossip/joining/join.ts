@@ -1,6 +1,6 @@
 /**
- * Joins the cluster (PROTOCOL R13): a new node looks for others, exchanges its full state with a synced one, or forms a
- * new cluster if there is none.
+ * Joins the cluster (protocol rule R13). A new node looks for other nodes and exchanges its full state with a synced
+ * node. If it finds no synced node, it forms a new cluster.
  */
 import { Clock, Effect, Latch } from "effect"
 import { compareText } from "../../../src/protocol/rules/ids.ts"
@@ -10,14 +10,17 @@ import type { GossipMembers } from "../membership/members.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 import type { Replication } from "../replication/replication.ts"
 
-const STEP_MS = 5
-/** The most that one step counts towards `formDelay`: a node that stalls can't hear from its seeds. */
-const STEP_MAX_MS = 20
+const POLL_INTERVAL_MS = 5
+/**
+ * The maximum time that one step of the loop counts towards `formDelay`, because a stalled node can't receive the
+ * responses of its seeds.
+ */
+const MAX_COUNTED_STEP_MS = 20
 const WARMING_REDIAL_MS = 1000
-const EXCHANGE_MS = 200
-const NEWS_MS = 200
-/** Delay before the log explains why this node is not synced. */
-const EXPLAIN_MS = 10_000
+const EXCHANGE_INTERVAL_MS = 200
+const DISCOVERY_DEBOUNCE_MS = 200
+/** How long a node waits before it logs why it is still not synced. */
+const WARNING_DELAY_MS = 10_000
 
 export const join = Effect.fnUntraced(function* (
   members: GossipMembers,
@@ -30,20 +33,20 @@ export const join = Effect.fnUntraced(function* (
   yield* Effect.forkScoped(
     Effect.gen(function* () {
       while (true) {
-        // discovery should not fail; if it does, the next round tries again
+        // Discovery is not expected to fail. If it fails anyway, the next round tries again.
         yield* Effect.catchCause(
           members.dial,
           (cause) => warn("Discovery failed; it is asked again", cause)
         )
         hasDialled.openUnsafe()
-        const rest = replication.synced
+        const untilNextRound = replication.synced
           ? Effect.raceFirst(Effect.sleep(options.redialIntervalMs), members.steppedOut)
           : Effect.sleep(WARMING_REDIAL_MS)
-        // limits how often frequent changes of discovery cause a new round
+        // The short sleep after a change limits how often a busy discovery source can cause a new round.
         const { discoveryChanged } = members
         yield* discoveryChanged === undefined
-          ? rest
-          : Effect.raceFirst(rest, Effect.andThen(discoveryChanged, Effect.sleep(NEWS_MS)))
+          ? untilNextRound
+          : Effect.raceFirst(untilNextRound, Effect.andThen(discoveryChanged, Effect.sleep(DISCOVERY_DEBOUNCE_MS)))
       }
     })
   )
@@ -52,28 +55,31 @@ export const join = Effect.fnUntraced(function* (
   yield* catchUp(members, replication, options, clock, hasDialled)
 })
 
-/** Logs what a node that may not form a cluster alone waits for, and after a while who is missing. */
+/**
+ * Logs what this node is waiting for if it may not form a cluster alone, and after a while warns with the nodes that
+ * are present.
+ */
 const logWaiting = Effect.fnUntraced(function* (
   members: GossipMembers,
   replication: Replication,
   { expect }: ResolvedGossipOptions
 ) {
-  const here = (): string => {
+  const describePresentNodes = (): string => {
     const ids = members.view().present.map(({ id }) => `"${id}"`).sort(compareText)
     return `${ids.length === 1 ? "only " : ""}${ids.join(", ")} ${ids.length === 1 ? "is" : "are"} here`
   }
-  const wanted = expect === Infinity ? "a cluster that is there already" : `${expect} nodes, to form a cluster`
-  yield* info(`This node waits for ${wanted} (option "expect")`)
-  yield* Effect.sleep(EXPLAIN_MS)
+  const expectation = expect === Infinity ? "a cluster that is there already" : `${expect} nodes, to form a cluster`
+  yield* info(`This node waits for ${expectation} (option "expect")`)
+  yield* Effect.sleep(WARNING_DELAY_MS)
   if (replication.synced) return
   yield* warn(
-    `This node still waits for ${wanted}: ${here()}. Check its discovery, and whether the others reach each other` +
+    `This node still waits for ${expectation}: ${describePresentNodes()}. Check its discovery, and whether the others reach each other` +
       (expect === Infinity ? `; the first nodes of a new cluster must not have expect: "existing"` : "")
   )
 })
 
 const logWaitingVisitor = Effect.fnUntraced(function* (replication: Replication) {
-  yield* Effect.sleep(EXPLAIN_MS)
+  yield* Effect.sleep(WARNING_DELAY_MS)
   if (replication.synced) return
   yield* warn("This visitor still waits for a node of the cluster: check its discovery, and whether they run on gossip")
 })
@@ -90,47 +96,49 @@ export const catchUp = Effect.fnUntraced(function* (
   hasDialled: Latch.Latch = Latch.makeUnsafe(true)
 ) {
   const now = steadyMs(clock)
-  // Without a `formDelay`, a step ends as soon as the first dial has finished: a test's clock may stand still, or the next node
-  // may be starting.
-  const step = Effect.suspend(() =>
+  // Without a `formDelay`, a step ends as soon as the first round of dials has finished. Sleeping would be wrong,
+  // because a test's clock may stand still, or the next node may already be starting.
+  const awaitNextStep = Effect.suspend(() =>
     options.formDelayMs === 0 && !hasDialled.isOpen()
-      ? Effect.raceFirst(hasDialled.await, Effect.sleep(STEP_MS))
-      : Effect.sleep(STEP_MS)
+      ? Effect.raceFirst(hasDialled.await, Effect.sleep(POLL_INTERVAL_MS))
+      : Effect.sleep(POLL_INTERVAL_MS)
   )
-  let othersBefore = 0
-  let since = now()
-  let exchangedAt = 0
-  let turn = 0
+  let previousOtherCount = 0
+  let stableSinceMs = now()
+  let lastExchangeAtMs = 0
+  let exchangeCount = 0
   while (!replication.synced) {
     const others = members.view().present.filter(({ id }) => id !== members.self().id)
-    const isReady = hasDialled.isOpen() && !members.isOutside()
-    if (others.length !== othersBefore || !isReady) {
-      othersBefore = others.length
-      since = now()
+    const hasSearched = hasDialled.isOpen() && !members.isOutside()
+    if (others.length !== previousOtherCount || !hasSearched) {
+      previousOtherCount = others.length
+      stableSinceMs = now()
     }
-    const synced = others.filter((member) => member.synced)
-    if (synced.length > 0) {
-      if (now() - exchangedAt >= EXCHANGE_MS && !replication.isReceiving) {
-        exchangedAt = now()
-        // one peer at a time, since each sends its full state
-        replication.catchUpWith(synced[turn++ % synced.length]!.id)
+    const syncedPeers = others.filter((member) => member.synced)
+    if (syncedPeers.length > 0) {
+      if (now() - lastExchangeAtMs >= EXCHANGE_INTERVAL_MS && !replication.isReceiving) {
+        lastExchangeAtMs = now()
+        // The node asks one peer at a time, because each peer would send its full state.
+        replication.catchUpWith(syncedPeers[exchangeCount++ % syncedPeers.length]!.id)
       }
     } else if (
-      isReady && others.length + 1 >= options.expect && now() - since >= options.formDelayMs && isLowest(members)
+      hasSearched && others.length + 1 >= options.expect && now() - stableSinceMs >= options.formDelayMs &&
+      hasLowestId(members)
     ) {
-      // a new cluster's epochs start at the wall clock, above those of any earlier cluster
+      // The epochs of a new cluster start at the wall-clock time, so that they exceed the epochs of any earlier
+      // cluster.
       replication.floor = Math.max(replication.floor, clock.currentTimeMillisUnsafe())
       replication.caughtUp()
       break
     }
-    const stepAt = now()
-    yield* step
-    since += Math.max(0, now() - stepAt - STEP_MAX_MS)
+    const stepStartMs = now()
+    yield* awaitNextStep
+    stableSinceMs += Math.max(0, now() - stepStartMs - MAX_COUNTED_STEP_MS)
   }
   members.announce({ synced: true })
 })
 
-const isLowest = (members: GossipMembers): boolean => {
+const hasLowestId = (members: GossipMembers): boolean => {
   const self = members.self().id
   return members.view().present.every(({ id }) => compareText(self, id) <= 0)
 }

@@ -1,15 +1,19 @@
 /**
- * Keeps a node from joining a cluster whose release it can't mix with. The node that comes second sees that cluster, and
- * so forms none of its own, but never counts as synced. It still replicates, since each write waits for a second node.
+ * Prevents a node from joining a cluster that runs an incompatible release. The new node sees that cluster and
+ * therefore forms no cluster of its own, but it never becomes synced. It still replicates data, because each write
+ * waits for a second node.
  */
 import type { Members, ReleaseChecks } from "../../../src/membership/backend.ts"
 import { olderRelease } from "../../../src/protocol/rules/versions.ts"
 import type { Transport } from "../../../src/Transport.ts"
 
 export interface ReleaseGate {
-  /** Whether one of this node and the peer may join through the other. */
+  /** Whether this node may join through the peer, or the peer through this node. */
   readonly mayJoin: (peer: string) => boolean
-  /** Why this node can't join; `undefined` if no older node is the reason. */
+  /**
+   * Explains that a node of an older release prevents this node from joining, or returns `undefined` if no such node
+   * does.
+   */
   readonly outside: () => string | undefined
 }
 
@@ -28,8 +32,9 @@ export const makeReleaseGate = (
       if (member === undefined) return transport.peers().some(({ id, visitor }) => id === peer && visitor !== undefined)
       const isCompatible = releases.verdictOn(member) === "compatible"
       if (members().self().synced) return isCompatible || member.synced
-      // A node of the last release may have older nodes in its cluster.
-      return isCompatible && findOlder() === undefined && others().every((one) => releases.verdictOn(one) !== undefined)
+      // A peer of the previous release may have even older nodes in its cluster, so every member must be checked.
+      return isCompatible && findOlder() === undefined &&
+        others().every((other) => releases.verdictOn(other) !== undefined)
     },
     outside: () => {
       const older = members().self().synced ? undefined : findOlder()

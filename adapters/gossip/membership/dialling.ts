@@ -1,4 +1,6 @@
-/** Connects to the addresses from discovery and to unconnected members, and logs those that can't be reached. */
+/**
+ * Connects to the addresses from discovery and to unconnected members, and logs the addresses that can't be reached.
+ */
 import { Effect } from "effect"
 import type { Discovery } from "../../../src/Discovery.ts"
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
@@ -13,7 +15,7 @@ import { isOfFamily, unusedFamily } from "./addressFamilies.ts"
 export const DIAL_TIMEOUT_MS = 2000
 
 export interface DiallingParts {
-  /** Id of this node. */
+  /** The id of this node. */
   readonly self: string
   readonly transport: Transport
   readonly discovery: Discovery
@@ -21,51 +23,52 @@ export interface DiallingParts {
   readonly now: () => number
   readonly redialIntervalMs: number
   readonly members: () => ReadonlyArray<MemberRecord>
-  /** Called in each round with each peer that is already connected. */
+  /** Each round of dials calls this for every peer that is already connected. */
   readonly connected: (peer: string) => void
 }
 
 /**
- * Dials every address from discovery and every unconnected member; completes when each dial has succeeded or failed.
+ * Returns an effect that dials every address from discovery and every unconnected member. The effect completes when
+ * each dial has succeeded or failed.
  */
 export const makeDial = (
   { connected, dialler, discovery, members, now, redialIntervalMs, self, transport }: DiallingParts
 ): Effect.Effect<void> => {
-  const sharing = new Sharing()
-  let unused: string | undefined
-  const problems = new DialFailures(now)
-  // A refused connection is logged only if the next round is refused too, since the node may be about to start.
-  const logProblem = (error: TransportError): Effect.Effect<void> =>
-    problems.failed(error, error.reason === "Refused" ? redialIntervalMs : 0, "Still trying")
+  const sharedAddresses = new Sharing()
+  let loggedUnusedFamily: string | undefined
+  const failureLog = new DialFailures(now)
+  // A refused connection is logged only if the next round is refused too, because the node may be about to start.
+  const logFailure = (error: TransportError): Effect.Effect<void> =>
+    failureLog.failed(error, error.reason === "Refused" ? redialIntervalMs : 0, "Still trying")
 
   return Effect.gen(function* () {
-    const linked = new Set(transport.peers().map((peer) => peer.id))
-    for (const peer of linked) connected(peer)
-    const found = yield* discovery.addresses
-    const addresses = new Set(found)
-    const known = members()
-    for (const member of known) if (linked.has(member.id)) addresses.delete(member.address)
-    for (const member of known) {
-      // a member that has left returns by itself
+    const connectedIds = new Set(transport.peers().map((peer) => peer.id))
+    for (const peer of connectedIds) connected(peer)
+    const discoveredAddresses = yield* discovery.addresses
+    const addresses = new Set(discoveredAddresses)
+    const knownMembers = members()
+    for (const member of knownMembers) if (connectedIds.has(member.id)) addresses.delete(member.address)
+    for (const member of knownMembers) {
+      // A member that has left is not dialled, because it reconnects by itself if it returns.
       const isExpected = member.id !== self && member.status !== "left" && member.address !== ""
-      if (isExpected && !linked.has(member.id)) addresses.add(member.address)
+      if (isExpected && !connectedIds.has(member.id)) addresses.add(member.address)
     }
-    for (const line of sharing.look(known, linked.add(self), now())) yield* warn(line)
+    for (const line of sharedAddresses.look(knownMembers, connectedIds.add(self), now())) yield* warn(line)
     const failures = new Map<string, TransportError>()
     yield* Effect.forEach(
       addresses,
       (address) =>
         Effect.match(dialler.dial(address, DIAL_TIMEOUT_MS), {
-          onSuccess: () => problems.reached(address),
+          onSuccess: () => failureLog.reached(address),
           onFailure: (error) => void failures.set(address, error)
         }),
       { concurrency: 16, discard: true }
     )
-    const family = unusedFamily(found, new Set(failures.keys()))
-    if (family !== undefined && family !== unused) {
+    const family = unusedFamily(discoveredAddresses, new Set(failures.keys()))
+    if (family !== undefined && family !== loggedUnusedFamily) {
       yield* info(`No node answers by ${family}: that is fine if the nodes do not listen on it`)
     }
-    unused = family
-    for (const [address, error] of failures) if (!isOfFamily(family, address)) yield* logProblem(error)
+    loggedUnusedFamily = family
+    for (const [address, error] of failures) if (!isOfFamily(family, address)) yield* logFailure(error)
   })
 }

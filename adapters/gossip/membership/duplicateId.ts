@@ -1,6 +1,6 @@
 /**
- * Ensures that only one run of a node id takes part (R15): this node stays outside its cluster while another run with
- * its id is alive. Drives the state machine `Contest` over a transport.
+ * Ensures that only one run of a node id takes part in the cluster (protocol rule R15). This node stays outside its
+ * cluster while another run with its id is alive. This module drives the `Contest` state machine over a transport.
  */
 import { Effect, Latch, type Scope } from "effect"
 import { ALIVE_MS, Contest, type ContestOutput, type RunAnswer } from "../../../src/protocol/rules/runs.ts"
@@ -8,37 +8,48 @@ import type { Update } from "../../../src/protocol/rules/members.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { info, warn } from "../../../src/util/log.ts"
 
-/** How long a run that is outside stays connected to a member, to receive what it knows about the id. */
-const LISTEN_MS = 300
+/**
+ * How long a run that is outside the cluster stays connected to a member, in order to receive the member's record of
+ * the id.
+ */
+const STAY_CONNECTED_MS = 300
 
 export interface ContestingParts {
-  /** Id of this node. */
+  /** The id of this node. */
   readonly id: string
   readonly boot: number
   readonly transport: Transport
   readonly nowMs: () => number
-  /** Whether a member is connected. */
+  /** Whether this node is connected to at least one member. */
   readonly isConnected: () => boolean
-  /** Called when this node leaves the cluster to another run of its id; `isDisplaced`: it was a member. */
+  /**
+   * Runs when this node yields its place to another run of its id. `isDisplaced` is `true` if this node was already a
+   * member.
+   */
   readonly onStepOut: (isDisplaced: boolean) => void
-  /** Called when no other run is alive and this node may join; with a boot above `above` if given. */
+  /**
+   * Runs when no other run is alive, so that this node may join. If `above` is given, the node needs a higher boot than
+   * that.
+   */
   readonly onComeIn: (above: number | undefined) => void
 }
 
 export interface Contesting {
-  /** Whether this node sends nothing to members. */
+  /** Whether this node has yielded to another run of its id, and therefore sends nothing to members. */
   readonly isOutside: () => boolean
-  /** Why this node is outside; `undefined` if it is not. */
+  /** Explains why this node is outside the cluster, or returns `undefined` if it is inside. */
   readonly outside: () => string | undefined
-  /** A member reported a later run of this node's id. */
+  /** Handles a member's report of a later run of this node's id. */
   readonly onOtherRun: (run: Update) => void
-  /** Completes when this node has stepped out; from then on it looks for the other run. */
+  /**
+   * Completes when this node has yielded to another run. From then on, the node checks whether that run is still alive.
+   */
   readonly steppedOut: Effect.Effect<void>
-  /** All known addresses have been dialled. */
+  /** Records that all known addresses have been dialled. */
   readonly onDialRound: () => void
-  /** This node has joined a cluster. */
+  /** Records that this node has joined a cluster. */
   readonly joined: (boot: number) => void
-  /** This node continues under a new boot. */
+  /** Records that this node continues under a new boot. */
   readonly renewed: (boot: number) => void
 }
 
@@ -50,44 +61,48 @@ export const make = Effect.fnUntraced(function* (
   const fork = (effect: Effect.Effect<unknown>): void =>
     void Effect.runForkWith(context)(Effect.forkIn(effect, scope, { startImmediately: true }))
   const contest = new Contest(boot)
-  /** Address of the other run; empty if unknown. */
-  let address = ""
+  /** The address of the other run, or the empty string if the address is unknown. */
+  let otherRunAddress = ""
   let isLogged = false
   const steppedOut = Latch.makeUnsafe(false)
 
   const outside = (): string | undefined => {
     if (!contest.isOutside) return undefined
-    const other = `another node runs as "${id}"${address === "" ? "" : ` at ${address}`}`
+    const other = `another node runs as "${id}"${otherRunAddress === "" ? "" : ` at ${otherRunAddress}`}`
     return contest.isDisplaced
       ? `${other} and has taken the place of this one`
       : `${other}, and only one of them can take part`
   }
 
-  /** Logs why this node is outside, after a delay: a run that has just ended may seem alive for a moment. */
-  const report = Effect.gen(function* () {
+  /**
+   * Logs why this node is outside the cluster. The log waits first, because a run that has just ended may seem alive
+   * for a moment.
+   */
+  const warnIfStillOutside = Effect.gen(function* () {
     yield* Effect.sleep(ALIVE_MS)
-    const why = outside()
-    if (why === undefined || isLogged) return
+    const reason = outside()
+    if (reason === undefined || isLogged) return
     isLogged = true
     yield* warn(
-      `This node stays outside its cluster: ${why}. It joins by itself once the other has ended. ` +
+      `This node stays outside its cluster: ${reason}. It joins by itself once the other has ended. ` +
         "Stop one of the two, and give each an id of its own"
     )
   })
 
-  /** Dials the other run, only to find out whether it answers. */
-  const dialOtherRun = (at: string): Effect.Effect<void> =>
-    transport.connect(at).pipe(
+  /** Dials the other run, only to find out whether it is alive. */
+  const dialOtherRun = (address: string): Effect.Effect<void> =>
+    transport.connect(address).pipe(
       Effect.matchEffect({
         onSuccess: () => Effect.succeed<RunAnswer>("Silent"),
-        // the transport reports a run that answers as `contested`
+        // Success means that some other node has the address. If the other run responds, the transport calls
+        // `contested` instead.
         onFailure: ({ reason }) => Effect.succeed<RunAnswer>(reason === "Self" ? "Itself" : "Silent")
       }),
       Effect.timeoutOrElse({ duration: ALIVE_MS, orElse: () => Effect.succeed<RunAnswer>("Silent") }),
-      Effect.map((answer) => perform(contest.answered(answer)))
+      Effect.map((result) => applyOutputs(contest.answered(result)))
     )
 
-  const perform = (outputs: ReadonlyArray<ContestOutput>): void => {
+  const applyOutputs = (outputs: ReadonlyArray<ContestOutput>): void => {
     for (const output of outputs) {
       if (output._tag === "Ask") {
         fork(dialOtherRun(output.address))
@@ -95,7 +110,7 @@ export const make = Effect.fnUntraced(function* (
         transport.present?.({ boot: contest.boot, hasJoined: false })
         onStepOut(contest.isDisplaced)
         steppedOut.openUnsafe()
-        fork(report)
+        fork(warnIfStillOutside)
       } else {
         if (isLogged) fork(info(`The other node that ran as "${id}" has gone: this one joins`))
         isLogged = false
@@ -108,27 +123,28 @@ export const make = Effect.fnUntraced(function* (
   }
 
   transport.present?.({ boot, hasJoined: false })
-  const endEvents = transport.subscribe({
+  const unsubscribe = transport.subscribe({
     up: () => {
       contest.connected()
-      // members refuse the other run while this one is connected
-      if (contest.isOutside) fork(Effect.andThen(Effect.sleep(LISTEN_MS), Effect.sync(() => perform([]))))
+      // This node must disconnect soon, because members reject the other run while this run is connected.
+      if (contest.isOutside) fork(Effect.andThen(Effect.sleep(STAY_CONNECTED_MS), Effect.sync(() => applyOutputs([]))))
     },
     down: () => {},
     unreachable: () => {},
-    contested: (other) => perform(other === undefined ? contest.refused(isConnected(), nowMs()) : contest.met(other))
+    contested: (other) =>
+      applyOutputs(other === undefined ? contest.refused(isConnected(), nowMs()) : contest.met(other))
   })
-  yield* Effect.addFinalizer(() => Effect.sync(endEvents))
+  yield* Effect.addFinalizer(() => Effect.sync(unsubscribe))
 
   return {
     isOutside: () => contest.isOutside,
     outside,
     steppedOut: steppedOut.await,
     onOtherRun: (run) => {
-      address = run.address
-      perform(contest.reported(run))
+      otherRunAddress = run.address
+      applyOutputs(contest.reported(run))
     },
-    onDialRound: () => perform(contest.looked()),
+    onDialRound: () => applyOutputs(contest.looked()),
     joined: (boot) => {
       contest.joined()
       transport.present?.({ boot, hasJoined: true })

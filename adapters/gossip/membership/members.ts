@@ -28,29 +28,36 @@ import type { ResolvedGossipOptions } from "../Options.ts"
 
 /** Membership as the gossip backend uses it. */
 export interface GossipMembers extends Members {
-  /** Whether the run that wrote this section was evicted. */
+  /** Whether the run that wrote this section has been evicted. */
   readonly isForgotten: (section: SectionId) => boolean
-  /** Evicts the member that has been dead longest, if for at least `leastMs` (R11); returns its id. */
+  /**
+   * Evicts the member that has been dead longest, if it has been dead for at least `leastMs`, and returns its id
+   * (protocol rule R11).
+   */
   readonly forgetLongestDead: (leastMs: number) => string | undefined
-  /** Evicts a member; `false` if it is not dead, or has a connection. */
+  /** Evicts a member. Returns `false` if the member is not dead, or is still connected. */
   readonly forget: (id: string) => boolean
   /**
-   * Dials every address from discovery and every unconnected member; completes when each dial has succeeded or failed.
+   * Dials every address from discovery and every unconnected member, and completes when each dial has succeeded or
+   * failed.
    */
   readonly dial: Effect.Effect<void>
-  /** Completes when discovery may have new addresses; `undefined` if it does not notify. */
+  /** Completes when discovery may have new addresses. The field is `undefined` if discovery doesn't report changes. */
   readonly discoveryChanged: Effect.Effect<void> | undefined
-  /** Ids of the members for which data is retained: live ones, and dead ones until their eviction is confirmed. */
+  /**
+   * Returns the ids of the members for which data is retained: live members, and dead members until their eviction is
+   * confirmed.
+   */
   readonly awaited: () => ReadonlyArray<string>
   /** Whether the node that wrote this section was ever a member, as far as this node knows. */
   readonly isKnown: (section: SectionId) => boolean
-  /** Whether messages of a member are accepted: not after its eviction, until it rejoins (R11). */
+  /** Whether a member's messages are accepted. An evicted member is ignored until it rejoins (protocol rule R11). */
   readonly isAccepted: (id: string) => boolean
-  /** Whether this node stays outside the cluster because another run has its id (R15). */
+  /** Whether this node stays outside the cluster because another run has its id (protocol rule R15). */
   readonly isOutside: () => boolean
-  /** Completes when this node has stepped out of the cluster. */
+  /** Completes when this node has yielded its place in the cluster to another run of its id. */
   readonly steppedOut: Effect.Effect<void>
-  /** Continues under a new boot. */
+  /** Makes this node continue under a new boot. */
   readonly renew: (boot: number) => void
 }
 
@@ -59,9 +66,9 @@ export interface MembersEvents
   extends
     Pick<EngineEvents, "onChange" | "onForgotten" | "onForgets">,
     Pick<Contesting.ContestingParts, "onComeIn" | "onStepOut"> {
-  /** Called when this node learns that it was declared dead (R14). */
+  /** Runs when this node learns that it was declared dead (protocol rule R14). */
   readonly onDeclaredDead: () => void
-  /** Called after the eviction of another member (R11). */
+  /** Runs after another member has been evicted (protocol rule R11). */
   readonly onEvicted: () => void
 }
 
@@ -71,8 +78,8 @@ export const make = Effect.fnUntraced(function* (
   discovery: Discovery,
   options: ResolvedGossipOptions,
   hooks: MembersEvents,
-  /** Ids of nodes that have replicated data here. */
-  stored: () => Iterable<string>
+  /** Returns the ids of the nodes whose data is replicated on this node. */
+  nodesWithData: () => Iterable<string>
 ): Effect.fn.Return<GossipMembers, never, Scope.Scope> {
   const clock = yield* Clock.Clock
   const seed = yield* Random.nextIntBetween(1, 0x7fffffff)
@@ -85,25 +92,25 @@ export const make = Effect.fnUntraced(function* (
     { id, boot, incarnation: 0, status: "alive", address, synced: false, labels, cordoned },
     options.swim,
     seededRandom(seed),
-    stored
+    nodesWithData
   )
   const views = new Views(swim.roster.present(), options.joinGraceMs, now)
 
   const send = (to: string, message: SwimMessage): void => {
-    if (contesting.isOutside()) return
+    if (idContest.isOutside()) return
     transport.send(to, Channel.swim, msgpack.encode(encodeSwim(message)), "protocol")
   }
 
-  /** Sends a change to the visitors, which take no part in SWIM. */
+  /** Sends a member's change to the visitors, which take no part in SWIM. */
   const notifyVisitors = (member: MemberRecord): void => {
     for (const { id, visitor } of transport.peers()) {
       if (visitor !== undefined) send(id, { _tag: "Gossip", updates: [swim.roster.updateFor(member, now())] })
     }
   }
 
-  let wake = (): void => {}
+  let wakeTicker = (): void => {}
   const onChanged = (member: MemberRecord, before: MemberRecord | undefined): void => {
-    wake()
+    wakeTicker()
     if (member.id !== id && member.address !== "") transport.learn(member.id, member.address)
     if (before?.status === "dead" && !isGone(member.status)) redialing.seenAlive(member.id)
     views.change(swim.roster.present())
@@ -111,7 +118,8 @@ export const make = Effect.fnUntraced(function* (
     notifyVisitors(member)
     if (member.forgotten === true && before?.status === "dead" && before.forgotten !== true) {
       const deadMs = swim.roster.goneMs(member.id, now())
-      // at the regular end of `forgetAfter`, some members evict a moment earlier than others
+      // Only early evictions are reported. The margin exists because, after `forgetAfter`, some members evict a moment
+      // sooner than others.
       if (deadMs < 0.9 * options.swim.forgetAfterMs) hooks.onForgets(member.id, deadMs)
     }
     publish(changes, {
@@ -120,8 +128,8 @@ export const make = Effect.fnUntraced(function* (
     })
   }
 
-  const perform = (outputs: ReadonlyArray<SwimOutput>): void => {
-    const dropped: Array<string> = []
+  const applyOutputs = (outputs: ReadonlyArray<SwimOutput>): void => {
+    const newlyDeadIds: Array<string> = []
     let isDeclaredDead = false
     for (const output of outputs) {
       switch (output._tag) {
@@ -129,7 +137,7 @@ export const make = Effect.fnUntraced(function* (
           send(output.to, output.message)
           break
         case "OtherRun":
-          contesting.onOtherRun(output.run)
+          idContest.onOtherRun(output.run)
           break
         case "Seen":
           redialing.seenAlive(output.id)
@@ -144,21 +152,21 @@ export const make = Effect.fnUntraced(function* (
           isDeclaredDead = true
           break
         case "Changed":
-          // a connection may outlive the death of its member, for instance in a partition. Closed and dialled anew, it
-          // starts with a full exchange, in which a live member refutes its death
-          if (output.member.status === "dead" && output.before?.status !== "dead") dropped.push(output.member.id)
+          // A connection may outlive the death of its member, for example in a network partition, so it is closed. A
+          // new connection starts with a full exchange, in which a live member refutes its death.
+          if (output.member.status === "dead" && output.before?.status !== "dead") newlyDeadIds.push(output.member.id)
           onChanged(output.member, output.before)
       }
     }
-    for (const dead of dropped) {
-      transport.disconnect(dead, "it was declared dead")
-      redialing.died(dead)
+    for (const deadId of newlyDeadIds) {
+      transport.disconnect(deadId, "it was declared dead")
+      redialing.died(deadId)
     }
-    // last, because the hook may announce a change, which must not overtake the refutation
+    // This hook runs last because it may announce a change, which must not overtake the refutation.
     if (isDeclaredDead) hooks.onDeclaredDead()
   }
 
-  const contesting = yield* Contesting.make({
+  const idContest = yield* Contesting.make({
     id,
     boot,
     transport,
@@ -166,11 +174,11 @@ export const make = Effect.fnUntraced(function* (
     isConnected: () => transport.peers().some((peer) => swim.roster.living(peer.id) !== undefined),
     onStepOut: (isDisplaced) => {
       hooks.onStepOut(isDisplaced)
-      if (swim.self.synced) perform(swim.announce({ synced: false }))
+      if (swim.self.synced) applyOutputs(swim.announce({ synced: false }))
     },
-    onComeIn: (above) => {
-      hooks.onComeIn(above)
-      for (const peer of transport.peers()) perform(swim.linkUp(peer.id))
+    onComeIn: (bootToExceed) => {
+      hooks.onComeIn(bootToExceed)
+      for (const peer of transport.peers()) applyOutputs(swim.linkUp(peer.id))
     }
   })
   const dialler = new Dialler(transport, now, options.redialIntervalMs)
@@ -184,30 +192,33 @@ export const make = Effect.fnUntraced(function* (
     dial: (address, limitMs) => Effect.ignore(dialler.dial(address, Math.min(limitMs, DIAL_TIMEOUT_MS)))
   })
 
-  /** Skips failure detection while this node is outside: it sends no probes, so silence of its peers means nothing. */
-  const whileInside = (look: () => ReadonlyArray<SwimOutput>): void => {
-    if (!contesting.isOutside()) perform(look())
+  /**
+   * Skips failure detection while this node is outside the cluster. The node then sends no probes, so the silence of
+   * its peers means nothing.
+   */
+  const detectUnlessOutside = (detect: () => ReadonlyArray<SwimOutput>): void => {
+    if (!idContest.isOutside()) applyOutputs(detect())
   }
 
-  const endReceive = transport.receive(Channel.swim, (from, body) => {
+  const stopReceiving = transport.receive(Channel.swim, (from, body) => {
     if (from.visitor !== undefined) return
-    perform(swim.receive(from.id, decodeSwim(msgpack.decode(body)), now()))
+    applyOutputs(swim.receive(from.id, decodeSwim(msgpack.decode(body)), now()))
   })
-  const endEvents = transport.subscribe({
-    up: (peer) => perform(swim.linkUp(peer.id)),
-    down: (peer) => whileInside(() => swim.linkDown(peer.id, now())),
-    unreachable: (node, refused) => whileInside(() => swim.dialFailed(node, refused, now()))
+  const unsubscribe = transport.subscribe({
+    up: (peer) => applyOutputs(swim.linkUp(peer.id)),
+    down: (peer) => detectUnlessOutside(() => swim.linkDown(peer.id, now())),
+    unreachable: (node, refused) => detectUnlessOutside(() => swim.dialFailed(node, refused, now()))
   })
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
-      endReceive()
-      endEvents()
+      stopReceiving()
+      unsubscribe()
     })
   )
   yield* watchForStrictNodes(transport)
-  wake = yield* ticking({
+  wakeTicker = yield* ticking({
     everyMs: options.swim.probeTimeoutMs / 2,
-    tick: () => whileInside(() => swim.tick(now())),
+    tick: () => detectUnlessOutside(() => swim.tick(now())),
     isIdle: () => swim.members.size === 1,
     onResume: () => swim.resume(now())
   })
@@ -220,16 +231,17 @@ export const make = Effect.fnUntraced(function* (
     now,
     redialIntervalMs: options.redialIntervalMs,
     members: () => [...swim.members.values()],
-    // a connected peer that is unknown or dead is never probed, so a full exchange that was lost has to be repeated
+    // A connected peer that is unknown or dead is never probed, so a lost exchange of member lists has to be repeated
+    // here.
     connected: (peer) => {
-      if ((swim.members.get(peer)?.status ?? "dead") === "dead") perform(swim.linkUp(peer))
+      if ((swim.members.get(peer)?.status ?? "dead") === "dead") applyOutputs(swim.linkUp(peer))
     }
   })
 
   return {
     view: () => views.current,
     previous: () => views.previous,
-    member: (other) => swim.members.get(other),
+    member: (memberId) => swim.members.get(memberId),
     everyone: () => [...swim.members.values()],
     isGone: (section) => swim.roster.hasGone(section),
     awaited: () => swim.roster.awaited(),
@@ -237,30 +249,30 @@ export const make = Effect.fnUntraced(function* (
     isAccepted: (id) => swim.roster.isAccepted(id),
     isForgotten: (section) => swim.roster.forgotten(nodeOf(section))?.boot === bootOf(section),
     forgetLongestDead: (leastMs) => {
-      const longest = swim.roster.longestDead(leastMs, now())
-      if (longest !== undefined) perform(swim.evict(longest, now()))
-      return longest?.id
+      const longestDead = swim.roster.longestDead(leastMs, now())
+      if (longestDead !== undefined) applyOutputs(swim.evict(longestDead, now()))
+      return longestDead?.id
     },
-    forget: (other) => {
-      const member = swim.members.get(other)
-      if (member?.status !== "dead" || transport.peers().some((peer) => peer.id === other)) return false
-      perform(swim.evict(member, now()))
+    forget: (memberId) => {
+      const member = swim.members.get(memberId)
+      if (member?.status !== "dead" || transport.peers().some((peer) => peer.id === memberId)) return false
+      applyOutputs(swim.evict(member, now()))
       return true
     },
     self: () => swim.self,
     announce: (change) => {
-      if (change.synced === true) contesting.joined(swim.self.boot)
-      perform(swim.announce(change))
+      if (change.synced === true) idContest.joined(swim.self.boot)
+      applyOutputs(swim.announce(change))
     },
-    outside: contesting.outside,
-    isOutside: contesting.isOutside,
-    steppedOut: contesting.steppedOut,
+    outside: idContest.outside,
+    isOutside: idContest.isOutside,
+    steppedOut: idContest.steppedOut,
     renew: (boot) => {
-      contesting.renewed(boot)
-      perform(swim.renew(boot))
+      idContest.renewed(boot)
+      applyOutputs(swim.renew(boot))
     },
     changes: Stream.fromPubSub(changes),
-    dial: Effect.andThen(dial, Effect.sync(contesting.onDialRound)),
+    dial: Effect.andThen(dial, Effect.sync(idContest.onDialRound)),
     discoveryChanged: discovery.changed
   }
 })

@@ -1,20 +1,24 @@
 /**
- * Redials dead members, often at first, so that a cluster heals soon after a short network cut. A member that another
- * node sees alive is dialled at once. Runs beside the periodic dials of all addresses.
+ * Redials dead members, frequently at first, so that a cluster heals soon after a short network outage. A member that
+ * another node reports as alive is dialled immediately. These dials are in addition to the periodic dials of all
+ * addresses.
  */
 import { Effect, FiberMap, type Scope, Semaphore } from "effect"
 import { Redials } from "../swim/redials.ts"
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 
-/** Limits for concurrent dials: to members that no peer reaches, and to those that a peer reaches. */
-const MAX_UNREACHABLE = 32
-const MAX_REACHABLE = 16
+/**
+ * The limits on concurrent dials. Members that a peer can reach have their own limit, so that they don't queue behind
+ * the others.
+ */
+const MAX_DIALS_TO_UNREACHABLE = 32
+const MAX_DIALS_TO_REACHABLE = 16
 
 export interface Redialing {
-  /** A member was declared dead: starts to redial it. */
+  /** Starts to redial a member that was declared dead. */
   readonly died: (id: string) => void
-  /** A peer sees this member alive: dials it at once. */
+  /** Immediately dials a member that a peer reports as alive. */
   readonly seenAlive: (id: string) => void
 }
 
@@ -23,53 +27,53 @@ export interface RedialingParts {
   readonly now: () => number
   readonly random: () => number
   readonly members: () => ReadonlyMap<string, MemberRecord>
-  /** Time since a member's death. */
+  /** Returns the time since a member's death. */
   readonly deadMs: (id: string) => number
   readonly isConnected: (id: string) => boolean
-  /** Dials an address; completes on failure, too. */
-  readonly dial: (address: string, limitMs: number) => Effect.Effect<void>
+  /** Dials an address. The effect succeeds even if the dial fails. */
+  readonly dial: (address: string, timeoutMs: number) => Effect.Effect<void>
 }
 
 export const make = Effect.fnUntraced(function* (
   { deadMs, dial, isConnected, members, now, options, random }: RedialingParts
 ): Effect.fn.Return<Redialing, never, Scope.Scope> {
-  const redialling = yield* FiberMap.makeRuntime<never, string>()
-  const reaching = yield* FiberMap.makeRuntime<never, string>()
-  const minMs = options.swim.probeTimeoutMs / 2
-  const redials = new Redials(minMs, options.redialIntervalMs, random)
-  const unreachable = Semaphore.makeUnsafe(MAX_UNREACHABLE)
-  const reachable = Semaphore.makeUnsafe(MAX_REACHABLE)
+  const runRedialLoop = yield* FiberMap.makeRuntime<never, string>()
+  const runImmediateDial = yield* FiberMap.makeRuntime<never, string>()
+  const minIntervalMs = options.swim.probeTimeoutMs / 2
+  const redials = new Redials(minIntervalMs, options.redialIntervalMs, random)
+  const unreachableDialSlots = Semaphore.makeUnsafe(MAX_DIALS_TO_UNREACHABLE)
+  const reachableDialSlots = Semaphore.makeUnsafe(MAX_DIALS_TO_REACHABLE)
 
-  const dead = (): number => {
+  const countDead = (): number => {
     let count = 0
     for (const { status } of members().values()) if (status === "dead") count++
     return count
   }
 
-  const dialOne = (id: string, limitMs: number): Effect.Effect<void> =>
+  const dialMember = (id: string, timeoutMs: number): Effect.Effect<void> =>
     Effect.suspend(() => {
       const address = members().get(id)?.address ?? ""
-      return address === "" || isConnected(id) ? Effect.void : dial(address, limitMs)
+      return address === "" || isConnected(id) ? Effect.void : dial(address, timeoutMs)
     })
 
   const redial = (id: string): Effect.Effect<void> =>
     Effect.gen(function* () {
       while (true) {
-        const next = redials.next(id, deadMs(id), dead())
+        const next = redials.next(id, deadMs(id), countDead())
         if (next === undefined) return
         yield* Effect.sleep(next.afterMs)
         if (members().get(id)?.status !== "dead") return
-        yield* unreachable.withPermit(dialOne(id, next.limitMs))
+        yield* unreachableDialSlots.withPermit(dialMember(id, next.limitMs))
       }
     })
 
   const dialNow = (id: string): void =>
-    void reaching(id, reachable.withPermit(dialOne(id, 2 * minMs)), { onlyIfMissing: true })
+    void runImmediateDial(id, reachableDialSlots.withPermit(dialMember(id, 2 * minIntervalMs)), { onlyIfMissing: true })
 
   return {
     died: (id) => {
       redials.died(id, now())
-      redialling(id, redial(id))
+      runRedialLoop(id, redial(id))
     },
     seenAlive: dialNow
   }

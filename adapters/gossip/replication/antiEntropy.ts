@@ -1,6 +1,6 @@
 /**
- * Runs anti-entropy: passes received messages and connection changes to `Replication`, and compares copies with one
- * peer after the other.
+ * Runs anti-entropy. This module passes received messages and connection changes to `Replication`, and periodically
+ * compares this node's state with each peer in turn.
  */
 import { Clock, Effect } from "effect"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
@@ -11,7 +11,10 @@ import { type Ticker, tidyMs } from "../../../src/util/ticking.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 import type { Replication } from "./replication.ts"
 
-/** `tend` is called after each comparison; writes wake the `ticker`. */
+/**
+ * Starts the periodic comparisons, and calls `tend` after each one. An idle `ticker` is woken by writes and new
+ * connections.
+ */
 export const drive = Effect.fnUntraced(function* (
   ticker: Ticker,
   replication: Replication,
@@ -22,26 +25,26 @@ export const drive = Effect.fnUntraced(function* (
 ) {
   const nowMs = steadyMs(yield* Clock.Clock)
   const context = yield* Effect.context<never>()
-  let turn = 0
-  let written = 0
-  let writtenBefore = 0
+  let tickCount = 0
+  let ownVersion = 0
+  let previousOwnVersion = 0
   yield* ticker.drive({
     everyMs: options.syncIntervalMs,
     tick: () => {
-      const linked = replication.linked()
-      const peer = linked[turn++ % Math.max(1, linked.length)]
+      const connectedIds = replication.linked()
+      const peer = connectedIds[tickCount++ % Math.max(1, connectedIds.length)]
       if (peer !== undefined) replication.compareWith(peer)
       replication.sweep(nowMs())
       replication.prune()
       tend()
-      writtenBefore = written
-      written = replication.replica.version(replication.replica.own)
+      previousOwnVersion = ownVersion
+      ownVersion = replication.replica.version(replication.replica.own)
     },
-    isIdle: () => written === writtenBefore && isAlone(),
+    isIdle: () => ownVersion === previousOwnVersion && isAlone(),
     restMs: tidyMs
   })
-  const endReceive = transport.receive(Channel.sync, (from, body) => replication.receive(from, body))
-  const endEvents = transport.subscribe({
+  const stopReceiving = transport.receive(Channel.sync, (from, body) => replication.receive(from, body))
+  const unsubscribe = transport.subscribe({
     up: (peer) => {
       replication.linkUp(peer)
       ticker.wake()
@@ -52,8 +55,8 @@ export const drive = Effect.fnUntraced(function* (
   for (const peer of transport.peers()) replication.linkUp(peer)
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
-      endReceive()
-      endEvents()
+      stopReceiving()
+      unsubscribe()
       replication.outlive((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
     })
   )

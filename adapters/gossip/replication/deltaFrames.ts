@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes frames with replicated entries, without an object for each entry. The bytes are the same as those of
- * `encodeSync`.
+ * Encodes and decodes frames of replicated entries without allocating an object for each entry. The bytes are the same
+ * as those that `encodeSync` produces.
  */
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
 import { EntryWriter } from "../../../src/protocol/wire/entryWriter.ts"
@@ -11,52 +11,55 @@ import { allocate } from "../../../src/protocol/wire/slabs.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { decodeSync, encodeSync, type SyncMessage } from "../frames.ts"
 
-const DELTAS = 2
-/** The header of an array of five: a message with deltas, and each delta. */
-const FIVE = 0x95
+const DELTAS_TAG = 2
+/** The MessagePack header of an array with five elements. A `Deltas` message and each of its deltas are such arrays. */
+const ARRAY_OF_FIVE = 0x95
 
 /** Decodes a frame. Throws if it is not exactly one well-formed message. */
 export const unpackSync = (frame: Uint8Array): SyncMessage =>
-  frame[0] === FIVE && frame[1] === DELTAS ? readDeltas(frame) : decodeSync(msgpack.decode(frame))
+  frame[0] === ARRAY_OF_FIVE && frame[1] === DELTAS_TAG ? readDeltas(frame) : decodeSync(msgpack.decode(frame))
 
 const readDeltas = (frame: Uint8Array): SyncMessage => {
-  let at = 2
-  const next = (): unknown => {
-    const [value, end] = msgpack.decodePart(frame, at)
-    at = end
+  let offset = 2
+  const readValue = (): unknown => {
+    const [value, end] = msgpack.decodePart(frame, offset)
+    offset = end
     return value
   }
-  const length = (): number => {
-    const token = frame[at++] ?? 0
+  const readArrayLength = (): number => {
+    const token = frame[offset++] ?? 0
     if (token >= 0x90 && token < 0xa0) return token & 0x0f
-    const bytes = token === 0xdc ? 2 : token === 0xdd ? 4 : fail("an array")
+    const lengthBytes = token === 0xdc ? 2 : token === 0xdd ? 4 : fail("an array")
     let value = 0
-    for (let i = 0; i < bytes; i++) value = value * 256 + (frame[at++] ?? 0)
+    for (let i = 0; i < lengthBytes; i++) value = value * 256 + (frame[offset++] ?? 0)
     return value
   }
   const deltas: Array<AnyDelta> = []
-  for (let left = length(); left > 0; left--) {
-    if (frame[at++] !== FIVE) fail("an array of 5")
-    const section = asSection(next())
-    const from = asCount(next())
-    const to = asCount(next())
-    const swept = asCount(next())
-    const items = length()
-    if (items % 3 !== 0) fail("keys with versions and values")
-    const entries = PackedEntries.check(frame.subarray(at), items / 3, from)
-    const last = entries.count === 0 ? from : entries.versionAt(entries.count - 1)
-    if (to < last) fail("a delta that ends at its last version")
-    at += entries.bytes.length
+  for (let remaining = readArrayLength(); remaining > 0; remaining--) {
+    if (frame[offset++] !== ARRAY_OF_FIVE) fail("an array of 5")
+    const section = asSection(readValue())
+    const from = asCount(readValue())
+    const to = asCount(readValue())
+    const swept = asCount(readValue())
+    const itemCount = readArrayLength()
+    if (itemCount % 3 !== 0) fail("keys with versions and values")
+    const entries = PackedEntries.check(frame.subarray(offset), itemCount / 3, from)
+    const lastVersion = entries.count === 0 ? from : entries.versionAt(entries.count - 1)
+    if (to < lastVersion) fail("a delta that ends at its last version")
+    offset += entries.bytes.length
     deltas.push({ section, from, to, swept, entries })
   }
-  const complete = asFlag(next())
-  const floor = asCount(next())
-  const awaited = asFlag(next())
-  if (at !== frame.length) fail("nothing after the message")
+  const complete = asFlag(readValue())
+  const floor = asCount(readValue())
+  const awaited = asFlag(readValue())
+  if (offset !== frame.length) fail("nothing after the message")
   return { _tag: "Deltas", deltas, complete, floor, awaited }
 }
 
-/** Encodes a message. With `lend` the frame may belong to the transport, and must be sent once only. */
+/**
+ * Encodes a message. If `lend` is given, the frame may be in a buffer of the transport, and must then be sent only
+ * once.
+ */
 export const packSync = (message: SyncMessage, lend?: Transport["lend"]): Uint8Array => {
   const isPacked = message._tag === "Deltas" && message.deltas.some(({ entries }) => entries instanceof PackedEntries)
   return isPacked ? packDeltas(message, lend) : msgpack.encode(encodeSync(message))
@@ -70,10 +73,11 @@ const packDeltas = (
 ): Uint8Array => {
   writer.setBack(0)
   writer.array(5)
-  writer.value(DELTAS)
+  writer.value(DELTAS_TAG)
   writer.array(deltas.length)
-  // the entries are copied only once, to where they belong between the other fields
-  const gaps = deltas.map(({ entries, from, section, swept, to }) => {
+  // The writer gets only the small fields. The entries are inserted between them below, so that they are copied only
+  // once.
+  const insertions = deltas.map(({ entries, from, section, swept, to }) => {
     const { bytes, count } = entries instanceof PackedEntries ? entries : PackedEntries.of(entries)
     writer.array(5)
     for (const field of [section, from, to, swept]) writer.value(field)
@@ -81,16 +85,16 @@ const packDeltas = (
     return { at: writer.size, bytes }
   })
   for (const field of [complete, floor, awaited]) writer.value(field)
-  const size = gaps.reduce((sum, { bytes }) => sum + bytes.length, writer.size)
+  const size = insertions.reduce((sum, { bytes }) => sum + bytes.length, writer.size)
   const frame = lend?.(size) ?? allocate(size)
   const fields = writer.buffer
-  let read = 0
-  let written = 0
-  for (const { at, bytes } of gaps) {
-    while (read < at) frame[written++] = fields[read++]!
-    frame.set(bytes, written)
-    written += bytes.length
+  let readOffset = 0
+  let writeOffset = 0
+  for (const { at: offset, bytes } of insertions) {
+    while (readOffset < offset) frame[writeOffset++] = fields[readOffset++]!
+    frame.set(bytes, writeOffset)
+    writeOffset += bytes.length
   }
-  while (read < writer.size) frame[written++] = fields[read++]!
+  while (readOffset < writer.size) frame[writeOffset++] = fields[readOffset++]!
   return frame
 }

@@ -1,33 +1,41 @@
-/** Selects what a peer lacks of the replicated state, given its digest and the parts that are on their way to it. */
+/**
+ * Selects the replicated data that a peer lacks, based on the peer's digest and the parts that are still in flight to
+ * the peer.
+ */
 import type { AnyDelta, VersionVector } from "../../../src/protocol/rules/deltas.ts"
 import type { SectionId } from "../../../src/protocol/rules/ids.ts"
 import type { Replica } from "../../../src/protocol/rules/replica.ts"
 import { shownTo } from "../../../src/protocol/rules/visitors.ts"
 import type { PeerState } from "./peerKnowledge.ts"
 
-/** Time after which a part that was not acknowledged counts as lost. */
+/** The time after which an unacknowledged part counts as lost. */
 export const IN_FLIGHT_MS = 500
 
 export interface StatePart {
   readonly deltas: ReadonlyArray<AnyDelta>
-  /** Whether the peer has everything after it. */
+  /** Whether this is the last part, so that the peer lacks nothing once the part has arrived. */
   readonly complete: boolean
 }
 
-/** The deltas that a peer with these versions lacks; for a visitor, only those that it may see. */
+/**
+ * Returns the deltas that a peer with these versions lacks. A visitor gets only the deltas that it is allowed to see.
+ */
 export const deltasFor = (
   replica: Replica,
   { visitor }: PeerState,
-  have: VersionVector,
+  peerVersions: VersionVector,
   maxBytes: number,
-  only?: SectionId,
+  onlySection?: SectionId,
   buried?: VersionVector
 ): ReadonlyArray<AnyDelta> =>
   visitor === undefined || typeof visitor.may === "string"
-    ? replica.packedFor(have, maxBytes, only, buried)
-    : shownTo(visitor, replica.deltasFor(have, maxBytes, only, buried))
+    ? replica.packedFor(peerVersions, maxBytes, onlySection, buried)
+    : shownTo(visitor, replica.deltasFor(peerVersions, maxBytes, onlySection, buried))
 
-/** The next part for a peer, which is recorded as sent; `undefined` if it lacks nothing besides what is on its way. */
+/**
+ * Returns the next part for a peer, and records the part as sent. Returns `undefined` if everything that the peer lacks
+ * is already in flight.
+ */
 export const nextPart = (
   replica: Replica,
   peer: PeerState,
@@ -35,27 +43,30 @@ export const nextPart = (
   maxBytes: number,
   nowMs: number
 ): StatePart | undefined => {
-  const have = expectedVersions(peer, versions, nowMs)
-  const deltas = deltasFor(replica, peer, have, maxBytes, undefined, buried)
+  const peerVersions = expectedVersions(peer, versions, nowMs)
+  const deltas = deltasFor(replica, peer, peerVersions, maxBytes, undefined, buried)
   if (deltas.length === 0) return undefined
   const complete = deltas.every(({ section, to }) => to >= replica.version(section)) &&
     [...replica.versions()].every(([id, version]) =>
-      (have.get(id) ?? 0) >= version || (buried.get(id) ?? -1) >= version ||
+      (peerVersions.get(id) ?? 0) >= version || (buried.get(id) ?? -1) >= version ||
       deltas.some(({ section }) => section === id)
     )
   for (const { section, to } of deltas) peer.inFlight.set(section, to)
   peer.inFlightSinceMs = nowMs
-  const own = deltas.find(({ section }) => section === replica.own)
-  if (own !== undefined) peer.sent = own.to
+  const ownDelta = deltas.find(({ section }) => section === replica.own)
+  if (ownDelta !== undefined) peer.sent = ownDelta.to
   peer.awaitingAck = !complete
   return { deltas, complete }
 }
 
-/** The versions that a peer will have once recent deltas have arrived: its digest may have crossed them. */
+/**
+ * Returns the versions that a peer will have once the deltas in flight have arrived. The peer may have sent its digest
+ * before it received them.
+ */
 const expectedVersions = (peer: PeerState, versions: VersionVector, nowMs: number): VersionVector => {
   if (nowMs - peer.inFlightSinceMs > IN_FLIGHT_MS) peer.inFlight.clear()
   if (peer.inFlight.size === 0) return versions
-  const have = new Map(versions)
-  for (const [section, to] of peer.inFlight) have.set(section, Math.max(to, have.get(section) ?? 0))
-  return have
+  const peerVersions = new Map(versions)
+  for (const [section, to] of peer.inFlight) peerVersions.set(section, Math.max(to, peerVersions.get(section) ?? 0))
+  return peerVersions
 }

@@ -1,57 +1,64 @@
 /**
- * The full state arrives in parts. They are merged one at a time, with a break after each, so that a node answers calls while
- * it learns. Later messages of the same peer wait until then, as if the network had delayed them.
+ * Paces the merging of a full state, which arrives in parts. The parts are merged one at a time, with a yield to the
+ * event loop after each, so that the node can handle calls while it catches up. Later messages from the same peer wait
+ * behind the parts, as if the network had delayed them.
  */
 import type { After } from "../../../src/util/alarms.ts"
 
-/** Size of a part: the sender takes about a ms for each, and so does the receiver once it has many names. */
+/**
+ * The size of a part. The sender needs about a millisecond for each part, and so does a receiver that already has many
+ * names.
+ */
 export const PART_BYTES: number = 64 * 1024
-/** Parts on their way at once: the next ones arrive while the first is merged. */
+/** The number of parts in flight at one time, so that the next parts arrive while the first is being merged. */
 export const PARTS_UNDER_WAY = 4
 
-/** No more than this many messages wait for another turn. */
-const MAX_WAITING = 256
+/** The maximum length of the queue. Beyond this length, parts are merged without yielding to the event loop. */
+const MAX_QUEUED = 256
 
-interface Arrived {
+interface QueuedMessage {
   readonly from: string
   readonly isPart: boolean
-  /** Returns `false` if it has to be called again, in another turn. */
+  /** Handles the message. Returns `false` if work is left, so that the function must be called again. */
   readonly take: () => boolean
 }
 
 export class ArrivedParts {
   readonly #after: After
-  /** In order of arrival; the first one may be under way. */
-  readonly #waiting: Array<Arrived> = []
+  /** The messages in order of arrival. The first message may be partly handled. */
+  readonly #queue: Array<QueuedMessage> = []
 
   constructor(after: After) {
     this.#after = after
   }
 
-  /** Takes a message at once, unless it is a part, or follows one of the same peer that still waits. */
-  receive(from: string, isPart: boolean, take: Arrived["take"]): void {
-    const waiting = this.#waiting
-    if (!isPart && !waiting.some((one) => one.from === from)) return void take()
-    waiting.push({ from, isPart, take })
-    if (waiting.length === 1) this.#after(0, () => this.#goOn())
+  /**
+   * Handles a message immediately, unless the message is a part or an earlier message from the same peer is still
+   * queued.
+   */
+  receive(from: string, isPart: boolean, take: QueuedMessage["take"]): void {
+    const queue = this.#queue
+    if (!isPart && !queue.some((queued) => queued.from === from)) return void take()
+    queue.push({ from, isPart, take })
+    if (queue.length === 1) this.#after(0, () => this.#drain())
   }
 
-  /** Takes the messages up to the next part. */
-  #goOn(): void {
-    const waiting = this.#waiting
+  /** Handles the queued messages up to and including the next part, and schedules the rest. */
+  #drain(): void {
+    const queue = this.#queue
     try {
-      for (let isMore = true; isMore && waiting.length > 0;) {
-        const { isPart, take } = waiting[0]!
-        isMore = !isPart || waiting.length > MAX_WAITING
-        let isOver = true
+      for (let shouldContinue = true; shouldContinue && queue.length > 0;) {
+        const { isPart, take } = queue[0]!
+        shouldContinue = !isPart || queue.length > MAX_QUEUED
+        let isHandled = true
         try {
-          isOver = take()
+          isHandled = take()
         } finally {
-          if (isOver) waiting.shift()
+          if (isHandled) queue.shift()
         }
       }
     } finally {
-      if (waiting.length > 0) this.#after(0, () => this.#goOn())
+      if (queue.length > 0) this.#after(0, () => this.#drain())
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Tracks which versions each peer has reported. Garbage collection relies on it: nothing is deleted that a member may
- * lack (PROTOCOL R9, R10).
+ * Tracks which versions each peer has reported. Garbage collection relies on these reports, so that it deletes nothing
+ * that a member may still lack (protocol rules R9 and R10).
  */
 import type { SectionId } from "../../../src/protocol/rules/ids.ts"
 import type { Visitor } from "../../../src/protocol/rules/visitors.ts"
@@ -8,61 +8,64 @@ import type { VersionVector } from "../../../src/protocol/rules/deltas.ts"
 import type { Replica } from "../../../src/protocol/rules/replica.ts"
 
 export interface PeerState {
-  /** Set for a visitor: it receives data, and its reports about others are ignored. */
+  /**
+   * The peer's rights if the peer is a visitor. A visitor receives data, but its reports about other nodes are ignored.
+   */
   readonly visitor: Visitor | undefined
-  /** Versions that the peer has reported on this connection; `undefined` before its first digest. */
+  /** The versions that the peer has reported on this connection, or `undefined` before its first digest. */
   versions: Map<SectionId, number> | undefined
-  /** Time of that report. */
+  /** When the peer last reported its versions. */
   reportedAtMs: number
-  /** Sections that the peer has dropped, as of its last digest. */
+  /** The sections that the peer has dropped, as of its last digest. */
   buried: VersionVector
-  /** How much of this node's section was sent to the peer, and how much it has acknowledged. */
+  /** The version up to which this node's section has been sent to the peer. */
   sent: number
+  /** The version up to which the peer has acknowledged this node's section. */
   confirmed: number
-  /** Version up to which an immediate acknowledgement was requested. */
+  /** The version up to which this node has requested an immediate acknowledgement. */
   ackRequested: number
-  /** A push was cut to bound its size: the rest follows after the acknowledgement. */
+  /** Whether the last push was truncated to limit its size. The rest follows after the peer's acknowledgement. */
   awaitingAck: boolean
-  /** Versions sent recently, which may have arrived after the peer's last digest was made. */
+  /** The recently sent version of each section. These deltas may have arrived after the peer made its last digest. */
   inFlight: Map<SectionId, number>
   inFlightSinceMs: number
 }
 
 export interface ReplicationView {
-  /** Ids of the other live members. */
+  /** Returns the ids of the other live members. */
   readonly others: () => ReadonlyArray<string>
-  /** Ids of all other members for which data is retained, dead ones included. */
+  /** Returns the ids of all other members for which data is retained, including dead members. */
   readonly everyone: () => ReadonlyArray<string>
   readonly isSyncedPeer: (node: string) => boolean
   /** Whether the node that wrote this section was ever a member. */
   readonly isKnown: (section: SectionId) => boolean
   readonly isGone: (section: SectionId) => boolean
-  /** Whether messages of a member are accepted: not after its eviction, until it rejoins (R11). */
+  /** Whether a member's messages are accepted. An evicted member is ignored until it rejoins (protocol rule R11). */
   readonly isAccepted: (node: string) => boolean
 }
 
-/** Answers which data is known to be stored on the other members. */
+/** Determines which data the other members are known to have stored. */
 export class PeerKnowledge {
   readonly #replica: Replica
   readonly #peers: ReadonlyMap<string, PeerState>
   readonly #view: ReplicationView
-  readonly #linked: () => ReadonlyArray<string>
+  readonly #connectedIds: () => ReadonlyArray<string>
 
   constructor(
     replica: Replica,
     peers: ReadonlyMap<string, PeerState>,
     view: ReplicationView,
-    linked: () => ReadonlyArray<string>
+    connectedIds: () => ReadonlyArray<string>
   ) {
     this.#replica = replica
     this.#peers = peers
     this.#view = view
-    this.#linked = linked
+    this.#connectedIds = connectedIds
   }
 
   /**
-   * Whether a peer has dropped at least this version of a dead section. It does so only once living sections have
-   * copies of the tombstones.
+   * Whether some peer has dropped a dead node's section at this node's version or later. A peer drops a section only
+   * after the sections of live nodes have copies of its tombstones.
    */
   isDischarged(section: SectionId): boolean {
     const version = this.#replica.version(section)
@@ -71,19 +74,21 @@ export class PeerKnowledge {
   }
 
   /**
-   * Whether a peer has dropped at least this version of a dead section, and this node has all that the peer had then. What
-   * superseded the section's claims is then here, too, or has been erased on purpose.
+   * Whether some peer has dropped a dead node's section at this node's version or later, and this node has all the data
+   * that the peer had at that time. Whatever superseded the section's claims has then reached this node too, or was
+   * erased on purpose.
    */
   isSuperseded(section: SectionId): boolean {
     const replica = this.#replica
-    const isHere = ([other, version]: readonly [SectionId, number]): boolean =>
+    const isStoredLocally = ([other, version]: readonly [SectionId, number]): boolean =>
       Math.max(replica.version(other), replica.buried.get(other) ?? 0) >= version
     return [...this.#peers.values()].some(({ buried, versions }) =>
-      (buried.get(section) ?? -1) >= replica.version(section) && versions !== undefined && [...versions].every(isHere)
+      (buried.get(section) ?? -1) >= replica.version(section) && versions !== undefined &&
+      [...versions].every(isStoredLocally)
     )
   }
 
-  /** Whether no member has this section any more, according to their reports. */
+  /** Whether every member has reported that it doesn't have this section. */
   isBuriedByAll(section: SectionId): boolean {
     return this.#view.everyone().every((id) => {
       const versions = this.#peers.get(id)?.versions
@@ -92,18 +97,20 @@ export class PeerKnowledge {
   }
 
   /**
-   * Whether every member has reported since `sinceMs` that it has these versions of all living sections, nothing that
-   * is missing here, and no section that this node has dropped.
+   * Whether every member has sent a report since `sinceMs` that meets three conditions. The member has the `wanted`
+   * versions of all live sections, it has no data that this node lacks, and it has no section that this node has
+   * dropped.
    */
-  haveAll(wanted: VersionVector, sinceMs: number, isLiving: (section: SectionId) => boolean): boolean {
+  haveAll(requiredVersions: VersionVector, sinceMs: number, isLiving: (section: SectionId) => boolean): boolean {
     return this.#view.everyone().every((id) => {
       const peer = this.#peers.get(id)
       if (peer?.versions === undefined || peer.reportedAtMs < sinceMs) return false
-      for (const [section, version] of wanted) {
+      for (const [section, version] of requiredVersions) {
         if (isLiving(section) && (peer.versions.get(section) ?? 0) < version) return false
       }
       for (const [section, version] of peer.versions) {
-        // a node known to others only may become a member here, and would then have to be asked too (H25)
+        // A node that only other members know may become a member here, and its report would then be needed too
+        // (protocol hazard H25).
         if (this.#replica.buried.has(section) || !this.#view.isKnown(section)) return false
         if (isLiving(section) && this.#replica.version(section) < version) return false
       }
@@ -111,17 +118,17 @@ export class PeerKnowledge {
     })
   }
 
-  /** Whether all members, dead ones included, have stored this version of a section. */
+  /** Whether all members, including dead members, have stored this version of a section. */
   seenByAll(section: SectionId, version: number): boolean {
     return this.#view.everyone().every((id) => (this.#peers.get(id)?.versions?.get(section) ?? 0) >= version)
   }
 
-  /** Whether all connected members have reported since `sinceMs`, and none has a newer version of this section. */
+  /** Whether all connected members have reported since `sinceMs`, and no member has a newer version of this section. */
   hasLatest(section: SectionId, sinceMs: number): boolean {
-    const linked = new Set(this.#linked())
+    const connectedIds = new Set(this.#connectedIds())
     return this.#view.others().every((id) => {
       const peer = this.#peers.get(id)
-      if (!linked.has(id)) return true
+      if (!connectedIds.has(id)) return true
       return peer?.versions !== undefined && peer.reportedAtMs >= sinceMs &&
         (peer.versions.get(section) ?? 0) <= this.#replica.version(section)
     })

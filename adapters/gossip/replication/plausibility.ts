@@ -1,13 +1,13 @@
 /**
- * Extracts the values by which an implausible message is detected: epochs from the future, and versions that this node
- * never wrote.
+ * Extracts the values that reveal an implausible message: epochs from the future, and versions that this node never
+ * wrote.
  */
 import type { NameEntry } from "../../../src/protocol/rules/claims.ts"
 import type { SectionId } from "../../../src/protocol/rules/ids.ts"
 import { PackedEntries } from "../../../src/protocol/wire/packedEntries.ts"
 import type { SyncMessage } from "../frames.ts"
 
-/** The highest epoch in a message. */
+/** Returns the highest epoch in a message. */
 export const highestEpoch = (message: SyncMessage): number => {
   if (message._tag === "Digest") return message.floor
   if (message._tag !== "Deltas") return 0
@@ -26,7 +26,7 @@ export const highestEpoch = (message: SyncMessage): number => {
   return highest
 }
 
-/** The version that a message gives for a section. */
+/** Returns the version that a message reports for a section, or 0 if the message doesn't mention the section. */
 export const reportedVersion = (section: SectionId, message: SyncMessage): number => {
   if (message._tag === "Digest") return message.versions.get(section) ?? 0
   return message._tag === "Deltas" ? message.deltas.find((delta) => delta.section === section)?.to ?? 0 : 0

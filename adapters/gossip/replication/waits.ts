@@ -1,20 +1,23 @@
 /**
- * Effects that wait until data has been replicated, to this node or another. Waiters for the same data share one retry
- * loop, and none times out while the data makes progress.
+ * Provides effects that wait until data has been replicated to this node or to another node. Waiters for the same data
+ * share one retry loop, and no waiter times out while the transfer makes progress.
  */
 import { Effect, Exit } from "effect"
 import { type After, type Alarm, Alarms } from "../../../src/util/alarms.ts"
 import { Unavailable } from "../../../src/SwormError.ts"
 
 export interface WaitTarget {
-  /** Name of the operation, for errors. */
+  /** The name of the operation, for error messages. */
   readonly operation: string
-  /** Groups the waiters for the same copy of the same section. */
+  /** Identifies the awaited data. Waiters with the same key share one queue and its retries. */
   readonly key: string
-  /** A number that rises with each part that arrives, up to a limit. */
+  /**
+   * Returns a number that increases with each part that arrives. The number is bounded, so a wait can't be extended
+   * forever.
+   */
   readonly progress: () => number
   readonly isReady: () => boolean
-  /** Whether the missing data is lost: the only node that had it has died. */
+  /** Whether the missing data is lost, because the only node that had it has died. */
   readonly isLost?: () => boolean
   /** Requests the data again, since a message may have been lost. */
   readonly retry: () => void
@@ -24,15 +27,18 @@ interface Waiter {
   readonly operation: string
   readonly isReady: () => boolean
   readonly resume: (exit: Exit.Exit<void, Unavailable>) => void
-  /** Start of the wait, by the queue's clock. */
+  /** When the wait began, according to the queue's `clockMs`. */
   readonly sinceMs: number
 }
 
-/** Waiters for the same data, in order of arrival. */
+/** The waiters for the same data, in order of arrival. */
 interface Queue {
   readonly target: WaitTarget
   readonly waiters: Set<Waiter>
-  /** A clock that does not count event-loop stalls: messages that arrived meanwhile are read afterwards. */
+  /**
+   * A clock that skips stalls of the event loop, so that a stall can't cause a timeout while the response is waiting to
+   * be read.
+   */
   clockMs: number
   checkedAtMs: number
   progress: number
@@ -41,9 +47,9 @@ interface Queue {
   alarm: Alarm | undefined
 }
 
-const RETRY_MS = 100
-/** Upper limit for the retry interval, since answers may be large and slow. */
-const RETRY_MS_MAX = 400
+const FIRST_RETRY_MS = 100
+/** The upper limit of the retry interval. The interval grows because responses may be large and slow. */
+const MAX_RETRY_MS = 400
 const TIMEOUT_MS = 5000
 
 export class ReplicationWaits {
@@ -63,7 +69,7 @@ export class ReplicationWaits {
   /** Completes all waiters whose data has arrived or is lost. */
   check(): void {
     for (const queue of this.#queues.values()) {
-      for (const waiter of queue.waiters) if (waiter.isReady()) this.#end(queue, waiter, Exit.void)
+      for (const waiter of queue.waiters) if (waiter.isReady()) this.#complete(queue, waiter, Exit.void)
       if (queue.waiters.size === 0 || queue.target.isLost?.() !== true) continue
       for (const waiter of queue.waiters) {
         this.#fail(queue, waiter, "its node died before another one stored the change")
@@ -76,14 +82,14 @@ export class ReplicationWaits {
     return Effect.callback<void, Unavailable>((resume) => {
       if (isReady()) return resume(Exit.void)
       const queue = this.#queues.get(target.key) ?? this.#makeQueue(target)
-      const sinceMs = queue.clockMs + this.#passedMs(queue)
+      const sinceMs = queue.clockMs + this.#elapsedSinceCheckMs(queue)
       const waiter: Waiter = { operation, isReady, resume, sinceMs }
       queue.waiters.add(waiter)
       return Effect.sync(() => this.#remove(queue, waiter))
     })
   }
 
-  /** Keeps the timeouts running on `after` once the node has shut down, so that pending waiters still end. */
+  /** Moves the timeouts to the scheduler `after` when the node shuts down, so that pending waiters still end. */
   outlive(after: After): void {
     this.#alarms.outlive(after)
   }
@@ -96,20 +102,20 @@ export class ReplicationWaits {
       checkedAtMs: this.#nowMs(),
       progress: target.progress(),
       progressAtMs: 0,
-      intervalMs: RETRY_MS,
+      intervalMs: FIRST_RETRY_MS,
       alarm: undefined
     }
     this.#queues.set(target.key, queue)
-    queue.alarm = this.#alarms.in(RETRY_MS, () => this.#retry(queue))
+    queue.alarm = this.#alarms.in(FIRST_RETRY_MS, () => this.#retry(queue))
     return queue
   }
 
-  #passedMs({ checkedAtMs, intervalMs }: Queue): number {
+  #elapsedSinceCheckMs({ checkedAtMs, intervalMs }: Queue): number {
     return Math.min(this.#nowMs() - checkedAtMs, 2 * intervalMs)
   }
 
   #retry(queue: Queue): void {
-    queue.clockMs += this.#passedMs(queue)
+    queue.clockMs += this.#elapsedSinceCheckMs(queue)
     queue.checkedAtMs = this.#nowMs()
     const progress = queue.target.progress()
     if (progress > queue.progress) {
@@ -117,25 +123,25 @@ export class ReplicationWaits {
       queue.progressAtMs = queue.clockMs
     } else {
       queue.target.retry()
-      queue.intervalMs = Math.min(2 * queue.intervalMs, RETRY_MS_MAX)
+      queue.intervalMs = Math.min(2 * queue.intervalMs, MAX_RETRY_MS)
     }
-    let leftMs = Infinity
+    let remainingMs = Infinity
     for (const waiter of queue.waiters) {
-      leftMs = TIMEOUT_MS - (queue.clockMs - Math.max(waiter.sinceMs, queue.progressAtMs))
-      if (leftMs > 0) break
+      remainingMs = TIMEOUT_MS - (queue.clockMs - Math.max(waiter.sinceMs, queue.progressAtMs))
+      if (remainingMs > 0) break
       this.#fail(queue, waiter, `no second node stored the change, nor anything else, for ${TIMEOUT_MS} ms`)
     }
-    // the retry may have completed all waiters
+    // The retry may have completed all waiters, which removes the queue.
     if (queue.waiters.size > 0) {
-      queue.alarm = this.#alarms.in(Math.min(queue.intervalMs, leftMs), () => this.#retry(queue))
+      queue.alarm = this.#alarms.in(Math.min(queue.intervalMs, remainingMs), () => this.#retry(queue))
     }
   }
 
   #fail(queue: Queue, waiter: Waiter, detail: string): void {
-    this.#end(queue, waiter, Exit.fail(new Unavailable({ operation: waiter.operation, detail })))
+    this.#complete(queue, waiter, Exit.fail(new Unavailable({ operation: waiter.operation, detail })))
   }
 
-  #end(queue: Queue, waiter: Waiter, exit: Exit.Exit<void, Unavailable>): void {
+  #complete(queue: Queue, waiter: Waiter, exit: Exit.Exit<void, Unavailable>): void {
     this.#remove(queue, waiter)
     waiter.resume(exit)
   }

@@ -18,7 +18,7 @@ export interface DetectorParts {
   readonly config: SwimConfig
   readonly random: () => number
   readonly send: (to: string, message: SwimMessage) => void
-  /** Recent updates that a ping carries. */
+  /** Returns the recent updates to piggyback on a ping to `target`. */
   readonly gossipFor: (target: string) => ReadonlyArray<Update>
   /** Applies a change that this node detected, and sends it to all members. */
   readonly disseminate: (update: Update, now: number) => void
@@ -31,7 +31,7 @@ export class Detector {
   readonly #health = new LocalHealth()
   readonly #probes: PendingProbes
   readonly #suspicions: Suspicions
-  #nextProbe = 0
+  #nextProbeAtMs = 0
 
   constructor(parts: DetectorParts) {
     this.#parts = parts
@@ -42,30 +42,33 @@ export class Detector {
   }
 
   tick(now: number): void {
-    this.#forgiveLag(now)
-    for (const [seq, probe] of this.#probes) this.#advance(seq, probe, now)
-    for (const [id, suspicion] of this.#suspicions.due(now)) this.#suspicionEnds(id, suspicion, now)
-    if (now < this.#nextProbe) return
-    this.#nextProbe = now + this.#config.probeIntervalMs * this.#health.factor
+    this.#compensateForStall(now)
+    for (const [seq, probe] of this.#probes) this.#advanceProbe(seq, probe, now)
+    for (const [id, suspicion] of this.#suspicions.due(now)) this.#onSuspicionTimeout(id, suspicion, now)
+    if (now < this.#nextProbeAtMs) return
+    this.#nextProbeAtMs = now + this.#config.probeIntervalMs * this.#health.factor
     const target = this.#probes.next(this.#roster.others(), this.#roster.members.size + 1)
     if (target !== undefined) this.#probe(target, now, undefined)
   }
 
-  /** Restarts the ticks after a pause without members. Probes keep the schedule that they would have had without it. */
+  /**
+   * Restarts the ticks, which pause while this node is alone. The probes continue on the schedule that they had before
+   * the pause.
+   */
   resume(now: number): void {
     this.#health.resume()
     const intervalMs = this.#config.probeIntervalMs * this.#health.factor
-    this.#nextProbe += Math.max(0, Math.ceil((now - this.#nextProbe) / intervalMs)) * intervalMs
+    this.#nextProbeAtMs += Math.max(0, Math.ceil((now - this.#nextProbeAtMs) / intervalMs)) * intervalMs
   }
 
-  /** Follows a change of a member's status. */
+  /** Updates the suspicions and probes after a member's status has changed. */
   changed({ id, status }: MemberRecord, now: number): void {
     if (status === "suspect") this.#suspicions.begin(id, now)
     else this.#suspicions.end(id)
     if (isGone(status)) this.#probes.drop(id)
   }
 
-  /** This node was wrongly suspected: it may be slow itself, so its timeouts grow. */
+  /** Lengthens this node's timeouts after it was wrongly suspected, because the node itself may be slow. */
   wronglySuspected(): void {
     this.#health.adjust(1)
   }
@@ -75,7 +78,7 @@ export class Detector {
     return this.#probes.seesRefused(id)
   }
 
-  /** Members that got no answer from a suspected member. */
+  /** Returns the ids of the members that got no response from a suspected member. */
   observers(id: string): Iterable<string> {
     return this.#suspicions.observers(id)
   }
@@ -85,24 +88,25 @@ export class Detector {
     if (id !== this.#roster.self.id && this.#roster.living(id) !== undefined && !this.#probes.isProbed(id)) {
       this.#probe(id, now, undefined)
     } else {
-      // the pending ping was lost with the connection: sending it again dials the member
+      // Any pending ping was lost with the connection. Sending the ping again makes the transport dial the member.
       for (const [seq] of this.#probes.of(id)) this.#parts.send(id, { _tag: "Ping", seq, updates: [] })
     }
   }
 
-  /** Handles a failed dial; `refused`: nothing listens at the address. */
+  /** Handles a failed dial. `refused` means that nothing listens at the member's address. */
   dialFailed(id: string, refused: boolean, now: number): void {
     if (refused) {
       for (const [seq, probe] of this.#probes.of(id)) {
         if (probe.refusedHere) continue
         probe.refusedHere = true
-        const isSeenByTwo = probe.refusedThere || this.#suspicions.hasOtherObserver(id, this.#roster.self.id)
-        if (probe.requestedBy !== undefined) this.#report(seq, probe, "refused")
-        else if (isSeenByTwo || this.#roster.helpers(id).length === 0) this.declareDead(id, now)
+        const hasSecondObserver = probe.refusedThere || this.#suspicions.hasOtherObserver(id, this.#roster.self.id)
+        if (probe.requestedBy !== undefined) this.#reportToRequester(seq, probe, "refused")
+        else if (hasSecondObserver || this.#roster.helpers(id).length === 0) this.declareDead(id, now)
         else this.#probeIndirectly(seq, probe, now)
       }
     } else {
-      // a reset or a timeout may come from a listener that is closing or busy: the next dial shows which
+      // A reset or a timeout may come from a listener that is closing, or from one that is only busy. The next dial
+      // shows which.
       for (const [, probe] of this.#probes.of(id)) probe.resend = true
     }
   }
@@ -110,21 +114,21 @@ export class Detector {
   // ---- probing
 
   /**
-   * Extends all deadlines by the time that this node's event loop was stalled: the missed acks were not the members'
-   * fault (Lifeguard's local health).
+   * Extends all deadlines by the time for which this node's event loop was stalled, because the members are not to
+   * blame for the missed acks. Lifeguard calls this local health awareness.
    */
-  #forgiveLag(now: number): void {
-    const lag = this.#health.lag(now, this.#config.probeTimeoutMs / 2)
-    if (lag === 0) return
-    this.#probes.delay(lag)
-    this.#suspicions.delay(lag)
+  #compensateForStall(now: number): void {
+    const lagMs = this.#health.lag(now, this.#config.probeTimeoutMs / 2)
+    if (lagMs === 0) return
+    this.#probes.delay(lagMs)
+    this.#suspicions.delay(lagMs)
   }
 
-  /** Handles a PingReq: pings `target` on behalf of `asker`. */
-  probeFor(asker: string, seq: number, target: string, now: number): void {
-    if (target === this.#roster.self.id) this.#parts.send(asker, { _tag: "Nack", seq, outcome: "answered" })
-    else if (this.#probes.seesRefused(target)) this.#parts.send(asker, { _tag: "Nack", seq, outcome: "refused" })
-    else if (this.#roster.living(target) !== undefined) this.#probe(target, now, { id: asker, seq })
+  /** Handles a `PingReq` by pinging `target` on behalf of `requester`. */
+  probeFor(requester: string, seq: number, target: string, now: number): void {
+    if (target === this.#roster.self.id) this.#parts.send(requester, { _tag: "Nack", seq, outcome: "answered" })
+    else if (this.#probes.seesRefused(target)) this.#parts.send(requester, { _tag: "Nack", seq, outcome: "refused" })
+    else if (this.#roster.living(target) !== undefined) this.#probe(target, now, { id: requester, seq })
   }
 
   #probe(target: string, now: number, requestedBy: Probe["requestedBy"]): readonly [seq: number, probe: Probe] {
@@ -136,7 +140,7 @@ export class Detector {
     return [seq, probe]
   }
 
-  #advance(seq: number, probe: Probe, now: number): void {
+  #advanceProbe(seq: number, probe: Probe, now: number): void {
     if (probe.resend) {
       probe.resend = false
       this.#parts.send(probe.target, { _tag: "Ping", seq, updates: [] })
@@ -144,10 +148,10 @@ export class Detector {
     if (now >= probe.failAt) {
       if (probe.requestedBy !== undefined) {
         this.confirm(probe.target, this.#roster.self.id, now)
-        return this.#report(seq, probe, "silent")
+        return this.#reportToRequester(seq, probe, "silent")
       }
       this.#probes.end(seq)
-      // no helper replied at all: the fault may be this node's own network
+      // No helper has responded at all, so the problem may be this node's own network.
       if (probe.isIndirect && probe.nacks === 0 && this.#roster.helpers(probe.target).length > 0) {
         this.#health.adjust(1)
       }
@@ -167,17 +171,16 @@ export class Detector {
     }
   }
 
-  /** Handles an ack. */
   acked(seq: number, from: string): void {
     const probe = this.#probes.get(seq)
     if (probe === undefined || probe.target !== from) return
-    if (probe.requestedBy !== undefined) return this.#report(seq, probe, "answered")
+    if (probe.requestedBy !== undefined) return this.#reportToRequester(seq, probe, "answered")
     this.#probes.end(seq)
     this.#health.adjust(-1)
     this.#suspicions.retract(from, this.#roster.self.id)
   }
 
-  #report(seq: number, probe: Probe, outcome: ProbeOutcome): void {
+  #reportToRequester(seq: number, probe: Probe, outcome: ProbeOutcome): void {
     this.#probes.end(seq)
     this.#parts.send(probe.requestedBy!.id, { _tag: "Nack", seq: probe.requestedBy!.seq, outcome })
   }
@@ -192,7 +195,8 @@ export class Detector {
     } else if (outcome === "refused" && probe.refusedHere) {
       this.declareDead(probe.target, now)
     } else if (outcome === "refused" && !probe.refusedThere) {
-      // the port may have closed after this ping was sent: a new dial confirms that here
+      // The port may have closed after this node's ping was sent, so a new dial checks whether this node is refused
+      // too.
       probe.refusedThere = true
       this.confirm(probe.target, from, now)
       this.#parts.send(probe.target, { _tag: "Ping", seq, updates: [] })
@@ -217,13 +221,14 @@ export class Detector {
     this.confirm(id, this.#roster.self.id, now)
   }
 
-  /** Records that an observer got no answer from a suspected member. */
+  /** Records that an observer got no response from a suspected member. */
   confirm(id: string, observer: string, now: number): void {
     this.#suspicions.confirm(id, observer, this.#roster.helpers(id).length, now)
   }
 
-  #suspicionEnds(id: string, suspicion: MemberSuspicion, now: number): void {
-    // this node's failed probe is one of the two observations; a later ack retracts it (H19)
+  #onSuspicionTimeout(id: string, suspicion: MemberSuspicion, now: number): void {
+    // This node's failed probe counts as one of the two observations, unless a later ack has retracted it (protocol
+    // hazard H19).
     if (suspicion.observers.size >= 2 || this.#roster.helpers(id).length === 0) return this.declareDead(id, now)
     suspicion.deadline = now + this.#config.suspicionMaxMs
     if (!this.#probes.isProbed(id)) {

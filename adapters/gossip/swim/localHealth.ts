@@ -1,34 +1,34 @@
 /**
- * Lifeguard's local health score: 0 on a healthy node. It rises with signs that this node itself is slow, and its
- * timeouts with it.
+ * Implements Lifeguard's local health score, which is 0 on a healthy node. The score rises with each sign that this
+ * node itself is slow, and the node's timeouts grow with the score.
  */
 
-/** The limit that hashicorp/memberlist uses: timeouts grow to nine times their usual length. */
+/** The maximum score, as in hashicorp/memberlist. At this score, timeouts are nine times their usual length. */
 const MAX_SLOWNESS = 8
 
 export class LocalHealth {
   #slowness = 0
-  #lastTick: number | undefined
+  #lastTickAtMs: number | undefined
 
-  /** Factor for this node's timeouts. */
+  /** The factor by which this node multiplies its timeouts. */
   get factor(): number {
     return 1 + this.#slowness
   }
 
-  /** Adjusts the score; positive values mean slower. */
-  adjust(by: number): void {
-    this.#slowness = Math.max(0, Math.min(MAX_SLOWNESS, this.#slowness + by))
+  /** Adjusts the score. A positive `delta` means that this node seems slower. */
+  adjust(delta: number): void {
+    this.#slowness = Math.max(0, Math.min(MAX_SLOWNESS, this.#slowness + delta))
   }
 
-  /** Ignores the time since the last tick. */
+  /** Ignores the time since the last tick, so that a deliberate pause doesn't count as a stall. */
   resume(): void {
-    this.#lastTick = undefined
+    this.#lastTickAtMs = undefined
   }
 
-  /** How late this tick is, in ms; 0 if it is on time. */
+  /** Returns the milliseconds since the last tick if this tick is late, and 0 if it is on time. */
   lag(now: number, expectedMs: number): number {
-    const lag = this.#lastTick === undefined ? 0 : now - this.#lastTick
-    this.#lastTick = now
+    const lag = this.#lastTickAtMs === undefined ? 0 : now - this.#lastTickAtMs
+    this.#lastTickAtMs = now
     if (lag <= 2 * expectedMs) return 0
     this.adjust(1)
     return lag

@@ -3,7 +3,7 @@ import type { MemberRecord, Update } from "../../../src/protocol/rules/members.t
 
 export type SwimMessage =
   | { readonly _tag: "Ping"; readonly seq: number; readonly updates: ReadonlyArray<Update> }
-  /** `digest`: digest of the sender's member list. */
+  /** Responds to a `Ping`. `digest` is the hash of the sender's member list. */
   | {
     readonly _tag: "Ack"
     readonly seq: number
@@ -14,8 +14,8 @@ export type SwimMessage =
   | { readonly _tag: "Nack"; readonly seq: number; readonly outcome: ProbeOutcome }
   | { readonly _tag: "Gossip"; readonly updates: ReadonlyArray<Update> }
   /**
-   * The sender's full member list; it includes the eviction of the receiver, if any. `answer`: sent in response to
-   * another State.
+   * Carries the sender's full member list, including the receiver's eviction if there is one. `answer` is `true` if the
+   * message is the response to another `State`.
    */
   | {
     readonly _tag: "State"
@@ -24,34 +24,40 @@ export type SwimMessage =
     readonly digest: number
   }
 
-/** Result of an indirect probe. */
+/** The result of an indirect probe. */
 export type ProbeOutcome = "answered" | "refused" | "silent"
 
 export type SwimOutput =
   | { readonly _tag: "Send"; readonly to: string; readonly message: SwimMessage }
   | { readonly _tag: "Changed"; readonly member: MemberRecord; readonly before: MemberRecord | undefined }
-  /** A member that is dead here was seen alive by a peer: redial it, so that it learns of its death and refutes it. */
+  /**
+   * A peer reports a member as alive that this node considers dead. The member must be redialled, so that it can refute
+   * its death.
+   */
   | { readonly _tag: "Seen"; readonly id: string }
   /** A peer knows a later run of this node's id. */
   | { readonly _tag: "OtherRun"; readonly run: Update }
-  /** This node was declared dead: others may have taken over its processes (R14). */
+  /** This node was declared dead, so other nodes may have taken over its processes (protocol rule R14). */
   | { readonly _tag: "DeclaredDead" }
-  /** Eviction of another member, early or after `forgetAfterMs` (R11). */
+  /** Another member was evicted, either early or after `forgetAfterMs` (protocol rule R11). */
   | { readonly _tag: "Evicted" }
-  /** This node was evicted: its data about others is outdated, and its processes are unknown to them (R11). */
+  /**
+   * This node was evicted. Its data about other nodes is outdated, and they don't know its processes (protocol rule
+   * R11).
+   */
   | { readonly _tag: "Forgotten" }
 
 export interface SwimConfig {
-  /** Time between two probes. */
+  /** The time between two probes. */
   readonly probeIntervalMs: number
-  /** A ping without an ack after this time is repeated through other members. */
+  /** A ping that has no ack after this time is retried through other members. */
   readonly probeTimeoutMs: number
   readonly indirectProbes: number
-  /** Duration of a suspicion that no other member confirms. */
+  /** The duration of a suspicion that no other member confirms. */
   readonly suspicionMaxMs: number
-  /** Duration of a suspicion that enough members confirm. */
+  /** The duration of a suspicion that enough members have confirmed. */
   readonly suspicionMinMs: number
-  /** Number of times that an update is passed on, multiplied by log2 of the cluster size. */
+  /** An update is retransmitted this many times, multiplied by log2 of the cluster size. */
   readonly retransmit: number
   /** Dead members are evicted after this time. */
   readonly forgetAfterMs: number

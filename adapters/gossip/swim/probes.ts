@@ -1,26 +1,32 @@
-/** Pending probes, and the order in which members are probed: round robin, shuffled after each round. */
+/**
+ * Tracks the pending probes, and picks the members to probe in round-robin order. The order is shuffled after each
+ * round.
+ */
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 
 export interface Probe {
   readonly target: string
-  /** When other members are asked for indirect probes, and when the probe fails. */
+  /** When this node asks other members to probe the target. */
   indirectAt: number
+  /** When the probe fails if no ack has arrived. */
   failAt: number
   isIndirect: boolean
+  /** Whether the target has refused a connection from this node. */
   refusedHere: boolean
+  /** Whether the target has refused a connection from a helper. */
   refusedThere: boolean
-  /** Number of helpers that have replied. */
+  /** The number of helpers that have responded. */
   nacks: number
-  /** The ping did not reach the member: it is sent again with the next tick. */
+  /** Whether the ping failed to reach the member, and must be sent again with the next tick. */
   resend: boolean
-  /** The member that requested this probe by a PingReq, if any. */
+  /** The member that requested this probe with a `PingReq`, if any. */
   readonly requestedBy: { readonly id: string; readonly seq: number } | undefined
 }
 
 export class PendingProbes {
   readonly #random: () => number
-  readonly #underWay = new Map<number, Probe>()
-  #order: Array<string> = []
+  readonly #probesBySeq = new Map<number, Probe>()
+  #remainingInRound: Array<string> = []
   #lastSeq = 0
 
   constructor(random: () => number) {
@@ -48,25 +54,25 @@ export class PendingProbes {
       resend: false,
       requestedBy
     }
-    this.#underWay.set(seq, probe)
+    this.#probesBySeq.set(seq, probe)
     return [seq, probe]
   }
 
   get(seq: number): Probe | undefined {
-    return this.#underWay.get(seq)
+    return this.#probesBySeq.get(seq)
   }
 
   end(seq: number): void {
-    this.#underWay.delete(seq)
+    this.#probesBySeq.delete(seq)
   }
 
-  /** Iterates over pending probes; probes may be added and removed meanwhile. */
+  /** Iterates over the pending probes. Probes may be added and removed during the iteration. */
   [Symbol.iterator](): Iterator<readonly [seq: number, probe: Probe]> {
-    return this.#underWay[Symbol.iterator]()
+    return this.#probesBySeq[Symbol.iterator]()
   }
 
   *of(target: string): Generator<readonly [seq: number, probe: Probe]> {
-    for (const one of this.#underWay) if (one[1].target === target) yield one
+    for (const entry of this.#probesBySeq) if (entry[1].target === target) yield entry
   }
 
   /** Whether this node is probing a member on its own behalf. */
@@ -82,30 +88,30 @@ export class PendingProbes {
 
   /** Drops all probes of a member. */
   drop(target: string): void {
-    for (const [seq] of this.of(target)) this.#underWay.delete(seq)
+    for (const [seq] of this.of(target)) this.#probesBySeq.delete(seq)
   }
 
   /** Extends all deadlines. */
   delay(byMs: number): void {
-    for (const probe of this.#underWay.values()) {
+    for (const probe of this.#probesBySeq.values()) {
       probe.indirectAt += byMs
       probe.failAt += byMs
     }
   }
 
-  /** Picks the next member to probe, skipping those with a pending probe. `atMost` limits the tries. */
-  next(others: ReadonlyArray<MemberRecord>, atMost: number): string | undefined {
-    const there = new Set(others.map(({ id }) => id))
-    for (let tries = atMost; tries > 0; tries--) {
-      if (this.#order.length === 0) this.#order = this.#shuffled(there)
-      const id = this.#order.pop()
-      if (id !== undefined && there.has(id) && !this.isProbed(id)) return id
+  /** Picks the next member to probe, and skips members that have a pending probe. */
+  next(others: ReadonlyArray<MemberRecord>, maxTries: number): string | undefined {
+    const liveIds = new Set(others.map(({ id }) => id))
+    for (let tries = maxTries; tries > 0; tries--) {
+      if (this.#remainingInRound.length === 0) this.#remainingInRound = this.#shuffled(liveIds)
+      const id = this.#remainingInRound.pop()
+      if (id !== undefined && liveIds.has(id) && !this.isProbed(id)) return id
     }
     return undefined
   }
 
-  #shuffled(there: ReadonlySet<string>): Array<string> {
-    const ids = [...there]
+  #shuffled(liveIds: ReadonlySet<string>): Array<string> {
+    const ids = [...liveIds]
     for (let i = ids.length - 1; i > 0; i--) {
       const j = Math.floor(this.#random() * (i + 1))
       const id = ids[i]!

@@ -1,6 +1,7 @@
 /**
- * Decides which side rejoins when two sides of a healed partition meet and one has evicted members of the other
- * (PROTOCOL R11). Both nodes must reach the same decision: if both rejoined, the data of both sides would be dropped.
+ * Decides which side rejoins when a network partition heals and one side has evicted members of the other (protocol
+ * rule R11). Both nodes must reach the same decision, because if both rejoined, the data of both sides would be
+ * dropped.
  */
 import { compareText } from "../../../src/protocol/rules/ids.ts"
 import { isGone, lifeOf, type Update } from "../../../src/protocol/rules/members.ts"
@@ -8,55 +9,58 @@ import type { Roster } from "./roster.ts"
 
 const isSameLife = (a: Update, b: Update): boolean => a.boot === b.boot && lifeOf(a) === lifeOf(b)
 
-/** Whether the update is about the current life of a member that is alive here. */
-const livesHere = (roster: Roster, update: Update): boolean => {
+/** Whether the update is about the current life of a member that this node considers alive. */
+const isAliveLocally = (roster: Roster, update: Update): boolean => {
   const known = roster.living(update.id)
   return known !== undefined && isSameLife(known, update)
 }
 
-/** Members that are alive here and evicted on the other side, according to its full list. */
+/**
+ * Returns the members that this node considers alive, but that are evicted according to the peer's full member list.
+ */
 export const disputed = (roster: Roster, updates: ReadonlyArray<Update>): ReadonlyArray<Update> =>
-  updates.filter((update) => update.forgotten === true && livesHere(roster, update))
+  updates.filter((update) => update.forgotten === true && isAliveLocally(roster, update))
 
-const isForgottenHere = (roster: Roster, update: Update): boolean => {
-  const last = roster.forgotten(update.id)
-  return last?.status === "dead" && isSameLife(last, update)
+const isEvictedLocally = (roster: Roster, update: Update): boolean => {
+  const evicted = roster.forgotten(update.id)
+  return evicted?.status === "dead" && isSameLife(evicted, update)
 }
 
 /**
- * Whether this node's side rejoins, and that of the other node stays. A node that was alive here all the while is
- * right: this node was stalled or cut off. Otherwise the larger side stays; of equal ones, that with the lowest id.
- * Disputed members count only if both sides have evicted members of each other.
+ * Whether this node's side must rejoin, while the peer's side stays. If this node has seen the peer alive all along,
+ * the peer wins, because this node must have been stalled or cut off. Otherwise the larger side stays, and a tie goes
+ * to the side with the lowest id. Disputed members count only if each side has evicted members of the other.
  */
 export const yieldsTo = (roster: Roster, { id }: Update, updates: ReadonlyArray<Update>, now: number): boolean => {
   if (roster.hasStayed(id, now)) return true
-  const there = updates.filter(({ status }) => !isGone(status))
-  const isMutual = there.some((update) => isForgottenHere(roster, update))
-  const lost = new Set(isMutual ? [] : disputed(roster, updates).map(({ id }) => id))
-  const here = roster.present().filter(({ id }) => !lost.has(id))
-  const order = there.length - here.length || compareText(lowest(here), lowest(there)) ||
+  const theirSide = updates.filter(({ status }) => !isGone(status))
+  const isMutual = theirSide.some((update) => isEvictedLocally(roster, update))
+  const excludedIds = new Set(isMutual ? [] : disputed(roster, updates).map(({ id }) => id))
+  const ourSide = roster.present().filter(({ id }) => !excludedIds.has(id))
+  const order = theirSide.length - ourSide.length || compareText(lowestId(ourSide), lowestId(theirSide)) ||
     compareText(roster.self.id, id)
   return order > 0
 }
 
-const lowest = (members: ReadonlyArray<Update>): string =>
-  members.reduce((first, { id }) => first === "" || id < first ? id : first, "")
+const lowestId = (members: ReadonlyArray<Update>): string =>
+  members.reduce((lowestSoFar, { id }) => lowestSoFar === "" || id < lowestSoFar ? id : lowestSoFar, "")
 
 /**
- * Whether a member that is new here has joined an evicted node: it lists somebody who was evicted here as alive, or as
- * dead since another time. Its data then contains what was deleted here meanwhile.
+ * Whether a peer that is new to this node got its data from an evicted node. The sign is that the peer lists an evicted
+ * member as alive, or with a different time of death. The peer's data may then contain entries that were deleted in the
+ * meantime.
  */
 export const isFromForgotten = (
   roster: Roster,
-  own: Update,
+  sender: Update,
   updates: ReadonlyArray<Update>,
   now: number
 ): boolean => {
-  const known = roster.lastKnown(own.id)
-  // a member that was not synced here may have its data from others
-  if (known !== undefined && known.boot >= own.boot && known.synced) return false
+  const known = roster.lastKnown(sender.id)
+  // Only a peer that was already synced is trusted. Any other peer may have got its data from an evicted node.
+  if (known !== undefined && known.boot >= sender.boot && known.synced) return false
   return updates.some((update) => {
-    if (update.forgotten === true || !isForgottenHere(roster, update)) return false
+    if (update.forgotten === true || !isEvictedLocally(roster, update)) return false
     return !isGone(update.status) || roster.isOtherLoss(update, now)
   })
 }

@@ -1,9 +1,10 @@
 /**
- * The member list: this node, all others, and, apart from them, the members that were dropped from it.
+ * The member list, which contains this node and all other members, and a separate record of the members that were
+ * dropped.
  *
- * A member that is dead for `forgetAfterMs`, or evicted earlier (`forgotten`), is dropped. Its last known state is
- * remembered, so that outdated updates and its own return are recognised. Data for an evicted member is retained until
- * all members have confirmed the eviction (R11).
+ * A member is dropped when it has been gone for `forgetAfterMs`, but it can be evicted (`forgotten`) earlier. The last
+ * known state of a dropped member is remembered, in order to recognize outdated updates and the member's return. Data
+ * for an evicted member is retained until all members have confirmed the eviction (protocol rule R11).
  */
 import { hash32 } from "../../../src/protocol/rules/hash.ts"
 import { bootOf, nodeOf, type SectionId } from "../../../src/protocol/rules/ids.ts"
@@ -18,38 +19,41 @@ import {
 } from "../../../src/protocol/rules/members.ts"
 
 const MAX_FORGOTTEN = 4096
-/** Number of recent evictions that a full exchange contains. */
-const MAX_RECENT = 256
-const SPREAD_MS = 30_000
+/** The maximum number of recent evictions that a full member list includes. */
+const MAX_RECENT_EVICTIONS = 256
+const MAX_SPREAD_MS = 30_000
 
 export class Roster {
   #self: MemberRecord
   readonly #forgetAfterMs: number
-  /** Ids of nodes that have replicated data here: a new member must learn that they are gone. */
-  readonly #stored: () => Iterable<string>
+  /**
+   * Returns the ids of the nodes whose data is replicated on this node. A new member must learn which of these nodes
+   * are gone.
+   */
+  readonly #nodesWithData: () => Iterable<string>
   readonly #members = new Map<string, MemberRecord>()
   readonly #goneAt = new Map<string, number>()
   /**
-   * Since when each live member has been alive without interruption, as this node saw it. `hasReturned`: it had been
-   * gone before.
+   * The time since which this node has seen each live member without interruption, and whether the member had been gone
+   * before.
    */
-  readonly #hereSince = new Map<string, { readonly atMs: number; readonly hasReturned: boolean }>()
-  /** Last known state of dropped members (R11). */
-  readonly #dropped = new Map<string, MemberRecord>()
-  /** Cache of the most recently evicted ids: it is read with many look-ups. */
+  readonly #aliveSince = new Map<string, { readonly atMs: number; readonly hasReturned: boolean }>()
+  /** The last known state of each dropped member (protocol rule R11). */
+  readonly #droppedMembers = new Map<string, MemberRecord>()
+  /** A cache of the most recently evicted ids, which many lookups read. */
   #recentEvictions: ReadonlyArray<string> | undefined
-  /** The life of each member that has rejoined, as stated by that member itself. */
-  readonly #lives = new Map<string, number>()
-  /** Members whose list has equalled this node's since the last eviction. */
-  readonly #agreed = new Set<string>()
-  /** Cache of `hasGone`: it is read with each look-up of a name. */
-  readonly #gone = new Map<SectionId, boolean>()
+  /** The `life` counter of each member that has rejoined, as reported by the member itself. */
+  readonly #reportedLives = new Map<string, number>()
+  /** The members whose member list has matched this node's list since the last eviction. */
+  readonly #agreeingMembers = new Set<string>()
+  /** A cache for `hasGone`, which runs with every lookup of a name. */
+  readonly #hasGoneCache = new Map<SectionId, boolean>()
   #digest = 0
 
-  constructor(self: Update, forgetAfterMs: number, stored: () => Iterable<string>) {
+  constructor(self: Update, forgetAfterMs: number, nodesWithData: () => Iterable<string>) {
     this.#self = { ...self, hash: hash32(self.id) }
     this.#forgetAfterMs = forgetAfterMs
-    this.#stored = stored
+    this.#nodesWithData = nodesWithData
     this.#put(this.#self)
   }
 
@@ -57,42 +61,49 @@ export class Roster {
     return this.#self
   }
 
-  /** All members, this node and the recently dead included. */
+  /** All members, including this node and the members that died recently. */
   get members(): ReadonlyMap<string, MemberRecord> {
     return this.#members
   }
 
-  /** Digest of the member list, recently dead members included; unequal lists practically never have the same. */
+  /**
+   * A hash of the member list, including the members that died recently. Different lists practically never have the
+   * same hash.
+   */
   get digest(): number {
     return this.#digest
   }
 
-  /** Time since a member died or left. */
+  /** Returns the time since a member died or left. */
   goneMs(id: string, now: number): number {
     return Math.max(0, now - (this.#goneAt.get(id) ?? now))
   }
 
-  /** A member as sent to others. `goneMs` makes all nodes evict a dead member at the same time. */
+  /**
+   * Returns the update that describes a member to peers. Its `goneMs` lets all nodes evict a dead member at the same
+   * time.
+   */
   updateFor(member: MemberRecord, now: number): Update {
     const goneMs = Math.round(this.goneMs(member.id, now))
     return goneMs === 0 ? updateOf(member) : { ...updateOf(member), goneMs }
   }
 
   /**
-   * The full member list for `to`, including evictions: that of the receiver, recent ones, and those of nodes that have
-   * replicated data here. A node that joined later would take these for live members.
+   * Returns the full member list to send to the node `to`. The list includes the receiver's own eviction, recent
+   * evictions, and the evictions of nodes whose data is replicated here. Without them, a node that joined later would
+   * mistake those nodes for live members.
    */
   updates(now: number, to: string): Array<Update> {
     const updates = [...this.#members.values()].map((member) => this.updateFor(member, now))
-    if (this.#dropped.size === 0) return updates
-    for (const id of new Set([to, ...this.#recentlyEvicted(), ...this.#stored()])) {
-      const last = this.#dropped.get(id)
-      if (last !== undefined) updates.push({ ...updateOf(last), goneMs: this.#forgetAfterMs })
+    if (this.#droppedMembers.size === 0) return updates
+    for (const id of new Set([to, ...this.#recentlyEvicted(), ...this.#nodesWithData()])) {
+      const lastRecord = this.#droppedMembers.get(id)
+      if (lastRecord !== undefined) updates.push({ ...updateOf(lastRecord), goneMs: this.#forgetAfterMs })
     }
     return updates
   }
 
-  /** Members that are neither dead nor have left. */
+  /** Returns the members that have neither died nor left. */
   present(): Array<MemberRecord> {
     return [...this.#members.values()].filter((member) => !isGone(member.status))
   }
@@ -101,18 +112,18 @@ export class Roster {
     return this.present().filter(({ id }) => id !== this.#self.id)
   }
 
-  /** The member if it is neither dead nor has left. */
+  /** Returns the member with this id, unless it has died or left. */
   living(id: string): MemberRecord | undefined {
     const member = this.#members.get(id)
     return member === undefined || isGone(member.status) ? undefined : member
   }
 
-  /** Members that can probe `target` on behalf of this node. */
+  /** Returns the members that can probe `target` on behalf of this node. */
   helpers(target: string): Array<MemberRecord> {
     return this.others().filter(({ id, status }) => id !== target && status !== "suspect")
   }
 
-  /** Whether an update is the suspicion that currently stands, not one that was refuted since. */
+  /** Whether an update describes the member's current suspicion, rather than an older suspicion that was refuted. */
   isCurrentSuspicion({ boot, id, incarnation, status }: Update): boolean {
     const member = this.#members.get(id)
     return status === "suspect" && member?.boot === boot && member.incarnation === incarnation
@@ -127,108 +138,114 @@ export class Roster {
     this.#members.set(member.id, member)
   }
 
-  /** Applies an update about another member; `undefined` if it is not newer than what is known. */
+  /** Applies an update about another member. Returns `undefined` if the update doesn't change the member list. */
   apply(
     { goneMs = 0, ...update }: Update,
     now: number
   ): { readonly member: MemberRecord; readonly before: MemberRecord | undefined } | undefined {
     const before = this.#members.get(update.id)
-    const last = before ?? this.#dropped.get(update.id)
-    const isSameLife = last?.boot === update.boot && lifeOf(last) === lifeOf(update)
-    if (last !== undefined && !overrides(update, last)) {
-      if (before !== undefined && isSameLife && isGone(update.status)) this.#wentAt(update.id, now - goneMs)
+    const lastRecord = before ?? this.#droppedMembers.get(update.id)
+    const isSameLife = lastRecord?.boot === update.boot && lifeOf(lastRecord) === lifeOf(update)
+    if (lastRecord !== undefined && !overrides(update, lastRecord)) {
+      if (before !== undefined && isSameLife && isGone(update.status)) this.#correctGoneAt(update.id, now - goneMs)
       return undefined
     }
     if (before === undefined && isSameLife) return undefined
-    if (this.#dropped.delete(update.id)) this.#recentEvictions = undefined
-    this.#gone.clear()
+    if (this.#droppedMembers.delete(update.id)) this.#recentEvictions = undefined
+    this.#hasGoneCache.clear()
     const member: MemberRecord = { ...update, hash: before?.hash ?? hash32(update.id) }
     if (before === undefined && isGone(member.status) && goneMs >= this.#forgetAfterMs) {
       this.#rememberDropped(member)
       return undefined
     }
     this.#put(member)
-    if (last?.boot !== member.boot) this.#lives.delete(member.id)
-    if (member.forgotten === true) this.#agreed.clear()
+    if (lastRecord?.boot !== member.boot) this.#reportedLives.delete(member.id)
+    if (member.forgotten === true) this.#agreeingMembers.clear()
     if (!isGone(member.status)) this.#goneAt.delete(member.id)
-    // an eviction is no new death: the time of the death stays
-    else if (isSameLife && isGone(last.status)) this.#wentAt(member.id, now - goneMs)
+    // An eviction is not a new death, so the member's time of death is only corrected, not reset.
+    else if (isSameLife && isGone(lastRecord.status)) this.#correctGoneAt(member.id, now - goneMs)
     else this.#goneAt.set(member.id, now - goneMs)
-    if (!isSameLife || isGone(last.status)) {
-      this.#agreed.delete(member.id)
-      this.#hereSince.set(member.id, { atMs: now, hasReturned: last?.boot === member.boot })
+    if (!isSameLife || isGone(lastRecord.status)) {
+      this.#agreeingMembers.delete(member.id)
+      this.#aliveSince.set(member.id, { atMs: now, hasReturned: lastRecord?.boot === member.boot })
     }
     return { member, before }
   }
 
-  /** Corrects the time at which a member died: a peer may have seen it alive after this node last did. */
-  #wentAt(id: string, at: number): void {
-    const known = this.#goneAt.get(id) ?? at
-    // small differences are ignored: with each of them passed on again and again, the member would never be evicted
-    if (at > known + this.#spreadMs) this.#goneAt.set(id, at)
+  /** Moves a member's time of death forward, because a peer may have seen the member alive after this node last did. */
+  #correctGoneAt(id: string, goneAtMs: number): void {
+    const recordedAtMs = this.#goneAt.get(id) ?? goneAtMs
+    // Small differences are ignored. They would accumulate as nodes pass the time on, and the member would never be
+    // evicted.
+    if (goneAtMs > recordedAtMs + this.#spreadMs) this.#goneAt.set(id, goneAtMs)
   }
 
-  /** Upper limit of the time that an update takes to reach all members. */
+  /** An upper bound on the time that an update needs to reach all members. */
   get #spreadMs(): number {
-    return Math.min(SPREAD_MS, this.#forgetAfterMs / 4)
+    return Math.min(MAX_SPREAD_MS, this.#forgetAfterMs / 4)
   }
 
   /** Whether a member has been alive without interruption for longer than updates take to spread. */
   hasStayed(id: string, now: number): boolean {
-    return this.living(id) !== undefined && now - (this.#hereSince.get(id)?.atMs ?? now) > this.#spreadMs
+    return this.living(id) !== undefined && now - (this.#aliveSince.get(id)?.atMs ?? now) > this.#spreadMs
   }
 
-  /** Replaces this node's own entry; returns the previous one. */
+  /** Replaces this node's own entry, and returns the previous entry. */
   restate(self: MemberRecord): MemberRecord {
     const before = this.#self
-    this.#gone.clear()
+    this.#hasGoneCache.clear()
     this.#self = self
     this.#put(self)
     return before
   }
 
-  // ---- eviction (R11)
+  // ---- eviction (protocol rule R11)
 
   /**
-   * Members for which data is retained: all live ones, and dead ones until every live member has confirmed their
-   * eviction. A member that has not would still accept their messages, and spread data that was deleted meanwhile.
+   * Returns the members for which data is retained: all live members, and dead members until every live member has
+   * confirmed their eviction. A member that doesn't know of an eviction would still accept the evicted node's messages,
+   * and would spread data that was deleted in the meantime.
    */
   awaited(): Array<string> {
-    const isAgreed = this.others().every(({ id }) => this.#agreed.has(id))
-    const awaited = isAgreed ? [] : [...this.#recentlyEvicted()]
+    const haveAllAgreed = this.others().every(({ id }) => this.#agreeingMembers.has(id))
+    const retainedIds = haveAllAgreed ? [] : [...this.#recentlyEvicted()]
     for (const { forgotten = false, id, status } of this.#members.values()) {
-      if (status !== "left" && !(forgotten && isAgreed)) awaited.push(id)
+      if (status !== "left" && !(forgotten && haveAllAgreed)) retainedIds.push(id)
     }
-    return awaited
+    return retainedIds
   }
 
-  /** A member's list equals this node's. */
+  /** Records that a member's list equals this node's list. */
   recordAgreement(id: string): void {
-    this.#agreed.add(id)
+    this.#agreeingMembers.add(id)
     const member = this.#members.get(id)
-    // the lists contain the member itself, so it has the life that is known here
+    // Both lists contain the member itself, so the agreement also confirms the `life` that this node has recorded for
+    // the member.
     if (member !== undefined) this.recordLife(member)
   }
 
-  /** Drops members that have been gone for `forgetAfterMs`; returns whether that has evicted one. */
+  /** Drops the members that have been gone for `forgetAfterMs`, and returns whether this has evicted a member. */
   dropExpired(now: number): boolean {
-    this.#gone.clear()
+    this.#hasGoneCache.clear()
     let hasEvicted = false
-    for (const [id, at] of this.#goneAt) {
-      if (now - at < this.#forgetAfterMs) continue
+    for (const [id, goneAtMs] of this.#goneAt) {
+      if (now - goneAtMs < this.#forgetAfterMs) continue
       const member = this.#members.get(id)!
       hasEvicted ||= member.status === "dead" && member.forgotten !== true
       this.#drop(member)
       this.#rememberDropped(member)
     }
-    if (hasEvicted) this.#agreed.clear()
+    if (hasEvicted) this.#agreeingMembers.clear()
     return hasEvicted
   }
 
   /**
-   * The member to evict early when too much data is retained for dead ones: the longest dead one, if dead for at least
-   * `leastMs`. None if more members are dead than alive, since the smaller side of a partition must not evict the
-   * larger one, and none just after a member has returned, which may know that it lives.
+   * Picks the member to evict early when too much data is retained for dead members. This is the member that has been
+   * dead longest, provided that it has been dead for `leastMs`.
+   *
+   * No member is picked if more members are dead than alive, because the smaller side of a network partition must not
+   * evict the larger side. Nor is a member picked just after another member has returned, which may know that the dead
+   * member is alive.
    */
   longestDead(leastMs: number, now: number): MemberRecord | undefined {
     const dead = [...this.#members.values()].filter(({ forgotten, status }) => status === "dead" && forgotten !== true)
@@ -240,7 +257,7 @@ export class Roster {
 
   /** Whether a member had been gone before, and returned. */
   hasReturned(id: string): boolean {
-    return this.#hereSince.get(id)?.hasReturned === true
+    return this.#aliveSince.get(id)?.hasReturned === true
   }
 
   #hasRecentReturn(now: number): boolean {
@@ -250,75 +267,78 @@ export class Roster {
   #drop(member: MemberRecord): void {
     this.#members.delete(member.id)
     this.#goneAt.delete(member.id)
-    this.#lives.delete(member.id)
-    this.#agreed.delete(member.id)
-    this.#hereSince.delete(member.id)
+    this.#reportedLives.delete(member.id)
+    this.#agreeingMembers.delete(member.id)
+    this.#aliveSince.delete(member.id)
     this.#digest = (this.#digest - digestOf(member)) >>> 0
   }
 
-  /** Remembers the last known state, to recognise the member when it returns. */
+  /** Remembers a member's last known state, in order to recognize the member when it returns. */
   #rememberDropped(member: MemberRecord): void {
     this.#recentEvictions = undefined
-    this.#dropped.set(member.id, member.status === "dead" ? { ...member, forgotten: true } : member)
-    if (this.#dropped.size > MAX_FORGOTTEN) this.#dropped.delete(this.#dropped.keys().next().value!)
+    this.#droppedMembers.set(member.id, member.status === "dead" ? { ...member, forgotten: true } : member)
+    if (this.#droppedMembers.size > MAX_FORGOTTEN) {
+      this.#droppedMembers.delete(this.#droppedMembers.keys().next().value!)
+    }
   }
 
   #recentlyEvicted(): ReadonlyArray<string> {
-    return this.#recentEvictions ??= [...this.#dropped.values()].filter(({ forgotten }) => forgotten === true)
-      .slice(-MAX_RECENT).map(({ id }) => id)
+    return this.#recentEvictions ??= [...this.#droppedMembers.values()].filter(({ forgotten }) => forgotten === true)
+      .slice(-MAX_RECENT_EVICTIONS).map(({ id }) => id)
   }
 
-  /** Whether the time of death in an update about an evicted member differs from the one known here. */
+  /** Whether an update about an evicted member reports a clearly later time of death than this node has recorded. */
   isOtherLoss({ goneMs = 0, id }: Update, now: number): boolean {
-    const lostMs = this.#members.has(id) ? this.goneMs(id, now) : this.#forgetAfterMs
-    return goneMs < lostMs - Math.min(this.#spreadMs, lostMs / 4)
+    const localGoneMs = this.#members.has(id) ? this.goneMs(id, now) : this.#forgetAfterMs
+    return goneMs < localGoneMs - Math.min(this.#spreadMs, localGoneMs / 4)
   }
 
-  /** The last known state of a member that was evicted or dropped; `undefined` for others. */
+  /** Returns the last known state of a member that was evicted or dropped, and `undefined` for any other member. */
   forgotten(id: string): MemberRecord | undefined {
     const member = this.#members.get(id)
-    return member === undefined ? this.#dropped.get(id) : member.forgotten === true ? member : undefined
+    return member === undefined ? this.#droppedMembers.get(id) : member.forgotten === true ? member : undefined
   }
 
-  /** Records the life that a member states itself. */
+  /** Records the `life` counter that a member has reported about itself. */
   recordLife(update: Update): void {
-    if (lifeOf(update) > 0) this.#lives.set(update.id, lifeOf(update))
+    if (lifeOf(update) > 0) this.#reportedLives.set(update.id, lifeOf(update))
   }
 
   /**
-   * Whether gossip of a member is accepted: not after its eviction, until it has announced its rejoin itself.
-   * Everything that arrives before was sent in its previous life.
+   * Whether a member's gossip is accepted. An evicted member is ignored until it has announced its rejoin itself,
+   * because all of its earlier messages were sent in its previous life.
    */
   isAccepted(id: string): boolean {
     if (this.forgotten(id) !== undefined) return false
     const member = this.#members.get(id)
-    return member === undefined || (this.#lives.get(id) ?? 0) >= lifeOf(member)
+    return member === undefined || (this.#reportedLives.get(id) ?? 0) >= lifeOf(member)
   }
 
-  /** The last known state of a member, dropped ones included. */
+  /** Returns the last known state of a member, even if the member was dropped. */
   lastKnown(id: string): MemberRecord | undefined {
-    return this.#members.get(id) ?? this.#dropped.get(id)
+    return this.#members.get(id) ?? this.#droppedMembers.get(id)
   }
 
-  /** Whether the run of the node that wrote a section has ended; false for unknown nodes. */
+  /** Whether the run that wrote a section has ended. The result is `false` for an unknown node. */
   hasGone(section: SectionId): boolean {
-    const known = this.#gone.get(section)
-    if (known !== undefined) return known
+    const cached = this.#hasGoneCache.get(section)
+    if (cached !== undefined) return cached
     const member = this.lastKnown(nodeOf(section))
     const boot = bootOf(section)
     const hasGone = member !== undefined &&
       (member.boot > boot || (member.boot === boot && isGone(member.status)))
-    // the ids come from peers: a peer that invents some must not fill the memory
-    if (this.#gone.size >= MAX_FORGOTTEN) this.#gone.clear()
-    this.#gone.set(section, hasGone)
+    // The cache is bounded because the section ids come from peers, which could otherwise fill the memory with invented
+    // ids.
+    if (this.#hasGoneCache.size >= MAX_FORGOTTEN) this.#hasGoneCache.clear()
+    this.#hasGoneCache.set(section, hasGone)
     return hasGone
   }
 
   /** Drops everything known about dead members, before this node rejoins. */
   clearDead(): void {
-    this.#gone.clear()
-    this.#agreed.clear()
-    this.#dropped.clear()
+    this.#hasGoneCache.clear()
+    this.#agreeingMembers.clear()
+    this.#droppedMembers.clear()
     this.#recentEvictions = undefined
     for (const member of [...this.#members.values()]) if (isGone(member.status)) this.#drop(member)
   }

@@ -1,4 +1,7 @@
-/** Suspected members, and who confirmed each suspicion. The timeout shrinks with each confirmation (Lifeguard). */
+/**
+ * Tracks the suspected members, and who has confirmed each suspicion. As in Lifeguard, each confirmation shortens the
+ * timeout.
+ */
 import type { SwimConfig } from "./messages.ts"
 
 export interface MemberSuspicion {
@@ -7,7 +10,7 @@ export interface MemberSuspicion {
   readonly observers: Set<string>
 }
 
-const NOBODY: ReadonlySet<string> = new Set()
+const NO_OBSERVERS: ReadonlySet<string> = new Set()
 
 export class Suspicions {
   readonly #config: SwimConfig
@@ -25,9 +28,9 @@ export class Suspicions {
     this.#suspicions.delete(id)
   }
 
-  /** Suspicions whose timeout has passed; they may be removed while iterating. */
+  /** Yields the suspicions whose timeout has passed. Suspicions may be removed during the iteration. */
   *due(now: number): Generator<readonly [id: string, suspicion: MemberSuspicion]> {
-    for (const one of this.#suspicions) if (now >= one[1].deadline) yield one
+    for (const entry of this.#suspicions) if (now >= entry[1].deadline) yield entry
   }
 
   /** Extends all deadlines. */
@@ -36,24 +39,29 @@ export class Suspicions {
   }
 
   observers(id: string): ReadonlySet<string> {
-    return this.#suspicions.get(id)?.observers ?? NOBODY
+    return this.#suspicions.get(id)?.observers ?? NO_OBSERVERS
   }
 
-  /** Whether a member other than `self` got no answer from this one. */
+  /** Whether a member other than `self` got no response from the suspected member `id`. */
   hasOtherObserver(id: string, self: string): boolean {
     return [...this.observers(id)].some((observer) => observer !== self)
   }
 
-  /** Records a confirmation by `observer`; `others`: how many members could have confirmed. */
-  confirm(id: string, observer: string, others: number, now: number): void {
+  /**
+   * Records a confirmation by `observer`. `helperCount` is the number of members that could have confirmed the
+   * suspicion.
+   */
+  confirm(id: string, observer: string, helperCount: number, now: number): void {
     const suspicion = this.#suspicions.get(id)
     if (suspicion === undefined) return
     suspicion.observers.add(observer)
     const { suspicionMaxMs: max, suspicionMinMs: min } = this.#config
-    const expected = Math.min(3, others)
-    const seen = suspicion.observers.size - 1
-    const share = expected <= 0 ? 1 : Math.min(1, Math.log(seen + 1) / Math.log(expected + 1))
-    suspicion.deadline = Math.max(now, suspicion.since + max - (max - min) * share)
+    const expectedConfirmations = Math.min(3, helperCount)
+    const confirmations = suspicion.observers.size - 1
+    const confirmedFraction = expectedConfirmations <= 0
+      ? 1
+      : Math.min(1, Math.log(confirmations + 1) / Math.log(expectedConfirmations + 1))
+    suspicion.deadline = Math.max(now, suspicion.since + max - (max - min) * confirmedFraction)
   }
 
   /** Removes a confirmation. */
