@@ -1,10 +1,10 @@
-/** A source of node addresses. Unlike a `Discovery`, it fails when it can't find out. */
+/** A source of node addresses. Unlike a `Discovery`, a source fails when it can't determine the addresses. */
 import { type Effect, Schema, type Stream } from "effect"
 import { type ErrorClass, TaggedError } from "../../src/util/readable.ts"
 
 /** A place where a node looks up the addresses of its peers. */
 export interface Source {
-  /** Name for the log, like `DNS of "nodes.example"`. */
+  /** The name of the source in logs, such as `DNS of "nodes.example"`. */
   readonly name: string
   /**
    * Reads the addresses, each as `host:port`, or as `host` for the default port. Return an empty list if there are no

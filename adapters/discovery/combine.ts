@@ -6,9 +6,9 @@ import { backOffMs } from "../../src/util/backOff.ts"
 import { info, warn } from "../../src/util/log.ts"
 import { type Source, SourceError } from "./Source.ts"
 
-/** Timeout of a look-up. */
+/** The timeout of a lookup. */
 const LOOK_MS = 5000
-/** Maximum number of addresses per source. */
+/** The maximum number of addresses per source. */
 const MAX_ADDRESSES = 10_000
 
 /** The services that creating a source requires. */
@@ -33,70 +33,73 @@ export const from = <const Makers extends ReadonlyArray<Source | Effect.Effect<S
       sources.map((source): [Source, SourceState] => [source, { addresses: [], failure: undefined }])
     )
     const changed = Latch.makeUnsafe(false)
-    for (const [{ name, news }, last] of states) {
-      if (news !== undefined) yield* Effect.forkScoped(followNews(name, news, last, changed))
+    for (const [{ name, news }, state] of states) {
+      if (news !== undefined) yield* Effect.forkScoped(followChanges(name, news, state, changed))
     }
     const addresses = Effect.map(
-      Effect.forEach(states, ([source, last]) => look(source, last), { concurrency: "unbounded" }),
-      (all) => [...new Set(all.flat())]
+      Effect.forEach(states, ([source, state]) => lookUpSource(source, state), { concurrency: "unbounded" }),
+      (addressLists) => [...new Set(addressLists.flat())]
     )
     return { addresses, changed: Effect.andThen(changed.await, changed.close) }
   })
 
-const look = (source: Source, last: SourceState): Effect.Effect<ReadonlyArray<string>> => {
-  const timeout = new SourceError({ source: source.name, detail: `no answer within ${LOOK_MS} ms` })
-  const lookUp = Effect.timeoutOrElse(source.look, { duration: LOOK_MS, orElse: () => Effect.fail(timeout) })
-  return Effect.flatMap(Effect.exit(lookUp), (exit) => {
+const lookUpSource = (source: Source, state: SourceState): Effect.Effect<ReadonlyArray<string>> => {
+  const timeoutError = new SourceError({ source: source.name, detail: `no answer within ${LOOK_MS} ms` })
+  const timedLookup = Effect.timeoutOrElse(source.look, { duration: LOOK_MS, orElse: () => Effect.fail(timeoutError) })
+  return Effect.flatMap(Effect.exit(timedLookup), (exit) => {
     if (Exit.isSuccess(exit)) {
-      const hasRecovered = last.failure !== undefined
-      last.failure = undefined
-      last.addresses = exit.value.slice(0, MAX_ADDRESSES)
+      const hasRecovered = state.failure !== undefined
+      state.failure = undefined
+      state.addresses = exit.value.slice(0, MAX_ADDRESSES)
       return hasRecovered
-        ? Effect.as(info(`${source.name} lists the nodes again`), last.addresses)
-        : Effect.succeed(last.addresses)
+        ? Effect.as(info(`${source.name} lists the nodes again`), state.addresses)
+        : Effect.succeed(state.addresses)
     }
     if (Cause.hasInterruptsOnly(exit.cause)) return Effect.interrupt
     const error = Cause.squash(exit.cause)
     const detail = asLine(error instanceof SourceError ? error.detail : String(error))
-    // logs each failure once, until it changes
-    if (last.failure === detail) return Effect.succeed(last.addresses)
-    last.failure = detail
-    const count = last.addresses.length
-    const next = count === 0 ? "it is asked again" : `its last ${count} addresses stay in use`
-    return Effect.as(warn(`${source.name} cannot list the nodes: ${detail}; ${next}`), last.addresses)
+    // A failure is logged only once, until its message changes.
+    if (state.failure === detail) return Effect.succeed(state.addresses)
+    state.failure = detail
+    const addressCount = state.addresses.length
+    const consequence = addressCount === 0 ? "it is asked again" : `its last ${addressCount} addresses stay in use`
+    return Effect.as(warn(`${source.name} cannot list the nodes: ${detail}; ${consequence}`), state.addresses)
   })
 }
 
 /**
- * Number of failed attempts to subscribe after which a warning is logged, for instance if only listing is permitted.
+ * A warning is logged after this many failed attempts to subscribe, which happen for example if only listing is
+ * permitted.
  */
-const WARN_AT = 5
+const FAILURES_BEFORE_WARNING = 5
 
-/** Follows the notifications of a source, and subscribes again whenever they end. */
-const followNews = (
+/** Follows the change notifications of a source, and subscribes again whenever the stream ends. */
+const followChanges = (
   name: string,
-  news: Stream.Stream<unknown, SourceError>,
-  last: SourceState,
+  changes: Stream.Stream<unknown, SourceError>,
+  state: SourceState,
   changed: Latch.Latch
 ): Effect.Effect<never> => {
-  const again = (times: number): Effect.Effect<never> => {
-    let count = 0
-    const listening = Stream.runForEach(news, () =>
+  const subscribe = (attempt: number): Effect.Effect<never> => {
+    let notificationCount = 0
+    const consume = Stream.runForEach(changes, () =>
       Effect.sync(() => {
-        count++
+        notificationCount++
         changed.openUnsafe()
       }))
-    const logged = Effect.catch(
-      listening,
+    const consumeAndLog = Effect.catch(
+      consume,
       ({ detail }) =>
-        count === 0 && times === WARN_AT && last.failure === undefined
+        notificationCount === 0 && attempt === FAILURES_BEFORE_WARNING && state.failure === undefined
           ? warn(`${name} does not report new nodes: ${detail}; it is asked every few seconds instead`)
           : Effect.void
     )
-    return Effect.exit(logged).pipe(
-      Effect.andThen(Effect.suspend(() => Effect.flatMap(backOffMs(count > 0 ? 0 : times), Effect.sleep))),
-      Effect.andThen(Effect.suspend(() => again(count > 0 ? 1 : times + 1)))
+    return Effect.exit(consumeAndLog).pipe(
+      Effect.andThen(
+        Effect.suspend(() => Effect.flatMap(backOffMs(notificationCount > 0 ? 0 : attempt), Effect.sleep))
+      ),
+      Effect.andThen(Effect.suspend(() => subscribe(notificationCount > 0 ? 1 : attempt + 1)))
     )
   }
-  return again(0)
+  return subscribe(0)
 }

@@ -16,11 +16,11 @@ export interface ConsulOptions {
    * Unhealthy instances are included, because a node may become healthy only after it has joined.
    */
   readonly service: string
-  /** URL of Consul's agent. Default `http://127.0.0.1:8500`. */
+  /** The URL of Consul's agent. Default `http://127.0.0.1:8500`. */
   readonly url?: string | undefined
-  /** Token with `service:read` and `node:read`, if Consul has access control enabled. Default: none. */
+  /** A token with `service:read` and `node:read`, if Consul has access control enabled. Default: none. */
   readonly token?: string | Redacted.Redacted | undefined
-  /** The port of the nodes. Default: the registered one, or else 4100. */
+  /** The port of the nodes. Default: the port that is registered in Consul, or else 4100. */
   readonly port?: number | undefined
   /**
    * The CA certificates that sign the agent's `https` certificate, in PEM format. Default: those that the runtime
@@ -29,13 +29,13 @@ export interface ConsulOptions {
   readonly ca?: string | undefined
 }
 
-/** Duration of Consul's blocking queries while nothing changes; Consul adds up to a sixteenth. */
+/** How long a blocking query waits while nothing changes. Consul adds up to a sixteenth of this time as jitter. */
 const WAIT_SECONDS = 60
-const SILENT_MS = (WAIT_SECONDS * 17 / 16 + 5) * 1000
-/** Minimum time between two queries. */
-const REST_MS = 1000
+const BLOCKING_QUERY_TIMEOUT_MS = (WAIT_SECONDS * 17 / 16 + 5) * 1000
+/** The minimum time between two queries. */
+const MIN_QUERY_INTERVAL_MS = 1000
 
-/** The agent's response. */
+/** The schema of the agent's response, which lists the instances of a service. */
 export const Instances = Schema.fromJsonString(Schema.Array(Schema.Struct({
   Node: Schema.Struct({ Address: Schema.String }),
   Service: Schema.Struct({ Address: Schema.String, Port: Schema.Number })
@@ -45,38 +45,47 @@ export const Instances = Schema.fromJsonString(Schema.Array(Schema.Struct({
 export const consul = (options: ConsulOptions): Source => {
   reportOptions("Discover.consul", Known.consul, options)
   const name = `Consul's service "${options.service}"`
-  const fail = (detail: string) => new SourceError({ source: name, detail })
-  const { ca, token, url: base = "http://127.0.0.1:8500" } = options
+  const sourceError = (detail: string) => new SourceError({ source: name, detail })
+  const { ca, token, url: baseUrl = "http://127.0.0.1:8500" } = options
   const headers: Record<string, string> = token === undefined ? {} : { "x-consul-token": tokenOf(token) }
 
-  const checked = checkedPort(name, options.port)
+  const validatedPort = checkedPort(name, options.port)
 
   const get = makeGet()
   const query = (index: number) =>
     Effect.scoped(Effect.gen(function* () {
-      const port = yield* checked
-      if (!URL.canParse(base)) return yield* fail(`"${base}" is no address of an agent: write url: "http://…"`)
-      const url = new URL(`${base.replace(/\/+$/, "")}/v1/health/service/${encodeURIComponent(options.service)}`)
+      const port = yield* validatedPort
+      if (!URL.canParse(baseUrl)) {
+        return yield* sourceError(`"${baseUrl}" is no address of an agent: write url: "http://…"`)
+      }
+      const url = new URL(`${baseUrl.replace(/\/+$/, "")}/v1/health/service/${encodeURIComponent(options.service)}`)
       if (index > 0) url.search = `index=${index}&wait=${WAIT_SECONDS}s`
-      const response = yield* get({ source: name, url, headers, ca, ...index > 0 ? { waitMs: SILENT_MS } : {} })
+      const response = yield* get({
+        source: name,
+        url,
+        headers,
+        ca,
+        ...index > 0 ? { waitMs: BLOCKING_QUERY_TIMEOUT_MS } : {}
+      })
       const text = yield* response.text
       const advice = `; give the token service:read for "${options.service}" and node:read`
       if (response.status !== 200) {
-        const why = `${url.host} answers ${response.status}: ${text.trim().slice(0, 200)}`
-        return yield* fail(response.status === 403 ? why + advice : why)
+        const detail = `${url.host} answers ${response.status}: ${text.trim().slice(0, 200)}`
+        return yield* sourceError(response.status === 403 ? detail + advice : detail)
       }
       const instances = yield* Effect.mapError(
         Schema.decodeUnknownEffect(Instances)(text),
-        (error) => fail(`this is not a response of Consul: ${error.message.slice(0, 200)}`)
+        (error) => sourceError(`this is not a response of Consul: ${error.message.slice(0, 200)}`)
       )
-      // Consul leaves out what the token may not see, so an empty list proves nothing
+      // Consul omits the instances that the token may not see, so this empty list doesn't prove that there are no
+      // nodes.
       if (instances.length === 0 && response.headers.get("x-consul-results-filtered-by-acls") === "true") {
-        return yield* fail(`${url.host} shows this token none of the instances${advice}`)
+        return yield* sourceError(`${url.host} shows this token none of the instances${advice}`)
       }
       // Consul sends that header only in response to a token. Without a token, its default policy is the only hint.
       const isDenied = !headers["x-consul-token"] && response.headers.get("x-consul-default-acl-policy") === "deny"
       if (instances.length === 0 && isDenied) {
-        return yield* fail(
+        return yield* sourceError(
           `${url.host} shows no instances, and its ACLs deny by default: set the option token${advice}`
         )
       }
@@ -91,12 +100,13 @@ export const consul = (options: ConsulOptions): Source => {
   return {
     name,
     look: Effect.map(query(0), ({ addresses }) => addresses),
-    news: Stream.unfold(0, (before) =>
+    news: Stream.unfold(0, (previousIndex) =>
       Effect.gen(function* () {
-        if (before > 0) yield* Effect.sleep(REST_MS)
-        const { addresses, index } = yield* query(before)
-        // as Consul's documentation advises: an index that decreases is reset, and 0 would not block
-        return [addresses.toSorted().join(), index < before ? 0 : Math.max(1, index)] as const
+        if (previousIndex > 0) yield* Effect.sleep(MIN_QUERY_INTERVAL_MS)
+        const { addresses, index } = yield* query(previousIndex)
+        // As Consul's documentation advises, the index is reset if it decreases, and is otherwise at least 1, because 0
+        // would not block.
+        return [addresses.toSorted().join(), index < previousIndex ? 0 : Math.max(1, index)] as const
       })).pipe(Stream.changes, Stream.drop(1))
   }
 }

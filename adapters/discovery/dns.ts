@@ -12,15 +12,18 @@ import { reportOptions } from "../../src/util/mistakes.ts"
 export interface DnsOptions {
   /** The port of the nodes. Default 4100. */
   readonly port?: number | undefined
-  /** DNS servers, `address` or `address:port`. Default: those of the system. */
+  /** The DNS servers, each as `address` or `address:port`. Default: the system's servers. */
   readonly servers?: ReadonlyArray<string> | undefined
 }
 
-/** Whole seconds, as Bun needs them. The second try takes twice as long. */
+/**
+ * The timeout of the first attempt, which Bun needs to be a whole number of seconds. The second attempt gets twice as
+ * long.
+ */
 const TIMEOUT_MS = 1000
 const TRIES = 2
 
-/** Runs a query on a resolver of its own, with its own servers and limits, so that it can be cancelled. */
+/** Runs a query on a separate resolver, so that the query has its own servers and limits and can be cancelled. */
 const query = <A>(
   name: string,
   { servers }: Pick<DnsOptions, "servers">,
@@ -38,41 +41,46 @@ const query = <A>(
     )
   })
 
-const nothing = ["ENODATA", "ENOTFOUND"]
+const noRecordCodes = ["ENODATA", "ENOTFOUND"]
 
 /** Turns the absence of records into an empty list. */
-const orNone = async (records: Promise<ReadonlyArray<string>>): Promise<ReadonlyArray<string>> => {
+const orEmpty = async (records: Promise<ReadonlyArray<string>>): Promise<ReadonlyArray<string>> => {
   try {
     return await records
   } catch (error) {
-    if (nothing.includes((error as NodeJS.ErrnoException).code ?? "")) return []
+    if (noRecordCodes.includes((error as NodeJS.ErrnoException).code ?? "")) return []
     throw error
   }
 }
 
 /**
- * Extra time for the second address family once the first has addresses: some servers fail or stay silent when asked
- * for IPv6 (RFC 4074).
+ * How long to wait for the second address family once the first family has addresses. Some servers fail or never
+ * respond to IPv6 queries (RFC 4074).
  */
-const OTHER_FAMILY_MS = 500
+const OTHER_FAMILY_WAIT_MS = 500
 
-/** Resolves a host; the addresses of one family suffice. Fails only if there are none and a server has failed. */
+/**
+ * Resolves a host to its IPv4 and IPv6 addresses. The lookup fails only if it finds no address and a query has failed.
+ */
 const addressesOf = (name: string, host: string, options: Pick<DnsOptions, "servers">) =>
   Effect.gen(function* () {
-    const found = Latch.makeUnsafe(false)
-    const late = Effect.as(Effect.andThen(found.await, Effect.sleep(OTHER_FAMILY_MS)), [] as ReadonlyArray<string>)
-    const family = (run: (resolver: promises.Resolver) => Promise<ReadonlyArray<string>>) =>
-      query(name, options, (resolver) => orNone(run(resolver))).pipe(
-        Effect.tap((addresses) => addresses.length > 0 ? found.open : Effect.void),
-        Effect.raceFirst(late),
+    const hasAddresses = Latch.makeUnsafe(false)
+    const giveUpLate = Effect.as(
+      Effect.andThen(hasAddresses.await, Effect.sleep(OTHER_FAMILY_WAIT_MS)),
+      [] as ReadonlyArray<string>
+    )
+    const queryFamily = (run: (resolver: promises.Resolver) => Promise<ReadonlyArray<string>>) =>
+      query(name, options, (resolver) => orEmpty(run(resolver))).pipe(
+        Effect.tap((addresses) => addresses.length > 0 ? hasAddresses.open : Effect.void),
+        Effect.raceFirst(giveUpLate),
         Effect.exit
       )
-    const both = yield* Effect.all([
-      family((resolver) => resolver.resolve4(host)),
-      family((resolver) => resolver.resolve6(host))
+    const results = yield* Effect.all([
+      queryFamily((resolver) => resolver.resolve4(host)),
+      queryFamily((resolver) => resolver.resolve6(host))
     ], { concurrency: 2 })
-    const addresses = both.flatMap((exit) => Exit.isSuccess(exit) ? exit.value : [])
-    if (addresses.length === 0) { for (const exit of both) yield* exit }
+    const addresses = results.flatMap((exit) => Exit.isSuccess(exit) ? exit.value : [])
+    if (addresses.length === 0) { for (const exit of results) yield* exit }
     return addresses
   })
 
@@ -100,8 +108,8 @@ export const dns = (host: string, options: DnsOptions = {}): Source => {
   }
 }
 
-/** Timeout for resolving the target of an SRV record. */
-const TARGET_MS = 2000
+/** The timeout for resolving the target of an SRV record. */
+const TARGET_TIMEOUT_MS = 2000
 
 /**
  * Finds peers and their ports in SRV records, such as `_sworm._tcp.nodes.example`. The same DNS servers resolve the
@@ -110,25 +118,25 @@ const TARGET_MS = 2000
 export const dnsSrv = (service: string, options: Pick<DnsOptions, "servers"> = {}): Source => {
   reportOptions("Discover.dnsSrv", Known.dns, options)
   const name = `SRV records of "${service}"`
-  const found = query(name, options, (resolver) => resolver.resolveSrv(service))
+  const queryRecords = query(name, options, (resolver) => resolver.resolveSrv(service))
   const resolve = (target: string) =>
     addressesOf(name, target, options).pipe(
-      Effect.timeoutOrElse({ duration: TARGET_MS, orElse: () => Effect.succeed([]) }),
+      Effect.timeoutOrElse({ duration: TARGET_TIMEOUT_MS, orElse: () => Effect.succeed([]) }),
       Effect.orElseSucceed(() => []),
-      // the system may still resolve it, by its hosts file
+      // An unresolved target is returned as a name, because the system may still resolve it through its hosts file.
       Effect.map((addresses) => addresses.length > 0 ? addresses : [target])
     )
   return {
     name,
     look: Effect.gen(function* () {
-      // an empty target means that the service is not available (RFC 2782)
-      const records = (yield* found).filter(({ name }) => name !== "" && name !== ".")
-      const all = yield* Effect.forEach(
+      // An empty target means that the service is not available (RFC 2782).
+      const records = (yield* queryRecords).filter(({ name }) => name !== "" && name !== ".")
+      const addressLists = yield* Effect.forEach(
         records,
         ({ name, port }) => Effect.map(resolve(name), (hosts) => hosts.map((host) => formatAddress({ host, port }))),
         { concurrency: 16 }
       )
-      return all.flat()
+      return addressLists.flat()
     })
   }
 }
@@ -149,7 +157,7 @@ export const host = (name: string, options: Pick<DnsOptions, "port"> = {}): Sour
   }
 }
 
-const reasons: Readonly<Record<string, string>> = {
+const reasonByCode: Readonly<Record<string, string>> = {
   ENODATA: "there are no such records",
   ENOTFOUND: "there is no such name, or no server knows it",
   ESERVFAIL: "the server failed",
@@ -161,5 +169,5 @@ const reasons: Readonly<Record<string, string>> = {
 
 const reasonOf = (error: unknown): string => {
   const { code = "", message } = error as NodeJS.ErrnoException
-  return reasons[code] ?? message
+  return reasonByCode[code] ?? message
 }

@@ -19,10 +19,10 @@ export interface EtcdSourceOptions extends EtcdOptions {
   readonly prefix?: string | undefined
 }
 
-/** How long the key of a crashed node stays. */
+/** The TTL of the lease, which is how long the key of a crashed node remains. */
 const TTL_SECONDS = 30
-const RENEW_MS = TTL_SECONDS * 1000 / 3
-const GOODBYE_MS = 1000
+const RENEW_INTERVAL_MS = TTL_SECONDS * 1000 / 3
+const REVOKE_TIMEOUT_MS = 1000
 
 /**
  * Registers this node in etcd, and finds the cluster's other nodes that have done so. This source is for gossip
@@ -31,15 +31,15 @@ const GOODBYE_MS = 1000
 export const etcd = (options: EtcdSourceOptions): Effect.Effect<Source, never, Scope.Scope | Self> =>
   Effect.matchEffect(make(reportOptions("Discover.etcd", Known.etcdSource, options)), {
     onSuccess: (client) => on(client, options),
-    // invalid options
-    onFailure: (error) => Effect.succeed({ name: NAME, look: Effect.fail(unknown(error)) })
+    // Creating the client fails only if the options are invalid, which each lookup then reports.
+    onFailure: (error) => Effect.succeed({ name: SOURCE_NAME, look: Effect.fail(toSourceError(error)) })
   })
 
-const NAME = "Etcd"
+const SOURCE_NAME = "Etcd"
 
-const unknown = ({ message }: EtcdError): SourceError => new SourceError({ source: NAME, detail: message })
+const toSourceError = ({ message }: EtcdError): SourceError => new SourceError({ source: SOURCE_NAME, detail: message })
 
-/** The same, with an existing client. */
+/** Like `etcd`, but uses an existing client. */
 export const on = (
   client: EtcdClient,
   options: Pick<EtcdSourceOptions, "prefix"> = {}
@@ -47,44 +47,50 @@ export const on = (
   Effect.gen(function* () {
     const { address, cluster } = yield* Self
     const prefix = options.prefix ?? `sworm-peers/${cluster}/`
-    const listens = address === "" ? undefined : parseAddress(address)
-    // a node that doesn't listen registers nothing
-    const own = listens === undefined || listens instanceof TransportError ? undefined : advertised(listens)
+    const listenAddress = address === "" ? undefined : parseAddress(address)
+    // A node that doesn't listen has no address to register.
+    const ownAddress = listenAddress === undefined || listenAddress instanceof TransportError
+      ? undefined
+      : advertised(listenAddress)
     let lease: string | undefined
-    const looked = Latch.makeUnsafe(false)
+    const firstLookupDone = Latch.makeUnsafe(false)
     let revision = 0
 
-    const announce = Effect.gen(function* () {
-      if (own === undefined) return
+    const register = Effect.gen(function* () {
+      if (ownAddress === undefined) return
       const { id } = yield* client.grant(TTL_SECONDS)
-      yield* client.put(prefix + own, own, { lease: id })
+      yield* client.put(prefix + ownAddress, ownAddress, { lease: id })
       lease = id
     })
     const renew = Effect.suspend(() =>
       lease === undefined
-        ? announce
-        : Effect.catchIf(client.keepAlive(lease), ({ reason }) => reason === "LeaseNotFound", () => announce)
+        ? register
+        : Effect.catchIf(client.keepAlive(lease), ({ reason }) => reason === "LeaseNotFound", () => register)
     )
-    yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sleep(RENEW_MS), Effect.ignore(renew))))
+    yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sleep(RENEW_INTERVAL_MS), Effect.ignore(renew))))
     yield* Effect.addFinalizer(() =>
-      lease === undefined ? Effect.void : Effect.ignore(Effect.timeout(client.revoke(lease), GOODBYE_MS))
+      lease === undefined ? Effect.void : Effect.ignore(Effect.timeout(client.revoke(lease), REVOKE_TIMEOUT_MS))
     )
     return {
-      name: NAME,
-      // registers before reading: of two nodes that start at once, at least one sees the other
-      look: Effect.suspend(() => lease === undefined ? announce : Effect.void).pipe(
+      name: SOURCE_NAME,
+      // The node registers before it reads, so that of two nodes that start simultaneously, at least one sees the
+      // other.
+      look: Effect.suspend(() => lease === undefined ? register : Effect.void).pipe(
         Effect.andThen(client.range({ prefix })),
-        Effect.map((found) => {
-          revision = found.revision
-          looked.openUnsafe()
-          return found.kvs.map(({ value }) => new TextDecoder().decode(value))
+        Effect.map((result) => {
+          revision = result.revision
+          firstLookupDone.openUnsafe()
+          return result.kvs.map(({ value }) => new TextDecoder().decode(value))
         }),
-        Effect.mapError(unknown)
+        Effect.mapError(toSourceError)
       ),
-      // watches from the revision of the last look-up, so that no node is missed
-      news: Stream.unwrap(Effect.map(looked.await, () => client.watch({ prefix }, { from: revision + 1 }))).pipe(
-        Stream.filter(({ events }) => events.some((event) => event.type === "put" && event.kv.key !== prefix + own)),
-        Stream.mapError(unknown)
-      )
+      // The watch starts after the revision of the last lookup, so that no node is missed.
+      news: Stream.unwrap(Effect.map(firstLookupDone.await, () => client.watch({ prefix }, { from: revision + 1 })))
+        .pipe(
+          Stream.filter(({ events }) =>
+            events.some((event) => event.type === "put" && event.kv.key !== prefix + ownAddress)
+          ),
+          Stream.mapError(toSourceError)
+        )
     }
   })

@@ -1,6 +1,6 @@
 /**
- * HTTP requests to services that know the nodes, such as Kubernetes and Consul. Honours `Retry-After` of overloaded
- * servers.
+ * Sends HTTP requests to services that list the nodes, such as Kubernetes and Consul, and honours the `Retry-After`
+ * header of an overloaded server.
  */
 import { Clock, Effect, Random, type Scope, Stream } from "effect"
 import { steadyMs } from "../../src/util/clocks.ts"
@@ -9,13 +9,16 @@ import { describe, linesOf, textOf } from "../internal/httpClient/reading.ts"
 import { SourceError } from "./Source.ts"
 
 export interface GetRequest {
-  /** Name of the source, for errors. */
+  /** The name of the source, for error messages. */
   readonly source: string
   readonly url: URL
   readonly headers: Readonly<Record<string, string>>
-  /** PEM: authorities that sign the server's certificate. Default: those that the runtime trusts. */
+  /**
+   * The authorities that sign the server's certificate, in PEM format. Default: the authorities that the runtime
+   * trusts.
+   */
   readonly ca?: string | undefined
-  /** Timeout until the response begins. */
+  /** How long to wait for the response to begin. */
   readonly waitMs?: number
 }
 
@@ -26,39 +29,47 @@ export interface GetResponse {
   readonly lines: Stream.Stream<string, SourceError>
 }
 
-const WAIT_MS = 4000
-/** Maximum size of a response. */
+const DEFAULT_TIMEOUT_MS = 4000
+/** The maximum size of a response. */
 const MAX_BYTES = 64 * 1024 * 1024
 
-/** Statuses with which an overloaded server, such as Kubernetes' API server, sends `Retry-After` (RFC 9110, 10.2.3). */
-const BUSY = [429, 503]
-/** Longest time that a request waits for the end of `Retry-After`. A longer one makes it fail. */
+/**
+ * The statuses with which an overloaded server, such as the Kubernetes API server, sends `Retry-After` (RFC 9110,
+ * 10.2.3).
+ */
+const OVERLOAD_STATUSES = [429, 503]
+/**
+ * The longest time that a request waits because of `Retry-After`. If the server demands a longer pause, the request
+ * fails.
+ */
 const MAX_RETRY_WAIT_MS = 3000
 const [MIN_PAUSE_MS, MAX_PAUSE_MS] = [500, 5 * 60_000]
 
 /**
- * The pause that a server requests, in seconds or as a date. Jitter of up to a half is added, since the server told the
- * same to many clients.
+ * Returns the pause that a server requests with `Retry-After`, which may be a number of seconds or a date. Jitter of up
+ * to 50% is added, because many clients have received the same value.
  */
 const retryAfterMs = ({ headers, status }: GetResponse): Effect.Effect<number | undefined> => {
-  const after = headers.get("retry-after")
-  if (after === null || !BUSY.includes(status)) return Effect.succeed(undefined)
-  const ms = /^\d+$/.test(after) ? Number(after) * 1000 : Date.parse(after) - Date.parse(headers.get("date") ?? "")
-  const pauseMs = Math.min(Math.max(ms || 0, MIN_PAUSE_MS), MAX_PAUSE_MS)
-  return Effect.map(Random.next, (dice) => pauseMs * (1 + dice / 2))
+  const retryAfter = headers.get("retry-after")
+  if (retryAfter === null || !OVERLOAD_STATUSES.includes(status)) return Effect.succeed(undefined)
+  const requestedMs = /^\d+$/.test(retryAfter)
+    ? Number(retryAfter) * 1000
+    : Date.parse(retryAfter) - Date.parse(headers.get("date") ?? "")
+  const pauseMs = Math.min(Math.max(requestedMs || 0, MIN_PAUSE_MS), MAX_PAUSE_MS)
+  return Effect.map(Random.next, (random) => pauseMs * (1 + random / 2))
 }
 
 /**
- * Creates a function that sends GET requests to one server, and respects its `Retry-After`. Connections end with the
- * scope.
+ * Creates a function that sends GET requests to one server, and respects the server's `Retry-After`. A request's
+ * connection closes with its scope.
  */
 export const makeGet = (): (request: GetRequest) => Effect.Effect<GetResponse, SourceError, Scope.Scope> => {
   let pausedUntilMs = -Infinity
   return Effect.fnUntraced(function* (request) {
     const now = steadyMs(yield* Clock.Clock)
-    const untilMs = now() + MAX_RETRY_WAIT_MS
+    const deadlineMs = now() + MAX_RETRY_WAIT_MS
     while (true) {
-      if (pausedUntilMs > untilMs) {
+      if (pausedUntilMs > deadlineMs) {
         const detail = `${request.url.host} is overloaded, and asks to wait`
         return yield* new SourceError({ source: request.source, detail })
       }
@@ -72,28 +83,28 @@ export const makeGet = (): (request: GetRequest) => Effect.Effect<GetResponse, S
 }
 
 const get = (
-  { ca, headers, source, url, waitMs = WAIT_MS }: GetRequest
+  { ca, headers, source, url, waitMs = DEFAULT_TIMEOUT_MS }: GetRequest
 ): Effect.Effect<GetResponse, SourceError, Scope.Scope> =>
   Effect.gen(function* () {
-    const fail = (detail: string) => new SourceError({ source, detail })
-    const broken = (error: unknown) => fail(`${url.host}: ${describe(error).detail}`)
+    const sourceError = (detail: string) => new SourceError({ source, detail })
+    const toNetworkError = (error: unknown) => sourceError(`${url.host}: ${describe(error).detail}`)
     const fetch = url.protocol === "https:" ? yield* makeFetch({ ca }) : fetchPastProxies
     const response = yield* Effect.tryPromise({
       try: (signal) => fetch(url, { headers, signal, redirect: "error" }),
-      catch: broken
+      catch: toNetworkError
     }).pipe(Effect.timeoutOrElse({
       duration: waitMs,
-      orElse: () => Effect.fail(fail(`${url.host} does not answer within ${waitMs} ms`))
+      orElse: () => Effect.fail(sourceError(`${url.host} does not answer within ${waitMs} ms`))
     }))
     const bytes = Stream.fromReadableStream({
       evaluate: () => response.body ?? new Blob([]).stream(),
-      onError: broken
+      onError: toNetworkError
     })
-    const tooLarge = () => fail(`${url.host} answers with more than ${MAX_BYTES} bytes`)
+    const tooLargeError = () => sourceError(`${url.host} answers with more than ${MAX_BYTES} bytes`)
     return {
       status: response.status,
       headers: response.headers,
-      text: textOf(bytes, MAX_BYTES, tooLarge),
-      lines: linesOf(bytes, MAX_BYTES, tooLarge)
+      text: textOf(bytes, MAX_BYTES, tooLargeError),
+      lines: linesOf(bytes, MAX_BYTES, tooLargeError)
     }
   })

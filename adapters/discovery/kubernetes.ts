@@ -1,4 +1,4 @@
-/** Discovery by the Kubernetes API: pods with certain labels, or behind a service. */
+/** Discovery through the Kubernetes API, which selects pods by their labels or by a service. */
 import { Clock, Effect, Exit, Latch, Option, Schema, Stream } from "effect"
 import { readFile } from "node:fs/promises"
 import { join } from "node:path"
@@ -18,11 +18,11 @@ import { reportOptions } from "../../src/util/mistakes.ts"
  */
 export type KubernetesOptions =
   & {
-    /** The pods' namespace. Default: that of this pod. */
+    /** The namespace of the pods. Default: this pod's namespace. */
     readonly namespace?: string | undefined
     /** The port of the nodes. Default 4100. */
     readonly port?: number | undefined
-    /** URL of the API server. Default: that of the cluster in which this program runs. */
+    /** The URL of the API server. Default: the API server of the cluster in which this program runs. */
     readonly url?: string | undefined
     /** The directory with `token`, `ca.crt` and `namespace`. Default: where Kubernetes mounts them. */
     readonly credentials?: string | undefined
@@ -41,15 +41,18 @@ export type KubernetesOptions =
     readonly service: string
   })
 
-const CREDENTIALS = "/var/run/secrets/kubernetes.io/serviceaccount"
-/** Duration of a watch; then a new one continues. */
+const DEFAULT_CREDENTIALS_PATH = "/var/run/secrets/kubernetes.io/serviceaccount"
+/** The duration of one watch request. When a watch ends, a new watch continues from its last event. */
 const WATCH_SECONDS = 60
-/** A watch that has not ended by then is on a dead connection. */
-const SILENT_MS = (WATCH_SECONDS + 5) * 1000
-/** How long the result of a watch stays valid after its regular end, until the next one continues it. */
-const BETWEEN_MS = 5000
+/** A watch that has not ended after this time is assumed to be on a dead connection. */
+const WATCH_TIMEOUT_MS = (WATCH_SECONDS + 5) * 1000
+/**
+ * How long the cached hosts stay valid after a watch has ended normally, which bridges the gap until the next watch
+ * starts.
+ */
+const WATCH_GAP_MS = 5000
 
-const GONE = 410
+const HTTP_GONE = 410
 
 /**
  * Finds peers through the Kubernetes API. The source lists the pods once, and then watches for changes. Listing them on
@@ -58,7 +61,7 @@ const GONE = 410
  */
 export const kubernetes = (options: KubernetesOptions): Source => {
   reportOptions("Discover.kubernetes", Known.kubernetes, options)
-  const { credentials = CREDENTIALS } = options
+  const { credentials = DEFAULT_CREDENTIALS_PATH } = options
   const { apiGroup, labels, name, path, resource } = "service" in options
     ? {
       name: `Kubernetes' service "${options.service}"`,
@@ -74,52 +77,57 @@ export const kubernetes = (options: KubernetesOptions): Source => {
       resource: "pods",
       labels: options.labelSelector
     }
-  const fail = (detail: string) => new SourceError({ source: name, detail })
-  const checked = checkedPort(name, options.port)
+  const sourceError = (detail: string) => new SourceError({ source: name, detail })
+  const validatedPort = checkedPort(name, options.port)
   const get = makeGet()
-  /** Open while there is a resource version from which a watch can continue. */
-  const listed = Latch.makeUnsafe(false)
+  /** This latch is open while there is a resource version from which a watch can continue. */
+  const hasResourceVersion = Latch.makeUnsafe(false)
   let version = ""
-  /** Hosts by the name of their pod or EndpointSlice, and until when a watch keeps them up to date. */
+  /** The hosts of each pod or EndpointSlice, by its name. */
   const hosts = new Map<string, ReadonlyArray<string>>()
+  /** The time until which a watch keeps `hosts` up to date. After this time, a lookup must list the resources again. */
   let watchedUntilMs = -Infinity
-  const setHosts = (thing: typeof Resource.Type): void => void hosts.set(thing.metadata?.name ?? "", hostsOf(thing))
+  const setHosts = (item: typeof Resource.Type): void => void hosts.set(item.metadata?.name ?? "", hostsOf(item))
 
-  const mounted = (file: string) =>
+  const readCredential = (file: string) =>
     Effect.tryPromise({
       try: async () => (await readFile(join(credentials, file), "utf8")).trim(),
       catch: (error) =>
-        fail(
+        sourceError(
           `there is no "${join(credentials, file)}" to read (${(error as NodeJS.ErrnoException).code}): ` +
             "run in a pod whose service account is mounted, or say where its files are: credentials"
         )
     })
 
-  const server = Effect.suspend(() => {
+  const serverUrl = Effect.suspend(() => {
     const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = "443" } = process.env
     if (options.url !== undefined) return Effect.succeed(options.url)
     return host === undefined
-      ? Effect.fail(fail("KUBERNETES_SERVICE_HOST is not set: run in a pod, or say where the API server is: url"))
+      ? Effect.fail(
+        sourceError("KUBERNETES_SERVICE_HOST is not set: run in a pod, or say where the API server is: url")
+      )
       : Effect.succeed(`https://${formatAddress({ host, port: Number(port) })}`)
   })
 
   const request = Effect.fnUntraced(function* (parameters: Readonly<Record<string, string>>) {
-    const [base, ca, token] = yield* Effect.all([server, mounted("ca.crt"), mounted("token")])
-    const namespace = options.namespace ?? (yield* mounted("namespace"))
-    // the request contains the token, so it must be encrypted
-    if (!URL.canParse(base) || !base.startsWith("https://")) {
-      return yield* fail(`"${base}" is no address of an API server: write url: "https://…"`)
+    const [baseUrl, ca, token] = yield* Effect.all([serverUrl, readCredential("ca.crt"), readCredential("token")])
+    const namespace = options.namespace ?? (yield* readCredential("namespace"))
+    // The request contains the token, so it must be encrypted.
+    if (!URL.canParse(baseUrl) || !baseUrl.startsWith("https://")) {
+      return yield* sourceError(`"${baseUrl}" is no address of an API server: write url: "https://…"`)
     }
-    const url = new URL(`${base.replace(/\/+$/, "")}${path}/namespaces/${encodeURIComponent(namespace)}/${resource}`)
+    const url = new URL(`${baseUrl.replace(/\/+$/, "")}${path}/namespaces/${encodeURIComponent(namespace)}/${resource}`)
     url.search = String(new URLSearchParams({ labelSelector: labels, ...parameters }))
     const headers = { accept: "application/json", authorization: `Bearer ${token}` }
     const response = yield* get({ source: name, url, headers, ca })
-    if (response.status === 200 || response.status === GONE) return response
+    if (response.status === 200 || response.status === HTTP_GONE) return response
     const error = Schema.decodeUnknownOption(Schema.fromJsonString(Resource))(yield* response.text)
-    const why = `${url.host} answers ${response.status}: ${Option.getOrUndefined(error)?.message ?? "no reason given"}`
-    if (response.status !== 403) return yield* fail(why)
-    return yield* fail(
-      `${why}. Give the pod's service account a Role in namespace "${namespace}" with ` +
+    const detail = `${url.host} answers ${response.status}: ${
+      Option.getOrUndefined(error)?.message ?? "no reason given"
+    }`
+    if (response.status !== 403) return yield* sourceError(detail)
+    return yield* sourceError(
+      `${detail}. Give the pod's service account a Role in namespace "${namespace}" with ` +
         `apiGroups: ["${apiGroup}"], resources: ["${resource}"], verbs: ["list", "watch"], by a RoleBinding`
     )
   })
@@ -127,7 +135,7 @@ export const kubernetes = (options: KubernetesOptions): Source => {
   const decode = <S extends Schema.ConstraintDecoder<unknown>>(schema: S) => (text: string) =>
     Effect.mapError(
       Schema.decodeUnknownEffect(Schema.fromJsonString(schema))(text),
-      (error) => fail(`this is not a response of Kubernetes: ${error.message.slice(0, 200)}`)
+      (error) => sourceError(`this is not a response of Kubernetes: ${error.message.slice(0, 200)}`)
     )
 
   const list = Effect.scoped(Effect.gen(function* () {
@@ -135,49 +143,51 @@ export const kubernetes = (options: KubernetesOptions): Source => {
     hosts.clear()
     items?.forEach(setHosts)
     version = metadata.resourceVersion
-    listed.openUnsafe()
+    hasResourceVersion.openUnsafe()
   }))
 
   const look = Effect.gen(function* () {
     const now = steadyMs(yield* Clock.Clock)
     if (now() >= watchedUntilMs) yield* list
-    const port = (yield* checked) ?? DEFAULT_PORT
+    const port = (yield* validatedPort) ?? DEFAULT_PORT
     return [...new Set([...hosts.values()].flat())].map((host) => formatAddress({ host, port }))
   })
 
-  /** Applies an event; returns whether it adds a host, or whether a new list is needed. */
+  /** Applies an event. Returns `true` if a lookup is due, because the event adds a host or a new list is needed. */
   const applyEvent = ({ object, type }: typeof ResourceEvent.Type): Effect.Effect<boolean, SourceError> => {
     if (type === "ERROR") {
-      return object.code === GONE ? gone : Effect.fail(fail(`the watch ended: ${object.message ?? "no reason given"}`))
+      return object.code === HTTP_GONE
+        ? onVersionExpired
+        : Effect.fail(sourceError(`the watch ended: ${object.message ?? "no reason given"}`))
     }
     version = object.metadata?.resourceVersion ?? version
     if (type === "BOOKMARK") return Effect.succeed(false)
-    const before = new Set([...hosts.values()].flat())
+    const previousHosts = new Set([...hosts.values()].flat())
     if (type === "DELETED") hosts.delete(object.metadata?.name ?? "")
     else setHosts(object)
-    return Effect.succeed(type !== "DELETED" && hostsOf(object).some((host) => !before.has(host)))
+    return Effect.succeed(type !== "DELETED" && hostsOf(object).some((host) => !previousHosts.has(host)))
   }
 
-  const unwatched = Effect.sync(() => void (watchedUntilMs = -Infinity))
+  const markUnwatched = Effect.sync(() => void (watchedUntilMs = -Infinity))
 
-  /** Handles an expired resource version: the next look-up sends a list request. */
-  const gone = Effect.andThen(
-    unwatched,
+  /** Handles an expired resource version by making the next lookup send a list request. */
+  const onVersionExpired = Effect.andThen(
+    markUnwatched,
     Effect.sync(() => {
-      listed.closeUnsafe()
+      hasResourceVersion.closeUnsafe()
       return true
     })
   )
 
   const watch = Stream.unwrap(Effect.gen(function* () {
-    yield* listed.await
+    yield* hasResourceVersion.await
     const response = yield* request({
       watch: "1",
       allowWatchBookmarks: "true",
       timeoutSeconds: String(WATCH_SECONDS),
       resourceVersion: version
     })
-    if (response.status === GONE) return Stream.fromEffect(gone)
+    if (response.status === HTTP_GONE) return Stream.fromEffect(onVersionExpired)
     watchedUntilMs = Infinity
     return response.lines.pipe(
       Stream.mapEffect(decode(ResourceEvent)),
@@ -189,18 +199,18 @@ export const kubernetes = (options: KubernetesOptions): Source => {
   return {
     name,
     look,
-    // after the watch ends or breaks, the next one continues from its last event
+    // After a watch ends or breaks, the next watch continues from its last event.
     news: watch.pipe(
-      Stream.interruptWhen(Effect.andThen(Effect.sleep(SILENT_MS), unwatched)),
+      Stream.interruptWhen(Effect.andThen(Effect.sleep(WATCH_TIMEOUT_MS), markUnwatched)),
       Stream.onExit((exit) =>
         Effect.clockWith((clock) =>
           Effect.sync(() => {
-            const isOn = Exit.isSuccess(exit) && watchedUntilMs === Infinity
-            watchedUntilMs = isOn ? steadyMs(clock)() + BETWEEN_MS : -Infinity
+            const hasEndedNormally = Exit.isSuccess(exit) && watchedUntilMs === Infinity
+            watchedUntilMs = hasEndedNormally ? steadyMs(clock)() + WATCH_GAP_MS : -Infinity
           })
         )
       ),
-      Stream.filter((isNews) => isNews)
+      Stream.filter((isLookupDue) => isLookupDue)
     )
   }
 }

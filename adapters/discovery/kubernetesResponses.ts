@@ -1,44 +1,47 @@
-/** Schemas for the parts of Kubernetes API responses that are used. */
+/** The schemas for the parts of Kubernetes API responses that discovery uses. */
 import { Schema } from "effect"
 
-/** An optional field: Go omits empty values, or writes `null`. */
-const maybe = <S extends Schema.Constraint>(schema: S): Schema.optionalKey<Schema.NullOr<S>> =>
+/** Declares an optional field. Go either omits an empty value or writes `null`. */
+const optionalField = <S extends Schema.Constraint>(schema: S): Schema.optionalKey<Schema.NullOr<S>> =>
   Schema.optionalKey(Schema.NullOr(schema))
 
-/** The used fields of a pod (`status`), an EndpointSlice (`endpoints`) and an error (`code`, `message`). */
+/**
+ * The fields that discovery reads from a pod (`status`), an EndpointSlice (`endpoints`) or an error (`code` and
+ * `message`).
+ */
 export const Resource = Schema.Struct({
-  metadata: maybe(Schema.Struct({
-    name: maybe(Schema.String),
-    resourceVersion: maybe(Schema.String),
-    deletionTimestamp: maybe(Schema.String)
+  metadata: optionalField(Schema.Struct({
+    name: optionalField(Schema.String),
+    resourceVersion: optionalField(Schema.String),
+    deletionTimestamp: optionalField(Schema.String)
   })),
-  status: maybe(Schema.Union([
-    Schema.Struct({ phase: maybe(Schema.String), podIP: maybe(Schema.String) }),
+  status: optionalField(Schema.Union([
+    Schema.Struct({ phase: optionalField(Schema.String), podIP: optionalField(Schema.String) }),
     Schema.String
   ])),
-  endpoints: maybe(Schema.Array(Schema.Struct({
-    addresses: maybe(Schema.Array(Schema.String)),
-    conditions: maybe(Schema.Struct({ terminating: maybe(Schema.Boolean) }))
+  endpoints: optionalField(Schema.Array(Schema.Struct({
+    addresses: optionalField(Schema.Array(Schema.String)),
+    conditions: optionalField(Schema.Struct({ terminating: optionalField(Schema.Boolean) }))
   }))),
-  code: maybe(Schema.Number),
-  message: maybe(Schema.String)
+  code: optionalField(Schema.Number),
+  message: optionalField(Schema.String)
 })
 
 export const ResourceList = Schema.Struct({
   metadata: Schema.Struct({ resourceVersion: Schema.String }),
-  items: maybe(Schema.Array(Resource))
+  items: optionalField(Schema.Array(Resource))
 })
 export const ResourceEvent = Schema.Struct({ type: Schema.String, object: Resource })
 
 /**
- * The hosts to dial: unready ones too, since a node may be ready only once it has joined, but not those that are
- * terminating.
+ * Returns the hosts to dial. Pods that are not ready are included, because a node may become ready only after it has
+ * joined. Terminating pods are excluded.
  */
 export const hostsOf = ({ endpoints, metadata, status }: typeof Resource.Type): ReadonlyArray<string> => {
   if (typeof status === "object" && status?.podIP) {
     return status.phase === "Running" && !metadata?.deletionTimestamp ? [status.podIP] : []
   }
-  // all addresses of an endpoint belong to the same pod
+  // All addresses of an endpoint belong to the same pod, so the first address is enough.
   return (endpoints ?? []).flatMap(({ addresses, conditions }) =>
     conditions?.terminating === true ? [] : addresses?.slice(0, 1) ?? []
   )

@@ -20,21 +20,21 @@ export interface ParsedList {
   readonly invalid: ReadonlyArray<InvalidEntry>
 }
 
-/** Parses addresses separated by line breaks, commas, semicolons or white space; `#` starts a comment. */
+/** Parses addresses that are separated by line breaks, commas, semicolons or whitespace. `#` starts a comment. */
 export const parseList = (text: string): ParsedList => {
   const addresses: Array<string> = []
   const invalid: Array<InvalidEntry> = []
-  text.split(/\r\n|[\n\r\u2028\u2029]/).forEach((line, at) => {
+  text.split(/\r\n|[\n\r\u2028\u2029]/).forEach((line, index) => {
     for (const entry of line.replace(/#.*/, "").split(/[\s,;\u200b\ufeff]+/).filter((part) => part !== "")) {
       const address = parseAddress(isIPv6(entry) ? `[${entry}]` : entry)
-      if (address instanceof TransportError || /^:\d*$/.test(entry)) invalid.push({ line: at + 1, text: entry })
+      if (address instanceof TransportError || /^:\d*$/.test(entry)) invalid.push({ line: index + 1, text: entry })
       else addresses.push(formatAddress(address))
     }
   })
   return { addresses, invalid }
 }
 
-/** Decodes text by its byte-order mark; UTF-8 without one. */
+/** Decodes text according to its byte-order mark, or as UTF-8 if there is no mark. */
 const decode = (bytes: Uint8Array): string => {
   const encoding = bytes[0] === 0xff && bytes[1] === 0xfe
     ? "utf-16le"
@@ -44,25 +44,32 @@ const decode = (bytes: Uint8Array): string => {
   return new TextDecoder(encoding).decode(bytes)
 }
 
-/** Parses a list, and logs its invalid entries once; the valid ones are used. */
-const reading = (where: string): (text: string) => Effect.Effect<ReadonlyArray<string>> => {
-  let logged = ""
+/**
+ * Returns a function that parses a list and returns its valid addresses. Invalid entries are logged once, until they
+ * change.
+ */
+const makeListReader = (sourceName: string): (text: string) => Effect.Effect<ReadonlyArray<string>> => {
+  let loggedFingerprint = ""
   return (text) => {
     const { addresses, invalid } = parseList(text)
-    const [first] = invalid
-    const print = JSON.stringify(invalid)
-    if (first === undefined || print === logged) return Effect.succeed(addresses)
-    logged = print
-    const more = invalid.length === 1 ? "" : `, nor are ${invalid.length - 1} more entries`
+    const [firstInvalid] = invalid
+    const fingerprint = JSON.stringify(invalid)
+    if (firstInvalid === undefined || fingerprint === loggedFingerprint) return Effect.succeed(addresses)
+    loggedFingerprint = fingerprint
+    const moreEntriesNote = invalid.length === 1 ? "" : `, nor are ${invalid.length - 1} more entries`
     const advice = `write "host:port", or "[address]:port" for IPv6, with "#" before comments`
     return Effect.as(
-      warn(`${where}, line ${first.line}: ${JSON.stringify(first.text.slice(0, 100))} is no address${more}; ${advice}`),
+      warn(
+        `${sourceName}, line ${firstInvalid.line}: ${
+          JSON.stringify(firstInvalid.text.slice(0, 100))
+        } is no address${moreEntriesNote}; ${advice}`
+      ),
       addresses
     )
   }
 }
 
-const listIn = (variable: string): string | undefined =>
+const readVariable = (variable: string): string | undefined =>
   (variable === "SWORM_PEERS" ? peersOfEnvironment()?.join() : undefined) ?? process.env[variable]
 
 /**
@@ -70,18 +77,18 @@ const listIn = (variable: string): string | undefined =>
  * addresses. With `SWORM_PEERS`, the source also finds the nodes that `sworm run` starts.
  */
 export const env = (variable: string): Source => {
-  const read = reading(`The variable ${variable}`)
-  return { name: `The variable ${variable}`, look: Effect.suspend(() => read(listIn(variable) ?? "")) }
+  const read = makeListReader(`The variable ${variable}`)
+  return { name: `The variable ${variable}`, look: Effect.suspend(() => read(readVariable(variable) ?? "")) }
 }
 
 const POLL_MS = 1000
-/** Maximum size of the file. */
+/** The maximum size of the file. */
 const MAX_BYTES = 1024 * 1024
 
 /** Reads addresses from a file with one address per line, and rereads the file when it changes. `#` starts a comment. */
 export const file = (path: string): Source => {
   const name = `The file "${path}"`
-  const read = reading(name)
+  const read = makeListReader(name)
   const bytes = Effect.tryPromise({
     try: () => readFile(path),
     catch: (error) => new SourceError({ source: name, detail: reasonOf(error) })
@@ -101,7 +108,7 @@ export const file = (path: string): Source => {
   return {
     name,
     look: Effect.flatMap(text, read),
-    // compares the content: a mounted file is changed by replacing a link, which not every system reports
+    // The content is polled, because a mounted file is updated by replacing a link, which not every system reports.
     news: Stream.fromEffectSchedule(Effect.orElseSucceed(text, () => ""), Schedule.spaced(POLL_MS)).pipe(
       Stream.changes,
       Stream.drop(1)

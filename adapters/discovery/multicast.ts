@@ -36,13 +36,16 @@ export interface MulticastOptions {
   readonly broadcast?: boolean | undefined
 }
 
-/** Intervals of a new node's first announcements, which also request replies. */
-const SPACING_MS = [250, 500, 1000]
-const EVERY_MS = 2500
-/** A reply is delayed by a random time between this and twice as much, since many nodes reply at once. */
-const ANSWER_MS = 75
-/** The first look-up waits for replies: a node that sees no others forms a cluster by itself. */
-const FIRST_LOOK_MS = 500
+/** The intervals between a new node's first announcements, which also request replies. */
+const STARTUP_INTERVALS_MS = [250, 500, 1000]
+const ANNOUNCE_INTERVAL_MS = 2500
+/**
+ * A reply is delayed by a random time between this value and twice this value, because many nodes reply to the same
+ * announcement.
+ */
+const MIN_REPLY_DELAY_MS = 75
+/** The first lookup waits this long for replies, because a node that sees no other nodes would form its own cluster. */
+const FIRST_LOOKUP_DELAY_MS = 500
 
 /** Finds all nodes with the same cluster and secret in the local network, without any configured address. */
 export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source, never, Scope.Scope | Self> =>
@@ -55,52 +58,52 @@ export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source,
     const port = (yield* checkedPort(broadcast ? "broadcast" : "multicast", options.port)) ?? DEFAULT_PORT
     const name = `${broadcast ? "Broadcast" : "Multicast"} on UDP port ${port}`
     const neighbours = new Neighbours(now, Math.random)
-    const dropped = new DroppedDatagrams(name)
+    const droppedDatagrams = new DroppedDatagrams(name)
     const replyWanted = Latch.makeUnsafe(false)
     const changed = Latch.makeUnsafe(false)
-    const answered = Latch.makeUnsafe(false)
-    const listens = parseAddress(self.address)
-    const isLocal = !(listens instanceof TransportError) && isLoopback(listens.host)
+    const firstLookupReady = Latch.makeUnsafe(false)
+    const listenAddress = parseAddress(self.address)
+    const listensOnLoopback = !(listenAddress instanceof TransportError) && isLoopback(listenAddress.host)
     const addressAt = ({ address }: Interface): string =>
-      listens instanceof TransportError || !isWildcard(listens.host)
+      listenAddress instanceof TransportError || !isWildcard(listenAddress.host)
         ? self.address
-        : formatAddress({ host: address, port: listens.port })
+        : formatAddress({ host: address, port: listenAddress.port })
 
-    let interfaces = ""
+    let openedFingerprint = ""
     let sockets: Sockets | undefined
     let failure: string | undefined
 
     const onDatagram = (bytes: Buffer, from: RemoteInfo): void => {
-      // a node that listens on loopback only ignores other machines
-      if ((isLocal && !isLoopback(from.address)) || dropped.isFlooded(from.address)) return
+      // A node that listens only on loopback ignores other machines.
+      if ((listensOnLoopback && !isLoopback(from.address)) || droppedDatagrams.isFlooded(from.address)) return
       const announcement = decode(bytes, self)
-      if (typeof announcement === "string") return dropped.note(announcement, from.address)
+      if (typeof announcement === "string") return droppedDatagrams.note(announcement, from.address)
       if (neighbours.isOwn(announcement)) return
       if (neighbours.receive(announcement)) changed.openUnsafe()
       if (announcement.wantsReply) replyWanted.openUnsafe()
     }
 
-    /** Opens the sockets again when network interfaces have changed or failed. */
-    const prepare = async (): Promise<Sockets> => {
-      const chosen = choose(networkInterfaces(), options.interface, isLocal)
-      const print = JSON.stringify(chosen)
-      if (sockets?.isWhole() === true && print === interfaces) return sockets
+    /** Returns the sockets, and reopens them first if the network interfaces have changed or failed. */
+    const ensureSockets = async (): Promise<Sockets> => {
+      const chosen = choose(networkInterfaces(), options.interface, listensOnLoopback)
+      const fingerprint = JSON.stringify(chosen)
+      if (sockets?.isWhole() === true && fingerprint === openedFingerprint) return sockets
       sockets?.close()
       sockets = undefined
       if (typeof chosen === "string") throw new Error(chosen)
       sockets = await open({ broadcast, group, port }, chosen, onDatagram)
-      interfaces = print
+      openedFingerprint = fingerprint
       return sockets
     }
 
     const announce = (wantsReply: boolean): Effect.Effect<void> =>
-      // uninterruptible, since new sockets would never be closed
+      // An interruption while the sockets are being opened would leak them.
       Effect.uninterruptible(Effect.promise(async () => {
         try {
-          const { send } = await prepare()
+          const { send } = await ensureSockets()
           const nonce = randomBytes(NONCE_BYTES).toString("hex")
           const announcement = { wantsReply, nonce, cluster: self.cluster, heard: neighbours.announce(nonce) }
-          send((through) => encode({ ...announcement, address: addressAt(through) }, self))
+          send((networkInterface) => encode({ ...announcement, address: addressAt(networkInterface) }, self))
           failure = undefined
         } catch (error) {
           failure = error instanceof Error ? error.message : String(error)
@@ -109,15 +112,18 @@ export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source,
 
     const announceRepeatedly = Effect.gen(function* () {
       for (let round = 0;; round++) {
-        const isNew = round < SPACING_MS.length
-        yield* announce(isNew)
-        if (round === 0) yield* Effect.forkChild(Effect.andThen(Effect.sleep(FIRST_LOOK_MS), answered.open))
-        yield* dropped.report
-        const untilMs = now() + (isNew ? SPACING_MS[round]! : EVERY_MS)
+        const isStartingUp = round < STARTUP_INTERVALS_MS.length
+        yield* announce(isStartingUp)
+        if (round === 0) {
+          yield* Effect.forkChild(Effect.andThen(Effect.sleep(FIRST_LOOKUP_DELAY_MS), firstLookupReady.open))
+        }
+        yield* droppedDatagrams.report
+        const untilMs = now() + (isStartingUp ? STARTUP_INTERVALS_MS[round]! : ANNOUNCE_INTERVAL_MS)
         while (now() < untilMs) {
           if (Option.isNone(yield* Effect.timeoutOption(replyWanted.await, untilMs - now()))) break
-          // a random delay, since many nodes reply at once; one reply serves all requests that arrive meanwhile
-          yield* Effect.sleep(yield* Random.nextBetween(ANSWER_MS, 2 * ANSWER_MS))
+          // The delay is random because many nodes reply to the same request. One reply serves all requests that arrive
+          // during the delay.
+          yield* Effect.sleep(yield* Random.nextBetween(MIN_REPLY_DELAY_MS, 2 * MIN_REPLY_DELAY_MS))
           replyWanted.closeUnsafe()
           yield* announce(false)
         }
@@ -129,13 +135,13 @@ export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source,
     return {
       name,
       look: Effect.suspend(() => {
-        const answer = Effect.suspend(() => {
+        const currentAddresses = Effect.suspend(() => {
           const detail = failure ?? sockets?.failure()
           return detail === undefined
             ? Effect.succeed(neighbours.addresses())
             : Effect.fail(new SourceError({ source: name, detail }))
         })
-        return Effect.andThen(answered.await, answer)
+        return Effect.andThen(firstLookupReady.await, currentAddresses)
       }),
       news: Stream.fromEffectRepeat(Effect.andThen(changed.await, changed.close))
     }

@@ -6,7 +6,7 @@ import type * as T from "./types.ts"
 /** A client of etcd's v3 API: keys, transactions, leases and watches. */
 export interface EtcdClient {
   readonly range: (keys: T.Keys, options?: T.RangeOptions) => Effect.Effect<T.RangeResult, EtcdError>
-  /** Reads one key; `undefined` if it does not exist. */
+  /** Reads one key, and returns `undefined` if the key doesn't exist. */
   readonly get: (key: string, options?: T.RangeOptions) => Effect.Effect<T.KeyValue | undefined, EtcdError>
   readonly put: (
     key: string,
@@ -31,23 +31,23 @@ export interface EtcdClient {
    */
   readonly grant: (ttlSeconds: number) => Effect.Effect<T.Lease, EtcdError>
   /**
-   * Renews a lease once; fails with `LeaseNotFound` when it has expired. Since this is urgent, the next endpoint is
-   * tried after each eighth of `requestTimeout` without a response, for up to `retryFor`.
+   * Renews a lease once, and fails with `LeaseNotFound` if the lease has expired. A renewal is urgent, so the client
+   * also tries the next endpoint after each eighth of `requestTimeout` without a response, for up to `retryFor`.
    */
   readonly keepAlive: (lease: string) => Effect.Effect<T.Lease, EtcdError>
   /** Ends a lease, and deletes the keys that belong to it. */
   readonly revoke: (lease: string) => Effect.Effect<void, EtcdError>
   readonly timeToLive: (lease: string) => Effect.Effect<T.LeaseState, EtcdError>
   /**
-   * Streams all changes of these keys, in order and exactly once, across reconnects. Fails with `Compacted` when the
-   * next events are no longer available, and with the last error after `watchRetryFor` without etcd.
+   * Streams all changes of these keys, in order and exactly once, across reconnects. The stream fails with `Compacted`
+   * if the next events are not available any more, and with the last error if etcd is unavailable for `watchRetryFor`.
    */
   readonly watch: (keys: T.Keys, options?: T.WatchOptions) => Stream.Stream<T.WatchBatch, EtcdError>
   /** Deletes the history before this revision. */
   readonly compact: (revision: number) => Effect.Effect<void, EtcdError>
   /** The status of the endpoint in use. */
   readonly status: Effect.Effect<T.Status, EtcdError>
-  /** The status of every endpoint that responds. Optional for custom clients. */
+  /** The status of every endpoint that responds. A custom client may omit this member. */
   readonly statuses?: Effect.Effect<ReadonlyArray<T.Status>>
 }
 

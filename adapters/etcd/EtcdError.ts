@@ -1,4 +1,4 @@
-/** The errors of the etcd client: a closed set of reasons that a caller can act upon. */
+/** The errors of the etcd client, with a closed set of reasons that a caller can act on. */
 import { Schema } from "effect"
 import { type ErrorClass, TaggedError } from "../../src/util/readable.ts"
 
@@ -21,27 +21,27 @@ const reasons = [
 ] as const
 
 /**
- * Why a request failed:
+ * The reason why a request failed:
  *
- * - `Unreachable`: no endpoint accepted the connection, or it broke.
- * - `Timeout`: no response within the limit.
- * - `Untrusted`: TLS: one side does not trust the other's certificate.
- * - `Unauthenticated`: no user, or a wrong password.
+ * - `Unreachable`: no endpoint accepted the connection, or the connection broke.
+ * - `Timeout`: no response arrived in time.
+ * - `Untrusted`: one side of a TLS connection doesn't trust the other side's certificate.
+ * - `Unauthenticated`: the user is missing, or the password is wrong.
  * - `PermissionDenied`: the user lacks the permission.
- * - `NoLeader`: the member has no leader: most members are down or cut off.
- * - `NoSpace`: the database is full; reads and deletions still work.
- * - `Overloaded`: too many pending requests in etcd.
- * - `Compacted`: the revision was deleted; `compactRevision` is the oldest one left, if etcd reported it.
+ * - `NoLeader`: the etcd member has no leader, because most members are down or cut off.
+ * - `NoSpace`: the database is full. Reads and deletions still work.
+ * - `Overloaded`: etcd has too many pending requests.
+ * - `Compacted`: the revision was deleted. `compactRevision` is the oldest remaining revision, if etcd reported it.
  * - `FutureRevision`: the revision does not exist yet.
  * - `LeaseNotFound`: the lease has expired, or never existed.
  * - `TooLarge`: the request exceeds etcd's limit, or the response exceeds `maxAnswerBytes`.
- * - `TooOld`: the server does not support the request: it is etcd before 3.4, or not etcd.
+ * - `TooOld`: the server doesn't support the request, because it is older than etcd 3.4 or is not etcd.
  * - `Invalid`: the request is invalid.
  * - `Unexpected`: the response is invalid, or the error is unknown to this client.
  */
 export type EtcdReason = (typeof reasons)[number]
 
-const advice: Readonly<Record<EtcdReason, string>> = {
+const adviceByReason: Readonly<Record<EtcdReason, string>> = {
   Unreachable: "check the endpoints and the network",
   Timeout: "check the network and etcd's disks, or raise requestTimeout",
   Untrusted: "check tls.ca, tls.cert and tls.key, and the names in both certificates",
@@ -84,7 +84,9 @@ const EtcdErrorBase: ErrorClass<EtcdError, "EtcdError", {
 /** A request to etcd failed, or its outcome is unknown. */
 export class EtcdError extends EtcdErrorBase {
   override get message(): string {
-    const unknown = this.isUnknown ? "; it may have been done: read before you repeat it" : ""
-    return `Cannot ${this.operation} at ${this.endpoint}: ${this.detail}${unknown}. Advice: ${advice[this.reason]}`
+    const unknownOutcomeNote = this.isUnknown ? "; it may have been done: read before you repeat it" : ""
+    return `Cannot ${this.operation} at ${this.endpoint}: ${this.detail}${unknownOutcomeNote}. Advice: ${
+      adviceByReason[this.reason]
+    }`
   }
 }

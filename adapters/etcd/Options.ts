@@ -12,23 +12,24 @@ export interface BackendOptions extends StoreOptions {
   readonly maxKeptBytes?: number | undefined
 }
 
-/** The options of `Etcd.layer`: those of the backend and of its client. */
+/** The options of `Etcd.layer`, which combine the options of the backend and of its client. */
 export interface EtcdBackendOptions extends BackendOptions, Omit<EtcdOptions, "requestTimeout"> {
   /**
-   * Timeout for one endpoint's response.
+   * The timeout for one endpoint's response.
    *
    * With a lower value the next endpoint is tried sooner, but a write with a late response has an unknown outcome.
    * Default: a quarter of `leaseTtl`, at most 2 seconds. Lease renewals are sent to the next endpoint after an eighth
-   * of it.
+   * of this timeout.
    */
   readonly requestTimeout?: Duration.Input | undefined
 }
 
-const REQUEST_SHARE = 0.25
-const REQUEST_MS_MAX = 2000
+const TIMEOUT_FRACTION_OF_TTL = 0.25
+const MAX_DEFAULT_TIMEOUT_MS = 2000
 
-/** The client's options, with defaults that depend on the lease's duration. */
+/** Returns the client's options, with the defaults that depend on the lease's duration. */
 export const clientOptions = (options: EtcdBackendOptions): EtcdOptions => ({
   ...options,
-  requestTimeout: options.requestTimeout ?? Math.min(REQUEST_MS_MAX, 1000 * ttlSeconds(options) * REQUEST_SHARE)
+  requestTimeout: options.requestTimeout ??
+    Math.min(MAX_DEFAULT_TIMEOUT_MS, 1000 * ttlSeconds(options) * TIMEOUT_FRACTION_OF_TTL)
 })

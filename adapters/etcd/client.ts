@@ -19,8 +19,8 @@ import { Session } from "./session.ts"
 /** The timeouts and retries of an etcd client. */
 export interface EtcdLimits {
   /**
-   * Timeout for one endpoint's response. With a lower value the next endpoint is tried sooner, but a write with a late
-   * response has an unknown outcome. Default 2 seconds.
+   * The timeout for one endpoint's response. With a lower value the next endpoint is tried sooner, but a write with a
+   * late response has an unknown outcome. Default 2 seconds.
    */
   readonly requestTimeout?: Duration.Input | undefined
   /**
@@ -40,19 +40,21 @@ export interface EtcdLimits {
 
 /** The options of `Etcd.layerEtcdClient`. */
 export interface EtcdOptions extends EtcdLimits {
-  /** Client URLs of etcd's members, like `http://10.0.0.9:2379`. If one fails, the next is used. */
+  /**
+   * The client URLs of etcd's members, like `http://10.0.0.9:2379`. If one endpoint fails, the client uses the next.
+   */
   readonly endpoints: ReadonlyArray<string>
   /**
-   * User and password, if etcd has authentication enabled. The client logs in with them and renews its token when it
-   * has expired. Default: none.
+   * The user and password, if etcd has authentication enabled. The client logs in with them, and renews its token when
+   * the token expires. Default: none.
    */
   readonly auth?: { readonly user: string; readonly password: string | Redacted.Redacted } | undefined
   /**
-   * Certificates for `https` endpoints; the same on Node, Deno and Bun. Default: the runtime's own authorities, and no
-   * client certificate.
+   * The certificates for `https` endpoints, which work the same way on Node, Deno and Bun. Default: the runtime's own
+   * authorities, and no client certificate.
    */
   readonly tls?: TlsOptions | undefined
-  /** Maximum size of a response, and of one message of a watch. Default 64 MiB. */
+  /** The maximum size of a response, and of one message of a watch. Default 64 MiB. */
   readonly maxAnswerBytes?: number | undefined
 }
 
@@ -65,11 +67,11 @@ const limitRules: Rules<EtcdLimits> = {
 
 const rules: Rules<EtcdOptions> = { ...limitRules, maxAnswerBytes: atLeast(1, unlessNaN) }
 
-/** Creates a client. It sends nothing before the first request. Fails with `Invalid` for invalid options. */
-export const make = (given: EtcdOptions): Effect.Effect<EtcdClient, EtcdError, Scope.Scope> =>
+/** Creates a client, which sends nothing before its first request. Fails with `Invalid` if an option is invalid. */
+export const make = (userOptions: EtcdOptions): Effect.Effect<EtcdClient, EtcdError, Scope.Scope> =>
   Effect.gen(function* () {
-    yield* checkEndpoints(given.endpoints)
-    const options = yield* checkLimits(given, rules)
+    yield* checkEndpoints(userOptions.endpoints)
+    const options = yield* checkLimits(userOptions, rules)
     const fetch = options.tls === undefined ? fetchPastProxies : yield* makeFetch(options.tls)
     const http = Context.get(
       yield* Layer.build(FetchHttpClient.layer.pipe(
@@ -88,16 +90,16 @@ export const layer = (options: EtcdOptions): Layer.Layer<EtcdClient, EtcdError> 
 /** Creates a client on a custom gateway. */
 export const makeWith = (
   gateway: Gateway,
-  given: Omit<EtcdOptions, "tls" | "maxAnswerBytes">
+  userOptions: Omit<EtcdOptions, "tls" | "maxAnswerBytes">
 ): Effect.Effect<EtcdClient, EtcdError> =>
   Effect.gen(function* () {
-    const endpoints = yield* checkEndpoints(given.endpoints)
-    const options = yield* checkLimits(given, limitRules)
+    const endpoints = yield* checkEndpoints(userOptions.endpoints)
+    const options = yield* checkLimits(userOptions, limitRules)
     const session = new Session(gateway, new Endpoints(endpoints), {
       requestTimeoutMs: millis(options.requestTimeout, "2 seconds"),
       retryForMs: millis(options.retryFor, "5 seconds"),
       user: options.auth?.user ?? "",
-      password: redacted(options.auth?.password)
+      password: toRedacted(options.auth?.password)
     }, yield* Clock.Clock)
     return makeService(session, {
       watchIdleMs: millis(options.watchIdle, "20 seconds"),
@@ -105,15 +107,15 @@ export const makeWith = (
     })
   })
 
-const millis = (duration: Duration.Input | undefined, otherwise: Duration.Input): number =>
-  Duration.toMillis(Duration.fromInputUnsafe(duration ?? otherwise))
+const millis = (duration: Duration.Input | undefined, fallback: Duration.Input): number =>
+  Duration.toMillis(Duration.fromInputUnsafe(duration ?? fallback))
 
-const redacted = (secret: string | Redacted.Redacted | undefined): Redacted.Redacted | undefined =>
+const toRedacted = (secret: string | Redacted.Redacted | undefined): Redacted.Redacted | undefined =>
   typeof secret === "string" ? Redacted.make(secret) : secret
 
-type Some = readonly [string, ...ReadonlyArray<string>]
+type NonEmptyEndpoints = readonly [string, ...ReadonlyArray<string>]
 
-const invalid = (endpoint: string, detail: string): Effect.Effect<never, EtcdError> =>
+const failInvalid = (endpoint: string, detail: string): Effect.Effect<never, EtcdError> =>
   Effect.fail(new EtcdError({ reason: "Invalid", operation: "make a client", endpoint, detail, isUnknown: false }))
 
 const checkLimits = <Options extends Pick<EtcdOptions, "endpoints">>(
@@ -123,14 +125,14 @@ const checkLimits = <Options extends Pick<EtcdOptions, "endpoints">>(
   Effect.catchTag(
     usable("the client of etcd", options, rules),
     "InvalidInput",
-    ({ message }) => invalid(options.endpoints.join(), message)
+    ({ message }) => failInvalid(options.endpoints.join(), message)
   )
 
-const checkEndpoints = (endpoints: ReadonlyArray<string>): Effect.Effect<Some, EtcdError> => {
+const checkEndpoints = (endpoints: ReadonlyArray<string>): Effect.Effect<NonEmptyEndpoints, EtcdError> => {
   const [first, ...rest] = endpoints
-  if (first === undefined) return invalid("(none)", "there are no endpoints")
-  const bad = endpoints.find((endpoint) => !/^https?:\/\/[^/\s]+\/?$/.test(endpoint))
-  return bad === undefined
+  if (first === undefined) return failInvalid("(none)", "there are no endpoints")
+  const malformedEndpoint = endpoints.find((endpoint) => !/^https?:\/\/[^/\s]+\/?$/.test(endpoint))
+  return malformedEndpoint === undefined
     ? Effect.succeed([first, ...rest])
-    : invalid(bad, 'an endpoint is written like "http://10.0.0.9:2379"')
+    : failInvalid(malformedEndpoint, 'an endpoint is written like "http://10.0.0.9:2379"')
 }

@@ -1,27 +1,30 @@
-/** Selects the endpoint for requests: one that works is kept; when it fails, the next one follows. */
+/**
+ * Selects the endpoint for requests. The current endpoint stays in use until it fails, and then the next endpoint takes
+ * over.
+ */
 export class Endpoints {
   readonly all: readonly [string, ...ReadonlyArray<string>]
-  #at = 0
+  #currentIndex = 0
 
   constructor(all: readonly [string, ...ReadonlyArray<string>]) {
     this.all = all
   }
 
   get current(): string {
-    return this.all[this.#at] ?? this.all[0]
+    return this.all[this.#currentIndex] ?? this.all[0]
   }
 
   after(endpoint: string): string {
     return this.all[(this.all.indexOf(endpoint) + 1) % this.all.length] ?? this.all[0]
   }
 
-  /** Moves on from a failed endpoint; does nothing if a concurrent request already has. */
+  /** Switches from a failed endpoint to the next, unless a concurrent request has already switched. */
   failed(endpoint: string): void {
     if (endpoint === this.current) this.succeeded(this.after(endpoint))
   }
 
-  /** Makes this endpoint the current one, since it has responded. */
+  /** Makes an endpoint that has responded the current endpoint. */
   succeeded(endpoint: string): void {
-    this.#at = Math.max(0, this.all.indexOf(endpoint))
+    this.#currentIndex = Math.max(0, this.all.indexOf(endpoint))
   }
 }

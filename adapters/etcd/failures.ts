@@ -1,14 +1,14 @@
 /**
- * Translates etcd's error responses into `EtcdError`. The gRPC codes are too coarse, so the messages are matched first;
- * they are the same in all versions from 3.4 on.
+ * Translates etcd's error responses into `EtcdError`. The gRPC codes are too coarse, so the messages are matched first.
+ * These messages are the same in all versions since etcd 3.4.
  */
 import { EtcdError, type EtcdReason } from "./EtcdError.ts"
 import type { GatewayFailure } from "./gateway.ts"
 
-/** gRPC codes that prove that the request changed nothing. */
-const refusals = [3, 5, 6, 7, 8, 9, 10, 11, 12, 16]
+/** The gRPC codes that prove that a request has changed nothing. */
+const notExecutedCodes = [3, 5, 6, 7, 8, 9, 10, 11, 12, 16]
 
-const byText: ReadonlyArray<readonly [RegExp, EtcdReason]> = [
+const reasonByMessage: ReadonlyArray<readonly [RegExp, EtcdReason]> = [
   [/has been compacted/, "Compacted"],
   [/future revision/, "FutureRevision"],
   [/lease not found/, "LeaseNotFound"],
@@ -28,7 +28,7 @@ const byText: ReadonlyArray<readonly [RegExp, EtcdReason]> = [
   [/unknown (method|service)|not capable/, "TooOld"]
 ]
 
-const byCode: Readonly<Record<number, EtcdReason>> = {
+const reasonByCode: Readonly<Record<number, EtcdReason>> = {
   1: "Unreachable",
   3: "Invalid",
   4: "Timeout",
@@ -43,7 +43,7 @@ const byCode: Readonly<Record<number, EtcdReason>> = {
   16: "Unauthenticated"
 }
 
-const byStatus = (status: number): EtcdReason => {
+const reasonForStatus = (status: number): EtcdReason => {
   if (status === 404 || status === 405 || status === 501) return "TooOld"
   if (status === 401) return "Unauthenticated"
   if (status === 403) return "PermissionDenied"
@@ -52,18 +52,28 @@ const byStatus = (status: number): EtcdReason => {
   return status >= 502 && status <= 504 ? "Unreachable" : "Unexpected"
 }
 
-/** Stands for a response without a gRPC code: from a proxy before etcd, or for a path that etcd does not know. */
+/**
+ * The code for a response that has no gRPC code, because it comes from a proxy or concerns a path that etcd doesn't
+ * know.
+ */
 export const NO_CODE = -1
 
 const reasonOf = (status: number, code: number, detail: string): EtcdReason =>
-  byText.find(([text]) => text.test(detail))?.[1] ?? (code === NO_CODE ? byStatus(status) : byCode[code]) ??
+  reasonByMessage.find(([pattern]) => pattern.test(detail))?.[1] ??
+    (code === NO_CODE ? reasonForStatus(status) : reasonByCode[code]) ??
     "Unexpected"
 
-/** Whether the token was rejected: it has expired, the server lost it in a restart, or users were changed since. */
+/**
+ * Whether etcd has rejected the token, because the token has expired, was lost in a restart, or predates a change of
+ * the users.
+ */
 export const isStaleToken = (failure: GatewayFailure): boolean =>
   failure._tag === "Refused" && /invalid auth token|revision (in header|of auth store) is old/.test(failure.detail)
 
-/** Whether authentication has been enabled since. With a client certificate, etcd reports `permission denied`. */
+/**
+ * Whether a request without a token has failed because authentication is now enabled. If the client has a certificate,
+ * etcd reports this as `permission denied`.
+ */
 export const isLoginNeeded = (failure: GatewayFailure): boolean =>
   failure._tag === "Refused" && /user name is empty|permission denied/.test(failure.detail)
 
@@ -74,7 +84,7 @@ export const isAuthDisabled = (failure: GatewayFailure): boolean =>
 export const isWrongPassword = (failure: GatewayFailure): boolean =>
   failure._tag === "Refused" && /authentication failed/.test(failure.detail)
 
-/** Whether the failure is transient: another endpoint may succeed, or this one later. */
+/** Whether the failure is transient, so that another endpoint or a later attempt may succeed. */
 export const isTransient = (reason: EtcdReason): boolean =>
   reason === "Unreachable" || reason === "Timeout" || reason === "NoLeader" || reason === "Overloaded"
 
@@ -97,11 +107,11 @@ export const toError = (failure: GatewayFailure, { endpoint, isRepeatable, opera
     })
   }
   const reason = reasonOf(failure.status, failure.code, detail)
-  return new EtcdError({ reason, operation, endpoint, detail, isUnknown: !isRepeatable && mayBeDone(failure) })
+  return new EtcdError({ reason, operation, endpoint, detail, isUnknown: !isRepeatable && mayHaveExecuted(failure) })
 }
 
-/** Whether etcd may have executed the request. A proxy that lost the response does not know either. */
-const mayBeDone = ({ code, detail, status }: Extract<GatewayFailure, { readonly _tag: "Refused" }>): boolean => {
+/** Whether etcd may have executed the request. An error from a proxy may mean that only the response was lost. */
+const mayHaveExecuted = ({ code, detail, status }: Extract<GatewayFailure, { readonly _tag: "Refused" }>): boolean => {
   if (/no leader/.test(detail)) return false
-  return code === NO_CODE ? status < 400 || status >= 500 : !refusals.includes(code)
+  return code === NO_CODE ? status < 400 || status >= 500 : !notExecutedCodes.includes(code)
 }

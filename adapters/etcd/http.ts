@@ -1,4 +1,4 @@
-/** The gateway over HTTP: sends requests, and reads responses and streams up to a size limit. */
+/** Implements the gateway over HTTP. Responses and streamed messages are read only up to a size limit. */
 import { Effect, Stream } from "effect"
 import {
   HttpBody,
@@ -12,7 +12,7 @@ import type { EtcdReason } from "./EtcdError.ts"
 import { NO_CODE } from "./failures.ts"
 import type { Call, Gateway, GatewayFailure } from "./gateway.ts"
 
-const DETAIL_MAX = 300
+const MAX_DETAIL_LENGTH = 300
 
 export const make = (client: HttpClient.HttpClient, maxAnswerBytes: number): Gateway => {
   const execute = (endpoint: string, call: Call) =>
@@ -22,24 +22,26 @@ export const make = (client: HttpClient.HttpClient, maxAnswerBytes: number): Gat
           HttpClientRequest.setBody(bodyOf(call))
         )
       ),
-      broken
+      toNetworkFailure
     )
-  const read = (response: HttpClientResponse.HttpClientResponse): Effect.Effect<string, GatewayFailure> =>
-    textOf(Stream.mapError(response.stream, broken), maxAnswerBytes, tooLarge)
-  const refuse = (response: HttpClientResponse.HttpClientResponse): Effect.Effect<never, GatewayFailure> =>
-    Effect.flatMap(read(response), (text) => Effect.fail(refusal(response.status, text)))
+  const readBody = (response: HttpClientResponse.HttpClientResponse): Effect.Effect<string, GatewayFailure> =>
+    textOf(Stream.mapError(response.stream, toNetworkFailure), maxAnswerBytes, tooLargeFailure)
+  const failWithErrorResponse = (
+    response: HttpClientResponse.HttpClientResponse
+  ): Effect.Effect<never, GatewayFailure> =>
+    Effect.flatMap(readBody(response), (text) => Effect.fail(parseErrorResponse(response.status, text)))
   return {
     post: (endpoint, call) =>
       Effect.gen(function* () {
         const response = yield* execute(endpoint, call)
-        if (response.status !== 200) return yield* refuse(response)
-        return yield* parse(yield* read(response))
+        if (response.status !== 200) return yield* failWithErrorResponse(response)
+        return yield* parse(yield* readBody(response))
       }),
     stream: (endpoint, call) =>
       Stream.unwrap(Effect.gen(function* () {
         const response = yield* execute(endpoint, call)
-        if (response.status !== 200) return yield* refuse(response)
-        return linesOf(Stream.mapError(response.stream, broken), maxAnswerBytes, tooLarge).pipe(
+        if (response.status !== 200) return yield* failWithErrorResponse(response)
+        return linesOf(Stream.mapError(response.stream, toNetworkFailure), maxAnswerBytes, tooLargeFailure).pipe(
           Stream.mapEffect(parse),
           Stream.map((message) => isRecord(message) && "result" in message ? message["result"] : message)
         )
@@ -48,8 +50,8 @@ export const make = (client: HttpClient.HttpClient, maxAnswerBytes: number): Gat
 }
 
 /**
- * The body of a request. Deno retries a request whose connection broke, but not one with a body that can be read only
- * once: so a stream is used where a retry is unsafe.
+ * Builds the body of a request. Deno retries a request whose connection broke, unless its body can be read only once. A
+ * request that is unsafe to retry therefore gets a stream as its body.
  */
 const bodyOf = ({ body, isRepeatable }: Call): HttpBody.HttpBody => {
   const text = JSON.stringify(body)
@@ -59,7 +61,7 @@ const bodyOf = ({ body, isRepeatable }: Call): HttpBody.HttpBody => {
 
 // ---- reading
 
-const tooLarge = (maxBytes: number): GatewayFailure => ({
+const tooLargeFailure = (maxBytes: number): GatewayFailure => ({
   _tag: "Broken",
   reason: "TooLarge",
   detail: `an answer of more than ${maxBytes} bytes`,
@@ -69,12 +71,12 @@ const tooLarge = (maxBytes: number): GatewayFailure => ({
 /** Parses a response. An error may also arrive in the body, after the status was sent. */
 const parse = (text: string): Effect.Effect<unknown, GatewayFailure> =>
   Effect.suspend(() => {
-    const json = toJson(text)
-    if (!isRecord(json)) return Effect.fail(notEtcd(text))
-    return isRecord(json["error"]) ? Effect.fail(refusal(200, text)) : Effect.succeed(json)
+    const json = tryParseJson(text)
+    if (!isRecord(json)) return Effect.fail(notEtcdFailure(text))
+    return isRecord(json["error"]) ? Effect.fail(parseErrorResponse(200, text)) : Effect.succeed(json)
   })
 
-const toJson = (text: string): unknown => {
+const tryParseJson = (text: string): unknown => {
   try {
     return JSON.parse(text)
   } catch {
@@ -82,16 +84,16 @@ const toJson = (text: string): unknown => {
   }
 }
 
-const notEtcd = (text: string): GatewayFailure => ({
+const notEtcdFailure = (text: string): GatewayFailure => ({
   _tag: "Broken",
   reason: "Unexpected",
   detail: `the answer does not look like etcd's: ${JSON.stringify(text.slice(0, 80))}`,
   isSent: true
 })
 
-/** Reads an error response: `{message, code}`, or in a stream `{error: {message, grpc_code}}`. */
-const refusal = (status: number, text: string): GatewayFailure => {
-  const json = toJson(text)
+/** Parses an error response, which has the form `{message, code}`, or `{error: {message, grpc_code}}` in a stream. */
+const parseErrorResponse = (status: number, text: string): GatewayFailure => {
+  const json = tryParseJson(text)
   const body = isRecord(json) ? isRecord(json["error"]) ? json["error"] : json : {}
   const code = body["grpc_code"] ?? body["code"]
   const message = body["message"] ?? body["error"]
@@ -100,13 +102,13 @@ const refusal = (status: number, text: string): GatewayFailure => {
     _tag: "Refused",
     status,
     code: typeof code === "number" ? code : NO_CODE,
-    detail: detail.slice(0, DETAIL_MAX)
+    detail: detail.slice(0, MAX_DETAIL_LENGTH)
   }
 }
 
-// ---- what goes wrong below HTTP
+// ---- network and TLS errors
 
-const nobody = new RegExp(
+const notConnectedPattern = new RegExp(
   [
     "ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH|CONNECT_TIMEOUT",
     "ConnectionRefused|FailedToOpenSocket|unable to connect",
@@ -115,11 +117,16 @@ const nobody = new RegExp(
   "i"
 )
 
-const distrust = /certificate|\bCERT_|ERR_TLS|ERR_SSL|ALTNAME|SELF_SIGNED|TLS handshake|EPROTO/i
+const tlsErrorPattern = /certificate|\bCERT_|ERR_TLS|ERR_SSL|ALTNAME|SELF_SIGNED|TLS handshake|EPROTO/i
 
-const broken = (error: HttpClientError.HttpClientError): GatewayFailure => {
+const toNetworkFailure = (error: HttpClientError.HttpClientError): GatewayFailure => {
   const { detail, text } = describe(error.reason.cause ?? error.reason)
-  const isDistrust = distrust.test(text)
-  const reason: EtcdReason = isDistrust ? "Untrusted" : "Unreachable"
-  return { _tag: "Broken", reason, detail: detail.slice(0, DETAIL_MAX), isSent: !isDistrust && !nobody.test(text) }
+  const isTlsError = tlsErrorPattern.test(text)
+  const reason: EtcdReason = isTlsError ? "Untrusted" : "Unreachable"
+  return {
+    _tag: "Broken",
+    reason,
+    detail: detail.slice(0, MAX_DETAIL_LENGTH),
+    isSent: !isTlsError && !notConnectedPattern.test(text)
+  }
 }

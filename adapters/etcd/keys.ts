@@ -1,8 +1,8 @@
-/** Encodes keys, prefixes and ranges for etcd: as a first key and the end of a range, in base64. */
+/** Encodes keys, prefixes and ranges as etcd expects them: as a first key and the end of the range, both in base64. */
 import { Base64 } from "effect/encoding"
 import type { Keys } from "./types.ts"
 
-const ZERO = new Uint8Array(1)
+const ZERO_BYTE = new Uint8Array(1)
 
 const utf8 = new TextEncoder()
 
@@ -15,7 +15,10 @@ export const fromBase64 = (base64: string): Uint8Array | undefined => {
   return decoded._tag === "Success" ? decoded.success : undefined
 }
 
-/** The first key after all keys with this prefix. UTF-8 contains no byte 255, so the last byte can be incremented. */
+/**
+ * Returns the first key after all keys with this prefix. UTF-8 contains no byte 255, so the last byte can always be
+ * incremented.
+ */
 const prefixEnd = (prefix: Uint8Array): Uint8Array => {
   const end = prefix.slice()
   end[end.length - 1] = (end.at(-1) ?? 0) + 1
@@ -30,8 +33,8 @@ export interface EncodedKeys {
 export const encodeKeys = (keys: Keys): EncodedKeys => {
   if ("key" in keys) return { key: toBase64(keys.key) }
   if ("from" in keys) return { key: toBase64(keys.from), range_end: toBase64(keys.to) }
-  // etcd's notation for all keys
-  if (keys.prefix === "") return { key: toBase64(ZERO), range_end: toBase64(ZERO) }
+  // Etcd's notation for all keys is a zero byte at both ends of the range.
+  if (keys.prefix === "") return { key: toBase64(ZERO_BYTE), range_end: toBase64(ZERO_BYTE) }
   const prefix = toBytes(keys.prefix)
   return { key: toBase64(prefix), range_end: toBase64(prefixEnd(prefix)) }
 }

@@ -27,7 +27,7 @@ import { isOpen, Users } from "./memory/Users.ts"
 export type Fault =
   /** Connections are refused, and open watches break. */
   | "unreachable"
-  /** Requests are neither executed nor answered, and connections stay open. */
+  /** Requests are not executed and get no response, but connections stay open. */
   | "silent"
   /** Requests are executed, but their responses are lost. */
   | "answerLost"
@@ -40,18 +40,18 @@ export type Fault =
 
 /** The clients and endpoints that a fault affects. Default: all. */
 export interface Where {
-  /** Name of a client. */
+  /** The name of a client. */
   readonly client?: string
   readonly endpoint?: string
 }
 
 /** The options of a client of `EtcdMemory`. */
 export interface MemoryClientOptions extends EtcdLimits {
-  /** Name of the client, for `fault`. Default `"client"`. */
+  /** The name of the client, by which `fault` can select it. Default `"client"`. */
   readonly name?: string | undefined
-  /** Endpoint URLs, all of the same store. Default: `http://memory`. */
+  /** The endpoint URLs, which all lead to the same store. Default: `http://memory`. */
   readonly endpoints?: ReadonlyArray<string> | undefined
-  /** User and password, as for a real etcd. Default: none. */
+  /** The user and password, as for a real etcd. Default: none. */
   readonly auth?: EtcdOptions["auth"]
 }
 
@@ -69,9 +69,9 @@ export interface EtcdMemory {
    * default.
    */
   readonly users: (passwords: Readonly<Record<string, string>> | undefined) => Effect.Effect<void>
-  /** Breaks the connections of all watches, as a restart does; they resume. */
+  /** Breaks the connections of all watches, as a restart of etcd does. The watches then resume. */
   readonly disconnect: Effect.Effect<void>
-  /** Sends the periodic message by which etcd tells watches that they are up to date. */
+  /** Sends the periodic progress notification, which confirms to watches that they are up to date. */
   readonly progress: Effect.Effect<void>
 }
 
@@ -94,12 +94,22 @@ export const make: Effect.Effect<EtcdMemory, never, Scope.Scope> = Effect.gen(fu
 /** Provides a new, empty etcd in memory. */
 export const layer: Layer.Layer<EtcdMemory> = Layer.effect(EtcdMemory)(make)
 
-/** A client of the provided `EtcdMemory`. */
+/** Provides a client of the `EtcdMemory` in the context. */
 export const layerClient = (options: MemoryClientOptions = {}): Layer.Layer<EtcdClient, EtcdError, EtcdMemory> =>
   Layer.effect(EtcdClient)(Effect.flatMap(EtcdMemory, (memory) => memory.client(options)))
 
-const refused: GatewayFailure = { _tag: "Broken", reason: "Unreachable", detail: "connection refused", isSent: false }
-const cut: GatewayFailure = { _tag: "Broken", reason: "Unreachable", detail: "the connection broke", isSent: true }
+const connectionRefused: GatewayFailure = {
+  _tag: "Broken",
+  reason: "Unreachable",
+  detail: "connection refused",
+  isSent: false
+}
+const connectionBroken: GatewayFailure = {
+  _tag: "Broken",
+  reason: "Unreachable",
+  detail: "the connection broke",
+  isSent: true
+}
 
 /** An open connection of a watch. */
 interface OpenWatch {
@@ -130,86 +140,88 @@ class MemoryServer {
   }
 
   setFault(fault: Fault | undefined, where: Where): void {
-    const others = this.#faults.filter((one) =>
-      one.where.client !== where.client || one.where.endpoint !== where.endpoint
+    const otherFaults = this.#faults.filter((entry) =>
+      entry.where.client !== where.client || entry.where.endpoint !== where.endpoint
     )
-    this.#faults = fault === undefined ? others : [...others, { where, fault }]
-    this.#wake()
+    this.#faults = fault === undefined ? otherFaults : [...otherFaults, { where, fault }]
+    this.#wakeWatches()
   }
 
   disconnect(): void {
     for (const connection of this.#connections) connection.isCut = true
-    this.#wake()
+    this.#wakeWatches()
   }
 
   progress(): void {
     for (const connection of this.#connections) connection.isProgressDue = true
-    this.#wake()
+    this.#wakeWatches()
   }
 
-  #wake(): void {
+  #wakeWatches(): void {
     for (const { wake } of this.#connections) wake.openUnsafe()
   }
 
-  #faultAt(at: Required<Where>): Fault | undefined {
+  #faultAt(target: Required<Where>): Fault | undefined {
     return this.#faults.findLast(({ where }) =>
-      (where.client ?? at.client) === at.client && (where.endpoint ?? at.endpoint) === at.endpoint
+      (where.client ?? target.client) === target.client && (where.endpoint ?? target.endpoint) === target.endpoint
     )?.fault
   }
 
-  #post(at: Required<Where>, call: Call): Effect.Effect<unknown, GatewayFailure> {
+  #post(target: Required<Where>, call: Call): Effect.Effect<unknown, GatewayFailure> {
     return Effect.gen({ self: this }, function* () {
-      const fault = this.#faultAt(at)
-      if (fault === "unreachable") return yield* Effect.fail(refused)
+      const fault = this.#faultAt(target)
+      if (fault === "unreachable") return yield* Effect.fail(connectionRefused)
       if (fault === "silent") return yield* Effect.never
       if (typeof fault === "object") yield* Effect.sleep(fault.slow)
-      const answer = yield* this.#serve(call, fault)
-      return fault === "answerLost" ? yield* Effect.fail(cut) : answer
+      const response = yield* this.#serve(call, fault)
+      return fault === "answerLost" ? yield* Effect.fail(connectionBroken) : response
     })
   }
 
   #serve({ body, headers, path }: Call, fault: Fault | undefined): Effect.Effect<unknown, GatewayFailure> {
     return Effect.suspend(() => {
       const nowMs = this.#nowMs()
-      const before = this.#store.revision
+      const revisionBefore = this.#store.revision
       this.#store.expire(nowMs)
-      const plain = JSON.parse(JSON.stringify(body))
-      const asksForLeader = headers["grpc-metadata-hasleader"] === "true"
-      // without this header, a request waits for a leader
-      if (fault === "noLeader" && !asksForLeader && needsLeader(path, plain)) return Effect.never
-      const served = catchingErrors(() => {
-        if (fault === "noLeader" && asksForLeader) throw noLeader()
-        if (path === "/v3/auth/authenticate") return this.users.authenticate(plain)
+      const jsonBody = JSON.parse(JSON.stringify(body))
+      const requiresLeader = headers["grpc-metadata-hasleader"] === "true"
+      // Like a real etcd, the server lets a request without this header wait for a leader.
+      if (fault === "noLeader" && !requiresLeader && needsLeader(path, jsonBody)) return Effect.never
+      const execute = catchingErrors(() => {
+        if (fault === "noLeader" && requiresLeader) throw noLeader()
+        if (path === "/v3/auth/authenticate") return this.users.authenticate(jsonBody)
         if (!isOpen(path)) this.users.check(headers["authorization"])
-        if (fault === "full" && needsSpace(path, plain)) throw noSpace()
-        return serve(this.#store, path, plain, nowMs)
+        if (fault === "full" && needsSpace(path, jsonBody)) throw noSpace()
+        return serve(this.#store, path, jsonBody, nowMs)
       })
-      const notified = Effect.tap(served, () => {
-        if (this.#store.revision !== before || path === "/v3/kv/compaction") this.#wake()
+      const executeAndNotify = Effect.tap(execute, () => {
+        if (this.#store.revision !== revisionBefore || path === "/v3/kv/compaction") this.#wakeWatches()
         return Effect.void
       })
-      return path === "/v3/lease/grant" ? Effect.tap(notified, () => this.#expireLater()) : notified
+      return path === "/v3/lease/grant"
+        ? Effect.tap(executeAndNotify, () => this.#scheduleLeaseExpiry())
+        : executeAndNotify
     })
   }
 
-  /** Expires the newest lease at its time, even if no request comes. */
-  #expireLater(): Effect.Effect<void> {
+  /** Schedules the expiry of the newest lease, so that the lease expires even if no request arrives. */
+  #scheduleLeaseExpiry(): Effect.Effect<void> {
     const lease = [...this.#store.leases.values()].at(-1)
     if (lease === undefined) return Effect.void
-    const wait: Effect.Effect<void> = Effect.suspend(() => {
+    const expireWhenDue: Effect.Effect<void> = Effect.suspend(() => {
       if (!this.#store.leases.has(lease.id)) return Effect.void
-      const restMs = lease.endsAtMs - this.#nowMs()
-      if (restMs > 0) return Effect.andThen(Effect.sleep(restMs), wait)
+      const remainingMs = lease.endsAtMs - this.#nowMs()
+      if (remainingMs > 0) return Effect.andThen(Effect.sleep(remainingMs), expireWhenDue)
       this.#store.revoke(lease)
-      this.#wake()
+      this.#wakeWatches()
       return Effect.void
     })
-    return Effect.asVoid(Effect.forkIn(wait, this.#scope))
+    return Effect.asVoid(Effect.forkIn(expireWhenDue, this.#scope))
   }
 
   // ---- watches
 
-  #watch(at: Required<Where>, call: Call): Stream.Stream<unknown, GatewayFailure> {
+  #watch(target: Required<Where>, call: Call): Stream.Stream<unknown, GatewayFailure> {
     return Stream.callback<unknown, GatewayFailure>((queue) =>
       Effect.gen({ self: this }, function* () {
         const connection: OpenWatch = { wake: Latch.makeUnsafe(), isCut: false, isProgressDue: false }
@@ -217,25 +229,26 @@ class MemoryServer {
           Effect.sync(() => this.#connections.add(connection)),
           () => Effect.sync(() => this.#connections.delete(connection))
         )
-        yield* this.#unlessSilent(at, connection)
-        const watched = yield* catchingErrors(() => {
+        yield* this.#awaitResponsive(target, connection)
+        const watchRange = yield* catchingErrors(() => {
           this.users.check(call.headers["authorization"])
           return toWatchRange(this.#store, JSON.parse(JSON.stringify(call.body)))
         })
         const send = (message: object) => Queue.offer(queue, { header: headerOf(this.#store), ...message })
         yield* send({ created: true })
-        let next = watched.from
+        let nextRevision = watchRange.from
         while (true) {
           connection.wake.closeUnsafe()
-          yield* this.#unlessSilent(at, connection)
-          if (next < this.#store.compacted) {
+          yield* this.#awaitResponsive(target, connection)
+          if (nextRevision < this.#store.compacted) {
             yield* send({ canceled: true, compact_revision: String(this.#store.compacted) })
             return yield* Queue.end(queue)
           }
-          const changes = this.#store.changes(watched.span, next)
-          next = Math.max(next, this.#store.revision + 1)
-          if (changes.length > 0) yield* send({ events: changes.map((change) => eventOut(change, watched.previous)) })
-          else if (connection.isProgressDue) yield* send({})
+          const changes = this.#store.changes(watchRange.span, nextRevision)
+          nextRevision = Math.max(nextRevision, this.#store.revision + 1)
+          if (changes.length > 0) {
+            yield* send({ events: changes.map((change) => eventOut(change, watchRange.previous)) })
+          } else if (connection.isProgressDue) yield* send({})
           connection.isProgressDue = false
           yield* connection.wake.await
         }
@@ -243,12 +256,14 @@ class MemoryServer {
     )
   }
 
-  /** Waits while the member is silent; fails if it is unreachable. */
-  #unlessSilent(at: Required<Where>, connection: OpenWatch): Effect.Effect<void, GatewayFailure> {
+  /** Waits while the member is silent, and fails if the member is unreachable or has no leader. */
+  #awaitResponsive(target: Required<Where>, connection: OpenWatch): Effect.Effect<void, GatewayFailure> {
     return Effect.gen({ self: this }, function* () {
       while (true) {
-        const fault = this.#faultAt(at)
-        if (connection.isCut || fault === "unreachable") return yield* Effect.fail(connection.isCut ? cut : refused)
+        const fault = this.#faultAt(target)
+        if (connection.isCut || fault === "unreachable") {
+          return yield* Effect.fail(connection.isCut ? connectionBroken : connectionRefused)
+        }
         if (fault === "noLeader") return yield* Effect.fail(noLeader().failure)
         if (fault !== "silent") return
         connection.wake.closeUnsafe()
@@ -258,10 +273,10 @@ class MemoryServer {
   }
 }
 
-const catchingErrors = <A>(act: () => A): Effect.Effect<A, GatewayFailure> =>
+const catchingErrors = <A>(action: () => A): Effect.Effect<A, GatewayFailure> =>
   Effect.suspend(() => {
     try {
-      return Effect.succeed(act())
+      return Effect.succeed(action())
     } catch (error) {
       if (error instanceof ErrorResponse) return Effect.fail(error.failure)
       throw error

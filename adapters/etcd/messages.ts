@@ -12,7 +12,7 @@ const bytes = Schema.Uint8ArrayFromBase64.pipe(Schema.withDecodingDefaultKey(Eff
 const text = Schema.StringFromBase64.pipe(Schema.withDecodingDefaultKey(Effect.succeed("")))
 const flag = Schema.Boolean.pipe(Schema.withDecodingDefaultKey(Effect.succeed(false)))
 
-const many = <S extends Schema.Constraint>(schema: S) =>
+const arrayField = <S extends Schema.Constraint>(schema: S) =>
   Schema.Array(schema).pipe(Schema.withDecodingDefaultKey(Effect.succeed([])))
 
 const Header = Schema.Struct({ revision: int64, member_id: id })
@@ -26,13 +26,13 @@ const KeyValueSchema = Schema.Struct({
   lease: id
 })
 
-const RangeResponse = Schema.Struct({ header: Header, kvs: many(KeyValueSchema), count: int64 })
+const RangeResponse = Schema.Struct({ header: Header, kvs: arrayField(KeyValueSchema), count: int64 })
 const PutResponse = Schema.Struct({ header: Header, prev_kv: Schema.optionalKey(KeyValueSchema) })
-const DeleteRangeResponse = Schema.Struct({ header: Header, deleted: int64, prev_kvs: many(KeyValueSchema) })
+const DeleteRangeResponse = Schema.Struct({ header: Header, deleted: int64, prev_kvs: arrayField(KeyValueSchema) })
 const TxnResponse = Schema.Struct({
   header: Header,
   succeeded: flag,
-  responses: many(Schema.Struct({
+  responses: arrayField(Schema.Struct({
     response_range: Schema.optionalKey(RangeResponse),
     response_put: Schema.optionalKey(PutResponse),
     response_delete_range: Schema.optionalKey(DeleteRangeResponse)
@@ -49,15 +49,20 @@ const WatchResponse = Schema.Struct({
   canceled: flag,
   cancel_reason: Schema.String.pipe(Schema.withDecodingDefaultKey(Effect.succeed(""))),
   compact_revision: int64,
-  events: many(EventSchema)
+  events: arrayField(EventSchema)
 })
 const GrantedResponse = Schema.Struct({ ID: id, TTL: int64 })
 const KeptAliveResponse = Schema.Struct({ result: Schema.Struct({ ID: id, TTL: int64 }) })
-const TimeToLiveResponse = Schema.Struct({ ID: id, TTL: int64, grantedTTL: int64, keys: many(Schema.StringFromBase64) })
+const TimeToLiveResponse = Schema.Struct({
+  ID: id,
+  TTL: int64,
+  grantedTTL: int64,
+  keys: arrayField(Schema.StringFromBase64)
+})
 const AuthenticatedResponse = Schema.Struct({ token: Schema.String })
 const StatusResponse = Schema.Struct({ header: Header, version: Schema.String, leader: id, dbSize: int64 })
 
-const keyValue = (kv: typeof KeyValueSchema.Type): T.KeyValue => ({
+const toKeyValue = (kv: typeof KeyValueSchema.Type): T.KeyValue => ({
   key: kv.key,
   value: kv.value,
   createRevision: kv.create_revision,
@@ -66,31 +71,31 @@ const keyValue = (kv: typeof KeyValueSchema.Type): T.KeyValue => ({
   lease: kv.lease
 })
 
-const range = ({ count, header, kvs }: typeof RangeResponse.Type): T.RangeResult => ({
+const toRangeResult = ({ count, header, kvs }: typeof RangeResponse.Type): T.RangeResult => ({
   revision: header.revision,
-  kvs: kvs.map(keyValue),
+  kvs: kvs.map(toKeyValue),
   count
 })
 
-const put = ({ header, prev_kv }: typeof PutResponse.Type): T.PutResult => ({
+const toPutResult = ({ header, prev_kv }: typeof PutResponse.Type): T.PutResult => ({
   revision: header.revision,
-  ...(prev_kv === undefined ? {} : { previous: keyValue(prev_kv) })
+  ...(prev_kv === undefined ? {} : { previous: toKeyValue(prev_kv) })
 })
 
-const deleteRange = ({ deleted, header, prev_kvs }: typeof DeleteRangeResponse.Type): T.DeleteResult => ({
+const toDeleteResult = ({ deleted, header, prev_kvs }: typeof DeleteRangeResponse.Type): T.DeleteResult => ({
   revision: header.revision,
   deleted,
-  previous: prev_kvs.map(keyValue)
+  previous: prev_kvs.map(toKeyValue)
 })
 
-const watchEvent = ({ kv, prev_kv, type }: typeof EventSchema.Type): T.WatchEvent => {
-  const previous = prev_kv === undefined ? {} : { previous: keyValue(prev_kv) }
+const toWatchEvent = ({ kv, prev_kv, type }: typeof EventSchema.Type): T.WatchEvent => {
+  const previous = prev_kv === undefined ? {} : { previous: toKeyValue(prev_kv) }
   return type === "PUT"
-    ? { type: "put", kv: keyValue(kv), ...previous }
+    ? { type: "put", kv: toKeyValue(kv), ...previous }
     : { type: "delete", key: kv.key, revision: kv.mod_revision, ...previous }
 }
 
-/** A response does not match its schema. */
+/** The error for a response that doesn't match its schema. */
 export interface DecodeError {
   readonly message: string
 }
@@ -98,11 +103,11 @@ export interface DecodeError {
 export const decodeError = (message: string): Effect.Effect<never, DecodeError> => Effect.fail({ message })
 
 /** Decodes a response. */
-export type Decode<A> = (answer: unknown) => Effect.Effect<A, DecodeError>
+export type Decode<A> = (response: unknown) => Effect.Effect<A, DecodeError>
 
-const decoding = <A, B>(schema: Schema.Codec<A, unknown>, then: (answer: A) => B): Decode<B> => {
+const makeDecoder = <A, B>(schema: Schema.Codec<A, unknown>, convert: (response: A) => B): Decode<B> => {
   const decode = Schema.decodeUnknownEffect(schema)
-  return (answer) => Effect.map(decode(answer), then)
+  return (response) => Effect.map(decode(response), convert)
 }
 
 /** A message of a watch. */
@@ -113,24 +118,27 @@ export interface WatchMessage {
   readonly events: ReadonlyArray<T.WatchEvent>
 }
 
-export const decodeRange: Decode<T.RangeResult> = decoding(RangeResponse, range)
-export const decodePut: Decode<T.PutResult> = decoding(PutResponse, put)
-export const decodeDeleteRange: Decode<T.DeleteResult> = decoding(DeleteRangeResponse, deleteRange)
-export const decodeGranted: Decode<T.Lease> = decoding(GrantedResponse, ({ ID, TTL }) => ({ id: ID, ttlSeconds: TTL }))
-export const decodeKeptAlive: Decode<T.Lease> = decoding(
+export const decodeRange: Decode<T.RangeResult> = makeDecoder(RangeResponse, toRangeResult)
+export const decodePut: Decode<T.PutResult> = makeDecoder(PutResponse, toPutResult)
+export const decodeDeleteRange: Decode<T.DeleteResult> = makeDecoder(DeleteRangeResponse, toDeleteResult)
+export const decodeGranted: Decode<T.Lease> = makeDecoder(
+  GrantedResponse,
+  ({ ID, TTL }) => ({ id: ID, ttlSeconds: TTL })
+)
+export const decodeKeptAlive: Decode<T.Lease> = makeDecoder(
   KeptAliveResponse,
   ({ result }) => ({ id: result.ID, ttlSeconds: result.TTL })
 )
-export const decodeTimeToLive: Decode<T.LeaseState> = decoding(TimeToLiveResponse, (answer) => ({
-  id: answer.ID,
-  ttlSeconds: answer.TTL,
-  grantedTtlSeconds: answer.grantedTTL,
-  keys: answer.keys
+export const decodeTimeToLive: Decode<T.LeaseState> = makeDecoder(TimeToLiveResponse, (response) => ({
+  id: response.ID,
+  ttlSeconds: response.TTL,
+  grantedTtlSeconds: response.grantedTTL,
+  keys: response.keys
 }))
-export const decodeToken: Decode<string> = decoding(AuthenticatedResponse, ({ token }) => token)
+export const decodeToken: Decode<string> = makeDecoder(AuthenticatedResponse, ({ token }) => token)
 export const decodeNothing: Decode<void> = () => Effect.void
 export const decodeStatus = (endpoint: () => string): Decode<T.Status> =>
-  decoding(StatusResponse, ({ dbSize, header, leader, version }) => ({
+  makeDecoder(StatusResponse, ({ dbSize, header, leader, version }) => ({
     version,
     endpoint: endpoint(),
     member: header.member_id,
@@ -139,11 +147,11 @@ export const decodeStatus = (endpoint: () => string): Decode<T.Status> =>
     databaseBytes: dbSize
   }))
 
-export const decodeWatch: Decode<WatchMessage> = decoding(WatchResponse, (message) => ({
+export const decodeWatch: Decode<WatchMessage> = makeDecoder(WatchResponse, (message) => ({
   revision: message.header.revision,
   isCreated: message.created,
   canceled: message.canceled ? { compactRevision: message.compact_revision, detail: message.cancel_reason } : undefined,
-  events: message.events.map(watchEvent)
+  events: message.events.map(toWatchEvent)
 }))
 
 type Result = T.RangeResult | T.PutResult | T.DeleteResult
@@ -155,28 +163,28 @@ export interface TransactionAnswer {
   readonly results: ReadonlyArray<Result>
 }
 
-export const decodeTxn: Decode<TransactionAnswer> = decoding(TxnResponse, ({ header, responses, succeeded }) => ({
+export const decodeTxn: Decode<TransactionAnswer> = makeDecoder(TxnResponse, ({ header, responses, succeeded }) => ({
   succeeded,
   revision: header.revision,
   results: responses.flatMap(({ response_delete_range, response_put, response_range }): Array<Result> => {
-    if (response_range !== undefined) return [range(response_range)]
-    if (response_put !== undefined) return [put(response_put)]
-    return response_delete_range === undefined ? [] : [deleteRange(response_delete_range)]
+    if (response_range !== undefined) return [toRangeResult(response_range)]
+    if (response_put !== undefined) return [toPutResult(response_put)]
+    return response_delete_range === undefined ? [] : [toDeleteResult(response_delete_range)]
   })
 }))
 
 // ---- requests
 
-/** The body of a request; `undefined` fields are omitted from its JSON. */
+/** The body of a request. Fields that are `undefined` are omitted from its JSON. */
 export type RequestBody = Readonly<Record<string, unknown>>
 
-const optional = (count: number | undefined): string | undefined => count === undefined ? undefined : String(count)
+const optionalInt64 = (count: number | undefined): string | undefined => count === undefined ? undefined : String(count)
 
 export const encodeRange = (keys: T.Keys, options: T.RangeOptions = {}): RequestBody => ({
   ...encodeKeys(keys),
-  revision: optional(options.revision),
+  revision: optionalInt64(options.revision),
   serializable: options.serializable,
-  limit: optional(options.limit),
+  limit: optionalInt64(options.limit),
   keys_only: options.keysOnly
 })
 
@@ -222,7 +230,7 @@ export const encodeTxn = ({ otherwise = [], then = [], when = [] }: AnyTransacti
 export const encodeWatch = (keys: T.Keys, from: number | undefined, previous: boolean | undefined): RequestBody => ({
   create_request: {
     ...encodeKeys(keys),
-    start_revision: optional(from),
+    start_revision: optionalInt64(from),
     prev_kv: previous,
     progress_notify: true
   }

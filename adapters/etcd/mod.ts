@@ -56,7 +56,8 @@ export const layer = (
 ): Layer.Layer<Services, InvalidInput | EtcdError, Node | Transport> =>
   Layer.unwrap(Effect.map(
     usable("Etcd.layer", reportOptions("Etcd.layer", Known.etcd, options), storeRules),
-    (checked) => layerClient(knownOf(Known.backend, checked)).pipe(Layer.provide(Client.layer(clientOptions(checked))))
+    (validOptions) =>
+      layerClient(knownOf(Known.backend, validOptions)).pipe(Layer.provide(Client.layer(clientOptions(validOptions))))
   ))
 
 /**

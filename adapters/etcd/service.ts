@@ -9,13 +9,13 @@ import type * as T from "./types.ts"
 import { watch, type WatchLimits } from "./watching.ts"
 
 export const makeService = (session: Session, limits: WatchLimits): EtcdClient => {
-  const read = { isRepeatable: true } as const
-  const write = { isRepeatable: false } as const
-  const invalid = (operation: string, detail: string): Effect.Effect<never, EtcdError> =>
+  const idempotent = { isRepeatable: true } as const
+  const notIdempotent = { isRepeatable: false } as const
+  const failInvalid = (operation: string, detail: string): Effect.Effect<never, EtcdError> =>
     Effect.fail(
       new EtcdError({ reason: "Invalid", operation, endpoint: session.endpoint, detail, isUnknown: false })
     )
-  const ended = (operation: string): Effect.Effect<never, EtcdError> =>
+  const failLeaseNotFound = (operation: string): Effect.Effect<never, EtcdError> =>
     Effect.fail(
       new EtcdError({
         reason: "LeaseNotFound",
@@ -27,7 +27,7 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
     )
   const range: EtcdClient["range"] = (keys, options) =>
     session.sendRequest({
-      ...read,
+      ...idempotent,
       operation: `read ${describeKeys(keys)}`,
       path: "/v3/kv/range",
       body: M.encodeRange(keys, options),
@@ -39,7 +39,7 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
     get: (key, options) => Effect.map(range({ key }, options), ({ kvs }) => kvs[0]),
     put: (key, value, options) =>
       session.sendRequest({
-        ...write,
+        ...notIdempotent,
         operation: `put ${JSON.stringify(key)}`,
         path: "/v3/kv/put",
         body: M.encodePut(key, value, options),
@@ -47,7 +47,7 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
       }),
     deleteRange: (keys, options) =>
       session.sendRequest({
-        ...write,
+        ...notIdempotent,
         operation: `delete ${describeKeys(keys)}`,
         path: "/v3/kv/deleterange",
         body: M.encodeDeleteRange(keys, options?.previous),
@@ -57,27 +57,30 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
     grant: (ttlSeconds) =>
       Number.isSafeInteger(ttlSeconds) && ttlSeconds >= 1
         ? session.sendRequest({
-          ...write,
+          ...notIdempotent,
           operation: "grant a lease",
           path: "/v3/lease/grant",
           body: { TTL: String(ttlSeconds) },
           decode: M.decodeGranted
         })
-        : invalid("grant a lease", `its time must be a whole number of seconds from 1 on, not ${ttlSeconds}`),
+        : failInvalid("grant a lease", `its time must be a whole number of seconds from 1 on, not ${ttlSeconds}`),
     keepAlive: (lease) => {
       const operation = `keep lease ${lease} alive`
       const response = session.sendUrgently({
-        ...read,
+        ...idempotent,
         operation,
         path: "/v3/lease/keepalive",
         body: { ID: lease },
         decode: M.decodeKeptAlive
       })
-      return Effect.flatMap(response, (kept) => kept.ttlSeconds > 0 ? Effect.succeed(kept) : ended(operation))
+      return Effect.flatMap(
+        response,
+        (kept) => kept.ttlSeconds > 0 ? Effect.succeed(kept) : failLeaseNotFound(operation)
+      )
     },
     revoke: (lease) =>
       session.sendRequest({
-        ...write,
+        ...notIdempotent,
         operation: `revoke lease ${lease}`,
         path: "/v3/lease/revoke",
         body: { ID: lease },
@@ -86,30 +89,33 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
     timeToLive: (lease) => {
       const operation = `look at lease ${lease}`
       const response = session.sendRequest({
-        ...read,
+        ...idempotent,
         operation,
         path: "/v3/lease/timetolive",
         body: { ID: lease, keys: true },
         decode: M.decodeTimeToLive
       })
-      // a lease that has just expired, but was not deleted yet, has 0
-      return Effect.flatMap(response, (state) => state.ttlSeconds >= 0 ? Effect.succeed(state) : ended(operation))
+      // A lease that has just expired but was not deleted yet has a TTL of 0, and still counts as found.
+      return Effect.flatMap(
+        response,
+        (state) => state.ttlSeconds >= 0 ? Effect.succeed(state) : failLeaseNotFound(operation)
+      )
     },
     watch: (keys, options) => watch(session, limits, keys, options),
     compact: (revision) =>
       session.sendRequest({
-        ...write,
+        ...notIdempotent,
         operation: `compact up to revision ${revision}`,
         path: "/v3/kv/compaction",
         body: { revision: String(revision) },
         decode: M.decodeNothing
       }),
-    status: Effect.suspend(() => session.sendRequest(statusOf(() => session.endpoint))),
-    statuses: Effect.suspend(() => session.sendToAll((endpoint) => statusOf(() => endpoint)))
+    status: Effect.suspend(() => session.sendRequest(statusRequest(() => session.endpoint))),
+    statuses: Effect.suspend(() => session.sendToAll((endpoint) => statusRequest(() => endpoint)))
   }
 }
 
-const statusOf = (endpoint: () => string): Request<T.Status> => ({
+const statusRequest = (endpoint: () => string): Request<T.Status> => ({
   operation: "ask for the status",
   path: "/v3/maintenance/status",
   body: {},
@@ -129,22 +135,23 @@ const txn = <Success extends ReadonlyArray<T.Operation>, Failure extends Readonl
   transaction: T.Transaction<Success, Failure>
 ): Effect.Effect<T.TransactionResult<Success, Failure>, EtcdError> => {
   const steps: ReadonlyArray<T.Operation> = [...transaction.then ?? [], ...transaction.otherwise ?? []]
-  const first = transaction.when?.[0]?.key ?? steps.map(describeStep)[0] ?? "nothing"
-  const decode: M.Decode<T.TransactionResult<Success, Failure>> = (answer) =>
-    Effect.flatMap(M.decodeTxn(answer), (decoded) => {
-      const response: ReadonlyArray<T.Operation> = (decoded.succeeded ? transaction.then : transaction.otherwise) ?? []
-      const fits = response.length === decoded.results.length &&
-        decoded.results.every((result, at) => {
-          const step = response[at]
+  const subject = transaction.when?.[0]?.key ?? steps.map(describeStep)[0] ?? "nothing"
+  const decode: M.Decode<T.TransactionResult<Success, Failure>> = (body) =>
+    Effect.flatMap(M.decodeTxn(body), (decoded) => {
+      const executedSteps: ReadonlyArray<T.Operation> =
+        (decoded.succeeded ? transaction.then : transaction.otherwise) ?? []
+      const matchesSteps = executedSteps.length === decoded.results.length &&
+        decoded.results.every((result, index) => {
+          const step = executedSteps[index]
           return step !== undefined && kindOf(step) === kindOfResult(result)
         })
-      // the results match their steps, as the type says
-      return fits
+      // The cast is safe, because each result has been checked against its step.
+      return matchesSteps
         ? Effect.succeed(decoded as T.TransactionResult<Success, Failure>)
         : M.decodeError("the answers of a transaction are not those of its steps")
     })
   return session.sendRequest({
-    operation: `do a transaction on ${first}`,
+    operation: `do a transaction on ${subject}`,
     path: "/v3/kv/txn",
     body: M.encodeTxn(transaction),
     decode,

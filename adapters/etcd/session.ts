@@ -1,6 +1,5 @@
 /**
- * Sends requests to etcd's endpoints: each with a timeout, with retries at the next endpoint, and with the user's
- * token.
+ * Sends requests to etcd's endpoints, with a timeout, the user's token, and retries at the next endpoint.
  *
  * A request is retried after a transient failure if it is idempotent, or if it was certainly not executed. An expired
  * token is renewed once per attempt.
@@ -26,13 +25,13 @@ import { type Decode, decodeToken } from "./messages.ts"
 
 const LOG_EVERY_MS = 30_000
 
-/** Stands for a token while etcd has authentication disabled. */
+/** The placeholder for the token while etcd has authentication disabled. */
 const NO_TOKEN = ""
 
-/** Number of endpoints that an urgent request may be sent to within one timeout. */
+/** The number of attempts that an urgent request may start within one request timeout. */
 const URGENT_TRIES = 8
 
-const failures = Metric.counter("sworm_etcd_failures", {
+const failureCounter = Metric.counter("sworm_etcd_failures", {
   description: "Requests to etcd and watches that have failed, by reason; each attempt counts"
 })
 
@@ -44,20 +43,25 @@ export interface SessionOptions {
 }
 
 export interface Request<A> {
-  /** The operation, for errors: `put "a"`. */
+  /** The description of the operation in error messages, such as `put "a"`. */
   readonly operation: string
   readonly path: string
   readonly body: unknown
   readonly decode: Decode<A>
   /** Whether the request is idempotent, so that it may be retried although its outcome is unknown. */
   readonly isRepeatable: boolean
-  /** Whether a member without a leader should fail at once, instead of waiting for one. Default `true`. */
+  /**
+   * Whether an etcd member without a leader should fail immediately, instead of waiting for a leader. Default `true`.
+   */
   readonly needsLeader?: boolean
 }
 
 export interface WatchConnection {
   readonly messages: Stream.Stream<unknown, EtcdError>
-  /** Whether the connection failed because of its token; the next one then gets a new token. */
+  /**
+   * Discards the token if it has caused this error, so that the next connection logs in again. Returns whether the
+   * token was the cause.
+   */
   readonly dropToken: (error: EtcdError) => boolean
 }
 
@@ -66,10 +70,10 @@ export class Session {
   readonly #endpoints: Endpoints
   readonly #options: SessionOptions
   readonly #nowMs: () => number
-  readonly #authenticating = Semaphore.makeUnsafe(1)
+  readonly #loginLock = Semaphore.makeUnsafe(1)
   readonly #logLimit: RateLimit
-  /** Lines that were not logged since the last one, by kind. */
-  readonly #leftOut = new Map<string, number>()
+  /** The number of lines of each kind that were suppressed since the last logged line. */
+  readonly #suppressedLines = new Map<string, number>()
   #token: string | undefined
 
   constructor(gateway: Gateway, endpoints: Endpoints, options: SessionOptions, clock: Clock.Clock) {
@@ -98,87 +102,90 @@ export class Session {
       const startMs = this.#nowMs()
       for (let attempt = 0;; attempt++) {
         const endpoint = this.#endpoints.current
-        const result = yield* Effect.result(this.#once(endpoint, request))
+        const result = yield* Effect.result(this.#attempt(endpoint, request))
         if (result._tag === "Success") return result.success
         const error = result.failure
         yield* this.failed(error)
-        const isOthersTurn = attempt + 1 < this.#endpoints.all.length && error.reason !== "Overloaded"
-        const waitMs = isOthersTurn ? 0 : yield* backOffMs(attempt + 1 - this.#endpoints.all.length)
-        const isOver = this.#nowMs() + waitMs - startMs >= this.#options.retryForMs
-        if (!isTransient(error.reason) || error.isUnknown || isOver) return yield* error
+        const hasUntriedEndpoint = attempt + 1 < this.#endpoints.all.length && error.reason !== "Overloaded"
+        const waitMs = hasUntriedEndpoint ? 0 : yield* backOffMs(attempt + 1 - this.#endpoints.all.length)
+        const isOutOfTime = this.#nowMs() + waitMs - startMs >= this.#options.retryForMs
+        if (!isTransient(error.reason) || error.isUnknown || isOutOfTime) return yield* error
         if (waitMs > 0) yield* Effect.sleep(waitMs)
       }
     })
   }
 
   /**
-   * Sends an urgent, idempotent request. As long as there is no response, it is also sent to the next endpoint, every
-   * eighth of the request timeout. So a lost request costs only that much time.
+   * Sends an urgent, idempotent request. Until a response arrives, the request is also sent to the next endpoint after
+   * every eighth of the request timeout, so a lost request costs only that much time.
    */
   sendUrgently<A>(request: Request<A>): Effect.Effect<A, EtcdError> {
     const { requestTimeoutMs, retryForMs } = this.#options
-    const everyMs = requestTimeoutMs / URGENT_TRIES
+    const intervalMs = requestTimeoutMs / URGENT_TRIES
     return Effect.scoped(Effect.gen({ self: this }, function* () {
-      const succeeded = Deferred.makeUnsafe<A, EtcdError>()
+      const outcome = Deferred.makeUnsafe<A, EtcdError>()
       const startMs = this.#nowMs()
       for (let endpoint = this.#endpoints.current;; endpoint = this.#endpoints.after(endpoint)) {
-        const isLast = this.#nowMs() + everyMs - startMs >= retryForMs
-        yield* Effect.forkScoped(Effect.matchEffect(this.#once(endpoint, request), {
+        const isLast = this.#nowMs() + intervalMs - startMs >= retryForMs
+        yield* Effect.forkScoped(Effect.matchEffect(this.#attempt(endpoint, request), {
           onSuccess: (response) => {
             this.#endpoints.succeeded(endpoint)
-            return Deferred.succeed(succeeded, response)
+            return Deferred.succeed(outcome, response)
           },
           onFailure: (error) =>
             Effect.andThen(
               this.failed(error),
-              isLast || !isTransient(error.reason) ? Deferred.fail(succeeded, error) : Effect.void
+              isLast || !isTransient(error.reason) ? Deferred.fail(outcome, error) : Effect.void
             )
         }))
-        if (isLast) return yield* Deferred.await(succeeded)
-        const response = yield* Effect.timeoutOption(Deferred.await(succeeded), everyMs)
+        if (isLast) return yield* Deferred.await(outcome)
+        const response = yield* Effect.timeoutOption(Deferred.await(outcome), intervalMs)
         if (Option.isSome(response)) return response.value
       }
     }))
   }
 
-  /** Sends a request to every endpoint once; returns the successful responses. */
+  /** Sends a request to every endpoint once, and returns the successful responses. */
   sendToAll<A>(requestTo: (endpoint: string) => Request<A>): Effect.Effect<ReadonlyArray<A>> {
-    const info = Effect.forEach(
+    const sendToEach = Effect.forEach(
       this.#endpoints.all,
-      (endpoint) => Effect.option(this.#once(endpoint, requestTo(endpoint))),
+      (endpoint) => Effect.option(this.#attempt(endpoint, requestTo(endpoint))),
       { concurrency: "unbounded" }
     )
-    return Effect.map(info, (answers) => answers.flatMap(Option.toArray))
+    return Effect.map(sendToEach, (responses) => responses.flatMap(Option.toArray))
   }
 
-  /** Counts a failure, and selects the next endpoint after a transient one. */
+  /** Counts a failure, and switches to the next endpoint if the failure is transient. */
   failed(error: EtcdError): Effect.Effect<void> {
-    const counted = Metric.update(Metric.withAttributes(failures, { reason: error.reason }), 1)
-    if (!isTransient(error.reason) || error.reason === "Overloaded") return counted
+    const countFailure = Metric.update(Metric.withAttributes(failureCounter, { reason: error.reason }), 1)
+    if (!isTransient(error.reason) || error.reason === "Overloaded") return countFailure
     this.#endpoints.failed(error.endpoint)
-    return Effect.andThen(counted, this.warnRarely(error.reason, error.message))
+    return Effect.andThen(countFailure, this.warnRarely(error.reason, error.message))
   }
 
   /** Logs a warning, at most once per kind every 30 seconds. */
   warnRarely(kind: string, text: string): Effect.Effect<void> {
-    const leftOut = this.#leftOut.get(kind) ?? 0
+    const suppressedLines = this.#suppressedLines.get(kind) ?? 0
     const isDue = this.#logLimit.take(kind)
-    this.#leftOut.set(kind, isDue ? 0 : leftOut + 1)
-    return isDue ? warn(withLeftOut(text, leftOut)) : Effect.void
+    this.#suppressedLines.set(kind, isDue ? 0 : suppressedLines + 1)
+    return isDue ? warn(withLeftOut(text, suppressedLines)) : Effect.void
   }
 
-  /** Opens a stream of messages from an endpoint. The login has a timeout; the reader sets one for messages. */
+  /**
+   * Opens a stream of messages from an endpoint. Only the login has a timeout, so the reader must set its own timeout
+   * for messages.
+   */
   connect(info: RequestInfo, path: string, body: unknown): WatchConnection {
     let token: string | undefined
     const open = Effect.gen({ self: this }, function* () {
-      token = yield* this.#authenticate(info.endpoint)
+      token = yield* this.#getToken(info.endpoint)
       const call = { path, body, headers: headersOf(token, true), isRepeatable: true }
       return Stream.mapError(this.#gateway.stream(info.endpoint, call), (failure) => toError(failure, info))
     })
     return {
-      messages: Stream.unwrap(this.#limited(open, info, () => false)),
+      messages: Stream.unwrap(this.#withTimeout(open, info, () => false)),
       dropToken: (error) => {
-        // before etcd 3.5, a watch with an expired token fails with this error, too
+        // Before etcd 3.5, a watch with an expired token also fails with `PermissionDenied`.
         const isDenied = error.reason === "PermissionDenied" && token !== NO_TOKEN
         const detail = isDenied ? "invalid auth token" : error.detail
         return this.#dropToken({ _tag: "Refused", status: 200, code: 16, detail }, token)
@@ -186,26 +193,26 @@ export class Session {
     }
   }
 
-  #once<A>(endpoint: string, request: Request<A>): Effect.Effect<A, EtcdError> {
+  #attempt<A>(endpoint: string, request: Request<A>): Effect.Effect<A, EtcdError> {
     const { isRepeatable, operation } = request
     const info = { operation, endpoint, isRepeatable }
     let isSent = false
     const attempt = Effect.gen({ self: this }, function* () {
-      const token = yield* this.#authenticate(endpoint)
+      const token = yield* this.#getToken(endpoint)
       isSent = true
       const response = yield* Effect.result(this.#post(endpoint, request, token))
       if (response._tag === "Success") return response.success
       if (!this.#dropToken(response.failure, token)) return yield* toError(response.failure, info)
-      // the token was rejected, so nothing was executed
+      // Etcd has rejected the token, so it has not executed the request.
       isSent = false
-      const fresh = yield* this.#authenticate(endpoint)
+      const newToken = yield* this.#getToken(endpoint)
       isSent = true
-      return yield* Effect.mapError(this.#post(endpoint, request, fresh), (failure) => {
-        this.#dropToken(failure, fresh)
+      return yield* Effect.mapError(this.#post(endpoint, request, newToken), (failure) => {
+        this.#dropToken(failure, newToken)
         return toError(failure, info)
       })
     })
-    return this.#limited(attempt, info, () => isSent)
+    return this.#withTimeout(attempt, info, () => isSent)
   }
 
   #post<A>(endpoint: string, request: Request<A>, token: string | undefined): Effect.Effect<A, GatewayFailure> {
@@ -217,7 +224,7 @@ export class Session {
     )
   }
 
-  #limited<A>(
+  #withTimeout<A>(
     effect: Effect.Effect<A, EtcdError>,
     info: RequestInfo,
     isSent: () => boolean
@@ -232,13 +239,14 @@ export class Session {
     })
   }
 
-  /** The current token, or a new one. Concurrent requests share one login. */
-  #authenticate(endpoint: string): Effect.Effect<string | undefined, EtcdError> {
+  /** Returns the current token, or logs in to get a new token. Concurrent requests share one login. */
+  #getToken(endpoint: string): Effect.Effect<string | undefined, EtcdError> {
     const { password, user } = this.#options
     if (password === undefined || this.#token !== undefined) return Effect.succeed(this.#token)
-    const given = Redacted.value(password)
-    // a password from a file ends with a line break, which is hardly ever part of it in etcd
-    const text = given.replace(/[\r\n]+$/, "")
+    const rawPassword = Redacted.value(password)
+    // A password that is read from a file ends with a newline, which is rarely part of the real password, so the
+    // trimmed form is tried first.
+    const trimmedPassword = rawPassword.replace(/[\r\n]+$/, "")
     const logIn = (password: string) =>
       this.#gateway.post(endpoint, {
         path: "/v3/auth/authenticate",
@@ -246,8 +254,11 @@ export class Session {
         headers: {},
         isRepeatable: true
       })
-    const sendRequest = logIn(text).pipe(
-      Effect.catchIf((failure) => text !== given && isWrongPassword(failure), () => logIn(given)),
+    const fetchToken = logIn(trimmedPassword).pipe(
+      Effect.catchIf(
+        (failure) => trimmedPassword !== rawPassword && isWrongPassword(failure),
+        () => logIn(rawPassword)
+      ),
       Effect.flatMap((response) => Effect.mapError(decodeToken(response), invalidResponse)),
       Effect.catchIf(isAuthDisabled, () => Effect.succeed(NO_TOKEN)),
       Effect.mapError((failure) =>
@@ -255,8 +266,8 @@ export class Session {
       ),
       Effect.tap((token) => Effect.sync(() => void (this.#token = token)))
     )
-    return this.#authenticating.withPermits(1)(
-      Effect.suspend(() => this.#token === undefined ? sendRequest : Effect.succeed(this.#token))
+    return this.#loginLock.withPermits(1)(
+      Effect.suspend(() => this.#token === undefined ? fetchToken : Effect.succeed(this.#token))
     )
   }
 

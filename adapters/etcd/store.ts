@@ -2,7 +2,9 @@
 import type { SharedStore } from "../../src/membership/strict/sharedStore.ts"
 import type { EtcdClient } from "./EtcdClient.ts"
 
-/** Calls the methods on the client, since a custom one may be an object that needs its `this`. */
+/**
+ * Wraps each method instead of passing it on, because a custom client may be an object whose methods need their `this`.
+ */
 export const storeOf = (client: EtcdClient): SharedStore => ({
   name: "etcd",
   grant: (ttlSeconds) => client.grant(ttlSeconds),

@@ -1,9 +1,11 @@
 /**
- * Types of the etcd client's requests and results. Revisions are whole numbers; lease ids are strings, since they have
- * 64 bits.
+ * The types of the etcd client's requests and results. Revisions are integers, and lease ids are strings because they
+ * have 64 bits.
  */
 
-/** One key; all keys with a prefix (`""`: all keys); or a range of keys, without its end. */
+/**
+ * Selects one key, all keys with a prefix, or a range of keys that excludes its end. The empty prefix selects all keys.
+ */
 export type Keys =
   | { readonly key: string }
   | { readonly prefix: string }
@@ -18,9 +20,9 @@ export interface KeyValue {
   readonly createRevision: number
   /** The revision of the last change. */
   readonly modRevision: number
-  /** Number of writes since the key was created; 1 at first. */
+  /** The number of writes since the key was created, starting at 1. */
   readonly version: number
-  /** The lease that the key expires with; `"0"` without one. */
+  /** The lease with which the key expires, or `"0"` if the key has no lease. */
   readonly lease: string
 }
 
@@ -29,11 +31,11 @@ export interface RangeOptions {
   /** Read as of this revision. Default: the latest. */
   readonly revision?: number | undefined
   /**
-   * Read from one member, possibly outdated data: faster, and possible without a leader. Default `false`: the read is
-   * linearizable.
+   * Reads from a single member, which may return outdated data but is faster and works without a leader. Default
+   * `false`, which makes the read linearizable.
    */
   readonly serializable?: boolean | undefined
-  /** Maximum number of keys. Default: all. */
+  /** The maximum number of keys. Default: all. */
   readonly limit?: number | undefined
   /** Return keys without their values. Default `false`. */
   readonly keysOnly?: boolean | undefined
@@ -43,21 +45,21 @@ export interface RangeOptions {
 export interface RangeResult {
   /** The store's revision at the time of the read. */
   readonly revision: number
-  /** Ordered by key, byte by byte. */
+  /** The keys and their values, ordered bytewise by key. */
   readonly kvs: ReadonlyArray<KeyValue>
-  /** Number of matching keys, regardless of the limit. */
+  /** The number of matching keys, regardless of the limit. */
   readonly count: number
 }
 
 /** The options of a write. @internal */
 export interface PutOptions {
-  /** The key is deleted when this lease expires. Default: it stays. */
+  /** The key is deleted when this lease expires. Default: the key doesn't expire. */
   readonly lease?: string | undefined
   /** Return the previous value. Default `false`. */
   readonly previous?: boolean | undefined
 }
 
-/** The revision of a write, and the previous value if it was asked for. @internal */
+/** The revision of a write, and the previous value if it was requested. @internal */
 export interface PutResult {
   /** The revision that this write made. */
   readonly revision: number
@@ -76,7 +78,8 @@ export interface DeleteResult {
 export type Comparison = "=" | "!=" | "<" | ">"
 
 /**
- * A condition on a key. A missing key has version, revisions and lease 0; a comparison with its value is always false.
+ * A condition on a key. For a missing key, the version, the revisions and the lease are 0, and any comparison of the
+ * value is false.
  *
  * @internal
  */
@@ -87,7 +90,7 @@ export type Compare =
   | { readonly key: string; readonly value: string | Uint8Array; readonly is?: Comparison }
   | { readonly key: string; readonly lease: string; readonly is?: Comparison }
 
-/** A step of a transaction; `put` and `deleteRange` return the previous values if `previous` is set. @internal */
+/** A step of a transaction. `put` and `deleteRange` return the previous values if `previous` is set. @internal */
 export type Operation =
   | { readonly range: Keys; readonly options?: RangeOptions }
   | { readonly put: string; readonly value: string | Uint8Array; readonly options?: PutOptions }
@@ -104,11 +107,11 @@ export type ResultsOf<Os extends ReadonlyArray<Operation>> = { readonly [K in ke
 
 /** Runs `then` if all conditions in `when` hold, and `otherwise` if not, atomically. @internal */
 export interface Transaction<Success extends ReadonlyArray<Operation>, Failure extends ReadonlyArray<Operation>> {
-  /** Conditions, all of which must hold. Default: none. */
+  /** The conditions, all of which must hold. Default: no conditions. */
   readonly when?: ReadonlyArray<Compare>
-  /** Executed atomically if they hold. */
+  /** The operations to execute atomically if all conditions hold. */
   readonly then?: Success
-  /** Executed atomically otherwise. */
+  /** The operations to execute atomically if a condition doesn't hold. */
   readonly otherwise?: Failure
 }
 
@@ -120,14 +123,14 @@ export type TransactionResult<Success extends ReadonlyArray<Operation>, Failure 
 /** A lease that etcd has granted. Its keys are deleted when it expires. @internal */
 export interface Lease {
   readonly id: string
-  /** Duration in seconds; etcd may grant more than requested. */
+  /** The duration of the lease in seconds. Etcd may grant more than was requested. */
   readonly ttlSeconds: number
 }
 
 /** The remaining time of a lease, and its keys. @internal */
 export interface LeaseState {
   readonly id: string
-  /** Seconds until the lease expires, rounded down by etcd. */
+  /** The number of seconds until the lease expires, which etcd rounds down. */
   readonly ttlSeconds: number
   readonly grantedTtlSeconds: number
   readonly keys: ReadonlyArray<string>
@@ -146,20 +149,24 @@ export type WatchEvent =
   | { readonly type: "put"; readonly kv: KeyValue; readonly previous?: KeyValue }
   | { readonly type: "delete"; readonly key: string; readonly revision: number; readonly previous?: KeyValue }
 
-/** The events of one or more complete revisions. Without events: nothing changed up to `revision`. @internal */
+/**
+ * The events of one or more complete revisions. An empty batch means that nothing has changed up to `revision`.
+ *
+ * @internal
+ */
 export interface WatchBatch {
   /** All events up to this revision have been delivered. */
   readonly revision: number
   readonly events: ReadonlyArray<WatchEvent>
 }
 
-/** The status of the etcd member that has answered. @internal */
+/** The status of the etcd member that has responded. @internal */
 export interface Status {
-  /** Like `3.5.9`. */
+  /** The version of etcd, such as `3.5.9`. */
   readonly version: string
   readonly endpoint: string
   readonly member: string
-  /** Id of the leader; `undefined` if there is none. */
+  /** The id of the leader, or `undefined` if there is no leader. */
   readonly leader: string | undefined
   readonly revision: number
   readonly databaseBytes: number

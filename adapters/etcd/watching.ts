@@ -1,6 +1,7 @@
 /**
  * A watch that survives the loss of its connection. Each new connection starts after the last delivered revision, so
- * that no event is lost or repeated. An idle connection is replaced after a while, since a dead one looks the same.
+ * that no event is lost or repeated. An idle connection is replaced after a while, because it can't be told from a dead
+ * connection.
  */
 import { Effect, Pull, Queue, Stream } from "effect"
 import { backOffMs } from "../../src/util/backOff.ts"
@@ -11,8 +12,8 @@ import { decodeWatch, encodeWatch, type WatchMessage } from "./messages.ts"
 import type { Session, WatchConnection } from "./session.ts"
 import type { Keys, WatchBatch, WatchEvent, WatchOptions } from "./types.ts"
 
-/** Maximum number of batches buffered for the reader; etcd keeps later ones. */
-const BUFFERED = 16
+/** The maximum number of batches that are buffered for the reader. Later events wait in etcd. */
+const MAX_BUFFERED_BATCHES = 16
 
 export interface WatchLimits {
   readonly watchIdleMs: number
@@ -27,7 +28,7 @@ export const watch = (
 ): Stream.Stream<WatchBatch, EtcdError> =>
   Stream.callback<WatchBatch, EtcdError>(
     (queue) => new ResumingWatch(session, limits, keys, options, queue).run(),
-    { bufferSize: BUFFERED, strategy: "suspend" }
+    { bufferSize: MAX_BUFFERED_BATCHES, strategy: "suspend" }
   )
 
 class ResumingWatch {
@@ -38,11 +39,11 @@ class ResumingWatch {
   readonly #queue: Queue.Enqueue<WatchBatch, EtcdError>
   readonly #operation: string
   /** The first revision that was not delivered yet. */
-  #next: number | undefined
-  /** Since when there has been no working connection, and the number of attempts since. */
+  #nextRevision: number | undefined
+  /** The time since which the watch has had no working connection. */
   #brokenAtMs: number | undefined
-  #attempts = 0
-  #triedNewToken = false
+  #failedAttempts = 0
+  #hasTriedNewToken = false
   #connection: WatchConnection | undefined
 
   constructor(
@@ -58,7 +59,7 @@ class ResumingWatch {
     this.#options = options
     this.#queue = queue
     this.#operation = `watch ${describeKeys(keys)}`
-    this.#next = options.from
+    this.#nextRevision = options.from
   }
 
   run(): Effect.Effect<never, EtcdError> {
@@ -74,15 +75,15 @@ class ResumingWatch {
   /** Waits before the next connection, or fails the watch. */
   #recover(error: EtcdError): Effect.Effect<void, EtcdError> {
     return Effect.gen({ self: this }, function* () {
-      if (!this.#triedNewToken && this.#connection?.dropToken(error) === true) {
-        this.#triedNewToken = true
+      if (!this.#hasTriedNewToken && this.#connection?.dropToken(error) === true) {
+        this.#hasTriedNewToken = true
         return
       }
       yield* this.#session.failed(error)
       if (!isTransient(error.reason)) return yield* error
       const now = this.#session.nowMs()
       this.#brokenAtMs ??= now
-      const waitMs = yield* backOffMs(this.#attempts++)
+      const waitMs = yield* backOffMs(this.#failedAttempts++)
       if (now + waitMs - this.#brokenAtMs >= this.#limits.watchRetryForMs) return yield* error
       yield* Effect.sleep(waitMs)
     })
@@ -92,19 +93,19 @@ class ResumingWatch {
   #connect() {
     return Effect.gen({ self: this }, function* () {
       const info: RequestInfo = { operation: this.#operation, endpoint: this.#session.endpoint, isRepeatable: true }
-      const body = encodeWatch(this.#keys, this.#next, this.#options.previous)
+      const body = encodeWatch(this.#keys, this.#nextRevision, this.#options.previous)
       this.#connection = this.#session.connect(info, "/v3/watch", body)
       const pull = yield* Stream.toPull(this.#connection.messages)
       let isOpen = false
       while (true) {
         const messages = yield* this.#pull(pull, info, isOpen)
         for (const message of messages) {
-          const read = yield* Effect.mapError(
+          const decoded = yield* Effect.mapError(
             decodeWatch(message),
             (error) =>
               this.#error(info, "Unexpected", `the message does not look like etcd's: ${error.message.slice(0, 200)}`)
           )
-          yield* this.#onMessage(read, info)
+          yield* this.#onMessage(decoded, info)
           isOpen = true
         }
       }
@@ -113,38 +114,39 @@ class ResumingWatch {
 
   #pull(pull: Pull.Pull<ReadonlyArray<unknown>, EtcdError>, info: RequestInfo, isOpen: boolean) {
     const { requestTimeoutMs } = this.#session
-    const unanswered = this.#error(info, "Timeout", `no answer within ${requestTimeoutMs} ms`)
+    const timeoutError = this.#error(info, "Timeout", `no answer within ${requestTimeoutMs} ms`)
     return pull.pipe(
       Pull.catchDone(() => Effect.fail(this.#error(info, "Unreachable", "the server ended the watch"))),
       Effect.timeoutOrElse({
         duration: isOpen ? this.#limits.watchIdleMs : requestTimeoutMs,
-        orElse: (): Effect.Effect<never, EtcdError | "idle"> => Effect.fail(isOpen ? "idle" : unanswered)
+        orElse: (): Effect.Effect<never, EtcdError | "idle"> => Effect.fail(isOpen ? "idle" : timeoutError)
       })
     )
   }
 
   #onMessage(message: WatchMessage, info: RequestInfo): Effect.Effect<void, EtcdError> {
-    if (message.canceled !== undefined) return Effect.fail(this.#canceled(message.canceled, info))
+    if (message.canceled !== undefined) return Effect.fail(this.#cancellationError(message.canceled, info))
     this.#brokenAtMs = undefined
-    this.#attempts = 0
-    this.#triedNewToken = false
-    // some versions of etcd repeat events
-    const events = message.events.filter((event) => revisionOf(event) >= (this.#next ?? 0))
-    const last = events.at(-1)
-    // the revision in the header may be ahead of the events, while earlier ones are still being sent
-    if (last !== undefined) return this.#deliver(revisionOf(last), events)
-    // a member that lags behind reports a revision that was already delivered
-    if (message.events.length > 0 || message.revision < (this.#next ?? 0)) return Effect.void
-    // the first message of a resumed watch is skipped: events up to its revision are still to come
-    return message.isCreated && this.#next !== undefined ? Effect.void : this.#deliver(message.revision, [])
+    this.#failedAttempts = 0
+    this.#hasTriedNewToken = false
+    // Some versions of etcd repeat events.
+    const events = message.events.filter((event) => revisionOf(event) >= (this.#nextRevision ?? 0))
+    const lastEvent = events.at(-1)
+    // The batch gets the revision of its last event, because the header's revision may be ahead while events are still
+    // being sent.
+    if (lastEvent !== undefined) return this.#deliver(revisionOf(lastEvent), events)
+    // A member that lags behind reports a revision that was already delivered, which must not move the watch backwards.
+    if (message.events.length > 0 || message.revision < (this.#nextRevision ?? 0)) return Effect.void
+    // The first message of a resumed watch is skipped, because the events up to its revision are still to come.
+    return message.isCreated && this.#nextRevision !== undefined ? Effect.void : this.#deliver(message.revision, [])
   }
 
   #deliver(revision: number, events: WatchBatch["events"]): Effect.Effect<void> {
-    this.#next = revision + 1
+    this.#nextRevision = revision + 1
     return Effect.asVoid(Queue.offer(this.#queue, { revision, events }))
   }
 
-  #canceled(canceled: NonNullable<WatchMessage["canceled"]>, info: RequestInfo): EtcdError {
+  #cancellationError(canceled: NonNullable<WatchMessage["canceled"]>, info: RequestInfo): EtcdError {
     const { compactRevision, detail } = canceled
     if (compactRevision === 0) {
       return toError({ _tag: "Refused", status: 200, code: 14, detail: detail || "the server ended the watch" }, info)
@@ -153,7 +155,7 @@ class ResumingWatch {
       reason: "Compacted",
       operation: this.#operation,
       endpoint: info.endpoint,
-      detail: `events before revision ${compactRevision} are gone, but ${this.#next} was asked for`,
+      detail: `events before revision ${compactRevision} are gone, but ${this.#nextRevision} was asked for`,
       isUnknown: false,
       compactRevision
     })

@@ -22,7 +22,10 @@ import { reportOptions } from "../../src/util/mistakes.ts"
 
 /** The options of `Memory.layerNode`. */
 export interface MemoryOptions extends Node.NodeOptions, Gossip.GossipOptions {
-  /** Ids of nodes on the same network to join. Default: none, so the first node forms the cluster. */
+  /**
+   * The ids of the nodes to join, which must be on the same network. Default: none, so the first node forms the
+   * cluster.
+   */
   readonly seeds?: ReadonlyArray<string> | undefined
   /**
    * How messages are passed within this node. `"direct"` passes them by reference. `"encoded"` serializes them, so that
@@ -38,15 +41,19 @@ export interface MemoryOptions extends Node.NodeOptions, Gossip.GossipOptions {
 /** The services of a node: the backend, and the node's identity. */
 export type Services = Gossip.Services | Node.Node
 
-const stores = new WeakMap<VirtualNetwork.VirtualNetwork, NameStore.NameStore>()
+const nameStoreByNetwork = new WeakMap<VirtualNetwork.VirtualNetwork, NameStore.NameStore>()
 
-/** The program's store of names; without one, the nodes of a network share one in memory. */
-const Names: Layer.Layer<NameStore.NameStore, never, VirtualNetwork.VirtualNetwork> = Layer.effect(NameStore.NameStore)(
+/**
+ * Provides the program's own name store if there is one. Otherwise all nodes of a network share one store in memory.
+ */
+const NameStoreLayer: Layer.Layer<NameStore.NameStore, never, VirtualNetwork.VirtualNetwork> = Layer.effect(
+  NameStore.NameStore
+)(
   Effect.gen(function* () {
     const network = yield* VirtualNetwork.VirtualNetwork
-    const given = Option.getOrUndefined(yield* Effect.serviceOption(NameStore.NameStore))
-    const store = given ?? stores.get(network) ?? NameStore.makeMemory()
-    if (given === undefined) stores.set(network, store)
+    const providedStore = Option.getOrUndefined(yield* Effect.serviceOption(NameStore.NameStore))
+    const store = providedStore ?? nameStoreByNetwork.get(network) ?? NameStore.makeMemory()
+    if (providedStore === undefined) nameStoreByNetwork.set(network, store)
     return store
   })
 )
@@ -58,7 +65,7 @@ export const layerNode = (
   reportOptions("Memory.layerNode", Known.memory, options)
   const seeds = Discovery.seeds((options.seeds ?? []).map(VirtualNetwork.addressOf))
   return Gossip.layer(knownOf(Known.backend, options)).pipe(
-    Layer.provide([VirtualNetwork.layerTransport, Discovery.layer(seeds), Names]),
+    Layer.provide([VirtualNetwork.layerTransport, Discovery.layer(seeds), NameStoreLayer]),
     Layer.provide([
       Layer.succeed(LocalMessages)(options.localMessages ?? "checked"),
       Layer.succeed(IsAnnounced)(false),
@@ -87,7 +94,10 @@ export const layerNode = (
  * ```
  */
 export const layer: Layer.Layer<Services> = Layer.unwrap(
-  Effect.map(noticeRebuilding("Memory.layer"), () => Layer.provide(alone({}), Layer.succeed(IsOnlyNode)(true)))
+  Effect.map(
+    noticeRebuilding("Memory.layer"),
+    () => Layer.provide(layerSingleNode({}), Layer.succeed(IsOnlyNode)(true))
+  )
 )
 
 /**
@@ -124,10 +134,10 @@ export const layer: Layer.Layer<Services> = Layer.unwrap(
  * // prints: Encoding
  * ```
  */
-export const layerTest: Layer.Layer<Services> = Layer.suspend(() => alone({ localMessages: "encoded" }))
+export const layerTest: Layer.Layer<Services> = Layer.suspend(() => layerSingleNode({ localMessages: "encoded" }))
 
-/** A node on a network of its own; discovery is disabled, since there are no others. */
-const alone = (options: MemoryOptions): Layer.Layer<Services> =>
+/** Provides a node on its own network. Redialling is effectively disabled, because there are no other nodes to find. */
+const layerSingleNode = (options: MemoryOptions): Layer.Layer<Services> =>
   layerNode({ id: "memory", formDelay: 0, redialInterval: "1 day", ...options }).pipe(
     Layer.provide(VirtualNetwork.layer()),
     Layer.orDie

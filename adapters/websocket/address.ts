@@ -1,4 +1,4 @@
-/** Parses and formats addresses, `host:port`. */
+/** Parses and formats `host:port` addresses. */
 import { isIPv4, isIPv6 } from "node:net"
 import { hostname } from "node:os"
 import { TransportError } from "../../src/SwormError.ts"
@@ -8,10 +8,12 @@ export interface Address {
   readonly port: number
 }
 
-/** Default port of a Sworm node. */
+/** The default port of a Sworm node. */
 export const DEFAULT_PORT = 4100
 
-/** `host:port`, `host`, `[v6]:port`, `v6` as Kubernetes writes it, or `:port` (all interfaces). */
+/**
+ * Parses `host:port`, `host`, `[v6]:port`, a bare IPv6 address as Kubernetes writes it, or `:port` for all interfaces.
+ */
 export const parseAddress = (text: string, defaultPort = DEFAULT_PORT): Address | TransportError => {
   if (isIPv6(text)) return { host: text, port: defaultPort }
   const match = /^(?:\[([^\]]*)\]|([^:[\]]*))(?::(\d{1,5}))?$/.exec(text)
@@ -42,6 +44,6 @@ export const isLoopback = (host: string): boolean =>
 
 export const isWildcard = (host: string): boolean => host === "0.0.0.0" || host === "::"
 
-/** The address to advertise: with the host's name if the node listens on all interfaces. */
+/** Returns the address to advertise. A node that listens on all interfaces advertises its hostname. */
 export const advertised = ({ host, port }: Address): string =>
   formatAddress({ host: isWildcard(host) ? hostname() : host, port })

@@ -1,5 +1,5 @@
 /**
- * Finds out until when other nodes accept a certificate: all certificates of its chain must be valid, up to the
+ * Determines how long other nodes will accept a certificate. Every certificate in its chain must be valid, up to the
  * authority in `ca`.
  */
 import type { X509Certificate } from "node:crypto"
@@ -21,24 +21,26 @@ export const periodOf = ({ validFrom, validTo }: X509Certificate, isCa = false):
 const isSignedBy = (certificate: X509Certificate, authority: X509Certificate): boolean =>
   certificate.checkIssued(authority) && certificate.verify(authority.publicKey)
 
-const latest = (periods: ReadonlyArray<Period>): Period | undefined =>
-  periods.toSorted((one, other) => other.untilMs - one.untilMs)[0]
+const longestLasting = (periods: ReadonlyArray<Period>): Period | undefined =>
+  periods.toSorted((a, b) => b.untilMs - a.untilMs)[0]
 
 /**
- * The period that ends first in the chain of a certificate. While an authority is being replaced there may be several
- * chains; the one that lasts longest counts. `between`: intermediate certificates.
+ * Returns the validity period that ends first in a certificate's chain. While an authority is being replaced, there may
+ * be several chains, and the chain that lasts longest counts.
  */
 export const firstToExpire = (
   certificate: X509Certificate,
-  between: ReadonlyArray<X509Certificate>,
+  intermediates: ReadonlyArray<X509Certificate>,
   authorities: ReadonlyArray<X509Certificate>
 ): Period => {
-  const own = periodOf(certificate)
-  const above = latest(authorities.filter((one) => isSignedBy(certificate, one)).map((one) => periodOf(one, true))) ??
-    latest(
-      between.filter((one) => isSignedBy(certificate, one)).map((one) =>
-        firstToExpire(one, between.filter((other) => other !== one), authorities)
+  const ownPeriod = periodOf(certificate)
+  const issuerPeriod = longestLasting(
+    authorities.filter((authority) => isSignedBy(certificate, authority)).map((authority) => periodOf(authority, true))
+  ) ??
+    longestLasting(
+      intermediates.filter((issuer) => isSignedBy(certificate, issuer)).map((issuer) =>
+        firstToExpire(issuer, intermediates.filter((other) => other !== issuer), authorities)
       )
     )
-  return above !== undefined && above.untilMs < own.untilMs ? above : own
+  return issuerPeriod !== undefined && issuerPeriod.untilMs < ownPeriod.untilMs ? issuerPeriod : ownPeriod
 }

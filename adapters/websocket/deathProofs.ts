@@ -1,9 +1,11 @@
 /**
- * Proves that the program of another node has ended: its port can be bound, in the same kernel and network namespace.
+ * Proves that the program of another node has ended, by binding that node's port in the same kernel and network
+ * namespace.
  *
- * Clones of a virtual machine have the same ids for both. So each node also creates a _marker_, an empty file in the kernel's memory,
- * and the proof needs that file. A node that closes removes its marker before it releases its port, since its program lives on.
- * So does a node whose port another node of the same program has got, as under `bun --hot`.
+ * Clones of a virtual machine have the same kernel and namespace ids. Each node therefore also creates a _marker_,
+ * which is an empty file in the kernel's memory, and the proof requires that file. A node that closes removes its
+ * marker before it releases its port, because its program keeps running. A node also removes its marker when another
+ * node of the same program gets its port, as happens under `bun --hot`.
  */
 import { Effect, type Scope } from "effect"
 import { existsSync, readFileSync, readlinkSync, unlinkSync, writeFileSync } from "node:fs"
@@ -20,20 +22,23 @@ interface DescribedPort extends Address {
   readonly marker: string
 }
 
-const pathOf = (marker: string): string => `/dev/shm/sworm-${marker}`
+const markerPath = (marker: string): string => `/dev/shm/sworm-${marker}`
 
-const removeMarker = (marker: string): void => orUndefined(() => unlinkSync(pathOf(marker)))
+const removeMarker = (marker: string): void => orUndefined(() => unlinkSync(markerPath(marker)))
 
 /**
- * Only an IP address identifies a port. Older versions of Bun report the name that was given instead, and `localhost` may have two
- * addresses, of which a living node holds only one.
+ * Only an IP address identifies a port. Older versions of Bun report the configured name instead, and `localhost` may
+ * have two addresses, of which a live node holds only one.
  */
-const isExact = (host: string): boolean => isIP(host) !== 0
+const isIpAddress = (host: string): boolean => isIP(host) !== 0
 
-/** The text comes from the store, and must not lead to any other file. */
+/**
+ * Parses the description of a port. The pattern is strict because the string comes from the store and becomes part of a
+ * file path.
+ */
 const parsePort = (text: string): DescribedPort | undefined => {
   const [, namespace, marker, host, port] = /^(\S+) ([\da-f-]{36}) (\S+) ([1-9]\d*)$/.exec(text) ?? []
-  return port === undefined || !isExact(host!)
+  return port === undefined || !isIpAddress(host!)
     ? undefined
     : { namespace: namespace!, marker: marker!, host: host!, port: Number(port) }
 }
@@ -52,7 +57,7 @@ interface PortHolder {
   readonly withdraw: () => void
 }
 
-const HOLDERS = Symbol.for("sworm/websocket/portHolders")
+const PORT_HOLDERS_KEY = Symbol.for("sworm/websocket/portHolders")
 
 /**
  * Records the port of a living node, and returns the function that removes the record. Under `bun --hot`, a new node gets the server
@@ -60,9 +65,9 @@ const HOLDERS = Symbol.for("sworm/websocket/portHolders")
  */
 const holdPort = (holder: PortHolder): () => void => {
   // The set is global, since a reload evaluates this module again.
-  const holders = (globalThis as { [HOLDERS]?: Set<PortHolder> })[HOLDERS] ??= new Set()
-  const sharing = [...holders.add(holder)].filter(({ address }) => address === holder.address)
-  if (sharing.length > 1) sharing.forEach(({ withdraw }) => withdraw())
+  const holders = (globalThis as { [PORT_HOLDERS_KEY]?: Set<PortHolder> })[PORT_HOLDERS_KEY] ??= new Set()
+  const holdersOfAddress = [...holders.add(holder)].filter(({ address }) => address === holder.address)
+  if (holdersOfAddress.length > 1) holdersOfAddress.forEach(({ withdraw }) => withdraw())
   return () => holders.delete(holder)
 }
 
@@ -79,45 +84,48 @@ const onExit = (listener: () => void): () => void => {
   }
 }
 
-/** The scope has to close before the port `bound` does. `flush` writes all queued frames synchronously. */
+/**
+ * Creates the death proofs for a node. The scope must close before the port `bound` is released. `flush` must write all
+ * queued frames synchronously.
+ */
 export const makeDeathProofs = Effect.fnUntraced(function* (
   bound: Address | undefined,
   flush: () => void
 ): Effect.fn.Return<DeathProofs, never, Scope.Scope> {
   const [namespace, marker] = [ownNamespace(), crypto.randomUUID()]
-  let held = namespace !== undefined && bound !== undefined && isExact(bound.host) ? bound : undefined
-  let described: string | undefined
+  let heldAddress = namespace !== undefined && bound !== undefined && isIpAddress(bound.host) ? bound : undefined
+  let description: string | undefined
   const withdraw = (): void => {
-    held = undefined
-    if (described !== undefined) removeMarker(marker)
+    heldAddress = undefined
+    if (description !== undefined) removeMarker(marker)
   }
-  const release = held && holdPort({ address: formatAddress(held), withdraw })
+  const release = heldAddress && holdPort({ address: formatAddress(heldAddress), withdraw })
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
       withdraw()
       release?.()
     })
   )
-  const neighbourOf = (text: string): DescribedPort | undefined => {
+  const parseLocalPeerPort = (text: string): DescribedPort | undefined => {
     const other = parsePort(text)
     return other?.namespace === namespace && other?.marker !== marker ? other : undefined
   }
   return {
     describePort: () =>
-      described ??= orUndefined(() => {
-        if (held === undefined) return undefined
-        writeFileSync(pathOf(marker), "", { flag: "wx" })
-        return `${namespace} ${marker} ${held.host} ${held.port}`
+      description ??= orUndefined(() => {
+        if (heldAddress === undefined) return undefined
+        writeFileSync(markerPath(marker), "", { flag: "wx" })
+        return `${namespace} ${marker} ${heldAddress.host} ${heldAddress.port}`
       }),
     isAbandoned: Effect.fnUntraced(function* (text) {
-      const other = neighbourOf(text)
-      if (other === undefined || !existsSync(pathOf(other.marker))) return false
-      const hasBound = other.host === held?.host && other.port === held.port && !sharesPorts()
-      // The other node may have closed in between.
-      return (hasBound || (yield* canBind(other))) && existsSync(pathOf(other.marker))
+      const other = parseLocalPeerPort(text)
+      if (other === undefined || !existsSync(markerPath(other.marker))) return false
+      const hasBound = other.host === heldAddress?.host && other.port === heldAddress.port && !sharesPorts()
+      // The marker is checked again, because the other node may have closed normally in the meantime.
+      return (hasBound || (yield* canBind(other))) && existsSync(markerPath(other.marker))
     }),
     forget: (text) => {
-      const other = neighbourOf(text)
+      const other = parseLocalPeerPort(text)
       if (other !== undefined) removeMarker(other.marker)
     },
     onExit: (listener) =>

@@ -1,4 +1,7 @@
-/** Checks all connections of a node with one timer: pings them, and reports those that have become silent. */
+/**
+ * Monitors all connections of a node with a single timer, which sends pings and reports the connections that have
+ * become silent.
+ */
 import { clearInterval, setInterval } from "node:timers"
 import type { Connection } from "./connection.ts"
 import { Pulse } from "./pulse.ts"
@@ -9,7 +12,7 @@ export interface HeartbeatsParts {
   readonly timeoutMs: number
   readonly connections: () => Iterable<Connection>
   readonly onTick: () => void
-  /** The answer to a ping is overdue: a second connection shows whether the connection or the node has failed. */
+  /** Runs when a pong is overdue. A second connection can then show whether the connection or the node has failed. */
   readonly onDoubt: (connection: Connection) => void
   readonly onSilence: (connection: Connection) => void
 }
@@ -34,7 +37,7 @@ export class Heartbeats {
     }, this.#intervalMs).unref()
   }
 
-  /** Starts to monitor a new connection; the dialler pings first. */
+  /** Starts to monitor a new connection. On an idle connection, the side that has dialled pings first. */
   begin(socket: Connection["socket"], dialledHere: boolean): Pulse {
     const pulse = new Pulse(this.#timeoutMs, this.#intervalMs, performance.now(), dialledHere)
     socket.on("ping", (data) => pulse.onPing(String(data)))

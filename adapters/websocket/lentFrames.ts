@@ -1,47 +1,51 @@
 /**
- * A pool of buffers for large frames, which are sent without a copy. A node that joins is sent thousands of them. With a new
- * buffer for each, V8 would collect the sender's whole heap after every 64 MB, which delays its calls.
+ * A pool of buffers for large frames, which are sent without being copied. A joining node receives thousands of such
+ * frames. If the sender allocated a buffer for each frame, V8 would collect its whole heap after every 64 MB, which
+ * would delay its calls.
  */
 import { Buffer } from "node:buffer"
 
-/** Smaller frames are cheap to allocate, and share a message with others. */
+/** Frames below this size are not pooled, because they are cheap to allocate and share a message with other frames. */
 const MIN_BYTES = 8 * 1024
 const BUFFER_BYTES = 80 * 1024
-/** Limit of unused buffers that are kept. */
-const MAX_FREE = 16
+/** The maximum number of unused buffers in the pool. */
+const MAX_FREE_BUFFERS = 16
 
 export class LentFrames {
-  /** Bytes that stay free before each frame. */
-  readonly #header: number
-  readonly #free: Array<Buffer> = []
-  /** Frames that were lent and not yet sent, with their buffers. One that is never sent is left to the garbage collector. */
-  readonly #lent = new WeakMap<Uint8Array, Buffer>()
+  /** The number of bytes that are reserved for the header before each frame. */
+  readonly #headerBytes: number
+  readonly #freeBuffers: Array<Buffer> = []
+  /**
+   * The buffer of each frame that was lent but not yet sent. The map is weak, so a frame that is never sent is garbage
+   * collected.
+   */
+  readonly #bufferByFrame = new WeakMap<Uint8Array, Buffer>()
 
-  constructor(header: number) {
-    this.#header = header
+  constructor(headerBytes: number) {
+    this.#headerBytes = headerBytes
   }
 
-  /** Returns room for a frame; `undefined` if it is too small or too large for the pool. */
+  /** Returns space for a frame, or `undefined` if the frame is too small or too large for the pool. */
   lend(bytes: number): Uint8Array | undefined {
-    if (bytes < MIN_BYTES || this.#header + bytes > BUFFER_BYTES) return undefined
-    const buffer = this.#free.pop() ?? Buffer.allocUnsafeSlow(BUFFER_BYTES)
-    const frame = buffer.subarray(this.#header, this.#header + bytes)
-    this.#lent.set(frame, buffer)
+    if (bytes < MIN_BYTES || this.#headerBytes + bytes > BUFFER_BYTES) return undefined
+    const buffer = this.#freeBuffers.pop() ?? Buffer.allocUnsafeSlow(BUFFER_BYTES)
+    const frame = buffer.subarray(this.#headerBytes, this.#headerBytes + bytes)
+    this.#bufferByFrame.set(frame, buffer)
     return frame
   }
 
   isLent(frame: Uint8Array): boolean {
-    return frame.byteLength >= MIN_BYTES && this.#lent.has(frame)
+    return frame.byteLength >= MIN_BYTES && this.#bufferByFrame.has(frame)
   }
 
-  /** Returns the buffer of a lent frame, which is passed to `release` once it is sent. */
+  /** Returns the buffer of a lent frame. The caller must pass the buffer to `release` once the frame is sent. */
   take(frame: Uint8Array): Buffer {
-    const buffer = this.#lent.get(frame)!
-    this.#lent.delete(frame)
+    const buffer = this.#bufferByFrame.get(frame)!
+    this.#bufferByFrame.delete(frame)
     return buffer
   }
 
   release(buffer: Buffer): void {
-    if (this.#free.length < MAX_FREE) this.#free.push(buffer)
+    if (this.#freeBuffers.length < MAX_FREE_BUFFERS) this.#freeBuffers.push(buffer)
   }
 }

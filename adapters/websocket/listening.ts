@@ -7,8 +7,8 @@ import { type Address, formatAddress } from "./address.ts"
 import { listenFailure } from "./failures.ts"
 
 /**
- * Listens exclusively. Otherwise all workers of `node:cluster`, which pm2 uses as well, would share the port, and peers
- * of one node would reach any of them.
+ * Listens exclusively. Otherwise all workers of `node:cluster`, which pm2 also uses, would share the port, and a peer
+ * that dials one node could reach any of the workers.
  */
 const listen = (server: Server, { host, port }: Address): Promise<void> =>
   new Promise((resolve, reject) => {
@@ -18,10 +18,13 @@ const listen = (server: Server, { host, port }: Address): Promise<void> =>
     })
   })
 
-/** Bun shares the ports of HTTP servers among workers even so, but not those of other servers. */
+/**
+ * Whether HTTP servers share ports despite `exclusive`. Bun does this among workers, although not for plain TCP
+ * servers.
+ */
 export const sharesPorts = (): boolean => "Bun" in globalThis && cluster.isWorker
 
-/** Binds a port and releases it at once. */
+/** Checks that a port is free, by binding and immediately releasing it. */
 const checkFree = async (address: Address): Promise<void> => {
   const server = createServer((socket) => socket.destroy())
   await listen(server, address)
@@ -31,32 +34,37 @@ const checkFree = async (address: Address): Promise<void> => {
 export const canBind = (address: Address): Effect.Effect<boolean> =>
   Effect.isSuccess(Effect.tryPromise(() => checkFree(address)))
 
-/** Another node may have the port for a moment, to find out whether its last owner is dead. */
+/**
+ * The delays before retrying a busy port. Another node may hold the port for a moment, to check whether its last owner
+ * is dead.
+ */
 const BUSY_PAUSES_MS = [20, 50, 150]
 
-const listenPatiently = async (server: Server, address: Address, attempt = 0): Promise<void> => {
+const listenWithRetries = async (server: Server, address: Address, attempt = 0): Promise<void> => {
   try {
     if (sharesPorts() && address.port !== 0) await checkFree(address)
     await listen(server, address)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE" || attempt === BUSY_PAUSES_MS.length) throw error
     await new Promise((resume) => setTimeout(resume, BUSY_PAUSES_MS[attempt]))
-    await listenPatiently(server, address, attempt + 1)
+    await listenWithRetries(server, address, attempt + 1)
   }
 }
 
-const hasNoIPv6 = (error: unknown): boolean =>
+const isIPv6Unavailable = (error: unknown): boolean =>
   ["EAFNOSUPPORT", "EADDRNOTAVAIL"].includes((error as NodeJS.ErrnoException).code ?? "")
 
-/** Opens the port. `[::]` listens on all interfaces; on a machine without IPv6, on all IPv4 interfaces. */
+/**
+ * Opens the port. `[::]` listens on all interfaces, and falls back to all IPv4 interfaces on a machine without IPv6.
+ */
 export const openPort = (server: Server, address: Address): Effect.Effect<void, TransportError> =>
   Effect.tryPromise({
     try: async () => {
       try {
-        await listenPatiently(server, address)
+        await listenWithRetries(server, address)
       } catch (error) {
-        if (address.host !== "::" || !hasNoIPv6(error)) throw error
-        await listenPatiently(server, { ...address, host: "0.0.0.0" })
+        if (address.host !== "::" || !isIPv6Unavailable(error)) throw error
+        await listenWithRetries(server, { ...address, host: "0.0.0.0" })
       }
     },
     catch: (error) =>

@@ -7,7 +7,7 @@ import type { MemoryUse, ReadMemory } from "../../src/util/memory.ts"
 const MIB = 2 ** 20
 
 /** V8's spaces for new objects. The heap limit that ends a program applies to the old space only. */
-const YOUNG = new Set(["new_space", "new_large_object_space"])
+const YOUNG_SPACES = new Set(["new_space", "new_large_object_space"])
 
 /**
  * V8's `heap_size_limit` includes the young spaces: three times the largest semi-space, whose size depends on the
@@ -18,39 +18,44 @@ const DENO_YOUNG_BYTES = 96 * MIB
 const NODE_OLD_SHARE = 64 / 67
 
 /**
- * New objects are mostly garbage, so they count only above this share of the limit. There they may be thousands of
- * processes that have just started, which will reach the limit once they move to the old space.
+ * Young objects are mostly garbage, so they count only once the old space exceeds this fraction of the limit. By then
+ * they may be thousands of newly started processes, which will reach the limit when they are promoted to the old space.
  */
-const CLOSE = 0.7
-/** New objects also count if they would fill this share together with the old ones: they may be a quarter of a small heap. */
-const NEARLY_ALL = 0.9
+const OLD_SPACE_THRESHOLD = 0.7
+/**
+ * Young objects also count if young and old objects together exceed this fraction, since they can fill a quarter of a
+ * small heap.
+ */
+const TOTAL_THRESHOLD = 0.9
 
-/** The bytes of the heap that count against its limit. */
+/** Returns the number of heap bytes that count against the heap's limit. */
 export const heapInUse = (oldBytes: number, youngBytes: number, limitBytes: number): number =>
-  oldBytes > CLOSE * limitBytes || oldBytes + youngBytes > NEARLY_ALL * limitBytes ? oldBytes + youngBytes : oldBytes
+  oldBytes > OLD_SPACE_THRESHOLD * limitBytes || oldBytes + youngBytes > TOTAL_THRESHOLD * limitBytes
+    ? oldBytes + youngBytes
+    : oldBytes
 
-/** Size limit of the old space, as set by `--max-old-space-size`. */
+/** Returns the size limit of the old space, which `--max-old-space-size` sets. */
 export const oldSpaceLimit = (
   heapSizeLimit: number,
   { flags, isDeno }: { readonly flags: string; readonly isDeno: boolean }
 ): number => {
   if (isDeno) return Math.max(heapSizeLimit - DENO_YOUNG_BYTES, heapSizeLimit / 2)
-  const set = [...flags.matchAll(/--max[-_]old[-_]space[-_]size[= ](\d+)/g)].at(-1)?.[1]
-  return set === undefined ? heapSizeLimit * NODE_OLD_SHARE : Number(set) * MIB
+  const configuredMib = [...flags.matchAll(/--max[-_]old[-_]space[-_]size[= ](\d+)/g)].at(-1)?.[1]
+  return configuredMib === undefined ? heapSizeLimit * NODE_OLD_SHARE : Number(configuredMib) * MIB
 }
 
-const readHeap = (): (() => MemoryUse) | undefined => {
+const makeHeapReader = (): (() => MemoryUse) | undefined => {
   const { bun, deno } = process.versions as Readonly<Record<string, string | undefined>>
-  // Bun's heap has no limit of its own
+  // Bun's heap has no separate limit.
   if (bun !== undefined) return undefined
   const isDeno = deno !== undefined
-  // Deno needs a permission to read variables, and does not expose its flags
+  // Deno needs a permission to read environment variables, and doesn't expose its flags.
   const flags = isDeno ? "" : `${process.env["NODE_OPTIONS"] ?? ""} ${process.execArgv.join(" ")}`
   const limitBytes = oldSpaceLimit(v8.getHeapStatistics().heap_size_limit, { flags, isDeno })
   const read = (): MemoryUse => {
     let [oldBytes, youngBytes] = [0, 0]
     for (const { space_name, space_used_size } of v8.getHeapSpaceStatistics()) {
-      if (YOUNG.has(space_name)) youngBytes += space_used_size
+      if (YOUNG_SPACES.has(space_name)) youngBytes += space_used_size
       else oldBytes += space_used_size
     }
     return { of: "heap", usedBytes: heapInUse(oldBytes, youngBytes, limitBytes), limitBytes }
@@ -59,33 +64,39 @@ const readHeap = (): (() => MemoryUse) | undefined => {
     read()
     return read
   } catch {
-    // early releases of Deno 2 lack these statistics
+    // Early releases of Deno 2 lack these statistics.
     return undefined
   }
 }
 
 interface Permissions {
-  readonly querySync: (of: { readonly name: "sys"; readonly kind: string }) => { readonly state: string }
+  readonly querySync: (descriptor: { readonly name: "sys"; readonly kind: string }) => { readonly state: string }
 }
 
-/** A constraint above this means that there is no limit. */
-const UNLIMITED = 2 ** 50
+/** A reported memory limit above this value means that there is no limit. */
+const UNLIMITED_BYTES = 2 ** 50
 
-/** The memory limit of the container. On Deno, reading it without permission would open a prompt. */
-const readConstraint = (): number => {
+/**
+ * Returns the container's memory limit. On Deno the permission is checked first, because reading the limit without it
+ * would open a prompt.
+ */
+const readContainerLimit = (): number => {
   const { Deno } = globalThis as { readonly Deno?: { readonly permissions: Permissions } }
-  const mayAsk = Deno === undefined ||
+  const isPermitted = Deno === undefined ||
     Deno.permissions.querySync({ name: "sys", kind: "systemMemoryInfo" }).state === "granted"
-  const bytes = mayAsk ? process.constrainedMemory?.() ?? 0 : 0
-  return bytes > 0 && bytes < UNLIMITED ? bytes : Infinity
+  const bytes = isPermitted ? process.constrainedMemory?.() ?? 0 : 0
+  return bytes > 0 && bytes < UNLIMITED_BYTES ? bytes : Infinity
 }
 
-/** Returns a reader for the heap, on Node and Deno, and for the whole program, which a container may limit. */
+/**
+ * Returns a function that reads the memory use of the whole program, which a container may limit, and of the heap on
+ * Node and Deno.
+ */
 export const makeReadMemory = (): ReadMemory => {
-  const heap = readHeap()
-  const limitBytes = readConstraint()
+  const readHeapUse = makeHeapReader()
+  const limitBytes = readContainerLimit()
   return () => {
     const program: MemoryUse = { of: "program", usedBytes: residentBytes(), limitBytes }
-    return heap === undefined ? [program] : [heap(), program]
+    return readHeapUse === undefined ? [program] : [readHeapUse(), program]
   }
 }

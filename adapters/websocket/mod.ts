@@ -98,7 +98,7 @@ export interface WebSocketOptions extends Omit<Node.NodeOptions, "host"> {
   readonly silenceTimeout?: Duration.Input | undefined
 }
 
-/** Values that these rules reject would prevent all connections. */
+/** The rules for numeric options. The values that these rules reject would prevent all connections. */
 const rules: Rules<WebSocketOptions> = {
   maxFrameBytes: atLeast(256, always),
   maxBufferedBytes: atLeast(1, unlessNaN),
@@ -111,17 +111,17 @@ const rules: Rules<WebSocketOptions> = {
 export type Services = Node.Node | Transport | Discovery.Discovery
 
 /**
- * A node that listens on a WebSocket port. Fails with `TransportError` when the port is taken, when an address is
- * invalid, or when it would listen beyond loopback without a secret.
+ * Provides a node that listens on a WebSocket port. The layer fails with `TransportError` if the port is taken, if an
+ * address is invalid, or if the node would listen beyond loopback without a secret.
  */
 export const layer = (options: WebSocketOptions = {}): Layer.Layer<Services, TransportError | InvalidInput> =>
   Layer.effectContext(make(options))
 
 const make = Effect.fnUntraced(function* (
-  given: WebSocketOptions
+  userOptions: WebSocketOptions
 ): Effect.fn.Return<Context.Context<Services>, TransportError | InvalidInput, Scope.Scope> {
-  reportOptions("WebSocketTransport.layer", Known.webSockets, given)
-  const options = yield* usable("WebSocketTransport.layer", given, rules)
+  reportOptions("WebSocketTransport.layer", Known.webSockets, userOptions)
+  const options = yield* usable("WebSocketTransport.layer", userOptions, rules)
   const node = yield* Node.make({ ...options, host: hostname().replace(/[^\x21-\x7e]/g, "").slice(0, 64) || "node" })
   const secrets = secretsOf(options.secret)
   if (secrets instanceof TransportError) return yield* secrets
@@ -133,10 +133,10 @@ const make = Effect.fnUntraced(function* (
   const admitted = admittedOf(options.visitors ?? {}, secrets)
   if (admitted instanceof TransportError) return yield* admitted
   const isVisitor = options.visitor === true
-  if (isVisitor && typeof options.listen === "string") return yield* listensNowhere(options.listen)
-  const bind = isVisitor || options.listen === false
+  if (isVisitor && typeof options.listen === "string") return yield* visitorListenError(options.listen)
+  const listenAddress = isVisitor || options.listen === false
     ? undefined
-    : yield* checkListen(options.listen ?? variable("SWORM_LISTEN") ?? `127.0.0.1:${DEFAULT_PORT}`, secrets)
+    : yield* checkListenAddress(options.listen ?? variable("SWORM_LISTEN") ?? `127.0.0.1:${DEFAULT_PORT}`, secrets)
   const limits = {
     trust: options.tls === undefined ? undefined : yield* watchTls(options.tls),
     maxFrameBytes: options.maxFrameBytes ?? 1024 * 1024,
@@ -146,16 +146,19 @@ const make = Effect.fnUntraced(function* (
     silenceTimeoutMs: Duration.toMillis(Duration.fromInputUnsafe(options.silenceTimeout ?? "4 seconds"))
   }
   yield* listenToCommand
-  const server = bind === undefined ? undefined : yield* listen(bind, limits)
+  const server = listenAddress === undefined ? undefined : yield* listen(listenAddress, limits)
   // This step precedes any step that can fail, since the failure would release a port that another node may share.
   const deathProofs = yield* makeDeathProofs(server?.bound, () => sockets.flush())
   if (server !== undefined) yield* info(`"${node.id}" listens on ${formatAddress(server.address)}`)
-  const own = server === undefined ? undefined : yield* ownAddress(options.advertise, server.address)
-  if (server !== undefined && own !== undefined && isIPv4(server.address.host) && isIPv6(own.host)) {
+  const reachableAddress = server === undefined ? undefined : yield* ownAddress(options.advertise, server.address)
+  if (
+    server !== undefined && reachableAddress !== undefined && isIPv4(server.address.host) &&
+    isIPv6(reachableAddress.host)
+  ) {
     const advice = `listen on [::]:${server.address.port}, unless something at that address forwards connections`
-    yield* warn(`This node listens on IPv4 only, but advertises ${formatAddress(own)}: ${advice}`)
+    yield* warn(`This node listens on IPv4 only, but advertises ${formatAddress(reachableAddress)}: ${advice}`)
   }
-  const address = own === undefined ? "" : advertised(own)
+  const address = reachableAddress === undefined ? "" : advertised(reachableAddress)
   const sockets = new WebSockets(
     node,
     address,
@@ -168,10 +171,10 @@ const make = Effect.fnUntraced(function* (
   const { discovery = Discovery.seeds(peersOfEnvironment() ?? []) } = options
   const self: Discovery.Self = {
     cluster: node.cluster,
-    address: own === undefined ? "" : formatAddress(own),
+    address: reachableAddress === undefined ? "" : formatAddress(reachableAddress),
     ...signing(secrets)
   }
-  server?.accept((socket, from, distrust) => sockets.accept(socket, from, distrust))
+  server?.accept((socket, from, tlsProblem) => sockets.accept(socket, from, tlsProblem))
   return Context.make(Node.Node, node).pipe(
     Context.add(ProgramMemory, makeReadMemory()),
     Context.add(Transport, transport),
@@ -182,14 +185,14 @@ const make = Effect.fnUntraced(function* (
   )
 })
 
-const listensNowhere = (address: string): TransportError =>
+const visitorListenError = (address: string): TransportError =>
   new TransportError({
     reason: "Configuration",
     address,
     detail: "a visitor doesn't listen, since no member dials it: leave listen out"
   })
 
-const checkListen = (text: string, secrets: ReadonlyArray<string>): Effect.Effect<Address, TransportError> =>
+const checkListenAddress = (text: string, secrets: ReadonlyArray<string>): Effect.Effect<Address, TransportError> =>
   Effect.suspend(() => {
     const address = parseAddress(text)
     if (address instanceof TransportError) return Effect.fail(address)
@@ -201,8 +204,8 @@ const checkListen = (text: string, secrets: ReadonlyArray<string>): Effect.Effec
   })
 
 /**
- * The address at which others reach this node: `advertise` if given, otherwise the listening address. The port defaults
- * to the listening port.
+ * Returns the address at which other nodes reach this node, which is `advertise` if given, and otherwise the listening
+ * address. The port defaults to the listening port.
  */
 const ownAddress = (advertise: string | undefined, listening: Address): Effect.Effect<Address, TransportError> =>
   Effect.suspend(() => {

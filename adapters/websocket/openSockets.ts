@@ -1,4 +1,7 @@
-/** All open sockets of a transport, whether or not their peers are authenticated yet: their limit, and their end. */
+/**
+ * Tracks all open sockets of a transport, whether or not they are authenticated, in order to limit their number and to
+ * close them.
+ */
 import { Effect } from "effect"
 import { WebSocket } from "ws"
 import { closeSocket, Code } from "./connection.ts"
@@ -12,14 +15,14 @@ interface SocketLimits {
 
 export class OpenSockets {
   readonly #limits: SocketLimits
-  readonly #rejections: RejectionLog
+  readonly #rejectionLog: RejectionLog
   readonly #sockets = new Set<WebSocket>()
-  /** Accepted sockets that are not authenticated yet, oldest first. */
+  /** The accepted sockets that are not authenticated yet, oldest first. */
   readonly #unauthenticated = new Set<WebSocket>()
 
-  constructor(limits: SocketLimits, rejections: RejectionLog) {
+  constructor(limits: SocketLimits, rejectionLog: RejectionLog) {
     this.#limits = limits
-    this.#rejections = rejections
+    this.#rejectionLog = rejectionLog
   }
 
   /** Whether the dialled and the authenticated sockets have reached `maxConnections`. */
@@ -32,7 +35,7 @@ export class OpenSockets {
     socket.on("close", () => this.#sockets.delete(socket))
   }
 
-  /** Watches a socket that another program has dialled. */
+  /** Tracks a socket that another program has dialled. */
   accept(socket: WebSocket): void {
     this.watch(socket)
     socket.on("error", () => socket.terminate())
@@ -41,10 +44,13 @@ export class OpenSockets {
     if (this.#unauthenticated.size > this.#limits.maxConnections) this.#terminateOldest()
   }
 
-  /** Makes room for a new socket: a node needs only a moment for its handshake, so the oldest are strangers. */
+  /**
+   * Makes room for a new socket. A real node completes its handshake quickly, so the oldest socket is unlikely to
+   * belong to a node.
+   */
   #terminateOldest(): void {
     for (const socket of this.#unauthenticated) {
-      // on Deno and Bun, a terminated socket stays in the set for a while
+      // On Deno and Bun, a terminated socket stays in the set for a while, so it must be skipped.
       if (socket.readyState === WebSocket.OPEN) return socket.terminate()
     }
   }
@@ -53,13 +59,13 @@ export class OpenSockets {
     this.#unauthenticated.delete(socket)
   }
 
-  /** Wraps the handler of an unauthenticated peer's messages: an exception closes this connection only. */
-  guarded(socket: WebSocket, take: (data: unknown) => void): (data: unknown) => void {
+  /** Wraps the handler for an unauthenticated peer's messages, so that an exception closes only this connection. */
+  guarded(socket: WebSocket, handler: (data: unknown) => void): (data: unknown) => void {
     return (data) => {
       try {
-        take(data)
+        handler(data)
       } catch (error) {
-        this.#rejections.note("handshake", `The handshake with a node failed unexpectedly: ${String(error)}`)
+        this.#rejectionLog.note("handshake", `The handshake with a node failed unexpectedly: ${String(error)}`)
         socket.terminate()
       }
     }
@@ -71,17 +77,17 @@ export class OpenSockets {
     startTimeout(this.#limits.handshakeTimeoutMs, () => socket.terminate())
   }
 
-  /** Waits until all sockets have closed; terminates those that don't in time. */
+  /** Waits until all sockets have closed, and terminates the sockets that don't close in time. */
   close(): Effect.Effect<void> {
     for (const socket of this.#sockets) if (socket.readyState === WebSocket.CONNECTING) socket.terminate()
-    const closed = Effect.callback<void>((resume) => {
-      const check = (): void => {
+    const allClosed = Effect.callback<void>((resume) => {
+      const resumeIfAllClosed = (): void => {
         if (this.#sockets.size === 0) resume(Effect.void)
       }
-      for (const socket of this.#sockets) socket.once("close", () => queueMicrotask(check))
-      check()
+      for (const socket of this.#sockets) socket.once("close", () => queueMicrotask(resumeIfAllClosed))
+      resumeIfAllClosed()
     })
-    return Effect.timeoutOrElse(closed, {
+    return Effect.timeoutOrElse(allClosed, {
       duration: 300,
       orElse: () =>
         Effect.sync(() => {

@@ -10,7 +10,7 @@ import { PARTIAL_CHAIN, type Trust } from "./tls.ts"
 export interface Opening {
   readonly maxFrameBytes: number
   readonly handshakeTimeoutMs: number
-  /** Without it, connections are not encrypted. */
+  /** Returns the current TLS settings. If this field is `undefined`, connections are not encrypted. */
   readonly trust: Trust | undefined
 }
 
@@ -24,33 +24,36 @@ const open = (
     perMessageDeflate: false,
     maxPayload: maxPayload(maxFrameBytes),
     handshakeTimeout: handshakeTimeoutMs,
-    // a mask of zeros is valid framing and spares both sides the masking
+    // A mask of zeros is valid framing, and saves both sides the work of masking.
     generateMask: () => {},
     ...trust === undefined ? {} : { ca, cert, key, ...PARTIAL_CHAIN, servername: name, rejectUnauthorized }
   })
 }
 
-export const openSocket = (address: Address, opening: Opening): WebSocket => open(address, opening, true)
+export const openSocket = (address: Address, options: Opening): WebSocket => open(address, options, true)
 
-/** Why the other side's certificate was rejected, if that caused the failed dial. */
+/** Explains why the other side's certificate was rejected, if that is why the dial failed. */
 export const distrustOf = ({ trust }: Opening, error: Error): string | undefined =>
   trust === undefined ? undefined : distrustsAcceptor(trust(), error)
 
-/** The settings to dial a node without TLS, if `optional` permits it. */
-export const withoutTls = (opening: Opening, distrust: string): Opening | undefined =>
-  distrust === oneHasNoTls("acceptor") && opening.trust?.().optional === true
-    ? { ...opening, trust: undefined }
+/**
+ * Returns the options for dialling without TLS, if the peer has no TLS and `tls.optional` permits unencrypted
+ * connections.
+ */
+export const withoutTls = (options: Opening, tlsProblem: string): Opening | undefined =>
+  tlsProblem === oneHasNoTls("acceptor") && options.trust?.().optional === true
+    ? { ...options, trust: undefined }
     : undefined
 
 /**
- * Sends a node the reason why it was rejected. The TLS handshake has failed without any message, so the node is dialled
- * again without verification, only for this, and nothing is read from it.
+ * Sends a node the reason why it was rejected. A failed TLS handshake can't carry a message, so the node is dialled
+ * again without verification. That connection only delivers the reason, and nothing is read from it.
  */
-export const reportDistrust = (address: Address, opening: Opening, detail: string): WebSocket => {
+export const reportDistrust = (address: Address, options: Opening, detail: string): WebSocket => {
   const hasNoTls = detail === oneHasNoTls("acceptor")
-  const socket = open(address, hasNoTls ? { ...opening, trust: undefined } : opening, false)
+  const socket = open(address, hasNoTls ? { ...options, trust: undefined } : options, false)
   socket.on("error", () => socket.terminate())
-  startTimeout(opening.handshakeTimeoutMs, () => socket.terminate())
+  startTimeout(options.handshakeTimeoutMs, () => socket.terminate())
   socket.on("open", () => closeSocket(socket, Code.refused, detail))
   return socket
 }

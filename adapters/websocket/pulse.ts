@@ -1,38 +1,39 @@
 /**
- * Detects half-open connections: a firewall, a NAT or a load balancer may drop one without closing it, and its packets
- * vanish. Pure: the time comes in by `tick`, which returns what to do.
+ * Detects half-open connections. A firewall, a NAT or a load balancer may drop a connection without closing it, so that
+ * its packets vanish. This is a pure state machine: `tick` takes the time, and returns what to do.
  *
- * Each side pings: soon after it has sent data and received nothing, and rarely on an idle connection. Each ping has a
- * number. The pong proves that everything before it has arrived. If it is overdue, the connection is first suspected
- * (`doubted`): the node dials another one. Without any pong until the timeout, it is `silent` and closed. Time needed
- * to transfer large messages, and time during which this node was stalled, is not counted.
+ * Each side pings soon after it has sent data and received nothing, and occasionally on an idle connection. Each ping
+ * has a number, and its pong proves that everything sent before the ping has arrived. If the pong is overdue, the
+ * connection is first suspected (`doubted`), and the node dials another connection. If no pong arrives until the
+ * timeout, the connection is `silent` and gets closed. The time needed to transfer large messages doesn't count, nor
+ * does the time for which this node was stalled.
  */
 
-/** The result of a check of a connection. */
+/** The result of checking a connection. */
 export type Verdict = "well" | "ping" | "doubted" | "silent"
 
-/**
- * Times, as shares of the timeout. A side pings when it has sent data and received nothing for PING_AFTER, or after
- * PING_IDLE_AFTER on an idle connection.
- */
-const PING_AFTER = 1 / 8
-const PING_IDLE_AFTER = 3 / 4
-/** A connection is suspected when a pong is overdue for SUSPECT_AFTER, and closed after CLOSE_AFTER. */
-const SUSPECT_AFTER = 3 / 16
-const CLOSE_AFTER = 3 / 4
-/** A connection counts as proven for YOUNG after it was opened, and for PROVEN after a pong. */
-const YOUNG = 1 / 2
-const PROVEN = 1 / 8
+/** A side pings after this fraction of the timeout if it has sent data and received nothing. */
+const PING_AFTER_FRACTION = 1 / 8
+/** A side pings after this fraction of the timeout if the connection is idle. */
+const IDLE_PING_FRACTION = 3 / 4
+/** A connection is suspected when a pong has been overdue for this fraction of the timeout. */
+const SUSPECT_AFTER_FRACTION = 3 / 16
+/** A connection is closed when a pong has been overdue for this fraction of the timeout. */
+const CLOSE_AFTER_FRACTION = 3 / 4
+/** A new connection is assumed to work for this fraction of the timeout. */
+const NEW_CONNECTION_FRACTION = 1 / 2
+/** After a pong, a connection is assumed to work for this fraction of the timeout. */
+const AFTER_PONG_FRACTION = 1 / 8
 
 /** Links slower than this (1 Mbit/s) count as silent while a large frame is being transferred. */
 const SLOWEST_BYTES_PER_MS = 128
-/** Larger messages are announced by a ping, so that their transfer is not mistaken for silence. */
+/** A message above this size is announced by a ping, so that the receiver doesn't mistake the transfer for silence. */
 const LARGE_BYTES = 32 * 1024
 
-/** A ping without a pong yet. */
+/** A ping whose pong has not arrived yet. */
 interface PendingPing {
   readonly number: number
-  /** Bytes sent between the previous ping and this one. */
+  /** The number of bytes sent between the previous ping and this ping. */
   readonly bytesAhead: number
 }
 
@@ -44,57 +45,67 @@ export class Pulse {
   #provenAtMs: number
   #pingedAtMs: number
   /**
-   * Number of ticks since this side sent data without receiving any. Data sent right after receiving is taken for a
-   * reply, and starts no count.
+   * The number of ticks since this side sent data without receiving any. Data that is sent right after receiving is
+   * assumed to be a response, and doesn't start the count.
    */
   #ticksWithoutReply = 0
-  /** Since when the oldest pending ping has been waiting. */
+  /** The time since which the oldest pending ping has been waiting. */
   #pendingSinceMs = 0
-  readonly #pending: Array<PendingPing> = []
-  #pings = 0
+  readonly #pendingPings: Array<PendingPing> = []
+  #lastPingNumber = 0
   #bytesSent = 0
-  /** Bytes received, or announced by the peer, since the oldest pending ping: they may precede its pong. */
+  /** The bytes that were received or announced since the oldest pending ping. Their transfer may delay the pong. */
   #bytesArriving = 0
   #hasSent = false
   #hasReceived = false
-  #hasProven = false
+  #hasNewPong = false
   #isDoubted = false
   #wasPinged = false
 
   /**
-   * `timeoutMs`: a connection in use that falls silent is detected within this time. `tick` is called every
-   * `intervalMs`. On an idle connection the side with `first` pings, and the other one only if it doesn't.
+   * A connection in use that falls silent is detected within `timeoutMs`. The owner must call `tick` every
+   * `intervalMs`. On an idle connection, the side with `pingsFirst` pings, and the other side pings only if that ping
+   * doesn't arrive.
    */
-  constructor(timeoutMs: number, intervalMs: number, nowMs: number, first: boolean) {
+  constructor(timeoutMs: number, intervalMs: number, nowMs: number, pingsFirst: boolean) {
     this.#timeoutMs = timeoutMs
     this.#intervalMs = intervalMs
-    this.#idleMs = timeoutMs * PING_IDLE_AFTER + (first ? 0 : 2 * intervalMs)
+    this.#idleMs = timeoutMs * IDLE_PING_FRACTION + (pingsFirst ? 0 : 2 * intervalMs)
     this.#tickedAtMs = this.#pingedAtMs = nowMs
-    this.#provenAtMs = nowMs + timeoutMs * (YOUNG - PROVEN)
+    this.#provenAtMs = nowMs + timeoutMs * (NEW_CONNECTION_FRACTION - AFTER_PONG_FRACTION)
   }
 
-  /** Whether data went both ways a moment ago. */
+  /** Whether the connection is known to work, because data has recently travelled in both directions. */
   isProven(nowMs: number): boolean {
-    return this.#hasProven || nowMs - this.#provenAtMs < this.#timeoutMs * PROVEN
+    return this.#hasNewPong || nowMs - this.#provenAtMs < this.#timeoutMs * AFTER_PONG_FRACTION
   }
 
-  /** Whether a pong is overdue, so that another connection should be tried. Data that explains the delay ends the doubt. */
+  /**
+   * Whether a pong is overdue, so that another connection should be tried. Incoming data that explains the delay clears
+   * the suspicion.
+   */
   get isDoubted(): boolean {
-    return this.#isDoubted && !this.#hasProven && this.#overdueMs() >= this.#timeoutMs * SUSPECT_AFTER
+    return this.#isDoubted && !this.#hasNewPong && this.#overdueMs() >= this.#timeoutMs * SUSPECT_AFTER_FRACTION
   }
 
-  /** How long the oldest pending ping had waited at the last tick, without the time to transfer what precedes its pong. */
+  /**
+   * Returns how long the oldest pending ping had waited at the last tick, minus the time to transfer the data ahead of
+   * its pong.
+   */
   #overdueMs(): number {
-    const bytes = (this.#pending[0]?.bytesAhead ?? 0) + this.#bytesArriving
+    const bytes = (this.#pendingPings[0]?.bytesAhead ?? 0) + this.#bytesArriving
     return this.#tickedAtMs - this.#pendingSinceMs - bytes / SLOWEST_BYTES_PER_MS
   }
 
-  /** Call before sending a message. Returns the payload of the ping that must precede it, if the message is large. */
+  /**
+   * Records a message that is about to be sent. If the message is large, the result is the payload of a ping that must
+   * precede it.
+   */
   beforeSend(bytes: number): string | undefined {
-    const announced = bytes > LARGE_BYTES ? this.#ping(bytes) : undefined
+    const pingPayload = bytes > LARGE_BYTES ? this.#ping(bytes) : undefined
     this.#bytesSent += bytes
     this.#hasSent = true
-    return announced
+    return pingPayload
   }
 
   onMessage(bytes: number): void {
@@ -102,7 +113,7 @@ export class Pulse {
     this.#bytesArriving += bytes
   }
 
-  /** The other side has pinged: on an idle connection this side needn't. */
+  /** Handles a ping from the other side, which makes a ping from this side unnecessary on an idle connection. */
   onPing(text: string): void {
     this.#hasReceived = true
     this.#wasPinged = true
@@ -110,39 +121,42 @@ export class Pulse {
     this.#bytesArriving += Number(bytes) || 0
   }
 
-  /** A pong: everything sent before its ping has arrived. One pong may answer several pings (RFC 6455, 5.5.3). */
+  /**
+   * Handles a pong, which proves that everything sent before its ping has arrived. One pong may cover several pings
+   * (RFC 6455, 5.5.3).
+   */
   onPong(text: string): void {
     this.#hasReceived = true
     const number = Number.parseInt(text, 10)
-    while (this.#pending.length > 0 && this.#pending[0]!.number <= number) {
-      this.#pending.shift()
-      this.#hasProven = true
+    while (this.#pendingPings.length > 0 && this.#pendingPings[0]!.number <= number) {
+      this.#pendingPings.shift()
+      this.#hasNewPong = true
     }
   }
 
-  /** The payload of the next ping. */
+  /** Records a new ping, and returns its payload. */
   ping(): string {
     return this.#ping(0)
   }
 
   #ping(bytesAfter: number): string {
-    const number = ++this.#pings
-    if (this.#pending.length === 0) {
+    const number = ++this.#lastPingNumber
+    if (this.#pendingPings.length === 0) {
       this.#pendingSinceMs = this.#tickedAtMs
       this.#bytesArriving = 0
     }
-    this.#pending.push({ number, bytesAhead: this.#bytesSent })
+    this.#pendingPings.push({ number, bytesAhead: this.#bytesSent })
     this.#bytesSent = 0
     this.#pingedAtMs = this.#tickedAtMs
     return `${number} ${bytesAfter}`
   }
 
   tick(nowMs: number): Verdict {
-    // after a stall of the event loop, data that arrived meanwhile is read first: that time does not count
+    // A stall of the event loop doesn't count as waiting time, because the pong may have arrived and not been read yet.
     const lagMs = Math.max(0, nowMs - this.#tickedAtMs - this.#intervalMs)
     this.#tickedAtMs = nowMs
-    if (this.#hasProven) {
-      this.#hasProven = this.#isDoubted = false
+    if (this.#hasNewPong) {
+      this.#hasNewPong = this.#isDoubted = false
       this.#provenAtMs = this.#pendingSinceMs = nowMs
       this.#bytesArriving = 0
     } else {
@@ -155,14 +169,14 @@ export class Pulse {
     if (this.#hasReceived) this.#ticksWithoutReply = 0
     else if (this.#hasSent || this.#ticksWithoutReply > 0) this.#ticksWithoutReply++
     this.#hasReceived = this.#hasSent = false
-    if (this.#pending.length === 0) {
-      const isUnanswered = this.#ticksWithoutReply * this.#intervalMs >= this.#timeoutMs * PING_AFTER
+    if (this.#pendingPings.length === 0) {
+      const isUnanswered = this.#ticksWithoutReply * this.#intervalMs >= this.#timeoutMs * PING_AFTER_FRACTION
       return isUnanswered || nowMs - this.#pingedAtMs >= this.#idleMs ? "ping" : "well"
     }
     const overdueMs = this.#overdueMs()
-    if (overdueMs >= this.#timeoutMs * CLOSE_AFTER) return "silent"
+    if (overdueMs >= this.#timeoutMs * CLOSE_AFTER_FRACTION) return "silent"
     const wasDoubted = this.#isDoubted
-    this.#isDoubted = overdueMs >= this.#timeoutMs * SUSPECT_AFTER
+    this.#isDoubted = overdueMs >= this.#timeoutMs * SUSPECT_AFTER_FRACTION
     return this.#isDoubted && !wasDoubted ? "doubted" : "well"
   }
 }

@@ -1,15 +1,15 @@
 /**
- * Counts and logs rejected connections and frames. Each cause is logged once per hour, not with each retry of the other
- * node.
+ * Counts and logs rejected connections and frames. Each cause is logged once per hour, rather than with each retry of
+ * the other node.
  */
 import { type Context, Effect, Metric } from "effect"
 import { warn, withLeftOut } from "../../src/util/log.ts"
 import { RateLimit } from "../../src/util/rateLimit.ts"
 
-const EVERY_MS = 5000
-const REPEAT_MS = 60 * 60 * 1000
+const KIND_LOG_INTERVAL_MS = 5000
+const CAUSE_LOG_INTERVAL_MS = 60 * 60 * 1000
 
-const rejected = Metric.counter("sworm_transport_rejected", {
+const rejectedCounter = Metric.counter("sworm_transport_rejected", {
   description: "Connections and frames refused because the other side broke the protocol or did not prove itself"
 })
 
@@ -17,25 +17,27 @@ export type Kind = "handshake" | "frame" | "connection"
 
 export class RejectionLog {
   readonly #context: Context.Context<never>
-  /** Unauthenticated peers can cause any number of different texts, so each kind is limited as well. */
-  readonly #kinds = new RateLimit(EVERY_MS, () => performance.now())
-  readonly #causes = new RateLimit(REPEAT_MS, () => performance.now())
-  /** Lines that were not logged since the last one. */
-  readonly #leftOut: Record<Kind, number> = { handshake: 0, frame: 0, connection: 0 }
+  /** Unauthenticated peers can cause any number of different messages, so the rate is limited for each kind as well. */
+  readonly #limitByKind = new RateLimit(KIND_LOG_INTERVAL_MS, () => performance.now())
+  readonly #limitByCause = new RateLimit(CAUSE_LOG_INTERVAL_MS, () => performance.now())
+  /** The number of lines of each kind that were suppressed since the last logged line. */
+  readonly #suppressedLines: Record<Kind, number> = { handshake: 0, frame: 0, connection: 0 }
 
   constructor(context: Context.Context<never>) {
     this.#context = context
   }
 
   note(kind: Kind, text: string): void {
-    const counted = Metric.update(Metric.withAttributes(rejected, { kind }), 1)
-    const leftOut = this.#leftOut[kind]
+    const countRejection = Metric.update(Metric.withAttributes(rejectedCounter, { kind }), 1)
+    const suppressedLines = this.#suppressedLines[kind]
     const isDue = this.#isDue(kind, text)
-    this.#leftOut[kind] = isDue ? 0 : leftOut + 1
-    Effect.runForkWith(this.#context)(isDue ? Effect.andThen(counted, warn(withLeftOut(text, leftOut))) : counted)
+    this.#suppressedLines[kind] = isDue ? 0 : suppressedLines + 1
+    Effect.runForkWith(this.#context)(
+      isDue ? Effect.andThen(countRejection, warn(withLeftOut(text, suppressedLines))) : countRejection
+    )
   }
 
   #isDue(kind: Kind, text: string): boolean {
-    return this.#causes.isDue(text) && this.#kinds.take(kind) && this.#causes.take(text)
+    return this.#limitByCause.isDue(text) && this.#limitByKind.take(kind) && this.#limitByCause.take(text)
   }
 }

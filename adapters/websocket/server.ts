@@ -1,4 +1,4 @@
-/** The listening side: a WebSocket server that passes on each new socket. */
+/** The listening side of the transport, which is a WebSocket server that passes each new socket to a handler. */
 import { Effect, type Scope } from "effect"
 import { createServer } from "node:http"
 import type { AddressInfo, Server as NetServer, Socket } from "node:net"
@@ -15,15 +15,19 @@ import { withClosingClock } from "../../src/util/closingClock.ts"
 export interface Server {
   /** The listening address, with the actual port. */
   readonly address: Address
-  /** The same with the IP address that the socket has, where `address` may have a name. */
+  /** The IP address and port to which the socket is bound, whereas `address` may contain a hostname. */
   readonly bound: Address
   /**
-   * Sets the handler for new sockets. `from`: the remote address; `distrust`: why TLS could not authenticate the peer.
+   * Sets the handler for new sockets. `from` is the remote address, and `tlsProblem` explains why TLS could not
+   * authenticate the peer.
    */
-  readonly accept: (take: (socket: WebSocket, from: string, distrust: string | undefined) => void) => void
+  readonly accept: (onSocket: (socket: WebSocket, from: string, tlsProblem: string | undefined) => void) => void
 }
 
-/** Maximum size of a message: one frame of the largest size, or a batch of small ones. */
+/**
+ * Returns the maximum size of a WebSocket message, which holds either one frame of the largest size or a batch of small
+ * frames.
+ */
 export const maxPayload = (maxFrameBytes: number): number => Math.max(maxFrameBytes, BATCH_BYTES) + 64 * 1024
 
 interface ServerLimits {
@@ -38,34 +42,34 @@ export const listen = (
   limits: ServerLimits
 ): Effect.Effect<Server, TransportError, Scope.Scope> =>
   Effect.suspend(() => {
-    const web = createServer((_, response) => response.writeHead(426).end())
+    const httpServer = createServer((_, response) => response.writeHead(426).end())
     const { distrust, server } = limits.trust === undefined
-      ? { distrust: () => undefined, server: web }
-      : makeFront(web, limits.trust)
-    const closed = Effect.callback<void>((resume) => {
+      ? { distrust: () => undefined, server: httpServer }
+      : makeFront(httpServer, limits.trust)
+    const closeServer = Effect.callback<void>((resume) => {
       server.close(() => resume(Effect.void))
-    }).pipe(Effect.timeoutOrElse({ duration: 500, orElse: () => Effect.sync(() => web.closeAllConnections()) }))
+    }).pipe(Effect.timeoutOrElse({ duration: 500, orElse: () => Effect.sync(() => httpServer.closeAllConnections()) }))
     return Effect.map(
-      Effect.acquireRelease(openPort(server, { host, port }), () => withClosingClock(closed)),
+      Effect.acquireRelease(openPort(server, { host, port }), () => withClosingClock(closeServer)),
       (): Server => {
         server.on("error", () => {})
-        const upgrading = closeIdle(server, limits)
-        const sockets = new WebSocketServer({
+        const markUpgraded = closeIdleConnections(server, limits)
+        const webSocketServer = new WebSocketServer({
           noServer: true,
           maxPayload: maxPayload(limits.maxFrameBytes),
           perMessageDeflate: false,
           clientTracking: false
         })
-        const actual = server.address() as AddressInfo
+        const boundAddress = server.address() as AddressInfo
         return {
-          address: { host, port: actual.port },
-          bound: { host: actual.address, port: actual.port },
-          accept: (take) => {
-            web.on("upgrade", (request, socket, head) => {
-              upgrading(request.socket)
+          address: { host, port: boundAddress.port },
+          bound: { host: boundAddress.address, port: boundAddress.port },
+          accept: (onSocket) => {
+            httpServer.on("upgrade", (request, socket, head) => {
+              markUpgraded(request.socket)
               const from = request.socket.remoteAddress?.replace(/^::ffff:/, "") ?? "an unknown address"
-              const why = distrust(request.socket)
-              sockets.handleUpgrade(request, socket, head, (socket) => take(socket, from, why))
+              const tlsProblem = distrust(request.socket)
+              webSocketServer.handleUpgrade(request, socket, head, (socket) => onSocket(socket, from, tlsProblem))
             })
           }
         }
@@ -73,25 +77,33 @@ export const listen = (
     )
   })
 
-/** Identifies a connection by its remote end: equal for the TCP socket and for the TLS socket on top of it. */
-const endOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`
+/**
+ * Identifies a connection by its remote end, which is the same for a TCP socket and for the TLS socket on top of it.
+ */
+const remoteEndOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`
 
-/** Closes connections that request no WebSocket upgrade in time. The returned function exempts one that did. */
-const closeIdle = (
+/**
+ * Closes the connections that don't request a WebSocket upgrade in time. The returned function exempts a connection
+ * that has requested the upgrade.
+ */
+const closeIdleConnections = (
   server: NetServer,
   limits: { readonly maxConnections: number; readonly handshakeTimeoutMs: number }
 ): (socket: Socket) => void => {
-  const idle = new Map<string, { readonly socket: Socket; readonly timer: ReturnType<typeof startTimeout> }>()
-  const exempt = (end: string): void => {
-    clearTimeout(idle.get(end)?.timer)
-    idle.delete(end)
+  const awaitingUpgrade = new Map<
+    string,
+    { readonly socket: Socket; readonly timer: ReturnType<typeof startTimeout> }
+  >()
+  const exempt = (remoteEnd: string): void => {
+    clearTimeout(awaitingUpgrade.get(remoteEnd)?.timer)
+    awaitingUpgrade.delete(remoteEnd)
   }
   server.on("connection", (socket) => {
-    // a node requests the upgrade at once: above the limit, the oldest connection without one is closed
-    if (idle.size >= limits.maxConnections) idle.values().next().value!.socket.destroy()
-    const end = endOf(socket)
-    idle.set(end, { socket, timer: startTimeout(limits.handshakeTimeoutMs, () => socket.destroy()) })
-    socket.once("close", () => exempt(end))
+    // A real node requests the upgrade immediately, so at the limit the oldest connection without an upgrade is closed.
+    if (awaitingUpgrade.size >= limits.maxConnections) awaitingUpgrade.values().next().value!.socket.destroy()
+    const remoteEnd = remoteEndOf(socket)
+    awaitingUpgrade.set(remoteEnd, { socket, timer: startTimeout(limits.handshakeTimeoutMs, () => socket.destroy()) })
+    socket.once("close", () => exempt(remoteEnd))
   })
-  return (socket) => exempt(endOf(socket))
+  return (socket) => exempt(remoteEndOf(socket))
 }

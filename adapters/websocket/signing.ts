@@ -3,14 +3,15 @@ import { Buffer } from "node:buffer"
 import { createHmac, timingSafeEqual } from "node:crypto"
 import type { Self } from "../../src/Discovery.ts"
 
-const BYTES = 32
+const SIGNATURE_BYTES = 32
 
 /**
- * While the secret is being replaced, a node has several. It signs with each of them and accepts a signature by any, so
- * two nodes with one secret in common accept each other's messages.
+ * Returns the functions that sign and verify messages. While the secret is being rotated, a node signs with each of its
+ * secrets and accepts a signature from any of them. Two nodes with one secret in common therefore accept each other's
+ * messages.
  */
 export const signing = (secrets: ReadonlyArray<string>): Pick<Self, "sign" | "isSigned"> => {
-  // derived keys: a signature can't be used as a proof in a handshake
+  // The keys are derived from the secrets, so that a signature can't be used as a proof in a handshake.
   const keys = secrets.map((secret) =>
     createHmac("sha256", secret).update("what nodes say outside of their connections").digest()
   )
@@ -21,8 +22,8 @@ export const signing = (secrets: ReadonlyArray<string>): Pick<Self, "sign" | "is
     isSigned: (content, signature) =>
       keys.some((key) => {
         const expected = signWith(key, content)
-        for (let at = 0; at + BYTES <= signature.byteLength; at += BYTES) {
-          if (timingSafeEqual(signature.subarray(at, at + BYTES), expected)) return true
+        for (let offset = 0; offset + SIGNATURE_BYTES <= signature.byteLength; offset += SIGNATURE_BYTES) {
+          if (timingSafeEqual(signature.subarray(offset, offset + SIGNATURE_BYTES), expected)) return true
         }
         return false
       })

@@ -1,18 +1,19 @@
-/** Timeouts for sockets. They don't keep the program running. */
+/** Provides timeouts for sockets. These timers don't prevent the program from exiting. */
 import { clearInterval, setInterval } from "node:timers"
 
-const PARTS = 4
+const STEPS = 4
 
 /**
- * Calls `run` after `millis`, unless cancelled by `clearTimeout`. The time is counted in four parts: a stall of the
- * event loop counts as one of them at most, so data that arrived meanwhile is read before the timeout.
+ * Calls `run` after `millis`, unless `clearTimeout` cancels the timer. The time is counted in four steps, and a stall
+ * of the event loop uses up at most one step. Data that arrived during the stall is therefore read before the timeout
+ * fires.
  */
 export const startTimeout = (millis: number, run: () => void): ReturnType<typeof setInterval> => {
-  let left = PARTS
+  let remainingSteps = STEPS
   const timer = setInterval(() => {
-    if (--left > 0) return
+    if (--remainingSteps > 0) return
     clearInterval(timer)
     run()
-  }, millis / PARTS).unref()
+  }, millis / STEPS).unref()
   return timer
 }

@@ -1,6 +1,6 @@
 /**
- * The TLS certificate of a node and the authorities that it trusts: checks them, reloads them while the node runs, and
- * warns before they expire.
+ * Manages a node's TLS certificate and the authorities that the node trusts. This module validates them, reloads them
+ * while the node runs, and warns before they expire.
  */
 import { Cause, Clock, Effect, Metric, Redacted, type Scope } from "effect"
 import { Buffer } from "node:buffer"
@@ -33,14 +33,14 @@ export interface Tls {
   readonly optional?: boolean | undefined
 }
 
-/** `Tls` with file paths instead of contents. */
+/** The same settings as `Tls`, with file paths instead of file contents. */
 export interface TlsFiles extends Omit<Tls, "key"> {
   readonly key: string
 }
 
 /**
- * Reads certificate, key and CA from files. They are read again every few seconds, so that renewed ones are used
- * without a restart.
+ * Reads the certificate, the key and the CA from files. The files are read again every few seconds, so a renewed
+ * certificate takes effect without a restart.
  */
 export const tlsFiles = ({ ca, cert, key, name, optional }: TlsFiles): Effect.Effect<Tls, Error> =>
   Effect.tryPromise({
@@ -51,28 +51,30 @@ export const tlsFiles = ({ ca, cert, key, name, optional }: TlsFiles): Effect.Ef
     catch: (error) => error as Error
   })
 
-/** Checked `Tls`, in the form that sockets take. */
+/** Validated `Tls` settings, in the form that sockets accept. */
 export interface CheckedTls {
   readonly cert: string
   readonly key: string
   readonly ca: string
   readonly name: string
   readonly optional: boolean
-  /** The certificate that expires first in the chain. */
+  /** The validity period of the certificate that expires first in the chain. */
   readonly ends: Period
   /** When the authorities in `ca` expire, in ascending order. */
   readonly caUntilMs: ReadonlyArray<number>
 }
 
-/** Returns the current certificates; called for each new connection. */
+/**
+ * Returns the current TLS settings. Each new connection calls this function, so that it uses the latest certificates.
+ */
 export type Trust = () => CheckedTls
 
-const timeLeft = Metric.gauge("sworm_certificate_seconds_left", {
+const secondsLeftGauge = Metric.gauge("sworm_certificate_seconds_left", {
   description: "Time until the certificate of this node expires; below 0, other nodes refuse it"
 })
 
-const ASK_EVERY = "5 seconds"
-const ASK_WITHIN = "30 seconds"
+const RELOAD_INTERVAL = "5 seconds"
+const LOAD_TIMEOUT = "30 seconds"
 const DAY_MS = 24 * 60 * 60 * 1000
 
 const certificatesIn = (text: string): ReadonlyArray<X509Certificate> =>
@@ -80,17 +82,17 @@ const certificatesIn = (text: string): ReadonlyArray<X509Certificate> =>
     new X509Certificate(pem)
   )
 
-/** Whether a certificate is for a name. Only subject alternative names count, not the subject. */
+/** Whether a certificate is valid for a DNS name. Only the subject alternative names count, not the subject. */
 export const isFor = (name: string, subjectaltname: string | undefined): boolean =>
   subjectaltname !== undefined &&
   checkServerIdentity(name, { subject: { CN: "" }, subjectaltname } as PeerCertificate) === undefined
 
 /**
- * DER encodings of the extension that limits what a certificate is for, and of the two purposes that a node needs (RFC
- * 5280, 4.2.1.12).
+ * The DER encodings of the extended key usage extension, and of the two purposes that a node needs: `serverAuth` and
+ * `clientAuth` (RFC 5280, 4.2.1.12).
  */
-const LIMITED = Buffer.from("0603551d25", "hex")
-const USES = ["06082b06010505070301", "06082b06010505070302"].map((oid) => Buffer.from(oid, "hex"))
+const EXTENDED_KEY_USAGE = Buffer.from("0603551d25", "hex")
+const REQUIRED_PURPOSES = ["06082b06010505070301", "06082b06010505070302"].map((oid) => Buffer.from(oid, "hex"))
 
 /**
  * Whether a certificate is valid for both the dialler and the acceptor. Not every runtime exposes its purposes, so the
@@ -98,7 +100,7 @@ const USES = ["06082b06010505070301", "06082b06010505070302"].map((oid) => Buffe
  */
 export const isForBothSides = (der: Uint8Array): boolean => {
   const bytes = Buffer.from(der)
-  return !bytes.includes(LIMITED) || USES.every((use) => bytes.includes(use))
+  return !bytes.includes(EXTENDED_KEY_USAGE) || REQUIRED_PURPOSES.every((purpose) => bytes.includes(purpose))
 }
 
 /**
@@ -107,25 +109,25 @@ export const isForBothSides = (der: Uint8Array): boolean => {
  */
 export const PARTIAL_CHAIN = { allowPartialTrustChain: true }
 
-/** Checks `Tls`; returns a text that explains the problem if it can't be used. */
+/** Validates TLS settings. If they can't be used, the result is a string that explains the problem. */
 export const check = ({ ca, cert, key, name, optional = false }: Tls, nowMs: number): CheckedTls | string => {
   const secretKey = typeof key === "string" ? key : Redacted.value(key)
-  const read = <A>(what: string, make: () => A): A | string => {
+  const tryParse = <A>(optionName: string, parse: () => A): A | string => {
     try {
-      return make()
+      return parse()
     } catch {
-      return `"${what}" can't be read: it must be the text of a .pem file`
+      return `"${optionName}" can't be read: it must be the text of a .pem file`
     }
   }
-  const own = read("cert", () => certificatesIn(cert))
-  if (typeof own === "string") return own
-  const signers = read("ca", () => certificatesIn(ca))
-  if (typeof signers === "string") return signers
-  const privateKey = read("key", () => createPrivateKey(secretKey))
+  const chain = tryParse("cert", () => certificatesIn(cert))
+  if (typeof chain === "string") return chain
+  const authorities = tryParse("ca", () => certificatesIn(ca))
+  if (typeof authorities === "string") return authorities
+  const privateKey = tryParse("key", () => createPrivateKey(secretKey))
   if (typeof privateKey === "string") return privateKey
-  const [leaf] = own
+  const [leaf] = chain
   if (leaf === undefined) return `"cert" holds no certificate`
-  if (signers.length === 0) return `"ca" holds no certificate`
+  if (authorities.length === 0) return `"ca" holds no certificate`
   if (!leaf.checkPrivateKey(privateKey)) return `"key" is not the key of "cert": give both from the same renewal`
   if (!isFor(name, leaf.subjectAltName)) {
     const names = leaf.subjectAltName ?? "no DNS name"
@@ -147,71 +149,68 @@ export const check = ({ ca, cert, key, name, optional = false }: Tls, nowMs: num
     key: secretKey,
     name,
     optional,
-    ends: firstToExpire(leaf, own.slice(1), signers),
-    caUntilMs: signers.map((signer) => periodOf(signer).untilMs).sort((one, other) => one - other)
+    ends: firstToExpire(leaf, chain.slice(1), authorities),
+    caUntilMs: authorities.map((authority) => periodOf(authority).untilMs).sort((a, b) => a - b)
   }
 }
 
-/**
- * The warning for a certificate that expires soon: in the last fifth of its validity, and at most two weeks before its
- * end.
- */
+/** Returns a warning if a certificate is in the last fifth of its validity period, and expires within two weeks. */
 export const expiryWarning = ({ fromMs, isCa, untilMs }: Period, nowMs: number): string | undefined => {
-  const leftMs = untilMs - nowMs
-  if (leftMs > Math.min(14 * DAY_MS, (untilMs - fromMs) / 5)) return undefined
-  const on = new Date(untilMs).toISOString()
-  const [what, advice] = isCa
+  const remainingMs = untilMs - nowMs
+  if (remainingMs > Math.min(14 * DAY_MS, (untilMs - fromMs) / 5)) return undefined
+  const expiryDate = new Date(untilMs).toISOString()
+  const [subject, advice] = isCa
     ? ["The ca of this node's certificate", "replace it on all nodes"]
     : ["The certificate of this node", "renew it"]
-  if (leftMs <= 0) return `${what} has expired on ${on}, so that other nodes refuse this one: ${advice}`
-  const days = Math.floor(leftMs / DAY_MS)
-  const left = days > 0 ? `${days} days` : "less than a day"
-  return `${what} expires on ${on}, in ${left}: ${advice}, or other nodes will refuse this one`
+  if (remainingMs <= 0) return `${subject} has expired on ${expiryDate}, so that other nodes refuse this one: ${advice}`
+  const days = Math.floor(remainingMs / DAY_MS)
+  const remainingTime = days > 0 ? `${days} days` : "less than a day"
+  return `${subject} expires on ${expiryDate}, in ${remainingTime}: ${advice}, or other nodes will refuse this one`
 }
 
 /**
- * Reloads certificates given by an effect, and warns before they expire. Unusable ones are never applied: the previous
- * ones stay in use.
+ * Periodically reloads the certificates if they come from an effect, and warns before they expire. If the new
+ * certificates are unusable, the previous certificates stay in use.
  */
 export const watchTls = (
-  given: Tls | Effect.Effect<Tls, unknown>
+  source: Tls | Effect.Effect<Tls, unknown>
 ): Effect.Effect<Trust, TransportError, Scope.Scope> =>
   Effect.gen(function* () {
-    const load = (Effect.isEffect(given) ? given : Effect.succeed(given)).pipe(
-      Effect.timeout(ASK_WITHIN),
+    const load = (Effect.isEffect(source) ? source : Effect.succeed(source)).pipe(
+      Effect.timeout(LOAD_TIMEOUT),
       Effect.zipWith(Clock.currentTimeMillis, check),
       Effect.catchCause((cause) => Effect.succeed(`it can't be read: ${asLine(String(Cause.squash(cause)))}`))
     )
-    const first = yield* load
-    if (typeof first === "string") {
-      return yield* new TransportError({ reason: "Configuration", address: "", detail: `tls: ${first}` })
+    const initial = yield* load
+    if (typeof initial === "string") {
+      return yield* new TransportError({ reason: "Configuration", address: "", detail: `tls: ${initial}` })
     }
-    let current = first
-    const logged = { problem: "", expiry: "" }
+    let current = initial
+    const lastLogged = { problem: "", expiry: "" }
     const update = Effect.gen(function* () {
       const next = yield* load
       const problem = typeof next === "string" ? next : ""
-      if (typeof next !== "string" && !isSame(next, current)) {
+      if (typeof next !== "string" && !isSameTls(next, current)) {
         current = next
         yield* info(
           `The certificate of this node was renewed: it is valid until ${new Date(next.ends.untilMs).toISOString()}`
         )
       }
       const now = yield* Clock.currentTimeMillis
-      yield* Metric.update(timeLeft, Math.floor((current.ends.untilMs - now) / 1000))
-      const ending = expiryWarning(current.ends, now) ?? ""
-      if (ending !== "" && ending !== logged.expiry) yield* warn(ending)
-      // the expiry of a fixed certificate has been logged above
-      if (problem !== "" && problem !== logged.problem && Effect.isEffect(given)) {
+      yield* Metric.update(secondsLeftGauge, Math.floor((current.ends.untilMs - now) / 1000))
+      const expiryMessage = expiryWarning(current.ends, now) ?? ""
+      if (expiryMessage !== "" && expiryMessage !== lastLogged.expiry) yield* warn(expiryMessage)
+      // Fixed settings can fail only by expiring, which has been logged above.
+      if (problem !== "" && problem !== lastLogged.problem && Effect.isEffect(source)) {
         yield* warn(`The new certificate is not used, and the one before stays: ${problem}`)
       }
-      logged.problem = problem
-      logged.expiry = ending
+      lastLogged.problem = problem
+      lastLogged.expiry = expiryMessage
     })
-    yield* Effect.forkScoped(Effect.forever(Effect.andThen(update, Effect.sleep(ASK_EVERY))))
+    yield* Effect.forkScoped(Effect.forever(Effect.andThen(update, Effect.sleep(RELOAD_INTERVAL))))
     return () => current
   })
 
-const isSame = (one: CheckedTls, other: CheckedTls): boolean =>
-  one.cert === other.cert && one.key === other.key && one.ca === other.ca && one.name === other.name &&
-  one.optional === other.optional
+const isSameTls = (a: CheckedTls, b: CheckedTls): boolean =>
+  a.cert === b.cert && a.key === b.key && a.ca === b.ca && a.name === b.name &&
+  a.optional === b.optional

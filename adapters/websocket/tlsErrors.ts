@@ -1,24 +1,25 @@
 /**
- * Explains why TLS rejects the certificate of a peer, and what to do. Both nodes log the same text, so it must fit the
- * reason of a WebSocket close frame: 123 bytes.
+ * Explains why TLS rejects a peer's certificate, and what to do about it. Both nodes log the same explanation, so it
+ * must fit into the 123 bytes that a WebSocket close frame has for a reason.
  */
 import type { DetailedPeerCertificate, PeerCertificate } from "node:tls"
 import type { Role } from "./handshake.ts"
 import { type CheckedTls, isFor, isForBothSides } from "./tls.ts"
 
-const nodes: Record<Role, string> = { dialler: "dialling", acceptor: "dialled" }
+const roleAdjectives: Record<Role, string> = { dialler: "dialling", acceptor: "dialled" }
 
-export const oneHasNoTls = (role: Role): string => `the ${nodes[role]} node has no TLS, the other has: set tls on both`
+export const oneHasNoTls = (role: Role): string =>
+  `the ${roleAdjectives[role]} node has no TLS, the other has: set tls on both`
 
-const notFor = (role: Role, name: string): string =>
-  `the certificate of the ${nodes[role]} node is not for "${name.slice(0, 32)}": issue it with that name`
+const wrongNameMessage = (role: Role, name: string): string =>
+  `the certificate of the ${roleAdjectives[role]} node is not for "${name.slice(0, 32)}": issue it with that name`
 
-/** Which certificate of a chain has expired: OpenSSL's error code does not show it. */
+/** Identifies the certificate of a chain that has expired, which OpenSSL's error code doesn't reveal. */
 type ExpiredPart = "own" | "ca" | "either"
 
 /** Translates an OpenSSL error code for the certificate of one side. */
-const wrongWith = (role: Role, code: string, expired: ExpiredPart): string => {
-  const certificate = `the certificate of the ${nodes[role]} node`
+const explainErrorCode = (role: Role, code: string, expired: ExpiredPart): string => {
+  const certificate = `the certificate of the ${roleAdjectives[role]} node`
   if (code === "CERT_HAS_EXPIRED") {
     if (expired === "own") return `${certificate} has expired: renew it`
     return expired === "ca"
@@ -30,7 +31,7 @@ const wrongWith = (role: Role, code: string, expired: ExpiredPart): string => {
   return `${certificate} is not signed by an authority in the other node's ca: set the same ca on both`
 }
 
-/** Explains what is wrong with the dialler's certificate; `undefined` if nothing is. */
+/** Explains what is wrong with the dialler's certificate, or returns `undefined` if the certificate is acceptable. */
 export const distrustsDialler = (
   { caUntilMs, name }: Pick<CheckedTls, "caUntilMs" | "name">,
   { authorizationError, authorized, certificate }: {
@@ -42,25 +43,29 @@ export const distrustsDialler = (
   if (certificate?.raw === undefined) return "the dialling node shows no certificate: set tls on both"
   if (!authorized) {
     const code = String((authorizationError as { code?: unknown } | null)?.code ?? authorizationError)
-    // if no ca has expired, the certificate itself or an intermediate one has
-    const isCa = Date.parse(certificate.valid_to ?? "") > Date.now() && expiredOf(caUntilMs) !== "own"
-    return wrongWith("dialler", isForBothSides(certificate.raw) ? code : "INVALID_PURPOSE", isCa ? "ca" : "own")
+    // If no CA has expired, the expired certificate must be the dialler's own or an intermediate certificate.
+    const hasCaExpired = Date.parse(certificate.valid_to ?? "") > Date.now() && guessExpiredPart(caUntilMs) !== "own"
+    return explainErrorCode(
+      "dialler",
+      isForBothSides(certificate.raw) ? code : "INVALID_PURPOSE",
+      hasCaExpired ? "ca" : "own"
+    )
   }
-  return isFor(name, certificate.subjectaltname) ? undefined : notFor("dialler", name)
+  return isFor(name, certificate.subjectaltname) ? undefined : wrongNameMessage("dialler", name)
 }
 
 /**
- * Guesses which certificate has expired from this node's own `ca`, which contains the issuer: after a failed connection
- * the certificate itself can't be read.
+ * Guesses which certificate has expired. The peer's certificate can't be read after a failed connection, so the guess
+ * relies on this node's own `ca`, which contains the issuer.
  */
-const expiredOf = (caUntilMs: ReadonlyArray<number>): ExpiredPart => {
-  const ended = caUntilMs.filter((untilMs) => untilMs <= Date.now()).length
-  return ended === 0 ? "own" : ended === caUntilMs.length ? "ca" : "either"
+const guessExpiredPart = (caUntilMs: ReadonlyArray<number>): ExpiredPart => {
+  const expiredCount = caUntilMs.filter((untilMs) => untilMs <= Date.now()).length
+  return expiredCount === 0 ? "own" : expiredCount === caUntilMs.length ? "ca" : "either"
 }
 
 /**
- * Explains what is wrong with the acceptor's certificate, from a failed TLS connection; `undefined` if the failure has another
- * cause.
+ * Explains what is wrong with the acceptor's certificate after a failed TLS connection, or returns `undefined` if the
+ * failure has another cause.
  */
 export const distrustsAcceptor = (
   { caUntilMs, name }: Pick<CheckedTls, "caUntilMs" | "name">,
@@ -68,6 +73,8 @@ export const distrustsAcceptor = (
 ): string | undefined => {
   const code = String((error as { readonly code?: unknown }).code ?? "")
   if (/wrong.version.number/i.test(error.message)) return oneHasNoTls("acceptor")
-  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return notFor("acceptor", name)
-  return /CERT|SIGNATURE|INVALID_PURPOSE/.test(code) ? wrongWith("acceptor", code, expiredOf(caUntilMs)) : undefined
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return wrongNameMessage("acceptor", name)
+  return /CERT|SIGNATURE|INVALID_PURPOSE/.test(code)
+    ? explainErrorCode("acceptor", code, guessExpiredPart(caUntilMs))
+    : undefined
 }

@@ -9,58 +9,59 @@ import { createSecureContext, createServer as createTlsServer, type Server as Tl
 import { distrustsDialler, oneHasNoTls } from "./tlsErrors.ts"
 import { type CheckedTls, PARTIAL_CHAIN, type Trust } from "./tls.ts"
 
-/** The first byte of a TLS connection: the type of a handshake record. */
-const HANDSHAKE = 0x16
+/** The first byte of every TLS connection, which is the record type of a handshake. */
+const TLS_HANDSHAKE_RECORD = 0x16
 
 export interface Front {
   readonly server: Server
-  /** Why the peer on a socket can't be trusted; `undefined` if it can. */
+  /** Explains why the peer on a socket can't be trusted, or returns `undefined` if the peer is trusted. */
   readonly distrust: (socket: object) => string | undefined
 }
 
-export const makeFront = (web: HttpServer, trust: Trust): Front => {
-  const verdicts = new WeakMap<object, string | undefined>()
-  // Creates a TLS server that does not listen itself. Each renewed certificate gets a new one, since not all runtimes
-  // can replace the certificate of a listening server.
-  const make = (tls: CheckedTls): TlsServer => {
+export const makeFront = (httpServer: HttpServer, trust: Trust): Front => {
+  const tlsProblems = new WeakMap<object, string | undefined>()
+  // This function creates a TLS server that doesn't listen itself. Each renewed certificate gets a new server, because
+  // not all runtimes can replace the certificate of a listening server.
+  const makeTlsServer = (tls: CheckedTls): TlsServer => {
     const { ca, cert, key } = tls
-    // an untrusted peer is let through, so that it can be told the reason
-    const own = { ca, cert, key, ...PARTIAL_CHAIN }
-    // Node's TLS server ignores `allowPartialTrustChain` unless it is set on a context
-    const context = createSecureContext(own)
+    // An untrusted peer is let through (`rejectUnauthorized: false`), so that it can be sent the reason for its
+    // rejection.
+    const credentials = { ca, cert, key, ...PARTIAL_CHAIN }
+    // Node's TLS server ignores `allowPartialTrustChain` unless the option is set on a context.
+    const context = createSecureContext(credentials)
     const options = {
-      ...own,
+      ...credentials,
       requestCert: true,
       rejectUnauthorized: false,
-      SNICallback: (_: string, done: (error: null, use: typeof context) => void) => done(null, context)
+      SNICallback: (_: string, done: (error: null, secureContext: typeof context) => void) => done(null, context)
     }
     return createTlsServer(options, (socket) => {
       const { authorizationError, authorized } = socket
       const certificate = socket.getPeerCertificate()
-      verdicts.set(socket, distrustsDialler(tls, { authorized, authorizationError, certificate }))
-      web.emit("connection", socket)
+      tlsProblems.set(socket, distrustsDialler(tls, { authorized, authorizationError, certificate }))
+      httpServer.emit("connection", socket)
     })
   }
-  let of = trust()
-  let secured = make(of)
+  let currentTls = trust()
+  let tlsServer = makeTlsServer(currentTls)
   const server = createServer((socket) => {
     socket.on("error", () => socket.destroy())
     socket.once("readable", () => {
-      const first: Buffer | null = socket.read()
-      if (first === null) return socket.destroy()
-      socket.unshift(first)
-      if (first[0] !== HANDSHAKE) return web.emit("connection", socket)
-      if (of !== trust()) {
-        of = trust()
-        secured = make(of)
+      const firstChunk: Buffer | null = socket.read()
+      if (firstChunk === null) return socket.destroy()
+      socket.unshift(firstChunk)
+      if (firstChunk[0] !== TLS_HANDSHAKE_RECORD) return httpServer.emit("connection", socket)
+      if (currentTls !== trust()) {
+        currentTls = trust()
+        tlsServer = makeTlsServer(currentTls)
       }
-      secured.emit("connection", socket)
+      tlsServer.emit("connection", socket)
     })
   })
   return {
     server,
     distrust: (socket) => {
-      if (verdicts.has(socket)) return verdicts.get(socket)
+      if (tlsProblems.has(socket)) return tlsProblems.get(socket)
       return trust().optional ? undefined : oneHasNoTls("dialler")
     }
   }

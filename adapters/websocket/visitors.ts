@@ -1,4 +1,4 @@
-/** Admission of visitors: nodes that are no members, with secrets and rights of their own. */
+/** Admits visitors, which are nodes that have their own secrets and permissions and are not members of the cluster. */
 import type { Right, Visitor } from "../../src/protocol/rules/visitors.ts"
 import { TransportError } from "../../src/SwormError.ts"
 import type { Peer } from "../../src/Transport.ts"
@@ -32,51 +32,57 @@ export interface VisitorKind {
   readonly secrets: ReadonlyArray<string>
 }
 
-/** Each proof takes 47 of a hello's 4,096 bytes. */
+/** The number of secrets is limited because each proof takes 47 of the 4,096 bytes that a hello may have. */
 const MAX_SECRETS = 32
 
 /** A visitor that uses the cluster's own secret. */
-const trusted: Visitor = { name: "", may: "call" }
+const trustedVisitor: Visitor = { name: "", may: "call" }
 
-/** All kinds of visitors, including those that use the members' secret. */
+/** Returns all kinds of visitors that this node admits, including visitors that use the members' secret. */
 export const admittedOf = (
-  given: Readonly<Record<string, VisitorOptions>>,
-  members: ReadonlyArray<string>
+  optionsByName: Readonly<Record<string, VisitorOptions>>,
+  memberSecrets: ReadonlyArray<string>
 ): ReadonlyArray<VisitorKind> | TransportError => {
-  const admitted: Array<VisitorKind> = [{ visitor: trusted, secrets: members }]
-  const known = new Set(members)
-  let count = 0
-  const refuse = (name: string, detail: string): TransportError =>
+  const admitted: Array<VisitorKind> = [{ visitor: trustedVisitor, secrets: memberSecrets }]
+  const usedSecrets = new Set(memberSecrets)
+  let secretCount = 0
+  const configError = (name: string, detail: string): TransportError =>
     new TransportError({ reason: "Configuration", address: "", detail: `visitors: "${name}" ${detail}` })
-  for (const [name, { may = "call", secret }] of Object.entries(given)) {
+  for (const [name, { may = "call", secret }] of Object.entries(optionsByName)) {
     const secrets = secretsOf(secret)
     if (secrets instanceof TransportError) return secrets
-    count += Array.isArray(secret) ? secret.length : 1
-    if (!/^[\w-]{1,32}$/.test(name)) return refuse(name, "is not a valid name: use letters, digits, _ and -")
-    for (const one of secrets) {
-      if (one === "") return refuse(name, "have no secret, so anybody could connect: give them one")
-      if (known.has(one)) return refuse(name, "share their secret with others: give them one of their own")
-      known.add(one)
+    secretCount += Array.isArray(secret) ? secret.length : 1
+    if (!/^[\w-]{1,32}$/.test(name)) return configError(name, "is not a valid name: use letters, digits, _ and -")
+    for (const visitorSecret of secrets) {
+      if (visitorSecret === "") return configError(name, "have no secret, so anybody could connect: give them one")
+      if (usedSecrets.has(visitorSecret)) {
+        return configError(name, "share their secret with others: give them one of their own")
+      }
+      usedSecrets.add(visitorSecret)
     }
     admitted.push({ visitor: { name, may }, secrets })
   }
-  return count <= MAX_SECRETS ? admitted : new TransportError({
+  return secretCount <= MAX_SECRETS ? admitted : new TransportError({
     reason: "Configuration",
     address: "",
-    detail: `visitors: they can have ${MAX_SECRETS} secrets in all, not ${count}`
+    detail: `visitors: they can have ${MAX_SECRETS} secrets in all, not ${secretCount}`
   })
 }
 
-/** The kind of visitor whose secret made this proof. */
+/** Returns the kind of visitor whose secret has produced this proof. */
 export const visitorBy = (
   proof: string,
   admitted: ReadonlyArray<VisitorKind>,
-  theirs: Hello,
-  mine: Hello
+  remoteHello: Hello,
+  localHello: Hello
 ): Visitor | undefined =>
-  admitted.find(({ secrets }) => secrets.some((secret) => isProof(proof, secret, "dialler", theirs, mine)))?.visitor
+  admitted.find(({ secrets }) => secrets.some((secret) => isProof(proof, secret, "dialler", remoteHello, localHello)))
+    ?.visitor
 
-/** The peer of an authenticated visitor. Its id gets a prefix, so that it can't take the place of a member. */
+/**
+ * Returns the `Peer` for an authenticated visitor. The id gets a prefix, so that a visitor can't take the place of a
+ * member.
+ */
 export const asVisitor = (visitor: Visitor, { boot, id }: Hello): Peer => ({
   id: `visitor:${visitor.name}:${id}`,
   boot,

@@ -263,8 +263,8 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R14",
     edits: edit(
       "adapters/websocket/dialling.ts",
-      "other.peer.boot === boot && !other.pulse.isDoubted",
-      "other.peer.boot > boot && !other.pulse.isDoubted"
+      "existing.peer.boot === boot && !existing.pulse.isDoubted",
+      "existing.peer.boot > boot && !existing.pulse.isDoubted"
     ),
     test: ["test/websocket/dials.real.portable.test.ts", "have one connection each time, which isn't replaced"]
   },
@@ -274,8 +274,8 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R14",
     edits: edit(
       "adapters/websocket/WebSockets.ts",
-      "return Effect.sync(giveUp)",
-      "return Effect.sync(() => void giveUp)"
+      "return Effect.sync(cancelDial)",
+      "return Effect.sync(() => void cancelDial)"
     ),
     test: ["test/websocket/dials.real.portable.test.ts", "is undone at once if it is interrupted"]
   },

@@ -6,8 +6,8 @@
  * 3     1         2 + n     1       8       2 + n     1 + 8 n                                    32 n         1
  * ```
  *
- * Each signature, one per secret of the node, covers everything before the signatures. Numbers are big-endian; strings are
- * ASCII, preceded by their length.
+ * A datagram has one signature for each of the node's secrets, and each signature covers everything before the
+ * signatures. Numbers are big-endian. Strings are ASCII, and are preceded by their length.
  */
 import { Buffer } from "node:buffer"
 import type { Self } from "../../../src/Discovery.ts"
@@ -15,29 +15,34 @@ import { isNodeId } from "../../../src/Node.ts"
 import { TransportError } from "../../../src/SwormError.ts"
 import { isWildcard, parseAddress } from "../../websocket/address.ts"
 
-const HEAD = Buffer.from("SWM\x01", "latin1")
+const MAGIC_AND_VERSION = Buffer.from("SWM\x01", "latin1")
 const SIGNATURE_BYTES = 32
-const WANTS_REPLY = 1
+const WANTS_REPLY_FLAG = 1
 
 export const NONCE_BYTES = 8
-/** Limit for the nonces in a datagram, so that it is never fragmented: many networks drop fragments. */
+/**
+ * The maximum number of nonces in a datagram. The limit prevents fragmentation, because many networks drop fragments.
+ */
 export const MAX_HEARD = 64
-/** Maximum size of a datagram. */
+/** The maximum size of a datagram. */
 export const MAX_BYTES = 1300
 
 export interface LanAnnouncement {
-  /** Requests that receivers announce themselves soon. */
+  /** Whether the receivers should announce themselves soon. */
   readonly wantsReply: boolean
-  /** A new one for each announcement, in hexadecimal. */
+  /** A random value in hexadecimal, which is new for each announcement. */
   readonly nonce: string
   readonly cluster: string
-  /** The node's address; empty if it doesn't listen. */
+  /** The node's address, or the empty string if the node doesn't listen. */
   readonly address: string
-  /** Nonces recently received from other nodes. They prove that the announcement is current. */
+  /**
+   * The nonces that the sender has recently received from other nodes. They prove that the announcement is not a
+   * replay.
+   */
   readonly heard: ReadonlyArray<string>
 }
 
-/** Why a datagram is dropped; `flood`: too many arrived to check each. */
+/** The reason why a datagram is dropped. `flood` means that too many datagrams have arrived to check them all. */
 export type DropReason = "malformed" | "version" | "cluster" | "secret" | "flood"
 
 export const encode = (
@@ -45,11 +50,11 @@ export const encode = (
   { sign }: Pick<Self, "sign">
 ): Buffer => {
   const content = Buffer.concat([
-    HEAD,
-    text(cluster),
-    Buffer.of(wantsReply ? WANTS_REPLY : 0),
+    MAGIC_AND_VERSION,
+    encodeText(cluster),
+    Buffer.of(wantsReply ? WANTS_REPLY_FLAG : 0),
     Buffer.from(nonce, "hex"),
-    text(address),
+    encodeText(address),
     Buffer.of(heard.length),
     Buffer.from(heard.join(""), "hex")
   ])
@@ -57,51 +62,54 @@ export const encode = (
   return Buffer.concat([content, signatures, Buffer.of(signatures.byteLength / SIGNATURE_BYTES)])
 }
 
-const text = (value: string): Buffer => {
+const encodeText = (value: string): Buffer => {
   const bytes = Buffer.from(`\0\0${value}`, "latin1")
   bytes.writeUInt16BE(value.length)
   return bytes
 }
 
-/** Decodes a datagram. The signature is verified before anything expensive, so that datagrams of others cost little. */
+/**
+ * Decodes a datagram. The cheap checks come before the signature, and the signature before the rest, so that foreign
+ * datagrams cost little.
+ */
 export const decode = (
   bytes: Buffer,
   { cluster, isSigned }: Pick<Self, "cluster" | "isSigned">
 ): LanAnnouncement | DropReason => {
-  const signatures = bytes.at(-1) ?? 0
-  const end = bytes.length - 1 - SIGNATURE_BYTES * signatures
-  if (bytes.length > MAX_BYTES || signatures === 0 || end < HEAD.length) return "malformed"
-  if (bytes.compare(HEAD, 0, 3, 0, 3) !== 0) return "malformed"
-  if (bytes[3] !== HEAD[3]) return "version"
-  const content = new Reader(bytes.subarray(0, end), HEAD.length)
-  const theirs = content.text()
-  if (!isNodeId(theirs)) return "malformed"
-  if (theirs !== cluster) return "cluster"
-  if (!isSigned(bytes.subarray(0, end), bytes.subarray(end, -1))) return "secret"
-  const flags = content.byte()
-  const nonce = content.nonce()
-  const address = content.text()
-  const heard = Array.from({ length: content.byte() }, () => content.nonce())
-  if (!content.isWhole || (address !== "" && !isDialable(address))) return "malformed"
-  return { wantsReply: (flags & WANTS_REPLY) !== 0, nonce, cluster, address, heard }
+  const signatureCount = bytes.at(-1) ?? 0
+  const contentEnd = bytes.length - 1 - SIGNATURE_BYTES * signatureCount
+  if (bytes.length > MAX_BYTES || signatureCount === 0 || contentEnd < MAGIC_AND_VERSION.length) return "malformed"
+  if (bytes.compare(MAGIC_AND_VERSION, 0, 3, 0, 3) !== 0) return "malformed"
+  if (bytes[3] !== MAGIC_AND_VERSION[3]) return "version"
+  const reader = new Reader(bytes.subarray(0, contentEnd), MAGIC_AND_VERSION.length)
+  const senderCluster = reader.text()
+  if (!isNodeId(senderCluster)) return "malformed"
+  if (senderCluster !== cluster) return "cluster"
+  if (!isSigned(bytes.subarray(0, contentEnd), bytes.subarray(contentEnd, -1))) return "secret"
+  const flags = reader.byte()
+  const nonce = reader.nonce()
+  const address = reader.text()
+  const heard = Array.from({ length: reader.byte() }, () => reader.nonce())
+  if (!reader.isWhole || (address !== "" && !isDialable(address))) return "malformed"
+  return { wantsReply: (flags & WANTS_REPLY_FLAG) !== 0, nonce, cluster, address, heard }
 }
 
 class Reader {
   readonly #bytes: Buffer
-  #at: number
+  #offset: number
 
-  constructor(bytes: Buffer, at: number) {
+  constructor(bytes: Buffer, offset: number) {
     this.#bytes = bytes
-    this.#at = at
+    this.#offset = offset
   }
 
-  /** Whether no read went beyond the end. */
+  /** Whether all reads have stayed within the buffer. */
   get isWhole(): boolean {
-    return this.#at <= this.#bytes.length
+    return this.#offset <= this.#bytes.length
   }
 
   byte(): number {
-    return this.#bytes[this.#at++] ?? 0
+    return this.#bytes[this.#offset++] ?? 0
   }
 
   text(): string {
@@ -113,7 +121,7 @@ class Reader {
   }
 
   #take(length: number): Buffer {
-    return this.#bytes.subarray(this.#at, this.#at += length)
+    return this.#bytes.subarray(this.#offset, this.#offset += length)
   }
 }
 

@@ -9,36 +9,38 @@ export interface Interface {
   readonly broadcast: string
 }
 
-/** Limit for machines with hundreds of interfaces, such as container hosts. */
+/** The limit matters on machines with hundreds of interfaces, such as container hosts. */
 const MAX_INTERFACES = 16
 
 /**
- * Returns the interfaces with this name or address; by default, all that lead to other machines, or only loopback if
- * the node listens only there, or if there is no other. If there is none, returns a text that explains it.
+ * Returns the interfaces that have the `selected` name or address. By default, the result is all external interfaces,
+ * or loopback if the node listens only on loopback or has no external interface. If no interface fits, the result is a
+ * string that explains why.
  */
 export const choose = (
-  all: NodeJS.Dict<ReadonlyArray<NetworkInterfaceInfo>>,
+  allInterfaces: NodeJS.Dict<ReadonlyArray<NetworkInterfaceInfo>>,
   selected: string | undefined,
-  isLocal: boolean
+  listensOnLoopback: boolean
 ): ReadonlyArray<Interface> | string => {
-  const found = Object.entries(all).flatMap(([name, infos = []]) =>
+  const ipv4Interfaces = Object.entries(allInterfaces).flatMap(([name, infos = []]) =>
     infos.filter(({ address }) => isIPv4(address)).map((info) => ({ ...info, name }))
   )
-  const outward = found.filter(({ internal }) => !internal)
+  const external = ipv4Interfaces.filter(({ internal }) => !internal)
   const chosen = selected !== undefined
-    ? found.filter(({ address, name }) => name === selected || address === selected)
-    : isLocal || outward.length === 0
-    ? found.filter(({ internal }) => internal)
-    : outward
+    ? ipv4Interfaces.filter(({ address, name }) => name === selected || address === selected)
+    : listensOnLoopback || external.length === 0
+    ? ipv4Interfaces.filter(({ internal }) => internal)
+    : external
   if (chosen.length === 0) {
     return `there is no network interface ${selected === undefined ? "with an IPv4 address" : `"${selected}"`}`
   }
-  if (isLocal && !chosen.every(({ internal }) => internal)) {
+  if (listensOnLoopback && !chosen.every(({ internal }) => internal)) {
     return `this node listens on loopback, which "${selected}" doesn't lead to: set the option listen of its transport`
   }
-  // further addresses of an interface, on Linux like "eth0:1", reach the same nodes
-  const first = new Map(chosen.toReversed().map((info) => [info.name.replace(/:\d+$/, ""), info]))
-  return [...first.values()].reverse().slice(0, MAX_INTERFACES).map(({ address, name, netmask }) => ({
+  // Additional addresses of an interface, which Linux names like "eth0:1", reach the same nodes, so only the first
+  // address is used.
+  const firstByName = new Map(chosen.toReversed().map((info) => [info.name.replace(/:\d+$/, ""), info]))
+  return [...firstByName.values()].reverse().slice(0, MAX_INTERFACES).map(({ address, name, netmask }) => ({
     name,
     address,
     broadcast: broadcastOf(address, netmask)
@@ -47,5 +49,5 @@ export const choose = (
 
 const broadcastOf = (address: string, netmask: string): string => {
   const mask = netmask.split(".")
-  return address.split(".").map((part, at) => Number(part) | (255 - Number(mask[at]))).join(".")
+  return address.split(".").map((octet, index) => Number(octet) | (255 - Number(mask[index]))).join(".")
 }

@@ -1,6 +1,6 @@
 /**
- * The nodes found in the local network. An address is accepted only if its announcement contains a recent nonce of this
- * node. So replayed datagrams are useless, and no clocks are compared.
+ * Tracks the nodes that were found in the local network. An address is accepted only if its announcement contains a
+ * recent nonce of this node. Replayed datagrams are therefore useless, and no clocks have to be compared.
  */
 import { type LanAnnouncement, MAX_HEARD } from "./datagram.ts"
 
@@ -12,51 +12,60 @@ export class Neighbours {
   readonly #now: () => number
   readonly #random: () => number
   /** This node's nonces, with their creation time. */
-  readonly #own = new Map<string, number>()
-  /** Nonces received since the last announcement. */
-  readonly #heard: Array<string> = []
-  readonly #addresses = new Map<string, number>()
+  readonly #ownNonces = new Map<string, number>()
+  /** The nonces that were received since this node's last announcement. */
+  readonly #receivedNonces: Array<string> = []
+  readonly #expiryByAddress = new Map<string, number>()
 
   constructor(now: () => number, random: () => number) {
     this.#now = now
     this.#random = random
   }
 
-  /** Starts an announcement with this nonce; returns the nonces received since the last one. */
+  /**
+   * Records the nonce of a new announcement, and returns the nonces that were received since the previous announcement.
+   */
   announce(nonce: string): ReadonlyArray<string> {
     const oldestMs = this.#now() - RETENTION_MS
-    for (const [own, madeMs] of this.#own) if (madeMs <= oldestMs) this.#own.delete(own)
-    this.#own.set(nonce, this.#now())
-    return this.#heard.splice(0)
+    for (const [ownNonce, createdAtMs] of this.#ownNonces) if (createdAtMs <= oldestMs) this.#ownNonces.delete(ownNonce)
+    this.#ownNonces.set(nonce, this.#now())
+    return this.#receivedNonces.splice(0)
   }
 
-  /** Whether an announcement is this node's own: multicast is looped back. */
+  /** Whether this node has sent the announcement itself, which happens because multicast is looped back. */
   isOwn({ nonce }: LanAnnouncement): boolean {
-    return this.#own.has(nonce)
+    return this.#ownNonces.has(nonce)
   }
 
-  /** Handles another node's announcement; returns whether its address is new. */
+  /** Handles another node's announcement, and returns whether its address is new. */
   receive({ address, heard, nonce }: LanAnnouncement): boolean {
-    this.#note(nonce)
-    const madeMs = Math.max(...heard.map((own) => this.#own.get(own) ?? -Infinity))
-    const untilMs = madeMs + RETENTION_MS
-    if (address === "" || untilMs <= this.#now()) return false
-    const before = this.#addresses.get(address)
-    const isNews = before === undefined || before <= this.#now()
-    if (isNews && this.addresses().length >= MAX_ADDRESSES) return false
-    this.#addresses.set(address, Math.max(before ?? 0, untilMs))
-    return isNews
+    this.#rememberNonce(nonce)
+    const createdAtMs = Math.max(...heard.map((ownNonce) => this.#ownNonces.get(ownNonce) ?? -Infinity))
+    const expiresAtMs = createdAtMs + RETENTION_MS
+    if (address === "" || expiresAtMs <= this.#now()) return false
+    const previousExpiryMs = this.#expiryByAddress.get(address)
+    const isNew = previousExpiryMs === undefined || previousExpiryMs <= this.#now()
+    if (isNew && this.addresses().length >= MAX_ADDRESSES) return false
+    this.#expiryByAddress.set(address, Math.max(previousExpiryMs ?? 0, expiresAtMs))
+    return isNew
   }
 
   addresses(): ReadonlyArray<string> {
-    for (const [address, untilMs] of this.#addresses) if (untilMs <= this.#now()) this.#addresses.delete(address)
-    return [...this.#addresses.keys()]
+    for (const [address, expiresAtMs] of this.#expiryByAddress) {
+      if (expiresAtMs <= this.#now()) this.#expiryByAddress.delete(address)
+    }
+    return [...this.#expiryByAddress.keys()]
   }
 
-  /** Remembers a nonce. Above the limit it replaces a random one, so that each node is included sooner or later. */
-  #note(nonce: string): void {
-    if (this.#heard.includes(nonce)) return
-    const at = this.#heard.length < MAX_HEARD ? this.#heard.length : Math.floor(this.#random() * MAX_HEARD)
-    this.#heard[at] = nonce
+  /**
+   * Remembers a received nonce. At the limit, the nonce replaces a random entry, so that every node is included sooner
+   * or later.
+   */
+  #rememberNonce(nonce: string): void {
+    if (this.#receivedNonces.includes(nonce)) return
+    const index = this.#receivedNonces.length < MAX_HEARD
+      ? this.#receivedNonces.length
+      : Math.floor(this.#random() * MAX_HEARD)
+    this.#receivedNonces[index] = nonce
   }
 }

@@ -1,6 +1,6 @@
 /**
- * UDP sockets for announcements: one that receives, and one per network interface for sending, since a socket sends
- * through one interface at a time.
+ * The UDP sockets for announcements. One socket receives, and each network interface has its own socket for sending,
+ * because a socket sends through only one interface at a time.
  */
 import { Buffer } from "node:buffer"
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram"
@@ -9,16 +9,16 @@ import type { Interface } from "./interfaces.ts"
 export interface MulticastTarget {
   readonly group: string
   readonly port: number
-  /** Broadcasts to the whole network instead of the group. */
+  /** Whether to broadcast to the whole network instead of sending to the group. */
   readonly broadcast: boolean
 }
 
 export interface Sockets {
-  /** Sends a datagram through each interface; `make` creates it. */
-  readonly send: (make: (through: Interface) => Uint8Array) => void
-  /** Whether all interfaces could be opened, and at least one can send. */
+  /** Sends a datagram through each interface. `makeDatagram` creates the datagram for an interface. */
+  readonly send: (makeDatagram: (networkInterface: Interface) => Uint8Array) => void
+  /** Whether all interfaces could be opened, and at least one interface can send. */
   readonly isWhole: () => boolean
-  /** The reason if no interface can send. */
+  /** Returns the reason if no interface can send. */
   readonly failure: () => string | undefined
   readonly close: () => void
 }
@@ -26,7 +26,7 @@ export interface Sockets {
 export const open = async (
   { broadcast, group, port }: MulticastTarget,
   interfaces: ReadonlyArray<Interface>,
-  take: (bytes: Buffer, from: RemoteInfo) => void
+  onDatagram: (bytes: Buffer, from: RemoteInfo) => void
 ): Promise<Sockets> => {
   const sockets: Array<Socket> = []
   const failures = new Map<string, string>()
@@ -37,40 +37,41 @@ export const open = async (
     const socket = createSocket({ type: "udp4", reuseAddr: address === undefined })
     sockets.push(socket)
     await new Promise<void>((resolve, reject) => {
-      // never removed: an `error` event without a listener ends the program
+      // This listener is never removed, because an `error` event without a listener ends the program.
       socket.on("error", reject)
-      // exclusive: workers of node:cluster would share one socket, and each datagram would reach only one of them
+      // Without `exclusive`, the workers of `node:cluster` would share one socket, and each datagram would reach only
+      // one worker.
       socket.bind({ port, exclusive: true, ...address === undefined ? {} : { address } }, resolve)
     })
     return socket
   }
   try {
     const receiver = await bind(port)
-    receiver.on("message", take)
+    receiver.on("message", onDatagram)
     const senders = new Map<Interface, Socket>()
-    for (const through of interfaces) {
+    for (const networkInterface of interfaces) {
       try {
-        if (!broadcast) receiver.addMembership(group, through.address)
-        const socket = await bind(0, through.address)
+        if (!broadcast) receiver.addMembership(group, networkInterface.address)
+        const socket = await bind(0, networkInterface.address)
         if (broadcast) socket.setBroadcast(true)
         else {
-          socket.setMulticastInterface(through.address)
+          socket.setMulticastInterface(networkInterface.address)
           socket.setMulticastTTL(1)
           socket.setMulticastLoopback(true)
         }
-        senders.set(through, socket)
+        senders.set(networkInterface, socket)
       } catch (error) {
-        failures.set(through.name, reasonOf(error))
+        failures.set(networkInterface.name, reasonOf(error))
       }
     }
     const failure = (): string | undefined =>
       interfaces.every(({ name }) => failures.has(name)) ? [...failures.values()][0] : undefined
     return {
-      send: (make) => {
-        for (const [through, socket] of senders) {
-          socket.send(make(through), port, broadcast ? through.broadcast : group, (error) => {
-            if (error instanceof Error) failures.set(through.name, reasonOf(error))
-            else failures.delete(through.name)
+      send: (makeDatagram) => {
+        for (const [networkInterface, socket] of senders) {
+          socket.send(makeDatagram(networkInterface), port, broadcast ? networkInterface.broadcast : group, (error) => {
+            if (error instanceof Error) failures.set(networkInterface.name, reasonOf(error))
+            else failures.delete(networkInterface.name)
           })
         }
       },
@@ -84,7 +85,7 @@ export const open = async (
   }
 }
 
-const reasons: Readonly<Record<string, string>> = {
+const reasonByCode: Readonly<Record<string, string>> = {
   EADDRINUSE: "another program has its port and shares it with nobody",
   EACCES: "this program may not send there",
   EPERM: "this machine's firewall lets nothing out",
@@ -95,5 +96,5 @@ const reasons: Readonly<Record<string, string>> = {
 
 const reasonOf = (error: unknown): string => {
   const { code = "", message } = error as NodeJS.ErrnoException
-  return reasons[code] ?? message
+  return reasonByCode[code] ?? message
 }

@@ -1,6 +1,6 @@
 /**
- * The data of the in-memory etcd: keys with their history, leases, and events since the last compaction. The time is
- * passed in. Keys are binary strings with one character per byte, so that they compare as in etcd.
+ * The data of the in-memory etcd: keys with their history, leases, and the events since the last compaction. The caller
+ * passes in the time. Keys are binary strings with one character per byte, so that they sort as they do in etcd.
  */
 export interface StoredKey {
   readonly key: string
@@ -12,7 +12,7 @@ export interface StoredKey {
   readonly lease: string
 }
 
-/** A change of a key; `entry` is `undefined` if it was deleted. */
+/** A change of a key. `entry` is `undefined` if the key was deleted. */
 export interface KeyChange {
   readonly revision: number
   readonly key: string
@@ -20,7 +20,9 @@ export interface KeyChange {
   readonly before: StoredKey | undefined
 }
 
-/** A range of keys without its end. `to` is `undefined` for a single key, and `"\0"` for all following ones. */
+/**
+ * A range of keys that excludes its end. `to` is `undefined` for a single key, and `"\0"` for all keys from `from` on.
+ */
 export interface KeyRange {
   readonly from: string
   readonly to: string | undefined
@@ -38,87 +40,94 @@ export const isIn = ({ from, to }: KeyRange, key: string): boolean =>
 
 export class Store {
   readonly leases = new Map<string, StoredLease>()
-  readonly #now = new Map<string, StoredKey>()
+  readonly #currentKeys = new Map<string, StoredKey>()
   #changes: Array<KeyChange> = []
   /** The keys as of the revision `compacted`. */
-  #base = new Map<string, StoredKey>()
+  #keysAtCompaction = new Map<string, StoredKey>()
   #revision = 1
-  #compacted = 0
-  #grants = 0
+  #compactedRevision = 0
+  #grantCount = 0
 
   get revision(): number {
     return this.#revision
   }
 
-  /** The oldest readable revision; 0 if none was compacted. */
+  /** The oldest readable revision, or 0 if the store was never compacted. */
   get compacted(): number {
-    return this.#compacted
+    return this.#compactedRevision
   }
 
   get(key: string): StoredKey | undefined {
-    return this.#now.get(key)
+    return this.#currentKeys.get(key)
   }
 
-  /** Returns keys in order. `revision` must exist. */
-  range(span: KeyRange, revision = this.#revision): Array<StoredKey> {
-    const all = revision === this.#revision ? this.#now : this.#at(revision)
-    const found = span.to === undefined
-      ? [all.get(span.from)].filter((entry) => entry !== undefined)
-      : [...all.values()].filter(({ key }) => isIn(span, key))
-    return found.sort((a, b) => a.key < b.key ? -1 : 1)
+  /** Returns the keys of a range in order. The revision must exist, and must not be compacted. */
+  range(keyRange: KeyRange, revision = this.#revision): Array<StoredKey> {
+    const keys = revision === this.#revision ? this.#currentKeys : this.#keysAt(revision)
+    const matches = keyRange.to === undefined
+      ? [keys.get(keyRange.from)].filter((entry) => entry !== undefined)
+      : [...keys.values()].filter(({ key }) => isIn(keyRange, key))
+    return matches.sort((a, b) => a.key < b.key ? -1 : 1)
   }
 
-  /** Changes from a revision on, in the order in which they were made. */
-  changes(span: KeyRange, from: number): Array<KeyChange> {
-    let first = this.#changes.length
-    while (first > 0 && this.#changes[first - 1]!.revision >= from) first--
-    return this.#changes.slice(first).filter(({ key }) => isIn(span, key))
+  /** Returns the changes since the revision `from`, in the order in which they were made. */
+  changes(keyRange: KeyRange, from: number): Array<KeyChange> {
+    let firstIndex = this.#changes.length
+    while (firstIndex > 0 && this.#changes[firstIndex - 1]!.revision >= from) firstIndex--
+    return this.#changes.slice(firstIndex).filter(({ key }) => isIn(keyRange, key))
   }
 
-  /** Groups writes into one revision; none is created if nothing changes. */
-  write<A>(act: (writer: KeyWriter) => A): A {
+  /** Groups writes into one revision. If nothing changes, no revision is created. */
+  write<A>(action: (writer: KeyWriter) => A): A {
     const revision = this.#revision + 1
     const change = (key: string, entry: StoredKey | undefined): StoredKey | undefined => {
-      const before = this.#now.get(key)
+      const before = this.#currentKeys.get(key)
       if (before !== undefined) this.leases.get(before.lease)?.keys.delete(key)
-      if (entry === undefined) this.#now.delete(key)
-      else this.#now.set(key, entry)
+      if (entry === undefined) this.#currentKeys.delete(key)
+      else this.#currentKeys.set(key, entry)
       if (entry !== undefined) this.leases.get(entry.lease)?.keys.add(key)
       this.#changes.push({ revision, key, entry, before })
       this.#revision = revision
       return before
     }
-    return act({
+    return action({
       put: (key, value, lease) => {
-        const before = this.#now.get(key)
-        const create = before?.create ?? revision
-        return change(key, { key, value, create, mod: revision, version: (before?.version ?? 0) + 1, lease })
+        const before = this.#currentKeys.get(key)
+        const createRevision = before?.create ?? revision
+        return change(key, {
+          key,
+          value,
+          create: createRevision,
+          mod: revision,
+          version: (before?.version ?? 0) + 1,
+          lease
+        })
       },
       remove: (key) => change(key, undefined)
     })
   }
 
   compact(revision: number): void {
-    this.#base = this.#at(revision)
-    this.#compacted = revision
+    this.#keysAtCompaction = this.#keysAt(revision)
+    this.#compactedRevision = revision
     this.#changes = this.#changes.filter((change) => change.revision >= revision)
   }
 
-  #at(revision: number): Map<string, StoredKey> {
-    const all = new Map(this.#base)
+  #keysAt(revision: number): Map<string, StoredKey> {
+    const keys = new Map(this.#keysAtCompaction)
     for (const change of this.#changes) {
       if (change.revision > revision) break
-      if (change.entry === undefined) all.delete(change.key)
-      else all.set(change.key, change.entry)
+      if (change.entry === undefined) keys.delete(change.key)
+      else keys.set(change.key, change.entry)
     }
-    return all
+    return keys
   }
 
   // ---- leases
 
   grant(ttlSeconds: number, nowMs: number): StoredLease {
-    // beyond the safe integers, like etcd's ids
-    const id = String(7_587_000_000_000_000_000n + BigInt(++this.#grants))
+    // Like etcd's lease ids, these ids exceed the safe integers.
+    const id = String(7_587_000_000_000_000_000n + BigInt(++this.#grantCount))
     const lease = { id, ttlSeconds, endsAtMs: nowMs + ttlSeconds * 1000, keys: new Set<string>() }
     this.leases.set(id, lease)
     return lease
@@ -136,7 +145,7 @@ export class Store {
   }
 }
 
-/** Writes within one revision; each returns the previous entry. */
+/** Writes keys within one revision. Each method returns the key's previous entry. */
 export interface KeyWriter {
   readonly put: (key: string, value: string, lease: string) => StoredKey | undefined
   readonly remove: (key: string) => StoredKey | undefined

@@ -1,4 +1,4 @@
-/** Authentication of the in-memory etcd: users, and tokens that become invalid when users change. */
+/** Implements authentication for the in-memory etcd. A token becomes invalid when the users change. */
 import { Schema } from "effect"
 import { ErrorResponse } from "./serve.ts"
 
@@ -6,12 +6,12 @@ const isLogin = Schema.is(Schema.Struct({ name: Schema.String, password: Schema.
 
 export class Users {
   #passwords: Readonly<Record<string, string>> | undefined
-  #changes = 0
+  #authRevision = 0
 
-  /** Sets the users; `undefined` disables authentication. */
+  /** Sets the users. Passing `undefined` disables authentication. */
   set(passwords: Readonly<Record<string, string>> | undefined): void {
     this.#passwords = passwords
-    this.#changes++
+    this.#authRevision++
   }
 
   authenticate(body: unknown): unknown {
@@ -19,15 +19,17 @@ export class Users {
     if (!isLogin(body) || !Object.hasOwn(this.#passwords, body.name) || this.#passwords[body.name] !== body.password) {
       throw new ErrorResponse(3, "etcdserver: authentication failed, invalid user ID or password")
     }
-    return { token: `${body.name}.${this.#changes}` }
+    return { token: `${body.name}.${this.#authRevision}` }
   }
 
   check(token: string | undefined): void {
     if (this.#passwords === undefined) return
     if (token === undefined) throw new ErrorResponse(3, "etcdserver: user name is empty")
-    const [name = "", change] = token.split(/\.(?=\d+$)/)
+    const [name = "", tokenRevision] = token.split(/\.(?=\d+$)/)
     if (!Object.hasOwn(this.#passwords, name)) throw new ErrorResponse(16, "etcdserver: invalid auth token")
-    if (change !== String(this.#changes)) throw new ErrorResponse(3, "etcdserver: revision of auth store is old")
+    if (tokenRevision !== String(this.#authRevision)) {
+      throw new ErrorResponse(3, "etcdserver: revision of auth store is old")
+    }
   }
 }
 

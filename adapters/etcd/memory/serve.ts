@@ -6,27 +6,35 @@ import { fromBase64, toBase64 } from "../keys.ts"
 import type { GatewayFailure } from "../gateway.ts"
 import { isIn, type KeyChange, type KeyRange, type KeyWriter, type Store, type StoredKey } from "./Store.ts"
 
-const count = Schema.NumberFromString.check(Schema.isInt()).pipe(Schema.withDecodingDefaultKey(Effect.succeed("0")))
-const text = Schema.String.pipe(Schema.withDecodingDefaultKey(Effect.succeed("")))
-const lease = Schema.String.pipe(Schema.withDecodingDefaultKey(Effect.succeed("0")))
-const flag = Schema.Boolean.pipe(Schema.withDecodingDefaultKey(Effect.succeed(false)))
-const some = <S extends Schema.Constraint>(schema: S) =>
+const countField = Schema.NumberFromString.check(Schema.isInt()).pipe(
+  Schema.withDecodingDefaultKey(Effect.succeed("0"))
+)
+const textField = Schema.String.pipe(Schema.withDecodingDefaultKey(Effect.succeed("")))
+const leaseField = Schema.String.pipe(Schema.withDecodingDefaultKey(Effect.succeed("0")))
+const flagField = Schema.Boolean.pipe(Schema.withDecodingDefaultKey(Effect.succeed(false)))
+const arrayField = <S extends Schema.Constraint>(schema: S) =>
   Schema.Array(schema).pipe(Schema.withDecodingDefaultKey(Effect.succeed([])))
 
-const span = { key: text, range_end: Schema.optionalKey(Schema.String) }
+const rangeFields = { key: textField, range_end: Schema.optionalKey(Schema.String) }
 
-const RangeRequest = Schema.Struct({ ...span, revision: count, limit: count, keys_only: flag, serializable: flag })
-const PutRequest = Schema.Struct({ key: text, value: text, lease, prev_kv: flag })
-const DeleteRequest = Schema.Struct({ ...span, prev_kv: flag })
+const RangeRequest = Schema.Struct({
+  ...rangeFields,
+  revision: countField,
+  limit: countField,
+  keys_only: flagField,
+  serializable: flagField
+})
+const PutRequest = Schema.Struct({ key: textField, value: textField, lease: leaseField, prev_kv: flagField })
+const DeleteRequest = Schema.Struct({ ...rangeFields, prev_kv: flagField })
 const CompareRequest = Schema.Struct({
-  key: text,
+  key: textField,
   target: Schema.Literals(["VERSION", "CREATE", "MOD", "VALUE", "LEASE"]),
   result: Schema.Literals(["EQUAL", "NOT_EQUAL", "LESS", "GREATER"]),
-  version: count,
-  create_revision: count,
-  mod_revision: count,
-  value: text,
-  lease
+  version: countField,
+  create_revision: countField,
+  mod_revision: countField,
+  value: textField,
+  lease: leaseField
 })
 const StepRequest = Schema.Struct({
   request_range: Schema.optionalKey(RangeRequest),
@@ -34,16 +42,16 @@ const StepRequest = Schema.Struct({
   request_delete_range: Schema.optionalKey(DeleteRequest)
 })
 const TxnRequest = Schema.Struct({
-  compare: some(CompareRequest),
-  success: some(StepRequest),
-  failure: some(StepRequest)
+  compare: arrayField(CompareRequest),
+  success: arrayField(StepRequest),
+  failure: arrayField(StepRequest)
 })
 const WatchRequest = Schema.Struct({
-  create_request: Schema.Struct({ ...span, start_revision: count, prev_kv: flag })
+  create_request: Schema.Struct({ ...rangeFields, start_revision: countField, prev_kv: flagField })
 })
-const GrantRequest = Schema.Struct({ TTL: count })
-const LeaseIdRequest = Schema.Struct({ ID: lease })
-const CompactRequest = Schema.Struct({ revision: count })
+const GrantRequest = Schema.Struct({ TTL: countField })
+const LeaseIdRequest = Schema.Struct({ ID: leaseField })
+const CompactRequest = Schema.Struct({ revision: countField })
 
 /** An error response with its gRPC code. */
 export class ErrorResponse extends Error {
@@ -55,13 +63,13 @@ export class ErrorResponse extends Error {
   }
 }
 
-const compacted = () => new ErrorResponse(11, "etcdserver: mvcc: required revision has been compacted")
-const future = () => new ErrorResponse(11, "etcdserver: mvcc: required revision is a future revision")
-const noLease = () => new ErrorResponse(5, "etcdserver: requested lease not found")
+const compactedError = () => new ErrorResponse(11, "etcdserver: mvcc: required revision has been compacted")
+const futureRevisionError = () => new ErrorResponse(11, "etcdserver: mvcc: required revision is a future revision")
+const leaseNotFoundError = () => new ErrorResponse(5, "etcdserver: requested lease not found")
 export const noSpace = (): ErrorResponse => new ErrorResponse(8, "etcdserver: mvcc: database space exceeded")
 export const noLeader = (): ErrorResponse => new ErrorResponse(14, "etcdserver: no leader")
 
-const reading = <A>(schema: Schema.Codec<A, unknown>) => {
+const makeReader = <A>(schema: Schema.Codec<A, unknown>) => {
   const decode = Schema.decodeUnknownExit(schema)
   return (body: unknown): A => {
     const exit = decode(body)
@@ -70,14 +78,14 @@ const reading = <A>(schema: Schema.Codec<A, unknown>) => {
   }
 }
 
-const readRange = reading(RangeRequest)
-const readPut = reading(PutRequest)
-const readDelete = reading(DeleteRequest)
-const readTxn = reading(TxnRequest)
-const readGrant = reading(GrantRequest)
-const readLease = reading(LeaseIdRequest)
-const readCompact = reading(CompactRequest)
-const readWatch = reading(WatchRequest)
+const readRange = makeReader(RangeRequest)
+const readPut = makeReader(PutRequest)
+const readDelete = makeReader(DeleteRequest)
+const readTxn = makeReader(TxnRequest)
+const readGrant = makeReader(GrantRequest)
+const readLease = makeReader(LeaseIdRequest)
+const readCompact = makeReader(CompactRequest)
+const readWatch = makeReader(WatchRequest)
 
 // ---- keys and values on the wire
 
@@ -89,12 +97,12 @@ const toKey = (base64: string): string => {
 
 const fromKey = (key: string): string => toBase64(Uint8Array.from(key, (character) => character.charCodeAt(0)))
 
-const toSpan = (from: { readonly key: string; readonly range_end?: string }): KeyRange => {
-  if (from.key === "") throw new ErrorResponse(3, "etcdserver: key is not provided")
-  return { from: toKey(from.key), to: from.range_end === undefined ? undefined : toKey(from.range_end) }
+const toKeyRange = (request: { readonly key: string; readonly range_end?: string }): KeyRange => {
+  if (request.key === "") throw new ErrorResponse(3, "etcdserver: key is not provided")
+  return { from: toKey(request.key), to: request.range_end === undefined ? undefined : toKey(request.range_end) }
 }
 
-const entryOut = (entry: StoredKey, isKeyOnly = false) => ({
+const encodeEntry = (entry: StoredKey, isKeyOnly = false) => ({
   key: fromKey(entry.key),
   create_revision: String(entry.create),
   mod_revision: String(entry.mod),
@@ -110,35 +118,35 @@ export const headerOf = (store: Store) => ({
   raft_term: "2"
 })
 
-export const eventOut = ({ before, entry, key, revision }: KeyChange, previous: boolean) => ({
+export const eventOut = ({ before, entry, key, revision }: KeyChange, includePrevious: boolean) => ({
   ...(entry === undefined
     ? { type: "DELETE", kv: { key: fromKey(key), mod_revision: String(revision) } }
-    : { kv: entryOut(entry) }),
-  ...(previous && before !== undefined ? { prev_kv: entryOut(before) } : {})
+    : { kv: encodeEntry(entry) }),
+  ...(includePrevious && before !== undefined ? { prev_kv: encodeEntry(before) } : {})
 })
 
 // ---- requests
 
 const checkRevision = (store: Store, revision: number): void => {
-  if (revision > store.revision) throw future()
-  if (revision !== 0 && revision < store.compacted) throw compacted()
+  if (revision > store.revision) throw futureRevisionError()
+  if (revision !== 0 && revision < store.compacted) throw compactedError()
 }
 
 const range = (store: Store, request: typeof RangeRequest.Type) => {
   checkRevision(store, request.revision)
-  const found = store.range(toSpan(request), request.revision === 0 ? store.revision : request.revision)
-  const kvs = request.limit === 0 ? found : found.slice(0, request.limit)
+  const matches = store.range(toKeyRange(request), request.revision === 0 ? store.revision : request.revision)
+  const kvs = request.limit === 0 ? matches : matches.slice(0, request.limit)
   return {
     header: headerOf(store),
-    kvs: kvs.map((entry) => entryOut(entry, request.keys_only)),
-    more: kvs.length < found.length,
-    count: String(found.length)
+    kvs: kvs.map((entry) => encodeEntry(entry, request.keys_only)),
+    more: kvs.length < matches.length,
+    count: String(matches.length)
   }
 }
 
 const checkPut = (store: Store, request: typeof PutRequest.Type): void => {
-  toSpan(request)
-  if (request.lease !== "0" && !store.leases.has(request.lease)) throw noLease()
+  toKeyRange(request)
+  if (request.lease !== "0" && !store.leases.has(request.lease)) throw leaseNotFoundError()
 }
 
 const put = (store: Store, writer: KeyWriter, request: typeof PutRequest.Type) => {
@@ -146,21 +154,21 @@ const put = (store: Store, writer: KeyWriter, request: typeof PutRequest.Type) =
   const before = writer.put(toKey(request.key), request.value, request.lease)
   return {
     header: headerOf(store),
-    ...(request.prev_kv && before !== undefined ? { prev_kv: entryOut(before) } : {})
+    ...(request.prev_kv && before !== undefined ? { prev_kv: encodeEntry(before) } : {})
   }
 }
 
 const remove = (store: Store, writer: KeyWriter, request: typeof DeleteRequest.Type) => {
-  const found = store.range(toSpan(request))
-  for (const { key } of found) writer.remove(key)
+  const matches = store.range(toKeyRange(request))
+  for (const { key } of matches) writer.remove(key)
   return {
     header: headerOf(store),
-    deleted: String(found.length),
-    ...(request.prev_kv ? { prev_kvs: found.map((entry) => entryOut(entry)) } : {})
+    deleted: String(matches.length),
+    ...(request.prev_kv ? { prev_kvs: matches.map((entry) => encodeEntry(entry)) } : {})
   }
 }
 
-const isTrue = (store: Store, request: typeof CompareRequest.Type): boolean => {
+const isConditionMet = (store: Store, request: typeof CompareRequest.Type): boolean => {
   const entry = store.get(toKey(request.key))
   const order = compare(entry, request)
   if (order === undefined) return false
@@ -170,23 +178,25 @@ const isTrue = (store: Store, request: typeof CompareRequest.Type): boolean => {
 }
 
 const compare = (entry: StoredKey | undefined, request: typeof CompareRequest.Type): number | undefined => {
-  const by = <A extends number | bigint | string>(a: A, b: A): number => a < b ? -1 : a > b ? 1 : 0
-  if (request.target === "VERSION") return by(entry?.version ?? 0, request.version)
-  if (request.target === "CREATE") return by(entry?.create ?? 0, request.create_revision)
-  if (request.target === "MOD") return by(entry?.mod ?? 0, request.mod_revision)
-  if (request.target === "LEASE") return by(BigInt(entry?.lease ?? "0"), BigInt(request.lease))
-  return entry === undefined ? undefined : by(toKey(entry.value), toKey(request.value))
+  const compareValues = <A extends number | bigint | string>(a: A, b: A): number => a < b ? -1 : a > b ? 1 : 0
+  if (request.target === "VERSION") return compareValues(entry?.version ?? 0, request.version)
+  if (request.target === "CREATE") return compareValues(entry?.create ?? 0, request.create_revision)
+  if (request.target === "MOD") return compareValues(entry?.mod ?? 0, request.mod_revision)
+  if (request.target === "LEASE") return compareValues(BigInt(entry?.lease ?? "0"), BigInt(request.lease))
+  return entry === undefined ? undefined : compareValues(toKey(entry.value), toKey(request.value))
 }
 
-/** Rejects invalid transactions: with too many steps, or with a key that is written twice. */
+/** Rejects a transaction that has too many steps, or that writes a key twice. */
 const checkTxn = ({ compare, failure, success }: typeof TxnRequest.Type): void => {
   if (Math.max(compare.length, success.length, failure.length) > TXN_OPERATIONS_MAX) {
     throw new ErrorResponse(3, "etcdserver: too many operations in txn request")
   }
   for (const branch of [success, failure]) {
     const keys = branch.flatMap(({ request_put }) => request_put === undefined ? [] : [toKey(request_put.key)])
-    const deleted = branch.flatMap(({ request_delete_range: one }) => one === undefined ? [] : [toSpan(one)])
-    if (new Set(keys).size < keys.length || keys.some((key) => deleted.some((span) => isIn(span, key)))) {
+    const deleted = branch.flatMap(({ request_delete_range: deletion }) =>
+      deletion === undefined ? [] : [toKeyRange(deletion)]
+    )
+    if (new Set(keys).size < keys.length || keys.some((key) => deleted.some((keyRange) => isIn(keyRange, key)))) {
       throw new ErrorResponse(3, "etcdserver: duplicate key given in txn request")
     }
   }
@@ -194,13 +204,13 @@ const checkTxn = ({ compare, failure, success }: typeof TxnRequest.Type): void =
 
 const txn = (store: Store, request: typeof TxnRequest.Type) => {
   checkTxn(request)
-  const succeeded = request.compare.every((one) => isTrue(store, one))
+  const succeeded = request.compare.every((condition) => isConditionMet(store, condition))
   const steps = succeeded ? request.success : request.failure
-  // transactions are atomic, so every step is checked before the first one is executed
+  // Transactions are atomic, so every step is checked before the first step is executed.
   for (const step of steps) {
     if (step.request_put !== undefined) checkPut(store, step.request_put)
     if (step.request_range !== undefined) checkRevision(store, step.request_range.revision)
-    if (step.request_delete_range !== undefined) toSpan(step.request_delete_range)
+    if (step.request_delete_range !== undefined) toKeyRange(step.request_delete_range)
   }
   const responses = store.write((writer) =>
     steps.map((step) => ({
@@ -215,49 +225,49 @@ const txn = (store: Store, request: typeof TxnRequest.Type) => {
 }
 
 const timeToLive = (store: Store, id: string, nowMs: number) => {
-  const found = store.leases.get(id)
-  if (found === undefined) return { header: headerOf(store), ID: id, TTL: "-1" }
+  const lease = store.leases.get(id)
+  if (lease === undefined) return { header: headerOf(store), ID: id, TTL: "-1" }
   return {
     header: headerOf(store),
     ID: id,
-    TTL: String(Math.floor((found.endsAtMs - nowMs) / 1000)),
-    grantedTTL: String(found.ttlSeconds),
-    keys: [...found.keys].sort().map(fromKey)
+    TTL: String(Math.floor((lease.endsAtMs - nowMs) / 1000)),
+    grantedTTL: String(lease.ttlSeconds),
+    keys: [...lease.keys].sort().map(fromKey)
   }
 }
 
 const keepAlive = (store: Store, id: string, nowMs: number) => {
-  const found = store.leases.get(id)
-  if (found === undefined) return { result: { header: headerOf(store), ID: id } }
-  found.endsAtMs = nowMs + found.ttlSeconds * 1000
-  return { result: { header: headerOf(store), ID: id, TTL: String(found.ttlSeconds) } }
+  const lease = store.leases.get(id)
+  if (lease === undefined) return { result: { header: headerOf(store), ID: id } }
+  lease.endsAtMs = nowMs + lease.ttlSeconds * 1000
+  return { result: { header: headerOf(store), ID: id, TTL: String(lease.ttlSeconds) } }
 }
 
 const revoke = (store: Store, id: string) => {
-  const found = store.leases.get(id)
-  if (found === undefined) throw noLease()
-  store.revoke(found)
+  const lease = store.leases.get(id)
+  if (lease === undefined) throw leaseNotFoundError()
+  store.revoke(lease)
   return { header: headerOf(store) }
 }
 
 const compact = (store: Store, revision: number) => {
-  if (revision > store.revision) throw future()
-  if (revision <= store.compacted) throw compacted()
+  if (revision > store.revision) throw futureRevisionError()
+  if (revision <= store.compacted) throw compactedError()
   store.compact(revision)
   return { header: headerOf(store) }
 }
 
-/** Etcd's minimum with default settings. */
-const TTL_MIN = 2
-const TTL_MAX = 9_000_000_000
+/** The shortest lease, in seconds, that etcd grants with its default settings. */
+const MIN_TTL_SECONDS = 2
+const MAX_TTL_SECONDS = 9_000_000_000
 
 /** Etcd's default for `--max-txn-ops`. */
 const TXN_OPERATIONS_MAX = 128
 
-/** Etcd's default limit for requests. The JSON form is a third longer. */
+/** Etcd's default limit on the size of a request. The JSON form of a request is a third longer. */
 const REQUEST_BYTES_MAX = 1.5 * 1024 * 1024
 
-/** Executes one request, or throws a `Refusal`. */
+/** Executes one request, or throws an `ErrorResponse`. */
 export const serve = (store: Store, path: string, body: unknown, nowMs: number): unknown => {
   if (JSON.stringify(body).length * 3 / 4 > REQUEST_BYTES_MAX) {
     throw new ErrorResponse(3, "etcdserver: request is too large")
@@ -275,8 +285,8 @@ export const serve = (store: Store, path: string, body: unknown, nowMs: number):
       return compact(store, readCompact(body).revision)
     case "/v3/lease/grant": {
       const { TTL } = readGrant(body)
-      if (TTL > TTL_MAX) throw new ErrorResponse(11, "etcdserver: too large lease TTL")
-      const granted = store.grant(Math.max(TTL, TTL_MIN), nowMs)
+      if (TTL > MAX_TTL_SECONDS) throw new ErrorResponse(11, "etcdserver: too large lease TTL")
+      const granted = store.grant(Math.max(TTL, MIN_TTL_SECONDS), nowMs)
       return { header: headerOf(store), ID: granted.id, TTL: String(granted.ttlSeconds) }
     }
     case "/v3/lease/keepalive":
@@ -310,5 +320,5 @@ export interface WatchRange {
 export const toWatchRange = (store: Store, body: unknown): WatchRange => {
   const { create_request: request } = readWatch(body)
   const from = request.start_revision === 0 ? store.revision + 1 : request.start_revision
-  return { span: toSpan(request), from, previous: request.prev_kv }
+  return { span: toKeyRange(request), from, previous: request.prev_kv }
 }
