@@ -7,7 +7,7 @@ import { info, warn } from "../../src/util/log.ts"
 import { type Source, SourceError } from "./Source.ts"
 
 /** The timeout of a lookup. */
-const LOOK_MS = 5000
+const LOOKUP_TIMEOUT_MS = 5000
 /** The maximum number of addresses per source. */
 const MAX_ADDRESSES = 10_000
 
@@ -44,8 +44,11 @@ export const from = <const Makers extends ReadonlyArray<Source | Effect.Effect<S
   })
 
 const lookUpSource = (source: Source, state: SourceState): Effect.Effect<ReadonlyArray<string>> => {
-  const timeoutError = new SourceError({ source: source.name, detail: `no answer within ${LOOK_MS} ms` })
-  const timedLookup = Effect.timeoutOrElse(source.look, { duration: LOOK_MS, orElse: () => Effect.fail(timeoutError) })
+  const timeoutError = new SourceError({ source: source.name, detail: `no answer within ${LOOKUP_TIMEOUT_MS} ms` })
+  const timedLookup = Effect.timeoutOrElse(source.look, {
+    duration: LOOKUP_TIMEOUT_MS,
+    orElse: () => Effect.fail(timeoutError)
+  })
   return Effect.flatMap(Effect.exit(timedLookup), (exit) => {
     if (Exit.isSuccess(exit)) {
       const hasRecovered = state.failure !== undefined

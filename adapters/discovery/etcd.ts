@@ -30,7 +30,7 @@ const REVOKE_TIMEOUT_MS = 1000
  */
 export const etcd = (options: EtcdSourceOptions): Effect.Effect<Source, never, Scope.Scope | Self> =>
   Effect.matchEffect(make(reportOptions("Discover.etcd", Known.etcdSource, options)), {
-    onSuccess: (client) => on(client, options),
+    onSuccess: (client) => etcdWithClient(client, options),
     // Creating the client fails only if the options are invalid, which each lookup then reports.
     onFailure: (error) => Effect.succeed({ name: SOURCE_NAME, look: Effect.fail(toSourceError(error)) })
   })
@@ -40,7 +40,7 @@ const SOURCE_NAME = "Etcd"
 const toSourceError = ({ message }: EtcdError): SourceError => new SourceError({ source: SOURCE_NAME, detail: message })
 
 /** Like `etcd`, but uses an existing client. */
-export const on = (
+export const etcdWithClient = (
   client: EtcdClient,
   options: Pick<EtcdSourceOptions, "prefix"> = {}
 ): Effect.Effect<Source, never, Scope.Scope | Self> =>

@@ -9,7 +9,7 @@ import { TransportError } from "../../src/SwormError.ts"
 import { steadyMs } from "../../src/util/clocks.ts"
 import { DEFAULT_PORT, formatAddress, isLoopback, isWildcard, parseAddress } from "../websocket/address.ts"
 import { decode, encode, NONCE_BYTES } from "./lan/datagram.ts"
-import { choose, type Interface } from "./lan/interfaces.ts"
+import { chooseInterfaces, type Interface } from "./lan/interfaces.ts"
 import { Neighbours } from "./lan/neighbours.ts"
 import { DroppedDatagrams } from "./lan/droppedDatagrams.ts"
 import { open, type Sockets } from "./lan/sockets.ts"
@@ -77,7 +77,7 @@ export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source,
       // A node that listens only on loopback ignores other machines.
       if ((listensOnLoopback && !isLoopback(from.address)) || droppedDatagrams.isFlooded(from.address)) return
       const announcement = decode(bytes, self)
-      if (typeof announcement === "string") return droppedDatagrams.note(announcement, from.address)
+      if (typeof announcement === "string") return droppedDatagrams.record(announcement, from.address)
       if (neighbours.isOwn(announcement)) return
       if (neighbours.receive(announcement)) changed.openUnsafe()
       if (announcement.wantsReply) replyWanted.openUnsafe()
@@ -85,9 +85,9 @@ export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source,
 
     /** Returns the sockets, and reopens them first if the network interfaces have changed or failed. */
     const ensureSockets = async (): Promise<Sockets> => {
-      const chosen = choose(networkInterfaces(), options.interface, listensOnLoopback)
+      const chosen = chooseInterfaces(networkInterfaces(), options.interface, listensOnLoopback)
       const fingerprint = JSON.stringify(chosen)
-      if (sockets?.isWhole() === true && fingerprint === openedFingerprint) return sockets
+      if (sockets?.isHealthy() === true && fingerprint === openedFingerprint) return sockets
       sockets?.close()
       sockets = undefined
       if (typeof chosen === "string") throw new Error(chosen)
@@ -102,7 +102,7 @@ export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source,
         try {
           const { send } = await ensureSockets()
           const nonce = randomBytes(NONCE_BYTES).toString("hex")
-          const announcement = { wantsReply, nonce, cluster: self.cluster, heard: neighbours.announce(nonce) }
+          const announcement = { wantsReply, nonce, cluster: self.cluster, receivedNonces: neighbours.announce(nonce) }
           send((networkInterface) => encode({ ...announcement, address: addressAt(networkInterface) }, self))
           failure = undefined
         } catch (error) {

@@ -10,8 +10,8 @@ import { EtcdClient } from "./EtcdClient.ts"
 import type { EtcdError } from "./EtcdError.ts"
 import type { Call, Gateway, GatewayFailure } from "./gateway.ts"
 import {
+  encodeEvent,
   ErrorResponse,
-  eventOut,
   headerOf,
   needsLeader,
   needsSpace,
@@ -21,7 +21,7 @@ import {
   toWatchRange
 } from "./memory/serve.ts"
 import { Store } from "./memory/Store.ts"
-import { isOpen, Users } from "./memory/Users.ts"
+import { needsNoLogin, Users } from "./memory/Users.ts"
 
 /** Faults that can be injected. */
 export type Fault =
@@ -114,7 +114,7 @@ const connectionBroken: GatewayFailure = {
 /** An open connection of a watch. */
 interface OpenWatch {
   readonly wake: Latch.Latch
-  isCut: boolean
+  isBroken: boolean
   /** Whether a progress message is to be sent. */
   isProgressDue: boolean
 }
@@ -148,7 +148,7 @@ class MemoryServer {
   }
 
   disconnect(): void {
-    for (const connection of this.#connections) connection.isCut = true
+    for (const connection of this.#connections) connection.isBroken = true
     this.#wakeWatches()
   }
 
@@ -190,7 +190,7 @@ class MemoryServer {
       const execute = catchingErrors(() => {
         if (fault === "noLeader" && requiresLeader) throw noLeader()
         if (path === "/v3/auth/authenticate") return this.users.authenticate(jsonBody)
-        if (!isOpen(path)) this.users.check(headers["authorization"])
+        if (!needsNoLogin(path)) this.users.check(headers["authorization"])
         if (fault === "full" && needsSpace(path, jsonBody)) throw noSpace()
         return serve(this.#store, path, jsonBody, nowMs)
       })
@@ -224,7 +224,7 @@ class MemoryServer {
   #watch(target: Required<Where>, call: Call): Stream.Stream<unknown, GatewayFailure> {
     return Stream.callback<unknown, GatewayFailure>((queue) =>
       Effect.gen({ self: this }, function* () {
-        const connection: OpenWatch = { wake: Latch.makeUnsafe(), isCut: false, isProgressDue: false }
+        const connection: OpenWatch = { wake: Latch.makeUnsafe(), isBroken: false, isProgressDue: false }
         yield* Effect.acquireRelease(
           Effect.sync(() => this.#connections.add(connection)),
           () => Effect.sync(() => this.#connections.delete(connection))
@@ -244,10 +244,10 @@ class MemoryServer {
             yield* send({ canceled: true, compact_revision: String(this.#store.compacted) })
             return yield* Queue.end(queue)
           }
-          const changes = this.#store.changes(watchRange.span, nextRevision)
+          const changes = this.#store.changes(watchRange.keyRange, nextRevision)
           nextRevision = Math.max(nextRevision, this.#store.revision + 1)
           if (changes.length > 0) {
-            yield* send({ events: changes.map((change) => eventOut(change, watchRange.previous)) })
+            yield* send({ events: changes.map((change) => encodeEvent(change, watchRange.previous)) })
           } else if (connection.isProgressDue) yield* send({})
           connection.isProgressDue = false
           yield* connection.wake.await
@@ -261,8 +261,8 @@ class MemoryServer {
     return Effect.gen({ self: this }, function* () {
       while (true) {
         const fault = this.#faultAt(target)
-        if (connection.isCut || fault === "unreachable") {
-          return yield* Effect.fail(connection.isCut ? connectionBroken : connectionRefused)
+        if (connection.isBroken || fault === "unreachable") {
+          return yield* Effect.fail(connection.isBroken ? connectionBroken : connectionRefused)
         }
         if (fault === "noLeader") return yield* Effect.fail(noLeader().failure)
         if (fault !== "silent") return

@@ -157,13 +157,13 @@ export const decodeWatch: Decode<WatchMessage> = makeDecoder(WatchResponse, (mes
 type Result = T.RangeResult | T.PutResult | T.DeleteResult
 
 /** The results of a transaction's steps. */
-export interface TransactionAnswer {
+export interface TransactionResponse {
   readonly succeeded: boolean
   readonly revision: number
   readonly results: ReadonlyArray<Result>
 }
 
-export const decodeTxn: Decode<TransactionAnswer> = makeDecoder(TxnResponse, ({ header, responses, succeeded }) => ({
+export const decodeTxn: Decode<TransactionResponse> = makeDecoder(TxnResponse, ({ header, responses, succeeded }) => ({
   succeeded,
   revision: header.revision,
   results: responses.flatMap(({ response_delete_range, response_put, response_range }): Array<Result> => {

@@ -75,7 +75,7 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
       })
       return Effect.flatMap(
         response,
-        (kept) => kept.ttlSeconds > 0 ? Effect.succeed(kept) : failLeaseNotFound(operation)
+        (renewed) => renewed.ttlSeconds > 0 ? Effect.succeed(renewed) : failLeaseNotFound(operation)
       )
     },
     revoke: (lease) =>
@@ -127,7 +127,7 @@ const statusRequest = (endpoint: () => string): Request<T.Status> => ({
 const kindOf = (operation: T.Operation): string =>
   "range" in operation ? "range" : "put" in operation ? "put" : "delete"
 
-const kindOfResult = (result: M.TransactionAnswer["results"][number]): string =>
+const kindOfResult = (result: M.TransactionResponse["results"][number]): string =>
   "kvs" in result ? "range" : "deleted" in result ? "delete" : "put"
 
 const txn = <Success extends ReadonlyArray<T.Operation>, Failure extends ReadonlyArray<T.Operation>>(

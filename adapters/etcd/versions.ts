@@ -17,7 +17,7 @@ const FIRST_FIXED_VERSIONS: ReadonlyArray<readonly [major: number, minor: number
 ]
 
 /** Whether a version is free of the bugs above. Later release lines never had them. */
-export const isSound = (version: string): boolean => {
+export const isSafeVersion = (version: string): boolean => {
   const [major = 0, minor = 0, patch = 0] = version.split(/[.-]/).map(Number)
   const fixedVersion = FIRST_FIXED_VERSIONS.find(([fixedMajor, fixedMinor]) =>
     fixedMajor === major && fixedMinor === minor
@@ -34,7 +34,7 @@ export const versionCheck = ({ status, statuses }: EtcdClient): Effect.Effect<vo
     readStatuses,
     (endpointStatuses) =>
       Effect.forEach(endpointStatuses, ({ endpoint, version }) => {
-        if (isSound(version) || warnedVersions.has(version)) return Effect.void
+        if (isSafeVersion(version) || warnedVersions.has(version)) return Effect.void
         warnedVersions.add(version)
         return warn(
           `Etcd ${version} at ${endpoint} may let two copies of a name run after one of its members was held up. ` +

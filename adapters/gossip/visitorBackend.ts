@@ -20,7 +20,7 @@ import { steadyMs } from "../../src/util/clocks.ts"
 import { Ticker } from "../../src/util/ticking.ts"
 import { publish } from "../../src/util/publish.ts"
 import { makeDial } from "./membership/dialling.ts"
-import { drive } from "./replication/antiEntropy.ts"
+import { runAntiEntropy } from "./replication/antiEntropy.ts"
 import { decodeSwim } from "./frames.ts"
 import * as Joiner from "./joining/join.ts"
 import type { GossipMembers } from "./membership/members.ts"
@@ -33,7 +33,7 @@ import { Replication } from "./replication/replication.ts"
  */
 const UNLISTED_ROUNDS = 3
 
-export const makeVisitorsBackend = Effect.fnUntraced(function* (
+export const makeVisitorBackend = Effect.fnUntraced(function* (
   events: EngineEvents,
   options: ResolvedGossipOptions
 ): Effect.fn.Return<Backend, never, Node | Transport | Discovery | Scope.Scope> {
@@ -70,7 +70,7 @@ export const makeVisitorsBackend = Effect.fnUntraced(function* (
     members,
     sections: replication,
     begin: Effect.andThen(
-      drive(ticker, replication, transport, options, dropSectionsOfUnknownNodes, () => false),
+      runAntiEntropy(ticker, replication, transport, options, dropSectionsOfUnknownNodes, () => false),
       Effect.asVoid(Effect.forkScoped(Joiner.join(members, replication, { ...options, expect: Infinity }, true)))
     )
   }
@@ -151,7 +151,7 @@ const makeMembers = Effect.fnUntraced(function* (
     member: (memberId) => knownMembers.get(memberId),
     everyone: () => [...knownMembers.values()],
     isGone: hasEnded,
-    awaited: () => [],
+    retainedIds: () => [],
     isKnown: () => true,
     isAccepted: () => true,
     isOutside: () => false,
@@ -175,7 +175,7 @@ const makeMembers = Effect.fnUntraced(function* (
       now,
       redialIntervalMs: options.redialIntervalMs,
       members: () => [...knownMembers.values()],
-      connected: () => {}
+      onConnectedPeer: () => {}
     }),
     discoveryChanged: discovery.changed
   }

@@ -15,21 +15,21 @@ import {
 import type { OpenSockets } from "./openSockets.ts"
 import { proveEach } from "./secrets.ts"
 import { startTimeout } from "./timers.ts"
-import { asVisitor, type Credentials, visitorBy } from "./visitors.ts"
+import { asVisitor, type Credentials, visitorForProof } from "./visitors.ts"
 
 /** The parts of the transport that the acceptor uses. */
-export interface AcceptContext extends Pick<Credentials, "admitted" | "secrets"> {
+export interface AcceptContext extends Pick<Credentials, "visitorKinds" | "secrets"> {
   readonly handshakeTimeoutMs: number
   /** Creates this node's hello, with a fresh nonce. */
   readonly hello: () => Hello
-  readonly refusesOtherRun: (remoteHello: Pick<Peer, "id" | "boot">) => string | undefined
-  readonly hasNoRoom: (peer: Peer) => string | undefined
+  readonly otherRunRejection: (remoteHello: Pick<Peer, "id" | "boot">) => string | undefined
+  readonly capacityRejection: (peer: Peer) => string | undefined
   readonly isDuplicate: (remoteHello: Pick<Peer, "id" | "boot">) => boolean
   readonly sockets: OpenSockets
   /** Logs the reason, sends it to the other side, and closes the socket. */
-  readonly refuse: (socket: WebSocket, from: string, detail: string) => void
+  readonly reject: (socket: WebSocket, from: string, detail: string) => void
   /** Logs that the other side has rejected this node. */
-  readonly refused: (from: string, reason: string) => void
+  readonly onRejected: (from: string, reason: string) => void
   readonly adopt: (peer: Peer, socket: WebSocket, version: number) => void
 }
 
@@ -37,21 +37,21 @@ export const greetDialler = (socket: WebSocket, from: string, node: AcceptContex
   const reject = (detail: string): void => {
     clearTimeout(timer)
     socket.off("message", onMessage).off("close", onClose)
-    node.refuse(socket, from, detail)
+    node.reject(socket, from, detail)
   }
   const timer = startTimeout(node.handshakeTimeoutMs, () => reject("no handshake in time"))
   const onClose = (code: number, reason: Buffer): void => {
     clearTimeout(timer)
-    if (code === Code.refused) node.refused(from, reasonOf(code, reason))
+    if (code === Code.refused) node.onRejected(from, reasonOf(code, reason))
   }
   socket.on("close", onClose)
   const localHello = node.hello()
   const secretsFor = ({ visitors }: Hello): ReadonlyArray<string> =>
-    visitors === true ? node.admitted.flatMap(({ secrets }) => secrets) : node.secrets
+    visitors === true ? node.visitorKinds.flatMap(({ secrets }) => secrets) : node.secrets
   /** Returns the authenticated dialler, or `undefined` if its proof is invalid. */
   const authenticate = (dialler: Hello, proof: string): Peer | undefined => {
     if (dialler.visitors === true) {
-      const visitor = visitorBy(proof, node.admitted, dialler, localHello)
+      const visitor = visitorForProof(proof, node.visitorKinds, dialler, localHello)
       return visitor === undefined ? undefined : asVisitor(visitor, dialler)
     }
     const { address, boot, id } = dialler
@@ -60,7 +60,7 @@ export const greetDialler = (socket: WebSocket, from: string, node: AcceptContex
       : undefined
   }
   let remoteHello: Hello | undefined
-  const onMessage = node.sockets.guarded(socket, (data) => {
+  const onMessage = node.sockets.guardHandler(socket, (data) => {
     const text = helloText(data)
     if (remoteHello === undefined) {
       const parsed = readHello(text)
@@ -84,7 +84,7 @@ export const greetDialler = (socket: WebSocket, from: string, node: AcceptContex
     if (peer === undefined) {
       return reject(authenticationError([text], secretsFor(remoteHello), "dialler", localHello, remoteHello))
     }
-    const rejection = node.refusesOtherRun(peer) ?? node.hasNoRoom(peer)
+    const rejection = node.otherRunRejection(peer) ?? node.capacityRejection(peer)
     if (rejection !== undefined) return reject(rejection)
     if (node.isDuplicate(peer)) return socket.close(Code.duplicate, "connected already")
     socket.off("message", onMessage)

@@ -38,8 +38,8 @@ export class Heartbeats {
   }
 
   /** Starts to monitor a new connection. On an idle connection, the side that has dialled pings first. */
-  begin(socket: Connection["socket"], dialledHere: boolean): Pulse {
-    const pulse = new Pulse(this.#timeoutMs, this.#intervalMs, performance.now(), dialledHere)
+  begin(socket: Connection["socket"], isOutgoing: boolean): Pulse {
+    const pulse = new Pulse(this.#timeoutMs, this.#intervalMs, performance.now(), isOutgoing)
     socket.on("ping", (data) => pulse.onPing(String(data)))
     socket.on("pong", (data) => pulse.onPong(String(data)))
     return pulse

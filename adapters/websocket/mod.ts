@@ -22,7 +22,7 @@ import { isBlank, type Secret, secretsOf } from "./secrets.ts"
 import { listen } from "./server.ts"
 import { signing } from "./signing.ts"
 import { type Tls, watchTls } from "./tls.ts"
-import { admittedOf, type VisitorOptions } from "./visitors.ts"
+import { resolveVisitorKinds, type VisitorOptions } from "./visitors.ts"
 import { WebSockets } from "./WebSockets.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
@@ -130,15 +130,15 @@ const make = Effect.fnUntraced(function* (
       "The secret of this node is blank, which anybody can guess: check the file or variable that it comes from"
     )
   }
-  const admitted = admittedOf(options.visitors ?? {}, secrets)
-  if (admitted instanceof TransportError) return yield* admitted
+  const visitorKinds = resolveVisitorKinds(options.visitors ?? {}, secrets)
+  if (visitorKinds instanceof TransportError) return yield* visitorKinds
   const isVisitor = options.visitor === true
   if (isVisitor && typeof options.listen === "string") return yield* visitorListenError(options.listen)
   const listenAddress = isVisitor || options.listen === false
     ? undefined
     : yield* checkListenAddress(options.listen ?? variable("SWORM_LISTEN") ?? `127.0.0.1:${DEFAULT_PORT}`, secrets)
   const limits = {
-    trust: options.tls === undefined ? undefined : yield* watchTls(options.tls),
+    getTls: options.tls === undefined ? undefined : yield* watchTls(options.tls),
     maxFrameBytes: options.maxFrameBytes ?? 1024 * 1024,
     maxBufferedBytes: options.maxBufferedBytes ?? 64 * 1024 * 1024,
     maxConnections: options.maxConnections ?? 1024,
@@ -162,7 +162,7 @@ const make = Effect.fnUntraced(function* (
   const sockets = new WebSockets(
     node,
     address,
-    { secrets, admitted, isVisitor },
+    { secrets, visitorKinds, isVisitor },
     limits,
     yield* Effect.context<never>()
   )

@@ -55,24 +55,24 @@ export class OpenSockets {
     }
   }
 
-  authenticated(socket: WebSocket): void {
+  markAuthenticated(socket: WebSocket): void {
     this.#unauthenticated.delete(socket)
   }
 
   /** Wraps the handler for an unauthenticated peer's messages, so that an exception closes only this connection. */
-  guarded(socket: WebSocket, handler: (data: unknown) => void): (data: unknown) => void {
+  guardHandler(socket: WebSocket, handler: (data: unknown) => void): (data: unknown) => void {
     return (data) => {
       try {
         handler(data)
       } catch (error) {
-        this.#rejectionLog.note("handshake", `The handshake with a node failed unexpectedly: ${String(error)}`)
+        this.#rejectionLog.record("handshake", `The handshake with a node failed unexpectedly: ${String(error)}`)
         socket.terminate()
       }
     }
   }
 
   /** Sends the reason to the other side, and closes the socket. */
-  refuse(socket: WebSocket, detail: string): void {
+  reject(socket: WebSocket, detail: string): void {
     closeSocket(socket, Code.refused, detail)
     startTimeout(this.#limits.handshakeTimeoutMs, () => socket.terminate())
   }

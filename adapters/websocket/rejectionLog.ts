@@ -13,7 +13,7 @@ const rejectedCounter = Metric.counter("sworm_transport_rejected", {
   description: "Connections and frames refused because the other side broke the protocol or did not prove itself"
 })
 
-export type Kind = "handshake" | "frame" | "connection"
+export type RejectionKind = "handshake" | "frame" | "connection"
 
 export class RejectionLog {
   readonly #context: Context.Context<never>
@@ -21,13 +21,13 @@ export class RejectionLog {
   readonly #limitByKind = new RateLimit(KIND_LOG_INTERVAL_MS, () => performance.now())
   readonly #limitByCause = new RateLimit(CAUSE_LOG_INTERVAL_MS, () => performance.now())
   /** The number of lines of each kind that were suppressed since the last logged line. */
-  readonly #suppressedLines: Record<Kind, number> = { handshake: 0, frame: 0, connection: 0 }
+  readonly #suppressedLines: Record<RejectionKind, number> = { handshake: 0, frame: 0, connection: 0 }
 
   constructor(context: Context.Context<never>) {
     this.#context = context
   }
 
-  note(kind: Kind, text: string): void {
+  record(kind: RejectionKind, text: string): void {
     const countRejection = Metric.update(Metric.withAttributes(rejectedCounter, { kind }), 1)
     const suppressedLines = this.#suppressedLines[kind]
     const isDue = this.#isDue(kind, text)
@@ -37,7 +37,7 @@ export class RejectionLog {
     )
   }
 
-  #isDue(kind: Kind, text: string): boolean {
+  #isDue(kind: RejectionKind, text: string): boolean {
     return this.#limitByCause.isDue(text) && this.#limitByKind.take(kind) && this.#limitByCause.take(text)
   }
 }

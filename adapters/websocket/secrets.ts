@@ -54,7 +54,7 @@ export const proveEach = (secrets: ReadonlyArray<string>, dialler: Hello, accept
   secrets.toReversed().map((secret) => prove(secret, "acceptor", dialler, acceptor))
 
 /** Returns the first of the dialler's secrets that the acceptor has also proved. */
-export const common = (
+export const findSharedSecret = (
   secrets: ReadonlyArray<string>,
   proofs: ReadonlyArray<unknown>,
   dialler: Hello,

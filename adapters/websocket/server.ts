@@ -6,10 +6,10 @@ import { type WebSocket, WebSocketServer } from "ws"
 import type { TransportError } from "../../src/SwormError.ts"
 import type { Address } from "./address.ts"
 import { BATCH_BYTES } from "./connection.ts"
-import { makeFront } from "./tlsFront.ts"
+import { makeTlsFront } from "./tlsFront.ts"
 import { openPort } from "./listening.ts"
 import { startTimeout } from "./timers.ts"
-import type { Trust } from "./tls.ts"
+import type { GetTls } from "./tls.ts"
 import { withClosingClock } from "../../src/util/closingClock.ts"
 
 export interface Server {
@@ -34,7 +34,7 @@ interface ServerLimits {
   readonly maxFrameBytes: number
   readonly maxConnections: number
   readonly handshakeTimeoutMs: number
-  readonly trust: Trust | undefined
+  readonly getTls: GetTls | undefined
 }
 
 export const listen = (
@@ -43,9 +43,9 @@ export const listen = (
 ): Effect.Effect<Server, TransportError, Scope.Scope> =>
   Effect.suspend(() => {
     const httpServer = createServer((_, response) => response.writeHead(426).end())
-    const { distrust, server } = limits.trust === undefined
-      ? { distrust: () => undefined, server: httpServer }
-      : makeFront(httpServer, limits.trust)
+    const { tlsProblemOf, server } = limits.getTls === undefined
+      ? { tlsProblemOf: () => undefined, server: httpServer }
+      : makeTlsFront(httpServer, limits.getTls)
     const closeServer = Effect.callback<void>((resume) => {
       server.close(() => resume(Effect.void))
     }).pipe(Effect.timeoutOrElse({ duration: 500, orElse: () => Effect.sync(() => httpServer.closeAllConnections()) }))
@@ -68,7 +68,7 @@ export const listen = (
             httpServer.on("upgrade", (request, socket, head) => {
               markUpgraded(request.socket)
               const from = request.socket.remoteAddress?.replace(/^::ffff:/, "") ?? "an unknown address"
-              const tlsProblem = distrust(request.socket)
+              const tlsProblem = tlsProblemOf(request.socket)
               webSocketServer.handleUpgrade(request, socket, head, (socket) => onSocket(socket, from, tlsProblem))
             })
           }

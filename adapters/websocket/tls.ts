@@ -59,7 +59,7 @@ export interface CheckedTls {
   readonly name: string
   readonly optional: boolean
   /** The validity period of the certificate that expires first in the chain. */
-  readonly ends: Period
+  readonly firstExpiring: Period
   /** When the authorities in `ca` expire, in ascending order. */
   readonly caUntilMs: ReadonlyArray<number>
 }
@@ -67,7 +67,7 @@ export interface CheckedTls {
 /**
  * Returns the current TLS settings. Each new connection calls this function, so that it uses the latest certificates.
  */
-export type Trust = () => CheckedTls
+export type GetTls = () => CheckedTls
 
 const secondsLeftGauge = Metric.gauge("sworm_certificate_seconds_left", {
   description: "Time until the certificate of this node expires; below 0, other nodes refuse it"
@@ -83,7 +83,7 @@ const certificatesIn = (text: string): ReadonlyArray<X509Certificate> =>
   )
 
 /** Whether a certificate is valid for a DNS name. Only the subject alternative names count, not the subject. */
-export const isFor = (name: string, subjectaltname: string | undefined): boolean =>
+export const isValidForName = (name: string, subjectaltname: string | undefined): boolean =>
   subjectaltname !== undefined &&
   checkServerIdentity(name, { subject: { CN: "" }, subjectaltname } as PeerCertificate) === undefined
 
@@ -98,7 +98,7 @@ const REQUIRED_PURPOSES = ["06082b06010505070301", "06082b06010505070302"].map((
  * Whether a certificate is valid for both the dialler and the acceptor. Not every runtime exposes its purposes, so the
  * DER bytes are searched.
  */
-export const isForBothSides = (der: Uint8Array): boolean => {
+export const isValidForBothRoles = (der: Uint8Array): boolean => {
   const bytes = Buffer.from(der)
   return !bytes.includes(EXTENDED_KEY_USAGE) || REQUIRED_PURPOSES.every((purpose) => bytes.includes(purpose))
 }
@@ -129,11 +129,11 @@ export const check = ({ ca, cert, key, name, optional = false }: Tls, nowMs: num
   if (leaf === undefined) return `"cert" holds no certificate`
   if (authorities.length === 0) return `"ca" holds no certificate`
   if (!leaf.checkPrivateKey(privateKey)) return `"key" is not the key of "cert": give both from the same renewal`
-  if (!isFor(name, leaf.subjectAltName)) {
+  if (!isValidForName(name, leaf.subjectAltName)) {
     const names = leaf.subjectAltName ?? "no DNS name"
     return `the certificate is not for "${name}", but for ${asLine(names)}: issue it with that DNS name, or set "name"`
   }
-  if (!isForBothSides(leaf.raw)) {
+  if (!isValidForBothRoles(leaf.raw)) {
     return "a node dials and is dialled: issue the certificate with extendedKeyUsage=serverAuth,clientAuth"
   }
   const { untilMs } = periodOf(leaf)
@@ -149,7 +149,7 @@ export const check = ({ ca, cert, key, name, optional = false }: Tls, nowMs: num
     key: secretKey,
     name,
     optional,
-    ends: firstToExpire(leaf, chain.slice(1), authorities),
+    firstExpiring: firstToExpire(leaf, chain.slice(1), authorities),
     caUntilMs: authorities.map((authority) => periodOf(authority).untilMs).sort((a, b) => a - b)
   }
 }
@@ -174,7 +174,7 @@ export const expiryWarning = ({ fromMs, isCa, untilMs }: Period, nowMs: number):
  */
 export const watchTls = (
   source: Tls | Effect.Effect<Tls, unknown>
-): Effect.Effect<Trust, TransportError, Scope.Scope> =>
+): Effect.Effect<GetTls, TransportError, Scope.Scope> =>
   Effect.gen(function* () {
     const load = (Effect.isEffect(source) ? source : Effect.succeed(source)).pipe(
       Effect.timeout(LOAD_TIMEOUT),
@@ -193,12 +193,14 @@ export const watchTls = (
       if (typeof next !== "string" && !isSameTls(next, current)) {
         current = next
         yield* info(
-          `The certificate of this node was renewed: it is valid until ${new Date(next.ends.untilMs).toISOString()}`
+          `The certificate of this node was renewed: it is valid until ${
+            new Date(next.firstExpiring.untilMs).toISOString()
+          }`
         )
       }
       const now = yield* Clock.currentTimeMillis
-      yield* Metric.update(secondsLeftGauge, Math.floor((current.ends.untilMs - now) / 1000))
-      const expiryMessage = expiryWarning(current.ends, now) ?? ""
+      yield* Metric.update(secondsLeftGauge, Math.floor((current.firstExpiring.untilMs - now) / 1000))
+      const expiryMessage = expiryWarning(current.firstExpiring, now) ?? ""
       if (expiryMessage !== "" && expiryMessage !== lastLogged.expiry) yield* warn(expiryMessage)
       // Fixed settings can fail only by expiring, which has been logged above.
       if (problem !== "" && problem !== lastLogged.problem && Effect.isEffect(source)) {

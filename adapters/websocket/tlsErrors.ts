@@ -4,11 +4,11 @@
  */
 import type { DetailedPeerCertificate, PeerCertificate } from "node:tls"
 import type { Role } from "./handshake.ts"
-import { type CheckedTls, isFor, isForBothSides } from "./tls.ts"
+import { type CheckedTls, isValidForBothRoles, isValidForName } from "./tls.ts"
 
 const roleAdjectives: Record<Role, string> = { dialler: "dialling", acceptor: "dialled" }
 
-export const oneHasNoTls = (role: Role): string =>
+export const missingTlsMessage = (role: Role): string =>
   `the ${roleAdjectives[role]} node has no TLS, the other has: set tls on both`
 
 const wrongNameMessage = (role: Role, name: string): string =>
@@ -32,7 +32,7 @@ const explainErrorCode = (role: Role, code: string, expired: ExpiredPart): strin
 }
 
 /** Explains what is wrong with the dialler's certificate, or returns `undefined` if the certificate is acceptable. */
-export const distrustsDialler = (
+export const diallerTlsProblem = (
   { caUntilMs, name }: Pick<CheckedTls, "caUntilMs" | "name">,
   { authorizationError, authorized, certificate }: {
     readonly authorized: boolean
@@ -47,11 +47,11 @@ export const distrustsDialler = (
     const hasCaExpired = Date.parse(certificate.valid_to ?? "") > Date.now() && guessExpiredPart(caUntilMs) !== "own"
     return explainErrorCode(
       "dialler",
-      isForBothSides(certificate.raw) ? code : "INVALID_PURPOSE",
+      isValidForBothRoles(certificate.raw) ? code : "INVALID_PURPOSE",
       hasCaExpired ? "ca" : "own"
     )
   }
-  return isFor(name, certificate.subjectaltname) ? undefined : wrongNameMessage("dialler", name)
+  return isValidForName(name, certificate.subjectaltname) ? undefined : wrongNameMessage("dialler", name)
 }
 
 /**
@@ -67,12 +67,12 @@ const guessExpiredPart = (caUntilMs: ReadonlyArray<number>): ExpiredPart => {
  * Explains what is wrong with the acceptor's certificate after a failed TLS connection, or returns `undefined` if the
  * failure has another cause.
  */
-export const distrustsAcceptor = (
+export const acceptorTlsProblem = (
   { caUntilMs, name }: Pick<CheckedTls, "caUntilMs" | "name">,
   error: Error
 ): string | undefined => {
   const code = String((error as { readonly code?: unknown }).code ?? "")
-  if (/wrong.version.number/i.test(error.message)) return oneHasNoTls("acceptor")
+  if (/wrong.version.number/i.test(error.message)) return missingTlsMessage("acceptor")
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return wrongNameMessage("acceptor", name)
   return /CERT|SIGNATURE|INVALID_PURPOSE/.test(code)
     ? explainErrorCode("acceptor", code, guessExpiredPart(caUntilMs))

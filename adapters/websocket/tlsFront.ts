@@ -6,19 +6,19 @@ import { Buffer } from "node:buffer"
 import type { Server as HttpServer } from "node:http"
 import { createServer, type Server } from "node:net"
 import { createSecureContext, createServer as createTlsServer, type Server as TlsServer } from "node:tls"
-import { distrustsDialler, oneHasNoTls } from "./tlsErrors.ts"
-import { type CheckedTls, PARTIAL_CHAIN, type Trust } from "./tls.ts"
+import { diallerTlsProblem, missingTlsMessage } from "./tlsErrors.ts"
+import { type CheckedTls, type GetTls, PARTIAL_CHAIN } from "./tls.ts"
 
 /** The first byte of every TLS connection, which is the record type of a handshake. */
 const TLS_HANDSHAKE_RECORD = 0x16
 
-export interface Front {
+export interface TlsFront {
   readonly server: Server
   /** Explains why the peer on a socket can't be trusted, or returns `undefined` if the peer is trusted. */
-  readonly distrust: (socket: object) => string | undefined
+  readonly tlsProblemOf: (socket: object) => string | undefined
 }
 
-export const makeFront = (httpServer: HttpServer, trust: Trust): Front => {
+export const makeTlsFront = (httpServer: HttpServer, getTls: GetTls): TlsFront => {
   const tlsProblems = new WeakMap<object, string | undefined>()
   // This function creates a TLS server that doesn't listen itself. Each renewed certificate gets a new server, because
   // not all runtimes can replace the certificate of a listening server.
@@ -38,11 +38,11 @@ export const makeFront = (httpServer: HttpServer, trust: Trust): Front => {
     return createTlsServer(options, (socket) => {
       const { authorizationError, authorized } = socket
       const certificate = socket.getPeerCertificate()
-      tlsProblems.set(socket, distrustsDialler(tls, { authorized, authorizationError, certificate }))
+      tlsProblems.set(socket, diallerTlsProblem(tls, { authorized, authorizationError, certificate }))
       httpServer.emit("connection", socket)
     })
   }
-  let currentTls = trust()
+  let currentTls = getTls()
   let tlsServer = makeTlsServer(currentTls)
   const server = createServer((socket) => {
     socket.on("error", () => socket.destroy())
@@ -51,8 +51,8 @@ export const makeFront = (httpServer: HttpServer, trust: Trust): Front => {
       if (firstChunk === null) return socket.destroy()
       socket.unshift(firstChunk)
       if (firstChunk[0] !== TLS_HANDSHAKE_RECORD) return httpServer.emit("connection", socket)
-      if (currentTls !== trust()) {
-        currentTls = trust()
+      if (currentTls !== getTls()) {
+        currentTls = getTls()
         tlsServer = makeTlsServer(currentTls)
       }
       tlsServer.emit("connection", socket)
@@ -60,9 +60,9 @@ export const makeFront = (httpServer: HttpServer, trust: Trust): Front => {
   })
   return {
     server,
-    distrust: (socket) => {
+    tlsProblemOf: (socket) => {
       if (tlsProblems.has(socket)) return tlsProblems.get(socket)
-      return trust().optional ? undefined : oneHasNoTls("dialler")
+      return getTls().optional ? undefined : missingTlsMessage("dialler")
     }
   }
 }

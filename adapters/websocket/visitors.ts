@@ -21,7 +21,7 @@ export interface VisitorOptions {
 /** The secrets of this node, and of the visitors that it admits. */
 export interface Credentials {
   readonly secrets: ReadonlyArray<string>
-  readonly admitted: ReadonlyArray<VisitorKind>
+  readonly visitorKinds: ReadonlyArray<VisitorKind>
   /** Whether this node is a visitor. */
   readonly isVisitor: boolean
 }
@@ -39,11 +39,11 @@ const MAX_SECRETS = 32
 const trustedVisitor: Visitor = { name: "", may: "call" }
 
 /** Returns all kinds of visitors that this node admits, including visitors that use the members' secret. */
-export const admittedOf = (
+export const resolveVisitorKinds = (
   optionsByName: Readonly<Record<string, VisitorOptions>>,
   memberSecrets: ReadonlyArray<string>
 ): ReadonlyArray<VisitorKind> | TransportError => {
-  const admitted: Array<VisitorKind> = [{ visitor: trustedVisitor, secrets: memberSecrets }]
+  const visitorKinds: Array<VisitorKind> = [{ visitor: trustedVisitor, secrets: memberSecrets }]
   const usedSecrets = new Set(memberSecrets)
   let secretCount = 0
   const configError = (name: string, detail: string): TransportError =>
@@ -60,9 +60,9 @@ export const admittedOf = (
       }
       usedSecrets.add(visitorSecret)
     }
-    admitted.push({ visitor: { name, may }, secrets })
+    visitorKinds.push({ visitor: { name, may }, secrets })
   }
-  return secretCount <= MAX_SECRETS ? admitted : new TransportError({
+  return secretCount <= MAX_SECRETS ? visitorKinds : new TransportError({
     reason: "Configuration",
     address: "",
     detail: `visitors: they can have ${MAX_SECRETS} secrets in all, not ${secretCount}`
@@ -70,13 +70,15 @@ export const admittedOf = (
 }
 
 /** Returns the kind of visitor whose secret has produced this proof. */
-export const visitorBy = (
+export const visitorForProof = (
   proof: string,
-  admitted: ReadonlyArray<VisitorKind>,
+  visitorKinds: ReadonlyArray<VisitorKind>,
   remoteHello: Hello,
   localHello: Hello
 ): Visitor | undefined =>
-  admitted.find(({ secrets }) => secrets.some((secret) => isProof(proof, secret, "dialler", remoteHello, localHello)))
+  visitorKinds.find(({ secrets }) =>
+    secrets.some((secret) => isProof(proof, secret, "dialler", remoteHello, localHello))
+  )
     ?.visitor
 
 /**

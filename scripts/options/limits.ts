@@ -206,7 +206,7 @@ const ofNodes = (): ReadonlyArray<Limit> => [
     `${count("src/services/services.ts", "MAX_LABEL_CHARACTERS")} characters in all`
   ],
   ["a message of the handshake", bytes("adapters/websocket/handshake.ts", "MAX_HELLO_BYTES")],
-  ["the response of a discovery source", `within ${time("adapters/discovery/combine.ts", "LOOK_MS")}`],
+  ["the response of a discovery source", `within ${time("adapters/discovery/combine.ts", "LOOKUP_TIMEOUT_MS")}`],
   [
     "how long a joining node waits for unresponsive members",
     time("src/services/readiness.ts", "LOOK_MS", valueIn("src/services/readiness.ts", "LOOKS"))

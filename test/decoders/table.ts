@@ -7,7 +7,7 @@ import * as Datagram from "../../adapters/discovery/lan/datagram.ts"
 import { parseList } from "../../adapters/discovery/lists.ts"
 import { decodeSwim, decodeSync, encodeSwim, encodeSync } from "../../adapters/gossip/frames.ts"
 import { decodeFile, encodeFile } from "../../adapters/snapshots/format.ts"
-import { makeHello, parseProven, readHello } from "../../adapters/websocket/handshake.ts"
+import { makeHello, parseHelloWithProofs, readHello } from "../../adapters/websocket/handshake.ts"
 import { signing } from "../../adapters/websocket/signing.ts"
 import { decodeHandled } from "../../src/process/image/handled.ts"
 import { msgpack } from "../../src/protocol/wire/codec.ts"
@@ -87,7 +87,7 @@ const pod = {
 export const decoders: Readonly<Record<string, Decoder>> = {
   "a greeting": json(readHello, hello),
   "a greeting with proofs": json((text) => {
-    const [said, ...proofs] = parseProven(text)
+    const [said, ...proofs] = parseHelloWithProofs(text)
     return said === "" ? undefined : proofs
   }, [
     JSON.stringify(hello),
@@ -169,7 +169,7 @@ export const decoders: Readonly<Record<string, Decoder>> = {
         address: "10.0.0.1:4100",
         wantsReply: true,
         cluster: "default",
-        heard: ["0011223344556677"],
+        receivedNonces: ["0011223344556677"],
         nonce: "0011223344556677"
       },
       cluster

@@ -7,7 +7,7 @@ import { etcd } from "@sworm/sworm/discovery"
 import { EtcdMemory } from "@sworm/sworm/etcd"
 import { hostname } from "node:os"
 import { waitUntil } from "../cluster/wait.ts"
-import { on } from "../../adapters/discovery/etcd.ts"
+import { etcdWithClient } from "../../adapters/discovery/etcd.ts"
 
 const selfAt = (address: string, cluster = "default"): Discovery.Self => ({
   address,
@@ -21,7 +21,7 @@ const open = (memory: EtcdMemory.EtcdMemory, address: string, cluster?: string) 
   Effect.gen(function* () {
     const scope = yield* Scope.make()
     const client = yield* memory.client({ name: address, retryFor: 0 })
-    const source = yield* on(client).pipe(
+    const source = yield* etcdWithClient(client).pipe(
       Effect.provideService(Discovery.Self, selfAt(address, cluster)),
       Scope.provide(scope)
     )

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
-import { decode, encode, type LanAnnouncement, MAX_BYTES, MAX_HEARD } from "../../adapters/discovery/lan/datagram.ts"
-import { choose } from "../../adapters/discovery/lan/interfaces.ts"
+import { decode, encode, type LanAnnouncement, MAX_BYTES, MAX_NONCES } from "../../adapters/discovery/lan/datagram.ts"
+import { chooseInterfaces } from "../../adapters/discovery/lan/interfaces.ts"
 import { Neighbours, RETENTION_MS } from "../../adapters/discovery/lan/neighbours.ts"
 import { DroppedDatagrams } from "../../adapters/discovery/lan/droppedDatagrams.ts"
 import { signing } from "../../adapters/websocket/signing.ts"
@@ -15,7 +15,7 @@ const announcement: LanAnnouncement = {
   nonce: nonceOf(1),
   cluster: "blue",
   address: "10.0.0.7:4100",
-  heard: [nonceOf(2), nonceOf(3)]
+  receivedNonces: [nonceOf(2), nonceOf(3)]
 }
 
 describe("an announcement in the local network", () => {
@@ -29,7 +29,7 @@ describe("an announcement in the local network", () => {
         nonce: nonceOf(length(1e9)),
         cluster,
         address: random() < 0.1 ? "" : `${"a".repeat(1 + length(60))}.example:${1 + length(65534)}`,
-        heard: Array.from({ length: length(MAX_HEARD) }, () => nonceOf(length(1e9)))
+        receivedNonces: Array.from({ length: length(MAX_NONCES) }, () => nonceOf(length(1e9)))
       }
       expect(decode(encode(told, self), { ...self, cluster })).toEqual(told)
     }
@@ -41,7 +41,7 @@ describe("an announcement in the local network", () => {
       ...announcement,
       cluster: "c".repeat(128),
       address: `${host}:65535`,
-      heard: Array.from({ length: MAX_HEARD }, (_, at) => nonceOf(at))
+      receivedNonces: Array.from({ length: MAX_NONCES }, (_, at) => nonceOf(at))
     }
     const many = signing(["1", "2", "3", "4", "5", "6", "7", "secret"])
     const bytes = encode(longest, many)
@@ -92,10 +92,10 @@ describe("neighbours in the local network", () => {
     const neighbours = new Neighbours(() => time.ms, seededRandom(3))
     return { time, neighbours }
   }
-  const from = (address: string, ...heard: ReadonlyArray<string>): LanAnnouncement => ({
+  const from = (address: string, ...receivedNonces: ReadonlyArray<string>): LanAnnouncement => ({
     ...announcement,
     address,
-    heard
+    receivedNonces
   })
 
   it("count once they have received this node's announcement, and are new once", () => {
@@ -135,10 +135,10 @@ describe("neighbours in the local network", () => {
       neighbours.receive({ ...from(`a:${at + 1}`, nonceOf(50)), nonce: nonceOf(100 + at) })
     }
     expect(neighbours.addresses()).toHaveLength(1000)
-    const heard = neighbours.announce(nonceOf(51))
-    expect(new Set(heard).size).toBe(MAX_HEARD)
+    const receivedNonces = neighbours.announce(nonceOf(51))
+    expect(new Set(receivedNonces).size).toBe(MAX_NONCES)
     // the answered ones are not only the first to arrive
-    expect(heard.some((nonce) => nonce > nonceOf(3000))).toBe(true)
+    expect(receivedNonces.some((nonce) => nonce > nonceOf(3000))).toBe(true)
   })
 })
 
@@ -190,12 +190,12 @@ describe("the network interfaces for announcements", () => {
       `this node listens on loopback, which "wlan0" doesn't lead to: set the option listen of its transport`
     ]
   ])("%s", (_, interfaces, wanted, isLocal, addresses) => {
-    const chosen = choose(interfaces, wanted, isLocal)
+    const chosen = chooseInterfaces(interfaces, wanted, isLocal)
     expect(typeof chosen === "string" ? chosen : chosen.map(({ address }) => address)).toEqual(addresses)
   })
 
   it("include an address for each other node", () => {
-    expect(choose(all, "wlan0", false)).toMatchObject([{ broadcast: "10.1.15.255" }])
-    expect(choose(all, "lo", false)).toMatchObject([{ broadcast: "127.255.255.255" }])
+    expect(chooseInterfaces(all, "wlan0", false)).toMatchObject([{ broadcast: "10.1.15.255" }])
+    expect(chooseInterfaces(all, "lo", false)).toMatchObject([{ broadcast: "127.255.255.255" }])
   })
 })

@@ -3,15 +3,15 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Logger } from "effect"
 import type { EtcdClient } from "../../adapters/etcd/EtcdClient.ts"
 import * as Memory from "../../adapters/etcd/memory.ts"
-import { isSound, versionCheck } from "../../adapters/etcd/versions.ts"
+import { isSafeVersion, versionCheck } from "../../adapters/etcd/versions.ts"
 
 describe("the check of etcd's version", () => {
   it("accepts versions with the fixes of their release line, and all later lines", () => {
     for (const sound of ["3.4.42", "3.4.45", "3.5.28", "3.5.36", "3.6.9", "3.6.14", "3.7.0", "3.7.0-rc.1", "4.0.0"]) {
-      assert.isTrue(isSound(sound), sound)
+      assert.isTrue(isSafeVersion(sound), sound)
     }
     for (const faulty of ["3.3.27", "3.4.23", "3.4.41", "3.5.0", "3.5.27", "3.6.0", "3.6.8", "2.3.8", "what"]) {
-      assert.isFalse(isSound(faulty), faulty)
+      assert.isFalse(isSafeVersion(faulty), faulty)
     }
   })
 
@@ -23,7 +23,7 @@ describe("the check of etcd's version", () => {
       yield* memory.fault("unreachable", { endpoint: "http://two" })
       const found = yield* client.statuses ?? Effect.succeed([])
       assert.deepStrictEqual(found.map(({ endpoint }) => endpoint), ["http://one", "http://three"])
-      assert.isTrue(found.every(({ version }) => isSound(version)))
+      assert.isTrue(found.every(({ version }) => isSafeVersion(version)))
 
       const said: Array<string> = []
       const logger = Logger.layer([Logger.make(({ message }) => void said.push(String(message)))])

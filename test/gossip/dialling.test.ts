@@ -40,7 +40,7 @@ const logOf = (addresses: ReadonlyArray<string>, answering: ReadonlyArray<string
     now: () => nowMs,
     redialIntervalMs: 10_000,
     members: () => [],
-    connected: () => {}
+    onConnectedPeer: () => {}
   })
   const { effect, lines } = logged(Effect.tap(dial, () => Effect.sync(() => void (nowMs += 10_000))))
   return Effect.as(Effect.replicateEffect(effect, rounds), lines)

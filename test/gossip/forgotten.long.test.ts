@@ -25,7 +25,7 @@ const seesAll = (cluster: SwimCluster): void => {
 /** Checks that all nodes see each other, know that the others do, and wait for no other member. */
 const isOne = (cluster: SwimCluster): void => {
   seesAll(cluster)
-  for (const swim of cluster.swims.values()) assert.sameMembers(swim.roster.awaited(), [...cluster.swims.keys()])
+  for (const swim of cluster.swims.values()) assert.sameMembers(swim.roster.retainedIds(), [...cluster.swims.keys()])
 }
 
 describe("a split that lasts longer than dead nodes are remembered", () => {
@@ -52,9 +52,9 @@ describe("a split in which one side has forgotten the other early", () => {
     cluster.run(30_000)
     assert.strictEqual(cluster.forgetLongestDead("a"), "x")
     const { roster } = cluster.swims.get("a")!
-    assert.sameMembers(roster.awaited(), ["a", "b", "c", "x"])
+    assert.sameMembers(roster.retainedIds(), ["a", "b", "c", "x"])
     cluster.run(10_000)
-    assert.sameMembers(roster.awaited(), ["a", "b", "c"])
+    assert.sameMembers(roster.retainedIds(), ["a", "b", "c"])
   })
 
   it.each(seeds)("makes only the smaller side rejoin (seed %i)", (seed) => {

@@ -14,12 +14,12 @@ const make = (seed = 1): Redials => new Redials(MIN_MS, MAX_MS, seededRandom(see
  */
 const dialsOf = (redials: Redials, dead = 1): ReadonlyArray<number> => {
   const at: Array<number> = []
-  redials.died("x", 0)
+  redials.recordDeath("x", 0)
   for (let now = 0;;) {
     const next = redials.next("x", now, dead)
     if (next === undefined) return at
     at.push(now += next.afterMs)
-    now += next.limitMs
+    now += next.timeoutMs
   }
 }
 
@@ -50,9 +50,9 @@ describe("the dials of dead nodes", () => {
   it("are limited per second and at a time, however many nodes are dead", () => {
     for (const dead of [1, 8, 9, 50, 200, 1000]) {
       const redials = make()
-      const { afterMs = Infinity, limitMs = 0 } = redials.next("x", 0, dead) ?? {}
+      const { afterMs = Infinity, timeoutMs = 0 } = redials.next("x", 0, dead) ?? {}
       assert.isAtMost(dead * 1000 / afterMs, 8 * 1000 / (0.75 * MIN_MS))
-      assert.isAtMost(dead * limitMs / (afterMs + limitMs), 22)
+      assert.isAtMost(dead * timeoutMs / (afterMs + timeoutMs), 22)
     }
   })
 
@@ -61,14 +61,14 @@ describe("the dials of dead nodes", () => {
     const leastOf = (id: string): number => redials.next(id, 0, 1)?.afterMs ?? MAX_MS
     const pauses: Array<number> = []
     for (let now = 0; now < 5 * 5000; now += 5000) {
-      redials.died("x", now)
+      redials.recordDeath("x", now)
       pauses.push(leastOf("x"))
     }
     for (const [i, pause] of pauses.entries()) if (i > 0) assert.isAtLeast(pause, Math.min(MAX_MS, pauses[i - 1]! * 2))
     assert.strictEqual(pauses.at(-1), MAX_MS)
-    redials.died("y", 30_000)
+    redials.recordDeath("y", 30_000)
     assert.isBelow(leastOf("y"), 200)
-    redials.died("x", 90_000)
+    redials.recordDeath("x", 90_000)
     assert.isBelow(leastOf("x"), 200, "it was quiet for a minute")
   })
 })

@@ -17,6 +17,6 @@ it.each([
 ])("a node is the last to rejoin if, of two others, %s: %s", (_, isLast, other, sinceMs) => {
   const rejoins = new Rejoins(() => 0, 1000)
   const others = [member("b", 1), other]
-  for (const one of others) rejoins.note(one)
+  for (const one of others) rejoins.record(one)
   assert.strictEqual(rejoins.haveAllRejoined(others, sinceMs), isLast)
 })

@@ -22,8 +22,8 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "H19",
     edits: edit(
       detector,
-      "const hasSecondObserver = probe.refusedThere || this.#suspicions.hasOtherObserver(id, this.#roster.self.id)",
-      "const hasSecondObserver = probe.refusedHere"
+      "const hasSecondObserver = probe.isRefusedByHelper || this.#suspicions.hasOtherObserver(id, this.#roster.self.id)",
+      "const hasSecondObserver = probe.isRefusedLocally"
     ),
     test: ["test/gossip/swim.test.ts", "[H19]"]
   },

@@ -354,7 +354,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R11",
     edits: edit(
       "adapters/gossip/swim/reunion.ts",
-      "if (roster.hasStayed(id, now)) return true",
+      "if (roster.hasStayedAlive(id, now)) return true",
       "if (id !== undefined) return true"
     ),
     test: ["test/gossip/forgotten.long.test.ts", "makes only a node rejoin whose own data is old"]

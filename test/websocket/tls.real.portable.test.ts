@@ -373,7 +373,7 @@ needing(withOpenssl).describe("a certificate", () => {
         const usable = check({ key, name, ...tls }, 0)
         return typeof usable === "string"
           ? usable
-          : [usable.ends.isCa, Math.round((usable.ends.untilMs - Date.now()) / DAY_MS)]
+          : [usable.firstExpiring.isCa, Math.round((usable.firstExpiring.untilMs - Date.now()) / DAY_MS)]
       }
       assert.deepStrictEqual(endOf({ cert, ca: between.ca }), [true, 20])
       assert.deepStrictEqual(endOf({ cert: cert + between.ca, ca: root.ca }), [false, 20])
@@ -397,7 +397,7 @@ needing(withOpenssl).describe("a certificate", () => {
       if (typeof usable === "string") return assert.fail(usable)
       const log: Array<string> = []
       const logger = Logger.make(({ message }) => void log.push(String(message)))
-      yield* TestClock.setTime(usable.ends.untilMs - 5 * DAY_MS - 600_000)
+      yield* TestClock.setTime(usable.firstExpiring.untilMs - 5 * DAY_MS - 600_000)
       yield* Effect.provide(watchTls(tls), Logger.layer([logger]))
       yield* TestClock.adjust("5 minutes")
       assert.lengthOf(log, 1)

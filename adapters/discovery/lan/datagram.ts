@@ -2,8 +2,8 @@
  * The wire format of multicast discovery. Each announcement is one datagram:
  *
  * ```text
- * "SWM" version │ cluster │ flags │ nonce │ address │ nonces heard │ (what later releases add) │ signatures │ their count
- * 3     1         2 + n     1       8       2 + n     1 + 8 n                                    32 n         1
+ * "SWM" version │ cluster │ flags │ nonce │ address │ received nonces │ (future fields) │ signatures │ their count
+ * 3     1         2 + n     1       8       2 + n     1 + 8 n                             32 n         1
  * ```
  *
  * A datagram has one signature for each of the node's secrets, and each signature covers everything before the
@@ -23,7 +23,7 @@ export const NONCE_BYTES = 8
 /**
  * The maximum number of nonces in a datagram. The limit prevents fragmentation, because many networks drop fragments.
  */
-export const MAX_HEARD = 64
+export const MAX_NONCES = 64
 /** The maximum size of a datagram. */
 export const MAX_BYTES = 1300
 
@@ -39,14 +39,14 @@ export interface LanAnnouncement {
    * The nonces that the sender has recently received from other nodes. They prove that the announcement is not a
    * replay.
    */
-  readonly heard: ReadonlyArray<string>
+  readonly receivedNonces: ReadonlyArray<string>
 }
 
 /** The reason why a datagram is dropped. `flood` means that too many datagrams have arrived to check them all. */
 export type DropReason = "malformed" | "version" | "cluster" | "secret" | "flood"
 
 export const encode = (
-  { address, wantsReply, cluster, heard, nonce }: LanAnnouncement,
+  { address, wantsReply, cluster, receivedNonces, nonce }: LanAnnouncement,
   { sign }: Pick<Self, "sign">
 ): Buffer => {
   const content = Buffer.concat([
@@ -55,8 +55,8 @@ export const encode = (
     Buffer.of(wantsReply ? WANTS_REPLY_FLAG : 0),
     Buffer.from(nonce, "hex"),
     encodeText(address),
-    Buffer.of(heard.length),
-    Buffer.from(heard.join(""), "hex")
+    Buffer.of(receivedNonces.length),
+    Buffer.from(receivedNonces.join(""), "hex")
   ])
   const signatures = sign(content)
   return Buffer.concat([content, signatures, Buffer.of(signatures.byteLength / SIGNATURE_BYTES)])
@@ -89,9 +89,9 @@ export const decode = (
   const flags = reader.byte()
   const nonce = reader.nonce()
   const address = reader.text()
-  const heard = Array.from({ length: reader.byte() }, () => reader.nonce())
-  if (!reader.isWhole || (address !== "" && !isDialable(address))) return "malformed"
-  return { wantsReply: (flags & WANTS_REPLY_FLAG) !== 0, nonce, cluster, address, heard }
+  const receivedNonces = Array.from({ length: reader.byte() }, () => reader.nonce())
+  if (!reader.isWithinBounds || (address !== "" && !isDialable(address))) return "malformed"
+  return { wantsReply: (flags & WANTS_REPLY_FLAG) !== 0, nonce, cluster, address, receivedNonces }
 }
 
 class Reader {
@@ -104,7 +104,7 @@ class Reader {
   }
 
   /** Whether all reads have stayed within the buffer. */
-  get isWhole(): boolean {
+  get isWithinBounds(): boolean {
     return this.#offset <= this.#bytes.length
   }
 

@@ -30,11 +30,11 @@ export class DroppedDatagrams {
   /** Counts a datagram before it is decoded, and returns whether the datagram exceeds the limit. */
   isFlooded(from: string): boolean {
     const isFlooded = ++this.#receivedSinceReport > MAX_DATAGRAMS_PER_REPORT
-    if (isFlooded) this.note("flood", from)
+    if (isFlooded) this.record("flood", from)
     return isFlooded
   }
 
-  note(kind: DropReason, from: string): void {
+  record(kind: DropReason, from: string): void {
     this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1)
     if (kind === "secret") this.#wrongSecretAddress ??= from
   }

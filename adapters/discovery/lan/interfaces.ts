@@ -17,7 +17,7 @@ const MAX_INTERFACES = 16
  * or loopback if the node listens only on loopback or has no external interface. If no interface fits, the result is a
  * string that explains why.
  */
-export const choose = (
+export const chooseInterfaces = (
   allInterfaces: NodeJS.Dict<ReadonlyArray<NetworkInterfaceInfo>>,
   selected: string | undefined,
   listensOnLoopback: boolean

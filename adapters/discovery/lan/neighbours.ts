@@ -2,7 +2,7 @@
  * Tracks the nodes that were found in the local network. An address is accepted only if its announcement contains a
  * recent nonce of this node. Replayed datagrams are therefore useless, and no clocks have to be compared.
  */
-import { type LanAnnouncement, MAX_HEARD } from "./datagram.ts"
+import { type LanAnnouncement, MAX_NONCES } from "./datagram.ts"
 
 /** How long an address stays valid after the creation of the nonce that confirmed it. */
 export const RETENTION_MS = 10_000
@@ -38,9 +38,9 @@ export class Neighbours {
   }
 
   /** Handles another node's announcement, and returns whether its address is new. */
-  receive({ address, heard, nonce }: LanAnnouncement): boolean {
+  receive({ address, receivedNonces, nonce }: LanAnnouncement): boolean {
     this.#rememberNonce(nonce)
-    const createdAtMs = Math.max(...heard.map((ownNonce) => this.#ownNonces.get(ownNonce) ?? -Infinity))
+    const createdAtMs = Math.max(...receivedNonces.map((ownNonce) => this.#ownNonces.get(ownNonce) ?? -Infinity))
     const expiresAtMs = createdAtMs + RETENTION_MS
     if (address === "" || expiresAtMs <= this.#now()) return false
     const previousExpiryMs = this.#expiryByAddress.get(address)
@@ -63,9 +63,9 @@ export class Neighbours {
    */
   #rememberNonce(nonce: string): void {
     if (this.#receivedNonces.includes(nonce)) return
-    const index = this.#receivedNonces.length < MAX_HEARD
+    const index = this.#receivedNonces.length < MAX_NONCES
       ? this.#receivedNonces.length
-      : Math.floor(this.#random() * MAX_HEARD)
+      : Math.floor(this.#random() * MAX_NONCES)
     this.#receivedNonces[index] = nonce
   }
 }

@@ -17,7 +17,7 @@ export interface Sockets {
   /** Sends a datagram through each interface. `makeDatagram` creates the datagram for an interface. */
   readonly send: (makeDatagram: (networkInterface: Interface) => Uint8Array) => void
   /** Whether all interfaces could be opened, and at least one interface can send. */
-  readonly isWhole: () => boolean
+  readonly isHealthy: () => boolean
   /** Returns the reason if no interface can send. */
   readonly failure: () => string | undefined
   readonly close: () => void
@@ -75,7 +75,7 @@ export const open = async (
           })
         }
       },
-      isWhole: () => senders.size === interfaces.length && failure() === undefined,
+      isHealthy: () => senders.size === interfaces.length && failure() === undefined,
       failure,
       close
     }

@@ -6,8 +6,8 @@ export interface StoredKey {
   readonly key: string
   /** The value in base64, as received. */
   readonly value: string
-  readonly create: number
-  readonly mod: number
+  readonly createRevision: number
+  readonly modRevision: number
   readonly version: number
   readonly lease: string
 }
@@ -35,7 +35,7 @@ export interface StoredLease {
   readonly keys: Set<string>
 }
 
-export const isIn = ({ from, to }: KeyRange, key: string): boolean =>
+export const isInRange = ({ from, to }: KeyRange, key: string): boolean =>
   to === undefined ? key === from : key >= from && (to === "\0" || key < to)
 
 export class Store {
@@ -66,7 +66,7 @@ export class Store {
     const keys = revision === this.#revision ? this.#currentKeys : this.#keysAt(revision)
     const matches = keyRange.to === undefined
       ? [keys.get(keyRange.from)].filter((entry) => entry !== undefined)
-      : [...keys.values()].filter(({ key }) => isIn(keyRange, key))
+      : [...keys.values()].filter(({ key }) => isInRange(keyRange, key))
     return matches.sort((a, b) => a.key < b.key ? -1 : 1)
   }
 
@@ -74,7 +74,7 @@ export class Store {
   changes(keyRange: KeyRange, from: number): Array<KeyChange> {
     let firstIndex = this.#changes.length
     while (firstIndex > 0 && this.#changes[firstIndex - 1]!.revision >= from) firstIndex--
-    return this.#changes.slice(firstIndex).filter(({ key }) => isIn(keyRange, key))
+    return this.#changes.slice(firstIndex).filter(({ key }) => isInRange(keyRange, key))
   }
 
   /** Groups writes into one revision. If nothing changes, no revision is created. */
@@ -93,12 +93,12 @@ export class Store {
     return action({
       put: (key, value, lease) => {
         const before = this.#currentKeys.get(key)
-        const createRevision = before?.create ?? revision
+        const createRevision = before?.createRevision ?? revision
         return change(key, {
           key,
           value,
-          create: createRevision,
-          mod: revision,
+          createRevision,
+          modRevision: revision,
           version: (before?.version ?? 0) + 1,
           lease
         })

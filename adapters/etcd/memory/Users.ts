@@ -34,4 +34,5 @@ export class Users {
 }
 
 /** Whether a path needs no login. */
-export const isOpen = (path: string): boolean => path === "/v3/maintenance/status" || path === "/v3/lease/keepalive"
+export const needsNoLogin = (path: string): boolean =>
+  path === "/v3/maintenance/status" || path === "/v3/lease/keepalive"

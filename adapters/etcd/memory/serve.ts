@@ -4,7 +4,7 @@
 import { Effect, Schema } from "effect"
 import { fromBase64, toBase64 } from "../keys.ts"
 import type { GatewayFailure } from "../gateway.ts"
-import { isIn, type KeyChange, type KeyRange, type KeyWriter, type Store, type StoredKey } from "./Store.ts"
+import { isInRange, type KeyChange, type KeyRange, type KeyWriter, type Store, type StoredKey } from "./Store.ts"
 
 const countField = Schema.NumberFromString.check(Schema.isInt()).pipe(
   Schema.withDecodingDefaultKey(Effect.succeed("0"))
@@ -104,8 +104,8 @@ const toKeyRange = (request: { readonly key: string; readonly range_end?: string
 
 const encodeEntry = (entry: StoredKey, isKeyOnly = false) => ({
   key: fromKey(entry.key),
-  create_revision: String(entry.create),
-  mod_revision: String(entry.mod),
+  create_revision: String(entry.createRevision),
+  mod_revision: String(entry.modRevision),
   version: String(entry.version),
   ...(isKeyOnly ? {} : { value: entry.value }),
   ...(entry.lease === "0" ? {} : { lease: entry.lease })
@@ -118,7 +118,7 @@ export const headerOf = (store: Store) => ({
   raft_term: "2"
 })
 
-export const eventOut = ({ before, entry, key, revision }: KeyChange, includePrevious: boolean) => ({
+export const encodeEvent = ({ before, entry, key, revision }: KeyChange, includePrevious: boolean) => ({
   ...(entry === undefined
     ? { type: "DELETE", kv: { key: fromKey(key), mod_revision: String(revision) } }
     : { kv: encodeEntry(entry) }),
@@ -180,8 +180,8 @@ const isConditionMet = (store: Store, request: typeof CompareRequest.Type): bool
 const compare = (entry: StoredKey | undefined, request: typeof CompareRequest.Type): number | undefined => {
   const compareValues = <A extends number | bigint | string>(a: A, b: A): number => a < b ? -1 : a > b ? 1 : 0
   if (request.target === "VERSION") return compareValues(entry?.version ?? 0, request.version)
-  if (request.target === "CREATE") return compareValues(entry?.create ?? 0, request.create_revision)
-  if (request.target === "MOD") return compareValues(entry?.mod ?? 0, request.mod_revision)
+  if (request.target === "CREATE") return compareValues(entry?.createRevision ?? 0, request.create_revision)
+  if (request.target === "MOD") return compareValues(entry?.modRevision ?? 0, request.mod_revision)
   if (request.target === "LEASE") return compareValues(BigInt(entry?.lease ?? "0"), BigInt(request.lease))
   return entry === undefined ? undefined : compareValues(toKey(entry.value), toKey(request.value))
 }
@@ -196,7 +196,7 @@ const checkTxn = ({ compare, failure, success }: typeof TxnRequest.Type): void =
     const deleted = branch.flatMap(({ request_delete_range: deletion }) =>
       deletion === undefined ? [] : [toKeyRange(deletion)]
     )
-    if (new Set(keys).size < keys.length || keys.some((key) => deleted.some((keyRange) => isIn(keyRange, key)))) {
+    if (new Set(keys).size < keys.length || keys.some((key) => deleted.some((keyRange) => isInRange(keyRange, key)))) {
       throw new ErrorResponse(3, "etcdserver: duplicate key given in txn request")
     }
   }
@@ -312,7 +312,7 @@ export const needsLeader = (path: string, body: unknown): boolean =>
   path !== "/v3/maintenance/status" && !(path === "/v3/kv/range" && readRange(body).serializable)
 
 export interface WatchRange {
-  readonly span: KeyRange
+  readonly keyRange: KeyRange
   readonly from: number
   readonly previous: boolean
 }
@@ -320,5 +320,5 @@ export interface WatchRange {
 export const toWatchRange = (store: Store, body: unknown): WatchRange => {
   const { create_request: request } = readWatch(body)
   const from = request.start_revision === 0 ? store.revision + 1 : request.start_revision
-  return { span: toKeyRange(request), from, previous: request.prev_kv }
+  return { keyRange: toKeyRange(request), from, previous: request.prev_kv }
 }

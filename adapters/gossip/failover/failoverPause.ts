@@ -37,7 +37,7 @@ export class FailoverPause {
     after(refuteWithinMs, () => pauseId === this.#latestPauseId && this.#endIfNoSyncedPeer())
   }
 
-  memberChanged(member: MemberRecord, before: MemberRecord | undefined): void {
+  onMemberChanged(member: MemberRecord, before: MemberRecord | undefined): void {
     if (before !== undefined && isSyncedAndLiving(before) && !isSyncedAndLiving(member)) this.#endIfNoSyncedPeer()
   }
 

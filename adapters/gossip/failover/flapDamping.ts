@@ -8,7 +8,7 @@ import { Effect } from "effect"
 import { warn } from "../../../src/util/log.ts"
 import type { Members } from "../../../src/membership/backend.ts"
 
-const DEATHS_BEFORE_DAMPING = 3
+const FLAP_COUNT = 3
 const DEATH_WINDOW_MS = 60_000
 const STABLE_PERIOD_MS = 30_000
 const CHECK_INTERVAL_MS = 1000
@@ -34,15 +34,15 @@ export class FlapDamping {
   }
 
   /** Records that other members have declared this node dead, and starts the damping if that has happened too often. */
-  died(): void {
+  recordDeath(): void {
     const now = this.#nowMs()
     this.#deathTimesMs = [...this.#deathTimesMs.filter((atMs) => now - atMs < DEATH_WINDOW_MS), now]
-    if (this.#deathTimesMs.length < DEATHS_BEFORE_DAMPING || !this.#acceptsProcesses) return
+    if (this.#deathTimesMs.length < FLAP_COUNT || !this.#acceptsProcesses) return
     if (!this.#members().self().synced || !this.#canOthersTakeOver()) return
     this.#acceptsProcesses = false
     this.#fork(Effect.gen({ self: this }, function* () {
       yield* warn(
-        `Others declared this node dead ${DEATHS_BEFORE_DAMPING} times within a minute: it runs no processes until it has been stable for ` +
+        `Others declared this node dead ${FLAP_COUNT} times within a minute: it runs no processes until it has been stable for ` +
           `${STABLE_PERIOD_MS / 1000} seconds. Look for long computations, and for a network that stalls`
       )
       this.#members().announce({ synced: false })

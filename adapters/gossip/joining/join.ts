@@ -64,16 +64,16 @@ const logWaiting = Effect.fnUntraced(function* (
   replication: Replication,
   { expect }: ResolvedGossipOptions
 ) {
-  const describePresentNodes = (): string => {
+  const listPresent = (): string => {
     const ids = members.view().present.map(({ id }) => `"${id}"`).sort(compareText)
     return `${ids.length === 1 ? "only " : ""}${ids.join(", ")} ${ids.length === 1 ? "is" : "are"} here`
   }
-  const expectation = expect === Infinity ? "a cluster that is there already" : `${expect} nodes, to form a cluster`
-  yield* info(`This node waits for ${expectation} (option "expect")`)
+  const goal = expect === Infinity ? "a cluster that is there already" : `${expect} nodes, to form a cluster`
+  yield* info(`This node waits for ${goal} (option "expect")`)
   yield* Effect.sleep(WARNING_DELAY_MS)
   if (replication.synced) return
   yield* warn(
-    `This node still waits for ${expectation}: ${describePresentNodes()}. Check its discovery, and whether the others reach each other` +
+    `This node still waits for ${goal}: ${listPresent()}. Check its discovery, and whether the others reach each other` +
       (expect === Infinity ? `; the first nodes of a new cluster must not have expect: "existing"` : "")
   )
 })

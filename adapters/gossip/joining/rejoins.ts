@@ -29,7 +29,7 @@ export class Rejoins {
     this.#reunionWindowMs = recentMs
   }
 
-  note(member: MemberRecord): void {
+  record(member: MemberRecord): void {
     const { boot, id } = member
     const life = lifeOf(member)
     const previous = this.#latestRejoins.get(id)

@@ -25,5 +25,5 @@ export const unusedFamily = (addresses: Iterable<string>, failedAddresses: Reado
   )?.[0]
 }
 
-export const isOfFamily = (family: Family | undefined, address: string): boolean =>
+export const hasFamily = (family: Family | undefined, address: string): boolean =>
   family !== undefined && familyOf(address) === family

@@ -10,7 +10,7 @@ import type { Dialler } from "../../../src/messaging/transport/dialler.ts"
 import { Sharing } from "../../../src/messaging/transport/sharedAddresses.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { info, warn } from "../../../src/util/log.ts"
-import { isOfFamily, unusedFamily } from "./addressFamilies.ts"
+import { hasFamily, unusedFamily } from "./addressFamilies.ts"
 
 export const DIAL_TIMEOUT_MS = 2000
 
@@ -24,7 +24,7 @@ export interface DiallingParts {
   readonly redialIntervalMs: number
   readonly members: () => ReadonlyArray<MemberRecord>
   /** Each round of dials calls this for every peer that is already connected. */
-  readonly connected: (peer: string) => void
+  readonly onConnectedPeer: (peer: string) => void
 }
 
 /**
@@ -32,7 +32,7 @@ export interface DiallingParts {
  * each dial has succeeded or failed.
  */
 export const makeDial = (
-  { connected, dialler, discovery, members, now, redialIntervalMs, self, transport }: DiallingParts
+  { onConnectedPeer, dialler, discovery, members, now, redialIntervalMs, self, transport }: DiallingParts
 ): Effect.Effect<void> => {
   const sharedAddresses = new Sharing()
   let loggedUnusedFamily: string | undefined
@@ -43,7 +43,7 @@ export const makeDial = (
 
   return Effect.gen(function* () {
     const connectedIds = new Set(transport.peers().map((peer) => peer.id))
-    for (const peer of connectedIds) connected(peer)
+    for (const peer of connectedIds) onConnectedPeer(peer)
     const discoveredAddresses = yield* discovery.addresses
     const addresses = new Set(discoveredAddresses)
     const knownMembers = members()
@@ -69,6 +69,6 @@ export const makeDial = (
       yield* info(`No node answers by ${family}: that is fine if the nodes do not listen on it`)
     }
     loggedUnusedFamily = family
-    for (const [address, error] of failures) if (!isOfFamily(family, address)) yield* logFailure(error)
+    for (const [address, error] of failures) if (!hasFamily(family, address)) yield* logFailure(error)
   })
 }

@@ -31,10 +31,10 @@ export interface GossipMembers extends Members {
   /** Whether the run that wrote this section has been evicted. */
   readonly isForgotten: (section: SectionId) => boolean
   /**
-   * Evicts the member that has been dead longest, if it has been dead for at least `leastMs`, and returns its id
+   * Evicts the member that has been dead longest, if it has been dead for at least `minDeadMs`, and returns its id
    * (protocol rule R11).
    */
-  readonly forgetLongestDead: (leastMs: number) => string | undefined
+  readonly forgetLongestDead: (minDeadMs: number) => string | undefined
   /** Evicts a member. Returns `false` if the member is not dead, or is still connected. */
   readonly forget: (id: string) => boolean
   /**
@@ -48,7 +48,7 @@ export interface GossipMembers extends Members {
    * Returns the ids of the members for which data is retained: live members, and dead members until their eviction is
    * confirmed.
    */
-  readonly awaited: () => ReadonlyArray<string>
+  readonly retainedIds: () => ReadonlyArray<string>
   /** Whether the node that wrote this section was ever a member, as far as this node knows. */
   readonly isKnown: (section: SectionId) => boolean
   /** Whether a member's messages are accepted. An evicted member is ignored until it rejoins (protocol rule R11). */
@@ -112,7 +112,7 @@ export const make = Effect.fnUntraced(function* (
   const onChanged = (member: MemberRecord, before: MemberRecord | undefined): void => {
     wakeTicker()
     if (member.id !== id && member.address !== "") transport.learn(member.id, member.address)
-    if (before?.status === "dead" && !isGone(member.status)) redialing.seenAlive(member.id)
+    if (before?.status === "dead" && !isGone(member.status)) redialing.onSeenAlive(member.id)
     views.change(swim.roster.present())
     hooks.onChange(member, before)
     notifyVisitors(member)
@@ -140,7 +140,7 @@ export const make = Effect.fnUntraced(function* (
           idContest.onOtherRun(output.run)
           break
         case "Seen":
-          redialing.seenAlive(output.id)
+          redialing.onSeenAlive(output.id)
           break
         case "Forgotten":
           hooks.onForgotten()
@@ -160,7 +160,7 @@ export const make = Effect.fnUntraced(function* (
     }
     for (const deadId of newlyDeadIds) {
       transport.disconnect(deadId, "it was declared dead")
-      redialing.died(deadId)
+      redialing.recordDeath(deadId)
     }
     // This hook runs last because it may announce a change, which must not overtake the refutation.
     if (isDeclaredDead) hooks.onDeclaredDead()
@@ -233,7 +233,7 @@ export const make = Effect.fnUntraced(function* (
     members: () => [...swim.members.values()],
     // A connected peer that is unknown or dead is never probed, so a lost exchange of member lists has to be repeated
     // here.
-    connected: (peer) => {
+    onConnectedPeer: (peer) => {
       if ((swim.members.get(peer)?.status ?? "dead") === "dead") applyOutputs(swim.linkUp(peer))
     }
   })
@@ -244,12 +244,12 @@ export const make = Effect.fnUntraced(function* (
     member: (memberId) => swim.members.get(memberId),
     everyone: () => [...swim.members.values()],
     isGone: (section) => swim.roster.hasGone(section),
-    awaited: () => swim.roster.awaited(),
+    retainedIds: () => swim.roster.retainedIds(),
     isKnown: (section) => swim.roster.lastKnown(nodeOf(section)) !== undefined,
     isAccepted: (id) => swim.roster.isAccepted(id),
     isForgotten: (section) => swim.roster.forgotten(nodeOf(section))?.boot === bootOf(section),
-    forgetLongestDead: (leastMs) => {
-      const longestDead = swim.roster.longestDead(leastMs, now())
+    forgetLongestDead: (minDeadMs) => {
+      const longestDead = swim.roster.longestDead(minDeadMs, now())
       if (longestDead !== undefined) applyOutputs(swim.evict(longestDead, now()))
       return longestDead?.id
     },

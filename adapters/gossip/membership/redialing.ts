@@ -17,9 +17,9 @@ const MAX_DIALS_TO_REACHABLE = 16
 
 export interface Redialing {
   /** Starts to redial a member that was declared dead. */
-  readonly died: (id: string) => void
+  readonly recordDeath: (id: string) => void
   /** Immediately dials a member that a peer reports as alive. */
-  readonly seenAlive: (id: string) => void
+  readonly onSeenAlive: (id: string) => void
 }
 
 export interface RedialingParts {
@@ -63,7 +63,7 @@ export const make = Effect.fnUntraced(function* (
         if (next === undefined) return
         yield* Effect.sleep(next.afterMs)
         if (members().get(id)?.status !== "dead") return
-        yield* unreachableDialSlots.withPermit(dialMember(id, next.limitMs))
+        yield* unreachableDialSlots.withPermit(dialMember(id, next.timeoutMs))
       }
     })
 
@@ -71,10 +71,10 @@ export const make = Effect.fnUntraced(function* (
     void runImmediateDial(id, reachableDialSlots.withPermit(dialMember(id, 2 * minIntervalMs)), { onlyIfMissing: true })
 
   return {
-    died: (id) => {
-      redials.died(id, now())
+    recordDeath: (id) => {
+      redials.recordDeath(id, now())
       runRedialLoop(id, redial(id))
     },
-    seenAlive: dialNow
+    onSeenAlive: dialNow
   }
 })

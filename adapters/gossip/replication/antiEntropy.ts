@@ -15,7 +15,7 @@ import type { Replication } from "./replication.ts"
  * Starts the periodic comparisons, and calls `tend` after each one. An idle `ticker` is woken by writes and new
  * connections.
  */
-export const drive = Effect.fnUntraced(function* (
+export const runAntiEntropy = Effect.fnUntraced(function* (
   ticker: Ticker,
   replication: Replication,
   transport: Transport,
@@ -31,7 +31,7 @@ export const drive = Effect.fnUntraced(function* (
   yield* ticker.drive({
     everyMs: options.syncIntervalMs,
     tick: () => {
-      const connectedIds = replication.linked()
+      const connectedIds = replication.connectedIds()
       const peer = connectedIds[tickCount++ % Math.max(1, connectedIds.length)]
       if (peer !== undefined) replication.compareWith(peer)
       replication.sweep(nowMs())

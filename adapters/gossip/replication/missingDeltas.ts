@@ -54,8 +54,8 @@ export const nextPart = (
   for (const { section, to } of deltas) peer.inFlight.set(section, to)
   peer.inFlightSinceMs = nowMs
   const ownDelta = deltas.find(({ section }) => section === replica.own)
-  if (ownDelta !== undefined) peer.sent = ownDelta.to
-  peer.awaitingAck = !complete
+  if (ownDelta !== undefined) peer.sentVersion = ownDelta.to
+  peer.isAwaitingAck = !complete
   return { deltas, complete }
 }
 

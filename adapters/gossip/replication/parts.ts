@@ -11,7 +11,7 @@ import type { After } from "../../../src/util/alarms.ts"
  */
 export const PART_BYTES: number = 64 * 1024
 /** The number of parts in flight at one time, so that the next parts arrive while the first is being merged. */
-export const PARTS_UNDER_WAY = 4
+export const PARTS_IN_FLIGHT = 4
 
 /** The maximum length of the queue. Beyond this length, parts are merged without yielding to the event loop. */
 const MAX_QUEUED = 256
@@ -20,10 +20,10 @@ interface QueuedMessage {
   readonly from: string
   readonly isPart: boolean
   /** Handles the message. Returns `false` if work is left, so that the function must be called again. */
-  readonly take: () => boolean
+  readonly handle: () => boolean
 }
 
-export class ArrivedParts {
+export class PartQueue {
   readonly #after: After
   /** The messages in order of arrival. The first message may be partly handled. */
   readonly #queue: Array<QueuedMessage> = []
@@ -36,10 +36,10 @@ export class ArrivedParts {
    * Handles a message immediately, unless the message is a part or an earlier message from the same peer is still
    * queued.
    */
-  receive(from: string, isPart: boolean, take: QueuedMessage["take"]): void {
+  receive(from: string, isPart: boolean, handle: QueuedMessage["handle"]): void {
     const queue = this.#queue
-    if (!isPart && !queue.some((queued) => queued.from === from)) return void take()
-    queue.push({ from, isPart, take })
+    if (!isPart && !queue.some((queued) => queued.from === from)) return void handle()
+    queue.push({ from, isPart, handle })
     if (queue.length === 1) this.#after(0, () => this.#drain())
   }
 
@@ -48,11 +48,11 @@ export class ArrivedParts {
     const queue = this.#queue
     try {
       for (let shouldContinue = true; shouldContinue && queue.length > 0;) {
-        const { isPart, take } = queue[0]!
+        const { isPart, handle } = queue[0]!
         shouldContinue = !isPart || queue.length > MAX_QUEUED
         let isHandled = true
         try {
-          isHandled = take()
+          isHandled = handle()
         } finally {
           if (isHandled) queue.shift()
         }

@@ -19,13 +19,13 @@ export interface PeerState {
   /** The sections that the peer has dropped, as of its last digest. */
   buried: VersionVector
   /** The version up to which this node's section has been sent to the peer. */
-  sent: number
+  sentVersion: number
   /** The version up to which the peer has acknowledged this node's section. */
-  confirmed: number
+  confirmedVersion: number
   /** The version up to which this node has requested an immediate acknowledgement. */
-  ackRequested: number
+  ackRequestedVersion: number
   /** Whether the last push was truncated to limit its size. The rest follows after the peer's acknowledgement. */
-  awaitingAck: boolean
+  isAwaitingAck: boolean
   /** The recently sent version of each section. These deltas may have arrived after the peer made its last digest. */
   inFlight: Map<SectionId, number>
   inFlightSinceMs: number

@@ -62,20 +62,20 @@ export class Detector {
   }
 
   /** Updates the suspicions and probes after a member's status has changed. */
-  changed({ id, status }: MemberRecord, now: number): void {
+  onMemberChanged({ id, status }: MemberRecord, now: number): void {
     if (status === "suspect") this.#suspicions.begin(id, now)
     else this.#suspicions.end(id)
     if (isGone(status)) this.#probes.drop(id)
   }
 
   /** Lengthens this node's timeouts after it was wrongly suspected, because the node itself may be slow. */
-  wronglySuspected(): void {
+  onWronglySuspected(): void {
     this.#health.adjust(1)
   }
 
   /** Whether a dial from this node to the member was refused. */
-  seesRefused(id: string): boolean {
-    return this.#probes.seesRefused(id)
+  hasSeenRefusal(id: string): boolean {
+    return this.#probes.hasSeenRefusal(id)
   }
 
   /** Returns the ids of the members that got no response from a suspected member. */
@@ -97,9 +97,9 @@ export class Detector {
   dialFailed(id: string, refused: boolean, now: number): void {
     if (refused) {
       for (const [seq, probe] of this.#probes.of(id)) {
-        if (probe.refusedHere) continue
-        probe.refusedHere = true
-        const hasSecondObserver = probe.refusedThere || this.#suspicions.hasOtherObserver(id, this.#roster.self.id)
+        if (probe.isRefusedLocally) continue
+        probe.isRefusedLocally = true
+        const hasSecondObserver = probe.isRefusedByHelper || this.#suspicions.hasOtherObserver(id, this.#roster.self.id)
         if (probe.requestedBy !== undefined) this.#reportToRequester(seq, probe, "refused")
         else if (hasSecondObserver || this.#roster.helpers(id).length === 0) this.declareDead(id, now)
         else this.#probeIndirectly(seq, probe, now)
@@ -107,7 +107,7 @@ export class Detector {
     } else {
       // A reset or a timeout may come from a listener that is closing, or from one that is only busy. The next dial
       // shows which.
-      for (const [, probe] of this.#probes.of(id)) probe.resend = true
+      for (const [, probe] of this.#probes.of(id)) probe.needsResend = true
     }
   }
 
@@ -127,22 +127,22 @@ export class Detector {
   /** Handles a `PingReq` by pinging `target` on behalf of `requester`. */
   probeFor(requester: string, seq: number, target: string, now: number): void {
     if (target === this.#roster.self.id) this.#parts.send(requester, { _tag: "Nack", seq, outcome: "answered" })
-    else if (this.#probes.seesRefused(target)) this.#parts.send(requester, { _tag: "Nack", seq, outcome: "refused" })
+    else if (this.#probes.hasSeenRefusal(target)) this.#parts.send(requester, { _tag: "Nack", seq, outcome: "refused" })
     else if (this.#roster.living(target) !== undefined) this.#probe(target, now, { id: requester, seq })
   }
 
   #probe(target: string, now: number, requestedBy: Probe["requestedBy"]): readonly [seq: number, probe: Probe] {
     const intervalMs = this.#config.probeIntervalMs * this.#health.factor
     const timeoutMs = this.#config.probeTimeoutMs * this.#health.factor
-    const limitMs = requestedBy === undefined ? Math.max(intervalMs, 2 * timeoutMs) : timeoutMs
-    const [seq, probe] = this.#probes.begin(target, now, { requestedBy, limitMs, timeoutMs })
+    const failAfterMs = requestedBy === undefined ? Math.max(intervalMs, 2 * timeoutMs) : timeoutMs
+    const [seq, probe] = this.#probes.begin(target, now, { requestedBy, failAfterMs, timeoutMs })
     this.#parts.send(target, { _tag: "Ping", seq, updates: this.#parts.gossipFor(target) })
     return [seq, probe]
   }
 
   #advanceProbe(seq: number, probe: Probe, now: number): void {
-    if (probe.resend) {
-      probe.resend = false
+    if (probe.needsResend) {
+      probe.needsResend = false
       this.#parts.send(probe.target, { _tag: "Ping", seq, updates: [] })
     }
     if (now >= probe.failAt) {
@@ -152,7 +152,7 @@ export class Detector {
       }
       this.#probes.end(seq)
       // No helper has responded at all, so the problem may be this node's own network.
-      if (probe.isIndirect && probe.nacks === 0 && this.#roster.helpers(probe.target).length > 0) {
+      if (probe.isIndirect && probe.nackCount === 0 && this.#roster.helpers(probe.target).length > 0) {
         this.#health.adjust(1)
       }
       this.#suspect(probe.target, now)
@@ -171,7 +171,7 @@ export class Detector {
     }
   }
 
-  acked(seq: number, from: string): void {
+  onAck(seq: number, from: string): void {
     const probe = this.#probes.get(seq)
     if (probe === undefined || probe.target !== from) return
     if (probe.requestedBy !== undefined) return this.#reportToRequester(seq, probe, "answered")
@@ -186,18 +186,18 @@ export class Detector {
   }
 
   /** Handles the result of an indirect probe. */
-  indirect(from: string, seq: number, outcome: ProbeOutcome, now: number): void {
+  onIndirectResult(from: string, seq: number, outcome: ProbeOutcome, now: number): void {
     const probe = this.#probes.get(seq)
     if (probe === undefined || probe.requestedBy !== undefined) return
-    probe.nacks++
+    probe.nackCount++
     if (outcome === "answered") {
       this.#probes.end(seq)
-    } else if (outcome === "refused" && probe.refusedHere) {
+    } else if (outcome === "refused" && probe.isRefusedLocally) {
       this.declareDead(probe.target, now)
-    } else if (outcome === "refused" && !probe.refusedThere) {
+    } else if (outcome === "refused" && !probe.isRefusedByHelper) {
       // The port may have closed after this node's ping was sent, so a new dial checks whether this node is refused
       // too.
-      probe.refusedThere = true
+      probe.isRefusedByHelper = true
       this.confirm(probe.target, from, now)
       this.#parts.send(probe.target, { _tag: "Ping", seq, updates: [] })
     } else {

@@ -12,13 +12,13 @@ export interface Probe {
   failAt: number
   isIndirect: boolean
   /** Whether the target has refused a connection from this node. */
-  refusedHere: boolean
+  isRefusedLocally: boolean
   /** Whether the target has refused a connection from a helper. */
-  refusedThere: boolean
+  isRefusedByHelper: boolean
   /** The number of helpers that have responded. */
-  nacks: number
+  nackCount: number
   /** Whether the ping failed to reach the member, and must be sent again with the next tick. */
-  resend: boolean
+  needsResend: boolean
   /** The member that requested this probe with a `PingReq`, if any. */
   readonly requestedBy: { readonly id: string; readonly seq: number } | undefined
 }
@@ -33,12 +33,12 @@ export class PendingProbes {
     this.#random = random
   }
 
-  /** Adds a probe that becomes indirect after `timeoutMs`, and fails after `limitMs`. */
+  /** Adds a probe that becomes indirect after `timeoutMs`, and fails after `failAfterMs`. */
   begin(
     target: string,
     now: number,
-    { requestedBy, limitMs, timeoutMs }: Pick<Probe, "requestedBy"> & {
-      readonly limitMs: number
+    { requestedBy, failAfterMs, timeoutMs }: Pick<Probe, "requestedBy"> & {
+      readonly failAfterMs: number
       readonly timeoutMs: number
     }
   ): readonly [seq: number, probe: Probe] {
@@ -46,12 +46,12 @@ export class PendingProbes {
     const probe: Probe = {
       target,
       indirectAt: now + timeoutMs,
-      failAt: now + limitMs,
+      failAt: now + failAfterMs,
       isIndirect: requestedBy !== undefined,
-      refusedHere: false,
-      refusedThere: false,
-      nacks: 0,
-      resend: false,
+      isRefusedLocally: false,
+      isRefusedByHelper: false,
+      nackCount: 0,
+      needsResend: false,
       requestedBy
     }
     this.#probesBySeq.set(seq, probe)
@@ -81,8 +81,8 @@ export class PendingProbes {
     return false
   }
 
-  seesRefused(target: string): boolean {
-    for (const [, { refusedHere }] of this.of(target)) if (refusedHere) return true
+  hasSeenRefusal(target: string): boolean {
+    for (const [, { isRefusedLocally }] of this.of(target)) if (isRefusedLocally) return true
     return false
   }
 

@@ -18,7 +18,7 @@ export interface Redial {
   /** The delay before the dial. */
   readonly afterMs: number
   /** The timeout of the dial, which matters on links that drop packets silently. */
-  readonly limitMs: number
+  readonly timeoutMs: number
 }
 
 export class Redials {
@@ -34,7 +34,7 @@ export class Redials {
     this.#random = random
   }
 
-  died(id: string, now: number): void {
+  recordDeath(id: string, now: number): void {
     for (const [id, { lastMs }] of this.#recentDeaths) if (now - lastMs >= FLAP_WINDOW_MS) this.#recentDeaths.delete(id)
     this.#recentDeaths.set(id, { times: (this.#recentDeaths.get(id)?.times ?? 0) + 1, lastMs: now })
   }
@@ -51,6 +51,6 @@ export class Redials {
     if (intervalMs >= this.#maxMs) return undefined
     // Both sides redial, and only one of two simultaneous connections survives, so the delay has jitter.
     const afterMs = intervalMs * (0.75 + this.#random() / 2)
-    return { afterMs, limitMs: Math.max(2 * this.#minMs, baseIntervalMs) }
+    return { afterMs, timeoutMs: Math.max(2 * this.#minMs, baseIntervalMs) }
   }
 }

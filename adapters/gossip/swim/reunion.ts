@@ -18,7 +18,7 @@ const isAliveLocally = (roster: Roster, update: Update): boolean => {
 /**
  * Returns the members that this node considers alive, but that are evicted according to the peer's full member list.
  */
-export const disputed = (roster: Roster, updates: ReadonlyArray<Update>): ReadonlyArray<Update> =>
+export const disputedEvictions = (roster: Roster, updates: ReadonlyArray<Update>): ReadonlyArray<Update> =>
   updates.filter((update) => update.forgotten === true && isAliveLocally(roster, update))
 
 const isEvictedLocally = (roster: Roster, update: Update): boolean => {
@@ -32,10 +32,10 @@ const isEvictedLocally = (roster: Roster, update: Update): boolean => {
  * to the side with the lowest id. Disputed members count only if each side has evicted members of the other.
  */
 export const yieldsTo = (roster: Roster, { id }: Update, updates: ReadonlyArray<Update>, now: number): boolean => {
-  if (roster.hasStayed(id, now)) return true
+  if (roster.hasStayedAlive(id, now)) return true
   const theirSide = updates.filter(({ status }) => !isGone(status))
   const isMutual = theirSide.some((update) => isEvictedLocally(roster, update))
-  const excludedIds = new Set(isMutual ? [] : disputed(roster, updates).map(({ id }) => id))
+  const excludedIds = new Set(isMutual ? [] : disputedEvictions(roster, updates).map(({ id }) => id))
   const ourSide = roster.present().filter(({ id }) => !excludedIds.has(id))
   const order = theirSide.length - ourSide.length || compareText(lowestId(ourSide), lowestId(theirSide)) ||
     compareText(roster.self.id, id)
@@ -50,7 +50,7 @@ const lowestId = (members: ReadonlyArray<Update>): string =>
  * member as alive, or with a different time of death. The peer's data may then contain entries that were deleted in the
  * meantime.
  */
-export const isFromForgotten = (
+export const hasDataOfEvictedNode = (
   roster: Roster,
   sender: Update,
   updates: ReadonlyArray<Update>,
@@ -61,6 +61,6 @@ export const isFromForgotten = (
   if (known !== undefined && known.boot >= sender.boot && known.synced) return false
   return updates.some((update) => {
     if (update.forgotten === true || !isEvictedLocally(roster, update)) return false
-    return !isGone(update.status) || roster.isOtherLoss(update, now)
+    return !isGone(update.status) || roster.reportsLaterDeath(update, now)
   })
 }

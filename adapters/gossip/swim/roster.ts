@@ -186,12 +186,12 @@ export class Roster {
   }
 
   /** Whether a member has been alive without interruption for longer than updates take to spread. */
-  hasStayed(id: string, now: number): boolean {
+  hasStayedAlive(id: string, now: number): boolean {
     return this.living(id) !== undefined && now - (this.#aliveSince.get(id)?.atMs ?? now) > this.#spreadMs
   }
 
   /** Replaces this node's own entry, and returns the previous entry. */
-  restate(self: MemberRecord): MemberRecord {
+  replaceSelf(self: MemberRecord): MemberRecord {
     const before = this.#self
     this.#hasGoneCache.clear()
     this.#self = self
@@ -206,7 +206,7 @@ export class Roster {
    * confirmed their eviction. A member that doesn't know of an eviction would still accept the evicted node's messages,
    * and would spread data that was deleted in the meantime.
    */
-  awaited(): Array<string> {
+  retainedIds(): Array<string> {
     const haveAllAgreed = this.others().every(({ id }) => this.#agreeingMembers.has(id))
     const retainedIds = haveAllAgreed ? [] : [...this.#recentlyEvicted()]
     for (const { forgotten = false, id, status } of this.#members.values()) {
@@ -241,18 +241,18 @@ export class Roster {
 
   /**
    * Picks the member to evict early when too much data is retained for dead members. This is the member that has been
-   * dead longest, provided that it has been dead for `leastMs`.
+   * dead longest, provided that it has been dead for `minDeadMs`.
    *
    * No member is picked if more members are dead than alive, because the smaller side of a network partition must not
    * evict the larger side. Nor is a member picked just after another member has returned, which may know that the dead
    * member is alive.
    */
-  longestDead(leastMs: number, now: number): MemberRecord | undefined {
+  longestDead(minDeadMs: number, now: number): MemberRecord | undefined {
     const dead = [...this.#members.values()].filter(({ forgotten, status }) => status === "dead" && forgotten !== true)
     if (this.present().length < dead.length || this.#hasRecentReturn(now)) return undefined
     const goneMs = ({ id }: MemberRecord): number => this.goneMs(id, now)
     const [longest] = dead.sort((a, b) => goneMs(b) - goneMs(a))
-    return longest !== undefined && goneMs(longest) >= leastMs ? longest : undefined
+    return longest !== undefined && goneMs(longest) >= minDeadMs ? longest : undefined
   }
 
   /** Whether a member had been gone before, and returned. */
@@ -261,7 +261,7 @@ export class Roster {
   }
 
   #hasRecentReturn(now: number): boolean {
-    return this.others().some(({ id }) => this.hasReturned(id) && !this.hasStayed(id, now))
+    return this.others().some(({ id }) => this.hasReturned(id) && !this.hasStayedAlive(id, now))
   }
 
   #drop(member: MemberRecord): void {
@@ -288,7 +288,7 @@ export class Roster {
   }
 
   /** Whether an update about an evicted member reports a clearly later time of death than this node has recorded. */
-  isOtherLoss({ goneMs = 0, id }: Update, now: number): boolean {
+  reportsLaterDeath({ goneMs = 0, id }: Update, now: number): boolean {
     const localGoneMs = this.#members.has(id) ? this.goneMs(id, now) : this.#forgetAfterMs
     return goneMs < localGoneMs - Math.min(this.#spreadMs, localGoneMs / 4)
   }

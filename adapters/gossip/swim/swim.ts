@@ -30,7 +30,7 @@ import {
 } from "../../../src/protocol/rules/members.ts"
 import { Roster } from "./roster.ts"
 import { Rumours } from "./rumours.ts"
-import { disputed, isFromForgotten, yieldsTo } from "./reunion.ts"
+import { disputedEvictions, hasDataOfEvictedNode, yieldsTo } from "./reunion.ts"
 import type { SwimConfig, SwimMessage, SwimOutput } from "./messages.ts"
 
 export type { SwimConfig, SwimMessage, SwimOutput } from "./messages.ts"
@@ -117,7 +117,7 @@ export class Swim {
         break
       case "Ack":
         this.#applyAll(from, message.updates, now)
-        this.#detector.acked(message.seq, from)
+        this.#detector.onAck(message.seq, from)
         if (message.digest !== this.digest) this.#startFullExchange(from, now)
         else this.roster.recordAgreement(from)
         break
@@ -125,7 +125,7 @@ export class Swim {
         this.#detector.probeFor(from, message.seq, message.target, now)
         break
       case "Nack":
-        this.#detector.indirect(from, message.seq, message.outcome, now)
+        this.#detector.onIndirectResult(from, message.seq, message.outcome, now)
         break
       case "Gossip":
         this.#applyAll(from, message.updates, now)
@@ -226,7 +226,7 @@ export class Swim {
 
   #investigate(from: string, member: MemberRecord, incarnation: number, now: number): void {
     const { id } = member
-    if (this.#detector.seesRefused(id)) return this.#detector.declareDead(id, now)
+    if (this.#detector.hasSeenRefusal(id)) return this.#detector.declareDead(id, now)
     if (this.#apply({ ...member, incarnation, status: "suspect" }, now)) this.#rumours.enqueue(id)
     this.#detector.investigate(id, from, now)
   }
@@ -263,7 +263,7 @@ export class Swim {
     const isOutdated = update.incarnation < self.incarnation
     const isCurrentState = update.incarnation === self.incarnation && update.status === self.status
     if (isOutdated || isCurrentState) return
-    this.#detector.wronglySuspected()
+    this.#detector.onWronglySuspected()
     this.#updateSelf({ ...self, incarnation: update.incarnation + 1 })
     // The broadcast doesn't reach a sender that is not a live member, so that sender gets the refutation directly.
     if (this.roster.living(from) === undefined) this.#send(from, { _tag: "Gossip", updates: [updateOf(this.self)] })
@@ -287,7 +287,7 @@ export class Swim {
     if (senderUpdate?.synced !== true || lifeOf(senderUpdate) < lifeOf(this.roster.lastKnown(from) ?? senderUpdate)) {
       return this.#applyAll(from, updates, now)
     }
-    const disputedMembers = disputed(this.roster, updates)
+    const disputedMembers = disputedEvictions(this.roster, updates)
     const acceptsEvictions = disputedMembers.length > 0 && yieldsTo(this.roster, senderUpdate, updates, now)
     // This node has joined the evicted side if it has always seen a member alive that the other side lost before this
     // node started.
@@ -296,7 +296,7 @@ export class Swim {
     if (acceptsEvictions && disputedMembers.some((update) => update.id === this.self.id || joinedEvictedSide(update))) {
       return this.#rejoin(from, updates, now)
     }
-    const mustRejoin = disputedMembers.length > 0 || isFromForgotten(this.roster, senderUpdate, updates, now)
+    const mustRejoin = disputedMembers.length > 0 || hasDataOfEvictedNode(this.roster, senderUpdate, updates, now)
     if (!acceptsEvictions && mustRejoin) this.#disseminate({ ...senderUpdate, status: "dead", forgotten: true }, now)
     this.#applyAll(from, updates, now, acceptsEvictions)
   }
@@ -322,7 +322,7 @@ export class Swim {
     const applied = this.roster.apply(update, now)
     if (applied === undefined) return false
     const { before, member } = applied
-    this.#detector.changed(member, now)
+    this.#detector.onMemberChanged(member, now)
     this.#outputs.push({ _tag: "Changed", member, before })
     if (member.forgotten === true && before?.forgotten !== true) this.#outputs.push({ _tag: "Evicted" })
     return true
@@ -334,7 +334,7 @@ export class Swim {
   }
 
   #updateSelf(self: MemberRecord): void {
-    const before = this.roster.restate(self)
+    const before = this.roster.replaceSelf(self)
     this.#outputs.push({ _tag: "Changed", member: self, before })
     this.#broadcast(self, undefined)
   }
