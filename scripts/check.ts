@@ -69,6 +69,7 @@ const steps: ReadonlyArray<readonly [name: string, step: () => Promise<Outcome>]
   ["types of the room example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/room/page"], quiet)],
   ["types of the auction example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/auction/page"], quiet)],
   ["types of the examples in the docs", () => checkSnippets()],
+  ["identifiers in the mutants", () => runScript("scripts/mutants.ts", ["--check"], quiet)],
   ["deno lint", () => deno(["lint"])],
   ["deno fmt --check", () => deno(["fmt", "--check"])],
   ["architecture", architecture],

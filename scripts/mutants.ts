@@ -2,6 +2,7 @@
 // shows that each is caught: by a simulated history, else by a test. The last line is `N passed, N failed`; passed is
 // caught. docs/internals/testing.md says how.
 //   --list         what there is            --only A,B  these only
+//   --check        only looks for stale identifiers, and runs nothing
 //   --jobs N       at a time (default 2)
 //   --search N     number of seeds that are tried for a mutant that is not caught (default 100)
 import process from "node:process"
@@ -10,10 +11,12 @@ import { mutants as all } from "../test/mutants/all.ts"
 import { removeCopies } from "../test/mutants/copy.ts"
 import { endChildren, Judge, type Verdict } from "../test/mutants/judge.ts"
 import type { Mutant } from "../test/mutants/mutant.ts"
+import { findStale } from "../test/mutants/stale.ts"
 
 const { values } = parseArgs({
   options: {
     list: { type: "boolean", default: false },
+    check: { type: "boolean", default: false },
     only: { type: "string" },
     jobs: { type: "string", default: "2" },
     search: { type: "string", default: "100" }
@@ -53,7 +56,16 @@ const caughtBy = (verdict: Verdict): string => {
       return `${verdict.file}: ${verdict.title}`
     case "Missed":
       return `NOT CAUGHT: ${verdict.detail}`
+    case "Broken":
+      return verdict.detail
   }
+}
+
+const SIGNS: Record<Verdict["_tag"], string> = {
+  Simulation: "caught",
+  Test: "caught",
+  Missed: "MISSED",
+  Broken: "BROKEN"
 }
 
 const judgeAll = async (mutants: ReadonlyArray<Mutant>): Promise<ReadonlyArray<Judged>> => {
@@ -66,7 +78,7 @@ const judgeAll = async (mutants: ReadonlyArray<Mutant>): Promise<ReadonlyArray<J
       const verdict = await judge.judge(mutant)
       judged.set(mutant.id, { mutant, verdict })
       const seconds = ((performance.now() - since) / 1000).toFixed(1)
-      const sign = verdict._tag === "Missed" ? "MISSED" : "caught"
+      const sign = SIGNS[verdict._tag]
       console.log(`${sign}  ${mutant.id.padEnd(width)}  ${seconds.padStart(5)} s  ${caughtBy(verdict)}`)
     }
   }
@@ -90,9 +102,14 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) {
 const mutants = chosen()
 if (values.list) {
   for (const { id, rule, what } of mutants) console.log(`${id.padEnd(width)}  ${rule.padEnd(ruleWidth)}  ${what}`)
+} else if (values.check) {
+  const stale = await findStale(mutants)
+  for (const [id, reason] of stale) console.log(`BROKEN  ${id.padEnd(width)}  ${reason}`)
+  console.log(`${mutants.length - stale.size} passed, ${stale.size} failed`)
+  process.exitCode = stale.size > 0 ? 1 : 0
 } else {
   const judged = await judgeAll(mutants)
-  const passed = judged.filter(({ verdict }) => verdict._tag !== "Missed").length
+  const passed = judged.filter(({ verdict }) => SIGNS[verdict._tag] === "caught").length
   console.log(`\n${passed} passed, ${judged.length - passed} failed`)
   process.exitCode = passed < judged.length || judged.length === 0 ? 1 : 0
 }

@@ -4,14 +4,17 @@ import { readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { toolRuntime } from "../../scripts/run.ts"
 import { FULL_SERIES } from "../simulation/programs/simulate.ts"
-import { apply, type Copy, copyOf, restore, whyNot } from "./copy.ts"
+import { apply, type Copy, copyOf, restore } from "./copy.ts"
 import { type Mutant, shapeOf } from "./mutant.ts"
 import type { Probed } from "./probe.ts"
+import { findStale, staleErrorIn } from "./stale.ts"
 
 export type Verdict =
   | { readonly _tag: "Simulation"; readonly seed: number; readonly violation: string; readonly repeat: string }
   | { readonly _tag: "Test"; readonly file: string; readonly title: string }
   | { readonly _tag: "Missed"; readonly detail: string }
+  /** The mutant no longer fits the code, so a failure with it proves nothing. */
+  | { readonly _tag: "Broken"; readonly detail: string }
 
 /** Timeout, for a busy machine. */
 const LIMIT_MS = 300_000
@@ -55,7 +58,11 @@ const parsed = <A>(text: string | undefined): A | undefined => {
 /** The part of vitest's JSON report that is read. */
 interface Report {
   readonly testResults: ReadonlyArray<{
-    readonly assertionResults: ReadonlyArray<{ readonly status: string; readonly title: string }>
+    readonly assertionResults: ReadonlyArray<
+      { readonly status: string; readonly title: string; readonly failureMessages?: ReadonlyArray<string> | null }
+    >
+    /** The error of a file that can't be loaded. */
+    readonly message?: string
   }>
 }
 
@@ -63,6 +70,7 @@ interface Tested {
   readonly passed: number
   /** The title of the first failed test. */
   readonly failed: string | undefined
+  readonly staleError: string | undefined
 }
 
 /** Matches the titles that contain one of these texts. */
@@ -88,9 +96,14 @@ const testIn = async (folder: string, file: string, titles: ReadonlyArray<string
     return undefined
   }
   const results = report?.testResults.flatMap(({ assertionResults }) => assertionResults) ?? []
+  const errors = [
+    ...report?.testResults.map(({ message }) => message) ?? [],
+    ...results.flatMap(({ failureMessages }) => failureMessages)
+  ]
   return {
     passed: results.filter(({ status }) => status === "passed").length,
-    failed: results.find(({ status }) => status === "failed")?.title
+    failed: results.find(({ status }) => status === "failed")?.title,
+    staleError: staleErrorIn(errors.join("\n"))
   }
 }
 
@@ -108,6 +121,7 @@ export class Judge {
   readonly #idle: Array<Copy> = []
   readonly #options: JudgeOptions
   readonly #sound = new Map<string, Promise<boolean>>()
+  #stale: Promise<ReadonlyMap<string, string>> | undefined
 
   constructor(options: JudgeOptions) {
     this.#options = options
@@ -119,8 +133,9 @@ export class Judge {
 
   async judge(mutant: Mutant): Promise<Verdict> {
     const { edits, seeds = [], test } = mutant
-    const obstacle = whyNot(this.#pristine.folder, edits)
-    if (obstacle !== undefined) return { _tag: "Missed", detail: `does not apply: ${obstacle}` }
+    // The engine catches many errors, so a run alone would not reveal every stale identifier.
+    const stale = await (this.#stale ??= findStale(this.#options.mutants, this.#pristine.folder))
+    if (stale.has(mutant.id)) return { _tag: "Broken", detail: stale.get(mutant.id)! }
     return await this.#inCopy(edits, async (copy) => {
       if (mutant.programs === true) return await this.#generate(copy.folder, mutant)
       const simulated = await this.#simulate(copy.folder, mutant, seeds)
@@ -176,6 +191,8 @@ export class Judge {
         detail: text === undefined ? "the simulation does not end" : "the simulation does not run"
       }
     }
+    const staleError = staleErrorIn(probed.violation ?? "")
+    if (staleError !== undefined) return { _tag: "Broken", detail: `the simulation throws: ${staleError}` }
     if (probed.seed === undefined) return undefined
     const { seed, violation = "" } = probed
     const isSound = await this.#once(`seed ${seed} ${shaped.join(" ")}`, async () => {
@@ -194,6 +211,7 @@ export class Judge {
   async #test(folder: string, [file, title]: NonNullable<Mutant["test"]>): Promise<Verdict> {
     const tested = await testIn(folder, file, [title])
     if (tested === undefined) return { _tag: "Missed", detail: `${file} does not end` }
+    if (tested.staleError !== undefined) return { _tag: "Broken", detail: `${file} throws: ${tested.staleError}` }
     if (tested.failed === undefined) {
       return { _tag: "Missed", detail: `${tested.passed} tests of ${file} with "${title}" pass in spite of it` }
     }

@@ -5,6 +5,7 @@ import { planOf as livesPlanOf } from "../simulation/lives/plan.ts"
 import { play } from "../simulation/lives/play.ts"
 import { simulateProgram } from "../simulation/programs/simulate.ts"
 import { planOf, simulate } from "../simulation/simulate.ts"
+import { staleErrorIn } from "./stale.ts"
 
 /** The result: a failing seed with the broken promise, or that none fails. */
 export interface Probed {
@@ -35,19 +36,24 @@ let passed = 0
 let seed: number | undefined
 
 // internal errors are thrown outside the simulation, which therefore can't catch them
-process.on("uncaughtException", ({ message }) => {
-  report({ ...(seed === undefined ? {} : { seed }), violation: message, passed })
+process.on("uncaughtException", (error) => {
+  report({ ...(seed === undefined ? {} : { seed }), violation: String(error), passed })
   process.exit()
 })
 
-const violationsOf = async (seed: number): Promise<ReadonlyArray<string>> =>
-  values.programs
-    ? (await simulateProgram(seed, { brief: true })).kinds
-    : (await (values.lives ? play(livesPlanOf(seed)) : simulate(planOf(seed, shape)))).violations
+const violationsOf = async (seed: number): Promise<ReadonlyArray<string>> => {
+  if (!values.programs) {
+    return (await (values.lives ? play(livesPlanOf(seed)) : simulate(planOf(seed, shape)))).violations
+  }
+  const { kinds, report } = await simulateProgram(seed, { brief: true })
+  // The kinds of a program's violations omit the texts of errors.
+  return kinds.length === 0 ? [] : [...kinds, ...report]
+}
 
 const probe = async (): Promise<Probed> => {
   for (seed of seeds) {
-    const [violation] = await violationsOf(seed)
+    const violations = await violationsOf(seed)
+    const violation = violations.find((text) => staleErrorIn(text) !== undefined) ?? violations[0]
     if (violation !== undefined) return { seed, violation, passed }
     passed++
   }

@@ -251,7 +251,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-mark-lingers",
     what: "a record keeps the mark that its claim has lost",
     rule: "sends: marks",
-    edits: edit("src/storage/names/nameWriter.ts", "hasPreservedMark(after, pending.write)", "false"),
+    edits: edit("src/storage/names/nameWriter.ts", "Rules.hasPreservedMark(after, pending.write)", "false"),
     test: [ends, "removes the mark from its record"]
   },
   {

@@ -290,7 +290,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     edits: edit(
       "src/process/timers/timetable.ts",
       "if (!this.#process.isAtomic) return true",
-      "this.hasFired(envelope)\n    if (!this.#process.isAtomic) return true"
+      "this.hasFired(envelope, Exit.void)\n    if (!this.#process.isAtomic) return true"
     ),
     test: [timers, "fires again if its node is lost"]
   },
