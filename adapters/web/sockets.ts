@@ -49,7 +49,7 @@ const gather = (stream: Duplex): void => {
 }
 
 /** Returns once the data has left, so that a client that never reads holds up only itself. */
-const send = (
+const sendAndWait = (
   socket: WebSocket,
   stream: Duplex,
   data: string | Uint8Array | Socket.CloseEvent
@@ -66,11 +66,28 @@ const send = (
         gather(stream)
         return socket.send(data, done)
       }
+      // The server may cut the connection after this close, so messages that nobody has awaited must leave first.
+      // Only a write reports when it has left, and the client's code never sees a ping.
+      const hasUnsent = socket.readyState === socket.OPEN && socket.bufferedAmount > 0
+      if (hasUnsent) socket.ping("", false, done)
       socket.close(data.code, data.reason)
-      done()
+      if (!hasUnsent) done()
     } catch (cause) {
       done(cause)
     }
+  })
+
+/** The size of a socket's buffer up to which writers don't wait. A string counts by its length, and may have three times the bytes. */
+const MAX_UNAWAITED = 16 * 1024
+
+/** Sends a small text without suspending the fiber, since a suspension costs a tenth of a call on Deno. */
+const send: typeof sendAndWait = (socket, stream, data) =>
+  Effect.suspend(() => {
+    const isSmall = typeof data === "string" && socket.bufferedAmount + data.length < MAX_UNAWAITED
+    if (!isSmall || socket.readyState !== socket.OPEN) return sendAndWait(socket, stream, data)
+    gather(stream)
+    socket.send(data)
+    return Effect.void
   })
 
 const GOING_AWAY = 1001
