@@ -2,7 +2,7 @@
 import { Context, Duration, Effect, Option, type Schema, type Scope, Tracer } from "effect"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
-import { rejectsConnection } from "../../src/messaging/calls/client.ts"
+import { dispatchOf, rejectsConnection } from "../../src/messaging/calls/client.ts"
 import { type CallError, InvalidInput } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
 import { type AnyExposed, type Creatable, type CreateSchema, type Exposed, streamOf } from "../remote/exposed.ts"
@@ -15,6 +15,7 @@ import type { Create } from "./creating.ts"
 import { CurrentLeaving } from "./leaving.ts"
 import type { ListFilter } from "./listing.ts"
 import { makeLookupLimit } from "./lookups.ts"
+import { CurrentNodes } from "./readiness.ts"
 import type { CallHandler } from "./runningRequest.ts"
 import { afterInScope, Alarms } from "../../src/util/alarms.ts"
 import { exactMs } from "../../src/util/clocks.ts"
@@ -125,7 +126,10 @@ export const serveCalls = <Self>(
       const id = Context.isKey(sworm) ? sworm.key : ""
       const warnAbout = (name: string, text: string) => about({ sworm: id, name, node }, warn(text))
       const rules = { ...options, lookup, recheckEvery, warnAbout, turns: new CallTurns() } as CallRules
-      for (const [rpc, run] of makeHandlers((yield* sworm) as CalledSworm, exposed, rules)) {
+      const client = (yield* sworm) as CalledSworm
+      // The layer of a sworm may hide its node from the server.
+      yield* (yield* CurrentNodes)?.add(dispatchOf(client)) ?? Effect.void
+      for (const [rpc, run] of makeHandlers(client, exposed, rules)) {
         const long = qualified(exposed.type.name, rpc._tag)
         const own = isShared ? long : rpc._tag
         const isStream = streamOf(rpc) !== undefined

@@ -5,14 +5,16 @@
  * 2. After the notice period each part ends its connections, once their requests are answered (`Leaving`).
  * 3. The server stops. What is left after `leaveTimeout` is cut.
  */
-import { Context, Duration, Effect, Layer } from "effect"
+import { Context, Duration, Effect, Layer, Option } from "effect"
 import { HttpServer, HttpServerResponse } from "effect/http"
+import { Dispatch } from "../../src/Dispatch.ts"
 import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
 import { type Address, parseAddress } from "../websocket/address.ts"
 import { type HttpRequest, type HttpResponse, notServing, refuse } from "./access.ts"
 import { CurrentFilters, type RequestFilter } from "./guard.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
+import { CurrentNodes, ServedNodes } from "./readiness.ts"
 import { makeSockets } from "./sockets.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
@@ -22,7 +24,10 @@ import { withClosingClock } from "../../src/util/closingClock.ts"
 export interface ServerOptions {
   /** The address to listen on, `host:port`; port 0 picks a free one. Default `127.0.0.1:8080`. */
   readonly listen?: string | undefined
-  /** The path of the readiness check for load balancers. Default `/ready`. */
+  /**
+   * The path of the readiness check for load balancers. The check fails until the node has joined its cluster, and during
+   * shutdown. Default `/ready`.
+   */
   readonly readyPath?: `/${string}` | undefined
   /**
    * How long the server keeps accepting requests after shutdown begins, so that load balancers can notice. The server
@@ -71,12 +76,16 @@ const make = Effect.fnUntraced(function* (
   if (!(silenceMs > 0)) {
     throw new InvalidInput({ what: "option silenceTimeout of Web.layerServer", detail: "give a duration above 0" })
   }
+  const nodes = new ServedNodes()
+  // Routes that don't come from `Web.layer` depend on the node, too.
+  yield* nodes.add(Option.getOrUndefined(yield* Effect.serviceOption(Dispatch)))
   let hasBalancer = false
 
   const screen = (request: HttpRequest, isServing: boolean): HttpRequest | HttpResponse => {
     if (request.url === readyPath) {
       hasBalancer = true
-      return isServing && !leaving.isLeaving ? HttpServerResponse.empty({ status: 200 }) : notServing(request)
+      const isReady = isServing && !leaving.isLeaving && nodes.areReady
+      return isReady ? HttpServerResponse.empty({ status: 200 }) : notServing(request)
     }
     // RFC 9112, 3.2
     if (!URL.canParse(`http://${request.headers["host"] ?? "localhost"}`)) {
@@ -113,6 +122,7 @@ const make = Effect.fnUntraced(function* (
 
   return Context.make(HttpServer.HttpServer, HttpServer.make({ serve, address: server.address })).pipe(
     Context.add(CurrentLeaving, leaving),
+    Context.add(CurrentNodes, nodes),
     Context.add(CurrentFilters, filters)
   )
 })

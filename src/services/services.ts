@@ -26,7 +26,7 @@ export const makeServices = (parts: EngineParts): Engine => ({
   registry: registryOf(parts),
   supervisor: supervisorOf(parts),
   handoff: handoffOf(parts),
-  dispatch: parts.core.parts.dispatch
+  dispatch: { ...parts.core.parts.dispatch, isNodeReady: () => parts.readiness.isReady }
 })
 
 // ---- Membership
