@@ -156,7 +156,7 @@ const ofStores = (): ReadonlyArray<Limit> => [
   ["a state in the PostgreSQL snapshot store", bytes("adapters/sql/GroupCommit.ts", "POSTGRES_ROW_BYTES_MAX")],
   [
     "how long the tombstone of a deleted durable process is kept",
-    time("src/protocol/rules/durableNames.ts", "KEEP_ENDS_MS")
+    time("src/protocol/rules/durableNames.ts", "END_RETENTION_MS")
   ],
   [
     "failovers per node that read the snapshot store",
