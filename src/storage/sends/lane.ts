@@ -132,6 +132,8 @@ export class SendLane {
     const [first] = sends
     if (first === undefined || !Rules.isSameSend(first, attempts.send)) return proceed
     const { copy, process: { name, sworm } } = outbox
+    const open = outbox.openReturnOf(first)
+    if (open !== undefined) return this.#takeBack(first, open.refusal, open.copy)
     const refusal = outbox.refusalOf(first)
     if (refusal !== undefined) return this.#takeBack(first, refusal, copy)
     const owns = sends.flatMap((send) => outbox.own(send) ?? [])
@@ -242,7 +244,9 @@ export class SendLane {
 
   /** `copy`: the sender as it was before the delivery. */
   #takeBack({ series, name, number, sworm, tag }: Rules.StoredSend, refusal: Rules.Refusal, copy: string): LaneStep {
-    return Effect.map(this.#inTurn(TakeBack, { series, number, refusal, copy }), (why) => {
+    const request = { series, number, refusal, copy }
+    this.#outbox.beginReturn(request)
+    return Effect.map(this.#inTurn(TakeBack, request, () => this.#outbox.endReturn(request)), (why) => {
       if (why !== undefined) return why
       const { detail, reason } = refusal
       const { ref } = this.#outbox.process
@@ -252,10 +256,17 @@ export class SendLane {
   }
 
   /** Has the sender do something in a turn. */
-  #inTurn<Payload>(message: LedgerMessage<Payload, string | undefined>, payload: Payload): LaneStep {
+  #inTurn<Payload>(
+    message: LedgerMessage<Payload, string | undefined>,
+    payload: Payload,
+    onResponse?: () => void
+  ): LaneStep {
     return Effect.map(this.#parts.post.call(this.#outbox.process, message, payload, this.#isLate), (reached) => {
-      if (reached._tag === "Replied") return reached.reply
-      return `the sender has not stored its outcome${reached._tag === "Unknown" ? `: ${reached.detail}` : ""}`
+      if (reached._tag !== "Replied") {
+        return `the sender has not stored its outcome${reached._tag === "Unknown" ? `: ${reached.detail}` : ""}`
+      }
+      onResponse?.()
+      return reached.reply
     })
   }
 }

@@ -43,6 +43,8 @@ export class Outbox {
   readonly #handled = new Set<number | string>()
   /** Sends that their receivers have refused, each with the `copy` that has learnt that. */
   readonly #refused = new Map<number | string, { readonly refusal: Rules.Refusal; readonly copy: string }>()
+  /** The returns that have got no response. Their turns may still commit, so these sends must not be delivered. */
+  readonly #openReturns = new Map<number | string, Return>()
   /** The turns of `returned`. */
   readonly #returning = new WeakSet<Writer>()
 
@@ -135,6 +137,18 @@ export class Outbox {
     return send.refusal ?? (known !== undefined && known.copy === this.copy ? known.refusal : undefined)
   }
 
+  beginReturn(request: Return): void {
+    this.#openReturns.set(this.#idOf(request), request)
+  }
+
+  endReturn(send: Rules.SendId): void {
+    this.#openReturns.delete(this.#idOf(send))
+  }
+
+  openReturnOf(send: Rules.SendId): Return | undefined {
+    return this.#openReturns.size === 0 ? undefined : this.#openReturns.get(this.#idOf(send))
+  }
+
   get hasReceipts(): boolean {
     return this.#handled.size > 0
   }
@@ -162,6 +176,7 @@ export class Outbox {
     }
     for (const id of this.#handled) if (!left.has(id)) this.#handled.delete(id)
     for (const id of this.#refused.keys()) if (!left.has(id)) this.#refused.delete(id)
+    for (const id of this.#openReturns.keys()) if (!left.has(id)) this.#openReturns.delete(id)
     for (const number of this.#own.keys()) if (!left.has(number)) this.#own.delete(number)
   }
 
