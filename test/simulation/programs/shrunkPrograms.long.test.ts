@@ -1538,3 +1538,101 @@ holds("the late Idle hook of an earlier instance doesn't close the current insta
   ],
   clients: [{ node: 0, atMs: 15, body: [{ kind: "call", target: "p", body: [{ kind: "stop" }] }] }]
 })
+
+holds("a send is not delivered while its slow returned hook runs", {
+  seed: 501859,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["w", "x"],
+  options: { ensure: true },
+  hooks: [],
+  clients: [
+    {
+      node: 1,
+      atMs: 0,
+      body: [
+        {
+          kind: "call",
+          target: "x",
+          body: [{ kind: "send", target: "w", body: [], also: [{ kind: "sleep", ms: 9000 }] }]
+        }
+      ]
+    },
+    { node: 0, atMs: 1500, body: [{ kind: "call", target: "w", body: [] }] }
+  ]
+})
+
+holds("a correction cuts off a stream whose reader has all its elements", {
+  seed: 501449,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["x"],
+  options: {},
+  hooks: [],
+  clients: [
+    {
+      node: 0,
+      atMs: 0,
+      body: [
+        {
+          kind: "stream",
+          target: "x",
+          variant: "pull",
+          count: 1,
+          ms: 1200,
+          body: [
+            { kind: "call", target: "x", body: [{ kind: "sleep", ms: 5 }] },
+            { kind: "emit" },
+            { kind: "mark" }
+          ]
+        }
+      ]
+    },
+    {
+      node: 1,
+      atMs: 0,
+      body: [{ kind: "fault", target: "self", fault: { kind: "correction", forMs: 500 } }]
+    }
+  ]
+})
+
+holds("the handler of one overdue timer replaces another overdue timer", {
+  seed: 502399,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["p"],
+  options: { idleTimeout: 30 },
+  hooks: [
+    {
+      place: "init",
+      times: 4,
+      body: [
+        {
+          kind: "after",
+          key: 1,
+          ms: 35000,
+          body: [{ kind: "after", key: 1, ms: 35000, body: [] }]
+        }
+      ]
+    },
+    {
+      place: "run",
+      times: 4,
+      body: [
+        {
+          kind: "after",
+          key: 0,
+          ms: 35000,
+          body: [{ kind: "after", key: 1, ms: 35000, body: [] }]
+        }
+      ]
+    }
+  ],
+  clients: [{ node: 0, atMs: 0, body: [{ kind: "follow", target: "p" }] }]
+})

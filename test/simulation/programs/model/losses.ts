@@ -112,6 +112,15 @@ export const TURN_LOSSES: ReadonlyArray<Allowance<Step>> = [
     applies: ({ run }, facts) => facts.mayFailWithNested(run)
   },
   {
+    id: "stream is cut off after its reader's last element",
+    cites: ["guarantees", "Otherwise, the stream fails."],
+    applies: (change, facts) => {
+      const { cause: reader, name, place } = change.run
+      return place === "stream" && reader!.received.length === reader!.operation.count &&
+        facts.faults.mayFreeze(name, change) && facts.isReported(name, change.startMs, /stream .* may be lost/)
+    }
+  },
+  {
     id: "write rejected",
     cites: ["guarantees", "A change that the store rejects is rolled back."],
     applies: (change, facts) =>

@@ -219,7 +219,10 @@ export const timerRules: ReadonlyArray<Rule> = [{
     if (again === undefined || !is(again, "after") || !P.isOneOf(again.run.place, ["init", "run"])) return false
     const isWokenByTimer = Math.abs(set.startMs + set.operation.ms! - again.startMs) < clockErrorMs(facts) &&
       facts.allSteps.every(({ endMs, id }) => id >= again.id || endMs < again.startMs - T.CHANGE_TIMEOUT_MS)
-    return facts.isUndisturbed(set.target, since(set.startMs)) && isWokenByTimer && next?.run !== again.run &&
+    // Another timer that is due at the same time may fire first, and its handler may replace the overdue timer.
+    const isReplacedAgain = next !== undefined && (next.run === again.run ||
+      (next.run.place === "timer" && next.run.startMs < again.startMs + T.promptMs(facts.program)))
+    return facts.isUndisturbed(set.target, since(set.startMs)) && isWokenByTimer && !isReplacedAgain &&
       facts.fates.of(set) &&
       set.runs.length === 0 &&
       `it has woken its process, and #${again.id} has replaced it`
