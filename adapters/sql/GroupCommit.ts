@@ -58,12 +58,43 @@ interface Write {
   readonly isRepeated?: boolean
 }
 
-interface PendingCall {
-  readonly results: Array<unknown>
-  left: number
-  /** Whether it has failed, or its caller was interrupted. */
-  isOver: boolean
-  readonly resume: (result: Effect.Effect<ReadonlyArray<unknown>, SnapshotStoreError>) => void
+/** The rows of one call of `write` or `writeOne`. */
+interface Submission {
+  readonly kind: WriteKind<never, unknown>
+  readonly rows: ReadonlyArray<unknown>
+  /** Whether the caller expects the result of its only row, instead of an array. */
+  readonly isSingle: boolean
+}
+
+/** A caller that waits for its rows. */
+class PendingCall implements Plain.Interruptible {
+  readonly #waiter: Plain.Waiter<unknown, SnapshotStoreError>
+  readonly #results: Array<unknown> | undefined
+  #left: number
+  /** Whether it has got its response, or was interrupted. */
+  isOver = false
+
+  constructor(waiter: Plain.Waiter<unknown, SnapshotStoreError>, { isSingle, rows }: Submission) {
+    this.#waiter = waiter
+    this.#results = isSingle ? undefined : new Array(rows.length)
+    this.#left = rows.length
+  }
+
+  succeed(at: number, result: unknown): void {
+    if (this.#results !== undefined) this.#results[at] = result
+    if (--this.#left === 0) this.end(Effect.succeed(this.#results ?? result))
+  }
+
+  end(response: Effect.Effect<unknown, SnapshotStoreError>): void {
+    if (this.isOver) return
+    this.isOver = true
+    this.#waiter.answer(response)
+  }
+
+  interrupt(): Effect.Effect<void> {
+    this.isOver = true
+    return Effect.void
+  }
 }
 
 export class GroupCommit {
@@ -97,21 +128,35 @@ export class GroupCommit {
     kind: WriteKind<In, Out>,
     rows: ReadonlyArray<In>
   ): Effect.Effect<ReadonlyArray<Out>, SnapshotStoreError> {
-    return Plain.callback<ReadonlyArray<unknown>, SnapshotStoreError>((resume) => {
-      const refusal = this.#refusal(rows.reduce((most, row) => Math.max(most, kind.bytesOf(row)), 0))
-      if (refusal !== undefined) return resume(Effect.fail(new SnapshotStoreError({ detail: refusal })))
-      if (rows.length === 0) return resume(Effect.succeed([]))
-      const call: PendingCall = { results: new Array(rows.length), left: rows.length, isOver: false, resume }
-      for (let at = 0; at < rows.length; at++) {
-        const row = rows[at]!
-        const bytes = kind.bytesOf(row)
-        this.#waitingBytes += bytes
-        const place = kind.placeOf(row)
-        this.#waiting.push({ kind: kind as WriteKind<unknown, unknown>, row, place, bytes, call, at })
-        if (this.#isFree(place)) this.#wakeWriter()
-      }
-      return Effect.sync(() => void (call.isOver = true))
-    }) as Effect.Effect<ReadonlyArray<Out>, SnapshotStoreError>
+    return this.#submit({ kind, rows, isSingle: false })
+  }
+
+  /** Like `write`, for one row. */
+  writeOne<In, Out>(kind: WriteKind<In, Out>, row: In): Effect.Effect<Out, SnapshotStoreError> {
+    return this.#submit({ kind, rows: [row], isSingle: true })
+  }
+
+  #submit<Result>(submission: Submission): Effect.Effect<Result, SnapshotStoreError> {
+    return Plain.request(this, this.#enqueue, submission) as Effect.Effect<Result, SnapshotStoreError>
+  }
+
+  #enqueue(waiter: Plain.Waiter<unknown, SnapshotStoreError>, submission: Submission): PendingCall | undefined {
+    const { kind, rows } = submission as Submission & { readonly kind: WriteKind<unknown, unknown> }
+    let mostBytes = 0
+    for (const row of rows) mostBytes = Math.max(mostBytes, kind.bytesOf(row))
+    const refusal = this.#refusal(mostBytes)
+    if (refusal !== undefined) return void waiter.answer(Effect.fail(new SnapshotStoreError({ detail: refusal })))
+    if (rows.length === 0) return void waiter.answer(Effect.succeed([]))
+    const call = new PendingCall(waiter, submission)
+    for (let at = 0; at < rows.length; at++) {
+      const row = rows[at]
+      const bytes = rows.length === 1 ? mostBytes : kind.bytesOf(row)
+      this.#waitingBytes += bytes
+      const place = kind.placeOf(row)
+      this.#waiting.push({ kind, row, place, bytes, call, at })
+      if (!this.#isWaking && this.#isFree(place)) this.#wakeWriter()
+    }
+    return call
   }
 
   #refusal(rowBytes: number): string | undefined {
@@ -150,7 +195,7 @@ export class GroupCommit {
   }
 
   #isFree(place: string): boolean {
-    return !this.#writing.has(place) && !this.#aside.has(place)
+    return !this.#writing.has(place) && (this.#aside.size === 0 || !this.#aside.has(place))
   }
 
   #writeBatch(): Effect.Effect<void, never, Scope.Scope> {
@@ -338,17 +383,7 @@ const groupOf = (writes: ReadonlyArray<Write>): Group => ({
 })
 
 const fail = (writes: ReadonlyArray<Write>, error: SnapshotStoreError): void => {
-  for (const { call } of writes) {
-    if (call.isOver) continue
-    call.isOver = true
-    call.resume(Effect.fail(error))
-  }
+  for (const { call } of writes) call.end(Effect.fail(error))
 }
 
-const succeed = ({ at, call }: Write, result: unknown): void => {
-  call.results[at] = result
-  if (--call.left === 0 && !call.isOver) {
-    call.isOver = true
-    call.resume(Effect.succeed(call.results))
-  }
-}
+const succeed = ({ at, call }: Write, result: unknown): void => call.succeed(at, result)

@@ -1,4 +1,5 @@
 /** The commit of a row in SQL: the row, its items and its name's record in one transaction. */
+import type { ItemWrite } from "../../src/model/rows/transactions.ts"
 import type { PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import {
   BYTES,
@@ -144,11 +145,12 @@ const planUpdates = (tables: Tables, rows: ReadonlyArray<EncodedCommit>): Planne
   }
 }
 
+const addItemBytes = (sum: number, [key, value]: ItemWrite): number => sum + 100 + key.length + (value?.length ?? 0)
+
 export const commits = (tables: Tables, { canRepeat, dialect, send }: Database): WriteKind<EncodedCommit, boolean> => ({
   isConditional: true,
   placeOf: ({ key }) => key,
-  bytesOf: ({ commit: { data, items }, name }) =>
-    items.reduce((sum, [key, value]) => sum + 100 + key.length + (value?.length ?? 0), 200 + name.length + data.length),
+  bytesOf: ({ commit: { data, items }, name }) => items.reduce(addItemBytes, 200 + name.length + data.length),
   shortcut: shortcutOf(send, commitStatements(tables)),
   plan: (rows) => {
     if (canRepeat === true && rows.every(isUpdate)) return planUpdates(tables, rows)

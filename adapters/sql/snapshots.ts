@@ -33,7 +33,6 @@ import { MAX_REQUEST_BYTES } from "../../src/model/rows/pages.ts"
 import { boundedPage } from "./boundedPage.ts"
 import { commits } from "./commits.ts"
 import { IS_LATER } from "./encodedRows.ts"
-import * as Plain from "../../src/util/plain.ts"
 
 interface Place {
   readonly sworm: Uint8Array
@@ -82,7 +81,7 @@ export const makeSnapshots = (
   const [putting, committing] = [puts(tables, dialect), commits(tables, database)]
   const [fencing, removing] = [fences(tables, dialect), removals(tables, dialect)]
   const put = (sworm: string, name: string, data: Uint8Array, writer?: SnapshotWriter) =>
-    Effect.suspend(() => Effect.map(queue.write(putting, [putOf(at(sworm, name), data, writer)]), first))
+    Effect.suspend(() => queue.writeOne(putting, putOf(at(sworm, name), data, writer)))
   const reading = new GroupRead(
     (places: ReadonlyArray<Place>) => readAll(database, snapshots, places),
     (data) => data?.length ?? 0
@@ -102,8 +101,7 @@ export const makeSnapshots = (
     lookUp: makeLookUp(database, tables),
     commit: (commit) => {
       const { key, name, sworm } = at(commit.sworm, commit.name)
-      const written = queue.write(committing, [{ sworm, name, key, id: toBytes(commit.id), commit }])
-      return Plain.flatMap(written, (results) => Effect.succeed(first(results)))
+      return queue.writeOne(committing, { sworm, name, key, id: toBytes(commit.id), commit })
     },
     range: (range) =>
       Effect.map(
@@ -115,8 +113,6 @@ export const makeSnapshots = (
     removeRow: (sworm, name, id) => Effect.asVoid(queue.write(removing, [{ ...at(sworm, name), id }]))
   })
 }
-
-const first = ([isWritten]: ReadonlyArray<boolean>): boolean => isWritten!
 
 const within = (
   snapshots: string,

@@ -7,7 +7,6 @@ import { type Alarm, Alarms, later } from "../util/alarms.ts"
 import type { StoreName, StoreRequestKind } from "../util/storeQueue.ts"
 import { outlive, within } from "../util/timeLimit.ts"
 import type { CoreParts } from "./parts.ts"
-import { attempted } from "../util/done.ts"
 import * as Plain from "../util/plain.ts"
 
 /** An operation is given up for good after this time. */
@@ -20,8 +19,63 @@ const RECENT_MS = 30_000
 
 const noAnswer = (limitMs: number): string => `no answer within ${limitMs} ms`
 
+type PatienceParts = Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">
+
+export interface StoreOperation<A, E> {
+  begin(): Effect.Effect<A, E>
+  readonly isWrite?: boolean
+  /** The next write of this record waits for this write, which would replace a newer one if it arrived later. */
+  readonly record?: string | undefined
+  /** Whether the caller keeps waiting after the limit. `onLate` is then called for each limit that passes. */
+  readonly isAwaited?: boolean
+  onLate?(why: string): void
+}
+
+/** An exception of the operation becomes a defect, as in a fiber. */
+const begun = <A, E>(operation: StoreOperation<A, E>): Effect.Effect<A, E> => {
+  try {
+    return operation.begin()
+  } catch (defect) {
+    return Exit.die(defect)
+  }
+}
+
+/** One run of an operation. */
+class TimedRun<A, E> implements Plain.Interruptible {
+  readonly #patience: Patience
+  readonly operation: StoreOperation<A, E>
+  readonly waiter: Plain.Waiter<A, E | string>
+  readonly sinceMs: number
+  readonly limitMs: number
+  work: Plain.Interruptible | undefined
+  /** An operation that ends immediately gets no alarm, and is not measured. The alarm is cancelled once the caller has left. */
+  alarm: Alarm | undefined
+  blockedFrom = 0
+  /** Completes when an operation that goes on without its caller has ended. */
+  ended: Deferred.Deferred<void> | undefined
+
+  constructor(
+    patience: Patience,
+    operation: StoreOperation<A, E>,
+    waiter: Plain.Waiter<A, E | string>,
+    sinceMs: number,
+    limitMs: number
+  ) {
+    this.#patience = patience
+    this.operation = operation
+    this.waiter = waiter
+    this.sinceMs = sinceMs
+    this.limitMs = limitMs
+  }
+
+  interrupt(): Effect.Effect<void> {
+    if (!this.alarm!.isCancelled) this.#patience.abandon(this)
+    return Effect.void
+  }
+}
+
 export class Patience {
-  readonly #parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">
+  readonly #parts: PatienceParts
   readonly #leastMs: number
   readonly #alarms: Alarms
   readonly #kinds: { readonly read: StoreRequestKind; readonly write: StoreRequestKind }
@@ -29,7 +83,7 @@ export class Patience {
   /** Writes that go on without their callers, by record. One late read does so, too, to learn how long it takes. */
   readonly #late = new Map<string | undefined, Deferred.Deferred<void>>()
 
-  constructor(parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">, store: StoreName, leastMs: number) {
+  constructor(parts: PatienceParts, store: StoreName, leastMs: number) {
     this.#parts = parts
     this.#kinds = { read: `${store} read`, write: `${store} write` }
     this.#leastMs = leastMs
@@ -37,68 +91,82 @@ export class Patience {
   }
 
   get limitMs(): number {
+    return this.#limitAt(this.#parts.nowMs())
+  }
+
+  #limitAt(nowMs: number): number {
     const { atMs, tookMs } = this.#slowest
-    const isRecent = tookMs > 0 && this.#parts.nowMs() - atMs < RECENT_MS
+    const isRecent = tookMs > 0 && nowMs - atMs < RECENT_MS
     return isRecent ? Math.min(LONGEST_MS, TIMES * tookMs) : this.#leastMs
   }
 
   /** Keeps the limit after the node's scope has closed. */
   readonly outlive: Effect.Effect<void> = Effect.suspend(() => outlive(this.#alarms))
 
-  /**
-   * Runs an operation, or fails with a text when it is late. `record` is set for a write: the next write of that record
-   * waits for it, since it would replace a newer one if it arrived later. With `onLate`, which is called for each limit
-   * that passes, the caller waits on.
-   */
-  run<A, E>(
-    operation: () => Effect.Effect<A, E>,
-    record?: string,
-    onLate?: (why: string) => void
-  ): Effect.Effect<A, E | string> {
-    return Plain.callback((answer, context) => {
-      const { limitMs } = this
-      const before = record === undefined || this.#late.size === 0 ? undefined : this.#late.get(record)
-      if (before !== undefined) {
-        const inOrder = within(this.#alarms, limitMs, Deferred.await(before), Exit.fail(noAnswer(limitMs)))
-        return answer(Effect.andThen(inOrder, this.run(operation, record, onLate)))
+  /** Runs an operation, or fails with a string when it is late. */
+  run<A, E>(operation: StoreOperation<A, E>): Effect.Effect<A, E | string> {
+    return Plain.request(this, this.#begin<A, E>, operation)
+  }
+
+  #begin<A, E>(waiter: Plain.Waiter<A, E | string>, operation: StoreOperation<A, E>): Plain.Interruptible | undefined {
+    const { nowMs, timings: { blocked }, workload: { store } } = this.#parts
+    const sinceMs = nowMs()
+    const limitMs = this.#limitAt(sinceMs)
+    const before = this.#late.size === 0 || operation.record === undefined
+      ? undefined
+      : this.#late.get(operation.record)
+    if (before !== undefined) {
+      const inOrder = within(this.#alarms, limitMs, Deferred.await(before), Exit.fail(noAnswer(limitMs)))
+      return void waiter.answer(Effect.andThen(inOrder, this.run(operation)))
+    }
+    const run = new TimedRun(this, operation, waiter, sinceMs, limitMs)
+    run.work = Plain.start(waiter.context, begun(operation), this, this.#end<A, E>, run)
+    if (run.work === undefined) return undefined
+    run.blockedFrom = blocked.begin()
+    store.open++
+    run.alarm = this.#alarms.in(limitMs, this.#checkerOf(run, sinceMs), sinceMs)
+    return run
+  }
+
+  #end<A, E>(exit: Exit.Exit<A, E>, run: TimedRun<A, E>): void {
+    const { alarm, ended, operation, waiter } = run
+    if (alarm === undefined) return waiter.answer(exit)
+    const { nowMs, timings: { blocked }, workload: { store } } = this.#parts
+    const hasLeft = alarm.isCancelled
+    this.#alarms.cancel(alarm)
+    store.open--
+    const blockedMs = blocked.end(run.blockedFrom)
+    if (exit._tag === "Success") this.#answered(run.sinceMs, nowMs(), blockedMs, operation.isWrite ? "write" : "read")
+    if (!hasLeft) waiter.answer(exit)
+    else if (ended !== undefined && this.#late.delete(operation.record)) Deferred.doneUnsafe(ended, Exit.void)
+  }
+
+  /** Returns the callback of the alarm for a limit that has begun at `fromMs`. */
+  #checkerOf<A, E>(run: TimedRun<A, E>, fromMs: number): () => void {
+    return () => {
+      // After a stall, the response may have arrived without having been read.
+      if (this.#hasStalledSince(fromMs) || this.#keepsWaiting(run)) {
+        run.alarm = this.#alarms.in(run.limitMs, this.#checkerOf(run, this.#parts.nowMs() + 1))
+      } else {
+        this.abandon(run)
+        run.waiter.answer(Exit.fail(noAnswer(run.limitMs)))
       }
-      const { nowMs, timings: { blocked }, workload: { store } } = this.#parts
-      const sinceMs = nowMs()
-      let late: Deferred.Deferred<void> | undefined
-      // an operation that ends at once gets no alarm, and is not measured
-      let alarm: Alarm | undefined
-      const interrupt = Plain.start(context, attempted(operation), (exit) => {
-        if (alarm === undefined) return answer(exit)
-        const hasLeft = alarm.isCancelled
-        this.#alarms.cancel(alarm)
-        store.open--
-        const blockedMs = blocked.end(blockedFrom)
-        if (exit._tag === "Success") this.#answered(sinceMs, blockedMs, record === undefined ? "read" : "write")
-        if (!hasLeft) answer(exit)
-        else if (late !== undefined && this.#late.delete(record)) Deferred.doneUnsafe(late, Exit.void)
-      })
-      if (interrupt === undefined) return
-      const blockedFrom = blocked.begin()
-      store.open++
-      const leave = (): void => {
-        this.#alarms.cancel(alarm!)
-        const giveUp = (): void => void Effect.runForkWith(context)(interrupt)
-        if (this.#late.has(record)) giveUp()
-        else this.#letRun(record, late = Deferred.makeUnsafe(), sinceMs, giveUp)
-      }
-      const watchFrom = (fromMs: number): void => {
-        alarm = this.#alarms.in(limitMs, () => {
-          // after a stall the answer may be there, and unread
-          if (this.#hasStalledSince(fromMs)) return watchFrom(nowMs() + 1)
-          onLate?.(noAnswer(limitMs))
-          if (nowMs() - sinceMs < this.#longestMs(record, onLate !== undefined)) return watchFrom(nowMs() + 1)
-          leave()
-          answer(Exit.fail(noAnswer(limitMs)))
-        })
-      }
-      watchFrom(sinceMs)
-      return Effect.sync(() => alarm!.isCancelled ? undefined : leave())
-    })
+    }
+  }
+
+  #keepsWaiting<A, E>({ limitMs, operation, sinceMs }: TimedRun<A, E>): boolean {
+    const { isAwaited = false, record } = operation
+    if (isAwaited) operation.onLate?.(noAnswer(limitMs))
+    return this.#parts.nowMs() - sinceMs < this.#longestMs(record, isAwaited)
+  }
+
+  /** Called when the caller of a run stops waiting. */
+  abandon<A, E>(run: TimedRun<A, E>): void {
+    const { alarm, operation: { record }, sinceMs, waiter, work } = run
+    this.#alarms.cancel(alarm!)
+    const giveUp = (): void => void Effect.runForkWith(waiter.context)(Plain.interrupt(work))
+    if (this.#late.has(record)) giveUp()
+    else this.#letRun(record, run.ended = Deferred.makeUnsafe(), sinceMs, giveUp)
   }
 
   /** Lets an operation go on without its caller, until it has `ended` or has taken the longest time. */
@@ -120,13 +188,12 @@ export class Patience {
     return this.#parts.workload.stallEndedMs > sinceMs
   }
 
-  #answered(sinceMs: number, blockedMs: number, kind: "read" | "write"): void {
-    const atMs = this.#parts.nowMs()
+  #answered(sinceMs: number, atMs: number, blockedMs: number, kind: "read" | "write"): void {
     const tookMs = atMs - sinceMs
     const { store } = this.#parts.workload
     // a busy node reads its answers late, which proves no overload of the store. Nor may it hide one that is proven
     store.answered(store.isOverloaded ? tookMs : tookMs - blockedMs, atMs, this.#kinds[kind])
-    if (TIMES * tookMs > this.limitMs && !this.#hasStalledSince(sinceMs)) this.#slowest = { tookMs, atMs }
+    if (TIMES * tookMs > this.#limitAt(atMs) && !this.#hasStalledSince(sinceMs)) this.#slowest = { tookMs, atMs }
     // an answer that is nearly as slow keeps the limit up
     else if (2 * tookMs > this.#slowest.tookMs) this.#slowest.atMs = atMs
   }

@@ -4,6 +4,15 @@ import { attempted } from "../util/done.ts"
 import * as Plain from "../util/plain.ts"
 
 const NONE: ReadonlyArray<never> = []
+/** The queue of a commit that has found the lock free. All such commits can share one place, since none of them waits for it. */
+const ALONE: readonly [Deferred.Deferred<void>] = [Deferred.makeUnsafe()]
+
+type Commit<A> = () => Effect.Effect<A>
+
+interface QueuedCommit<A> {
+  readonly place: Deferred.Deferred<void>
+  readonly waiter: Plain.Waiter<A, never>
+}
 
 export class CommitLock {
   /** The commit that runs, and those that wait. Each is completed when it is first. */
@@ -16,25 +25,35 @@ export class CommitLock {
     return this.#queue.length > 0
   }
 
-  write<A>(commit: () => Effect.Effect<A>): Effect.Effect<A> {
+  write<A>(commit: Commit<A>): Effect.Effect<A> {
     const alone = this.#inOrder(commit)
     return this.#readers === 0 ? alone : this.#gate!.whenOpen(alone)
   }
 
-  #inOrder<A>(commit: () => Effect.Effect<A>): Effect.Effect<A> {
-    return Plain.callback((answer, context) => {
-      const place = Deferred.makeUnsafe<void>()
-      this.#queue = this.#queue.length === 0 ? [place] : [...this.#queue, place]
-      // one that has waited yields, so that the replies of the commit before it are sent first
-      const committed = this.#queue.length === 1
-        ? attempted(commit)
-        : Deferred.await(place).pipe(Effect.andThen(Effect.yieldNow), Effect.flatMap(commit))
-      return Plain.start(context, committed, (exit) => {
-        this.#queue = this.#queue.length === 1 ? NONE : this.#queue.filter((other) => other !== place)
-        if (this.#queue.length > 0) Deferred.doneUnsafe(this.#queue[0]!, Exit.void)
-        answer(exit)
-      })
-    })
+  #inOrder<A>(commit: Commit<A>): Effect.Effect<A> {
+    return Plain.request(this, this.#enter<A>, commit)
+  }
+
+  #enter<A>(waiter: Plain.Waiter<A, never>, commit: Commit<A>): Plain.Interruptible | undefined {
+    const { isBusy } = this
+    const place = isBusy ? Deferred.makeUnsafe<void>() : ALONE[0]
+    this.#queue = isBusy ? [...this.#queue, place] : ALONE
+    // A commit that has waited yields, so that the replies of the commit before it are sent first.
+    const committed = isBusy
+      ? Deferred.await(place).pipe(Effect.andThen(Effect.yieldNow), Effect.flatMap(commit))
+      : attempted(commit)
+    return Plain.start(waiter.context, committed, this, this.#leave<A>, { place, waiter })
+  }
+
+  #leave<A>(exit: Exit.Exit<A>, { place, waiter }: QueuedCommit<A>): void {
+    if (this.#queue.length === 1) this.#queue = NONE
+    else this.#passOn(place)
+    waiter.answer(exit)
+  }
+
+  #passOn(place: Deferred.Deferred<void>): void {
+    this.#queue = this.#queue.filter((other) => other !== place)
+    if (this.#queue.length > 0) Deferred.doneUnsafe(this.#queue[0]!, Exit.void)
   }
 
   /** Waits for the commits that have begun. Reads don't wait for each other. */

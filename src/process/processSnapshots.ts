@@ -33,6 +33,7 @@ import {
   dueMsOf,
   FAILED,
   type ItemAccess,
+  type KeptState,
   RETRY_MS,
   type StorageOwner,
   STORED,
@@ -72,6 +73,44 @@ export interface SnapshottedProcess extends ImageOwner {
 /** Whether `commitLedger` may write. A freeze takes the image only after the handlers have ended. */
 export const takesLedger = ({ lifecycle, status }: ImageOwner): boolean =>
   status === "running" || lifecycle.step === "handlers"
+
+/** A snapshot whose write has begun, with the facts that count once that write has succeeded. */
+class PendingSnapshot implements Taken {
+  readonly #source: ProcessImage
+  readonly next: StoredImage
+  readonly seq: number
+  readonly answered: ReadonlyArray<MovedCall>
+  before: KeptState | undefined
+  /** The epoch of the process when the write began. */
+  epoch = 0
+  /** The number of calls of `expire` when the write began. */
+  expired = 0
+  /** Whether it differs from the stored image. */
+  isChanged = false
+
+  constructor(source: ProcessImage, next: StoredImage, seq: number, answered: ReadonlyArray<MovedCall>) {
+    this.#source = source
+    this.next = next
+    this.seq = seq
+    this.answered = answered
+  }
+
+  get image(): Taken["image"] {
+    return this.next.image
+  }
+
+  get state(): PackedState {
+    return this.next.packed
+  }
+
+  get takenMs(): number {
+    return this.next.takenMs
+  }
+
+  isVoid(): boolean {
+    return this.#source.isVoid(this.next.version)
+  }
+}
 
 export class ProcessSnapshots {
   readonly plan: SnapshotPlan
@@ -128,6 +167,10 @@ export class ProcessSnapshots {
   /** Records a node whose calls the process has handled, here or on an earlier node. */
   noteCaller(caller: SectionId): void {
     if (!this.#callers.includes(caller)) this.#callers = this.#callers.concat(caller)
+  }
+
+  get hasCallers(): boolean {
+    return this.#callers.length > 0
   }
 
   /** Returns the recorded callers that are still known, and drops the others. */
@@ -230,7 +273,7 @@ export class ProcessSnapshots {
   }
 
   settleAwaited(isStored: boolean): void {
-    const awaiting = this.#awaitingStored ?? []
+    const awaiting = this.#awaitingStored ?? NONE
     this.#awaitingStored = undefined
     for (const settle of awaiting) settle(isStored)
   }
@@ -410,9 +453,8 @@ export class ProcessSnapshots {
   #write(next: StoredImage, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome> {
     const { epoch, image } = this.#process
     const { stored } = image
-    const { packed: state, takenMs, version } = next
-    const isVoid = (): boolean => image.isVoid(version)
-    if (isVoid()) return Exit.succeed(FAILED)
+    const { packed: state, version } = next
+    if (image.isVoid(version)) return Exit.succeed(FAILED)
     if (stored !== undefined && version < stored.version) return Exit.succeed(STORED)
     const isChanged = stored === undefined || !equal(state, stored.packed) || isPending(next.image.lastWrite)
     if (!isChanged && this.#isCurrent && !this.#isInDoubt) {
@@ -420,24 +462,30 @@ export class ProcessSnapshots {
       return Exit.succeed(STORED)
     }
     this.#isInDoubt ||= isChanged
-    const expired = this.#expired
-    const before = stored && this.#lastId && { epoch: this.#lastId.epoch, seq: this.#lastId.seq, state: stored.packed }
-    const taken: Taken = { seq: ++this.#seq, takenMs, image: next.image, state, answered, before, isVoid }
-    return Plain.flatMap(this.storage.commit(this.#process, taken), (outcome) => {
-      if (outcome !== STORED) return Exit.succeed(outcome)
-      if (isVoid()) return Exit.succeed(FAILED)
-      image.markStored(next)
-      this.commits?.noteStored(answered)
-      this.#lastId = { epoch, seq: taken.seq }
-      this.#unsureDueMs = Infinity
-      this.#confirmed = expired
-      if (isChanged || this.#isChangeDue) this.#changedAt = this.#lastId
-      this.#isChangeDue = this.#isInDoubt = false
-      if (this.#isRefused) this.schedule(0)
-      this.#process.stored()
-      this.settleAwaited(true)
-      return Exit.succeed(STORED)
-    })
+    const pending = new PendingSnapshot(image, next, ++this.#seq, answered)
+    pending.before = stored && this.#lastId &&
+      { epoch: this.#lastId.epoch, seq: this.#lastId.seq, state: stored.packed }
+    pending.epoch = epoch
+    pending.expired = this.#expired
+    pending.isChanged = isChanged
+    return Plain.andThen(this.storage.commit(this.#process, pending), this, this.#written, pending)
+  }
+
+  #written(outcome: CommitOutcome, pending: PendingSnapshot): Effect.Effect<CommitOutcome> {
+    if (outcome !== STORED) return Exit.succeed(outcome)
+    if (pending.isVoid()) return Exit.succeed(FAILED)
+    const { answered, epoch, expired, isChanged, next, seq } = pending
+    this.#process.image.markStored(next)
+    this.commits?.noteStored(answered)
+    this.#lastId = { epoch, seq }
+    this.#unsureDueMs = Infinity
+    this.#confirmed = expired
+    if (isChanged || this.#isChangeDue) this.#changedAt = this.#lastId
+    this.#isChangeDue = this.#isInDoubt = false
+    if (this.#isRefused) this.schedule(0)
+    this.#process.stored()
+    this.settleAwaited(true)
+    return Exit.succeed(STORED)
   }
 
   // ---- snapshots for which no reply waits
@@ -550,14 +598,26 @@ const ENDED = { why: "its process ended before its changes were stored", isUndon
 const refusal = (why: string): Effect.Effect<Settlement> =>
   Exit.succeed({ why: `its change is not stored: ${why}`, isUndone: true })
 
+/** The commit of the turns that wait. */
+interface RunningCommit {
+  /** The stored image before those turns. */
+  readonly before: PackedState | undefined
+  /** The number of turns in the present attempt. */
+  turns: number
+  work: Plain.Interruptible | undefined
+}
+
+/** Nothing is ever added to this array: see `TurnCommits.#queue`. */
+const NO_TURNS: Array<EndedTurn> = []
+
 export class TurnCommits {
   readonly #process: SnapshottedProcess
   readonly #snapshots: ProcessSnapshots
-  #turns: Array<EndedTurn> = []
+  #turns = NO_TURNS
   /** The image after the turns that wait. */
   #latest: SealedImage | undefined
   /** The commit that is under way. */
-  #writing: { interrupt?: Plain.Interrupter } | undefined
+  #writing: RunningCommit | undefined
   #isReplying = false
   /** The answers that were stored with the last image. */
   #lastAnswers: ReadonlyArray<MovedCall> | undefined
@@ -594,7 +654,7 @@ export class TurnCommits {
       const failure = sealed === undefined ? callError(this.#process, "OutcomeUnknown", ENDED.why) : Exit.die(sealed)
       const exit = hasDied ? ended : failure
       if (this.#turns.length === 0) goOn(exit)
-      else this.#turns.push({ envelope, exit, goOn, hasDied: true, isChange: false, answered: undefined })
+      else this.#queue({ envelope, exit, goOn, hasDied: true, isChange: false, answered: undefined })
       return false
     }
     const answered = envelope.record?.(ended)
@@ -603,14 +663,20 @@ export class TurnCommits {
     const isChange = isPending(sealed.image.lastWrite) && sealed.image.lastWrite !== before?.image.lastWrite ||
       before !== undefined && (before.image.agenda !== sealed.image.agenda || !areSame(before.state, sealed.state))
     this.#latest = sealed
-    this.#turns.push({ envelope, exit: ended, goOn, hasDied: false, isChange, answered })
+    this.#queue({ envelope, exit: ended, goOn, hasDied: false, isChange, answered })
     this.#write()
     return true
   }
 
+  /** Most commits have one turn, and `push` would give an empty array room for 17. */
+  #queue(turn: EndedTurn): void {
+    if (this.#turns.length === 0) this.#turns = [turn]
+    else this.#turns.push(turn)
+  }
+
   /** Fails the waiting calls with `OutcomeUnknown`. */
   giveUp(): void {
-    Effect.runForkWith(this.#process.type.context)(this.#writing?.interrupt ?? Effect.void)
+    Effect.runForkWith(this.#process.type.context)(Plain.interrupt(this.#writing?.work))
     this.#settle(ENDED)
   }
 
@@ -620,34 +686,42 @@ export class TurnCommits {
 
   #write(): void {
     if (this.#writing !== undefined || this.#isReplying || this.#latest === undefined) return
-    const writing: { interrupt?: Plain.Interrupter } = this.#writing = {}
     const before = this.#snapshots.isStored ? this.#snapshots.packed : undefined
-    writing.interrupt = Plain.start(this.#process.type.context, this.#attempt(before), (exit) => {
-      if (this.#writing === writing) this.#settle(exit._tag === "Success" ? exit.value : ENDED)
-    })
+    const commit: RunningCommit = this.#writing = { before, turns: 0, work: undefined }
+    commit.work = Plain.start(this.#process.type.context, this.#attempt(commit), this, this.#ended, commit)
   }
 
-  /** Commits the turns that wait, and tries again until that succeeds or can't. `before` is the stored image before them. */
-  #attempt(before: PackedState | undefined): Effect.Effect<Settlement> {
-    const { length } = this.#turns
+  #ended(exit: Exit.Exit<Settlement>, commit: RunningCommit): void {
+    if (this.#writing === commit) this.#settle(exit._tag === "Success" ? exit.value : ENDED)
+  }
+
+  /** Commits the turns that wait, and tries again until that succeeds or can't. */
+  #attempt(commit: RunningCommit): Effect.Effect<Settlement> {
+    commit.turns = this.#turns.length
     const answered: Array<MovedCall> = []
     for (const turn of this.#turns) {
       if (turn.answered !== undefined) answered.push(turn.answered)
       // changes that cancel each other need a write, too: only the store can tell an outdated copy
       if (turn.isChange) this.#snapshots.expire()
     }
-    const settle = (outcome: CommitOutcome): Effect.Effect<Settlement> =>
-      outcome === STORED ? Exit.succeed(length) : this.#afterFailure(outcome, before)
-    const awaitRecord = (outcome: CommitOutcome): Effect.Effect<Settlement> =>
-      outcome === STORED ? Plain.flatMap(this.#snapshots.storage.awaitRecord(this.#process), settle) : settle(outcome)
-    return Plain.flatMap(this.#snapshots.commitSealed(this.#latest!, answered), awaitRecord)
+    return Plain.andThen(this.#snapshots.commitSealed(this.#latest!, answered), this, this.#awaitRecord, commit)
   }
 
-  #afterFailure(outcome: CommitOutcome, before: PackedState | undefined): Effect.Effect<Settlement> {
+  #awaitRecord(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<Settlement> {
+    if (outcome !== STORED) return this.#afterFailure(outcome, commit)
+    return Plain.andThen(this.#snapshots.storage.awaitRecord(this.#process), this, this.#afterRecord, commit)
+  }
+
+  #afterRecord(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<Settlement> {
+    return outcome === STORED ? Exit.succeed(commit.turns) : this.#afterFailure(outcome, commit)
+  }
+
+  #afterFailure(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<Settlement> {
+    const { before } = commit
     const { storage } = this.#snapshots
     if ("detail" in outcome) return refusal(outcome.detail)
     if (!this.#isOpen) return Exit.succeed(ENDED)
-    const again = Effect.flatMap(Effect.sleep(RETRY_MS), () => this.#attempt(before))
+    const again = Effect.flatMap(Effect.sleep(RETRY_MS), () => this.#attempt(commit))
     if (outcome !== SUPERSEDED) return again
     // conflict resolution waits for the replies of a frozen copy. The turns stay out of the merge, since their callers may have
     // repeated them at the surviving copy. Without a store, that copy may have started from them, and would go back with this one
@@ -663,12 +737,20 @@ export class TurnCommits {
     })
   }
 
+  /** Removes and returns the first turns. */
+  #take(count: number): ReadonlyArray<EndedTurn> {
+    const all = this.#turns
+    if (count < all.length) return all.splice(0, count)
+    this.#turns = NO_TURNS
+    return all
+  }
+
   #settle(settlement: Settlement): void {
     const isStored = typeof settlement === "number"
     // The turn at hand builds on the refused ones, so it is void with them.
     const voided = !isStored && settlement.isUndone ? this.#process.atHand : undefined
     if (!isStored && settlement.isUndone) this.#snapshots.refused()
-    const turns = this.#turns.splice(0, isStored && this.#turns[settlement]?.hasDied !== true ? settlement : Infinity)
+    const turns = this.#take(isStored && this.#turns[settlement]?.hasDied !== true ? settlement : Infinity)
     if (this.#turns.length === 0) this.#latest = this.#lastAnswers = undefined
     this.#writing = undefined
     let left = turns.length

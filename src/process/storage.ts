@@ -38,7 +38,7 @@ export interface Taken {
   /** The previous snapshot, which the replicas may have: then only the difference is sent. */
   readonly before: ReplicatedState | undefined
   /** Whether the process has replaced its image since: then this one must not be written. */
-  readonly isVoid: () => boolean
+  isVoid(): boolean
 }
 
 export interface ReplicatedState extends SnapshotId {

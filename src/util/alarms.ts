@@ -34,9 +34,8 @@ export class Alarms {
     this.#after = after
   }
 
-  /** Calls `ring` after a delay, unless the alarm is cancelled. */
-  in(millis: number, ring: () => void): Alarm {
-    const now = this.#nowMs()
+  /** Calls `ring` after a delay, unless the alarm is cancelled. A caller that has just read the clock passes `now`. */
+  in(millis: number, ring: () => void, now: number = this.#nowMs()): Alarm {
     // a copy, since V8 would pretenure a literal with its callback, and keep each finished call until a full collection
     const alarm: Alarm = { ...UNSET, atMs: now + millis, ring }
     push(this.#heap, alarm)

@@ -1,100 +1,220 @@
 /**
- * Plain effects: a request with a callback, and the functions that follow its answer. `start` runs them without a fiber. Any of
- * the functions may return another kind of effect, as for a rare case: the rest then runs in a fiber.
+ * Plain effects: a request that is answered by a callback, and the steps that follow its response. `start` runs them without a
+ * fiber. A step may return any other kind of effect, as for a rare case: the rest then runs in a fiber.
+ *
+ * A request or a step is a method, given with its object and one argument. A closure in its place would allocate three times as much,
+ * and each stored call passes a dozen steps. V8 allocates the variables of a closure whenever the enclosing function runs, so a
+ * method on that path leaves the closures of its rare cases to another method.
  */
 import { type Cause, type Context, Effect, Effectable, Exit, Fiber } from "effect"
-import { attempted, isDone, isOver } from "./done.ts"
+import { isDone, isOver } from "./done.ts"
 
-/** The effect that interrupts some work; nothing if that has ended. */
-export type Interrupter = Effect.Effect<void> | void
+/** Work that has begun, and has not ended yet. */
+export interface Interruptible {
+  /** Begins the interruption, and returns the effect that completes it. Use the function `interrupt` to get both as one effect. */
+  interrupt(): Effect.Effect<void>
+}
 
-/** Begins a request, as in `Effect.callback`: only the first answer counts. It must not throw. */
-type BeginRequest<A, E> = (
-  answer: (result: Effect.Effect<A, E>) => void,
-  context: Context.Context<never>
-) => Interrupter
-type RawAnswer = Effect.Effect<unknown, unknown>
+/** The receiver of a request's response. As in `Effect.callback`, only the first response counts. */
+export interface Waiter<A, E> {
+  readonly context: Context.Context<never>
+  answer(response: Effect.Effect<A, E>): void
+}
 
-/** Applies a function to the result so far: `flatMap` or `catchCause`. */
-type Operator = (self: RawAnswer, f: never) => RawAnswer
+type AnyEffect = Effect.Effect<unknown, unknown>
+/** A method whose types the functions of this module have checked. */
+type Method<Result> = (this: unknown, first: unknown, argument: unknown) => Result
+/** Either `andThen` or `orElse`. */
+type Operator = (self: AnyEffect, owner: unknown, method: Method<AnyEffect>, argument: unknown) => AnyEffect
 
-class PlainEffect<A, E> extends Effectable.Class<A, E> {
-  readonly begin: BeginRequest<unknown, unknown>
-  /** The effect that this one continues. A list takes less memory than nested closures. */
-  readonly #before: PlainEffect<unknown, unknown> | undefined
-  readonly #operator: Operator | undefined
-  readonly #f: unknown
+/** The part that requests and steps have in common. */
+interface PlainEffect {
+  begin(waiter: Waiter<unknown, unknown>): Interruptible | undefined
+  /** Applies the steps to the response. */
+  finish(response: AnyEffect): AnyEffect
+}
 
-  constructor(
-    begin: BeginRequest<unknown, unknown>,
-    before?: PlainEffect<unknown, unknown>,
-    operator?: Operator,
-    f?: unknown
-  ) {
-    super()
-    this.begin = begin
+class Request implements PlainEffect {
+  readonly #owner: unknown
+  readonly #method: Method<Interruptible | undefined>
+  readonly #argument: unknown
+
+  constructor(owner: unknown, method: Method<Interruptible | undefined>, argument: unknown) {
+    this.#owner = owner
+    this.#method = method
+    this.#argument = argument
+  }
+
+  begin(waiter: Waiter<unknown, unknown>): Interruptible | undefined {
+    return this.#method.call(this.#owner, waiter, this.#argument)
+  }
+
+  finish(response: AnyEffect): AnyEffect {
+    return response
+  }
+}
+
+class Step implements PlainEffect {
+  readonly #before: PlainEffect
+  readonly #operator: Operator
+  readonly #owner: unknown
+  readonly #method: Method<AnyEffect>
+  readonly #argument: unknown
+
+  constructor(before: PlainEffect, operator: Operator, owner: unknown, method: Method<AnyEffect>, argument: unknown) {
     this.#before = before
     this.#operator = operator
-    this.#f = f
+    this.#owner = owner
+    this.#method = method
+    this.#argument = argument
   }
 
-  /** Applies the functions to the answer. */
-  finish(result: RawAnswer): Effect.Effect<A, E> {
-    return (this.#operator?.(this.#before!.finish(result), this.#f as never) ?? result) as Effect.Effect<A, E>
+  begin(waiter: Waiter<unknown, unknown>): Interruptible | undefined {
+    return this.#before.begin(waiter)
   }
 
-  start(context: Context.Context<never>, onExit: (exit: Exit.Exit<A, E>) => void): Interrupter {
-    let state: "waiting" | "answered" | "interrupted" = "waiting"
-    let interruptRest: Interrupter = undefined
-    const cancel = this.begin((result) => {
-      if (state !== "waiting") return
-      state = "answered"
-      const rest = attempted(() => this.finish(result))
-      // the functions may have interrupted their own effect
-      interruptRest = start(context, state === "answered" ? rest : Exit.interrupt(), onExit)
-    }, context)
-    return state !== "waiting" ? interruptRest : Effect.suspend(() => {
-      const isWaiting = state === "waiting"
-      state = "interrupted"
-      if (!isWaiting) return interruptRest ?? Effect.void
-      return Effect.uninterruptible(Effect.map(cancel ?? Effect.void, () => onExit(Exit.interrupt())))
-    })
-  }
-
-  asEffect(): Effect.Effect<A, E> {
-    const answered = Effect.withFiber(({ context }) =>
-      Effect.callback<RawAnswer>((resume) => this.begin((result) => resume(Effect.succeed(result)), context))
-    )
-    return Effect.flatMap(answered, (result) => this.finish(result))
+  finish(response: AnyEffect): AnyEffect {
+    return this.#operator(this.#before.finish(response), this.#owner, this.#method, this.#argument)
   }
 }
 
-export const callback = <A, E = never>(begin: BeginRequest<A, E>): Effect.Effect<A, E> =>
-  new PlainEffect(begin) as Effect.Effect<A, E>
+/** One run of a plain effect without a fiber. */
+class Run implements Waiter<unknown, unknown>, Interruptible {
+  readonly context: Context.Context<never>
+  readonly #effect: PlainEffect
+  readonly #owner: unknown
+  readonly #onExit: Method<void>
+  readonly #argument: unknown
+  #state: "waiting" | "answered" | "interrupted" = "waiting"
+  /** The request while it waits, and afterwards whatever its steps have left to do. */
+  #work: Interruptible | undefined
+
+  constructor(
+    context: Context.Context<never>,
+    effect: PlainEffect,
+    owner: unknown,
+    onExit: Method<void>,
+    argument: unknown
+  ) {
+    this.context = context
+    this.#effect = effect
+    this.#owner = owner
+    this.#onExit = onExit
+    this.#argument = argument
+  }
+
+  begin(): Interruptible | undefined {
+    const request = this.#effect.begin(this)
+    if (this.#state !== "waiting") return this.#work
+    this.#work = request
+    return this
+  }
+
+  answer(response: AnyEffect): void {
+    if (this.#state !== "waiting") return
+    this.#state = "answered"
+    this.#work = undefined
+    let rest: AnyEffect
+    try {
+      rest = this.#effect.finish(response)
+    } catch (defect) {
+      rest = Exit.die(defect)
+    }
+    // A step may have interrupted its own effect.
+    if (this.#state !== "answered") rest = Exit.interrupt()
+    this.#work = start(this.context, rest, this.#owner, this.#onExit, this.#argument)
+  }
+
+  interrupt(): Effect.Effect<void> {
+    const [isWaiting, work] = [this.#state === "waiting", interrupt(this.#work)]
+    this.#state = "interrupted"
+    if (!isWaiting) return work
+    this.#work = undefined
+    const end = (): void => this.#onExit.call(this.#owner, Exit.interrupt(), this.#argument)
+    return Effect.uninterruptible(Effect.map(work, end))
+  }
+}
+
+const inFiber = (plain: PlainEffect): AnyEffect => {
+  const answered = Effect.withFiber(({ context }) =>
+    Effect.callback<AnyEffect>((resume) => {
+      const request = plain.begin({ context, answer: (response) => resume(Effect.succeed(response)) })
+      return request && interrupt(request)
+    })
+  )
+  return Effect.flatMap(answered, (response) => plain.finish(response))
+}
+
+// The classes don't extend `Effectable.Class`, because its constructor is slow.
+const asEffect = Effectable.Prototype<AnyEffect>({
+  label: "Plain",
+  evaluate() {
+    return inFiber(this as unknown as PlainEffect)
+  }
+})
+Object.setPrototypeOf(Request.prototype, asEffect)
+Object.setPrototypeOf(Step.prototype, asEffect)
+
+const isPlain = (effect: unknown): effect is PlainEffect => effect instanceof Step || effect instanceof Request
+
+/** Returns an effect that calls `begin` each time it runs. `begin` must not throw, and returns nothing if it has answered. */
+export const request = <Owner, Argument, A, E>(
+  owner: Owner,
+  begin: (this: Owner, waiter: Waiter<A, E>, argument: Argument) => Interruptible | undefined,
+  argument: Argument
+): Effect.Effect<A, E> => new Request(owner, begin as Method<never>, argument) as unknown as Effect.Effect<A, E>
 
 /** Like `Effect.flatMapEager`, but a plain effect stays plain. */
-export const flatMap = <A, E, B>(self: Effect.Effect<A, E>, f: (a: A) => Effect.Effect<B, E>): Effect.Effect<B, E> => {
-  if (self instanceof PlainEffect) return new PlainEffect(self.begin, self, flatMap, f)
-  return isDone(self) ? f(self.value) : Effect.flatMap(self, f)
-}
-
-export const catchCause = <A, E, E2>(
+export const andThen = <A, E, Owner, Argument, B>(
   self: Effect.Effect<A, E>,
-  recover: (cause: Cause.Cause<E>) => Effect.Effect<A, E2>
-): Effect.Effect<A, E2> => {
-  if (self instanceof PlainEffect) return new PlainEffect(self.begin, self, catchCause, recover)
-  return isDone(self) ? self as Effect.Effect<A, unknown> as Effect.Effect<A> : Effect.catchCause(self, recover)
+  owner: Owner,
+  next: (this: Owner, value: A, argument: Argument) => Effect.Effect<B, E>,
+  argument: Argument
+): Effect.Effect<B, E> => {
+  if (isPlain(self)) return new Step(self, andThen, owner, next as Method<never>, argument) as never
+  return isDone(self) ? next.call(owner, self.value, argument) : Effect.flatMap(self, bound(owner, next, argument))
 }
 
-/** Runs an effect. `onExit` is called once, also after an interruption. */
-export const start = <A, E>(
+/** Like `Effect.catchCause`, but a plain effect stays plain. */
+export const orElse = <A, E, Owner, Argument, E2>(
+  self: Effect.Effect<A, E>,
+  owner: Owner,
+  recover: (this: Owner, cause: Cause.Cause<E>, argument: Argument) => Effect.Effect<A, E2>,
+  argument: Argument
+): Effect.Effect<A, E2> => {
+  if (isPlain(self)) return new Step(self, orElse, owner, recover as Method<never>, argument) as never
+  return isDone(self) ? self as Exit.Exit<A, never> : Effect.catchCause(self, bound(owner, recover, argument))
+}
+
+/** Runs an effect, and returns nothing if it has ended already. `onExit` is called once, also after an interruption. */
+export const start = <A, E, Owner, Argument>(
+  context: Context.Context<never>,
+  effect: Effect.Effect<A, E>,
+  owner: Owner,
+  onExit: (this: Owner, exit: Exit.Exit<A, E>, argument: Argument) => void,
+  argument: Argument
+): Interruptible | undefined => {
+  if (isPlain(effect)) return new Run(context, effect, owner, onExit as Method<void>, argument).begin()
+  if (isOver(effect)) return void onExit.call(owner, effect, argument)
+  return fork(context, effect, bound(owner, onExit, argument))
+}
+
+export const interrupt = (work: Interruptible | undefined): Effect.Effect<void> =>
+  work === undefined ? Effect.void : Effect.suspend(() => work.interrupt())
+
+const fork = <A, E>(
   context: Context.Context<never>,
   effect: Effect.Effect<A, E>,
   onExit: (exit: Exit.Exit<A, E>) => void
-): Interrupter => {
-  if (effect instanceof PlainEffect) return effect.start(context, onExit)
-  if (isOver(effect)) return void onExit(effect)
+): Interruptible | undefined => {
   const fiber = Effect.runForkWith(context)(effect)
   fiber.addObserver(onExit)
-  return fiber.pollUnsafe() === undefined ? Fiber.interrupt(fiber) : undefined
+  return fiber.pollUnsafe() === undefined ? { interrupt: () => Fiber.interrupt(fiber) } : undefined
 }
+
+const bound = <Owner, First, Argument, Result>(
+  owner: Owner,
+  method: (this: Owner, first: First, argument: Argument) => Result,
+  argument: Argument
+): (first: First) => Result =>
+(first) => method.call(owner, first, argument)

@@ -72,7 +72,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
     rule: "H22",
     edits: edit(
       "src/process/image/handled.ts",
-      "movedCasts(dispatch.casts.progress(process))",
+      "movedCasts(casts)",
       "movedCasts([])"
     ),
     test: [tests, "[H22] the new node doesn't wait for casts that were handled before the move"]

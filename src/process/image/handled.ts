@@ -48,18 +48,23 @@ export interface HandledTableOptions {
   readonly isForLoss?: boolean
 }
 
+const NONE: ReadonlyArray<never> = []
+/** The table of a process that has had messages only from its own node. */
+const EMPTY_TABLE: ReadonlyArray<unknown> = [NONE, NONE, NONE]
+
 /** Captures and encodes the table. */
 export const encodeHandled = <P>(
   { dispatch, nowMs }: HandledTables<P>,
   sworm: string,
   name: string,
   process: P | undefined,
-  { answered = [], floors, isForLoss = false }: HandledTableOptions
-): ReadonlyArray<unknown> => [
-  (isForLoss ? callsForLoss : movedCalls)(dispatch.calls.extract(keyOf(sworm, name)).concat(answered), nowMs()),
-  process === undefined ? [] : movedCasts(dispatch.casts.progress(process)),
-  floors
-]
+  { answered = NONE, floors, isForLoss = false }: HandledTableOptions
+): ReadonlyArray<unknown> => {
+  const calls = dispatch.calls.extract(keyOf(sworm, name))
+  const casts = process === undefined ? NONE : dispatch.casts.progress(process)
+  if (calls.length + answered.length + casts.length + floors.length === 0) return EMPTY_TABLE
+  return [(isForLoss ? callsForLoss : movedCalls)(calls.concat(answered), nowMs()), movedCasts(casts), floors]
+}
 
 export interface Absorbing {
   /** Whether the process continues from the state that the table belongs to, which makes the table complete. */

@@ -16,6 +16,7 @@ import {
   STORED,
   type Taken
 } from "../../process/storage.ts"
+import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { SnapshotQueue } from "../../process/snapshotQueue.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { isInUse } from "../../protocol/rules/sends.ts"
@@ -26,11 +27,12 @@ import type { SnapshotParts } from "../snapshots/parts.ts"
 import { floorsFor } from "../snapshots/finalSnapshots.ts"
 import { RecordWriter, type RefusedCopies } from "./recordWriter.ts"
 import { logPartsIn } from "./rowItems.ts"
-import { RowWriter } from "./rowWriter.ts"
+import { type RowOutcome, RowWriter } from "./rowWriter.ts"
 import * as Plain from "../../util/plain.ts"
 import type { MovedCall } from "../../protocol/rules/calls.ts"
 
 const NOTHING = new Uint8Array()
+const NONE: ReadonlyArray<never> = []
 
 export type CommitterParts =
   & { readonly core: Core; readonly sends: StoredSends }
@@ -43,8 +45,33 @@ type CommitStep = Effect.Effect<CommitOutcome>
 const stored: CommitStep = Effect.succeed(STORED)
 const failed: CommitStep = Effect.succeed(FAILED)
 
-const onceStored = <A>(step: Effect.Effect<A>, next: () => Effect.Effect<A>): Effect.Effect<A> =>
-  Plain.flatMap(step, (outcome) => outcome === STORED ? next() : Effect.succeed(outcome))
+/** A snapshot on its way through the first two steps. */
+interface Commit {
+  readonly process: LocalProcess
+  readonly taken: Taken
+}
+
+/** A snapshot on its way to the replicas and the row. */
+interface PreparedCommit extends Commit {
+  readonly claim: Claim
+  readonly snapshot: Snapshot
+  readonly replicas: ReadonlyArray<SectionId>
+  /** Whether the record is written in the transaction of the row. */
+  readonly withRecord: boolean
+  /** Whether steps 3 and 4 are swapped. */
+  readonly isRowFirst: boolean
+}
+
+/** Returns the replies that a snapshot has besides those in the node's table: they wait for it, for an end, or for their handler. */
+const pendingReplies = (process: LocalProcess, { answered }: Taken): ReadonlyArray<MovedCall> => {
+  const waiting = process.existing.ending?.waitingAnswer
+  const halfDone = process.isFree ? NONE : process.handlers.halfDone
+  if (waiting === undefined && halfDone.length === 0) return answered
+  return answered.concat(waiting ?? [], without(halfDone, answered))
+}
+
+const without = (calls: ReadonlyArray<MovedCall>, others: ReadonlyArray<MovedCall>): ReadonlyArray<MovedCall> =>
+  calls.filter((call) => !others.some(({ caller, seq }) => caller === call.caller && seq === call.seq))
 
 export class Committer implements StorageOwner<LocalProcess> {
   readonly hasStore: boolean
@@ -64,45 +91,77 @@ export class Committer implements StorageOwner<LocalProcess> {
 
   /** Step 1: the mark of sends in the claim, so that no node drops them. */
   commit(process: LocalProcess, taken: Taken): CommitStep {
-    if (!isInUse(taken.image.ledger)) return this.#record(process, taken)
-    return Plain.flatMap(this.#parts.sends.mark(process), (isSet) => isSet ? this.#record(process, taken) : failed)
+    const commit: Commit = { process, taken }
+    if (!isInUse(taken.image.ledger)) return this.#writeRecord(true, commit)
+    return Plain.andThen(this.#parts.sends.mark(process), this, this.#writeRecord, commit)
   }
 
   /** Step 2: the name's record, so that it wakes the process in time. With transactions it goes with the row. */
-  #record(process: LocalProcess, taken: Taken): CommitStep {
-    if (this.#records.goesWithRow(process, taken)) return this.#store(process, taken, true)
-    return onceStored(this.#records.writeBefore(process, taken), () => this.#store(process, taken, false))
+  #writeRecord(isMarked: boolean, commit: Commit): CommitStep {
+    const { process, taken } = commit
+    if (!isMarked) return failed
+    if (this.#records.goesWithRow(process, taken)) return this.#store(commit, true)
+    return Plain.andThen(this.#records.writeBefore(process, taken), this, this.#afterRecord, commit)
   }
 
-  #store(process: LocalProcess, taken: Taken, withRecord: boolean): CommitStep {
-    const { core, lives, replication, rows, sharing } = this.#parts
-    // step 3: the replicas, if it has any. A partition side without quorum acknowledges nothing
+  #afterRecord(recorded: CommitOutcome, commit: Commit): CommitStep {
+    return recorded === STORED ? this.#store(commit, false) : Effect.succeed(recorded)
+  }
+
+  #store({ process, taken }: Commit, withRecord: boolean): CommitStep {
+    const { core, replication, rows } = this.#parts
+    // A side of a network partition that has no quorum acknowledges nothing.
     const claim = core.names.claimOf(process)
     if (claim === undefined || taken.isVoid() || !this.#mayCommit(process)) return failed
     const snapshot = this.#snapshotOf(process, claim, taken)
     const replicas = replication.replicasOf(process)
-    const replicate = (): CommitStep => replication.replicate(process, replicas, snapshot, taken)
     // `afterReplacing` keeps unacknowledged turns out of merges only for the row's holder, so other copies write the row first
     const { isEachCall, row } = process.snapshots!
     const isMerged = isEachCall && rows?.isFenced === true && process.type.implementation?.resolveConflict !== undefined
     const isRowFirst = isMerged && (row.base === undefined || !row.isWriterOf(row.base))
-    return onceStored(isRowFirst ? stored : replicate(), () => {
-      // step 4: the row and its items, over the row that this copy has read
-      const record = withRecord ? this.#records.lend(process, claim, taken) : undefined
-      if (withRecord && record === undefined) return this.commit(process, taken)
-      const write = this.#row?.write(process, snapshot, taken, record) ?? stored
-      return Plain.flatMap(isRowFirst ? onceStored(write, replicate) : write, (written) => {
-        if (written === "without the record") return this.commit(process, taken)
-        if (written !== STORED) return Effect.succeed(written)
+    const commit: PreparedCommit = { process, taken, claim, snapshot, replicas, withRecord, isRowFirst }
+    return Plain.andThen(isRowFirst ? stored : this.#replicate(STORED, commit), this, this.#writeRow, commit)
+  }
 
-        // step 5: the claim, which tells a failover where the snapshots are
-        const list = (): boolean => replication.list(process, snapshot, replicas)
-        const isListed = withRecord ? this.#records.follow(process, claim, taken, list) : list()
-        if (!hasLife(claim)) lives.convert(process, claim.epoch)
-        // a cached process must never go back behind its row, whose entries would stay
-        return isListed || sharing.isCached(process) ? stored : failed
-      })
-    })
+  /** Step 3: the replicas, if the process has any. */
+  #replicate<Outcome extends RowOutcome>(
+    soFar: Outcome,
+    { process, replicas, snapshot, taken }: PreparedCommit
+  ): Effect.Effect<Outcome | CommitOutcome> {
+    return soFar === STORED
+      ? this.#parts.replication.replicate(process, replicas, snapshot, taken)
+      : Effect.succeed(soFar)
+  }
+
+  /** Step 4: the row and its items, over the row that this instance has read. */
+  #writeRow(replicated: CommitOutcome, commit: PreparedCommit): CommitStep {
+    if (replicated !== STORED) return Effect.succeed(replicated)
+    const { claim, isRowFirst, process, snapshot, taken, withRecord } = commit
+    const record = withRecord ? this.#records.lend(process, claim, taken) : undefined
+    if (withRecord && record === undefined) return this.commit(process, taken)
+    const write: Effect.Effect<RowOutcome> = this.#row?.write(process, snapshot, taken, record) ?? stored
+    const written = isRowFirst ? Plain.andThen(write, this, this.#replicate<RowOutcome>, commit) : write
+    return Plain.andThen(written, this, this.#writeClaim, commit)
+  }
+
+  /** Step 5: the claim, which tells a failover where the snapshots are. */
+  #writeClaim(written: RowOutcome, commit: PreparedCommit): CommitStep {
+    const { claim, process, taken, withRecord } = commit
+    if (written === "without the record") return this.commit(process, taken)
+    if (written !== STORED) return Effect.succeed(written)
+    const { lives, sharing } = this.#parts
+    const isListed = withRecord ? this.#followRecord(commit) : this.#listReplicas(commit)
+    if (!hasLife(claim)) lives.convert(process, claim.epoch)
+    // a cached process must never go back behind its row, whose entries would stay
+    return isListed || sharing.isCached(process) ? stored : failed
+  }
+
+  #followRecord(commit: PreparedCommit): boolean {
+    return this.#records.follow(commit.process, commit.claim, commit.taken, () => this.#listReplicas(commit))
+  }
+
+  #listReplicas({ process, replicas, snapshot }: PreparedCommit): boolean {
+    return this.#parts.replication.list(process, snapshot, replicas)
   }
 
   /**
@@ -121,11 +180,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     const { core } = this.#parts
     const { name, snapshots, sworm, type } = process
     const floors = floorsFor(core, process)
-    const waiting = process.existing.ending?.waitingAnswer
-    const isOpen = (call: MovedCall) =>
-      !taken.answered.some(({ caller, seq }) => caller === call.caller && seq === call.seq)
-    const halfDone = process.isFree ? [] : process.handlers.halfDone.filter(isOpen)
-    const answered = taken.answered.concat(waiting ?? [], halfDone)
+    const answered = pendingReplies(process, taken)
     return {
       epoch,
       seq: taken.seq,

@@ -61,7 +61,8 @@ export class RecordWriter {
     const claim = core.names.claimOf(process)
     if (claim === undefined || snapshots!.row.base?.over.fence !== "none") return false
     if (taken.image.agenda?.isStopping === true) return false
-    const [before, after] = [extrasOf(claim).timers, timersOf(claim, taken)]
+    const before = extrasOf(claim).timers
+    const after = timersOf(claim, taken)
     const isChanged = isUnstored(claim) ||
       (!areSameTimers(before, after) && (movesRecord(process, before, after) || !storesTimersInRow(lives, process)))
     return durable.canLend(sworm, name, isChanged) && replication.replicasOf(process).length === 0

@@ -2,8 +2,7 @@
  * Writes the row of a process over the one that its copy has read, and carries out the verdict after a refusal
  * (`protocol/rules/rows.ts`). A commit whose answer was lost is recognized by its id when the next one is refused.
  */
-import { Effect, Equal, Exit } from "effect"
-import type { WrittenName } from "../../NameStore.ts"
+import { type Cause, Effect, Equal, Exit } from "effect"
 import type { LentRecord } from "../names/nameWriter.ts"
 import type { DurableParts } from "../names/parts.ts"
 import type { Core } from "../../node/core.ts"
@@ -25,6 +24,7 @@ import {
   isEmptyRow,
   isOfRegistration,
   NO_HEAD,
+  type Order,
   preconditionAfter,
   type ProcessRow,
   type RowVerdict,
@@ -35,12 +35,12 @@ import { endedOf } from "../../protocol/rules/durableNames.ts"
 import { nameKey } from "../../protocol/wire/entries.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import { commitEnd } from "../snapshots/rowEnds.ts"
-import type { RowStore } from "../snapshots/rowStore.ts"
+import type { Committed, RowChange, RowStore } from "../snapshots/rowStore.ts"
 import { orMissing, type Unstored } from "../snapshots/storeRequests.ts"
 import { noteSetback, startOver, wouldTear } from "./lostWrites.ts"
 import type { RecordWriter, RefusedCopies } from "./recordWriter.ts"
 import { resolutionOf } from "./resolution.ts"
-import { divide, withdrawBlocks } from "./rowItems.ts"
+import { divide, type DividedImage, withdrawBlocks } from "./rowItems.ts"
 import * as Plain from "../../util/plain.ts"
 import { isDone } from "../../util/done.ts"
 import { indexEntriesOf } from "../snapshots/indexEntries.ts"
@@ -55,10 +55,42 @@ export type RowWriterParts =
   & { readonly outdated: RefusedCopies }
 
 /** `"without the record"`: either the row or the record was another, so they have to be written one after the other. */
-type RowOutcome = CommitOutcome | "without the record"
+export type RowOutcome = CommitOutcome | "without the record"
+
+/** One attempt to write a snapshot. */
+interface RowAttempt {
+  readonly process: LocalProcess
+  readonly snapshot: Snapshot
+  readonly taken: Taken
+  readonly lent: LentRecord | undefined
+  /** When the first attempt began, by the clock that leaves out stalls. */
+  readonly beganMs: number
+  /** The number of earlier attempts that the store has refused. */
+  readonly refusals: number
+}
+
+/** A row on its way to the store. */
+interface SentRow {
+  readonly attempt: RowAttempt
+  readonly base: RowBase
+  readonly change: RowChange
+  readonly owned: DividedImage["owned"]
+  /** The orders that the row includes. */
+  readonly orders: ReadonlyArray<Order>
+}
+
+type RowStep = Effect.Effect<RowOutcome, Unstored>
+
+const stored = Exit.succeed(STORED)
 
 const outcomeOf = ({ refused }: Unstored): Effect.Effect<CommitOutcome> =>
   Exit.succeed(refused === undefined ? FAILED : { _tag: "Refused", detail: refused })
+
+const outcomeOfCause = (cause: Cause.Cause<Unstored>): Effect.Effect<RowOutcome> =>
+  Effect.catch(Exit.failCause(cause), outcomeOf)
+
+const givingBack = (lent: LentRecord, written: Effect.Effect<RowOutcome>): Effect.Effect<RowOutcome> =>
+  Effect.onExit(written, (exit) => Effect.sync(() => lent.giveBack(isDone(exit) && exit.value === STORED)))
 
 const mayLapse = ({ hosted, spec }: LocalProcess, claim: Claim): boolean =>
   extrasOf(claim).leaseMs !== undefined || (spec.restart === "temporary" && hosted.names !== "durable")
@@ -76,62 +108,72 @@ export class RowWriter {
     taken: Taken,
     lent: LentRecord | undefined
   ): Effect.Effect<RowOutcome> {
-    const { timings } = this.#parts.core.parts
-    const beganMs = timings.unblockedMs
-    const attempt = (refusals: number): Effect.Effect<RowOutcome, Unstored> =>
-      Plain.flatMap(this.#commit(process, snapshot, taken, lent?.record), (isCommitted) => {
-        process.snapshots!.row.storeMs = Math.max(0, timings.unblockedMs - beganMs)
-        if (isCommitted) return Exit.succeed(STORED)
-        if (lent !== undefined) return Exit.succeed("without the record" as const)
-        if (taken.isVoid() || refusals === MAX_REFUSALS) return Exit.succeed(FAILED)
-        return Effect.flatMap(
-          this.#afterRefusal(process, taken),
-          (outcome) => outcome === undefined ? attempt(refusals + 1) : Exit.succeed(outcome)
-        )
-      })
-    const written = Plain.catchCause(attempt(0), (cause) => Effect.catch(Exit.failCause(cause), outcomeOf))
-    if (lent === undefined) return written
-    return Effect.onExit(written, (exit) => Effect.sync(() => lent.giveBack(isDone(exit) && exit.value === STORED)))
+    const beganMs = this.#parts.core.parts.timings.unblockedMs
+    const attempted = this.#attempt({ process, snapshot, taken, lent, beganMs, refusals: 0 })
+    const written = Plain.orElse(attempted, undefined, outcomeOfCause, undefined)
+    return lent === undefined ? written : givingBack(lent, written)
   }
 
-  #commit(
-    process: LocalProcess,
-    snapshot: Snapshot,
-    taken: Taken,
-    record?: WrittenName
-  ): Effect.Effect<boolean, Unstored> {
+  #attempt(attempt: RowAttempt): RowStep {
+    const { lent, process, snapshot, taken } = attempt
     const { core, rows } = this.#parts
-    const { ancestry, row: cursor, storage } = process.snapshots!
+    const { row: cursor, storage } = process.snapshots!
     const claim = core.names.claimOf(process)
     const base = claim === undefined || taken.isVoid() ? undefined : this.#baseFor(process, claim)
-    if (claim === undefined || base === undefined) return Exit.succeed(false)
+    if (claim === undefined || base === undefined) return this.#refused(attempt)
     const { orders } = cursor
-    const { continuity } = snapshot
     const { collections, items, owned, parts, state, unused } = divide(rows, process, base, taken)
     const details = storage.storesOrders(process) ? this.#detailsOf(process, claim, base) : undefined
     const indexed = indexEntriesOf(process, process.type, state)
     const { registrations } = claim
     const head = { ...base.head, id: cursor.nextId(rows), registrations, details, collections, indexed }
     const after = afterReplacing(snapshot, process.type.implementation?.resolveConflict && base.snapshot)
-    const change = { snapshot: { ...snapshot, after, state }, head, items, parts, unused, record }
-    return Plain.flatMap(rows.commit(process, base, change), (committed) => {
-      cursor.answered()
-      if (committed === undefined) return Exit.succeed(false)
-      cursor.fence = 0
-      cursor.mayHaveEnded = false
-      cursor.settle(orders)
-      // a copy that has gone back meanwhile lacks this row
-      if (!cursor.includes(head)) return Exit.succeed(true)
-      if (after !== snapshot.after) ancestry.comesAfter(after, false)
-      cursor.isReset = cursor.isAnew = false
-      if (taken.image.lastWrite !== undefined) taken.image.lastWrite.before = "committed"
-      if (collections.size > 0) rows.cache.advance(base.head, committed.head, items)
-      const { blocks, expiry, logs } = owned
-      const over = preconditionAfter(committed.head)
-      const storedParts = committed.hasParts ? owned.parts : []
-      cursor.advance({ over, head: committed.head, continuity, blocks, expiry, logs, parts: storedParts })
-      return Exit.succeed(true)
-    })
+    const change = { snapshot: { ...snapshot, after, state }, head, items, parts, unused, record: lent?.record }
+    const sent: SentRow = { attempt, base, change, owned, orders }
+    return Plain.andThen(rows.commit(process, base, change), this, this.#answered, sent)
+  }
+
+  #answered(committed: Committed | undefined, sent: SentRow): RowStep {
+    const { attempt, change, orders } = sent
+    const cursor = attempt.process.snapshots!.row
+    cursor.answered()
+    if (committed === undefined) return this.#refused(attempt)
+    cursor.fence = 0
+    cursor.mayHaveEnded = false
+    cursor.settle(orders)
+    // An instance that has been rolled back meanwhile lacks this row.
+    if (cursor.includes(change.head)) this.#advance(committed, sent)
+    this.#noteTime(attempt)
+    return stored
+  }
+
+  /** Makes a committed row the base of the next commit. */
+  #advance(committed: Committed, { attempt: { process, snapshot, taken }, base, change, owned }: SentRow): void {
+    const { ancestry, row: cursor } = process.snapshots!
+    const { head: { collections }, items, snapshot: { after, continuity } } = change
+    if (after !== snapshot.after) ancestry.comesAfter(after, false)
+    cursor.isReset = cursor.isAnew = false
+    if (taken.image.lastWrite !== undefined) taken.image.lastWrite.before = "committed"
+    if (collections.size > 0) this.#parts.rows.cache.advance(base.head, committed.head, items)
+    const { blocks, expiry, logs } = owned
+    const over = preconditionAfter(committed.head)
+    const parts = committed.hasParts ? owned.parts : []
+    cursor.advance({ over, head: committed.head, continuity, blocks, expiry, logs, parts })
+  }
+
+  #refused(attempt: RowAttempt): RowStep {
+    const { lent, process, refusals, taken } = attempt
+    this.#noteTime(attempt)
+    if (lent !== undefined) return Exit.succeed("without the record")
+    if (taken.isVoid() || refusals === MAX_REFUSALS) return Exit.succeed(FAILED)
+    return Effect.flatMap(
+      this.#afterRefusal(process, taken),
+      (outcome) => outcome === undefined ? this.#attempt({ ...attempt, refusals: refusals + 1 }) : Exit.succeed(outcome)
+    )
+  }
+
+  #noteTime({ beganMs, process }: RowAttempt): void {
+    process.snapshots!.row.storeMs = Math.max(0, this.#parts.core.parts.timings.unblockedMs - beganMs)
   }
 
   /** Returns `undefined` if the row has to be read first. */

@@ -37,7 +37,7 @@ export class StoreAccess {
 
   /** Runs an operation. `what` names it in errors, as in "read names". */
   use<A, E>(what: string, operation: (store: NameStore) => Effect.Effect<A, E>): Effect.Effect<A, string> {
-    return Effect.matchCauseEffect(this.patience.run(() => operation(this.#store)), {
+    return Effect.matchCauseEffect(this.patience.run({ begin: () => operation(this.#store) }), {
       onFailure: (cause) => {
         const failure = `${what}: ${describe(Exit.failCause(cause))}`
         this.#trouble = `the store of names failed to ${failure}`

@@ -6,16 +6,21 @@ import { decodeAttachments, packImage } from "../../process/image/formats.ts"
 import { encodeHandled, type Floors } from "../../process/image/handled.ts"
 import { bytesOf, type PackedState } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
+import type { ProcessSnapshots } from "../../process/processSnapshots.ts"
+import type { CallTable } from "../../protocol/rules/calls.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
 import { afterAll, afterCopy, FINAL_SEQ, type Snapshot } from "../../protocol/rules/snapshots.ts"
 
 /** Returns the lowest unsettled request of each caller of a process, since earlier answers need not be kept. */
-export const floorsFor = (core: Core, { snapshots }: LocalProcess): Floors => {
-  const { calls } = core.parts.dispatch
-  return (snapshots?.callersAmong((caller) => calls.floorOf(caller) !== undefined) ?? [])
+export const floorsFor = (core: Core, { snapshots }: LocalProcess): Floors =>
+  snapshots?.hasCallers === true ? floorsOf(core.parts.dispatch.calls, snapshots) : NO_FLOORS
+
+const NO_FLOORS: Floors = []
+
+const floorsOf = (calls: Pick<CallTable, "floorOf">, snapshots: ProcessSnapshots): Floors =>
+  snapshots.callersAmong((caller) => calls.floorOf(caller) !== undefined)
     .map((caller) => [caller, calls.floorOf(caller) ?? 0] as const)
-}
 
 /** The holder is this node, or the target of a move. */
 export const finalSnapshot = (

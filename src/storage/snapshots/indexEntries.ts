@@ -25,9 +25,11 @@ export const indexEntriesOf = (
 /** Some drivers make `NULL` of empty bytes. */
 const PRESENT = Uint8Array.of(0)
 
+const NO_WRITES: ReadonlyArray<ItemWrite> = []
+
 /** The writes that take the entries of one head to those of the next. */
 export const indexWrites = ({ indexed: before }: RowHead, { indexed: after }: RowHead): ReadonlyArray<ItemWrite> =>
-  before === after ? [] : [
+  before === after ? NO_WRITES : [
     ...before.filter((entry) => !after.includes(entry)).map((entry): ItemWrite => [entry, undefined]),
     ...after.filter((entry) => !before.includes(entry)).map((entry): ItemWrite => [entry, PRESENT])
   ]

@@ -36,7 +36,7 @@ import {
   transactionsOf
 } from "../../model/rows/transactions.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import { orMissing, StoreRequests, type Unstored } from "./storeRequests.ts"
+import { orMissing, type StoreRequest, StoreRequests, type Unstored } from "./storeRequests.ts"
 import { blockKey, blockRefsIn, decodeBlock, type NamedProcess } from "./storedAnswers.ts"
 import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
 import { withGrace } from "../../util/timeLimit.ts"
@@ -79,6 +79,7 @@ export interface LoadedRow extends ProcessRow {
 }
 
 type RowRead<Row> = Effect.Effect<Row | undefined, Unstored>
+type RowCommitted = Effect.Effect<Committed | undefined, Unstored>
 
 /** A damaged state refers to nothing. */
 const orNone = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => orUndefined(read) ?? NONE
@@ -86,6 +87,87 @@ const orNone = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => orUndefine
 const removalOf = (key: string): ItemWrite => [key, undefined]
 
 const TRASH_MAX = 10_000
+
+/** The request that replaces a row. It builds its strings on demand, since only a late or failed write needs them. */
+class RowWrite implements StoreRequest<boolean, unknown> {
+  readonly isWrite = true
+  readonly #rows: RowStore
+  readonly #process: NamedProcess
+  readonly #base: RowBase
+  readonly #change: RowChange
+  /** The head as it is stored, with its version and its garbage. */
+  readonly head: RowHead
+
+  constructor(rows: RowStore, process: NamedProcess, base: RowBase, change: RowChange) {
+    this.#rows = rows
+    this.#process = process
+    this.#base = base
+    this.#change = change
+    const garbage = rows.transactions === undefined ? this.#garbage : NONE
+    this.head = { ...change.head, version: base.over.version, garbage }
+  }
+
+  get #garbage(): ReadonlyArray<string> {
+    const { garbage } = this.#base.head
+    return garbage.length === 0 ? this.#change.unused : union(garbage, this.#change.unused)
+  }
+
+  get what(): string {
+    const { head, snapshot } = this.#change
+    return `${isEmptyRow(snapshot) && head.registrations.length === 0 ? "forget" : "write"} "${this.#process.name}"`
+  }
+
+  get record(): string {
+    const { name, sworm } = this.#process
+    return `${this.#rows.isFenced ? this.#change.snapshot.epoch : ""} ${keyOf(sworm, name)}`
+  }
+
+  /** A periodic snapshot doesn't wait for a slow store, because its replicas must get the next one. */
+  get isAwaited(): boolean {
+    return this.#change.snapshot.isComplete
+  }
+
+  onLate(why: string): void {
+    this.#rows.requests.reportLate(this.what, why)
+  }
+
+  begin(): Effect.Effect<boolean, unknown> {
+    const { store, transactions } = this.#rows
+    const { name, sworm } = this.#process
+    const { id, version } = this.head
+    const data = encodeRow(this.#change.snapshot, this.head)
+    if (transactions === undefined) {
+      // A store of the program may keep the bytes, or use their whole buffer.
+      const copy = data.slice()
+      return store.fenced?.put(sworm, name, copy, { epoch: version, copy: id }) ??
+        Effect.as(store.put(sworm, name, copy), true)
+    }
+    const { fence, id: replaced } = this.#base.over
+    const over = fence === "none" && replaced !== "" ? replaced : undefined
+    return transactions.commit({
+      sworm,
+      name,
+      version,
+      id,
+      over,
+      data,
+      items: this.#items,
+      record: this.#change.record
+    })
+  }
+
+  /** The items that a transaction writes and removes together with the row. */
+  get #items(): ReadonlyArray<ItemWrite> {
+    const { items, parts } = this.#change
+    const indexed = indexWrites(this.#base.head, this.head)
+    const garbage = this.#garbage
+    if (parts.length + indexed.length + garbage.length === 0) return items
+    return items.concat(parts, indexed, garbage.map(removalOf))
+  }
+}
+
+const committedIf = (isWritten: boolean, { head }: RowWrite): RowCommitted =>
+  Exit.succeed(isWritten ? { head, hasParts: true } : undefined)
 
 export class RowStore {
   readonly requests: StoreRequests
@@ -223,8 +305,12 @@ export class RowStore {
   // ---- writing
 
   /** Replaces the row of `base`; returns `undefined` if the store has another. */
-  commit(process: NamedProcess, base: RowBase, change: RowChange): Effect.Effect<Committed | undefined, Unstored> {
-    if (base.head.collections.size + change.head.collections.size === 0) return this.#commit(process, base, change)
+  commit(process: NamedProcess, base: RowBase, change: RowChange): RowCommitted {
+    const hasCollections = base.head.collections.size + change.head.collections.size > 0
+    return hasCollections ? this.#commitWithCollections(process, base, change) : this.#commit(process, base, change)
+  }
+
+  #commitWithCollections(process: NamedProcess, base: RowBase, change: RowChange): RowCommitted {
     const { directory, trash } = collectionItems(process, base, change)
     const committed = this.#commit(process, base, { ...change, parts: [...change.parts, ...directory, ...trash] })
     return trash.length === 0 ? committed : Effect.onExit(committed, (exit) => {
@@ -233,31 +319,17 @@ export class RowStore {
     })
   }
 
-  #commit(process: NamedProcess, base: RowBase, change: RowChange): Effect.Effect<Committed | undefined, Unstored> {
-    const { over } = base
-    if (over.fence === "due") return Effect.undefined
-    const { transactions } = this
-    const garbage = base.head.garbage.length === 0 ? change.unused : union(base.head.garbage, change.unused)
-    const head = { ...change.head, version: over.version, garbage: transactions === undefined ? garbage : NONE }
-    if (transactions === undefined) {
-      const steps = this.#commitInSteps(process, over, change, head)
+  #commit(process: NamedProcess, base: RowBase, change: RowChange): RowCommitted {
+    if (base.over.fence === "due") return Effect.undefined
+    const write = new RowWrite(this, process, base, change)
+    if (this.transactions === undefined) {
+      const steps = this.#commitInSteps(process, base.over, change, write)
       // an item whose row doesn't follow would stay for ever
       return this.requests.unlessRefused(change.items.length > 0 ? withGrace(steps, GRACE_MS) : steps)
     }
-    const written = this.#write(process, change, () =>
-      transactions.commit({
-        sworm: process.sworm,
-        name: process.name,
-        version: head.version,
-        id: head.id,
-        over: over.fence === "none" && over.id !== "" ? over.id : undefined,
-        data: encodeRow(change.snapshot, head),
-        items: change.items.concat(change.parts, indexWrites(base.head, head), garbage.map(removalOf)),
-        record: change.record
-      }))
-    const committed = { head, hasParts: true }
+    const written = this.requests.send(write)
     const checked = this.beforeCommit.connected?.(process.sworm, base.head)?.pipe(Effect.andThen(written)) ?? written
-    return Plain.flatMap(this.requests.unlessRefused(checked), (is) => Exit.succeed(is ? committed : undefined))
+    return Plain.andThen(this.requests.unlessRefused(checked), undefined, committedIf, write)
   }
 
   readonly #commitInSteps = Effect.fnUntraced({ self: this }, function* (
@@ -265,34 +337,17 @@ export class RowStore {
     process: NamedProcess,
     over: Precondition,
     change: RowChange,
-    head: RowHead
+    write: RowWrite
   ): Effect.fn.Return<Committed | undefined, Unstored> {
-    const { name, sworm } = process
+    const { head } = write
     if (!this.isFenced && ((yield* orMissing(this.read(process)))?.head.id ?? "") !== over.id) return undefined
     yield* this.writeItems(change.items)
-    const isWritten = yield* this.#write(process, change, (store) => {
-      // a store of the program may keep the bytes, or use their whole buffer
-      const data = encodeRow(change.snapshot, head).slice()
-      return store.fenced?.put(sworm, name, data, { epoch: head.version, copy: head.id }) ??
-        Effect.as(store.put(sworm, name, data), true)
-    })
-    if (!isWritten) return undefined
+    if (!(yield* this.requests.send(write))) return undefined
     // after a failure the next commit does this again
     const rest = [...change.parts, ...head.garbage.map(removalOf)]
     const isDone = rest.length === 0 || (yield* Effect.isSuccess(this.writeItems(rest)))
     return { head: isDone ? { ...head, garbage: NONE } : head, hasParts: isDone }
   })
-
-  #write(
-    { name, sworm }: NamedProcess,
-    { head, snapshot }: RowChange,
-    write: (store: SnapshotStore) => Effect.Effect<boolean, unknown>
-  ): Effect.Effect<boolean, Unstored> {
-    const record = `${this.isFenced ? snapshot.epoch : ""} ${keyOf(sworm, name)}`
-    const verb = isEmptyRow(snapshot) && head.registrations.length === 0 ? "forget" : "write"
-    // a periodic snapshot doesn't wait for a slow store: its replicas must get the next one
-    return this.requests.run(`${verb} "${name}"`, write, record, snapshot.isComplete)
-  }
 
   writeItems(items: ReadonlyArray<ItemWrite>): Effect.Effect<void, Unstored> {
     const write = ([key, value]: ItemWrite): Effect.Effect<void, Unstored> =>

@@ -3,7 +3,7 @@ import { Cause, Effect, Exit } from "effect"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { SnapshotStoreError } from "../../SwormError.ts"
 import type { Core } from "../../node/core.ts"
-import { Patience } from "../../node/patience.ts"
+import { Patience, type StoreOperation } from "../../node/patience.ts"
 import { describe } from "../../util/describe.ts"
 import { StoreUse } from "./storeUse.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
@@ -27,6 +27,11 @@ export interface Unstored {
 export const orMissing = <A>(read: Effect.Effect<A, Unstored>): Effect.Effect<A | undefined, Unstored> =>
   Effect.catch(read, (failure) => failure.isDamaged === true ? Effect.undefined : Effect.fail(failure))
 
+/** A request to the store, with the words that describe it in the log. */
+export interface StoreRequest<A, E> extends StoreOperation<A, E> {
+  readonly what: string
+}
+
 export class StoreRequests {
   readonly use: StoreUse
   readonly #core: Core
@@ -40,30 +45,33 @@ export class StoreRequests {
     this.use = new StoreUse(core, store)
   }
 
-  /** `record` is set for a write that the next one of that record must not overtake. `isAwaited`: a late answer is welcome. */
-  run<A, E>(
-    what: string,
-    ask: (store: SnapshotStore) => Effect.Effect<A, E>,
-    record?: string,
-    isAwaited = false
-  ): Effect.Effect<A, Unstored> {
+  /** Runs a request that need not wait for another one, and whose caller gives up at the time limit. */
+  run<A, E>(what: string, ask: (store: SnapshotStore) => Effect.Effect<A, E>): Effect.Effect<A, Unstored> {
+    return this.send({ what, begin: () => ask(this.#store) })
+  }
+
+  send<A, E>(request: StoreRequest<A, E>): Effect.Effect<A, Unstored> {
+    return Plain.orElse(this.patience.run(request), this, this.#failed, request)
+  }
+
+  #failed(cause: Cause.Cause<unknown>, { what }: { readonly what: string }): Effect.Effect<never, Unstored> {
     const { reports } = this.#core
-    const onLate = (why: string): void => reports.storeFailures.report("snapshots", failedTo(what, why))
-    const asked = this.patience.run(() => ask(this.#store), record, isAwaited ? onLate : undefined)
-    return Plain.catchCause(asked, (cause) => {
-      const detail = failedTo(what, describe(Exit.failCause(cause)))
-      const error = Cause.squash(cause)
-      const isDamaged = error instanceof SnapshotStoreError && error.isDamaged === true
-      if (isDamaged) reports.warn(detail)
-      else reports.storeFailures.report("snapshots", detail)
-      return Effect.fail({ detail, isDamaged })
-    })
+    const detail = failedTo(what, describe(Exit.failCause(cause)))
+    const error = Cause.squash(cause)
+    const isDamaged = error instanceof SnapshotStoreError && error.isDamaged === true
+    if (isDamaged) reports.warn(detail)
+    else reports.storeFailures.report("snapshots", detail)
+    return Effect.fail({ detail, isDamaged })
+  }
+
+  /** Logs that a request is late, although its caller keeps waiting. */
+  reportLate(what: string, why: string): void {
+    this.#core.reports.storeFailures.report("snapshots", failedTo(what, why))
   }
 
   /** Fails instead of running `use` while another cluster uses the store. */
   unlessRefused<A>(use: Effect.Effect<A, Unstored>): Effect.Effect<A, Unstored> {
-    const { refusal } = this.use
-    return Plain.flatMap(refusal, (refused): typeof use => refused ? Effect.fail({ detail: refused, refused }) : use)
+    return Plain.andThen(this.use.refusal as Effect.Effect<string | undefined, Unstored>, undefined, failOrUse<A>, use)
   }
 
   /** Decodes an answer of the store; an exception means that it is damaged. */
@@ -78,5 +86,8 @@ export class StoreRequests {
     }
   }
 }
+
+const failOrUse = <A>(refused: string | undefined, use: Effect.Effect<A, Unstored>): Effect.Effect<A, Unstored> =>
+  refused ? Effect.fail({ detail: refused, refused }) : use
 
 const failedTo = (what: string, why: string): string => `The snapshot store failed to ${what}: ${why}`

@@ -93,7 +93,7 @@ describe("the queue of a store", () => {
     const timings = new Timings(() => nowMs, isBlocked ? () => {} : undefined)
     const [workload, answer] = [idleWorkload(), Latch.makeUnsafe()]
     const patience = new Patience({ fork: () => {}, nowMs: () => nowMs, timings, workload }, "snapshots", 2000)
-    const request = Effect.runPromise(patience.run(() => answer.await))
+    const request = Effect.runPromise(patience.run({ begin: () => answer.await }))
     // another request waits behind it
     workload.store.open++
     nowMs = 1000

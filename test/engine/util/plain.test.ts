@@ -9,19 +9,19 @@ const makeRequest = () => {
     begun: 0,
     cancelled: 0,
     answer: (_: Effect.Effect<number, string>): void => {},
-    effect: Plain.callback<number, string>((answer): Plain.Interrupter => {
+    effect: Plain.request(undefined, (waiter: Plain.Waiter<number, string>): Plain.Interruptible => {
       request.begun++
-      request.answer = answer
-      return Effect.sync(() => void request.cancelled++)
-    })
+      request.answer = (response) => waiter.answer(response)
+      return { interrupt: () => Effect.sync(() => void request.cancelled++) }
+    }, undefined)
   }
   return request
 }
 
 const start = <A, E>(effect: Effect.Effect<A, E>) => {
   const exits: Array<Exit.Exit<A, E>> = []
-  const interrupter = Plain.start(Context.empty(), effect, (exit) => exits.push(exit))
-  return { exits, interrupt: (): void => void Effect.runFork(interrupter ?? Effect.void) }
+  const work = Plain.start(Context.empty(), effect, exits, (exit) => exits.push(exit), undefined)
+  return { exits, interrupt: (): void => void Effect.runFork(Plain.interrupt(work)) }
 }
 
 const nextFiberId = (): number => Effect.runFork(Effect.void).id
@@ -30,17 +30,37 @@ describe("a plain effect", () => {
   it("runs without a fiber, and takes only the first answer", () => {
     const request = makeRequest()
     const before = nextFiberId()
-    const doubled = Plain.flatMap(request.effect, (n) => Effect.succeed(2 * n))
-    const { exits } = start(Plain.catchCause(doubled, () => Effect.succeed(0)))
+    const doubled = Plain.andThen(request.effect, undefined, (n, factor) => Effect.succeed(factor * n), 2)
+    const { exits } = start(Plain.orElse(doubled, undefined, () => Effect.succeed(0), undefined))
     request.answer(Effect.succeed(2))
     request.answer(Effect.succeed(3))
     assert.deepStrictEqual(exits, [Exit.succeed(4)])
     assert.strictEqual(nextFiberId(), before + 1)
   })
 
+  for (const how of ["by itself", "in a fiber"]) {
+    it(`calls each step with its object and its argument, in each run: ${how}`, () => {
+      const request = makeRequest()
+      const owner = { base: 100 }
+      const add = function (this: typeof owner, n: number, more: number) {
+        return Effect.succeed(this.base + n + more)
+      }
+      const recover = function (this: typeof owner, _: unknown, fallback: number) {
+        return Effect.succeed(this.base + fallback)
+      }
+      const steps = Plain.orElse(Plain.andThen(request.effect, owner, add, 10), owner, recover, 7)
+      const exits = [Effect.succeed(1), Effect.fail("refused")].flatMap((response) => {
+        const { exits } = start(how === "by itself" ? steps : Effect.suspend(() => steps))
+        request.answer(response)
+        return exits
+      })
+      assert.deepStrictEqual(exits, [Exit.succeed(111), Exit.succeed(107)])
+    })
+  }
+
   it("turns an exception into a defect", () => {
     const request = makeRequest()
-    const { exits } = start(Plain.flatMap(request.effect, () => assert.fail()))
+    const { exits } = start(Plain.andThen(request.effect, undefined, () => assert.fail(), undefined))
     request.answer(Effect.succeed(1))
     assert.deepStrictEqual(exits.map(Exit.hasDies), [true])
   })
@@ -57,7 +77,7 @@ describe("a plain effect", () => {
   for (const how of ["by itself", "in a fiber"]) {
     it(`interrupts what follows an answer, and not the request: ${how}`, () => {
       const [first, second] = [makeRequest(), makeRequest()]
-      const both = Plain.flatMap(first.effect, () => Effect.asVoid(second.effect))
+      const both = Plain.andThen(first.effect, undefined, (_, next) => Effect.asVoid(next), second.effect)
       const { exits, interrupt } = start(how === "by itself" ? both : Effect.suspend(() => both))
       first.answer(Effect.succeed(1))
       interrupt()
