@@ -68,14 +68,14 @@ interface Submission {
 
 /** A caller that waits for its rows. */
 class PendingCall implements Plain.Interruptible {
-  readonly #waiter: Plain.Waiter<unknown, SnapshotStoreError>
+  readonly #requester: Plain.Requester<unknown, SnapshotStoreError>
   readonly #results: Array<unknown> | undefined
   #left: number
   /** Whether it has got its response, or was interrupted. */
   isOver = false
 
-  constructor(waiter: Plain.Waiter<unknown, SnapshotStoreError>, { isSingle, rows }: Submission) {
-    this.#waiter = waiter
+  constructor(requester: Plain.Requester<unknown, SnapshotStoreError>, { isSingle, rows }: Submission) {
+    this.#requester = requester
     this.#results = isSingle ? undefined : new Array(rows.length)
     this.#left = rows.length
   }
@@ -88,7 +88,7 @@ class PendingCall implements Plain.Interruptible {
   end(response: Effect.Effect<unknown, SnapshotStoreError>): void {
     if (this.isOver) return
     this.isOver = true
-    this.#waiter.answer(response)
+    this.#requester.answer(response)
   }
 
   interrupt(): Effect.Effect<void> {
@@ -140,14 +140,14 @@ export class GroupCommit {
     return Plain.request(this, this.#enqueue, submission) as Effect.Effect<Result, SnapshotStoreError>
   }
 
-  #enqueue(waiter: Plain.Waiter<unknown, SnapshotStoreError>, submission: Submission): PendingCall | undefined {
+  #enqueue(requester: Plain.Requester<unknown, SnapshotStoreError>, submission: Submission): PendingCall | undefined {
     const { kind, rows } = submission as Submission & { readonly kind: WriteKind<unknown, unknown> }
     let mostBytes = 0
     for (const row of rows) mostBytes = Math.max(mostBytes, kind.bytesOf(row))
     const refusal = this.#refusal(mostBytes)
-    if (refusal !== undefined) return void waiter.answer(Effect.fail(new SnapshotStoreError({ detail: refusal })))
-    if (rows.length === 0) return void waiter.answer(Effect.succeed([]))
-    const call = new PendingCall(waiter, submission)
+    if (refusal !== undefined) return void requester.answer(Effect.fail(new SnapshotStoreError({ detail: refusal })))
+    if (rows.length === 0) return void requester.answer(Effect.succeed([]))
+    const call = new PendingCall(requester, submission)
     for (let at = 0; at < rows.length; at++) {
       const row = rows[at]
       const bytes = rows.length === 1 ? mostBytes : kind.bytesOf(row)

@@ -21,7 +21,7 @@ const noAnswer = (limitMs: number): string => `no answer within ${limitMs} ms`
 
 type PatienceParts = Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">
 
-export interface StoreOperation<A, E> {
+export interface TimedOperation<A, E> {
   begin(): Effect.Effect<A, E>
   readonly isWrite?: boolean
   /** The next write of this record waits for this write, which would replace a newer one if it arrived later. */
@@ -32,7 +32,7 @@ export interface StoreOperation<A, E> {
 }
 
 /** An exception of the operation becomes a defect, as in a fiber. */
-const begun = <A, E>(operation: StoreOperation<A, E>): Effect.Effect<A, E> => {
+const begun = <A, E>(operation: TimedOperation<A, E>): Effect.Effect<A, E> => {
   try {
     return operation.begin()
   } catch (defect) {
@@ -43,8 +43,8 @@ const begun = <A, E>(operation: StoreOperation<A, E>): Effect.Effect<A, E> => {
 /** One run of an operation. */
 class TimedRun<A, E> implements Plain.Interruptible {
   readonly #patience: Patience
-  readonly operation: StoreOperation<A, E>
-  readonly waiter: Plain.Waiter<A, E | string>
+  readonly operation: TimedOperation<A, E>
+  readonly requester: Plain.Requester<A, E | string>
   readonly sinceMs: number
   readonly limitMs: number
   work: Plain.Interruptible | undefined
@@ -56,14 +56,14 @@ class TimedRun<A, E> implements Plain.Interruptible {
 
   constructor(
     patience: Patience,
-    operation: StoreOperation<A, E>,
-    waiter: Plain.Waiter<A, E | string>,
+    operation: TimedOperation<A, E>,
+    requester: Plain.Requester<A, E | string>,
     sinceMs: number,
     limitMs: number
   ) {
     this.#patience = patience
     this.operation = operation
-    this.waiter = waiter
+    this.requester = requester
     this.sinceMs = sinceMs
     this.limitMs = limitMs
   }
@@ -104,11 +104,14 @@ export class Patience {
   readonly outlive: Effect.Effect<void> = Effect.suspend(() => outlive(this.#alarms))
 
   /** Runs an operation, or fails with a string when it is late. */
-  run<A, E>(operation: StoreOperation<A, E>): Effect.Effect<A, E | string> {
+  run<A, E>(operation: TimedOperation<A, E>): Effect.Effect<A, E | string> {
     return Plain.request(this, this.#begin<A, E>, operation)
   }
 
-  #begin<A, E>(waiter: Plain.Waiter<A, E | string>, operation: StoreOperation<A, E>): Plain.Interruptible | undefined {
+  #begin<A, E>(
+    requester: Plain.Requester<A, E | string>,
+    operation: TimedOperation<A, E>
+  ): Plain.Interruptible | undefined {
     const { nowMs, timings: { blocked }, workload: { store } } = this.#parts
     const sinceMs = nowMs()
     const limitMs = this.#limitAt(sinceMs)
@@ -117,10 +120,10 @@ export class Patience {
       : this.#late.get(operation.record)
     if (before !== undefined) {
       const inOrder = within(this.#alarms, limitMs, Deferred.await(before), Exit.fail(noAnswer(limitMs)))
-      return void waiter.answer(Effect.andThen(inOrder, this.run(operation)))
+      return void requester.answer(Effect.andThen(inOrder, this.run(operation)))
     }
-    const run = new TimedRun(this, operation, waiter, sinceMs, limitMs)
-    run.work = Plain.start(waiter.context, begun(operation), this, this.#end<A, E>, run)
+    const run = new TimedRun(this, operation, requester, sinceMs, limitMs)
+    run.work = Plain.start(requester.context, begun(operation), this, this.#end<A, E>, run)
     if (run.work === undefined) return undefined
     run.blockedFrom = blocked.begin()
     store.open++
@@ -129,15 +132,15 @@ export class Patience {
   }
 
   #end<A, E>(exit: Exit.Exit<A, E>, run: TimedRun<A, E>): void {
-    const { alarm, ended, operation, waiter } = run
-    if (alarm === undefined) return waiter.answer(exit)
+    const { alarm, ended, operation, requester } = run
+    if (alarm === undefined) return requester.answer(exit)
     const { nowMs, timings: { blocked }, workload: { store } } = this.#parts
     const hasLeft = alarm.isCancelled
     this.#alarms.cancel(alarm)
     store.open--
     const blockedMs = blocked.end(run.blockedFrom)
     if (exit._tag === "Success") this.#answered(run.sinceMs, nowMs(), blockedMs, operation.isWrite ? "write" : "read")
-    if (!hasLeft) waiter.answer(exit)
+    if (!hasLeft) requester.answer(exit)
     else if (ended !== undefined && this.#late.delete(operation.record)) Deferred.doneUnsafe(ended, Exit.void)
   }
 
@@ -149,7 +152,7 @@ export class Patience {
         run.alarm = this.#alarms.in(run.limitMs, this.#checkerOf(run, this.#parts.nowMs() + 1))
       } else {
         this.abandon(run)
-        run.waiter.answer(Exit.fail(noAnswer(run.limitMs)))
+        run.requester.answer(Exit.fail(noAnswer(run.limitMs)))
       }
     }
   }
@@ -162,9 +165,9 @@ export class Patience {
 
   /** Called when the caller of a run stops waiting. */
   abandon<A, E>(run: TimedRun<A, E>): void {
-    const { alarm, operation: { record }, sinceMs, waiter, work } = run
+    const { alarm, operation: { record }, sinceMs, requester, work } = run
     this.#alarms.cancel(alarm!)
-    const giveUp = (): void => void Effect.runForkWith(waiter.context)(Plain.interrupt(work))
+    const giveUp = (): void => void Effect.runForkWith(requester.context)(Plain.interrupt(work))
     if (this.#late.has(record)) giveUp()
     else this.#letRun(record, run.ended = Deferred.makeUnsafe(), sinceMs, giveUp)
   }

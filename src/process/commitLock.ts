@@ -7,11 +7,11 @@ const NONE: ReadonlyArray<never> = []
 /** The queue of a commit that has found the lock free. All such commits can share one place, since none of them waits for it. */
 const ALONE: readonly [Deferred.Deferred<void>] = [Deferred.makeUnsafe()]
 
-type Commit<A> = () => Effect.Effect<A>
+type CommitBody<A> = () => Effect.Effect<A>
 
 interface QueuedCommit<A> {
   readonly place: Deferred.Deferred<void>
-  readonly waiter: Plain.Waiter<A, never>
+  readonly requester: Plain.Requester<A, never>
 }
 
 export class CommitLock {
@@ -25,16 +25,16 @@ export class CommitLock {
     return this.#queue.length > 0
   }
 
-  write<A>(commit: Commit<A>): Effect.Effect<A> {
+  write<A>(commit: CommitBody<A>): Effect.Effect<A> {
     const alone = this.#inOrder(commit)
     return this.#readers === 0 ? alone : this.#gate!.whenOpen(alone)
   }
 
-  #inOrder<A>(commit: Commit<A>): Effect.Effect<A> {
+  #inOrder<A>(commit: CommitBody<A>): Effect.Effect<A> {
     return Plain.request(this, this.#enter<A>, commit)
   }
 
-  #enter<A>(waiter: Plain.Waiter<A, never>, commit: Commit<A>): Plain.Interruptible | undefined {
+  #enter<A>(requester: Plain.Requester<A, never>, commit: CommitBody<A>): Plain.Interruptible | undefined {
     const { isBusy } = this
     const place = isBusy ? Deferred.makeUnsafe<void>() : ALONE[0]
     this.#queue = isBusy ? [...this.#queue, place] : ALONE
@@ -42,13 +42,13 @@ export class CommitLock {
     const committed = isBusy
       ? Deferred.await(place).pipe(Effect.andThen(Effect.yieldNow), Effect.flatMap(commit))
       : attempted(commit)
-    return Plain.start(waiter.context, committed, this, this.#leave<A>, { place, waiter })
+    return Plain.start(requester.context, committed, this, this.#leave<A>, { place, requester })
   }
 
-  #leave<A>(exit: Exit.Exit<A>, { place, waiter }: QueuedCommit<A>): void {
+  #leave<A>(exit: Exit.Exit<A>, { place, requester }: QueuedCommit<A>): void {
     if (this.#queue.length === 1) this.#queue = NONE
     else this.#passOn(place)
-    waiter.answer(exit)
+    requester.answer(exit)
   }
 
   #passOn(place: Deferred.Deferred<void>): void {

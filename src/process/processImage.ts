@@ -776,9 +776,12 @@ export class Turn extends Writer {
       if (this.#phase !== "answered") this.#phase = isInterrupted(exit) ? "interrupted" : "ended"
       return Exit.void
     }
-    if (!Exit.isExit(handler)) return Effect.onExit(Effect.provideService(handler, CurrentWriter, this), note)
-    note(handler)
-    return handler
+    if (Exit.isExit(handler)) {
+      note(handler)
+      return handler
+    }
+    // `Effect.provideService` does the same, but allocates a curried function.
+    return Effect.onExit(Effect.updateContext(handler, (context) => Context.add(context, CurrentWriter, this)), note)
   }
 
   /** Called when its key has got an answer. An interruption can still follow, and must not undo what that answer reports. */

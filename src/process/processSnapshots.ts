@@ -33,7 +33,7 @@ import {
   dueMsOf,
   FAILED,
   type ItemAccess,
-  type KeptState,
+  type ReplicatedState,
   RETRY_MS,
   type StorageOwner,
   STORED,
@@ -80,7 +80,7 @@ class PendingSnapshot implements Taken {
   readonly next: StoredImage
   readonly seq: number
   readonly answered: ReadonlyArray<MovedCall>
-  before: KeptState | undefined
+  before: ReplicatedState | undefined
   /** The epoch of the process when the write began. */
   epoch = 0
   /** The number of calls of `expire` when the write began. */

@@ -16,52 +16,63 @@ export interface Interruptible {
 }
 
 /** The receiver of a request's response. As in `Effect.callback`, only the first response counts. */
-export interface Waiter<A, E> {
+export interface Requester<A, E> {
   readonly context: Context.Context<never>
   answer(response: Effect.Effect<A, E>): void
 }
 
-type AnyEffect = Effect.Effect<unknown, unknown>
+type UntypedEffect = Effect.Effect<unknown, unknown>
 /** A method whose types the functions of this module have checked. */
-type Method<Result> = (this: unknown, first: unknown, argument: unknown) => Result
+type AnyMethod<Result> = (this: unknown, first: unknown, argument: unknown) => Result
 /** Either `andThen` or `orElse`. */
-type Operator = (self: AnyEffect, owner: unknown, method: Method<AnyEffect>, argument: unknown) => AnyEffect
+type Operator = (
+  self: UntypedEffect,
+  owner: unknown,
+  method: AnyMethod<UntypedEffect>,
+  argument: unknown
+) => UntypedEffect
 
 /** The part that requests and steps have in common. */
 interface PlainEffect {
-  begin(waiter: Waiter<unknown, unknown>): Interruptible | undefined
+  begin(requester: Requester<unknown, unknown>): Interruptible | undefined
   /** Applies the steps to the response. */
-  finish(response: AnyEffect): AnyEffect
+  finish(response: UntypedEffect): UntypedEffect
 }
 
-class Request implements PlainEffect {
+class PlainRequest implements PlainEffect {
   readonly #owner: unknown
-  readonly #method: Method<Interruptible | undefined>
+  readonly #method: AnyMethod<Interruptible | undefined>
   readonly #argument: unknown
 
-  constructor(owner: unknown, method: Method<Interruptible | undefined>, argument: unknown) {
+  constructor(owner: unknown, method: AnyMethod<Interruptible | undefined>, argument: unknown) {
     this.#owner = owner
     this.#method = method
     this.#argument = argument
   }
 
-  begin(waiter: Waiter<unknown, unknown>): Interruptible | undefined {
-    return this.#method.call(this.#owner, waiter, this.#argument)
+  begin(requester: Requester<unknown, unknown>): Interruptible | undefined {
+    return this.#method.call(this.#owner, requester, this.#argument)
   }
 
-  finish(response: AnyEffect): AnyEffect {
+  finish(response: UntypedEffect): UntypedEffect {
     return response
   }
 }
 
-class Step implements PlainEffect {
+class PlainStep implements PlainEffect {
   readonly #before: PlainEffect
   readonly #operator: Operator
   readonly #owner: unknown
-  readonly #method: Method<AnyEffect>
+  readonly #method: AnyMethod<UntypedEffect>
   readonly #argument: unknown
 
-  constructor(before: PlainEffect, operator: Operator, owner: unknown, method: Method<AnyEffect>, argument: unknown) {
+  constructor(
+    before: PlainEffect,
+    operator: Operator,
+    owner: unknown,
+    method: AnyMethod<UntypedEffect>,
+    argument: unknown
+  ) {
     this.#before = before
     this.#operator = operator
     this.#owner = owner
@@ -69,21 +80,21 @@ class Step implements PlainEffect {
     this.#argument = argument
   }
 
-  begin(waiter: Waiter<unknown, unknown>): Interruptible | undefined {
-    return this.#before.begin(waiter)
+  begin(requester: Requester<unknown, unknown>): Interruptible | undefined {
+    return this.#before.begin(requester)
   }
 
-  finish(response: AnyEffect): AnyEffect {
+  finish(response: UntypedEffect): UntypedEffect {
     return this.#operator(this.#before.finish(response), this.#owner, this.#method, this.#argument)
   }
 }
 
 /** One run of a plain effect without a fiber. */
-class Run implements Waiter<unknown, unknown>, Interruptible {
+class PlainRun implements Requester<unknown, unknown>, Interruptible {
   readonly context: Context.Context<never>
   readonly #effect: PlainEffect
   readonly #owner: unknown
-  readonly #onExit: Method<void>
+  readonly #onExit: AnyMethod<void>
   readonly #argument: unknown
   #state: "waiting" | "answered" | "interrupted" = "waiting"
   /** The request while it waits, and afterwards whatever its steps have left to do. */
@@ -93,7 +104,7 @@ class Run implements Waiter<unknown, unknown>, Interruptible {
     context: Context.Context<never>,
     effect: PlainEffect,
     owner: unknown,
-    onExit: Method<void>,
+    onExit: AnyMethod<void>,
     argument: unknown
   ) {
     this.context = context
@@ -110,11 +121,11 @@ class Run implements Waiter<unknown, unknown>, Interruptible {
     return this
   }
 
-  answer(response: AnyEffect): void {
+  answer(response: UntypedEffect): void {
     if (this.#state !== "waiting") return
     this.#state = "answered"
     this.#work = undefined
-    let rest: AnyEffect
+    let rest: UntypedEffect
     try {
       rest = this.#effect.finish(response)
     } catch (defect) {
@@ -135,9 +146,9 @@ class Run implements Waiter<unknown, unknown>, Interruptible {
   }
 }
 
-const inFiber = (plain: PlainEffect): AnyEffect => {
+const inFiber = (plain: PlainEffect): UntypedEffect => {
   const answered = Effect.withFiber(({ context }) =>
-    Effect.callback<AnyEffect>((resume) => {
+    Effect.callback<UntypedEffect>((resume) => {
       const request = plain.begin({ context, answer: (response) => resume(Effect.succeed(response)) })
       return request && interrupt(request)
     })
@@ -146,23 +157,24 @@ const inFiber = (plain: PlainEffect): AnyEffect => {
 }
 
 // The classes don't extend `Effectable.Class`, because its constructor is slow.
-const asEffect = Effectable.Prototype<AnyEffect>({
+const asEffect = Effectable.Prototype<UntypedEffect>({
   label: "Plain",
   evaluate() {
     return inFiber(this as unknown as PlainEffect)
   }
 })
-Object.setPrototypeOf(Request.prototype, asEffect)
-Object.setPrototypeOf(Step.prototype, asEffect)
+Object.setPrototypeOf(PlainRequest.prototype, asEffect)
+Object.setPrototypeOf(PlainStep.prototype, asEffect)
 
-const isPlain = (effect: unknown): effect is PlainEffect => effect instanceof Step || effect instanceof Request
+const isPlain = (effect: unknown): effect is PlainEffect =>
+  effect instanceof PlainStep || effect instanceof PlainRequest
 
 /** Returns an effect that calls `begin` each time it runs. `begin` must not throw, and returns nothing if it has answered. */
 export const request = <Owner, Argument, A, E>(
   owner: Owner,
-  begin: (this: Owner, waiter: Waiter<A, E>, argument: Argument) => Interruptible | undefined,
+  begin: (this: Owner, requester: Requester<A, E>, argument: Argument) => Interruptible | undefined,
   argument: Argument
-): Effect.Effect<A, E> => new Request(owner, begin as Method<never>, argument) as unknown as Effect.Effect<A, E>
+): Effect.Effect<A, E> => new PlainRequest(owner, begin as AnyMethod<never>, argument) as unknown as Effect.Effect<A, E>
 
 /** Like `Effect.flatMapEager`, but a plain effect stays plain. */
 export const andThen = <A, E, Owner, Argument, B>(
@@ -171,7 +183,7 @@ export const andThen = <A, E, Owner, Argument, B>(
   next: (this: Owner, value: A, argument: Argument) => Effect.Effect<B, E>,
   argument: Argument
 ): Effect.Effect<B, E> => {
-  if (isPlain(self)) return new Step(self, andThen, owner, next as Method<never>, argument) as never
+  if (isPlain(self)) return new PlainStep(self, andThen, owner, next as AnyMethod<never>, argument) as never
   return isDone(self) ? next.call(owner, self.value, argument) : Effect.flatMap(self, bound(owner, next, argument))
 }
 
@@ -182,7 +194,7 @@ export const orElse = <A, E, Owner, Argument, E2>(
   recover: (this: Owner, cause: Cause.Cause<E>, argument: Argument) => Effect.Effect<A, E2>,
   argument: Argument
 ): Effect.Effect<A, E2> => {
-  if (isPlain(self)) return new Step(self, orElse, owner, recover as Method<never>, argument) as never
+  if (isPlain(self)) return new PlainStep(self, orElse, owner, recover as AnyMethod<never>, argument) as never
   return isDone(self) ? self as Exit.Exit<A, never> : Effect.catchCause(self, bound(owner, recover, argument))
 }
 
@@ -194,7 +206,7 @@ export const start = <A, E, Owner, Argument>(
   onExit: (this: Owner, exit: Exit.Exit<A, E>, argument: Argument) => void,
   argument: Argument
 ): Interruptible | undefined => {
-  if (isPlain(effect)) return new Run(context, effect, owner, onExit as Method<void>, argument).begin()
+  if (isPlain(effect)) return new PlainRun(context, effect, owner, onExit as AnyMethod<void>, argument).begin()
   if (isOver(effect)) return void onExit.call(owner, effect, argument)
   return fork(context, effect, bound(owner, onExit, argument))
 }

@@ -10,8 +10,8 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     rule: "commits: 1",
     edits: edit(
       "src/storage/snapshots/rowStore.ts",
-      "epoch: head.version,",
-      "epoch: change.snapshot.epoch * 1000 + head.version,"
+      "epoch: version,",
+      "epoch: this.#change.snapshot.epoch * 1000 + version,"
     ),
     test: [rules, "whatever its epoch"]
   },

@@ -11,7 +11,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     id: "half-done-call-repeated",
     what: "a snapshot lacks the reply for the retry of a half-done call",
     rule,
-    edits: edit("src/storage/commit/committer.ts", "process.handlers.halfDone.filter(isOpen)", "[]"),
+    edits: edit("src/storage/commit/committer.ts", "process.handlers.halfDone", "[]"),
     test: [halfDone, "is not repeated after the loss"]
   },
   {

@@ -239,6 +239,10 @@ export class CallTable {
     }
   }
 
+  get hasCallers(): boolean {
+    return this.#callers.size > 0
+  }
+
   /** The responses that move with a process. */
   extract(process: string): Array<MovedCall> {
     if (this.#callers.size === 0) return []

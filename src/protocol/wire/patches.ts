@@ -41,9 +41,13 @@ const commonTail = (before: DataView, after: DataView): number => {
 }
 
 /** Whether two arrays of bytes are equal. V8 keeps short ones in its heap, and a view would move them out. */
-export const areSame = (a: Uint8Array, b: Uint8Array): boolean =>
-  a.byteLength === b.byteLength &&
-  (a.byteLength < BLOCK_BYTES ? a.every((byte, at) => byte === b[at]) : isSame(viewOf(a), viewOf(b), 0, a.byteLength))
+export const areSame = (a: Uint8Array, b: Uint8Array): boolean => {
+  const { length } = a
+  if (length !== b.length) return false
+  if (length >= BLOCK_BYTES) return isSame(viewOf(a), viewOf(b), 0, length)
+  for (let at = 0; at < length; at++) if (a[at] !== b[at]) return false
+  return true
+}
 
 const isSame = (before: DataView, after: DataView, from: number, to: number): boolean => {
   if (to > before.byteLength) return false

@@ -11,24 +11,30 @@ import { type Generations, NO_GENERATIONS } from "../rules/collections.ts"
 
 const HEAD = "0/row"
 
-const encodeHead = (
-  { collections, details, ended, garbage, id, indexed, registrations, setAside, version }: RowHead
-): unknown => [
-  version,
-  id,
-  registrations,
-  ended,
-  details === undefined ? null : [
-    details.claimVersion,
-    details.groups,
-    details.aliases,
-    ...details.metadata === undefined ? [] : [details.metadata]
-  ],
-  setAside,
-  garbage,
-  collections.size === 0 ? [] : [...collections],
-  ...indexed.length === 0 ? [] : [indexed]
-]
+const NONE: ReadonlyArray<never> = []
+
+// Each commit runs the next three functions. They avoid spreads and `push`, which would give each array room for 17 elements.
+
+const encodeDetails = ({ aliases, claimVersion, groups, metadata }: ClaimDetails): unknown =>
+  metadata === undefined ? [claimVersion, groups, aliases] : [claimVersion, groups, aliases, metadata]
+
+const encodeHead = (head: RowHead): unknown => {
+  const { ended, garbage, id, indexed, registrations, setAside, version } = head
+  const details = head.details === undefined ? null : encodeDetails(head.details)
+  const collections = head.collections.size === 0 ? NONE : [...head.collections]
+  return indexed.length === 0
+    ? [version, id, registrations, ended, details, setAside, garbage, collections]
+    : [version, id, registrations, ended, details, setAside, garbage, collections, indexed]
+}
+
+/** Returns a part of a shared buffer: copy it to keep it for long. */
+export const encodeRow = (snapshot: Snapshot, head: RowHead): Uint8Array => {
+  const table = asArray(snapshot.handled)
+  const calls = asArray(table[0])
+  const asCall = [HEAD, snapshot.epoch, 0, [0, encodeHead(head)]]
+  const withHead = calls.length === 0 ? [asCall] : [asCall, ...calls]
+  return msgpack.encode(encodeSnapshot(snapshot, [withHead, table[1], table[2]]))
+}
 
 export const decodeGenerations = (u: unknown): Generations =>
   asArray(u).length === 0
@@ -53,14 +59,6 @@ const decodeHead = (u: unknown): RowHead => {
     collections: decodeGenerations(collections),
     indexed: indexed === undefined ? NO_HEAD.indexed : asTexts(indexed)
   }
-}
-
-/** Returns a part of a shared buffer: copy it to keep it for long. */
-export const encodeRow = (snapshot: Snapshot, head: RowHead): Uint8Array => {
-  const table = asArray(snapshot.handled)
-  const withHead: Array<unknown> = [[HEAD, snapshot.epoch, 0, [0, encodeHead(head)]]]
-  for (const call of asArray(table[0])) withHead.push(call)
-  return msgpack.encode(encodeSnapshot(snapshot, [withHead, table[1], table[2]]))
 }
 
 /** Throws `BadFrame` on anything else. */

@@ -46,13 +46,13 @@ const stored: CommitStep = Effect.succeed(STORED)
 const failed: CommitStep = Effect.succeed(FAILED)
 
 /** A snapshot on its way through the first two steps. */
-interface Commit {
+interface BegunCommit {
   readonly process: LocalProcess
   readonly taken: Taken
 }
 
 /** A snapshot on its way to the replicas and the row. */
-interface PreparedCommit extends Commit {
+interface PreparedCommit extends BegunCommit {
   readonly claim: Claim
   readonly snapshot: Snapshot
   readonly replicas: ReadonlyArray<SectionId>
@@ -91,24 +91,24 @@ export class Committer implements StorageOwner<LocalProcess> {
 
   /** Step 1: the mark of sends in the claim, so that no node drops them. */
   commit(process: LocalProcess, taken: Taken): CommitStep {
-    const commit: Commit = { process, taken }
+    const commit: BegunCommit = { process, taken }
     if (!isInUse(taken.image.ledger)) return this.#writeRecord(true, commit)
     return Plain.andThen(this.#parts.sends.mark(process), this, this.#writeRecord, commit)
   }
 
   /** Step 2: the name's record, so that it wakes the process in time. With transactions it goes with the row. */
-  #writeRecord(isMarked: boolean, commit: Commit): CommitStep {
+  #writeRecord(isMarked: boolean, commit: BegunCommit): CommitStep {
     const { process, taken } = commit
     if (!isMarked) return failed
     if (this.#records.goesWithRow(process, taken)) return this.#store(commit, true)
     return Plain.andThen(this.#records.writeBefore(process, taken), this, this.#afterRecord, commit)
   }
 
-  #afterRecord(recorded: CommitOutcome, commit: Commit): CommitStep {
+  #afterRecord(recorded: CommitOutcome, commit: BegunCommit): CommitStep {
     return recorded === STORED ? this.#store(commit, false) : Effect.succeed(recorded)
   }
 
-  #store({ process, taken }: Commit, withRecord: boolean): CommitStep {
+  #store({ process, taken }: BegunCommit, withRecord: boolean): CommitStep {
     const { core, replication, rows } = this.#parts
     // A side of a network partition that has no quorum acknowledges nothing.
     const claim = core.names.claimOf(process)

@@ -36,7 +36,7 @@ import {
   transactionsOf
 } from "../../model/rows/transactions.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import { orMissing, type StoreRequest, StoreRequests, type Unstored } from "./storeRequests.ts"
+import { type DescribedOperation, orMissing, StoreRequests, type Unstored } from "./storeRequests.ts"
 import { blockKey, blockRefsIn, decodeBlock, type NamedProcess } from "./storedAnswers.ts"
 import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
 import { withGrace } from "../../util/timeLimit.ts"
@@ -89,7 +89,7 @@ const removalOf = (key: string): ItemWrite => [key, undefined]
 const TRASH_MAX = 10_000
 
 /** The request that replaces a row. It builds its strings on demand, since only a late or failed write needs them. */
-class RowWrite implements StoreRequest<boolean, unknown> {
+class RowWrite implements DescribedOperation<boolean, unknown> {
   readonly isWrite = true
   readonly #rows: RowStore
   readonly #process: NamedProcess

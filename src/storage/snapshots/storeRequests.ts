@@ -3,7 +3,7 @@ import { Cause, Effect, Exit } from "effect"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { SnapshotStoreError } from "../../SwormError.ts"
 import type { Core } from "../../node/core.ts"
-import { Patience, type StoreOperation } from "../../node/patience.ts"
+import { Patience, type TimedOperation } from "../../node/patience.ts"
 import { describe } from "../../util/describe.ts"
 import { StoreUse } from "./storeUse.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
@@ -28,7 +28,7 @@ export const orMissing = <A>(read: Effect.Effect<A, Unstored>): Effect.Effect<A 
   Effect.catch(read, (failure) => failure.isDamaged === true ? Effect.undefined : Effect.fail(failure))
 
 /** A request to the store, with the words that describe it in the log. */
-export interface StoreRequest<A, E> extends StoreOperation<A, E> {
+export interface DescribedOperation<A, E> extends TimedOperation<A, E> {
   readonly what: string
 }
 
@@ -50,7 +50,7 @@ export class StoreRequests {
     return this.send({ what, begin: () => ask(this.#store) })
   }
 
-  send<A, E>(request: StoreRequest<A, E>): Effect.Effect<A, Unstored> {
+  send<A, E>(request: DescribedOperation<A, E>): Effect.Effect<A, Unstored> {
     return Plain.orElse(this.patience.run(request), this, this.#failed, request)
   }
 

@@ -9,9 +9,9 @@ const makeRequest = () => {
     begun: 0,
     cancelled: 0,
     answer: (_: Effect.Effect<number, string>): void => {},
-    effect: Plain.request(undefined, (waiter: Plain.Waiter<number, string>): Plain.Interruptible => {
+    effect: Plain.request(undefined, (requester: Plain.Requester<number, string>): Plain.Interruptible => {
       request.begun++
-      request.answer = (response) => waiter.answer(response)
+      request.answer = (response) => requester.answer(response)
       return { interrupt: () => Effect.sync(() => void request.cancelled++) }
     }, undefined)
   }
