@@ -107,7 +107,7 @@ const encode = (
   if (answer._tag === "Resume" && isPending(process.image.parts.lastWrite)) {
     return Exit.fail(failed(process, target, "Busy", "a stream has unstored writes"))
   }
-  const { version } = process.image
+  const { version } = process.image.history
   if (answer._tag === "Restart") return Exit.succeed({ withState: false, state: undefined, version })
   const encoded = encodeState(process.type, { ...process.image.capture(), state: answer.state })
   if (encoded._tag === "Failure") {

@@ -158,7 +158,9 @@ export class ProcessHandlers {
     if (this.#concurrent?.nested === undefined || envelope.turn?.isCutShort(exit) !== true) return false
     // A call that only waits for its commit is part of this turn's checkpoint already.
     const innermost = this.running.findLast(({ envelope: { turn }, fiber, hasBegun }) =>
-      turn === undefined ? hasBegun && fiber?.pollUnsafe() === undefined : this.#process.image.turns.includes(turn)
+      turn === undefined
+        ? hasBegun && fiber?.pollUnsafe() === undefined
+        : this.#process.image.history.turns.includes(turn)
     )
     if (innermost?.envelope === envelope) return false
     return this.#concurrent.postponed.push(() => ended.call(this, envelope, exit)) > 0
@@ -169,7 +171,7 @@ export class ProcessHandlers {
     const { firing, turn } = envelope
     if (turn === undefined && firing === undefined) return undefined
     const process = this.#process
-    const { image, isAtomic, status } = process
+    const { image, status } = process
     // If a nested call has died, its partial changes are in the state, so the outer turn must not commit.
     const crash = this.#concurrent?.crashAfter
     const exit = crash ?? own
@@ -181,7 +183,7 @@ export class ProcessHandlers {
     if (turn !== undefined) image.endTurn(turn)
     if (!isServing || turn?.isVoid === true) return reply
     const commits = reply === undefined && !Exit.hasDies(exit)
-    if (firing !== undefined && (commits || !isAtomic)) process.timetable.hasFired(envelope, exit)
+    if (firing !== undefined) process.timetable.handlerEnded(envelope, exit, commits)
     if (commits && process.isEnding) image.markStopping()
     if (commits && image.parts.ledger !== undefined) process.owner.sends?.beforeCommit(process)
     return reply
@@ -334,7 +336,7 @@ export class ProcessHandlers {
     }
     // A restart would drop the changes of this call, and its commit would include those of a failed turn.
     const isOvertaken = process.status === "restarting" && !process.isFree
-    if (isOvertaken || process.image.turns.some((turn) => turn.error !== undefined)) {
+    if (isOvertaken || process.image.history.turns.some((turn) => turn.error !== undefined)) {
       return envelope.answer(
         refusedCall(process, "Reentrant", "the handler that waits for this call will be rolled back")
       )

@@ -12,7 +12,7 @@ export const refuseIfUnindexable = (process: ProcessBasics, writer: Writer | und
   const { image, name, state, sworm, type } = process
   const wasInvalid = (index: DeclaredIndex): boolean => {
     // The changes of a handler that waits for a nested call count as new, too.
-    const before = writer === image.turns[0] ? writer?.checkpoint : image.stored ?? writer?.checkpoint
+    const before = writer === image.history.turns[0] ? writer?.checkpoint : image.stored ?? writer?.checkpoint
     return before !== undefined && typeof keyIn(index, (image.decode(before.packed) ?? before.image).state) === "string"
   }
   const why = whyUnindexable(type, Ref.getUnsafe(state), wasInvalid)

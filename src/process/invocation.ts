@@ -26,7 +26,7 @@ export interface InvokedProcess extends StreamingProcess, Remembering {
   readonly self: Self<unknown, never>
   readonly code: Pick<ProcessCode, "context" | "openStream">
   readonly handlers: StreamingProcess["handlers"] & { stateFor(envelope: Envelope): unknown }
-  readonly timetable: Pick<Timetable<never>, "beginsFiring" | "hasFired" | "publish">
+  readonly timetable: Pick<Timetable<never>, "beginsFiring" | "handlerEnded" | "publish">
   readingSelf(state: Ref.Ref<unknown>): Self<unknown, never>
 }
 

@@ -369,7 +369,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   #rollBack(stop: Stop): Effect.Effect<void> {
     const process = this.#process
     const { snapshots } = process
-    for (const turn of process.image.turns) turn.annul()
+    for (const turn of process.image.history.turns) turn.annul()
     if (process.late !== undefined) process.arrival.endLate()
     process.image.setStopDue(false)
     process.handlers.takeCrash()
@@ -431,16 +431,16 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   }
 
   #needsCommit({ image }: Status.StopPlan): boolean {
-    const { image: { hasUnstored }, isAtomic, snapshots } = this.#process
+    const { image: { history }, isAtomic, snapshots } = this.#process
     if (snapshots === undefined) return false
     if (image === "commit with retries") {
-      return hasUnstored || !isAtomic || snapshots.row.orders.length > 0 || snapshots.current === undefined
+      return history.hasUnstored || !isAtomic || snapshots.row.orders.length > 0 || snapshots.current === undefined
     }
     if (image !== "commit if needed") return image === "commit"
     // Until its first commit, its claim doesn't list its predecessors, and the target would take their row for that of a rival.
     if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstDue && snapshots.storage.hasStore)) return true
     // Loose changes travel with the image, but the entries that a stream has written don't.
-    return hasUnstored && this.#process.image.authorsSince(0).some((author) => typeof author !== "string")
+    return history.hasChangeOfWriter
   }
 
   /** Returns the wait for a write that is under way before a move, since the target would take a late row for that of a rival. */

@@ -1,5 +1,5 @@
 /**
- * The data of a process, and the code that writes it. This is the only module that changes an image.
+ * The data of a process, and the code that writes it. Only `ProcessImage` and its two implementations change an image.
  *
  * - All code of the process shares one _working_ image, so a stream and a handler see each other's changes.
  * - `seal` freezes the working image for a commit. `markStored` makes a sealed image the _stored_ one.
@@ -21,7 +21,7 @@ import { setUnwatched, watchRef } from "../util/watchedRef.ts"
 import { packSavepoint, type Savepoint, savepointOf, unpackImage } from "./image/formats.ts"
 import { type Agenda, type Attachments, type GivenState, type Image, NO_AGENDA } from "./image/image.ts"
 import { bytesOf, haveSameState, type PackedState } from "./image/packedState.ts"
-import { endsName, type LifecycleFacts, type ProcessStatus } from "./status.ts"
+import type { LifecycleFacts, ProcessStatus } from "./status.ts"
 
 export interface ImageOwner {
   readonly sworm: string
@@ -89,17 +89,65 @@ class ImageHistory {
   /** The image before the running turn, as long as no image is stored. */
   initial: Checkpoint | undefined
   /** The last image before a turn that is safe to commit, as long as no image is stored. */
-  first: SealedImage | undefined
+  beforeTurn: SealedImage | undefined
   /** The bytes of the working state, unless that has been set since it was encoded. */
   packed: PackedState | undefined
+  /** The timers of the stored image or of the claim. Until the process has started, these are the timers of its predecessor. */
   committedTimers: TimerList = NO_AGENDA.timers
   journal: Map<Writer | string, UnstoredChanges> | undefined
   /** Whether a move has brought a loose change that is not stored yet. No rollback removes it, so the journal doesn't have it. */
   hasInheritedChange = false
   /** The turns that have not ended, the outermost first. */
   turns: ReadonlyArray<Turn> = NO_TURNS
+  /** The object through which the code uses the memo, once the code has asked for it. */
   memo: ProcessMemo | undefined
+
+  /** The image that can be committed during a turn if none is stored yet. */
+  get first(): SealedImage | undefined {
+    return this.beforeTurn === undefined || this.isVoid(this.beforeTurn.version) ? undefined : this.beforeTurn
+  }
+
+  isSealedSince(version: number): boolean {
+    return this.sealed > version
+  }
+
+  isVoid(version: number): boolean {
+    return version <= this.voided
+  }
+
+  /** Returns the writers, and the subjects of loose changes, that have unstored changes after a version. */
+  authorsSince(version: number): ReadonlyArray<Writer | string> {
+    return [...this.journal ?? []].flatMap(([author, { last }]) => last > version ? [author] : [])
+  }
+
+  /** Whether the code has made a change that is not stored. A change in place goes unnoticed. */
+  get hasUnstored(): boolean {
+    return this.journal !== undefined
+  }
+
+  get hasLooseChange(): boolean {
+    return this.hasInheritedChange ||
+      (this.hasUnstored && this.authorsSince(0).some((author) => typeof author === "string"))
+  }
+
+  /** Whether a turn or a stream has made a change that is not stored. */
+  get hasChangeOfWriter(): boolean {
+    return this.hasUnstored && this.authorsSince(0).some((author) => typeof author !== "string")
+  }
+
+  forgetUpTo(version: number): void {
+    const { journal } = this
+    if (journal === undefined) return
+    if (version >= this.version) return void (this.journal = undefined)
+    for (const [author, { last }] of journal) if (last <= version) journal.delete(author)
+    if (journal.size === 0) this.journal = undefined
+  }
 }
+
+/** The questions that the other parts may ask. Only the image changes its history. */
+export type HistoryView = Readonly<
+  Omit<ImageHistory, "beforeTurn" | "forgetUpTo" | "initial" | "journal" | "packed" | "sealed" | "stored" | "voided">
+>
 
 const NO_HISTORY = new ImageHistory()
 const NO_PARTS: Omit<WorkingImage, "state"> = {}
@@ -111,8 +159,9 @@ const CHANGED = Symbol()
 /** The subject of changes that can't be repeated, since they build on the state that they have read. */
 export const STATE = "state"
 
-export class ProcessImage {
-  readonly #process: ImageOwner
+/** The members are grouped by their users. `atomic.ts` and `nonAtomic.ts` add what depends on whether each turn is stored. */
+export abstract class ProcessImage {
+  protected readonly process: ImageOwner
   #ref: Ref.Ref<unknown> | undefined
   /** The state until `ref` is first read. Many processes never get a message, and need no `Ref`. */
   #firstState: unknown
@@ -123,36 +172,23 @@ export class ProcessImage {
   #past = NO_HISTORY
 
   constructor(process: ImageOwner) {
-    this.#process = process
+    this.process = process
   }
 
-  get #history(): ImageHistory {
-    return this.#past === NO_HISTORY ? this.#past = new ImageHistory() : this.#past
-  }
-
-  // ---- the working image
+  // ---- for all parts: reading
 
   /** The `Ref` of the state. Each start gets a new one, which the code of an earlier start can't change. */
   get ref(): Ref.Ref<unknown> {
     if (this.#ref !== undefined) return this.#ref
-    const { isAtomic, type } = this.#process
+    const { isAtomic, type } = this.process
     const ref = this.#ref = Ref.makeUnsafe(this.#firstState)
     this.#firstState = undefined
     if (type.hasState && (isAtomic || type.hasKeys === true)) this.watchState()
     return ref
   }
 
-  /** Notices each write to the state until the next start. That slows writes down, so not every process does it. */
-  watchState(): void {
-    watchRef(this.ref, this)
-  }
-
   get parts(): Omit<WorkingImage, "state"> {
     return this.#parts
-  }
-
-  get version(): number {
-    return this.#past.version
   }
 
   get timers(): TimerList {
@@ -164,60 +200,38 @@ export class ProcessImage {
     return this.#parts.agenda?.isStopping === true
   }
 
-  /** Returns the working image as a snapshot has it. Unless turns are stored, the claim has the timers instead. */
+  /** Whether the process is about to start from its args, and has no state until then. */
+  get awaitsInit(): boolean {
+    return this.#origin === NOT_STARTED
+  }
+
+  /** Returns the working image as a snapshot has it. */
   capture(): Image {
-    const { agenda, answers, form, lastWrite, ledger, memo } = this.#parts
+    const { answers, form, lastWrite, ledger, memo } = this.#parts
     const state = Ref.getUnsafe(this.ref)
-    return { state, form, answers, agenda: this.#process.isAtomic ? agenda : undefined, ledger, lastWrite, memo }
+    return { state, form, answers, agenda: this.agendaToStore, ledger, lastWrite, memo }
   }
 
-  #set(parts: Omit<WorkingImage, "state">): void {
-    this.#parts = { ...this.#parts, ...parts }
-    if (parts.answers !== undefined && parts.answers.size > 0) this.#process.remembers()
+  /** The image from which the process restarts after a crash: the last stored one, or else the one that it was given. */
+  get stored(): StoredImage | undefined {
+    return this.#past.stored
   }
 
-  /** Returns the answers to messages with a key, to which a turn adds its own. */
-  openAnswers(): KeyedAnswers {
-    if (this.#parts.answers === undefined) this.#set({ answers: new KeyedAnswers() })
-    return this.#parts.answers!
+  /** The timers that may fire, and that the claim lists. */
+  abstract get committedTimers(): TimerList
+
+  /** The versions, the unstored changes and the running turns. */
+  get history(): HistoryView {
+    return this.#past
   }
 
-  setAgenda(change: Partial<Agenda>): void {
-    this.#set({ agenda: { ...this.#parts.agenda ?? NO_AGENDA, ...change } })
+  /** Returns new objects for the bytes of an image. */
+  decode(packed: PackedState | undefined): Image | undefined {
+    const decoded = packed && unpackImage(this.process.type, bytesOf(packed), momentOf(this.process))
+    return decoded?._tag === "Success" ? decoded.value : undefined
   }
 
-  changeLedger(change: (ledger: Ledger) => Ledger): void {
-    const ledger = change(this.#parts.ledger ?? EMPTY_LEDGER)
-    if (ledger !== EMPTY_LEDGER) this.#set({ ledger })
-  }
-
-  setLastWrite(lastWrite: PendingWrite): void {
-    this.#set({ lastWrite })
-  }
-
-  setMemo(memo: unknown): void {
-    this.#set({ memo })
-  }
-
-  /** The object through which the code uses the memo, once the code has asked for it. */
-  get memo(): ProcessMemo | undefined {
-    return this.#past.memo
-  }
-
-  openMemo(): ProcessMemo {
-    return this.#history.memo ??= new ProcessMemo(this, this.#process)
-  }
-
-  setStopDue(isStopDue: boolean): void {
-    this.#set({ isStopDue })
-  }
-
-  /** Makes a call of `stop` part of the next commit, so that it holds even if this node is lost before the name has ended. */
-  markStopping(): void {
-    if (this.#process.isAtomic) this.setAgenda({ ended: [], isStopping: true })
-  }
-
-  // ---- changes by the code of the process
+  // ---- for the code of the process: its state, timers, keys, sends, collections and memo
 
   /** Returns the writer if it is one of this process, and still running. */
   ifOpen(writer: Writer | undefined): Writer | undefined {
@@ -226,27 +240,26 @@ export class ProcessImage {
 
   /** Makes a change for a writer, or else a loose change of the subject. Returns `undefined` if the change is ignored. */
   write<A>(writer: Writer | undefined, subject: string, change: () => A): A | undefined {
-    const { isAtomic, snapshots, status } = this.#process
+    const { status } = this.process
     if (writer?.image === this && (writer.isOpen || writer.isVoid)) {
       return writer.write(() => this.#record(writer, change, undefined))
     }
-    if (isAtomic && status === "closed") this.#warnOfClose()
-    if (isAtomic) snapshots!.scheduleLooseChange()
+    this.beforeLooseChange()
     // The changes of the first `init` belong to the image with which the process starts.
     return status === "starting" ? change() : this.#record(subject, change, subject === STATE ? undefined : change)
   }
 
   #record<A>(author: Writer | string, change: () => A, repeat: UnstoredChanges["repeat"]): A {
-    if (!this.#process.isAtomic && this.turns.length === 0) return change()
-    const journal = this.#history.journal ??= new Map()
-    const last = ++this.#history.version
+    if (!this.recordsChanges) return change()
+    const journal = this.ownHistory.journal ??= new Map()
+    const last = ++this.ownHistory.version
     journal.set(author, { first: journal.get(author)?.first ?? last, last, repeat })
     return change()
   }
 
   /** Called when the code sets a watched `Ref` of the state. */
   onWrite(ref: Ref.Ref<unknown>, state: unknown): void {
-    const { isAtomic, isResident, status } = this.#process
+    const { isAtomic, isResident, status } = this.process
     const writer = Fiber.getCurrent()?.getRef(CurrentWriter)
     // A writer may have changed the state in place before it sets it.
     if (Object.is(state, Ref.getUnsafe(ref)) && this.ifOpen(writer) === undefined) return
@@ -254,111 +267,87 @@ export class ProcessImage {
     const change = (): void => {
       setUnwatched(ref, state)
       if (!isReplaced) this.#past.packed = undefined
-      this.#process.stateWritten()
+      this.process.stateWritten()
     }
     if (!isReplaced || writer?.kind === "stream") return this.write(writer, STATE, change)
     change()
     if (isAtomic && writer?.isVoid !== true) this.warnOfLoss("its process starts again from an earlier state")
   }
 
-  /** Returns the writers, and the subjects of loose changes, that have unstored changes after a version. */
-  authorsSince(version: number): ReadonlyArray<Writer | string> {
-    return [...this.#past.journal ?? []].flatMap(([author, { last }]) => last > version ? [author] : [])
-  }
-
-  /** Whether the code has made a change that is not stored. A change in place goes unnoticed. */
-  get hasUnstored(): boolean {
-    return this.#past.journal !== undefined
-  }
-
-  get hasInheritedChange(): boolean {
-    return this.#past.hasInheritedChange
-  }
-
-  get hasLooseChange(): boolean {
-    return this.hasInheritedChange ||
-      (this.hasUnstored && this.authorsSince(0).some((author) => typeof author === "string"))
-  }
-
-  /** Called on the target of a move whose source has not stored a loose change. This instance reports the loss of that change. */
-  inheritLooseChange(): void {
-    this.#history.hasInheritedChange = true
+  /** Notices each write to the state until the next start. That slows writes down, so not every process does it. */
+  watchState(): void {
+    watchRef(this.ref, this)
   }
 
   warnOfLoss(why: string): void {
-    const { name, sworm } = this.#process
+    const { name, sworm } = this.process
     const what = `A change that "${name}" of "${sworm}" has made outside a turn is not stored`
     const advice = "Unless the next start repeats it, like a timer in init, make it in a handler or by Process.commit"
-    this.#process.warn(`${what}: ${why}. ${advice}`, `loose change ${sworm}`)
+    this.process.warn(`${what}: ${why}. ${advice}`, `loose change ${sworm}`)
   }
 
-  #warnOfClose(): void {
-    const { stopReason } = this.#process.lifecycle
-    // The end of a name deletes its data anyway.
-    if (!endsName(stopReason)) this.warnOfLoss(`its process was closed (${stopReason})`)
+  setAgenda(change: Partial<Agenda>): void {
+    this.set({ agenda: { ...this.#parts.agenda ?? NO_AGENDA, ...change } })
   }
 
-  /** Called when the process is closed. */
-  closed(): void {
-    const losesStop = this.#parts.isStopDue === true && !this.isStopping && this.turns.length === 0
-    if (this.#process.isAtomic && (this.hasLooseChange || losesStop)) this.#warnOfClose()
+  /** Called for timers that are safe in a claim, although this copy has not stored them. */
+  commitTimers(timers: TimerList): void {
+    if (timers !== this.#past.committedTimers) this.ownHistory.committedTimers = timers
   }
 
-  /** Called when the changes up to a version are no concern of this instance: they are stored, dropped, or with another instance. */
-  release(version: number): void {
-    this.#past.hasInheritedChange &&= false
-    this.#forgetUpTo(version)
+  /** Returns the answers to messages with a key, to which a turn adds its own. */
+  openAnswers(): KeyedAnswers {
+    if (this.#parts.answers === undefined) this.set({ answers: new KeyedAnswers() })
+    return this.#parts.answers!
   }
 
-  #forgetUpTo(version: number): void {
-    const { journal } = this.#past
-    if (version >= this.version) return void (this.#past.journal &&= undefined)
-    for (const [author, { last }] of journal ?? []) if (last <= version) journal!.delete(author)
-    if (journal?.size === 0) this.#past.journal = undefined
+  changeLedger(change: (ledger: Ledger) => Ledger): void {
+    const ledger = change(this.#parts.ledger ?? EMPTY_LEDGER)
+    if (ledger !== EMPTY_LEDGER) this.set({ ledger })
   }
 
-  // ---- turns
-
-  get turns(): ReadonlyArray<Turn> {
-    return this.#past.turns
+  setLastWrite(lastWrite: PendingWrite): void {
+    this.set({ lastWrite })
   }
+
+  openMemo(): ProcessMemo {
+    return this.ownHistory.memo ??= new ProcessMemo(this, this.process, (memo) => this.set({ memo }))
+  }
+
+  setStopDue(isStopDue: boolean): void {
+    this.set({ isStopDue })
+  }
+
+  /** If turns are stored, makes a call of `stop` part of the next commit, so that the call survives the loss of this node. */
+  abstract markStopping(): void
+
+  // ---- for the handlers: turns and their rollback
 
   beginTurn(): Turn {
-    const history = this.#history
-    // The handler that waits for a nested call may have changed the state in place.
-    const isSaved = history.packed !== undefined && history.turns.length === 0
-    if (this.#process.isAtomic && (!isSaved || history.stored === undefined)) this.#saveBeforeTurn()
-    const turn = new Turn(this, this.#process.name)
+    const history = this.ownHistory
+    const turn = new Turn(this, this.process.name)
     if (history.turns.length === 0) history.initial = history.stored === undefined ? turn.checkpoint : undefined
     history.turns = history.turns.length === 0 ? [turn] : [...history.turns, turn]
     return turn
   }
 
-  #saveBeforeTurn(): void {
-    const saved = this.save()
-    if (this.stored !== undefined || this.turns.length > 0 || typeof saved === "string") return
-    // The changes of a turn or a stream may yet be rolled back.
-    if (this.authorsSince(0).some((author) => typeof author !== "string")) return
-    this.#history.first = { ...saved, version: ++this.#history.version }
-  }
-
   endTurn(turn: Turn): void {
     turn.close()
-    this.#past.turns = this.turns.length === 1 ? NO_TURNS : this.turns.filter((other) => other !== turn)
-    if (!this.#process.isAtomic && this.turns.length === 0) this.#forgetUpTo(Infinity)
+    const { turns } = this.#past
+    this.#past.turns = turns.length === 1 ? NO_TURNS : turns.filter((other) => other !== turn)
   }
 
   /**
    * Called before the working image is committed for a nested call or a stream. The running turns can't go back beyond that commit,
-   * so those that have changed something, or whose nested calls have, are
-   * recorded as half done. `inner` is the nested turn that has ended.
+   * so those that have changed something, or whose nested calls have, are recorded as half done.
+   * `inner` is the nested turn that has ended.
    */
   splitTurns(inner?: Turn): void {
-    if (this.turns.length === 0) return
-    if (this.#process.isAtomic) this.save()
-    const innermost = this.turns.concat(inner ?? []).findLastIndex((turn) => this.#hasChangesOf(turn))
-    for (const turn of this.turns.slice(0, innermost + 1)) turn.markHalfDone()
-    for (const turn of this.turns) turn.advance()
+    const { turns } = this.#past
+    if (turns.length === 0) return
+    const innermost = turns.concat(inner ?? []).findLastIndex((turn) => this.#hasChangesOf(turn))
+    for (const turn of turns.slice(0, innermost + 1)) turn.markHalfDone()
+    for (const turn of turns) turn.advance()
   }
 
   #hasChangesOf(turn: Turn): boolean {
@@ -368,87 +357,13 @@ export class ProcessImage {
         ? haveSameState(before.packed, now.packed)
         : before.image.state === now.image.state) &&
       WRITTEN_PARTS.every((part) => before.image[part] === now.image[part])
-    return !isSame && (this.authorsSince(before.version).includes(turn) || this.#isChangedInPlace(before))
+    return !isSame && (this.#past.authorsSince(before.version).includes(turn) || this.#isChangedInPlace(before))
   }
 
-  // ---- sealed and stored images
-
-  /** The image from which the process restarts after a crash: the last stored one, or else the one that it was given. */
-  get stored(): StoredImage | undefined {
-    return this.#past.stored
+  /** Called when a handler has ended. It may have changed the objects of the state in place. */
+  noteHandled(): void {
+    if (typeof this.#origin === "object") this.#origin = CHANGED
   }
-
-  /** The image that can be committed during a turn if none is stored yet. */
-  get first(): SealedImage | undefined {
-    const { first } = this.#past
-    return first === undefined || this.isVoid(first.version) ? undefined : first
-  }
-
-  /** The timers that may fire, and that the claim lists. If turns are stored, a timer counts only once it is stored. */
-  get committedTimers(): TimerList {
-    return this.#process.isAtomic ? this.#past.committedTimers : this.timers
-  }
-
-  /** Called for timers that are safe in a claim, although this copy has not stored them. */
-  commitTimers(timers: TimerList): void {
-    if (timers !== this.#past.committedTimers) this.#history.committedTimers = timers
-  }
-
-  /** The timers of its predecessor, until the process has started. */
-  get inheritedTimers(): TimerList {
-    return this.#past.committedTimers
-  }
-
-  /** Encodes the working image, or returns why that fails. The process keeps only the unknown fields that the result has. */
-  save(): Savepoint | string {
-    const saved = savepointOf(this.#process.type, this.capture(), this.stored?.packed)
-    if (this.#process.isAtomic) this.#history.packed = typeof saved === "string" ? undefined : saved.state
-    if (typeof saved !== "string" && saved.image.form !== this.#parts.form) this.#set({ form: saved.image.form })
-    return saved
-  }
-
-  seal(): SealedImage | string {
-    const saved = this.save()
-    if (typeof saved === "string") return saved
-    const { answers, image, state } = saved
-    return { image, state, answers, version: this.#history.sealed = ++this.#history.version }
-  }
-
-  isSealedSince(version: number): boolean {
-    return this.#past.sealed > version
-  }
-
-  isVoid(version: number): boolean {
-    return version <= this.#past.voided
-  }
-
-  markStored(stored: StoredImage): void {
-    const history = this.#history
-    history.stored = stored
-    history.initial = history.first = undefined
-    if (!this.#process.isAtomic) return
-    // Both have the same state, and one buffer takes less memory.
-    if (stored.version === history.version) history.packed = stored.packed
-    history.committedTimers = (stored.image.agenda ?? NO_AGENDA).timers
-    this.release(stored.version)
-  }
-
-  /** Voids the sealed images, and replaces the stored one. */
-  #rebase(stored: Omit<StoredImage, "version"> | undefined): void {
-    const history = this.#history
-    history.voided = history.version
-    history.stored = stored && { ...stored, version: ++history.version }
-    history.packed = this.#process.isAtomic ? stored?.packed : undefined
-  }
-
-  /** Makes the working image the one to restart from, although it has yet to be stored. */
-  rebase(takenMs: number): void {
-    const saved = this.save()
-    if (typeof saved === "string") this.#rebase(this.stored)
-    else this.#rebase({ image: saved.image, packed: packSavepoint(saved), takenMs })
-  }
-
-  // ---- rollback
 
   checkpoint(): Checkpoint {
     const { packed, version } = this.#past
@@ -457,34 +372,17 @@ export class ProcessImage {
     return { image: { state, form, agenda, ledger, lastWrite, isStopDue, memo }, packed, version }
   }
 
-  /** Whether the code has made a change since a checkpoint. A change in place goes unnoticed. */
-  isChangedSince({ image }: Checkpoint): boolean {
-    return !Object.is(image.state, Ref.getUnsafe(this.ref)) ||
-      WRITTEN_PARTS.some((part) => image[part] !== this.#parts[part])
-  }
-
-  /** Returns new objects for the bytes of an image. */
-  decode(packed: PackedState | undefined): Image | undefined {
-    const decoded = packed && unpackImage(this.#process.type, bytesOf(packed), momentOf(this.#process))
-    return decoded?._tag === "Success" ? decoded.value : undefined
-  }
-
-  #isChangedInPlace({ image, packed }: Checkpoint): boolean {
-    const present = packed && savepointOf(this.#process.type, image, packed)
-    return present !== undefined && (typeof present === "string" || !haveSameState(present.state, packed!))
-  }
-
   /** Undoes a writer's changes, and whatever has been changed since. Answers stay, since only a handler that has ended adds one. */
   rollBack(writer: Writer): void {
     const { checkpoint } = writer
     // `run` may hold the objects of the state, which matters until the process is ending.
-    const mayDecode = writer.kind === "stream" || !this.#process.hasRun || this.#process.isDraining
+    const mayDecode = writer.kind === "stream" || !this.process.hasRun || this.process.isDraining
     const decoded = mayDecode && this.#isChangedInPlace(checkpoint) ? this.decode(checkpoint.packed) : undefined
     this.#goBack(checkpoint, { ...decoded ?? checkpoint.image, answers: this.#parts.answers }, writer)
     if (decoded === undefined) return
     // The waiting handlers may hold the objects that have just been replaced.
     const why = "a reentrant call was rolled back after it had changed the state in place. Replace the state instead"
-    for (const turn of this.turns) if (turn !== writer) turn.fail(why)
+    for (const turn of this.#past.turns) if (turn !== writer) turn.fail(why)
   }
 
   /** Undoes one step of a turn, with the answer that it may have added. */
@@ -492,20 +390,9 @@ export class ProcessImage {
     this.#goBack(turn.checkpoint, this.decode(packSavepoint(before)) ?? before.image, turn)
   }
 
-  /** Undoes the running turns, and ignores their later changes. Returns whether there are any. */
-  rollBackTurns(): boolean {
-    const outermost = this.turns.find((turn) => !turn.isVoid)
-    for (const turn of this.turns) turn.annul()
-    if (outermost !== undefined) this.rollBack(outermost)
-    return outermost !== undefined
-  }
-
-  /** Undoes all changes that are not stored, after the store has refused them. */
-  rollBackUnstored(): void {
-    const checkpoint = this.stored ?? this.#past.initial!
-    for (const turn of this.turns) turn.annul()
-    this.#rebase(this.stored)
-    this.#goBack(checkpoint, this.decode(checkpoint.packed) ?? checkpoint.image)
+  #isChangedInPlace({ image, packed }: Checkpoint): boolean {
+    const present = packed && savepointOf(this.process.type, image, packed)
+    return present !== undefined && (typeof present === "string" || !haveSameState(present.state, packed!))
   }
 
   /** Installs a checkpoint. The second argument replaces the objects that may have been changed in place. */
@@ -513,34 +400,76 @@ export class ProcessImage {
     const { agenda, isStopDue, lastWrite, ledger, memo } = image
     const { stored } = this
     setUnwatched(this.ref, state)
-    this.#set({ agenda, answers, form, isStopDue, lastWrite, ledger, memo })
-    this.#history.packed = packed
+    this.set({ agenda, answers, form, isStopDue, lastWrite, ledger, memo })
+    this.ownHistory.packed = packed
     // Reads get the objects of the stored image, so they need the restored ones.
     if (state !== image.state && stored !== undefined && packed !== undefined && haveSameState(packed, stored.packed)) {
-      this.#history.stored = { ...stored, image: { ...stored.image, state, form } }
+      this.ownHistory.stored = { ...stored, image: { ...stored.image, state, form } }
     }
-    this.#reportRemoved(version, "it was rolled back together with a concurrent turn", true, cause)
-    this.#process.rolledBack()
+    this.reportRemoved(version, "it was rolled back together with a concurrent turn", true, cause)
+    this.process.rolledBack()
   }
 
-  /** Tells the authors of the changes after a version that these are gone, except for the writer that has caused that. */
-  #reportRemoved(version: number, why: string, mayRepeat: boolean, cause?: Writer): void {
-    const { journal } = this.#past
-    for (const author of this.authorsSince(version)) {
-      const { first, repeat } = journal!.get(author)!
-      journal!.set(author, { first, last: first > version ? 0 : version, repeat })
-      if (typeof author !== "string") author === cause || author.undone(version)
-      else if (repeat !== undefined && mayRepeat) this.#record(author, repeat, repeat)
-      else this.warnOfLoss(why)
-    }
-    this.#forgetUpTo(this.#process.isAtomic ? this.stored?.version ?? 0 : 0)
+  // ---- for the snapshots: commits
+
+  /** Encodes the working image, or returns why that fails. The process keeps only the unknown fields that the result has. */
+  save(): Savepoint | string {
+    const saved = savepointOf(this.process.type, this.capture(), this.stored?.packed)
+    this.retainBytes(typeof saved === "string" ? undefined : saved.state)
+    if (typeof saved !== "string" && saved.image.form !== this.#parts.form) this.set({ form: saved.image.form })
+    return saved
   }
 
-  // ---- starts and merges
+  seal(): SealedImage | string {
+    const saved = this.save()
+    if (typeof saved === "string") return saved
+    const { answers, image, state } = saved
+    return { image, state, answers, version: this.ownHistory.sealed = ++this.ownHistory.version }
+  }
 
-  /** Whether the process is about to start from its args, and has no state until then. */
-  get awaitsInit(): boolean {
-    return this.#origin === NOT_STARTED
+  markStored(stored: StoredImage): void {
+    const history = this.ownHistory
+    history.stored = stored
+    history.initial = history.beforeTurn = undefined
+  }
+
+  /** Makes the working image the one to restart from, although it has yet to be stored. */
+  rebase(takenMs: number): void {
+    const saved = this.save()
+    if (typeof saved === "string") this.replaceStored(this.stored)
+    else this.replaceStored({ image: saved.image, packed: packSavepoint(saved), takenMs })
+  }
+
+  /** Undoes all changes that are not stored, after the store has refused them. */
+  rollBackUnstored(): void {
+    const checkpoint = this.stored ?? this.#past.initial!
+    for (const turn of this.#past.turns) turn.annul()
+    this.replaceStored(this.stored)
+    this.#goBack(checkpoint, this.decode(checkpoint.packed) ?? checkpoint.image)
+  }
+
+  // ---- for the life cycle, moves and merges
+
+  /** Gives a new copy what its predecessor has left besides the state. */
+  inherit({ agenda, answers, ledger }: Attachments, withState = false): void {
+    if (withState) this.#origin = CHANGED
+    if ((agenda ?? answers ?? ledger) !== undefined) this.set({ agenda, answers, ledger })
+  }
+
+  /** Called on the target of a move whose source has not stored a loose change. This instance reports the loss of that change. */
+  inheritLooseChange(): void {
+    this.ownHistory.hasInheritedChange = true
+  }
+
+  /** Sets the state of a start. */
+  start({ form, state }: Image): void {
+    this.#ref = undefined
+    this.#firstState = state
+    if (this.#parts.memo !== undefined) this.set({ memo: undefined })
+    if (this.#origin === NOT_STARTED) this.#origin = state
+    // The previous state may have been encoded since the rollback. No later turn must go back to those bytes.
+    if (this.#past.packed !== this.stored?.packed) this.#past.packed = undefined
+    if (form !== this.#parts.form) this.set({ form })
   }
 
   /** Whether a state is still the one that `init` has returned. */
@@ -548,68 +477,115 @@ export class ProcessImage {
     return Object.is(this.#origin, state)
   }
 
-  /** Called when a handler has ended. It may have changed the objects of the state in place. */
-  noteHandled(): void {
-    if (typeof this.#origin === "object") this.#origin = CHANGED
+  /** Whether the code has made a change since a checkpoint. A change in place goes unnoticed. */
+  isChangedSince({ image }: Checkpoint): boolean {
+    return !Object.is(image.state, Ref.getUnsafe(this.ref)) ||
+      WRITTEN_PARTS.some((part) => image[part] !== this.#parts[part])
   }
 
-  /** Gives a new copy what its predecessor has left besides the state. */
-  inherit({ agenda, answers, ledger }: Attachments, withState = false): void {
-    if (withState) this.#origin = CHANGED
-    if ((agenda ?? answers ?? ledger) !== undefined) this.#set({ agenda, answers, ledger })
-  }
-
-  /** Sets the state of a start. */
-  start({ form, state }: Image): void {
-    this.#ref = undefined
-    this.#firstState = state
-    if (this.#parts.memo !== undefined) this.setMemo(undefined)
-    if (this.#origin === NOT_STARTED) this.#origin = state
-    // The previous state may have been encoded since the rollback. No later turn must go back to those bytes.
-    if (this.#past.packed !== this.stored?.packed) this.#past.packed = undefined
-    if (form !== this.#parts.form) this.#set({ form })
+  /** Undoes the running turns, and ignores their later changes. Returns whether there are any. */
+  rollBackTurns(): boolean {
+    const outermost = this.#past.turns.find((turn) => !turn.isVoid)
+    for (const turn of this.#past.turns) turn.annul()
+    if (outermost !== undefined) this.rollBack(outermost)
+    return outermost !== undefined
   }
 
   /** Goes back to the stored image after a crash, and returns that. The state stays until the restart, for the `stop` hook. */
   recover(): GivenState | undefined {
-    const { isAtomic, type } = this.#process
-    const { committedTimers: timers, stored } = this
+    const { type } = this.process
+    const { stored } = this
     const restored = this.decode(stored?.packed)
     this.#origin = restored === undefined ? NOT_STARTED : CHANGED
     this.#parts.answers?.running.clear()
     // Without a state, a crash undoes nothing that an answer reports.
-    this.#set({
+    this.set({
       answers: type.hasState ? restored?.answers : this.#parts.answers,
       ledger: restored?.ledger,
       lastWrite: undefined,
       memo: undefined
     })
-    if (isAtomic) {
-      this.#set({ agenda: stored === undefined && timers.length > 0 ? { ...NO_AGENDA, timers } : stored?.image.agenda })
-      this.#rebase(stored && restored && { ...stored, image: { ...stored.image, state: restored.state } })
-      this.#reportRemoved(stored?.version ?? 0, "its process has crashed", false)
-    }
-    return restored && { ...restored, ageMs: Math.max(0, this.#process.wallMs() - stored!.takenMs) }
+    this.recovered(restored)
+    return restored && { ...restored, ageMs: Math.max(0, this.process.wallMs() - stored!.takenMs) }
   }
 
   /** Drops the state and the answers before a start from the args. Timers and sends stay. */
   reset(preservesStop: boolean): void {
     this.#origin = NOT_STARTED
-    this.#set({ answers: undefined, lastWrite: undefined, memo: undefined })
+    this.set({ answers: undefined, lastWrite: undefined, memo: undefined })
     if (this.isStopping && !preservesStop) this.setAgenda({ isStopping: false })
     this.release(Infinity)
-    this.#rebase(undefined)
+    this.replaceStored(undefined)
   }
 
   /** Installs the result of a merge. `dropsOwn` says that it is the other copy's image, which lacks the changes of this one. */
-  replace({ agenda, answers, form, lastWrite, ledger, state }: Image, dropsOwn: boolean): void {
+  replace({ answers, form, lastWrite, ledger, state }: Image, dropsOwn: boolean): void {
     setUnwatched(this.ref, state)
-    this.#set({ answers, form, lastWrite, ledger, memo: undefined, ...this.#process.isAtomic && { agenda } })
+    this.set({ answers, form, lastWrite, ledger, memo: undefined })
     if (!dropsOwn) return
     const why = "it continues with the state of another instance"
     if (this.#past.hasInheritedChange) this.warnOfLoss(why)
     this.#past.hasInheritedChange &&= false
-    this.#reportRemoved(this.stored?.version ?? 0, why, false)
+    this.reportRemoved(this.stored?.version ?? 0, why, false)
+  }
+
+  /** Called when the changes up to a version are no concern of this instance: they are stored, dropped, or with another instance. */
+  release(version: number): void {
+    this.#past.hasInheritedChange &&= false
+    this.#past.forgetUpTo(version)
+  }
+
+  /** Called when the process is closed. */
+  abstract closed(): void
+
+  // ---- for the two implementations
+
+  /** The agenda as a snapshot has it. */
+  protected abstract get agendaToStore(): Agenda | undefined
+
+  /** Whether the journal needs the next change. */
+  protected abstract get recordsChanges(): boolean
+
+  /** The version up to which no rollback can remove a change. */
+  protected abstract get settledVersion(): number
+
+  protected abstract beforeLooseChange(): void
+
+  /** Called with the bytes of the working state, which a rollback needs if a turn changes the state in place. */
+  protected abstract retainBytes(packed: PackedState | undefined): void
+
+  /** Called when a crash has restored the answers and the sends. `restored` has new objects for the stored image. */
+  protected abstract recovered(restored: Image | undefined): void
+
+  /** Allocates the history, which most processes without turns or snapshots never need. */
+  protected get ownHistory(): ImageHistory {
+    return this.#past === NO_HISTORY ? this.#past = new ImageHistory() : this.#past
+  }
+
+  protected set(parts: Omit<WorkingImage, "state">): void {
+    this.#parts = { ...this.#parts, ...parts }
+    if (parts.answers !== undefined && parts.answers.size > 0) this.process.remembers()
+  }
+
+  /** Voids the sealed images, and replaces the stored one. */
+  protected replaceStored(stored: Omit<StoredImage, "version"> | undefined): void {
+    const history = this.ownHistory
+    history.voided = history.version
+    history.stored = stored && { ...stored, version: ++history.version }
+    this.retainBytes(stored?.packed)
+  }
+
+  /** Tells the authors of the changes after a version that these are gone, except for the writer that has caused that. */
+  protected reportRemoved(version: number, why: string, mayRepeat: boolean, cause?: Writer): void {
+    const { journal } = this.#past
+    for (const author of this.#past.authorsSince(version)) {
+      const { first, repeat } = journal!.get(author)!
+      journal!.set(author, { first, last: first > version ? 0 : version, repeat })
+      if (typeof author !== "string") author === cause || author.undone(version)
+      else if (repeat !== undefined && mayRepeat) this.#record(author, repeat, repeat)
+      else this.warnOfLoss(why)
+    }
+    this.#past.forgetUpTo(this.settledVersion)
   }
 }
 
@@ -619,9 +595,11 @@ export class ProcessImage {
 export class ProcessMemo implements Memo<unknown> {
   readonly #image: ProcessImage
   readonly #process: Pick<ImageOwner, "snapshots">
+  readonly #store: (value: unknown) => void
   #listener: ((value: unknown) => void) | undefined
 
-  constructor(image: ProcessImage, process: Pick<ImageOwner, "snapshots">) {
+  constructor(image: ProcessImage, process: Pick<ImageOwner, "snapshots">, store: (value: unknown) => void) {
+    this.#store = store
     this.#image = image
     this.#process = process
   }
@@ -644,7 +622,7 @@ export class ProcessMemo implements Memo<unknown> {
 
   set(value: unknown): boolean {
     const turn = this.#turn
-    if (turn !== undefined) this.#image.write(turn, "memo", () => this.#image.setMemo(value))
+    if (turn !== undefined) this.#image.write(turn, "memo", () => this.#store(value))
     return turn !== undefined
   }
 

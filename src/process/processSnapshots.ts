@@ -108,7 +108,7 @@ class PendingSnapshot implements Taken {
   }
 
   isVoid(): boolean {
-    return this.#source.isVoid(this.next.version)
+    return this.#source.history.isVoid(this.next.version)
   }
 }
 
@@ -219,7 +219,7 @@ export class ProcessSnapshots {
   /** Whether the store has the stored image, and no later one is on its way there. */
   get isSettled(): boolean {
     const { image } = this.#process
-    return this.#isCurrent && !image.isSealedSince(image.stored!.version)
+    return this.#isCurrent && !image.history.isSealedSince(image.stored!.version)
   }
 
   /** Whether the process has had a stored image, and is about to restart from its args all the same. */
@@ -375,7 +375,7 @@ export class ProcessSnapshots {
 
   #commitStored(): Effect.Effect<CommitOutcome> {
     return this.lock.write(() => {
-      const { first, stored } = this.#process.image
+      const { history: { first }, stored } = this.#process.image
       // An order that waited for the end of the first turn could override a later order of another copy.
       if (first !== undefined && this.row.orders.length > 0 && !this.isCommitting) {
         return this.#write(this.#toStore(first), [])
@@ -404,9 +404,9 @@ export class ProcessSnapshots {
     const expired = needsProof ? ++this.#expired : this.#expired
     const earlier = Effect.suspend(() => this.commits!.earlier ?? Effect.void)
     const write = (): Effect.Effect<unknown> => {
-      const base = image.stored ?? (image.first && this.#toStore(image.first))
+      const base = image.stored ?? (image.history.first && this.#toStore(image.history.first))
       // An image that is sealed already may lack the change, and is written after this one.
-      if (base === undefined || !takesLedger(process) || image.isSealedSince(base.version)) return Exit.void
+      if (base === undefined || !takesLedger(process) || image.history.isSealedSince(base.version)) return Exit.void
       image.changeLedger(change)
       const ledger = base.image.ledger && change(base.image.ledger)
       const next = ledger === undefined || ledger === base.image.ledger
@@ -454,7 +454,7 @@ export class ProcessSnapshots {
     const { epoch, image } = this.#process
     const { stored } = image
     const { packed: state, version } = next
-    if (image.isVoid(version)) return Exit.succeed(FAILED)
+    if (image.history.isVoid(version)) return Exit.succeed(FAILED)
     if (stored !== undefined && version < stored.version) return Exit.succeed(STORED)
     const isChanged = stored === undefined || !equal(state, stored.packed) || isPending(next.image.lastWrite)
     if (!isChanged && this.#isCurrent && !this.#isInDoubt) {
@@ -502,11 +502,11 @@ export class ProcessSnapshots {
   /** Called when the process begins to serve. The state of `init` needs no snapshot, since the next copy would begin with it, too. */
   serves(): void {
     const { hasRun, image, type, workload } = this.#process
-    const isChanged = image.hasUnstored || image.hasInheritedChange || image.isStopping ||
+    const isChanged = image.history.hasUnstored || image.history.hasInheritedChange || image.isStopping ||
       image.timers !== image.committedTimers
     if (this.packed !== undefined || isChanged || this.row.orders.length > 0) {
       const mayWait = this.isEachCall && this.isFirstDue && !hasRun && workload.store.isOverloaded &&
-        !image.hasInheritedChange
+        !image.history.hasInheritedChange
       this.schedule(mayWait ? OVERLOADED_FIRST_MS : 0)
     } else if (type.implementation?.run !== undefined) this.scheduleLooseChange()
   }
@@ -546,7 +546,7 @@ export class ProcessSnapshots {
       this.#isUnfit = unfit !== undefined
       if (outcome === FAILED) this.schedule(RETRY_MS)
       else if (outcome._tag === "Refused") this.schedule(REFUSED_RETRY_MS)
-      else if (image.hasLooseChange || hasRun) this.scheduleLooseChange()
+      else if (image.history.hasLooseChange || hasRun) this.scheduleLooseChange()
       if (isNew) {
         return about(this.#process, warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${unfit}`))
       }

@@ -120,8 +120,10 @@ export class StreamWriter extends Writer {
   override abort(error: CallError): void {
     super.abort(error)
     const { checkpoint: { version }, image } = this
-    if (this.#pending === "none" || this.#isDiscarded || !this.#process.isFree || image.isSealedSince(version)) return
-    if (image.authorsSince(version).some((author) => author !== this)) return
+    if (
+      this.#pending === "none" || this.#isDiscarded || !this.#process.isFree || image.history.isSealedSince(version)
+    ) return
+    if (image.history.authorsSince(version).some((author) => author !== this)) return
     image.rollBack(this)
     this.#pending = "none"
     this.undone(version)

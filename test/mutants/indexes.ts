@@ -55,7 +55,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     edits: edit(
       "src/process/processImage.ts",
       "mayDecode && ",
-      "mayDecode && !this.isSealedSince(this.stored?.version ?? 0) && "
+      "mayDecode && !this.history.isSealedSince(this.stored?.version ?? 0) && "
     ),
     test: [TESTS, "a change in place"]
   },

@@ -25,7 +25,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     id: "half-done-timer-unreported",
     what: "a half-done timer is consumed without a report",
     rule,
-    edits: edit("src/process/timers/timetable.ts", "this.#report({ ...mark, id },", "void ({ ...mark, id },"),
+    edits: edit("src/process/timers/timetable.ts", "this.report({ ...mark, id },", "void ({ ...mark, id },"),
     test: [halfDone, "is reported once"]
   },
   {
@@ -61,8 +61,8 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     what: "a crash removes a timer that `run` has set, and logs nothing",
     rule,
     edits: edit(
-      "src/process/processImage.ts",
-      'this.#reportRemoved(stored?.version ?? 0, "its process has crashed", false)',
+      "src/process/atomic.ts",
+      'this.reportRemoved(stored?.version ?? 0, "its process has crashed", false)',
       ""
     ),
     test: [hooks, "logs the loss"]
@@ -85,7 +85,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     id: "short-tick-writes-claim",
     what: "each tick of a short period writes the claim",
     rule,
-    edits: edit("src/process/timers/timetable.ts", " && !isShortTick", ""),
+    edits: edit("src/process/nonAtomic.ts", "if (!isShortTick) ", ""),
     test: [schedules, "writes no claim"]
   }
 ]

@@ -37,7 +37,7 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     id: "loose-change-unreported",
     what: "a process is closed with an unstored change, and nothing is logged",
     rule,
-    edits: edit("src/process/processImage.ts", "this.hasLooseChange || losesStop", "losesStop"),
+    edits: edit("src/process/atomic.ts", "this.history.hasLooseChange || losesStop", "losesStop"),
     test: [tests, "during an outage"]
   }
 ]

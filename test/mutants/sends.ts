@@ -409,7 +409,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "rollback-restores-send",
     what: "a rollback brings back a send whose receipt is stored",
     rule: "sends: deletion",
-    edits: edit("src/process/processImage.ts", "    this.#process.rolledBack()\n", ""),
+    edits: edit("src/process/processImage.ts", "    this.process.rolledBack()\n", ""),
     test: [busy, "back by a rollback"]
   },
   {

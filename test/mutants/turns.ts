@@ -45,7 +45,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     edits: edit(
       "src/process/timers/timetable.ts",
       "List.onePerId(isOfRead ?",
-      'List.onePerId(this.#process.status === "starting" ? [] : isOfRead ?'
+      'List.onePerId(this.process.status === "starting" ? [] : isOfRead ?'
     ),
     test: ["test/engine/process/turns/cron.long.test.ts", "is known to init"]
   },
@@ -188,9 +188,9 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a change in place by the first turn is not undone",
     rule: "rule 2",
     edits: edit(
-      "src/process/processImage.ts",
+      "src/process/atomic.ts",
       "(!isSaved || history.stored === undefined)",
-      "history.turns.length > 0"
+      "(history.turns.length > 0)"
     ),
     test: [undone, "if it is interrupted"]
   },
@@ -229,11 +229,11 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 2",
     edits: [
       ...edit(
-        "src/process/processImage.ts",
-        "this.#process.isAtomic ? this.#past.committedTimers : this.timers",
+        "src/process/atomic.ts",
+        "this.history.committedTimers",
         "this.timers"
       ),
-      ...edit("src/process/processImage.ts", "stored === undefined && timers.length > 0", "timers.length > 0")
+      ...edit("src/process/atomic.ts", "stored === undefined && timers.length > 0", "timers.length > 0")
     ],
     test: [atomic, "that dies takes back the timers"]
   },
@@ -241,7 +241,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "stop-not-stored",
     what: "a turn's state is stored without its stop",
     rule: "rule 2",
-    edits: edit("src/process/processImage.ts", "isStopping: true", "isStopping: false"),
+    edits: edit("src/process/atomic.ts", "isStopping: true", "isStopping: false"),
     test: [atomic, "is whole or absent"]
   },
   {
@@ -289,8 +289,9 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 4",
     edits: edit(
       "src/process/timers/timetable.ts",
-      "if (!this.#process.isAtomic) return true",
-      "this.hasFired(envelope, Exit.void)\n    if (!this.#process.isAtomic) return true"
+      "return includes(this.process.image.timers, envelope.firing!)",
+      "if (!includes(this.process.image.timers, envelope.firing!)) return false\n" +
+        "    this.handlerEnded(envelope, Exit.void, true)\n    return true"
     ),
     test: [timers, "fires again if its node is lost"]
   },
@@ -298,7 +299,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "timer-stops-for-good",
     what: "a durable timer rests after its quick tries",
     rule: "rule 4",
-    edits: edit(timed, 'process.hosted.names === "durable"', "false"),
+    edits: edit("src/process/atomic.ts", 'this.process.hosted.names === "durable"', "false"),
     test: [failingTimers, "and goes on slowly"]
   },
   {
@@ -320,8 +321,8 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the deaths of a timer's handler count towards the restart limit, and it has no pauses",
     rule: "rule 4",
     edits: edit(
-      timed,
-      'this.#failed(firing, "has crashed its process", detail, process.hosted.names === "durable")',
+      "src/process/atomic.ts",
+      'this.failed(firing, "has crashed its process", detail, this.process.hosted.names === "durable")',
       "if (firing !== null) return true"
     ),
     test: [timers, "is tried again after growing pauses"]
@@ -459,7 +460,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "restart-keeps-unstored",
     what: "a process that has restarted gets the timers of an image that it lacks",
     rule: "timers",
-    edits: edit("src/process/processImage.ts", ": stored?.image.agenda })", ": this.#parts.agenda })"),
+    edits: edit("src/process/atomic.ts", ": stored?.image.agenda })", ": this.parts.agenda })"),
     test: ["test/engine/process/lifecycle/hooks.test.ts", "keeps a stored timer of run"]
   },
   {
@@ -508,7 +509,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "reentrant-change-in-place-stays",
     what: "the waiting handler commits what an interrupted reentrant call has changed in place",
     rule: "commits",
-    edits: edit("src/process/processImage.ts", "mayDecode && ", "mayDecode && this.turns.length < 2 && "),
+    edits: edit("src/process/processImage.ts", "mayDecode && ", "mayDecode && this.history.turns.length < 2 && "),
     test: ["test/engine/process/turns/undone.test.ts", "commits nothing if"]
   },
   {

@@ -22,9 +22,6 @@ import type { Writer } from "../processImage.ts"
 import { nextRunMs, withSharedRun } from "./cron.ts"
 import * as Retries from "./retries.ts"
 
-/** Repeated timers of this period or longer can outlast a stay in memory, so the claim follows their ticks. */
-const LONG_PERIOD_MS = 30_000
-
 /** Whether a handler or a middleware has failed with an error, which no caller gets. */
 const isRefusal = (exit: Exit.Exit<unknown, unknown> | undefined): exit is Exit.Failure<unknown, unknown> =>
   exit?._tag === "Failure" && !Cause.hasDies(exit.cause) && Cause.hasFails(exit.cause)
@@ -39,59 +36,58 @@ const isOwnFault = (exit: Exit.Failure<unknown, unknown>): boolean => {
 const includes = (timers: List.TimerList, firing: Timer): boolean =>
   timers.some((one) => List.isSameFiring(one, firing))
 
-const isMessageOf = (envelope: Envelope | undefined, timer: Timer): boolean =>
+export const isMessageOf = (envelope: Envelope | undefined, timer: Timer): boolean =>
   envelope?.firing !== undefined && List.isSameFiring(envelope.firing, timer)
 
-interface TimedProcess<P> extends ProcessBasics {
+/** Where a new instance has got its image from. */
+export type ImageOrigin = "args" | "snapshot" | "move"
+
+export interface TimedProcess<P> extends ProcessBasics {
   readonly owner: Pick<OwnerOf<P>, "armTimers" | "checkTimers" | "listTimers" | "timerFailed" | "timerFired">
   readonly probation: Probation | undefined
   readonly awaitsShutdown: boolean
   readonly existing: { readonly arrival: Arrival | undefined }
 }
 
-export class Timetable<P extends TimedProcess<P>> {
-  readonly #process: P
+/** The subclasses in `../atomic.ts` and `../nonAtomic.ts` add what depends on whether each turn is stored. */
+export abstract class Timetable<P extends TimedProcess<P>> {
+  protected readonly process: P
 
   constructor(process: P) {
-    this.#process = process
+    this.process = process
   }
 
   // ---- the claim and the alarms
 
   /** Gives a new copy the timers of the earlier claim, unless its image has its own. */
-  inherit(claimed: List.TimerList, origin: "args" | "snapshot" | "move"): void {
-    const { hosted, image, isAtomic, snapshots } = this.#process
+  inherit(claimed: List.TimerList, origin: ImageOrigin): void {
+    const { image } = this.process
     if (image.parts.agenda === undefined) {
       if (List.withoutWake(claimed).length === 0) return
-      const wallMs = this.#process.wallMs()
-      // A claim has the time of the next tick if a tick would have left a snapshot, or if the claim follows the ticks.
-      const isExact = ({ everyMs = Infinity }: Timer): boolean =>
-        isAtomic ? origin === "args" : hosted.durable === true && origin !== "move" && everyMs >= LONG_PERIOD_MS
+      const wallMs = this.process.wallMs()
+      const isExact = (timer: Timer): boolean => this.claimHasNextTick(timer, origin)
       image.setAgenda(agendaOfClaim(List.withMissedTicks(claimed, 0, wallMs, isExact), wallMs))
-    } else if (isAtomic) snapshots!.mayBeDue(List.earliestMs([...claimed, ...image.timers]))
+    }
     // The image of a move may have a turn that was never stored. Its source has listed the timers that were.
     image.commitTimers(origin === "move" ? List.withoutWake(claimed) : image.timers)
-    this.#process.owner.checkTimers?.(this.#process)
+    this.process.owner.checkTimers?.(this.process)
   }
 
-  /** Returns the timers for a new claim. Those of `init` need no commit, since the next copy would set them again. */
+  /** Returns the timers for a new claim. */
   forNewClaim(): List.TimerList {
-    const { image, isAtomic, status } = this.#process
-    if (isAtomic && status === "starting") image.commitTimers(image.timers)
-    return image.committedTimers
+    return this.process.image.committedTimers
   }
 
   /** Makes the claim, the record of the name and the alarms follow the committed timers. */
   publish(): void {
-    const process = this.#process
-    if (process.image.parts.agenda === undefined && process.isAtomic) return
+    const process = this.process
     if (process.status === "starting" || process.status === "closed") return
     process.owner.listTimers(process, process.image.committedTimers, process.isAtomic)
     this.#arm()
   }
 
   #arm(): void {
-    const process = this.#process
+    const process = this.process
     if (!process.isServing) return
     const timers = List.withoutBusy(process.image.committedTimers)
     Retries.pruneAttemptsOf(process, timers)
@@ -102,37 +98,37 @@ export class Timetable<P extends TimedProcess<P>> {
   // ---- changes by the process's code
 
   /** The timers as they will be after the message that is being handled. */
-  get #upcoming(): List.TimerList {
-    const { atHand, image } = this.#process
+  protected get upcoming(): List.TimerList {
+    const { atHand, image } = this.process
     return (atHand && this.#consumedBy(atHand)) ?? image.timers
   }
 
   /** The timers that count towards the limits when this id is set. A start must not fail because of those that it has inherited. */
   timersBeside(id: string): List.TimerList {
-    const { image, status } = this.#process
-    const inherited = status === "starting" ? image.inheritedTimers.map(List.ownId) : []
-    return this.#upcoming.filter((timer) => timer.tag !== "" && ![id, ...inherited].includes(List.ownId(timer)))
+    const { image, status } = this.process
+    const inherited = status === "starting" ? image.history.committedTimers.map(List.ownId) : []
+    return this.upcoming.filter((timer) => timer.tag !== "" && ![id, ...inherited].includes(List.ownId(timer)))
   }
 
   /** The timers as the process's code sees them. Code that only reads sees no unstored change. */
   visible(isOfRead: boolean): List.TimerList {
-    return List.onePerId(isOfRead ? this.#process.image.committedTimers : this.#upcoming)
+    return List.onePerId(isOfRead ? this.process.image.committedTimers : this.upcoming)
   }
 
   /** Whether its code has marked it as busy. */
   get isBusy(): boolean {
-    return List.isBusy(this.#process.image.timers)
+    return List.isBusy(this.process.image.timers)
   }
 
   setBusy(writer: Writer | undefined, isBusy: boolean): void {
     if (!isBusy) return this.cancel(writer, List.BUSY_ID)
-    const mark = List.busySince(this.#process.wallMs())
+    const mark = List.busySince(this.process.wallMs())
     this.#write(writer, mark.id, (timers) => List.isBusy(timers) ? timers : [...timers, mark])
   }
 
   set(writer: Writer | undefined, timer: Timer): void {
-    const process = this.#process
-    const { atHand, image, isAtomic, status } = process
+    const process = this.process
+    const { atHand, image, status } = process
     const isOfInit = status === "starting" || status === "restarting" || status === "waking"
     const wallMs = process.wallMs()
     // A timer keeps its pauses if its own handler sets it, which may yet die, or if it is set again, as by `run` after each crash.
@@ -140,12 +136,9 @@ export class Timetable<P extends TimedProcess<P>> {
     if (!isOfInit && atHand?.timer !== timer.id && !image.timers.some(isSetAgain)) Retries.forget(process, timer)
     // `run` starts before the timer that has woken its process, and must not postpone it each time.
     const isAboutToFire = (other: Timer): boolean =>
-      List.ownId(other) === timer.id && other.atMs <= wallMs &&
-      (process.isFree || (isAtomic && !this.#hasMessageOf(other)))
+      List.ownId(other) === timer.id && other.atMs <= wallMs && this.isYetToFire(other)
     const preservesOverdue = isOfInit || (writer === undefined && image.timers.some(isAboutToFire))
-    // A timer outlasts its own handler. Unless turns are stored, its waiting message is handled, too.
-    const isOwed = (replaced: Timer): boolean =>
-      isAtomic ? writer === atHand?.turn && isMessageOf(atHand, replaced) : this.#hasMessageOf(replaced)
+    const isOwed = (replaced: Timer): boolean => this.isOwed(replaced, writer)
     this.#write(writer, timer.id, (timers) => {
       // An unchanged cron timer stays, since its replacement would skip a run that is due.
       if (timer.cron !== undefined && timers.some((other) => List.isSameSetting(other, timer))) return timers
@@ -160,23 +153,20 @@ export class Timetable<P extends TimedProcess<P>> {
   }
 
   #write(writer: Writer | undefined, id: string, change: (timers: List.TimerList) => List.TimerList): void {
-    const process = this.#process
+    const process = this.process
     const { image } = process
     // During a turn, a change without an effect is recorded all the same, since it may have one after a rollback.
     if (process.isFree && List.areSameTimers(change(image.timers), image.timers)) return
-    image.write(writer, `timer ${id}`, () => this.#setTimers(change(image.timers)))
-    if (!process.isAtomic) this.publish()
-    // Outside a turn, no reply waits for the commit.
-    else if (process.isFree && process.isServing) process.snapshots!.schedule(0)
+    image.write(writer, `timer ${id}`, () => this.setTimers(change(image.timers)))
+    this.changed()
   }
 
-  #setTimers(timers: List.TimerList): void {
-    const { image, isAtomic, type: { hasState, implementation } } = this.#process
+  protected setTimers(timers: List.TimerList): void {
+    const { image } = this.process
     if (List.areSameTimers(timers, image.timers)) return
-    const isMerged = isAtomic && (!hasState || implementation?.resolveConflict !== undefined)
     image.setAgenda({
       timers,
-      ended: isMerged ? List.endedBy(image.parts.agenda?.ended ?? [], image.timers, timers) : []
+      ended: this.isMerged ? List.endedBy(image.parts.agenda?.ended ?? [], image.timers, timers) : []
     })
   }
 
@@ -184,27 +174,27 @@ export class Timetable<P extends TimedProcess<P>> {
 
   /** Whether a timer may fire now; a full mailbox, a restart, a shutdown or a pending deletion delays it. */
   takesTimer(): boolean {
-    const { awaitsShutdown, existing: { arrival }, isDraining, isServing, queued } = this.#process
+    const { awaitsShutdown, existing: { arrival }, isDraining, isServing, queued } = this.process
     // overdue timers wait for the messages that were queued at the source of a move: one of these may cancel them
-    return isServing && !isDraining && !awaitsShutdown && queued.length < mailboxLimit(this.#process) &&
-      arrival?.awaitsCommit(this.#process.nowMs()) !== true
+    return isServing && !isDraining && !awaitsShutdown && queued.length < mailboxLimit(this.process) &&
+      arrival?.awaitsCommit(this.process.nowMs()) !== true
   }
 
-  #hasMessageOf(timer: Timer): boolean {
-    return isMessageOf(this.#process.atHand, timer) || this.#process.queued.some((one) => isMessageOf(one, timer))
+  protected hasMessageOf(timer: Timer): boolean {
+    return isMessageOf(this.process.atHand, timer) || this.process.queued.some((one) => isMessageOf(one, timer))
   }
 
   fire(id: string): void {
-    const { image, probation, snapshots } = this.#process
+    const { image, probation, snapshots } = this.process
     const timer = image.committedTimers.find((one) => one.id === id)
     // A copy that can't commit would repeat the handler's side effects in vain. Its next commit sets the alarm again.
-    if (timer === undefined || snapshots?.isRefused === true || this.#hasMessageOf(timer)) return
+    if (timer === undefined || snapshots?.isRefused === true || this.hasMessageOf(timer)) return
     if (List.halfDoneId(timer) !== undefined) return this.#reportHalfDone(timer)
     if (probation === undefined) return this.#send(timer)
     probation.attempt({
       label: `its ${timer.id === List.ownId(timer) ? "" : "overdue "}timer "${List.ownId(timer)}"`,
       begin: (ended) => {
-        if (this.#isCommitted(timer) && !this.#hasMessageOf(timer)) return this.#send(timer, ended)
+        if (this.#isCommitted(timer) && !this.hasMessageOf(timer)) return this.#send(timer, ended)
         ended()
         this.#arm()
       }
@@ -213,14 +203,14 @@ export class Timetable<P extends TimedProcess<P>> {
 
   /** Reports a timer whose handler has not reached its end, although some of its changes are stored. */
   #reportHalfDone(mark: Timer): void {
-    const [{ atHand, image }, id] = [this.#process, List.halfDoneId(mark)!]
+    const [{ atHand, image }, id] = [this.process, List.halfDoneId(mark)!]
     if (atHand?.timer === id || !includes(image.timers, mark)) return
-    this.#report({ ...mark, id }, `is not tried again: ${HALF_DONE}`, true)
+    this.report({ ...mark, id }, `is not tried again: ${HALF_DONE}`, true)
     this.cancel(undefined, mark.id)
   }
 
   #send(timer: Timer, ended?: () => void): void {
-    const process = this.#process
+    const process = this.process
     const { payload: encoded, tag } = timer
     const message = process.type.messages.get(tag)
     const lacksZone = List.scheduleOf(timer) !== undefined && nextRunMs(timer, timer.atMs) === Infinity
@@ -228,7 +218,7 @@ export class Timetable<P extends TimedProcess<P>> {
     if (message === undefined || payload?._tag !== "Success") {
       Retries.suspend(process, timer, process.wallMs())
       const why = payload === undefined ? `"${process.type.name}" has no message "${tag}"` : describe(payload)
-      this.#report(timer, `can't be read here: ${why}. It is kept for a program that can`)
+      this.report(timer, `can't be read here: ${why}. It is kept for a program that can`)
       ended?.()
       return this.#arm()
     }
@@ -251,19 +241,19 @@ export class Timetable<P extends TimedProcess<P>> {
   }
 
   #isCommitted(firing: Timer): boolean {
-    return includes(this.#process.image.committedTimers, firing)
+    return includes(this.process.image.committedTimers, firing)
   }
 
   /** Pauses a timer whose message was refused, interrupted or not stored, and sets the alarms again. */
   #answered({ firing, firingExit, turn }: Envelope, exit: Exit.Exit<unknown, unknown>): void {
-    const [process, timer] = [this.#process, firing!]
+    const [process, timer] = [this.process, firing!]
     if (this.#isCommitted(timer)) {
       const hasFailed = exit._tag === "Failure" && (isOwnFault(exit) || turn?.error?.reason === "OutcomeUnknown")
-      if (hasFailed) this.#failed(timer, "has had its turn undone", describe(exit), true)
+      if (hasFailed) this.failed(timer, "has had its turn undone", describe(exit), true)
       Retries.pause(process, timer, process.wallMs())
     } else {
       if (isRefusal(firingExit)) {
-        this.#report(timer, `was answered with an error, and is not tried again: ${describe(firingExit)}`, true)
+        this.report(timer, `was answered with an error, and is not tried again: ${describe(firingExit)}`, true)
       }
       Retries.forget(process, timer, process.image.committedTimers)
     }
@@ -272,67 +262,68 @@ export class Timetable<P extends TimedProcess<P>> {
 
   /** Ends the pauses of timers whose turns have failed, when an operator has removed the cause. */
   retryTimers(): void {
-    if (Retries.forgetAll(this.#process)) this.#arm()
-    this.#process.probation?.release()
+    if (Retries.forgetAll(this.process)) this.#arm()
+    this.process.probation?.release()
   }
 
   /** Called before the handler of a timer. Returns `false` if the timer has been cancelled or replaced meanwhile. */
   beginsFiring(envelope: Envelope): boolean {
-    if (!includes(this.#process.image.timers, envelope.firing!)) return false
-    if (!this.#process.isAtomic) return true
-    envelope.firingSinceMs = this.#process.wallMs()
-    envelope.turn!.whenHalfDone(() => this.#setTimers([...this.#upcoming, List.halfDoneMark(envelope.firing!)]))
-    return true
+    return includes(this.process.image.timers, envelope.firing!)
   }
 
-  /** Consumes the timer of a message whose handler has ended. */
-  hasFired(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): void {
+  /** Called when the handler of a timer has ended. `commits` is `false` if the handler has died, or its turn is rolled back. */
+  abstract handlerEnded(envelope: Envelope, exit: Exit.Exit<unknown, unknown>, commits: boolean): void
+
+  /** Removes the timer of a message whose handler has ended, or moves it to its next tick. */
+  protected consume(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): void {
     envelope.firingExit = exit
-    const { image, isAtomic } = this.#process
-    const timers = this.#consumedBy(envelope) ?? image.timers
+    const timers = this.#consumedBy(envelope) ?? this.process.image.timers
     const mark = envelope.turn?.isHalfDone === true ? List.halfDoneMark(envelope.firing!) : undefined
-    // The claim needs only the phase of a short period.
-    const isShortTick = (envelope.firing!.everyMs ?? Infinity) < LONG_PERIOD_MS && timers.length === image.timers.length
-    this.#setTimers(mark === undefined ? timers : timers.filter((timer) => !List.isSameFiring(timer, mark)))
-    if (!isAtomic && !isShortTick) this.publish()
+    this.setTimers(mark === undefined ? timers : timers.filter((timer) => !List.isSameFiring(timer, mark)))
   }
 
   #consumedBy({ firing, firingSinceMs }: Envelope): List.TimerList | undefined {
     return firing &&
-      List.consumed(this.#process.image.timers, firing, firingSinceMs ?? this.#process.wallMs(), nextRunMs)
+      List.consumed(this.process.image.timers, firing, firingSinceMs ?? this.process.wallMs(), nextRunMs)
   }
 
   /** Called when the handler of a timer has crashed the process; returns whether that counts towards its restart limit. */
-  timerDied(firing: Timer, detail: string): boolean {
-    const process = this.#process
-    if (!process.isAtomic) {
-      const what = `has crashed its process, and ${
-        List.isRepeated(firing) ? "this run " : ""
-      }is dropped: only types with a state, and with durable: true or "eachCall", try again.`
-      this.#report(firing, `${what} ${detail}`, true)
-      return true
-    }
-    this.#failed(firing, "has crashed its process", detail, process.hosted.names === "durable")
-    return false
-  }
+  abstract timerDied(firing: Timer, detail: string): boolean
 
-  #failed(firing: Timer, what: string, detail: string, persists: boolean): void {
-    const nowMs = this.#process.wallMs()
+  protected failed(firing: Timer, what: string, detail: string, persists: boolean): void {
+    const nowMs = this.process.wallMs()
     // An overdue tick is listed as a single timer, but pauses like its repeated one.
-    const repeated = this.#process.image.committedTimers.find((timer) =>
+    const repeated = this.process.image.committedTimers.find((timer) =>
       List.isRepeated(timer) && List.isSameMessage(timer, firing)
     )
-    const { failures, run, untilMs } = Retries.countFailure(this.#process, repeated ?? firing, nowMs, persists)
+    const { failures, run, untilMs } = Retries.countFailure(this.process, repeated ?? firing, nowMs, persists)
     if (failures < Retries.QUICK_TRIES) return
     // A later run of a cron timer is reported once it has used up its own quick attempts.
     if (run!.failures < Retries.QUICK_TRIES && untilMs < run!.untilMs) return
     const next = untilMs === Infinity
       ? "a move, or a restart of its node"
       : Duration.format(Duration.millis(untilMs - nowMs))
-    this.#report(firing, `${what} ${failures} times. It is kept, and fires again after ${next}. ${detail}`)
+    this.report(firing, `${what} ${failures} times. It is kept, and fires again after ${next}. ${detail}`)
   }
 
-  #report(timer: Timer, detail: string, isSpent = false): void {
-    this.#process.owner.timerFailed(this.#process, timer, detail, isSpent)
+  protected report(timer: Timer, detail: string, isSpent = false): void {
+    this.process.owner.timerFailed(this.process, timer, detail, isSpent)
   }
+
+  // ---- for the two implementations
+
+  /** Whether the claim that a new instance inherits has the time of a repeated timer's next tick, rather than only its phase. */
+  protected abstract claimHasNextTick(timer: Timer, origin: ImageOrigin): boolean
+
+  /** Whether an overdue timer has yet to fire, so that setting it again outside a handler must not postpone it. */
+  protected abstract isYetToFire(timer: Timer): boolean
+
+  /** Whether the present firing of a timer still counts after a writer has replaced that timer. */
+  protected abstract isOwed(replaced: Timer, writer: Writer | undefined): boolean
+
+  /** Whether a conflict merges the timers of two instances, which then have to list the timers that have ended. */
+  protected abstract get isMerged(): boolean
+
+  /** Called when the code of the process has set or cancelled a timer. */
+  protected abstract changed(): void
 }

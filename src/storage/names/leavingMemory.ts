@@ -159,7 +159,7 @@ export class LeavingMemory {
       if (process.status !== "passive" || process.waiting > 0 || process.isFollowed) return
       // A process that has been awake during these writes may have changes that they lack.
       if (this.#passive.get(process) !== period) return
-      if (process.image.hasUnstored || process.isEnding) return
+      if (process.image.history.hasUnstored || process.isEnding) return
       this.#passive.delete(process)
       yield* this.#snapshots.finalStates.exit(process, "asleep")
     })

@@ -171,7 +171,7 @@ export class Outbox {
       ledger?.pending.forEach((send) => left.add(this.#idOf(send)))
     collect(image.stored?.image.ledger)
     collect(image.parts.ledger)
-    for (const writer of [...image.turns, ...image.authorsSince(0)]) {
+    for (const writer of [...image.history.turns, ...image.history.authorsSince(0)]) {
       if (typeof writer !== "string") collect(writer.checkpoint.image.ledger)
     }
     for (const id of this.#handled) if (!left.has(id)) this.#handled.delete(id)

@@ -1,0 +1,173 @@
+/**
+ * The image and the timetable of an _atomic_ process, which stores each turn before it replies (`snapshot: "eachCall"`).
+ * `nonAtomic.ts` has those of all other processes.
+ *
+ * - Timers and `stop` are part of the stored image, and a timer counts only once it is stored.
+ * - A turn can be rolled back until it is stored, even if it has changed the state in place.
+ * - A change outside a turn is stored soon afterwards, and its loss is logged.
+ */
+import type { Exit } from "effect"
+import type { Timer } from "../protocol/rules/claims.ts"
+import * as List from "../protocol/rules/timers.ts"
+import type { Envelope } from "./envelope.ts"
+import { type Agenda, type Image, NO_AGENDA } from "./image/image.ts"
+import type { PackedState } from "./image/packedState.ts"
+import { ProcessImage, type StoredImage, type Turn, type Writer } from "./processImage.ts"
+import { endsName } from "./status.ts"
+import { type ImageOrigin, isMessageOf, type TimedProcess, Timetable } from "./timers/timetable.ts"
+
+export class AtomicImage extends ProcessImage {
+  get committedTimers(): List.TimerList {
+    return this.history.committedTimers
+  }
+
+  protected get agendaToStore(): Agenda | undefined {
+    return this.parts.agenda
+  }
+
+  markStopping(): void {
+    this.setAgenda({ ended: [], isStopping: true })
+  }
+
+  // ---- turns
+
+  protected get recordsChanges(): boolean {
+    return true
+  }
+
+  protected get settledVersion(): number {
+    return this.stored?.version ?? 0
+  }
+
+  protected retainBytes(packed: PackedState | undefined): void {
+    this.ownHistory.packed = packed
+  }
+
+  override beginTurn(): Turn {
+    const history = this.ownHistory
+    // The handler that waits for a nested call may have changed the state in place.
+    const isSaved = history.packed !== undefined && history.turns.length === 0
+    if (!isSaved || history.stored === undefined) this.#saveBeforeTurn()
+    return super.beginTurn()
+  }
+
+  #saveBeforeTurn(): void {
+    const saved = this.save()
+    const history = this.ownHistory
+    if (history.stored !== undefined || history.turns.length > 0 || typeof saved === "string") return
+    // The changes of a turn or a stream may yet be rolled back.
+    if (!history.hasChangeOfWriter) history.beforeTurn = { ...saved, version: ++history.version }
+  }
+
+  override splitTurns(inner?: Turn): void {
+    if (this.history.turns.length > 0) this.save()
+    super.splitTurns(inner)
+  }
+
+  override markStored(stored: StoredImage): void {
+    super.markStored(stored)
+    const history = this.ownHistory
+    // Both have the same state, and one buffer takes less memory.
+    if (stored.version === history.version) history.packed = stored.packed
+    history.committedTimers = (stored.image.agenda ?? NO_AGENDA).timers
+    this.release(stored.version)
+  }
+
+  // ---- loose changes
+
+  protected beforeLooseChange(): void {
+    if (this.process.status === "closed") this.#warnOfClose()
+    this.process.snapshots!.scheduleLooseChange()
+  }
+
+  closed(): void {
+    const losesStop = this.parts.isStopDue === true && !this.isStopping && this.history.turns.length === 0
+    if (this.history.hasLooseChange || losesStop) this.#warnOfClose()
+  }
+
+  #warnOfClose(): void {
+    const { stopReason } = this.process.lifecycle
+    // The end of a name deletes its data anyway.
+    if (!endsName(stopReason)) this.warnOfLoss(`its process was closed (${stopReason})`)
+  }
+
+  // ---- crashes and merges
+
+  protected recovered(restored: Image | undefined): void {
+    const { committedTimers: timers, stored } = this
+    this.set({ agenda: stored === undefined && timers.length > 0 ? { ...NO_AGENDA, timers } : stored?.image.agenda })
+    this.replaceStored(stored && restored && { ...stored, image: { ...stored.image, state: restored.state } })
+    this.reportRemoved(stored?.version ?? 0, "its process has crashed", false)
+  }
+
+  override replace(merged: Image, dropsOwn: boolean): void {
+    this.set({ agenda: merged.agenda })
+    super.replace(merged, dropsOwn)
+  }
+}
+
+export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
+  override inherit(claimed: List.TimerList, origin: ImageOrigin): void {
+    const { image, snapshots } = this.process
+    if (image.parts.agenda !== undefined) snapshots!.mayBeDue(List.earliestMs([...claimed, ...image.timers]))
+    super.inherit(claimed, origin)
+  }
+
+  /** A tick would have left a snapshot, so an instance that starts from its args has missed none. */
+  protected claimHasNextTick(_: Timer, origin: ImageOrigin): boolean {
+    return origin === "args"
+  }
+
+  /** The timers of `init` need no commit, since the next instance would set them again. */
+  override forNewClaim(): List.TimerList {
+    const { image, status } = this.process
+    if (status === "starting") image.commitTimers(image.timers)
+    return super.forNewClaim()
+  }
+
+  override publish(): void {
+    if (this.process.image.parts.agenda !== undefined) super.publish()
+  }
+
+  // ---- changes by the code of the process
+
+  protected isYetToFire(timer: Timer): boolean {
+    return this.process.isFree || !this.hasMessageOf(timer)
+  }
+
+  /** A timer outlasts only its own handler: a message that waits is dropped together with its timer. */
+  protected isOwed(replaced: Timer, writer: Writer | undefined): boolean {
+    const { atHand } = this.process
+    return writer === atHand?.turn && isMessageOf(atHand, replaced)
+  }
+
+  protected get isMerged(): boolean {
+    const { hasState, implementation } = this.process.type
+    return !hasState || implementation?.resolveConflict !== undefined
+  }
+
+  /** Outside a turn, no reply waits for a commit, so the change needs one of its own. */
+  protected changed(): void {
+    const { isFree, isServing, snapshots } = this.process
+    if (isFree && isServing) snapshots!.schedule(0)
+  }
+
+  // ---- firing
+
+  override beginsFiring(envelope: Envelope): boolean {
+    if (!super.beginsFiring(envelope)) return false
+    envelope.firingSinceMs = this.process.wallMs()
+    envelope.turn!.whenHalfDone(() => this.setTimers([...this.upcoming, List.halfDoneMark(envelope.firing!)]))
+    return true
+  }
+
+  /** The timer of a turn that doesn't commit stays, and fires again. */
+  handlerEnded(envelope: Envelope, exit: Exit.Exit<unknown, unknown>, commits: boolean): void {
+    if (commits) this.consume(envelope, exit)
+  }
+
+  timerDied(firing: Timer, detail: string): boolean {
+    this.failed(firing, "has crashed its process", detail, this.process.hosted.names === "durable")
+    return false
+  }
+}

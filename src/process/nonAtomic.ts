@@ -1,0 +1,86 @@
+/**
+ * The image and the timetable of a process that has periodic snapshots, or none. `atomic.ts` has those of a process that stores each
+ * turn.
+ *
+ * - The claim has the timers, and follows each change of them immediately. A timer is consumed however its handler ends.
+ * - Only a message with a key has a turn, which can be rolled back only while it runs.
+ * - A crash may lose any change since the last snapshot, so no single change is tracked or reported.
+ */
+import type { Exit } from "effect"
+import type { Timer } from "../protocol/rules/claims.ts"
+import * as List from "../protocol/rules/timers.ts"
+import type { Envelope } from "./envelope.ts"
+import { ProcessImage, type Turn } from "./processImage.ts"
+import { type ImageOrigin, type TimedProcess, Timetable } from "./timers/timetable.ts"
+
+/** Repeated timers of this period or longer can outlast a stay in memory, so the claim follows their ticks. */
+const LONG_PERIOD_MS = 30_000
+
+export class NonAtomicImage extends ProcessImage {
+  get committedTimers(): List.TimerList {
+    return this.timers
+  }
+
+  protected get agendaToStore(): undefined {
+    return undefined
+  }
+
+  protected get recordsChanges(): boolean {
+    return this.history.turns.length > 0
+  }
+
+  protected get settledVersion(): number {
+    return 0
+  }
+
+  override endTurn(turn: Turn): void {
+    super.endTurn(turn)
+    if (this.history.turns.length === 0) this.ownHistory.forgetUpTo(Infinity)
+  }
+
+  // These steps concern only stored turns.
+  markStopping(): void {}
+  closed(): void {}
+  protected beforeLooseChange(): void {}
+  protected retainBytes(): void {}
+  protected recovered(): void {}
+}
+
+export class NonAtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
+  protected claimHasNextTick({ everyMs = Infinity }: Timer, origin: ImageOrigin): boolean {
+    return this.process.hosted.durable === true && origin !== "move" && everyMs >= LONG_PERIOD_MS
+  }
+
+  protected isYetToFire(): boolean {
+    return this.process.isFree
+  }
+
+  /** A timer outlasts its own handler, and its waiting message is handled, too. */
+  protected isOwed(replaced: Timer): boolean {
+    return this.hasMessageOf(replaced)
+  }
+
+  protected get isMerged(): boolean {
+    return false
+  }
+
+  protected changed(): void {
+    this.publish()
+  }
+
+  handlerEnded(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): void {
+    const { image } = this.process
+    const { length } = image.timers
+    this.consume(envelope, exit)
+    // The claim needs only the phase of a short period.
+    const isShortTick = (envelope.firing!.everyMs ?? Infinity) < LONG_PERIOD_MS && image.timers.length === length
+    if (!isShortTick) this.publish()
+  }
+
+  timerDied(firing: Timer, detail: string): boolean {
+    const dropped = List.isRepeated(firing) ? "this run is dropped" : "is dropped"
+    const advice = `only types with a state, and with durable: true or "eachCall", try again.`
+    this.report(firing, `has crashed its process, and ${dropped}: ${advice} ${detail}`, true)
+    return true
+  }
+}
