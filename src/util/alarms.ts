@@ -1,12 +1,12 @@
 /**
- * Timers in a binary heap, with one runtime timer for the earliest of them: one for each would cost more than the call
- * that it limits.
+ * Timers in a binary heap, which share one runtime timer for the earliest of them. A runtime timer for each alarm would
+ * cost more than the call that the alarm limits.
  */
 import { Effect, Scope } from "effect"
 import { forkInScope } from "./forkInScope.ts"
 
 export interface Alarm {
-  /** Due time, by the clock of its `Alarms`. Must not change while the alarm is set. */
+  /** When the alarm is due, by the clock of its `Alarms`. The time must not change while the alarm is set. */
   atMs: number
   isCancelled: boolean
   ring(alarm: this, nowMs: number): void
@@ -15,40 +15,43 @@ export interface Alarm {
 export type After = (millis: number, run: () => void) => void
 
 /** Maximum delay of the runtime timer, so that a change of the clock is noticed. */
-const LONGEST_MS = 60_000
-/** Cancelled alarms stay in the heap until they are due, or until there are this many and they are half of it. */
-const MIN_COMPACTED = 64
+const MAX_DELAY_MS = 60_000
+/**
+ * Cancelled alarms stay in the heap until they are due, or until there are this many and they make up half of the heap.
+ */
+const COMPACTION_THRESHOLD = 64
 
 export class Alarms {
   readonly #nowMs: () => number
-  readonly #longestMs: number
+  readonly #maxDelayMs: number
   #after: After
   #heap: Array<Alarm> = []
-  #cancelled = 0
-  /** When the runtime timer ends; `Infinity` if none runs. */
+  #cancelledCount = 0
+  /** When the runtime timer fires, or `Infinity` if no timer is running. */
   #timerMs = Infinity
 
-  constructor(nowMs: () => number, after: After, longestMs: number = LONGEST_MS) {
-    this.#longestMs = longestMs
+  constructor(nowMs: () => number, after: After, maxDelayMs: number = MAX_DELAY_MS) {
+    this.#maxDelayMs = maxDelayMs
     this.#nowMs = nowMs
     this.#after = after
   }
 
   /** Calls `ring` after a delay, unless the alarm is cancelled. A caller that has just read the clock passes `now`. */
   in(millis: number, ring: () => void, now: number = this.#nowMs()): Alarm {
-    // a copy, since V8 would pretenure a literal with its callback, and keep each finished call until a full collection
+    // The object is spread, because V8 would allocate a plain literal in its old generation, where the callback would
+    // keep each finished call alive until a full collection.
     const alarm: Alarm = { ...UNSET, atMs: now + millis, ring }
     push(this.#heap, alarm)
     if (alarm.atMs < this.#timerMs) this.#startTimer(now)
     return alarm
   }
 
-  /** Sets an alarm for its `atMs`: a new one, or one that has rung. */
+  /** Schedules an alarm for its `atMs`. The alarm must be new, or must have rung already. */
   set(alarm: Alarm): void {
     alarm.isCancelled = false
     push(this.#heap, alarm)
     const now = this.#nowMs()
-    // after the clock was set forward, the runtime timer may be overdue
+    // After the clock was set forward, the runtime timer may be overdue.
     if (alarm.atMs < this.#timerMs || this.#timerMs < now) this.#startTimer(now)
   }
 
@@ -56,31 +59,31 @@ export class Alarms {
   cancel(alarm: Alarm): void {
     if (alarm.isCancelled) return
     alarm.isCancelled = true
-    // releases the callback, since the alarm stays in the heap for a while
-    alarm.ring = nothing
-    this.#cancelled++
-    if (this.#cancelled < MIN_COMPACTED || this.#cancelled * 2 < this.#heap.length) return
-    const left = this.#heap.filter(({ isCancelled }) => !isCancelled)
+    // The callback is released now, since the alarm stays in the heap for a while.
+    alarm.ring = noop
+    this.#cancelledCount++
+    if (this.#cancelledCount < COMPACTION_THRESHOLD || this.#cancelledCount * 2 < this.#heap.length) return
+    const activeAlarms = this.#heap.filter(({ isCancelled }) => !isCancelled)
     this.#heap = []
-    this.#cancelled = 0
-    for (const one of left) push(this.#heap, one)
+    this.#cancelledCount = 0
+    for (const active of activeAlarms) push(this.#heap, active)
   }
 
-  /** When the next alarm is due; `Infinity` if none is set. */
+  /** When the next alarm is due; `Infinity` if no alarm is set. */
   get nextMs(): number {
     while (this.#heap[0]?.isCancelled === true) {
       pop(this.#heap)
-      this.#cancelled--
+      this.#cancelledCount--
     }
     return this.#heap[0]?.atMs ?? Infinity
   }
 
-  /** Number of alarms in the heap, with cancelled ones. */
+  /** Number of alarms in the heap, including cancelled alarms. */
   get size(): number {
     return this.#heap.length
   }
 
-  /** Replaces the function that ran the timers and has stopped, so that remaining callers time out. */
+  /** Replaces the timer function after it has stopped working, so that the remaining callers still time out. */
   outlive(after: After): void {
     this.#after = after
     this.#timerMs = Infinity
@@ -90,11 +93,11 @@ export class Alarms {
   #startTimer(now: number): void {
     const { nextMs } = this
     if (nextMs === Infinity) return
-    const endMs = this.#timerMs = Math.max(now, Math.min(nextMs, now + this.#longestMs))
-    this.#after(Math.ceil(endMs - now), () => this.#ring(endMs))
+    const endMs = this.#timerMs = Math.max(now, Math.min(nextMs, now + this.#maxDelayMs))
+    this.#after(Math.ceil(endMs - now), () => this.#onTimer(endMs))
   }
 
-  #ring(endMs: number): void {
+  #onTimer(endMs: number): void {
     if (endMs === this.#timerMs) this.#timerMs = Infinity
     this.ringDue()
   }
@@ -111,8 +114,8 @@ export class Alarms {
   }
 }
 
-const nothing = (): void => {}
-const UNSET: Alarm = { atMs: Infinity, isCancelled: false, ring: nothing }
+const noop = (): void => {}
+const UNSET: Alarm = { atMs: Infinity, isCancelled: false, ring: noop }
 
 const push = (heap: Array<Alarm>, alarm: Alarm): void => {
   let at = heap.push(alarm) - 1
@@ -153,8 +156,9 @@ export const afterInScope: Effect.Effect<After, never, Scope.Scope> = Effect.map
 )
 
 /**
- * An `After` for time limits. A scope closes its latest fibers first, so it would stop a timer, and then wait for the uninterruptible
- * fiber that has set it. These timers run until all that is added to the scope from now on has closed.
+ * An `After` for time limits. A scope closes its latest fibers first, so it would stop an ordinary timer, and then wait
+ * forever for the uninterruptible fiber that set the timer. These timers run until everything that is added to the
+ * scope later has closed.
  */
 export const afterForDeadlines: Effect.Effect<After, never, Scope.Scope> = Effect.gen(function* () {
   return yield* Scope.provide(afterInScope, yield* Scope.fork(yield* Effect.scope))

@@ -2,10 +2,10 @@ import { Effect, Exit, FiberSet, Latch } from "effect"
 import { attempted, isOver } from "./done.ts"
 import { onScheduler } from "./scheduler.ts"
 
-/** Number of items that begin without a break. */
-const STRETCH = 250
+/** This many items begin before other fibers get a turn. */
+const BATCH_SIZE = 250
 /** No further items begin while this many are in progress. */
-const MAX_WAITING = 1000
+const MAX_RUNNING = 1000
 
 /**
  * Begins an effect for each item, in order, and returns their exits in the same order. Synchronous results need no
@@ -17,27 +17,28 @@ export const beginEach = <T, A, E>(
 ): Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>> =>
   Effect.scoped(Effect.gen(function* () {
     const exits = new Array<Exit.Exit<A, E>>(items.length)
-    const waiting = yield* FiberSet.make<void>()
-    const fork = yield* FiberSet.runtime(waiting)()
+    const fibers = yield* FiberSet.make<void>()
+    const fork = yield* FiberSet.runtime(fibers)()
     const hasRoom = Latch.makeUnsafe(true)
-    let underWay = 0
-    const wait = (begun: Effect.Effect<A, E>, at: number): void => {
-      if (++underWay >= MAX_WAITING) hasRoom.closeUnsafe()
-      fork(Effect.map(Effect.exit(begun), (exit) => {
+    let runningCount = 0
+    const forkRest = (startedEffect: Effect.Effect<A, E>, at: number): void => {
+      if (++runningCount >= MAX_RUNNING) hasRoom.closeUnsafe()
+      fork(Effect.map(Effect.exit(startedEffect), (exit) => {
         exits[at] = exit
-        if (--underWay < MAX_WAITING) hasRoom.openUnsafe()
+        if (--runningCount < MAX_RUNNING) hasRoom.openUnsafe()
       }))
     }
     for (let next = 0; next < items.length;) {
-      for (const end = Math.min(next + STRETCH, items.length); next < end; next++) {
+      for (const end = Math.min(next + BATCH_SIZE, items.length); next < end; next++) {
         const at = next
-        const begun = attempted(() => begin(items[at]!, at))
-        if (isOver(begun)) exits[at] = begun
-        // forked at once: an effect that has begun must be run, even if this fiber is interrupted
-        else wait(begun, at)
+        const startedEffect = attempted(() => begin(items[at]!, at))
+        if (isOver(startedEffect)) exits[at] = startedEffect
+        // The effect is forked immediately, because an effect that has begun must run even if this fiber is
+        // interrupted.
+        else forkRest(startedEffect, at)
       }
       if (next < items.length) yield* Effect.andThen(Effect.yieldNow, hasRoom.await)
     }
-    yield* FiberSet.awaitEmpty(waiting)
+    yield* FiberSet.awaitEmpty(fibers)
     return exits
   })).pipe(onScheduler)

@@ -1,10 +1,10 @@
 /**
- * Measures how long the event loop is blocked, by the lateness of a short timer. `performance.eventLoopUtilization` would
- * need no timer, but only Node implements it.
+ * Measures how long the event loop is blocked, by the lateness of a short timer. `performance.eventLoopUtilization`
+ * would need no timer, but only Node implements it.
  */
 
 const PROBE_EVERY_MS = 10
-/** A timer that is less late than this is on time: those of Windows have a resolution of 16 ms. */
+/** A timer that is late by less than this counts as on time, because timers on Windows have a resolution of 16 ms. */
 const TOLERANCE_MS = 16
 
 /** Runs a function after a delay. */
@@ -19,11 +19,11 @@ export class BlockedTime {
   readonly #delay: SetTimeout | undefined
   /** The number of measurements that are under way. */
   measurements = 0
-  /** The time at which the timer should fire; `undefined` while there is none. */
+  /** The time at which the timer should fire, or `undefined` while no timer is set. */
   #dueMs: number | undefined
-  #pastMs = 0
+  #pastBlockedMs = 0
 
-  /** Without `delay` nothing counts as blocked, as in virtual time, where computing takes none. */
+  /** Without `delay` nothing counts as blocked, as in virtual time, where computing takes no time. */
   constructor(nowMs: () => number, delay: SetTimeout | undefined) {
     this.#nowMs = nowMs
     this.#delay = delay
@@ -32,10 +32,12 @@ export class BlockedTime {
   /** The blocked time so far, including the current block. It never falls, and grows only during measurements. */
   totalMs(nowMs: number = this.#nowMs()): number {
     const lateMs = this.#dueMs === undefined ? 0 : nowMs - this.#dueMs
-    return this.#pastMs + (lateMs > TOLERANCE_MS ? lateMs : 0)
+    return this.#pastBlockedMs + (lateMs > TOLERANCE_MS ? lateMs : 0)
   }
 
-  /** Begins a measurement, and returns the argument for `end`. The timer runs only while there is one. */
+  /**
+   * Begins a measurement, and returns the argument for `end`. The timer runs only while a measurement is in progress.
+   */
   begin(): number {
     this.measurements++
     if (this.#dueMs === undefined) this.#arm()
@@ -43,19 +45,19 @@ export class BlockedTime {
   }
 
   /** Ends a measurement; returns how long the event loop was blocked during it. */
-  end(began: number): number {
+  end(blockedAtBeginMs: number): number {
     this.measurements--
-    return this.totalMs() - began
+    return this.totalMs() - blockedAtBeginMs
   }
 
   #arm(): void {
     if (this.#delay === undefined) return
     this.#dueMs = this.#nowMs() + PROBE_EVERY_MS
-    this.#delay(this.#fired, PROBE_EVERY_MS)
+    this.#delay(this.#onTimer, PROBE_EVERY_MS)
   }
 
-  readonly #fired = (): void => {
-    this.#pastMs = this.totalMs()
+  readonly #onTimer = (): void => {
+    this.#pastBlockedMs = this.totalMs()
     this.#dueMs = undefined
     if (this.measurements > 0) this.#arm()
   }

@@ -1,6 +1,6 @@
 /**
- * Two clocks: a monotonic one for durations, and the wall clock for points in time. The wall clock may be changed at any
- * time, so nothing waits by it.
+ * Two clocks: a monotonic one for durations, and the wall clock for points in time. The wall clock may be changed at
+ * any time, so no wait is measured with it.
  */
 import { Clock, Context } from "effect"
 
@@ -9,23 +9,26 @@ let originMs: number | undefined
 
 const isReal = (clock: Clock.Clock): boolean => clock === Context.get(Context.empty(), Clock.Clock)
 
-/** Monotonic ms with fractions. The runtime's clock is read directly, since Effect allocates a `bigint` for each reading. */
+/**
+ * Returns a monotonic clock in fractional ms. The runtime's clock is read directly, since Effect allocates a `bigint`
+ * for each reading.
+ */
 export const exactMs = (clock: Clock.Clock): () => number => {
   const read = (): number => Number(clock.monotonicTimeNanosUnsafe()) / 1_000_000
   if (!isReal(clock)) return read
   const offsetMs = originMs ??= read() - performance.now()
-  // the global is a getter on Node
+  // The global `performance` is a getter on Node, so it is read only once.
   const source = performance
   return () => offsetMs + source.now()
 }
 
-/** Whole ms of the same clock. */
+/** Returns the same clock as `exactMs`, rounded down to whole ms. */
 export const steadyMs = (clock: Clock.Clock): () => number => {
   const read = exactMs(clock)
   return isReal(clock) ? () => Math.floor(read()) : () => Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n)
 }
 
-/** Ms since 1970. */
+/** Returns the wall clock, in ms since 1970. */
 export const wallMs = (clock: Clock.Clock) => (): number => clock.currentTimeMillisUnsafe()
 
 export const isTestClock = (clock: Clock.Clock): boolean => "adjust" in clock

@@ -8,15 +8,15 @@ const endOfNumber = (text: string, from: number): number => {
   return end
 }
 
-/** Compares two names; runs in well under a microsecond, since a search compares very many. */
+/** Compares two names; it must take well under a microsecond, since a search compares very many names. */
 export const compareNames = (a: string, b: string): number => {
   let at = 0
   while (at < a.length && at < b.length && a.charCodeAt(at) === b.charCodeAt(at)) at++
-  let number = at
-  while (number > 0 && isDigit(a.charCodeAt(number - 1))) number--
-  const [endA, endB] = [endOfNumber(a, number), endOfNumber(b, number)]
-  // of two numbers the one with more digits is larger
-  if (endA > number && endB > number && endA !== endB) return endA - endB
+  let numberStart = at
+  while (numberStart > 0 && isDigit(a.charCodeAt(numberStart - 1))) numberStart--
+  const [endA, endB] = [endOfNumber(a, numberStart), endOfNumber(b, numberStart)]
+  // Of two numbers, the number with more digits is larger.
+  if (endA > numberStart && endB > numberStart && endA !== endB) return endA - endB
   const [codeA, codeB] = [a.charCodeAt(at), b.charCodeAt(at)]
   return at === a.length || at === b.length ? a.length - b.length : codeA - codeB
 }

@@ -1,13 +1,16 @@
 /**
- * The process of a fencing token, for its state lineage and its epoch. Users store and compare tokens, so the token's own
- * fields stay epoch, node and boot, and the process is a private field of it.
+ * Links a fencing token to its process, which provides the state's lineage and can raise the epoch. Users store and
+ * compare tokens, so the token's visible fields are only epoch, node and boot, and the process is a private field.
  */
 import type { Effect } from "effect"
 
 export interface TokenHolder {
-  /** `undefined` while the process has no claim. */
+  /** The lineage of the process's state, or `undefined` while the process has no claim. */
   readonly continuity: number | undefined
-  /** Raises the epoch above a stored token if no other copy exists; returns whether it is above. */
+  /**
+   * Raises the epoch above that of a stored token, unless another instance exists. Returns whether the epoch is then
+   * higher than the token's.
+   */
   overtake?(stored: { readonly epoch: number; readonly node: string; readonly boot: number }): Effect.Effect<boolean>
 }
 
@@ -38,5 +41,5 @@ export const withContinuityOf = <Token extends object>(process: TokenHolder, tok
 
 export const continuityOf = (token: object): number | undefined => TokenOfProcess.processOf(token)?.continuity
 
-/** `undefined` for a token that was copied, or made by hand. */
+/** Returns the process of a token, or `undefined` for a token that was copied or made by hand. */
 export const holderOf = (token: object): TokenHolder | undefined => TokenOfProcess.processOf(token)

@@ -8,7 +8,10 @@ interface KnownDifference extends SettingDifference {
 
 export const differences: unique symbol = Symbol("sworm/differences")
 
-/** A node's own `Membership`, or a copy of it, knows the differences. */
+/**
+ * A `Membership` service that can list the differences. A node's own service has this method, and so does a copy of
+ * that service.
+ */
 export interface ComparedMembership {
   readonly [differences]: () => ReadonlyArray<KnownDifference>
 }

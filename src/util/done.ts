@@ -28,8 +28,8 @@ export const attempted = <A, E>(begin: () => Effect.Effect<A, E>): Effect.Effect
 export const outcomes = <A, E>(
   effects: ReadonlyArray<Effect.Effect<A, E>>
 ): Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>> => {
-  const isEachOver = (all: typeof effects): all is ReadonlyArray<Exit.Exit<A, E>> => all.every(isOver)
-  return isEachOver(effects)
+  const areAllExits = (all: typeof effects): all is ReadonlyArray<Exit.Exit<A, E>> => all.every(isOver)
+  return areAllExits(effects)
     ? Exit.succeed(effects)
     : Effect.forEach(effects, Effect.exit, { concurrency: "unbounded" })
 }

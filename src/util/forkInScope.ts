@@ -2,7 +2,10 @@ import { Effect, Fiber, type Scope } from "effect"
 
 type Fork = (effect: Effect.Effect<unknown>) => void
 
-/** Lets plain code start an effect at once, with the present services. The scope interrupts it when it closes. */
+/**
+ * Returns a function with which synchronous code starts an effect immediately, with the current services. Closing the
+ * scope interrupts the effect.
+ */
 export const forkInScope: Effect.Effect<Fork, never, Scope.Scope> = Effect.gen(function* () {
   const scope = yield* Effect.scope
   const run = Effect.runForkWith(yield* Effect.context<never>())

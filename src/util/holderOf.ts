@@ -1,9 +1,14 @@
-/** Failed registrations after which a process has the name. A caller that only needs some process can use that one. */
+/**
+ * Finds the process that has a name after a registration has failed. A caller that only needs some process under the
+ * name can use that process.
+ */
 import type { ProcessRef, RegisterError, Unavailable } from "../SwormError.ts"
 
 const holders = new WeakMap<RegisterError, ProcessRef>()
 
-/** Marks the error of a registration that can't tell whether it has started the holder itself. */
+/**
+ * Attaches the name's holder to the error of a registration that can't tell whether it has started that holder itself.
+ */
 export const withHolder = (error: Unavailable, holder: ProcessRef): Unavailable => {
   holders.set(error, holder)
   return error

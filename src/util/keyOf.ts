@@ -1,6 +1,7 @@
-/** The key of a name of a sworm, for maps. */
+/** Returns the map key for a name in a sworm. */
 export const keyOf = (sworm: string, name: string): string => {
-  // cached, since a registration looks into ten maps: the same string is hashed once
+  // The last key is cached, because a registration looks into ten maps, and the runtime hashes the same string only
+  // once.
   if (last.name !== name || last.sworm !== sworm) last = { sworm, name, key: `${sworm}\n${name}` }
   return last.key
 }

@@ -18,8 +18,8 @@ export class KeyedSemaphore {
     return Effect.suspend(() => {
       const entry = this.#inUse.get(key) ?? { semaphore: Semaphore.makeUnsafe(this.#permits), users: 0 }
       if (entry.users++ === 0) this.#inUse.set(key, entry)
-      const leave = Effect.sync(() => --entry.users === 0 && this.#inUse.delete(key))
-      return Effect.ensuring(entry.semaphore.withPermits(permits)(effect), leave)
+      const release = Effect.sync(() => --entry.users === 0 && this.#inUse.delete(key))
+      return Effect.ensuring(entry.semaphore.withPermits(permits)(effect), release)
     })
   }
 }

@@ -7,10 +7,10 @@ const MAX_WAITING = 100_000
 export interface Job {
   /** Does the work; returns `false` if it is no longer wanted. Must not throw. */
   run(): boolean | void
-  /** The tag of its message: jobs of one kind cost about the same. */
+  /** The tag of the job's message. Jobs of one kind cost about the same. */
   readonly kind?: unknown
-  /** Set for a call. */
-  readonly call?: (Deadline & { refuse(why: string): void }) | undefined
+  /** If the job is a call, its deadline and the function that rejects it. */
+  readonly call?: (Deadline & { refuse(reason: string): void }) | undefined
 }
 
 export class WorkLane {
@@ -20,7 +20,7 @@ export class WorkLane {
   /** Index of the first job that has not run. */
   #first = 0
   #backlog = new Backlog(0)
-  /** When its last slice ended, or its first job came. */
+  /** When the lane's last time slice ended, or when its first job arrived. */
   idleSinceMs = 0
 
   constructor(nowMs: () => number, onAdded: () => void) {
@@ -39,35 +39,35 @@ export class WorkLane {
     this.#onAdded()
   }
 
-  /** Returns why a new call is to be refused, if so. */
+  /** Returns the reason to reject a new call, or `undefined` if the call is admitted. */
   refuses(timeoutMs: number, isNested: boolean): string | undefined {
     const { size } = this
     if (size === 0) return undefined
-    const isLong = size >= MAX_WAITING || this.#backlog.refuses(size, timeoutMs, isNested, this.#nowMs())
-    return isLong ? this.#why() : undefined
+    const isTooLong = size >= MAX_WAITING || this.#backlog.refuses(size, timeoutMs, isNested, this.#nowMs())
+    return isTooLong ? this.#describeQueue() : undefined
   }
 
-  /** Whether it has lately refused calls with such a timeout. */
+  /** Whether the lane has recently rejected calls with a similar timeout. */
   isOverloaded(timeoutMs: number): boolean {
     return this.#backlog.isOverloaded(timeoutMs, this.#nowMs())
   }
 
-  #why(): string {
+  #describeQueue(): string {
     return this.#backlog.describe(this.size, "on its node")
   }
 
-  /** Runs jobs while `mayGoOn` allows it. */
-  work(mayGoOn: () => boolean): void {
-    let served = 0
-    while (this.size > 0 && mayGoOn()) {
+  /** Runs jobs while `mayContinue` allows it. */
+  work(mayContinue: () => boolean): void {
+    let servedCount = 0
+    while (this.size > 0 && mayContinue()) {
       const job = this.#jobs[this.#first++]!
       this.#backlog.begins(job.kind, this.#nowMs)
-      if (job.run() !== false) served++
+      if (job.run() !== false) servedCount++
     }
     this.idleSinceMs = this.#nowMs()
-    // jobs that have run are removed in batches
+    // Jobs that have run are removed in batches.
     if (this.#first >= this.size) this.#replaceJobs(this.#jobs.slice(this.#first))
-    if (this.#backlog.served(served, this.size, this.idleSinceMs)) this.#refuseLate()
+    if (this.#backlog.served(servedCount, this.size, this.idleSinceMs)) this.#rejectLateCalls()
   }
 
   #replaceJobs(jobs: Array<Job>): void {
@@ -75,12 +75,12 @@ export class WorkLane {
     this.#first = 0
   }
 
-  #refuseLate(): void {
+  #rejectLateCalls(): void {
     const jobs = this.#jobs.slice(this.#first)
-    const late = this.#backlog.late(jobs, ({ call }) => call, ({ kind }) => kind, this.idleSinceMs)
-    if (late.size === 0) return
-    const why = this.#why()
-    this.#replaceJobs(jobs.filter((job) => !late.has(job)))
-    for (const { call } of late) call!.refuse(why)
+    const lateJobs = this.#backlog.late(jobs, ({ call }) => call, ({ kind }) => kind, this.idleSinceMs)
+    if (lateJobs.size === 0) return
+    const reason = this.#describeQueue()
+    this.#replaceJobs(jobs.filter((job) => !lateJobs.has(job)))
+    for (const { call } of lateJobs) call!.refuse(reason)
   }
 }

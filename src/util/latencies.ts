@@ -1,14 +1,14 @@
 /**
- * Histograms of durations with a fixed number of buckets. The limit of each bucket is √2 times that of the one before, from
- * 1 µs to 95 s, so a percentile is wrong by 19 % at most.
+ * Histograms of durations with a fixed number of buckets. The limit of each bucket is √2 times the previous bucket's
+ * limit, from 1 µs to 95 s, so a percentile is wrong by 19 % at most.
  */
 const BUCKETS = 54
 const FIRST_MS = 0.001
 
-/** The calls in each bucket. */
+/** The number of calls in each bucket. */
 export type Latencies = Float64Array
 
-/** Non-empty buckets as pairs: index, calls. */
+/** The non-empty buckets, as a flat list of pairs: the bucket's index, and its number of calls. */
 export type SparseLatencies = ReadonlyArray<number>
 
 export const makeLatencies = (): Latencies => new Float64Array(BUCKETS)
@@ -31,13 +31,16 @@ export const addSparse = (latencies: Latencies, pairs: SparseLatencies): void =>
   }
 }
 
-/** A percentile in ms, such as 0.99; `undefined` without calls. */
-export const percentile = (latencies: Latencies, share: number): number | undefined => {
-  const calls = latencies.reduce((sum, some) => sum + some, 0)
+/**
+ * Returns the latency in ms at a percentile, given as a fraction such as 0.99. Returns `undefined` if no calls were
+ * counted.
+ */
+export const percentile = (latencies: Latencies, fraction: number): number | undefined => {
+  const calls = latencies.reduce((sum, bucketCalls) => sum + bucketCalls, 0)
   if (calls === 0) return undefined
   let below = 0
   let bucket = 0
-  while (bucket < BUCKETS - 1 && (below += latencies[bucket]!) < share * calls) bucket++
-  // the middle of the bucket
+  while (bucket < BUCKETS - 1 && (below += latencies[bucket]!) < fraction * calls) bucket++
+  // The result is the geometric middle of the bucket.
   return FIRST_MS * 2 ** (bucket / 2 - 0.25)
 }

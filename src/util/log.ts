@@ -15,10 +15,13 @@ export interface Warning {
 const MAX_WARNINGS = 100
 const warnings: Array<Warning> = []
 
-/** The latest warnings of this program, oldest first, for the page and the command. */
+/** The latest warnings of this program, oldest first, for the dashboard and the command-line tool. */
 export const lastWarnings = (): ReadonlyArray<Warning> => warnings
 
-/** Returns the error itself if it is harmless, and otherwise a copy in which only the frames of the stack begin new lines. */
+/**
+ * Returns the error itself if it is harmless, and otherwise a copy in which only the frames of the stack begin new
+ * lines.
+ */
 const escapeError = (error: Error): Error => {
   const { message, name, stack = "" } = error
   const title = `${name}: ${message}`
@@ -29,7 +32,10 @@ const escapeError = (error: Error): Error => {
   return Object.assign(new Error(asLine(message), cause && { cause }), { name: asLine(name), stack: escaped })
 }
 
-/** Loggers print the messages of errors verbatim, and a message may quote a user's input. A harmless cause stays as it is. */
+/**
+ * Loggers print the messages of errors verbatim, and a message may quote a user's input. A harmless cause stays as it
+ * is.
+ */
 const escapeCause = (cause: Cause.Cause<unknown>): Cause.Cause<unknown> => {
   const errors = Cause.prettyErrors(cause)
   const escaped = errors.map(escapeError)
@@ -38,7 +44,10 @@ const escapeCause = (cause: Cause.Cause<unknown>): Cause.Cause<unknown> => {
     : Cause.fromReasons(escaped.map(Cause.makeDieReason))
 }
 
-/** Logs a warning of a cause that the doctor checks by itself, so that it is not shown once the cause has gone. */
+/**
+ * Logs a warning without adding it to `lastWarnings`. Use it for problems that `sworm doctor` checks by itself, so that
+ * the doctor stops showing them once they are fixed.
+ */
 export const logWarning = (text: string, cause?: Cause.Cause<unknown>): Effect.Effect<void> =>
   Effect.catchCause(
     Effect.suspend(() => Effect.logWarning(asLine(text), ...cause === undefined ? [] : [escapeCause(cause)])),
@@ -81,7 +90,7 @@ const notices = new Set<Notice>()
 
 export const currentNotices = (): ReadonlyArray<
   Notice
-> => [...new Map(Array.from(notices, (one) => [one.text, one])).values()]
+> => [...new Map(Array.from(notices, (notice) => [notice.text, notice])).values()]
 
 /** Shows a notice until the scope closes. */
 export const noticeWhile = (notice: Notice): Effect.Effect<void, never, Scope.Scope> =>
@@ -105,24 +114,28 @@ export const debug = (text: string): Effect.Effect<void> =>
 
 const WARN_EVERY_MS = 10_000
 
-/** Limit of kinds whose lines are counted apart: other nodes may choose them. Further ones are counted together. */
-const MAX_HELD_KINDS = 1000
+/**
+ * The most kinds whose lines are counted separately, since other nodes may choose the kinds. Further kinds share one
+ * counter.
+ */
+const MAX_SUPPRESSED_KINDS = 1000
 
-/** The lines of one kind that were held back, and the last of them. */
-interface HeldLines {
+/** The number of suppressed lines of one kind, and the last of those lines. */
+interface SuppressedLines {
   count: number
   text: string
   cause: Cause.Cause<unknown> | undefined
   subject: LogSubject | undefined
 }
 
-/** Adds to a line how many like it were left out before it. */
+/** Appends the number of similar lines that were suppressed before this line. */
 export const withLeftOut = (text: string, count: number): string =>
   count === 0 ? text : `${text} (and ${count} more like this, not logged)`
 
 /**
- * Creates a rate-limited `warn`: at most one warning of each kind in `everyMs`. When that time is over, the last line that was
- * held back is logged with the number of the others. `fork` runs an effect until its owner ends, which also logs that line.
+ * Creates a rate-limited `warn`: at most one warning of each kind in `everyMs`. When that time is over, the last line
+ * that was suppressed is logged with the number of the others. `fork` runs an effect until its owner ends, which also
+ * logs that line.
  */
 export const rareWarnings = (
   nowMs: () => number,
@@ -130,21 +143,21 @@ export const rareWarnings = (
   everyMs: number = WARN_EVERY_MS
 ): (kind: string, text: string, cause?: Cause.Cause<unknown>, subject?: LogSubject) => void => {
   const limit = new RateLimit(everyMs, nowMs)
-  const held = new Map<string, HeldLines>()
-  const logLater = (kind: string, lines: HeldLines, inMs: number): void => {
-    held.set(kind, lines)
+  const suppressedByKind = new Map<string, SuppressedLines>()
+  const logLater = (kind: string, lines: SuppressedLines, inMs: number): void => {
+    suppressedByKind.set(kind, lines)
     const log = Effect.suspend(() => {
-      held.delete(kind)
+      suppressedByKind.delete(kind)
       limit.take(kind)
       return about(lines.subject, warn(withLeftOut(lines.text, lines.count - 1), lines.cause))
     })
     fork(Effect.ensuring(Effect.sleep(inMs), log))
   }
   return (kind, text, cause, subject) => {
-    if (!held.has(kind) && limit.take(kind)) return fork(about(subject, warn(text, cause)))
-    const counted = held.has(kind) || held.size < MAX_HELD_KINDS ? kind : ""
-    const lines = held.get(counted)
-    if (lines === undefined) logLater(counted, { count: 1, text, cause, subject }, limit.dueInMs(kind))
+    if (!suppressedByKind.has(kind) && limit.take(kind)) return fork(about(subject, warn(text, cause)))
+    const countedKind = suppressedByKind.has(kind) || suppressedByKind.size < MAX_SUPPRESSED_KINDS ? kind : ""
+    const lines = suppressedByKind.get(countedKind)
+    if (lines === undefined) logLater(countedKind, { count: 1, text, cause, subject }, limit.dueInMs(kind))
     else Object.assign(lines, { count: lines.count + 1, text, cause, subject })
   }
 }

@@ -1,21 +1,24 @@
 /** Loops that run only while they have work, so that an idle node sets no timers. */
 import { Effect } from "effect"
 
-/** Unlike `Effect.repeat`, tests before the first round, and doesn't yield between rounds. */
+/**
+ * Repeats `round` while `isDue` holds. Unlike `Effect.repeat`, this loop tests before the first round, and doesn't
+ * yield between rounds.
+ */
 export const repeatWhile = (isDue: () => boolean, round: () => Effect.Effect<unknown>): Effect.Effect<void> =>
   Effect.whileLoop({ while: isDue, body: round, step: () => {} })
 
 /** Starts a loop, unless it runs already. */
 export type StartPolling = (fork: (loop: Effect.Effect<void>) => void) => void
 
-/** A loop that pauses for `everyMs` before each `look`, and ends when it has no work left. */
+/** A loop that pauses for `everyMs` before each `poll`, and ends when it has no work left. */
 export const polling = (
   everyMs: number,
   hasWork: () => boolean,
-  look: () => Effect.Effect<void> | void
+  poll: () => Effect.Effect<void> | void
 ): StartPolling => {
   let isRunning = false
-  const round = Effect.flatMap(Effect.sleep(everyMs), () => look() ?? Effect.void)
+  const round = Effect.flatMap(Effect.sleep(everyMs), () => poll() ?? Effect.void)
   return (fork) => {
     if (!isRunning) fork(repeatWhile(() => isRunning = hasWork(), () => round))
   }

@@ -1,6 +1,9 @@
 /** `CallError` and the web client's `Unreachable` promise with `mayHaveRun: false` that no handler has begun a call. */
 
-/** The key of the method by which such an error creates its counterpart with `mayHaveRun: true`. All copies of Sworm share it. */
+/**
+ * The key of the method by which such an error creates its counterpart with `mayHaveRun: true`. All copies of Sworm
+ * share it.
+ */
 export const withMayHaveRun: unique symbol = /* @__PURE__ */ Symbol.for("sworm/withMayHaveRun")
 
 interface CallOutcomeError<E> {
@@ -8,10 +11,16 @@ interface CallOutcomeError<E> {
   [withMayHaveRun](): E
 }
 
-/** Whether an error makes that promise. A program's own error never does, even if it has the same tag and fields. */
+/**
+ * Whether an error guarantees that no handler has begun the call. A program's own error never does, even if it has the
+ * same tag and fields.
+ */
 export const hasNotRun = (error: unknown): boolean =>
   withMayHaveRun in Object(error) && (error as CallOutcomeError<unknown>).mayHaveRun === false
 
-/** Returns the error without that promise. The result is a copy, since the promise still holds for the original's own attempt. */
+/**
+ * Returns the error with `mayHaveRun: true`. The result is a copy, since the original error is still correct for its
+ * own attempt.
+ */
 export const asMayHaveRun = <E>(error: E): E =>
   hasNotRun(error) ? (error as CallOutcomeError<E>)[withMayHaveRun]() : error

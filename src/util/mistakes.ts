@@ -1,6 +1,7 @@
 /**
- * Mistakes in the setup of this program. Each is logged once, and `sworm doctor` shows it for as long as the program has a
- * node. Many are found before there is a logger, as by `Process.make`: those wait for the first node.
+ * Mistakes in the setup of this program. Each is logged once, and `sworm doctor` shows it for as long as the program
+ * has a node. Many are found before there is a logger, for example by `Process.make`, and those mistakes wait for the
+ * first node.
  */
 import { Clock, Effect, type Scope } from "effect"
 import { isTestClock } from "./clocks.ts"
@@ -12,18 +13,18 @@ import { mistakesIn, type OptionShape } from "./optionMistakes.ts"
 const MAX_MISTAKES = 100
 
 const mistakes = new Set<string>()
-const unlogged: Array<string> = []
+const unloggedMistakes: Array<string> = []
 /** For each open node, a function that runs an effect with its logger. */
-const nodes = new Set<(effect: Effect.Effect<void>) => unknown>()
+const nodeRunners = new Set<(effect: Effect.Effect<void>) => unknown>()
 
 export const currentMistakes = (): ReadonlyArray<string> => [...mistakes]
 
 /** Logs the mistakes that have waited for a logger. */
 export const logMistakes: Effect.Effect<void> = Effect.suspend(() =>
-  Effect.forEach(unlogged.splice(0), (text) => logWarning(text), { discard: true })
+  Effect.forEach(unloggedMistakes.splice(0), (text) => logWarning(text), { discard: true })
 )
 
-/** Returns whether the mistake is new. */
+/** Records a mistake, and returns whether it is new. */
 const remember = (text: string): boolean => {
   if (mistakes.has(text) || mistakes.size >= MAX_MISTAKES) return false
   mistakes.add(text)
@@ -32,8 +33,8 @@ const remember = (text: string): boolean => {
 
 export const reportMistake = (text: string): void => {
   if (!remember(text)) return
-  unlogged.push(text)
-  Array.from(nodes).at(-1)?.(logMistakes)
+  unloggedMistakes.push(text)
+  Array.from(nodeRunners).at(-1)?.(logMistakes)
 }
 
 /** Like `reportMistake`, for a node that has a logger. */
@@ -44,26 +45,30 @@ export const warnOfMistake = (text: string): Effect.Effect<void> =>
   })
 
 /** Reports the mistakes in the options of a function, and returns the options. */
-export const reportOptions = <Options>(of: string, shape: OptionShape, options: Options): Options => {
-  if (options !== undefined) mistakesIn(of, shape, options).forEach(reportMistake)
+export const reportOptions = <Options>(owner: string, shape: OptionShape, options: Options): Options => {
+  if (options !== undefined) mistakesIn(owner, shape, options).forEach(reportMistake)
   return options
 }
 
-/** The error for mistakes where no released program can have them. */
-export const refusalOf = (found: ReadonlyArray<string>): InvalidInput | undefined =>
-  found.length === 0 ? undefined : new InvalidInput({ what: "options", detail: found.join("; ") })
+/**
+ * Returns the error that rejects the mistakes, if there are any. It is used instead of a warning where no released
+ * program can have such mistakes.
+ */
+export const refusalOf = (foundMistakes: ReadonlyArray<string>): InvalidInput | undefined =>
+  foundMistakes.length === 0 ? undefined : new InvalidInput({ what: "options", detail: foundMistakes.join("; ") })
 
 /** Logs mistakes until the scope of a node closes. */
 export const watchMistakes: Effect.Effect<void, never, Scope.Scope> = /* @__PURE__ */ Effect.gen(function* () {
   const context = yield* Effect.context<never>()
-  // a simulated node may never close, and would keep its world in memory, and later mistakes from the log
+  // A simulated node may never close. Registering it would keep its whole simulation in memory, and would divert later
+  // mistakes from the real log.
   if (!isInRealTime(context) && !isTestClock(yield* Clock.Clock)) return yield* logMistakes
   const run = Effect.runForkWith(context)
-  nodes.add(run)
+  nodeRunners.add(run)
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
-      nodes.delete(run)
-      if (nodes.size === 0) mistakes.clear()
+      nodeRunners.delete(run)
+      if (nodeRunners.size === 0) mistakes.clear()
     })
   )
   yield* logMistakes

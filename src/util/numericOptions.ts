@@ -20,7 +20,7 @@ export interface Rule {
   readonly refuses: (value: number) => boolean
   /** Accepted words, such as `"existing"`. */
   readonly words?: ReadonlyArray<unknown>
-  /** Replacement of an invalid value. Default: the option's default. */
+  /** Describes, for the warning, what replaces an invalid value. By default that is the option's default. */
   readonly instead?: string
 }
 
@@ -29,94 +29,100 @@ export type NumericKey<Options> = keyof {
   [Key in keyof Options as [Extract<Options[Key], number>] extends [never] ? never : Key]: true
 }
 
-/** A rule for each option that can be a number or a duration: without one for a new option it doesn't compile. */
+/** A rule for each option that can be a number or a duration. A new option without a rule is therefore a type error. */
 export type Rules<Options> = Readonly<Record<NumericKey<Options>, Rule>>
 
-type Refuses = Rule["refuses"]
-export const never: Refuses = () => false
-export const always: Refuses = () => true
-export const unlessNaN: Refuses = (value) => !Number.isNaN(value)
+type IsFatal = Rule["refuses"]
+export const never: IsFatal = () => false
+export const always: IsFatal = () => true
+export const unlessNaN: IsFatal = (value) => !Number.isNaN(value)
 
-/** A number; most may be `Infinity`. */
-export const atLeast = (least: number, refuses: Refuses = never): Rule => ({
-  allowed: `a number of at least ${least}`,
+/** The rule for a number with a minimum. `Infinity` is accepted. */
+export const atLeast = (minimum: number, isFatal: IsFatal = never): Rule => ({
+  allowed: `a number of at least ${minimum}`,
   unit: "",
-  accepts: (value) => value >= least,
-  refuses
+  accepts: (value) => value >= minimum,
+  refuses: isFatal
 })
 
-/** A duration that may be 0 or endless. */
-export const time = (refuses: Refuses = never): Rule => ({
+/** The rule for a duration that may be 0 or infinite. */
+export const time = (isFatal: IsFatal = never): Rule => ({
   allowed: 'a time of at least 0, like "5 seconds" or 5000',
   unit: " ms",
   accepts: (value) => value >= 0,
-  refuses
+  refuses: isFatal
 })
 
 /** Runtimes treat a longer timeout as 1 ms. */
 const LONGEST_TIMER_MS = 0x7fffffff
 
-/** An interval or a timeout: not 0, and not endless if a timer of the runtime measures it. */
-export const interval = (refuses: Refuses = never, mostMs: number = Infinity): Rule => ({
-  allowed: `a time above 0${mostMs === Infinity ? "" : " and below 25 days"}, like "5 seconds" or 5000`,
+/**
+ * The rule for an interval or a timeout, which must be above 0. If a runtime timer measures it, `maxMs` also rules out
+ * longer durations.
+ */
+export const interval = (isFatal: IsFatal = never, maxMs: number = Infinity): Rule => ({
+  allowed: `a time above 0${maxMs === Infinity ? "" : " and below 25 days"}, like "5 seconds" or 5000`,
   unit: " ms",
-  accepts: (value) => value > 0 && value <= mostMs,
-  refuses
+  accepts: (value) => value > 0 && value <= maxMs,
+  refuses: isFatal
 })
 
-export const timer = (refuses: Refuses = never): Rule => interval(refuses, LONGEST_TIMER_MS)
+export const timer = (isFatal: IsFatal = never): Rule => interval(isFatal, LONGEST_TIMER_MS)
 
-/** `Duration` treats NaN as 0. */
-const valueOf = (given: unknown, { unit }: Rule): number =>
-  typeof given === "number"
-    ? given
+/** Converts an option to a number. Numbers bypass `Duration`, which would treat NaN as 0. */
+const valueOf = (input: unknown, { unit }: Rule): number =>
+  typeof input === "number"
+    ? input
     : unit === ""
-    ? Number(given)
-    : Option.match(Duration.fromInput(given as Duration.Input), { onNone: () => NaN, onSome: Duration.toMillis })
+    ? Number(input)
+    : Option.match(Duration.fromInput(input as Duration.Input), { onNone: () => NaN, onSome: Duration.toMillis })
 
-const shown = (given: unknown, value: number, { unit }: Rule): string =>
-  typeof given === "string" ? JSON.stringify(given) : `${value}${Number.isNaN(value) ? "" : unit}`
+const describeValue = (input: unknown, value: number, { unit }: Rule): string =>
+  typeof input === "string" ? JSON.stringify(input) : `${value}${Number.isNaN(value) ? "" : unit}`
 
-interface Checked<Options> {
-  /** The options without invalid ones. */
+interface CheckedOptions<Options> {
+  /** The options without their invalid values. */
   readonly options: Options
   readonly warnings: ReadonlyArray<string>
   readonly refused: InvalidInput | undefined
 }
 
-/** Checks options. `of` is their owner, for messages; `under` is the option that contains them. */
+/**
+ * Checks options. For the messages, `owner` names what the options belong to, and `parentPath` the option that contains
+ * them.
+ */
 export const check = <Options extends object>(
-  of: string,
+  owner: string,
   options: Options,
   rules: Readonly<Record<string, Rule>>,
-  under = ""
-): Checked<Options> => {
-  const usable = { ...options } as Record<string, unknown>
+  parentPath = ""
+): CheckedOptions<Options> => {
+  const validOptions = { ...options } as Record<string, unknown>
   const warnings: Array<string> = []
   let refused: InvalidInput | undefined
   for (const [name, rule] of Object.entries(rules)) {
-    const given = usable[name]
-    if (given === undefined || given === null || rule.words?.includes(given) === true) continue
-    const value = valueOf(given, rule)
+    const input = validOptions[name]
+    if (input === undefined || input === null || rule.words?.includes(input) === true) continue
+    const value = valueOf(input, rule)
     if (rule.accepts(value)) continue
-    const detail = `${shown(given, value, rule)} is not allowed: give ${rule.allowed}`
-    const what = `option ${under}${name} of ${of}`
+    const detail = `${describeValue(input, value, rule)} is not allowed: give ${rule.allowed}`
+    const what = `option ${parentPath}${name} of ${owner}`
     if (rule.refuses(value)) refused ??= new InvalidInput({ what, detail })
     else warnings.push(`Invalid ${what}: ${detail}. ${rule.instead ?? "Its default"} counts instead`)
-    usable[name] = undefined
+    validOptions[name] = undefined
   }
-  return { options: usable as Options, warnings, refused }
+  return { options: validOptions as Options, warnings, refused }
 }
 
 /** Checks options and logs the warnings. Fails if an option would lose states, or make the node wait for ever. */
 export const usable = <Options extends object>(
-  of: string,
+  owner: string,
   options: Options,
   rules: Readonly<Record<string, Rule>>
 ): Effect.Effect<Options, InvalidInput> =>
-  // a misspelt option may be why this layer is about to fail
+  // Pending mistakes are logged first, since a misspelt option may be the reason why this layer is about to fail.
   Effect.flatMap(logMistakes, () => {
-    const { options: checked, refused, warnings } = check(of, options, rules)
+    const { options: checked, refused, warnings } = check(owner, options, rules)
     return refused === undefined
       ? Effect.as(Effect.forEach(warnings, warnOfMistake, { discard: true }), checked)
       : Effect.fail(refused)

@@ -1,6 +1,9 @@
-/** Finds unknown options and wrong words. Node, Deno and Bun run a program without checking its types. */
+/** Finds unknown options and invalid literal values. Node, Deno and Bun run a program without checking its types. */
 
-/** The options of a function, with the texts and flags that each accepts, and its own options. */
+/**
+ * The options of a function. For each option, `words` lists the accepted literals, and `fields` describes its nested
+ * options.
+ */
 export type OptionShape = {
   readonly [name: string]: { readonly words?: ReadonlyArray<string | boolean>; readonly fields?: OptionShape }
 }
@@ -17,24 +20,31 @@ const distance = (a: string, b: string): number => {
   return row[b.length]!
 }
 
-const adviceFor = (name: string, known: ReadonlyArray<string>): string => {
-  const distances = known.map((other) => distance(name.toLowerCase(), other.toLowerCase()))
-  const least = Math.min(...distances)
-  return least <= name.length / 2
-    ? `Did you mean ${known[distances.indexOf(least)]}?`
-    : `Known are: ${known.join(", ")}`
+const adviceFor = (name: string, knownNames: ReadonlyArray<string>): string => {
+  const distances = knownNames.map((other) => distance(name.toLowerCase(), other.toLowerCase()))
+  const minDistance = Math.min(...distances)
+  return minDistance <= name.length / 2
+    ? `Did you mean ${knownNames[distances.indexOf(minDistance)]}?`
+    : `Known are: ${knownNames.join(", ")}`
 }
 
-/** Returns a sentence for each mistake. `of` names the function, or the thing that has the options. */
-export const mistakesIn = (of: string, shape: OptionShape, options: unknown, under = ""): ReadonlyArray<string> => {
+/** Returns a sentence for each mistake. `owner` names the function, or the thing that has the options. */
+export const mistakesIn = (
+  owner: string,
+  shape: OptionShape,
+  options: unknown,
+  parentPath = ""
+): ReadonlyArray<string> => {
   if (options?.constructor !== Object) return []
   return Object.entries(options as object).flatMap(([name, value]) => {
     if (value === undefined) return []
-    const option = `Option ${under}${name} of ${of}`
+    const option = `Option ${parentPath}${name} of ${owner}`
     if (!Object.hasOwn(shape, name)) return `${option} is unknown. ${adviceFor(name, Object.keys(shape))}`
     const { fields, words } = shape[name]!
     if (words === undefined || Object(value) === value || value === null || words.includes(value)) {
-      return fields === undefined || Symbol.iterator in Object(value) ? [] : mistakesIn(of, fields, value, `${name}.`)
+      return fields === undefined || Symbol.iterator in Object(value)
+        ? []
+        : mistakesIn(owner, fields, value, `${name}.`)
     }
     const allowed = [
       ...words.map((word) => JSON.stringify(word)),
@@ -44,7 +54,7 @@ export const mistakesIn = (of: string, shape: OptionShape, options: unknown, und
   })
 }
 
-/** Selects the options of a shape, for a function that passes some of its own on. */
+/** Picks the options that a shape lists, for a function that passes some of its own options on. */
 export const knownOf = <Options extends object>(shape: OptionShape, options: Options): Options =>
   Object.fromEntries(
     Object.keys(shape).flatMap((name) => name in options ? [[name, options[name as keyof Options]]] : [])

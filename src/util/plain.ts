@@ -1,17 +1,21 @@
 /**
- * Plain effects: a request that is answered by a callback, and the steps that follow its response. `start` runs them without a
- * fiber. A step may return any other kind of effect, as for a rare case: the rest then runs in a fiber.
+ * A plain effect is a request that a callback responds to, followed by steps that process the response. `start` runs a
+ * plain effect without a fiber. A step may return any other kind of effect, for example in a rare case, and the rest
+ * then runs in a fiber.
  *
- * A request or a step is a method, given with its object and one argument. A closure in its place would allocate three times as much,
- * and each stored call passes a dozen steps. V8 allocates the variables of a closure whenever the enclosing function runs, so a
- * method on that path leaves the closures of its rare cases to another method.
+ * A request or a step is a method, given with its object and one argument. A closure in its place would allocate three
+ * times as much, and each stored call passes a dozen steps. V8 allocates the variables of a closure whenever the
+ * enclosing function runs, so a method on that path leaves the closures of its rare cases to another method.
  */
 import { type Cause, type Context, Effect, Effectable, Exit, Fiber } from "effect"
 import { isDone, isOver } from "./done.ts"
 
 /** Work that has begun, and has not ended yet. */
 export interface Interruptible {
-  /** Begins the interruption, and returns the effect that completes it. Use the function `interrupt` to get both as one effect. */
+  /**
+   * Begins the interruption, and returns the effect that completes it. Use the function `interrupt` to get both as one
+   * effect.
+   */
   interrupt(): Effect.Effect<void>
 }
 
@@ -60,20 +64,20 @@ class PlainRequest implements PlainEffect {
 }
 
 class PlainStep implements PlainEffect {
-  readonly #before: PlainEffect
+  readonly #previous: PlainEffect
   readonly #operator: Operator
   readonly #owner: unknown
   readonly #method: AnyMethod<UntypedEffect>
   readonly #argument: unknown
 
   constructor(
-    before: PlainEffect,
+    previous: PlainEffect,
     operator: Operator,
     owner: unknown,
     method: AnyMethod<UntypedEffect>,
     argument: unknown
   ) {
-    this.#before = before
+    this.#previous = previous
     this.#operator = operator
     this.#owner = owner
     this.#method = method
@@ -81,11 +85,11 @@ class PlainStep implements PlainEffect {
   }
 
   begin(requester: Requester<unknown, unknown>): Interruptible | undefined {
-    return this.#before.begin(requester)
+    return this.#previous.begin(requester)
   }
 
   finish(response: UntypedEffect): UntypedEffect {
-    return this.#operator(this.#before.finish(response), this.#owner, this.#method, this.#argument)
+    return this.#operator(this.#previous.finish(response), this.#owner, this.#method, this.#argument)
   }
 }
 
@@ -97,7 +101,7 @@ class PlainRun implements Requester<unknown, unknown>, Interruptible {
   readonly #onExit: AnyMethod<void>
   readonly #argument: unknown
   #state: "waiting" | "answered" | "interrupted" = "waiting"
-  /** The request while it waits, and afterwards whatever its steps have left to do. */
+  /** The work to interrupt: the request while it waits, and afterwards whatever its steps still have to do. */
   #work: Interruptible | undefined
 
   constructor(
@@ -146,21 +150,21 @@ class PlainRun implements Requester<unknown, unknown>, Interruptible {
   }
 }
 
-const inFiber = (plain: PlainEffect): UntypedEffect => {
-  const answered = Effect.withFiber(({ context }) =>
+const runInFiber = (plain: PlainEffect): UntypedEffect => {
+  const pendingResponse = Effect.withFiber(({ context }) =>
     Effect.callback<UntypedEffect>((resume) => {
       const request = plain.begin({ context, answer: (response) => resume(Effect.succeed(response)) })
       return request && interrupt(request)
     })
   )
-  return Effect.flatMap(answered, (response) => plain.finish(response))
+  return Effect.flatMap(pendingResponse, (response) => plain.finish(response))
 }
 
 // The classes don't extend `Effectable.Class`, because its constructor is slow.
 const asEffect = Effectable.Prototype<UntypedEffect>({
   label: "Plain",
   evaluate() {
-    return inFiber(this as unknown as PlainEffect)
+    return runInFiber(this as unknown as PlainEffect)
   }
 })
 Object.setPrototypeOf(PlainRequest.prototype, asEffect)
@@ -169,7 +173,10 @@ Object.setPrototypeOf(PlainStep.prototype, asEffect)
 const isPlain = (effect: unknown): effect is PlainEffect =>
   effect instanceof PlainStep || effect instanceof PlainRequest
 
-/** Returns an effect that calls `begin` each time it runs. `begin` must not throw, and returns nothing if it has answered. */
+/**
+ * Returns an effect that calls `begin` each time it runs. `begin` must not throw, and returns `undefined` if it has
+ * already responded.
+ */
 export const request = <Owner, Argument, A, E>(
   owner: Owner,
   begin: (this: Owner, requester: Requester<A, E>, argument: Argument) => Interruptible | undefined,
@@ -184,7 +191,7 @@ export const andThen = <A, E, Owner, Argument, B>(
   argument: Argument
 ): Effect.Effect<B, E> => {
   if (isPlain(self)) return new PlainStep(self, andThen, owner, next as AnyMethod<never>, argument) as never
-  return isDone(self) ? next.call(owner, self.value, argument) : Effect.flatMap(self, bound(owner, next, argument))
+  return isDone(self) ? next.call(owner, self.value, argument) : Effect.flatMap(self, bindMethod(owner, next, argument))
 }
 
 /** Like `Effect.catchCause`, but a plain effect stays plain. */
@@ -195,10 +202,12 @@ export const orElse = <A, E, Owner, Argument, E2>(
   argument: Argument
 ): Effect.Effect<A, E2> => {
   if (isPlain(self)) return new PlainStep(self, orElse, owner, recover as AnyMethod<never>, argument) as never
-  return isDone(self) ? self as Exit.Exit<A, never> : Effect.catchCause(self, bound(owner, recover, argument))
+  return isDone(self) ? self as Exit.Exit<A, never> : Effect.catchCause(self, bindMethod(owner, recover, argument))
 }
 
-/** Runs an effect, and returns nothing if it has ended already. `onExit` is called once, also after an interruption. */
+/**
+ * Runs an effect, and returns `undefined` if it has already ended. `onExit` is called once, also after an interruption.
+ */
 export const start = <A, E, Owner, Argument>(
   context: Context.Context<never>,
   effect: Effect.Effect<A, E>,
@@ -208,7 +217,7 @@ export const start = <A, E, Owner, Argument>(
 ): Interruptible | undefined => {
   if (isPlain(effect)) return new PlainRun(context, effect, owner, onExit as AnyMethod<void>, argument).begin()
   if (isOver(effect)) return void onExit.call(owner, effect, argument)
-  return fork(context, effect, bound(owner, onExit, argument))
+  return fork(context, effect, bindMethod(owner, onExit, argument))
 }
 
 export const interrupt = (work: Interruptible | undefined): Effect.Effect<void> =>
@@ -224,7 +233,7 @@ const fork = <A, E>(
   return fiber.pollUnsafe() === undefined ? { interrupt: () => Fiber.interrupt(fiber) } : undefined
 }
 
-const bound = <Owner, First, Argument, Result>(
+const bindMethod = <Owner, First, Argument, Result>(
   owner: Owner,
   method: (this: Owner, first: First, argument: Argument) => Result,
   argument: Argument

@@ -1,4 +1,7 @@
-/** Stands for a part that is built after its user, because it needs that user: mostly the listener of a lower room. */
+/**
+ * A late-bound reference to a part that is built after its user, because the part needs that user. The part is usually
+ * a listener of a lower module.
+ */
 export class Port<Part> {
   #part: Part | undefined
 

@@ -1,14 +1,14 @@
 /** Limits how often something is done: once in `everyMs` for each kind. */
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
-/** Maximum number of remembered kinds: other nodes may choose them, by their names or addresses. */
+/** Maximum number of remembered kinds: other nodes may choose the kinds, by their names or addresses. */
 const MAX_KINDS = 1000
 
 export class RateLimit {
   readonly #everyMs: number
   readonly #nowMs: () => number
-  /** When each kind was done last, in the order of these times. */
-  readonly #doneAtMs = new OrderedMap<string, number>(MAX_KINDS)
+  /** When each kind was last done, oldest first. */
+  readonly #lastDoneMsByKind = new OrderedMap<string, number>(MAX_KINDS)
 
   constructor(everyMs: number, nowMs: () => number) {
     this.#everyMs = everyMs
@@ -16,17 +16,17 @@ export class RateLimit {
   }
 
   isDue(kind: string): boolean {
-    return this.#nowMs() - (this.#doneAtMs.get(kind) ?? -Infinity) >= this.#everyMs
+    return this.#nowMs() - (this.#lastDoneMsByKind.get(kind) ?? -Infinity) >= this.#everyMs
   }
 
   dueInMs(kind: string): number {
-    return Math.max(0, (this.#doneAtMs.get(kind) ?? -Infinity) + this.#everyMs - this.#nowMs())
+    return Math.max(0, (this.#lastDoneMsByKind.get(kind) ?? -Infinity) + this.#everyMs - this.#nowMs())
   }
 
   /** Returns whether a kind is due, and counts it as done now if it is. */
   take(kind: string): boolean {
     if (!this.isDue(kind)) return false
-    this.#doneAtMs.set(kind, this.#nowMs())
+    this.#lastDoneMsByKind.set(kind, this.#nowMs())
     return true
   }
 }

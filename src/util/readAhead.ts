@@ -1,4 +1,7 @@
-/** Keeps the results of reads for the step that follows at once, which would otherwise repeat them. Each is taken once. */
+/**
+ * Caches the results of reads for the step that follows immediately, which would otherwise repeat those reads. Each
+ * result can be taken only once.
+ */
 import { keyOf } from "./keyOf.ts"
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
@@ -8,7 +11,7 @@ const MAX_ENTRIES = 4096
 export class ReadAhead<A> {
   readonly #nowMs: () => number
   readonly #maxAgeMs: number
-  /** The oldest first. */
+  /** The cached results, oldest first. */
   readonly #entries = new OrderedMap<string, { readonly value: A; readonly atMs: number }>(MAX_ENTRIES)
 
   constructor(nowMs: () => number, maxAgeMs: number = MAX_AGE_MS) {

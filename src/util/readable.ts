@@ -1,5 +1,5 @@
 /**
- * Errors that cross nodes as data, and that are printed like any other error, also if they have a field `name` with the
+ * Errors that cross nodes as data, and that are printed like any other error, even if they have a field `name` with the
  * name of a process.
  */
 import { type Cause, Schema } from "effect"
@@ -23,14 +23,14 @@ export const TaggedError = <Self>() =>
   tag: Tag,
   fields: Fields
 ): ErrorClass<Self, Tag, Fields> => {
-  const Plain = Schema.TaggedError<Self>()(tag, fields) as unknown as new (
+  const BaseError = Schema.TaggedError<Self>()(tag, fields) as unknown as new (
     ...args: ReadonlyArray<unknown>
   ) => ErrorWithTag
-  class Readable extends Plain {
+  class Readable extends BaseError {
     constructor(...args: ReadonlyArray<unknown>) {
       super(...args)
-      tellOnRead(this, "stack", stackOf(this))
-      if (Object.hasOwn(this, "name")) tellOnRead(this, "name", nameOf(this))
+      defineLazyProperty(this, "stack", stackOf(this))
+      if (Object.hasOwn(this, "name")) defineLazyProperty(this, "name", nameOf(this))
     }
 
     override toString(): string {
@@ -45,39 +45,45 @@ export const TaggedError = <Self>() =>
 }
 
 /** Defines a property that is computed when it is read, and otherwise behaves like a field. */
-const tellOnRead = (error: ErrorWithTag, key: "name" | "stack", get: () => unknown): void => {
+const defineLazyProperty = (error: ErrorWithTag, key: "name" | "stack", get: () => unknown): void => {
   const set = (value: unknown): void =>
     void Object.defineProperty(error, key, { configurable: true, enumerable, writable: true, value })
   const enumerable = key === "name"
   Object.defineProperty(error, key, { configurable: true, enumerable, get, set })
 }
 
-/** The stack below the error's own text. Created when it is read, which takes far longer than creating the error. */
+/**
+ * Returns a getter for the stack, headed by the error's own text. The stack is formatted only when it is read, because
+ * formatting takes far longer than creating the error.
+ */
 const stackOf = (error: ErrorWithTag): () => unknown => {
-  const own = Object.getOwnPropertyDescriptor(error, "stack")
+  const descriptor = Object.getOwnPropertyDescriptor(error, "stack")
   return () => {
-    const stack: unknown = own?.get === undefined ? own?.value : own.get.call(error)
+    const stack: unknown = descriptor?.get === undefined ? descriptor?.value : descriptor.get.call(error)
     if (typeof stack !== "string") return stack
-    const at = stack.search(/\n\s+at /)
-    return at < 0 ? String(error) : `${error}${stack.slice(at)}`
+    const firstFrameAt = stack.search(/\n\s+at /)
+    return firstFrameAt < 0 ? String(error) : `${error}${stack.slice(firstFrameAt)}`
   }
 }
 
-/** Returns the process's name, and the class's to Effect's printer, which heads every failure with its `name`. */
+/**
+ * Returns a getter for `name`. The getter returns the process's name, except to Effect's printer, which heads every
+ * failure with its `name` and therefore gets the error's tag.
+ */
 const nameOf = (error: ErrorWithTag): () => string => {
   const { _tag, name } = error
   return () => isPrinting() ? _tag : name
 }
 
 /**
- * Whether Effect's printer reads the name. It limits stack traces to one line while it prints, so only then the callers
- * are examined: these two functions and the printer.
+ * Whether Effect's printer is reading the name. The printer limits stack traces to one frame while it prints, so the
+ * stack is examined only then. Three frames cover this function, the getter and the printer.
  */
 const isPrinting = (): boolean => {
-  const traces = Error as { stackTraceLimit?: number }
-  if (traces.stackTraceLimit !== 1) return false
-  traces.stackTraceLimit = 3
+  const errorClass = Error as { stackTraceLimit?: number }
+  if (errorClass.stackTraceLimit !== 1) return false
+  errorClass.stackTraceLimit = 3
   const { stack } = new Error()
-  traces.stackTraceLimit = 1
+  errorClass.stackTraceLimit = 1
   return stack?.includes("causePrettyError") === true
 }

@@ -2,14 +2,17 @@
 import { Effect } from "effect"
 import { warn } from "./log.ts"
 
-/** The number of builds that gives a warning: two are normal in a program that retries or has two clusters. */
-const SUSPICIOUS = 3
+/**
+ * The number of builds at which the warning is logged. Two builds are normal in a program that retries or has two
+ * clusters.
+ */
+const WARN_AT_BUILDS = 3
 
-/** To be run with each build of a layer. */
+/** Returns an effect that must run with each build of a layer, and that warns once if the builds are too many. */
 export const noticeRebuilding = (layer: string): Effect.Effect<void> => {
   let builds = 0
   return Effect.suspend(() =>
-    ++builds === SUSPICIOUS
+    ++builds === WARN_AT_BUILDS
       ? warn(
         `${layer} has been built ${builds} times in this program. Each build is a separate node, which knows nothing of what ` +
           "the others registered. If this happens for each request, build it once: const runtime = ManagedRuntime.make(App), " +

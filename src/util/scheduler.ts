@@ -2,8 +2,9 @@
  * The scheduler of a node's fibers on Deno.
  *
  * Effect yields with `setImmediate`. Node and Bun read their sockets between two immediates. Deno reads them when no
- * immediate is pending, or else after 61 turns (Tokio's `event_interval`), while its timers go on firing. A node that works
- * through a queue in turns of 30 ms would be deaf for two seconds, and be declared dead. So a busy node pauses now and then.
+ * immediate is pending, or else after 61 turns (Tokio's `event_interval`), while its timers go on firing. A node that
+ * works through a queue in turns of 30 ms would not read its sockets for two seconds, and be declared dead. So a busy
+ * node pauses now and then.
  */
 import { Clock, Context, Effect, Scheduler } from "effect"
 
@@ -51,7 +52,8 @@ export class TaskQueue {
   }
 
   #runTasks(): void {
-    // only an empty turn ends the busy time: tasks may continue in microtasks, and schedule the next ones from there
+    // Only an empty turn ends the busy period, because tasks may continue in microtasks, and schedule the next tasks
+    // from there.
     this.#loop.setImmediate(this.#turn)
     for (const task of [...this.#tasks]) if (this.#tasks.delete(task)) task()
   }
@@ -59,24 +61,24 @@ export class TaskQueue {
 
 const { Deno, setImmediate } = globalThis as { readonly Deno?: unknown } & Partial<Pick<EventLoop, "setImmediate">>
 
-/** Shared by all nodes of a program, since a pause only helps if all of them take it. */
-let shared: Scheduler.Scheduler | undefined
+/** All nodes of a program share one scheduler, since a pause only helps if all nodes pause together. */
+let sharedScheduler: Scheduler.Scheduler | undefined
 
 const isDefault = <A>(context: Context.Context<never>, reference: Context.Reference<A>): boolean =>
   Context.get(context, reference) === Context.get(Context.empty(), reference)
 
-/** Whether a context has the runtime's clock, and not one of the program's own. */
+/** Whether a context has the runtime's clock, and not a clock that the program has provided. */
 export const isInRealTime = (context: Context.Context<never>): boolean => isDefault(context, Clock.Clock)
 
 /**
- * The scheduler that replaces Effect's, on Deno. A scheduler or a clock of the program's own is respected: tests in virtual
- * time must not depend on real time.
+ * The scheduler that replaces Effect's, on Deno. A scheduler or a clock of the program's own is respected: tests in
+ * virtual time must not depend on real time.
  */
 const schedulerFor = (context: Context.Context<never>): Scheduler.Scheduler | undefined => {
-  // early releases of Deno 2 have no global `setImmediate`, and Effect yields with timers there
+  // Early releases of Deno 2 have no global `setImmediate`, and Effect yields with timers there.
   if (Deno === undefined || setImmediate === undefined) return undefined
   if (!isDefault(context, Scheduler.Scheduler) || !isInRealTime(context)) return undefined
-  return shared ??= new Scheduler.MixedScheduler(
+  return sharedScheduler ??= new Scheduler.MixedScheduler(
     "async",
     new TaskQueue({
       nowMs: () => performance.now(),
@@ -86,13 +88,16 @@ const schedulerFor = (context: Context.Context<never>): Scheduler.Scheduler | un
   )
 }
 
-/** Adds that scheduler to the context of a process's fibers. */
+/** Adds Sworm's scheduler for Deno to the context of a process's fibers. */
 export const withScheduler = (context: Context.Context<never>): Context.Context<never> => {
   const scheduler = schedulerFor(context)
   return scheduler === undefined ? context : Context.add(context, Scheduler.Scheduler, scheduler)
 }
 
-/** Runs an effect and its forks on that scheduler: an engine, or a long loop in a caller's fiber. */
+/**
+ * Runs an effect and its forks on Sworm's scheduler for Deno. It is meant for an engine, or for a long loop in a
+ * caller's fiber.
+ */
 export const onScheduler = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.withFiber(({ context }) => {
     const scheduler = schedulerFor(context)

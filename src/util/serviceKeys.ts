@@ -1,18 +1,20 @@
 /** Service keys whose error says which layer is missing: types can't catch every layer that a program forgets. */
 import { Context, type Effect, Effectable, Exit } from "effect"
 
+/** Makes a service key append `advice` to the error for a missing service. */
 export const advising = <I, S, K extends Context.Service<I, S>>(key: K & Context.Service<I, S>, advice: string): K => {
-  const found = Effectable.Prototype<Effect.Effect<S, never, I>>({
+  const lookup = Effectable.Prototype<Effect.Effect<S, never, I>>({
     label: "Service",
     evaluate: (fiber) =>
       Exit.succeed(Context.getOrElse(fiber.context, key, () => {
         throw new Error(`Service not found: ${key.key}. ${advice}`)
       }))
   })
-  return Object.assign(key, found)
+  return Object.assign(key, lookup)
 }
 
-const BACKEND = "It is a part of the backend: provide Memory.layer, Gossip.layer(), Postgres.layer(…) or Etcd.layer(…)"
+const BACKEND_ADVICE =
+  "It is a part of the backend: provide Memory.layer, Gossip.layer(), Postgres.layer(…) or Etcd.layer(…)"
 
-/** A service that a backend provides. */
-export const ofBackend = <S>(key: string): Context.Service<S, S> => advising(Context.Service<S>(key), BACKEND)
+/** Creates the key of a service that a backend provides. */
+export const ofBackend = <S>(key: string): Context.Service<S, S> => advising(Context.Service<S>(key), BACKEND_ADVICE)

@@ -1,49 +1,49 @@
-/** Goes through many items without holding the event loop. */
+/** Iterates over many items without blocking the event loop. */
 import { Effect, FiberSet } from "effect"
 import { onScheduler } from "./scheduler.ts"
 
-/** Number of items that are looked at in one go, which takes about a ms. */
+/** The number of items that are visited without a break, which takes about a ms. */
 export const SLICE = 500
 
-/** Returns a function that looks at the next slice of the items, and returns whether more may follow. */
-const slicesOf = <A>(items: Iterable<A>, look: (item: A) => void): () => boolean => {
-  const rest = items[Symbol.iterator]()
+/** Returns a function that visits the next slice of the items, and returns whether more may follow. */
+const slicesOf = <A>(items: Iterable<A>, visit: (item: A) => void): () => boolean => {
+  const iterator = items[Symbol.iterator]()
   return () => {
     for (let count = 0; count < SLICE; count++) {
-      const next = rest.next()
+      const next = iterator.next()
       if (next.done === true) return false
-      look(next.value)
+      visit(next.value)
     }
     return true
   }
 }
 
-/** Runs `goOn` until it returns `false`. Everything else gets its turn before each run. */
-export const withBreaks = (goOn: () => boolean): Effect.Effect<unknown> =>
-  onScheduler(Effect.repeat(Effect.andThen(Effect.yieldNow, Effect.sync(goOn)), { until: (isMore) => !isMore }))
+/** Calls `runSlice` until it returns `false`, and yields to other fibers before each call. */
+export const withBreaks = (runSlice: () => boolean): Effect.Effect<unknown> =>
+  onScheduler(Effect.repeat(Effect.andThen(Effect.yieldNow, Effect.sync(runSlice)), { until: (hasMore) => !hasMore }))
 
-/** Calls `look` for each item, with a break after each slice. The items may change meanwhile. */
-export const inSlices = <A>(items: Iterable<A>, look: (item: A) => void): Effect.Effect<void> =>
+/** Calls `visit` for each item, with a break after each slice. The items may change meanwhile. */
+export const inSlices = <A>(items: Iterable<A>, visit: (item: A) => void): Effect.Effect<void> =>
   Effect.suspend(() => {
-    const goOn = slicesOf(items, look)
-    return goOn() ? Effect.asVoid(withBreaks(goOn)) : Effect.void
+    const runSlice = slicesOf(items, visit)
+    return runSlice() ? Effect.asVoid(withBreaks(runSlice)) : Effect.void
   })
 
 /** Like `map` of an array, with a break after each slice. */
 export const mapInSlices = <A, B>(items: ReadonlyArray<A>, make: (item: A) => B): Effect.Effect<Array<B>> =>
   Effect.suspend(() => {
-    const made: Array<B> = []
-    const goOn = (): boolean => {
-      const end = Math.min(made.length + SLICE, items.length)
-      while (made.length < end) made.push(make(items[made.length]!))
-      return made.length < items.length
+    const results: Array<B> = []
+    const runSlice = (): boolean => {
+      const end = Math.min(results.length + SLICE, items.length)
+      while (results.length < end) results.push(make(items[results.length]!))
+      return results.length < items.length
     }
-    return goOn() ? Effect.as(withBreaks(goOn), made) : Effect.succeed(made)
+    return runSlice() ? Effect.as(withBreaks(runSlice), results) : Effect.succeed(results)
   })
 
 /**
- * Runs an effect for each item. They run concurrently; after each slice of them has begun, everything else gets its turn.
- * `onBegun` is called once all have begun, or the whole is interrupted.
+ * Runs an effect for each item concurrently, and yields to other fibers after starting each slice. `onBegun` is called
+ * once all effects have begun, or the whole operation is interrupted.
  */
 export const forkInSlices = <A>(
   items: Iterable<A>,
@@ -58,31 +58,31 @@ export const forkInSlices = <A>(
   }))
 
 /**
- * Returns a function that looks at all items, to be called after each change of something else: at the first slice at once, at the
- * others in the background.
+ * Returns a function that visits all items, and that is meant to be called after each change that affects them. The
+ * first slice is visited immediately, and the rest in the background.
  */
 export const reviewing = <A>(
   items: () => Iterable<A>,
-  look: (item: A) => void,
+  visit: (item: A) => void,
   fork: (effect: Effect.Effect<unknown>) => void
 ): () => void => {
-  let isUnderWay = false
-  /** There was another change, so that all items need another look. */
+  let isRunning = false
+  /** Whether another change has happened during the current pass, so that all items need another visit. */
   let isOutdated = false
   return () => {
-    isOutdated = isUnderWay
-    if (isUnderWay) return
-    let goOn = slicesOf(items(), look)
-    if (!goOn()) return
-    isUnderWay = true
-    const goOnOrAgain = (): boolean => {
-      if (goOn()) return true
+    isOutdated = isRunning
+    if (isRunning) return
+    let runSlice = slicesOf(items(), visit)
+    if (!runSlice()) return
+    isRunning = true
+    const runSliceOrRestart = (): boolean => {
+      if (runSlice()) return true
       if (!isOutdated) return false
       isOutdated = false
-      goOn = slicesOf(items(), look)
+      runSlice = slicesOf(items(), visit)
       return true
     }
-    fork(Effect.ensuring(withBreaks(goOnOrAgain), Effect.sync(() => void (isUnderWay = false))))
+    fork(Effect.ensuring(withBreaks(runSliceOrRestart), Effect.sync(() => void (isRunning = false))))
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * A semaphore for work that may hang. Waiting fibers take turns. If no place is returned for `stallMs`, all are free again:
- * the work that hangs goes on, and holds up no other.
+ * A semaphore for work that may hang. Waiting fibers are admitted in order. If no permit is released for `stallMs`, all
+ * permits become free again, so the hanging work continues without blocking other work.
  */
 import { Effect } from "effect"
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
@@ -10,75 +10,78 @@ export interface PlacesParts {
   readonly fork: (effect: Effect.Effect<unknown>) => void
 }
 
-type Free = () => void
+type Release = () => void
 
 export class Places {
-  readonly #max: number
+  readonly #permits: number
   readonly #stallMs: number
   readonly #parts: PlacesParts
-  readonly #taken = new Set<Free>()
-  readonly #waiting = new OrderedMap<(free: Free) => void, void>()
-  /** When a place was last taken or returned. */
-  #movedMs = 0
-  #isAdvancing = false
+  readonly #heldPermits = new Set<Release>()
+  readonly #waiters = new OrderedMap<(release: Release) => void, void>()
+  /** When a permit was last taken or released. */
+  #lastProgressMs = 0
+  #isAdmissionScheduled = false
   #isWatching = false
 
-  constructor(max: number, stallMs: number, parts: PlacesParts) {
-    this.#max = max
+  constructor(permits: number, stallMs: number, parts: PlacesParts) {
+    this.#permits = permits
     this.#stallMs = stallMs
     this.#parts = parts
   }
 
   get waiting(): number {
-    return this.#waiting.size
+    return this.#waiters.size
   }
 
-  /** Waits for a place; the result is the function that returns it. */
-  readonly take: Effect.Effect<Free> = Effect.callback<Free>((resume) => {
-    const admit = (free: Free): void => resume(Effect.succeed(free))
-    if (this.#waiting.size === 0 && this.#taken.size < this.#max) return admit(this.#place())
-    this.#waiting.set(admit)
-    if (!this.#isWatching) this.#parts.fork(this.#watch)
-    return Effect.sync(() => void this.#waiting.delete(admit))
+  /** Waits for a permit, and returns the function that releases it. */
+  readonly take: Effect.Effect<Release> = Effect.callback<Release>((resume) => {
+    const admit = (release: Release): void => resume(Effect.succeed(release))
+    if (this.#waiters.size === 0 && this.#heldPermits.size < this.#permits) return admit(this.#takePermit())
+    this.#waiters.set(admit)
+    if (!this.#isWatching) this.#parts.fork(this.#watchForStalls)
+    return Effect.sync(() => void this.#waiters.delete(admit))
   })
 
-  #place(): Free {
-    const free = (): void => {
-      if (!this.#taken.delete(free)) return
-      this.#movedMs = this.#parts.nowMs()
-      if (this.#isAdvancing || this.#waiting.size === 0) return
-      this.#isAdvancing = true
-      // after a break: places are mostly returned together, and the next ones then share their requests
-      this.#parts.fork(Effect.map(Effect.yieldNow, () => this.#advance(this.#max - this.#taken.size)))
+  #takePermit(): Release {
+    const release = (): void => {
+      if (!this.#heldPermits.delete(release)) return
+      this.#lastProgressMs = this.#parts.nowMs()
+      if (this.#isAdmissionScheduled || this.#waiters.size === 0) return
+      this.#isAdmissionScheduled = true
+      // Admission waits for a yield, because permits are mostly released together, and the next waiters can then batch
+      // their requests.
+      this.#parts.fork(Effect.map(Effect.yieldNow, () => this.#admitWaiters(this.#permits - this.#heldPermits.size)))
     }
-    this.#taken.add(free)
-    this.#movedMs = this.#parts.nowMs()
-    return free
+    this.#heldPermits.add(release)
+    this.#lastProgressMs = this.#parts.nowMs()
+    return release
   }
 
-  #advance(count: number): void {
-    this.#isAdvancing = false
-    while (count-- > 0 && this.#waiting.size > 0) {
-      const [admit] = this.#waiting.shift()!
-      admit(this.#place())
+  #admitWaiters(count: number): void {
+    this.#isAdmissionScheduled = false
+    while (count-- > 0 && this.#waiters.size > 0) {
+      const [admit] = this.#waiters.shift()!
+      admit(this.#takePermit())
     }
   }
 
-  /** When the node ends, all that wait go on, and fail by themselves. */
-  readonly #watch = Effect.onInterrupt(
+  /**
+   * Frees all permits after a stall. When the node shuts down, all waiters are admitted, and then fail by themselves.
+   */
+  readonly #watchForStalls = Effect.onInterrupt(
     Effect.whileLoop({
-      while: () => this.#isWatching = this.#waiting.size > 0,
-      body: () => Effect.sleep(Math.max(1, this.#movedMs + this.#stallMs - this.#parts.nowMs())),
+      while: () => this.#isWatching = this.#waiters.size > 0,
+      body: () => Effect.sleep(Math.max(1, this.#lastProgressMs + this.#stallMs - this.#parts.nowMs())),
       step: () => {
-        if (this.#parts.nowMs() < this.#movedMs + this.#stallMs) return
-        this.#taken.clear()
-        this.#advance(this.#max)
+        if (this.#parts.nowMs() < this.#lastProgressMs + this.#stallMs) return
+        this.#heldPermits.clear()
+        this.#admitWaiters(this.#permits)
       }
     }),
     () =>
       Effect.sync(() => {
         this.#isWatching = false
-        this.#advance(this.#waiting.size)
+        this.#admitWaiters(this.#waiters.size)
       })
   )
 }

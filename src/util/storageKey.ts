@@ -2,10 +2,10 @@
 
 const loneSurrogate = /\p{Surrogate}/u
 
-/** Joins parts of any text with `/`. Different parts give different keys, and no part contains `/`, `\` or spaces. */
+/** Joins arbitrary strings with `/`. Different parts give different keys, and no part contains `/`, `\` or spaces. */
 export const storageKey = (...parts: ReadonlyArray<string>): string => parts.map(encode).join("/")
 
-/** Encodes text that is not well-formed Unicode, which has no percent-encoding: such code units become `%uD800`. */
+/** Percent-encodes one part. A lone surrogate has no percent-encoding, so it is written like `%ud800`. */
 const encode = (part: string): string =>
   loneSurrogate.test(part)
     ? Array.from(

@@ -1,30 +1,37 @@
 /**
- * Admission control for calls that need the store. Its queue is out of sight, in a driver, a link or a server that other nodes
- * share, so the wait is estimated by Little's law: the open requests of this node, times the interval between answers.
+ * Admission control for calls that need the store. The store's queue is invisible, since it is in a driver, a network
+ * link or a server that other nodes share. So the wait is estimated by Little's law: the open requests of this node,
+ * times the interval between responses.
  *
- * A store is not overloaded if it is away, or if it is equally slow at any load: refusals would help nobody. So the estimate
- * exists only while slow answers arrive, and the quickest of them counts as the latency without a queue. As in `Backlog`, a
- * call that would be late proves an overload, during which the queue is kept short.
+ * A store is not overloaded if it is unavailable, or if it is equally slow at any load, because rejections would help
+ * nobody. So the estimate exists only while slow responses arrive, and the quickest of them counts as the latency
+ * without a queue. As in `Backlog`, a call that would be late proves an overload, during which the queue is kept short.
  *
- * A few slow answers among many quick ones inflate that estimate, and each refusal prolongs the overload. So the estimate counts
- * only while measurements confirm it: most reads or most writes of one store must have waited. Two slow batches can win that
- * vote, so the estimate is also discarded when the queue drains, and the overload ends when the store keeps up without refusals.
+ * A few slow responses among many quick responses inflate that estimate, and each rejection prolongs the overload. So
+ * the estimate counts only while measurements confirm it: most reads or most writes of one store must have waited. Two
+ * slow batches can win that vote, so the estimate is also discarded when the queue drains, and the overload ends when
+ * the store keeps up without rejections.
  */
 
 /** The two stores that share the queue. */
 export type StoreName = "snapshots" | "names"
 
-/** A quicker answer has not been queued. */
+/** A response that is quicker than this has not waited in a queue. */
 const SLOW_MS = 100
-/** The time in which the weight of an answer falls to 1/e. */
-const MEMORY_MS = 2000
-/** These open requests don't count, so that other nodes can't take the whole store. */
+/** The time in which the weight of a response falls to 1/e. */
+const DECAY_MS = 2000
+/** This many open requests don't count towards the wait, so that other nodes can't take the store's whole capacity. */
 const SPARE_REQUESTS = 2
-/** A call must lose this share of its timeout in the queue to prove an overload: a store that batches speeds up in a burst. */
+/**
+ * A call must lose this share of its timeout in the queue to prove an overload: a store that batches speeds up in a
+ * burst.
+ */
 const PROOF_SHARE = 1 / 4
-/** Share of its timeout that a call may wait during an overload, for all its requests. */
+/** During an overload, a call may wait for this fraction of its timeout, summed over all its requests. */
 const CALL_SHARE = 1 / 3
-/** The queue is kept this short during an overload: wakes, failovers and leases need answers within a second or two. */
+/**
+ * The queue is kept this short during an overload: wakes, failovers and leases need responses within a second or two.
+ */
 const TARGET_MS = 500
 /** An overload ends at most this long after its last sign. */
 const LINGER_MS = 20_000
@@ -35,84 +42,104 @@ const START_REQUESTS = 8
 export const STORE_OVERLOADED =
   "the store is overloaded. Give the database or its link more capacity, or store less with each call"
 
-/** The most that one side can lead by, so that a few answers reverse a verdict at any rate of requests. */
+/**
+ * The largest lead that either side of a vote can have, so that a few responses can reverse the verdict at any rate of
+ * requests.
+ */
 const MAX_LEAD = 10
 
-/** A majority vote of the recent answers of one kind, on whether they have waited in a queue. */
+/** A majority vote of the recent responses of one kind, on whether they have waited in a queue. */
 class QueueVote {
-  /** The decaying number of answers that have waited, minus that of the others. */
-  #lead = 0
+  /** The number of responses that have waited, minus the number that have not. The difference decays over time. */
+  #voteLead = 0
   #quickestMs = Infinity
   #votedMs = 0
   #validUntilMs = 0
 
-  /** `latencyMs` is an upper bound of the time that an answer takes without a queue. */
+  /** `latencyMs` is an upper bound of the time that a response takes without a queue. */
   add(tookMs: number, latencyMs: number, nowMs: number): void {
     this.#quickestMs = Math.min(this.#quickestMs, tookMs, latencyMs)
     const vote = tookMs >= this.#quickestMs + SLOW_MS ? 1 : -1
-    const lead = this.#lead * Math.exp((this.#votedMs - nowMs) / MEMORY_MS) + vote
-    this.#lead = Math.max(-MAX_LEAD, Math.min(MAX_LEAD, lead))
+    const lead = this.#voteLead * Math.exp((this.#votedMs - nowMs) / DECAY_MS) + vote
+    this.#voteLead = Math.max(-MAX_LEAD, Math.min(MAX_LEAD, lead))
     this.#votedMs = nowMs
-    this.#validUntilMs = nowMs + MEMORY_MS + tookMs
+    this.#validUntilMs = nowMs + DECAY_MS + tookMs
   }
 
   showsQueue(nowMs: number): boolean {
-    return this.#lead > 0 && nowMs < this.#validUntilMs
+    return this.#voteLead > 0 && nowMs < this.#validUntilMs
   }
 }
 
-/** Each kind has its own vote: reads may bypass a queue of writes, and one store may be slower than the other at any load. */
+/**
+ * Each kind has its own vote: reads may bypass a queue of writes, and one store may be slower than the other at any
+ * load.
+ */
 export type StoreRequestKind = `${StoreName} ${"read" | "write"}`
 
 export class StoreQueue {
-  /** The number of requests without an answer. */
+  /** The number of requests that await a response. */
   open = 0
-  /** The number of wakes and registrations under way. Most of their requests are yet to come, or are those of other nodes. */
+  /**
+   * The number of wakes and registrations under way. Most of their requests are yet to come, or are made by other
+   * nodes.
+   */
   starting = 0
-  /** When a call was last refused, or a request was late because of the queue. */
+  /** When a call was last rejected, or a request was late because of the queue. */
   overloadedMs: number = -Infinity
-  /** The time of the last wake. Most of it passes in queues that `open` doesn't count, such as that of a strict backend. */
+  /**
+   * How long the last wake took. Most of that time passes in queues that `open` doesn't count, such as that of a strict
+   * backend.
+   */
   #wakeMs = 0
-  /** The most starts that were under way at the end of a wake. A burst, or a fixed number of callers, doesn't exceed it. */
-  #peak = 0
+  /**
+   * The most starts that were under way at the end of a wake. A burst, or a fixed number of callers, doesn't exceed it.
+   */
+  #peakStarts = 0
   readonly #nowMs: () => number
-  readonly #onRefused: () => void
-  /** Decaying sums over the slow answers: of the intervals between them, of their times, and of the squares of those. */
+  readonly #onRejected: () => void
+  /**
+   * Decaying sums over the slow responses: of the intervals between them, of their durations, and of the squared
+   * durations.
+   */
   #spanMs = 0
   #sumMs = 0
-  #squares = 0
+  #sumOfSquares = 0
   #latencyMs = 0
-  #answeredMs = 0
-  /** The number of requests that were open at the last slow answer, and still have no answer. */
-  #behind = 0
-  /** The votes since the first slow answer. */
+  #lastSlowResponseMs = 0
+  /** The number of requests that were open at the last slow response, and are still open. */
+  #requestsBehind = 0
+  /** The votes since the first slow response. */
   readonly #votes = new Map<StoreRequestKind, QueueVote>()
-  /** The overload concerns timeouts up to this one. */
+  /** The overload applies to timeouts up to about this length. */
   #missedTimeoutMs = 0
   #overloadedUntilMs = 0
 
-  constructor(nowMs: () => number, onRefused: () => void) {
+  constructor(nowMs: () => number, onRejected: () => void) {
     this.#nowMs = nowMs
-    this.#onRefused = onRefused
+    this.#onRejected = onRejected
   }
 
   answered(tookMs: number, nowMs: number, kind: StoreRequestKind): void {
     if (tookMs >= SLOW_MS) this.#measure(tookMs, nowMs)
-    else if (nowMs - tookMs <= this.#answeredMs) this.#behind--
+    else if (nowMs - tookMs <= this.#lastSlowResponseMs) this.#requestsBehind--
     if (this.#sumMs > 0) this.#voteOf(kind).add(tookMs, this.#latencyMs, nowMs)
     if (nowMs < this.#overloadedUntilMs && this.#keepsUp(nowMs - tookMs, nowMs)) this.#overloadedUntilMs = 0
-    // Past answers, and the time until the next slow one, say nothing about the pace of a later queue.
+    // Past responses, and the time until the next slow response, say nothing about the pace of a later queue.
     if (this.#hasDrained(nowMs)) this.#sumMs = 0
   }
 
   /** Whether the store has taken all calls for some time before a request was sent, and has built up no queue. */
   #keepsUp(sentMs: number, nowMs: number): boolean {
-    return sentMs - this.overloadedMs > MEMORY_MS && !this.#showsQueue(nowMs)
+    return sentMs - this.overloadedMs > DECAY_MS && !this.#showsQueue(nowMs)
   }
 
-  /** During an overload, refusals may have emptied the queue, and `open` misses most requests of starts. */
+  /**
+   * Whether the queue has drained. The test is stricter during an overload, because rejections may have emptied the
+   * queue, and `open` misses most requests of starts.
+   */
   #hasDrained(nowMs: number): boolean {
-    if (this.#behind > 0) return false
+    if (this.#requestsBehind > 0) return false
     return nowMs >= this.#overloadedUntilMs || (this.starting === 0 && !this.#showsQueue(nowMs))
   }
 
@@ -125,11 +152,11 @@ export class StoreQueue {
     return this.#votes.get(kind)!
   }
 
-  /** Called while the wake still counts as `starting`. */
+  /** Records the duration of a wake. It must be called while the wake still counts as `starting`. */
   woke(tookMs: number): void {
     const isLast = this.starting === 1
     this.#wakeMs = isLast ? 0 : tookMs
-    this.#peak = isLast ? 0 : Math.max(this.#peak, this.starting)
+    this.#peakStarts = isLast ? 0 : Math.max(this.#peakStarts, this.starting)
   }
 
   #measure(tookMs: number, nowMs: number): void {
@@ -138,74 +165,84 @@ export class StoreQueue {
       this.#wakeMs = 0
       this.#votes.clear()
     }
-    const intervalMs = isFirst ? 0 : nowMs - this.#answeredMs
-    const decay = isFirst ? 0 : Math.exp(-intervalMs / MEMORY_MS)
+    const intervalMs = isFirst ? 0 : nowMs - this.#lastSlowResponseMs
+    const decay = isFirst ? 0 : Math.exp(-intervalMs / DECAY_MS)
     // The store may have been idle before this request began.
     this.#spanMs = this.#spanMs * decay + Math.min(intervalMs, tookMs)
     this.#sumMs = this.#sumMs * decay + tookMs
-    this.#squares = this.#squares * decay + tookMs ** 2
+    this.#sumOfSquares = this.#sumOfSquares * decay + tookMs ** 2
     this.#latencyMs = isFirst ? tookMs : Math.min(this.#latencyMs, tookMs)
-    this.#answeredMs = nowMs
-    this.#behind = this.open
+    this.#lastSlowResponseMs = nowMs
+    this.#requestsBehind = this.open
   }
 
-  /** Whether slow answers keep arriving. While the store is quick, this doesn't read the clock. */
+  /** Whether slow responses keep arriving. While the store is quick, the getter doesn't read the clock. */
   get isSlow(): boolean {
-    if (this.#sumMs > 0 && this.#nowMs() - this.#answeredMs > MEMORY_MS + 2 * this.#tookMs) this.#sumMs = 0
+    if (this.#sumMs > 0 && this.#nowMs() - this.#lastSlowResponseMs > DECAY_MS + 2 * this.#meanResponseMs) {
+      this.#sumMs = 0
+    }
     return this.#sumMs > 0
   }
 
-  /** Whether the store answers, and requests spend most of their time behind others. */
+  /** Whether the store responds, but requests spend most of their time behind other requests. */
   get isLong(): boolean {
     return this.isSlow && this.open > SPARE_REQUESTS &&
-      Math.max(this.#tookMs, this.open * this.#paceMs) > 2 * this.#latencyMs
+      Math.max(this.#meanResponseMs, this.open * this.#paceMs) > 2 * this.#latencyMs
   }
 
-  /** Whether calls were refused lately. Work for which nobody waits then gives way. */
+  /** Whether calls were rejected recently. Background work for which nobody waits is then postponed. */
   get isOverloaded(): boolean {
     return this.isSlow && this.#nowMs() < this.#overloadedUntilMs
   }
 
-  /** The mean time of an answer. Each is weighted by its time, so that quick reads don't hide a queue of writes. */
-  get #tookMs(): number {
-    return this.#squares / this.#sumMs
+  /**
+   * The mean duration of a request. Each request is weighted by its duration, so that quick reads don't hide a queue of
+   * writes.
+   */
+  get #meanResponseMs(): number {
+    return this.#sumOfSquares / this.#sumMs
   }
 
-  /** The interval between answers. */
+  /** The mean interval between responses. */
   get #paceMs(): number {
-    return this.#tookMs * this.#spanMs / this.#sumMs
+    return this.#meanResponseMs * this.#spanMs / this.#sumMs
   }
 
-  /** Returns why to refuse a wake or a registration, if so. */
+  /** Returns the reason to reject a wake or a registration, or `undefined` if it is admitted. */
   refusesStart(timeoutMs: number): string | undefined {
     return this.refuses(timeoutMs, START_REQUESTS, false, this.starting)
   }
 
-  /** Returns why to refuse a call that waits for so many requests in a row, if so. `hasBegun`: work on it would be lost. */
-  refuses(timeoutMs: number, requests: number, hasBegun: boolean, coming = 0): string | undefined {
+  /**
+   * Returns the reason to reject a call that needs `requestCount` consecutive requests, or `undefined` if the call is
+   * admitted. `hasBegun` means that a rejection would waste work.
+   */
+  refuses(timeoutMs: number, requestCount: number, hasBegun: boolean, upcomingRequests = 0): string | undefined {
     if (!this.isSlow) return undefined
     const nowMs = this.#nowMs()
-    const limitMs = timeoutMs / requests
+    const limitMs = timeoutMs / requestCount
     const isOverloaded = nowMs < this.#overloadedUntilMs && timeoutMs <= 2 * this.#missedTimeoutMs
-    const areWakesQueued = coming > this.#peak && this.#wakeMs > Math.max(limitMs / 2, START_REQUESTS * this.#latencyMs)
+    const areWakesQueued = upcomingRequests > this.#peakStarts &&
+      this.#wakeMs > Math.max(limitMs / 2, START_REQUESTS * this.#latencyMs)
     if (!areWakesQueued && !this.#showsQueue(nowMs)) return undefined
-    const size = this.open + (isOverloaded || areWakesQueued ? coming : 0)
+    const size = this.open + (isOverloaded || areWakesQueued ? upcomingRequests : 0)
     const waitMs = (size - SPARE_REQUESTS) * this.#paceMs
     const latencyMs = Math.min(this.#latencyMs, CALL_SHARE * limitMs)
     const isLate = waitMs - latencyMs > CALL_SHARE * (limitMs - latencyMs)
     if (!isOverloaded) {
-      // the queue may be the reads of a paced wake, as for a multicall, which a commit doesn't wait for
+      // The queue may consist of the reads of a paced wake, as for a multicall, and a commit doesn't wait for those
+      // reads.
       if (hasBegun) return undefined
-      const isQueued = areWakesQueued || this.#tookMs - latencyMs > Math.max(TARGET_MS, PROOF_SHARE * limitMs)
+      const isQueued = areWakesQueued || this.#meanResponseMs - latencyMs > Math.max(TARGET_MS, PROOF_SHARE * limitMs)
       if (waitMs <= limitMs || !isQueued) return undefined
       this.#missedTimeoutMs = timeoutMs
     } else if (!isLate && (hasBegun || waitMs - latencyMs <= TARGET_MS)) return undefined
-    // refusals that don't shorten the queue, and save no call from being late, must not keep each other going
-    if (isLate || this.#tookMs - latencyMs < 2 * TARGET_MS) {
+    // Rejections that neither shorten the queue nor save a call from being late must not prolong the overload.
+    if (isLate || this.#meanResponseMs - latencyMs < 2 * TARGET_MS) {
       this.#overloadedUntilMs = nowMs + Math.min(LINGER_MS, this.#missedTimeoutMs)
     }
     this.overloadedMs = nowMs
-    this.#onRefused()
+    this.#onRejected()
     return `the store is overloaded: ${size} requests are queued there, for about ${Math.ceil(waitMs)} ms`
   }
 }

@@ -1,4 +1,7 @@
-/** Knows the stores of names and snapshots that end with their program, so that a node can warn of a mix with others. */
+/**
+ * Tracks the name stores and snapshot stores that are only in memory, so that a node can warn if they are combined with
+ * persistent stores.
+ */
 const stores = new WeakSet<object>()
 
 export const markInMemory = <Store extends object>(store: Store): Store => {

@@ -1,27 +1,33 @@
-/** Periodic work that pauses while there is none, so that an idle node wakes up for nothing. */
+/** Periodic work that pauses while there is nothing to do, so that an idle node doesn't wake up needlessly. */
 import { Clock, Effect, Latch, type Scope } from "effect"
 import { steadyMs } from "./clocks.ts"
 
 export interface Ticking {
   readonly everyMs: number
   readonly tick: () => void
-  /** Whether the first tick comes at once. */
+  /** Whether the first tick comes immediately. */
   readonly startsNow?: boolean
   /** Whether ticks have nothing to do until `wake` is called. */
   readonly isIdle: () => boolean
-  /** Interval of ticks while idle, for cleanup and timeouts. `idleMs`: since the last work. Default: no ticks. */
+  /**
+   * Returns the interval of ticks while idle, for cleanup and timeouts. `idleMs` is the time since the last work. By
+   * default, there are no ticks while idle.
+   */
   readonly restMs?: (idleMs: number) => number
-  /** Called after each rest, so that the next tick does not take it for a delay. */
+  /** Is called after each idle period, so that the next tick doesn't mistake that period for a stall. */
   readonly onResume?: () => void
 }
 
-/** Ticks go on for this long after the last work, for cleanup, and so that short pauses do not change the rhythm. */
+/** Ticks continue for this long after the last work, for cleanup, and so that short pauses do not change the rhythm. */
 const IDLE_AFTER_MS = 10_000
 
 /** The interval for dropping old data: ten minutes, and up to a day when there has been no work for long. */
 export const tidyMs = (idleMs: number): number => Math.min(24 * 60 * 60_000, Math.max(10 * 60_000, idleMs / 4))
 
-/** Wakes periodic work that is started later, for parts that have work before they are connected. */
+/**
+ * A handle that can wake periodic work before the work is started. It serves parts that get work before they are
+ * connected.
+ */
 export class Ticker {
   #wake = (): void => {}
 
@@ -40,7 +46,7 @@ export const ticking = (
 ): Effect.Effect<() => void, never, Scope.Scope> =>
   Effect.gen(function* () {
     const nowMs = steadyMs(yield* Clock.Clock)
-    const woken = Latch.makeUnsafe(false)
+    const wakeLatch = Latch.makeUnsafe(false)
     let tickedAtMs = nowMs()
     let busyAtMs = tickedAtMs
     let isResting = false
@@ -53,27 +59,29 @@ export const ticking = (
       if (!isResting) return
       resume()
       busyAtMs = nowMs()
-      woken.openUnsafe()
+      wakeLatch.openUnsafe()
     }
-    /** Sleeps until the next regular tick, so that a rest does not shift the later ones. */
-    const inTime = Effect.suspend(() => Effect.sleep(everyMs - (nowMs() - tickedAtMs) % everyMs))
+    /** Sleeps until the next regular tick, so that an idle period doesn't shift the later ticks. */
+    const untilNextTick = Effect.suspend(() => Effect.sleep(everyMs - (nowMs() - tickedAtMs) % everyMs))
     const rest = Effect.suspend(() => {
       isResting = true
-      woken.closeUnsafe()
+      wakeLatch.closeUnsafe()
       const limitMs = restMs(nowMs() - busyAtMs)
-      const isOver = limitMs === Infinity ? woken.await : Effect.raceFirst(
-        woken.await,
+      const endOfRest = limitMs === Infinity ? wakeLatch.await : Effect.raceFirst(
+        wakeLatch.await,
         Effect.sleep(Math.max(0, limitMs - everyMs))
       )
-      return Effect.andThen(isOver, inTime)
+      return Effect.andThen(endOfRest, untilNextTick)
     })
     const pause = Effect.suspend(() => nowMs() - busyAtMs < IDLE_AFTER_MS ? Effect.sleep(everyMs) : rest)
-    const next = Effect.sync(() => {
+    const runTick = Effect.sync(() => {
       resume()
       tick()
       tickedAtMs = nowMs()
       if (!isIdle()) busyAtMs = tickedAtMs
     })
-    yield* Effect.forkScoped(Effect.forever(startsNow ? Effect.andThen(next, pause) : Effect.andThen(pause, next)))
+    yield* Effect.forkScoped(
+      Effect.forever(startsNow ? Effect.andThen(runTick, pause) : Effect.andThen(pause, runTick))
+    )
     return wake
   })

@@ -3,21 +3,22 @@ import { Effect, Fiber } from "effect"
 import { type Alarms, later } from "./alarms.ts"
 
 /**
- * Runs an effect until `watch` calls `giveUp`. The effect is then interrupted, and the given one runs instead. `watch` begins only
- * if the effect has to wait, and returns the function that ends it. This takes one fiber, where a race takes two.
+ * Runs an effect until `watch` calls `abort` with a fallback. The effect is then interrupted, and the fallback runs
+ * instead. `watch` is called only if the effect has to wait, and returns a function that stops the watching. This takes
+ * one fiber, where a race takes two.
  */
 export const watched = <A, E, L>(
   effect: Effect.Effect<A, E>,
-  watch: (giveUp: (instead: Effect.Effect<A, L>) => void) => () => void
+  watch: (abort: (fallback: Effect.Effect<A, L>) => void) => () => void
 ): Effect.Effect<A, E | L> =>
   Effect.withFiber(({ context }) =>
     Effect.callback<A, E | L>((resume) => {
       const fiber = Effect.runForkWith(context)(effect)
-      const early = fiber.pollUnsafe()
-      if (early !== undefined) return resume(early)
+      const immediateExit = fiber.pollUnsafe()
+      if (immediateExit !== undefined) return resume(immediateExit)
       let replacement: Effect.Effect<A, L> | undefined
-      const unwatch = watch((instead) => {
-        replacement = instead
+      const unwatch = watch((fallback) => {
+        replacement = fallback
         fiber.interruptUnsafe()
       })
       fiber.addObserver((exit) => {
@@ -29,17 +30,18 @@ export const watched = <A, E, L>(
   )
 
 /**
- * Runs an effect. If it takes longer than `limitMs`, it is interrupted, and `late` runs instead. Frequent operations share one
- * runtime timer this way: `Effect.timeout` starts and interrupts a sleeping fiber for each.
+ * Runs an effect. If it takes longer than `limitMs`, it is interrupted, and `onTimeout` runs instead. Frequent
+ * operations share one runtime timer this way, whereas `Effect.timeout` starts and interrupts a sleeping fiber for each
+ * operation.
  */
 export const within = <A, E, L>(
   alarms: Alarms,
   limitMs: number,
   effect: Effect.Effect<A, E>,
-  late: Effect.Effect<A, L>
+  onTimeout: Effect.Effect<A, L>
 ): Effect.Effect<A, E | L> =>
-  watched(effect, (giveUp: (instead: Effect.Effect<A, L>) => void) => {
-    const alarm = alarms.in(limitMs, () => giveUp(late))
+  watched(effect, (abort: (fallback: Effect.Effect<A, L>) => void) => {
+    const alarm = alarms.in(limitMs, () => abort(onTimeout))
     return () => alarms.cancel(alarm)
   })
 
@@ -50,7 +52,9 @@ export const outlive = (alarms: Alarms): Effect.Effect<void> =>
     (context) => alarms.outlive((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
   )
 
-/** Lets an effect go on for this time after an interruption, which waits for it. */
+/**
+ * Lets an effect continue for up to `graceMs` after an interruption. The interruption waits for the effect meanwhile.
+ */
 export const withGrace = <A, E>(effect: Effect.Effect<A, E>, graceMs: number): Effect.Effect<A, E> =>
   Effect.acquireUseRelease(
     Effect.forkDetach(effect, { startImmediately: true }),

@@ -4,20 +4,23 @@ import { publish } from "./publish.ts"
 
 /** A slow subscriber misses the oldest events, and never delays the publisher. */
 export class Topic<A> {
-  /** The first subscriber creates the hub, because a hub allocates its whole capacity and most topics have no subscriber. */
+  /**
+   * The first subscriber creates the hub, because a hub allocates its whole capacity and most topics have no
+   * subscriber.
+   */
   #hub: PubSub.PubSub<A> | undefined
   #subscribers = 0
   readonly stream: Stream.Stream<A>
 
   constructor(capacity: number) {
-    const subscribed = Effect.acquireRelease(
+    const subscription = Effect.acquireRelease(
       Effect.sync(() => {
         this.#subscribers++
         return this.#hub ??= Effect.runSync(PubSub.sliding<A>(capacity))
       }),
       () => Effect.sync(() => void this.#subscribers--)
     )
-    this.stream = Stream.unwrap(Effect.map(subscribed, (hub) => Stream.fromPubSub(hub)))
+    this.stream = Stream.unwrap(Effect.map(subscription, (hub) => Stream.fromPubSub(hub)))
   }
 
   static make<A>(capacity: number): Effect.Effect<Topic<A>> {

@@ -5,6 +5,8 @@ import { Context, Tracer } from "effect"
 export const hasTracer = (context: Context.Context<never>): boolean =>
   Context.get(context, Tracer.Tracer) !== Tracer.Tracer.defaultValue()
 
-/** Leaves out the span in which a layer is built: all later work of a node or a process would join that trace. */
+/**
+ * Removes the span in which a layer is built. Otherwise all later work of a node or a process would join that trace.
+ */
 export const withoutSpan = <R>(context: Context.Context<R>): Context.Context<R> =>
   Context.omit(Tracer.ParentSpan)(context as Context.Context<R | Tracer.ParentSpan>) as Context.Context<R>

@@ -1,6 +1,6 @@
 import { MutableRef, Ref } from "effect"
 
-/** An object rather than a callback, which would cost each process a closure. */
+/** Receives the writes to a `Ref`. The watcher is an object, because a callback would cost each process a closure. */
 interface RefWatcher {
   onWrite(ref: Ref.Ref<unknown>, value: unknown): void
 }
@@ -27,7 +27,7 @@ class WatchedCell {
 }
 Object.setPrototypeOf(WatchedCell.prototype, MutableRef.make(undefined))
 
-/** Makes a `Ref` leave each write to the watcher, unless it has a watcher already. */
+/** Redirects each write of a `Ref` to the watcher, unless the `Ref` already has a watcher. */
 export const watchRef = (ref: Ref.Ref<unknown>, watcher: RefWatcher): void => {
   if (!(ref.ref instanceof WatchedCell)) Object.assign(ref, { ref: new WatchedCell(ref, watcher) })
 }

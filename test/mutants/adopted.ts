@@ -10,7 +10,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-replaces-unasked",
     what: "after a split, the later adoption wins without replace",
     rule: "R7",
-    edits: edit("src/protocol/rules/decide.ts", "local.replaces === true", 'mine.mode === "adopted"'),
+    edits: edit("src/protocol/rules/decide.ts", "local.replaces === true", 'ownClaim.mode === "adopted"'),
     test: ["test/engine/registry/replacing.long.test.ts", "without replace"]
   },
   {
@@ -24,7 +24,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-earlier-survives",
     what: "after a split, the earlier of two adoptions may keep the name",
     rule: "R7",
-    edits: edit("src/protocol/rules/decide.ts", "mine.continuity > top.claim.continuity", "false"),
+    edits: edit("src/protocol/rules/decide.ts", "ownClaim.continuity > top.claim.continuity", "false"),
     test: ["test/engine/registry/replacing.long.test.ts", "both sides of a split"]
   },
   {
@@ -129,8 +129,8 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     rule: "R7",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      "meetsProcess(view, mine))",
-      `meetsProcess(view, mine) && self === "")`
+      "conflictsWithProcess(view, ownClaim))",
+      'conflictsWithProcess(view, ownClaim) && self === "")'
     ),
     test: ["test/protocol/claims.test.ts", "my adopted copy yields"]
   },

@@ -36,7 +36,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "answers-forgotten",
     what: "answers are forgotten at the deadline of their calls, whose late copies are executed again",
     rule: "H21",
-    edits: edit(calls, "isOver = deadlineMs + LATE_MS", "isOver = deadlineMs"),
+    edits: edit(calls, "isExpired = deadlineMs + LATE_MS", "isExpired = deadlineMs"),
     test: [
       "test/protocol/calls.test.ts",
       "[H21] remembers an answer until a minute after the call's deadline, because copies of the call may be that late"
@@ -111,7 +111,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "refusal-forgotten",
     what: "a late copy of a refused call is executed",
     rule: "H21",
-    edits: edit(calls, "    if (this.#isRefused(caller, seq)) return REFUSED\n", ""),
+    edits: edit(calls, "    if (this.#isRejected(caller, seq)) return REJECTED\n", ""),
     test: ["test/protocol/calls.test.ts", "[H21] answers a refused call with the same refusal whenever it comes again"]
   },
   {

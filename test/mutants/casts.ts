@@ -27,8 +27,8 @@ export const castMutants: ReadonlyArray<Mutant> = [
     rule: "H22",
     edits: edit(
       casts,
-      "    if (isPast(record, cast)) return undefined\n    if (record.early.length",
-      "    if (isPast(record, cast)) return item\n    if (record.early.length"
+      "    if (isOutdated(record, cast)) return undefined\n    if (record.early.length",
+      "    if (isOutdated(record, cast)) return item\n    if (record.early.length"
     ),
     test: [tests, "[H22] are handled once and in order if frames are repeated and overtaken"]
   },
@@ -81,7 +81,11 @@ export const castMutants: ReadonlyArray<Mutant> = [
     id: "waiting-casts-as-handled",
     what: "casts that wait in the mailbox count as handled when their process moves",
     rule: "H22",
-    edits: edit(casts, "if (at !== undefined && isPast(at", "if (at !== undefined && series < 0 && isPast(at"),
+    edits: edit(
+      casts,
+      "if (current !== undefined && isOutdated(current",
+      "if (current !== undefined && series < 0 && isOutdated(current"
+    ),
     test: [
       tests,
       "[H22] casts of three nodes are handled once and in order while the process moves back and forth"

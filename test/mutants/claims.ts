@@ -69,8 +69,8 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       ),
       ...edit(
         decide,
-        "view.tombed.length > 0 && includesAll(view.tombed, mine.registrations)",
-        "mine.epoch <= view.endedEpoch"
+        "view.tombed.length > 0 && includesAll(view.tombed, ownClaim.registrations)",
+        "ownClaim.epoch <= view.endedEpoch"
       )
     ],
     seeds: [28],
@@ -82,8 +82,8 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "R3",
     edits: edit(
       decide,
-      `mine.mode === "released") return { _tag: "Stop" }`,
-      `mine.mode === "released") return undefined`
+      'ownClaim.mode === "released") return { _tag: "Stop" }',
+      'ownClaim.mode === "released") return undefined'
     ),
     seeds: [15],
     test: ["test/protocol/claims.test.ts", "decide R3"]
@@ -117,8 +117,8 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "R4",
     edits: edit(
       decide,
-      "const epoch = view.highestEpoch + 1\n  const isLeftHere",
-      "const epoch = view.highestEpoch\n  const isLeftHere"
+      "const epoch = view.highestEpoch + 1\n  const isReleasedHere",
+      "const epoch = view.highestEpoch\n  const isReleasedHere"
     ),
     test: ["test/protocol/claims.test.ts", "decide R4"]
   },
@@ -157,7 +157,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "lift-dropped",
     what: "a claim doesn't raise its epoch above all ended ones",
     rule: "R5, H17",
-    edits: edit(decide, "if (tied || view.endedEpoch >= top.claim.epoch)", "if (tied)"),
+    edits: edit(decide, "if (hasTiedEpoch || view.endedEpoch >= top.claim.epoch)", "if (hasTiedEpoch)"),
     seeds: [66],
     test: ["test/protocol/claims.test.ts", "[H17]"]
   },
@@ -165,7 +165,11 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "tie-kept",
     what: "a claim keeps its epoch though a lost claim has the same",
     rule: "R5, H8",
-    edits: edit(decide, "if (tied || view.endedEpoch >= top.claim.epoch)", "if (view.endedEpoch >= top.claim.epoch)"),
+    edits: edit(
+      decide,
+      "if (hasTiedEpoch || view.endedEpoch >= top.claim.epoch)",
+      "if (view.endedEpoch >= top.claim.epoch)"
+    ),
     test: ["test/protocol/claims.test.ts", ""]
   },
   {
@@ -174,7 +178,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "R5, H16",
     edits: edit(
       decide,
-      "isMore ? registrationsOf([top, ...lost]) : top.claim.registrations",
+      "hasMoreRegistrations ? registrationsOf([top, ...deadClaims]) : top.claim.registrations",
       "top.claim.registrations"
     ),
     test: ["test/protocol/claims.test.ts", ""]

@@ -69,7 +69,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     id: "lower-epoch-goes-first",
     what: "a copy overtakes a higher epoch that is still writing",
     rule: "commits: 7",
-    edits: edit("src/protocol/rules/rows.ts", 'return "yield"', "return copy.resolution"),
+    edits: edit("src/protocol/rules/rows.ts", 'return "yield"', "return instance.resolution"),
     test: [rules, "The lower epoch yields"]
   }
 ]

@@ -17,14 +17,14 @@ export const keyMutants: ReadonlyArray<Mutant> = [
     id: "other-payload-answered",
     what: "a key with another payload gets the first answer, though the message demands the same",
     rule: "H21",
-    edits: edit(answers, "first !== fingerprint", "false"),
+    edits: edit(answers, "firstFingerprint !== fingerprint", "false"),
     test: [tests, "is refused with another, on any node, and keeps its answer"]
   },
   {
     id: "rollout-repeats-keys",
     what: "an answer without a caller is not found once the message names callers",
     rule: "H21",
-    edits: edit(answers, "?.get(id) : this.#answers.get(id)", "?.get(id) : undefined"),
+    edits: edit(answers, "?.get(id) : this.#responses.get(id)", "?.get(id) : undefined"),
     test: [tests, "is not executed twice while a rollout introduces that"]
   },
   {

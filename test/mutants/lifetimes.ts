@@ -18,7 +18,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "finalizer-gets-readers-services",
     what: "the finalizer of a stream runs with the services of the reader that leaves",
     rule: "own services",
-    edits: edit("src/util/ownServices.ts", "within(Scope.close(scope, exit))", "Scope.close(scope, exit)"),
+    edits: edit("src/util/ownServices.ts", "withServices(Scope.close(scope, exit))", "Scope.close(scope, exit)"),
     test: [ownServices, "its finalizer when the reader leaves"]
   },
   {

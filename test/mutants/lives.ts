@@ -192,7 +192,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "lives-meet",
     what: "the claim of a later life doesn't end that of an earlier one",
     rule: "lives: 4",
-    edits: edit("src/protocol/rules/claims.ts", "living.some((life) => outlives(life, claim))", "false"),
+    edits: edit("src/protocol/rules/claims.ts", "liveClaims.some((life) => outlives(life, claim))", "false"),
     test: [rules, "whose tombstone is lost"]
   },
   {

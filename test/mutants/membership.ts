@@ -140,8 +140,8 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "H30",
     edits: edit(
       "src/protocol/rules/stamp.ts",
-      "this.#last = Math.max(this.#last + 1, nowMs * COUNTER)",
-      "this.#last = nowMs * COUNTER"
+      "this.#last = Math.max(this.#last + 1, nowMs * STAMPS_PER_MS)",
+      "this.#last = nowMs * STAMPS_PER_MS"
     ),
     test: ["test/protocol/stamp.test.ts", "[H30]"]
   },

@@ -60,7 +60,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H7",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      `  if (isOver && !local.isGone(local.preparedFrom!)) return { _tag: "Close" }\n`,
+      '  if (isAborted && !local.isGone(local.preparedFrom!)) return { _tag: "Close" }\n',
       ""
     ),
     test: ["test/engine/handoff/offersTakenBack.test.ts", "placed by name"]
@@ -71,7 +71,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H7",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      "if (source.epoch > prepared.epoch || isGivenAway(source, local)) return true",
+      "if (source.epoch > prepared.epoch || isReleasedElsewhere(source, local)) return true",
       "if (source.epoch > prepared.epoch) return true"
     ),
     test: ["test/engine/handoff/offersTakenBack.test.ts", "with a quorum"]
@@ -89,8 +89,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, R8",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      `mode === "released" && (successor === undefined || isGone(successor) || (successor === self && mine === undefined))`,
-      `mode === "released" && (successor === undefined || isGone(successor) || mine === undefined || self !== successor)`
+      "(successor === self && ownClaim === undefined))",
+      "ownClaim === undefined || self !== successor)"
     ),
     test: ["test/protocol/claims.test.ts", "decide R8"]
   },
@@ -106,8 +106,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       ),
       ...edit(
         "src/protocol/rules/decide.ts",
-        `if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }`,
-        `if (top.claim.mode === "prepared" && !elsewhere) return undefined`
+        'if (top.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }',
+        'if (top.claim.mode === "prepared" && !servesElsewhere) return undefined'
       )
     ],
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H7]"]
@@ -118,8 +118,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H7",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      `if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }`,
-      `if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: mine.epoch }`
+      'if (top.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }',
+      'if (top.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: ownClaim.epoch }'
     ),
     test: ["test/protocol/claims.test.ts", ""]
   },
@@ -129,8 +129,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H7",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      `if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }`,
-      `if (top.claim.mode === "prepared" && !elsewhere) return undefined`
+      'if (top.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }',
+      'if (top.claim.mode === "prepared" && !servesElsewhere) return undefined'
     ),
     test: ["test/protocol/claims.test.ts", ""]
   },
@@ -240,7 +240,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R7, H18",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      `    if (top.claim.merged.includes(claimId(mine.epoch, self))) return { _tag: "Close" }\n`,
+      '    if (top.claim.merged.includes(claimId(ownClaim.epoch, self))) return { _tag: "Close" }\n',
       ""
     ),
     seeds: [1],
@@ -255,8 +255,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R7, H18",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      "if (top.claim.merged.includes(claimId(mine.epoch, self)))",
-      "if (serves(top) || top.claim.merged.includes(claimId(mine.epoch, self)))"
+      "if (top.claim.merged.includes(claimId(ownClaim.epoch, self)))",
+      "if (serves(top) || top.claim.merged.includes(claimId(ownClaim.epoch, self)))"
     ),
     test: [
       "test/engine/supervisor/split.test.ts",
@@ -501,7 +501,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "parked-claim-erased",
     what: "the claim of a parked state is erased for a target that has never served",
     rule: "R6, R8",
-    edits: edit("src/protocol/rules/decide.ts", "continuity !== mine.continuity", "true"),
+    edits: edit("src/protocol/rules/decide.ts", "continuity !== ownClaim.continuity", "true"),
     test: ["test/protocol/withdrawnCopies.test.ts", "has released its prepared claim"]
   },
   {

@@ -135,7 +135,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R2, H2, H4",
     edits: edit(
       "src/protocol/rules/transitions.ts",
-      "return { claim: undefined, tombstone: { registrations: endsOf(tombstone, event.registrations), epoch, reason } }",
+      "return { claim: undefined, tombstone: { registrations: addEnds(tombstone, event.registrations), epoch, reason } }",
       "return { claim: undefined, tombstone: epoch < 0 ? { registrations: [], epoch, reason } : tombstone }"
     ),
     seeds: [1],

@@ -22,7 +22,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     id: "gap-stored",
     what: "a delta that starts above the known version is stored, with a gap",
     rule: "R12, H11",
-    edits: edit(replica, `    if (delta.from > have) return "gap"\n`, ""),
+    edits: edit(replica, '    if (delta.from > localVersion) return "gap"\n', ""),
     seeds: [8],
     test: ["test/protocol/replica.test.ts", "[P62]"]
   },
@@ -33,8 +33,8 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     edits: [
       ...edit(
         deltas,
-        "let left = room\n  for (const item of section.since(from)) {",
-        "let left = room\n  for (const item of [...section.since(from)].reverse()) {"
+        "let left = maxBytes\n  for (const item of section.since(from)) {",
+        "let left = maxBytes\n  for (const item of [...section.since(from)].reverse()) {"
       ),
       ...edit(
         deltas,
@@ -51,7 +51,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R12",
     edits: edit(
       replica,
-      "for (const entry of delta.entries) if (entry[1] > have) ",
+      "for (const entry of delta.entries) if (entry[1] > localVersion) ",
       "for (const entry of delta.entries) "
     ),
     test: ["test/protocol/replica.test.ts", "overlaps"]
@@ -86,14 +86,14 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "tombstones of other nodes are not passed on",
     rule: "R12, H11",
     edits: inOthers(
-      "      if (writer.size - begin > room && (count > 0 || !isFirst)) {",
+      "      if (writer.size - startOffset > maxBytes && (count > 0 || !isFirst)) {",
       `        const { tombstone } = Object(typeof item === "number" ? undefined : item.value) as { tombstone?: unknown }
         if (!("isOwn" in section) && tombstone !== undefined) {
           writer.setBack(size)
           to = version
           continue
         }
-        if (writer.size - begin > room && (count > 0 || !isFirst)) {`
+        if (writer.size - startOffset > maxBytes && (count > 0 || !isFirst)) {`
     ),
     seeds: [3],
     test: ["test/protocol/replica.test.ts", "[H11]"]
@@ -103,14 +103,14 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "claims of other nodes are not passed on",
     rule: "R12, H11",
     edits: inOthers(
-      "      if (writer.size - begin > room && (count > 0 || !isFirst)) {",
+      "      if (writer.size - startOffset > maxBytes && (count > 0 || !isFirst)) {",
       `        const { claim } = Object(typeof item === "number" ? { claim: item } : item.value) as { claim?: unknown }
         if (!("isOwn" in section) && claim !== undefined) {
           writer.setBack(size)
           to = version
           continue
         }
-        if (writer.size - begin > room && (count > 0 || !isFirst)) {`
+        if (writer.size - startOffset > maxBytes && (count > 0 || !isFirst)) {`
     ),
     seeds: [1],
     test: ["test/protocol/replica.test.ts", "[H11]"]
@@ -182,7 +182,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R9",
     edits: edit(
       replica,
-      `if (delta.section === this.own || this.#buried.has(delta.section)) return "all"`,
+      'if (delta.section === this.own || this.#buriedVersions.has(delta.section)) return "all"',
       `if (delta.section === this.own) return "all"`
     ),
     test: ["test/protocol/garbage.test.ts", "[R9]"]
@@ -273,8 +273,8 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R8",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      "if (best.section !== self) return declined",
-      "if (best.section !== self) return undefined"
+      "if (survivor.section !== self) return decline",
+      "if (survivor.section !== self) return undefined"
     ),
     test: ["test/protocol/withdrawnCopies.test.ts", "says so, also while another copy waits for it"]
   },
@@ -379,7 +379,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R11, R12",
     edits: edit(
       "src/protocol/rules/replica.ts",
-      "delta.swept > Math.max(have, section.begunAt)",
+      "delta.swept > Math.max(localVersion, section.begunAt)",
       "delta.swept > Infinity"
     ),
     test: ["test/protocol/replica.test.ts", "[R11] a copy that nobody waited for"]

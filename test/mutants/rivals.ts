@@ -9,7 +9,7 @@ export const rivalMutants: ReadonlyArray<Mutant> = [
     id: "second-registration-written",
     what: "the later of two registrations replaces the record by its epoch",
     rule: "rule 5",
-    edits: edit("src/protocol/rules/durableNames.ts", "!isLater || isSecond", "!isLater"),
+    edits: edit("src/protocol/rules/durableNames.ts", "!isLater || losesToRival", "!isLater"),
     test: ["test/protocol/durableNames.test.ts", "the first of two registrations"]
   },
   {
@@ -30,7 +30,7 @@ export const rivalMutants: ReadonlyArray<Mutant> = [
     id: "fence-climbed-by-ones",
     what: "a copy needs days to get past a fence",
     rule: "rule 5",
-    edits: edit("src/protocol/rules/rows.ts", "version: guess,", "version: version + 1,"),
+    edits: edit("src/protocol/rules/rows.ts", "version: guessedVersion,", "version: version + 1,"),
     test: [secondCluster, "gets past the fence"]
   }
 ]

@@ -59,7 +59,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "drained-queue-sheds",
     what: "the time between two slow commits counts as the pace of the store",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "if (this.#behind > 0) return", "if (true) return"),
+    edits: edit("src/util/storeQueue.ts", "if (this.#requestsBehind > 0) return", "if (true) return"),
     test: ["test/engine/load/storeQueue.test.ts", "two slow commits"]
   },
   {
@@ -80,7 +80,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "overload-outlasts-recovery",
     what: "an overload goes on although the store keeps up with all calls",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "sentMs - this.overloadedMs > MEMORY_MS", "false"),
+    edits: edit("src/util/storeQueue.ts", "sentMs - this.overloadedMs > DECAY_MS", "false"),
     test: ["test/engine/load/storeQueue.test.ts", "a store that batches"]
   },
   {
@@ -94,7 +94,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "slow-wakes-prove-nothing",
     what: "wakes pile up while each single request is quick enough",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "coming > this.#peak &&", "false &&"),
+    edits: edit("src/util/storeQueue.ts", "upcomingRequests > this.#peakStarts &&", "false &&"),
     test: ["test/engine/load/storeQueue.test.ts", "wakes pile up"]
   },
   {
@@ -108,7 +108,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "refusals-go-on",
     what: "refusals that help nobody never end",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "isLate || this.#tookMs", "true || this.#tookMs"),
+    edits: edit("src/util/storeQueue.ts", "isLate || this.#meanResponseMs", "true || this.#meanResponseMs"),
     test: ["test/engine/load/storeQueue.test.ts", "stays slow"]
   },
   {

@@ -29,7 +29,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23",
     edits: edit(
       table,
-      '    if (held !== undefined && snapshot.epoch < held.promised) return "stale"\n',
+      '    if (entry !== undefined && snapshot.epoch < entry.promised) return "stale"\n',
       ""
     ),
     test: [
@@ -43,8 +43,8 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23, R7",
     edits: edit(
       table,
-      "    if (before === undefined || isNewer(one, before)) newest.set(one.holder, one)",
-      "    if (newest.size === 0 || (before !== undefined && isNewer(one, before))) newest.set(one.holder, one)"
+      "    if (before === undefined || isNewer(snapshot, before)) newest.set(snapshot.holder, snapshot)",
+      "    if (newest.size === 0 || (before !== undefined && isNewer(snapshot, before))) newest.set(snapshot.holder, snapshot)"
     ),
     test: ["test/protocol/snapshots.test.ts", "are the newest snapshots of holders whose state has gone into no other"]
   },
@@ -123,7 +123,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "nothing-found-is-all",
     what: "the lack of a state at one epoch counts for earlier epochs, too",
     rule: "H23, R7",
-    edits: edit("src/protocol/rules/snapshots.ts", "(gone.seq > 0 || seq === 0)", "gone.seq >= 0"),
+    edits: edit("src/protocol/rules/snapshots.ts", "(including.seq > 0 || seq === 0)", "including.seq >= 0"),
     test: ["test/protocol/snapshots.test.ts", "covers nothing of a holder without a snapshot, and says so"]
   },
   {
@@ -140,7 +140,11 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "outdated-copy-overwrites",
     what: "a copy whose epoch has risen overwrites the stored changes of another copy",
     rule: "H23",
-    edits: edit("src/protocol/rules/rows.ts", 'row.type === copy.type ? copy.resolution : "replace"', '"replace"'),
+    edits: edit(
+      "src/protocol/rules/rows.ts",
+      'row.type === instance.type ? instance.resolution : "replace"',
+      '"replace"'
+    ),
     test: [catchUp, "when restarts have raised its epoch"]
   },
   {

@@ -139,8 +139,8 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: edit(
       "src/protocol/rules/rows.ts",
-      'copy.registrations)) return "end"',
-      'copy.registrations)) return "replace"'
+      'instance.registrations)) return "end"',
+      'instance.registrations)) return "replace"'
     ),
     test: ["test/protocol/rows.test.ts", "nothing is lost or revived"]
   },

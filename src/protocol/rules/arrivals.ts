@@ -1,4 +1,7 @@
-/** Merges entries as they were sent. Names that nothing on this node depends on go to cold storage, without an object. */
+/**
+ * Merges entries in their encoded form. A name that nothing on this node depends on goes straight to cold storage, so
+ * no object is allocated for it.
+ */
 import { type ColdNames, PREFETCHED } from "../table/coldNames.ts"
 import { nameKey } from "../wire/entries.ts"
 import type { SectionId } from "./ids.ts"
@@ -10,7 +13,10 @@ import type { Section } from "../table/section.ts"
 export interface Arrivals {
   /** Whether something on this node depends on the name, so that `OnChange` has to report it. */
   readonly isNeeded: ((name: string) => boolean) | undefined
-  /** `false` if `isNeeded` certainly is, for a name in UTF-8; saves making a string of it. */
+  /**
+   * A quick pre-check on the UTF-8 bytes of a name. `false` means that `isNeeded` would return `false`, which saves
+   * decoding the name.
+   */
   readonly mayBeNeeded?: ((bytes: Uint8Array, from: number, to: number) => boolean) | undefined
   /** Called for each name that was stored. */
   readonly onStored: ((name: string, epoch: number) => void) | undefined
@@ -28,51 +34,56 @@ export interface MergeTarget {
   readonly change: (id: SectionId, section: Section, entry: DecodedEntry) => void
 }
 
-/** Merges the entries that a section lacks. Returns `false` if it has stopped after `most` that became objects. */
+/**
+ * Merges the entries that a section lacks. Returns `false` if it has stopped early, after decoding `maxChanges` entries
+ * into objects.
+ */
 export const mergePacked = (
   target: MergeTarget,
   id: SectionId,
   section: Section,
   entries: PackedEntries,
-  most: number
+  maxChanges: number
 ): boolean => {
   const { cold } = target
   const { bytes, count } = entries
   let sworm: string | undefined
   let arrivals: Arrivals | undefined
-  let stored = 0
-  let changed = 0
+  let storedCount = 0
+  let changeCount = 0
   let prefetchedTo = 0
   let index = 0
   while (index < count && entries.versionAt(index) <= section.version) index++
-  for (; index < count && changed < most; index++) {
+  for (; index < count && changeCount < maxChanges; index++) {
     if (arrivals !== undefined && index >= prefetchedTo) {
       prefetchedTo = Math.min(count, index + PREFETCHED)
       cold.prefetch(entries, index, prefetchedTo)
     }
     const claim = entries.claimAt(index)
     if (claim !== undefined && claim.shape.sworm !== sworm) {
-      if (stored > 0) arrivals?.count(stored)
-      stored = 0
+      if (storedCount > 0) arrivals?.count(storedCount)
+      storedCount = 0
       sworm = claim.shape.sworm
       arrivals = target.arrivals?.(id, sworm)
     }
-    const mayRest = claim !== undefined && arrivals !== undefined && !isNeeded(section, arrivals, bytes, claim)
-    const place = mayRest ? cold.take(id, entries, index, claim) : undefined
+    const mayGoCold = claim !== undefined && arrivals !== undefined && !isNeeded(section, arrivals, bytes, claim)
+    const place = mayGoCold ? cold.take(id, entries, index, claim) : undefined
     if (claim === undefined || place === undefined) {
-      changed++
+      changeCount++
       target.change(id, section, entries.entryAt(index))
       continue
     }
     section.stored(claim.version, place)
-    stored++
+    storedCount++
     arrivals?.onStored?.(nameText(bytes, claim.nameFrom, claim.nameTo), claim.epoch)
   }
-  if (stored > 0) arrivals?.count(stored)
+  if (storedCount > 0) arrivals?.count(storedCount)
   return index === count
 }
 
-/** Whether a claim has to be an object. */
+/**
+ * Whether a claim must be decoded into an object, because this node depends on its name or its key has a deletion mark.
+ */
 const isNeeded = (section: Section, arrivals: Arrivals, bytes: Uint8Array, claim: PlainClaim): boolean => {
   const { nameFrom, nameTo, shape } = claim
   const isUnneeded = arrivals.isNeeded === undefined || arrivals.mayBeNeeded?.(bytes, nameFrom, nameTo) === false

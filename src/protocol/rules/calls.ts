@@ -1,10 +1,11 @@
 /**
  * Deduplication of calls between nodes, so that each is executed at most once (H21).
  *
- * Each caller numbers its calls. The node that runs the process records the number and the response, so it answers a
- * repeated call from the table instead of executing it again. Each call also carries the caller's low watermark, the
- * lowest number that it still waits for; responses below it are dropped. While a slow call holds that back, calls also carry a
- * watermark for their name (`openCalls.ts`). When a process moves, its responses and those watermarks move with it.
+ * Each caller numbers its calls. The node that runs the process records the number and the response, so it responds to
+ * a retry from the table instead of executing the call again. Each call also carries the caller's low watermark, which
+ * is the lowest number that the caller still waits for. Responses below the watermark are dropped. While a slow call
+ * holds the watermark back, calls also carry a separate watermark for their name (`openCalls.ts`). When a process
+ * moves, its responses and those watermarks move with it.
  *
  * ```text
  *  caller                                       node of the process
@@ -20,14 +21,14 @@ import type { SectionId } from "./ids.ts"
 import { RefusedCalls } from "./refusedCalls.ts"
 import { isSettledBy, mergedOpenCalls, type OpenCalls } from "./openCalls.ts"
 
-/** Record of one call. */
+/** What the receiving node knows about one call. */
 export type CallRecord =
   | { readonly _tag: "Running"; readonly process: string; readonly deadlineMs: number }
   | { readonly _tag: "Answered"; readonly process: string; readonly deadlineMs: number; readonly reply: unknown }
-  /** The caller has its response, or gave up: this is a late copy. */
+  /** The caller has received the response or has stopped waiting, so this call is a late duplicate. */
   | { readonly _tag: "Settled" }
 
-/** A record that is changed in place, so that an answer allocates nothing. */
+/** A call record that is changed in place, so that recording a response allocates nothing. */
 interface StoredCall {
   _tag: "Running" | "Answered"
   readonly process: string
@@ -41,19 +42,23 @@ interface CallerRecord {
   floor: number
   /** The highest number among the calls that have left or reached this node together with their process. */
   lastMoved: number
-  /** Watermarks of single processes above `floor`. Their responses are dropped when they are next looked at. */
+  /**
+   * The watermarks of individual processes that are above `floor`. The responses that they settle are dropped lazily.
+   */
   readonly open: Map<string, { readonly calls: OpenCalls; readonly deadlineMs: number }>
-  /** Since when nothing but the watermark is known of the caller. */
+  /** The time since which this record has contained nothing but the caller's low watermark. */
   emptySinceMs: number | undefined
 }
 
 /**
- * A copy of a call may arrive this long after its deadline, if the network or the caller was stalled. Responses are kept
- * until then, or until the caller's watermark passes them, which is usually much earlier.
+ * A duplicate of a call may arrive this long after its deadline, if the network or the caller was stalled. A response
+ * is retained until then, or until the caller's watermark passes it, which usually happens much earlier.
  */
 const LATE_MS = 60_000
 
-/** Time after which the watermark of a silent caller is dropped: far longer than a copy of a call can be in flight. */
+/**
+ * The watermark of a silent caller is dropped after this time, which is far longer than a duplicate can be in flight.
+ */
 export const FORGET_CALLER_MS = 10 * 60_000
 
 /** The response to an executed call, which moves with its process. */
@@ -64,33 +69,37 @@ export interface MovedCall {
   readonly reply: unknown
 }
 
-/** The number under which the watermark of a process moves among its responses. Earlier releases skip it as settled. */
+/**
+ * The watermark of a process moves with its responses, as a pseudo-call with this number. Earlier releases skip that
+ * entry, because they consider it settled.
+ */
 const WATERMARK = 0
 
 const isSettled = ({ floor, open }: CallerRecord, process: string, seq: number): boolean =>
   seq < floor || (open.size > 0 && isSettledBy(open.get(process)?.calls ?? [], seq))
 
-/** The record of every refused call. */
-const REFUSED: CallRecord = {
+/** All rejected calls share this record. */
+const REJECTED: CallRecord = {
   _tag: "Answered",
   process: "",
   deadlineMs: 0,
   reply: refusal("it was overloaded")
 }
 
+/** The calls that this node has received from other nodes, with their responses. */
 export class CallTable {
   readonly #callers = new Map<SectionId, CallerRecord>()
-  readonly #refused = new RefusedCalls()
+  readonly #rejectedCalls = new RefusedCalls()
   /**
-   * The calls of each process, by caller, so that those of a moving process are found without a scan. Built for the
-   * first process that moves, and dropped afterwards: kept up to date for every call, it would cost more than the rest
-   * of the table.
+   * An index of the calls by process and caller, which finds the calls of a moving process without a scan. The index is
+   * built when a process moves and dropped when it is idle, because maintaining it for every call would cost more than
+   * the rest of the table.
    */
-  #processes: Map<string, Map<SectionId, Set<number>>> | undefined
+  #callsByProcess: Map<string, Map<SectionId, Set<number>>> | undefined
   /** Whether the index was used since the last `expire`. */
   #isIndexUsed = false
 
-  #caller(id: SectionId): CallerRecord {
+  #callerRecord(id: SectionId): CallerRecord {
     let caller = this.#callers.get(id)
     if (caller === undefined) {
       caller = { calls: new Map(), floor: 0, lastMoved: 0, open: new Map(), emptySinceMs: undefined }
@@ -99,9 +108,9 @@ export class CallTable {
     return caller
   }
 
-  /** Calls without a process (`""`) never move. */
-  #index(process: string, caller: SectionId, seq: number): void {
-    const processes = this.#processes
+  /** Adds a call to the index, if the index exists. Calls without a process (`""`) never move, so they are left out. */
+  #addToIndex(process: string, caller: SectionId, seq: number): void {
+    const processes = this.#callsByProcess
     if (processes === undefined || process === "") return
     let callers = processes.get(process)
     if (callers === undefined) processes.set(process, callers = new Map())
@@ -110,21 +119,21 @@ export class CallTable {
     else seqs.add(seq)
   }
 
-  #indexed(): Map<string, Map<SectionId, Set<number>>> {
+  #getOrBuildIndex(): Map<string, Map<SectionId, Set<number>>> {
     this.#isIndexUsed = true
-    if (this.#processes !== undefined) return this.#processes
-    const processes = this.#processes = new Map()
+    if (this.#callsByProcess !== undefined) return this.#callsByProcess
+    const processes = this.#callsByProcess = new Map()
     for (const [caller, { calls }] of this.#callers) {
-      for (const [seq, { process }] of calls) this.#index(process, caller, seq)
+      for (const [seq, { process }] of calls) this.#addToIndex(process, caller, seq)
     }
     return processes
   }
 
   #drop(record: CallerRecord, caller: SectionId, seq: number): void {
-    const process = this.#processes && record.calls.get(seq)?.process
+    const process = this.#callsByProcess && record.calls.get(seq)?.process
     record.calls.delete(seq)
     if (process === undefined) return
-    const processes = this.#processes!
+    const processes = this.#callsByProcess!
     const callers = processes.get(process)
     const seqs = callers?.get(caller)
     if (callers === undefined || seqs?.delete(seq) !== true || seqs.size > 0) return
@@ -134,44 +143,53 @@ export class CallTable {
 
   /** Returns what is known about a call, and records nothing. */
   find(caller: SectionId, seq: number): CallRecord | undefined {
-    return this.#callers.get(caller)?.calls.get(seq) ?? (this.#isRefused(caller, seq) ? REFUSED : undefined)
+    return this.#callers.get(caller)?.calls.get(seq) ?? (this.#isRejected(caller, seq) ? REJECTED : undefined)
   }
 
-  #isRefused(caller: SectionId, seq: number): boolean {
-    return !this.#refused.isEmpty && this.#refused.has(caller, seq)
+  #isRejected(caller: SectionId, seq: number): boolean {
+    return !this.#rejectedCalls.isEmpty && this.#rejectedCalls.has(caller, seq)
   }
 
-  /** Remembers an unknown call as refused, so that no later copy of it is executed. */
+  /** Records an unknown call as rejected, so that a late duplicate of the call is never executed. */
   refuse(caller: SectionId, seq: number): void {
-    this.#refused.add(caller, seq)
+    this.#rejectedCalls.add(caller, seq)
   }
 
   /** Records that a call leaves or reaches this node together with its process. */
   noteMoved(caller: SectionId, seq: number): void {
-    const record = this.#caller(caller)
+    const record = this.#callerRecord(caller)
     record.lastMoved = Math.max(record.lastMoved, seq)
   }
 
-  /** Whether another node may have had a copy of the call. To keep one number per caller, earlier calls count as moved, too. */
+  /**
+   * Whether another node may have received the call, too. Only one number is stored per caller, so all earlier calls
+   * count as moved as well.
+   */
   mayHaveMoved(caller: SectionId, seq: number): boolean {
     return seq <= (this.#callers.get(caller)?.lastMoved ?? 0)
   }
 
-  /** Receives a call. Returns what is known about it; an unknown call is recorded as running, and is to be executed. */
+  /**
+   * Returns the record of a call that has arrived before. For a new call, records it as running and returns
+   * `undefined`, which means that the call must be executed.
+   */
   receive(caller: SectionId, seq: number, process: string, deadlineMs: number): CallRecord | undefined {
-    const record = this.#caller(caller)
+    const record = this.#callerRecord(caller)
     const { calls } = record
     const known = calls.get(seq)
     if (known !== undefined) return known
     if (isSettled(record, process, seq)) return { _tag: "Settled" }
-    if (this.#isRefused(caller, seq)) return REFUSED
+    if (this.#isRejected(caller, seq)) return REJECTED
     record.emptySinceMs = undefined
     calls.set(seq, { _tag: "Running", process, deadlineMs, reply: undefined })
-    this.#index(process, caller, seq)
+    this.#addToIndex(process, caller, seq)
     return undefined
   }
 
-  /** Records the response for copies of the call. Below the watermark copies need no response, so the record is dropped. */
+  /**
+   * Records the response, for retries of the call. The caller doesn't retry a call below its watermark, so the record
+   * of such a call is dropped instead.
+   */
   answer(caller: SectionId, seq: number, reply: unknown): void {
     const record = this.#callers.get(caller)
     const call = record?.calls.get(seq)
@@ -188,10 +206,11 @@ export class CallTable {
   }
 
   /**
-   * Sets the low watermark of a caller, and drops its responses below. Numbers rise, so old calls come first in the map.
+   * Raises the low watermark of a caller, and drops the responses below it. Call numbers rise, so the oldest calls come
+   * first in the map.
    */
   settleBelow(caller: SectionId, floor: number): void {
-    const record = this.#caller(caller)
+    const record = this.#callerRecord(caller)
     if (floor > record.floor) {
       record.floor = floor
       record.emptySinceMs = undefined
@@ -202,9 +221,12 @@ export class CallTable {
     }
   }
 
-  /** Sets the watermark of a caller for one process. It is kept as long as a response with this deadline. */
+  /**
+   * Sets the watermark of a caller for one process. The watermark expires when a response with the given deadline
+   * would.
+   */
   settleExcept(caller: SectionId, process: string, calls: OpenCalls, deadlineMs: number): void {
-    const { open } = this.#caller(caller)
+    const { open } = this.#callerRecord(caller)
     const before = open.get(process) ?? { calls: [], deadlineMs }
     open.set(process, {
       calls: mergedOpenCalls(calls, before.calls),
@@ -221,15 +243,17 @@ export class CallTable {
     return this.#callers.get(caller)?.floor
   }
 
-  /** Drops responses that no copy of their call can ask for any more, and callers that have been silent for long. */
+  /**
+   * Drops the responses that no retry can request any more, and the records of callers that have been silent for long.
+   */
   expire(nowMs: number): void {
-    this.#refused.expire(nowMs)
-    if (!this.#isIndexUsed) this.#processes = undefined
+    this.#rejectedCalls.expire(nowMs)
+    if (!this.#isIndexUsed) this.#callsByProcess = undefined
     this.#isIndexUsed = false
     for (const [id, caller] of this.#callers) {
       for (const [seq, { _tag, deadlineMs, process }] of caller.calls) {
-        const isOver = deadlineMs + LATE_MS < nowMs || (_tag === "Answered" && isSettled(caller, process, seq))
-        if (isOver) this.#drop(caller, id, seq)
+        const isExpired = deadlineMs + LATE_MS < nowMs || (_tag === "Answered" && isSettled(caller, process, seq))
+        if (isExpired) this.#drop(caller, id, seq)
       }
       for (const [process, { calls, deadlineMs }] of caller.open) {
         if (deadlineMs + LATE_MS < nowMs || (calls.at(-1) ?? 0) <= caller.floor) caller.open.delete(process)
@@ -243,41 +267,41 @@ export class CallTable {
     return this.#callers.size > 0
   }
 
-  /** The responses that move with a process. */
+  /** Returns the responses and watermarks that must move with a process. */
   extract(process: string): Array<MovedCall> {
     if (this.#callers.size === 0) return []
-    const moved: Array<MovedCall> = []
-    for (const [caller, seqs] of this.#indexed().get(process) ?? []) {
-      const record = this.#caller(caller)
+    const movedCalls: Array<MovedCall> = []
+    for (const [caller, seqs] of this.#getOrBuildIndex().get(process) ?? []) {
+      const record = this.#callerRecord(caller)
       for (const seq of [...seqs].sort((a, b) => a - b)) {
         const call = record.calls.get(seq)
         if (call?._tag !== "Answered") continue
         if (isSettled(record, process, seq)) this.#drop(record, caller, seq)
-        else moved.push({ caller, seq, deadlineMs: call.deadlineMs, reply: call.reply })
+        else movedCalls.push({ caller, seq, deadlineMs: call.deadlineMs, reply: call.reply })
       }
     }
     for (const [caller, record] of this.#callers) {
       const open = record.open.get(process)
       if (open !== undefined) {
-        moved.push({ caller, seq: WATERMARK, deadlineMs: open.deadlineMs, reply: [SUCCESS, open.calls] })
+        movedCalls.push({ caller, seq: WATERMARK, deadlineMs: open.deadlineMs, reply: [SUCCESS, open.calls] })
       }
     }
-    return moved
+    return movedCalls
   }
 
   /** Merges the responses that have come with a process. */
-  absorb(process: string, moved: ReadonlyArray<MovedCall>): void {
-    const touched = new Set<CallerRecord>()
-    for (const { caller: id, deadlineMs, reply, seq } of moved) {
-      const caller = this.#caller(id)
+  absorb(process: string, movedCalls: ReadonlyArray<MovedCall>): void {
+    const changedCallers = new Set<CallerRecord>()
+    for (const { caller: id, deadlineMs, reply, seq } of movedCalls) {
+      const caller = this.#callerRecord(id)
       if (seq === WATERMARK) this.settleExcept(id, process, asArray(asArray(reply)[1]).map(asCount), deadlineMs)
       if (seq === WATERMARK || seq < caller.floor) continue
       this.#drop(caller, id, seq)
       caller.calls.set(seq, { _tag: "Answered", process, deadlineMs, reply })
-      this.#index(process, id, seq)
-      touched.add(caller)
+      this.#addToIndex(process, id, seq)
+      changedCallers.add(caller)
     }
-    for (const { calls } of touched) {
+    for (const { calls } of changedCallers) {
       const sorted = [...calls].sort(([a], [b]) => a - b)
       calls.clear()
       for (const [seq, call] of sorted) calls.set(seq, call)

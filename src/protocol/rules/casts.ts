@@ -1,50 +1,54 @@
 /**
  * In-order, at-most-once delivery of casts between nodes (H22): sequence numbers and a reorder buffer, as in TCP.
  *
- * The sender, one run of a node, numbers its casts to each name. The node that runs the process delivers them in that
- * order, each at most once. A cast that arrives early waits for the missing ones, for `GAP_MS` at most, since they may
- * be lost. When a process moves, the progress with each of its senders moves with it.
+ * The sender, which is one run of a node, numbers its casts to each name. The node that runs the process delivers them
+ * in that order, each at most once. A cast that arrives early waits at most `GAP_MS` for the missing casts, since they
+ * may be lost. When a process moves, the progress with each of its senders moves with it.
  */
 import type { SectionId } from "./ids.ts"
 import { OrderedMap } from "../table/orderedMap.ts"
 
 /** Sequence number of a cast from one sender to one name. */
 export interface CastNumber {
-  /** Number of the series: each cast of a later series follows all casts of earlier ones. */
+  /** The number of the series. Each cast of a later series follows all casts of earlier series. */
   readonly series: number
-  /** Counts from 1 within the series, without a gap. */
+  /** The position within the series. Positions count from 1, without gaps. */
   readonly number: number
   /**
-   * Number of the first cast to the process since its last start: a receiver that doesn't know the sender begins there.
+   * The number of the first cast since the process last started. A receiver without a record of the sender expects this
+   * number first.
    */
   readonly first: number
 }
 
-/** How far a process has come with the casts of one sender. */
+/** The last cast of one sender that a process has received. */
 export interface CastProgress {
   readonly sender: SectionId
   readonly series: number
   readonly last: number
 }
 
-/** Time that an early cast waits for the missing ones before it. */
+/** An early cast waits this long for the missing casts before it. */
 export const GAP_MS = 500
 
-/** Longest time that a cast is in flight. After that long without a cast a new series can't overtake the one before. */
-const UNDER_WAY_MS = 60_000
+/**
+ * The longest time for which a cast can be in flight. After this long without a cast, a new series can't overtake the
+ * previous series.
+ */
+const MAX_IN_FLIGHT_MS = 60_000
 
 /** After this long without a cast the series of a sender has ended, and its record is dropped. */
-const FORGET_SENDER_MS = 2 * UNDER_WAY_MS
+const FORGET_SENDER_MS = 2 * MAX_IN_FLIGHT_MS
 
-/** Limit of senders remembered per process: nodes, and their runs of the last minutes. */
+/** The most senders that a process remembers. Each node is a sender, and so is each of its runs of the last minutes. */
 const MAX_SENDERS = 10_000
 
-/** Limit of early casts buffered per process, which is the default capacity of a mailbox. */
-const MAX_EARLY = 1024
+/** The most early casts that are buffered for a process. The limit equals the default capacity of a mailbox. */
+const MAX_EARLY_CASTS = 1024
 
 /**
- * Limit of names with casts in flight from one node. Beyond it the oldest begins a new series, and may lose those
- * casts.
+ * The most names to which one node tracks casts. Beyond the limit, the oldest counter is evicted: its name begins a new
+ * series, and its casts in flight may be lost.
  */
 const MAX_COUNTERS = 100_000
 
@@ -54,7 +58,7 @@ interface Counter {
   readonly series: number
   last: number
   first: number
-  /** Continuity of the process that the last cast was sent to, as the sender knew it. */
+  /** The continuity (state lineage) of the receiving process, as the sender knew it when it sent the last cast. */
   continuity: number | undefined
   sentMs: number
 }
@@ -68,7 +72,7 @@ export class CastNumbers {
 
   /** Returns the number of the next cast to another node; `continuity` is that of the process there, if it is known. */
   next(sworm: string, name: string, nowMs: number, continuity?: number): CastNumber {
-    const counter = this.#active(sworm, name, nowMs) ?? this.#begin(sworm, name, nowMs)
+    const counter = this.#activeCounter(sworm, name, nowMs) ?? this.#beginSeries(sworm, name, nowMs)
     if (continuity !== undefined && continuity !== counter.continuity) {
       if (counter.continuity !== undefined) counter.first = counter.last + 1
       counter.continuity = continuity
@@ -80,22 +84,22 @@ export class CastNumbers {
 
   /** Returns the number of the next cast to a process of this node; `undefined` if no other cast to it is in flight. */
   nextHere(sworm: string, name: string, nowMs: number): CastNumber | undefined {
-    const counter = this.#active(sworm, name, nowMs)
+    const counter = this.#activeCounter(sworm, name, nowMs)
     return counter === undefined ? undefined : { series: counter.series, number: ++counter.last, first: counter.first }
   }
 
-  /** Frees the last number, since its cast was not sent. */
+  /** Releases the last number for reuse, because its cast was not sent. */
   takeBack(sworm: string, name: string): void {
     const counter = this.#counters.get(sworm)?.get(name)
     if (counter !== undefined) counter.last--
   }
 
-  #active(sworm: string, name: string, nowMs: number): Counter | undefined {
+  #activeCounter(sworm: string, name: string, nowMs: number): Counter | undefined {
     const counter = this.#counters.get(sworm)?.get(name)
-    return counter === undefined || nowMs - counter.sentMs >= UNDER_WAY_MS ? undefined : counter
+    return counter === undefined || nowMs - counter.sentMs >= MAX_IN_FLIGHT_MS ? undefined : counter
   }
 
-  #begin(sworm: string, name: string, nowMs: number): Counter {
+  #beginSeries(sworm: string, name: string, nowMs: number): Counter {
     let names = this.#counters.get(sworm)
     if (names === undefined) this.#counters.set(sworm, names = new OrderedMap())
     if (!names.has(name) && ++this.#size > MAX_COUNTERS) this.#evict()
@@ -113,11 +117,11 @@ export class CastNumbers {
     }
   }
 
-  /** Drops names without casts in flight. */
+  /** Drops the counters of names that have no casts in flight. */
   expire(nowMs: number): void {
     for (const [sworm, names] of this.#counters) {
       for (const [name, { sentMs }] of names) {
-        if (nowMs - sentMs < UNDER_WAY_MS) break
+        if (nowMs - sentMs < MAX_IN_FLIGHT_MS) break
         names.delete(name)
         this.#size--
       }
@@ -132,11 +136,14 @@ export class CastNumbers {
 
 // ---- the holder's side
 
-interface Early<A> {
+interface EarlyCast<A> {
   readonly series: number
   readonly number: number
   readonly item: A
-  /** Start of the wait; `-Infinity` if the cast has waited on another node, which has counted the missing ones. */
+  /**
+   * When the cast began to wait. The value is `-Infinity` if the cast has already waited on another node, which has
+   * counted the missing casts as lost.
+   */
   sinceMs: number
 }
 
@@ -144,8 +151,8 @@ interface SenderRecord<A> {
   series: number
   /** Number of the last cast that was delivered. */
   last: number
-  /** Casts that wait, sorted. Some may have been delivered in the meantime: `#next` drops them. */
-  readonly early: Array<Early<A>>
+  /** The waiting casts, sorted by number. `#takeReady` drops any that have been delivered in the meantime. */
+  readonly early: Array<EarlyCast<A>>
   usedMs: number
 }
 
@@ -155,71 +162,74 @@ export class CastLog<A> {
   #senders: Map<SectionId, SenderRecord<A>> | undefined
   /** Whether all casts delivered in the past are recorded here, so that an unknown sender begins with 1. */
   #isComplete = false
-  #early = 0
+  #earlyCount = 0
   #usedMs = 0
-  #lost = 0
+  #lostCount = 0
 
   /**
-   * Receives a cast. Returns the cast to deliver now, if there is one; `next` may then return more. The received cast
-   * may have to wait, or is dropped if it or a later one was delivered before.
+   * Receives a cast, and returns the cast to deliver now, if any. `next` may then return more casts. The received cast
+   * may have to wait, and is dropped if the same or a later cast was already delivered.
    */
   receive(sender: SectionId, cast: CastNumber, item: A, nowMs: number): A | undefined {
-    const record = this.#sender(sender, cast, nowMs)
-    if (isPast(record, cast)) return undefined
+    const record = this.#senderRecord(sender, cast, nowMs)
+    if (isOutdated(record, cast)) return undefined
     if (record.early.length === 0 && isExpected(record, cast)) return this.#deliver(record, cast, item)
     this.#bufferEarly(record, { series: cast.series, number: cast.number, item, sinceMs: nowMs })
-    return this.#next(record, nowMs)
+    return this.#takeReady(record, nowMs)
   }
 
   /**
-   * Receives a cast that was delivered on the process's previous node, where it has waited long enough for missing
-   * ones.
+   * Receives a cast that was delivered on the process's previous node. The cast has already waited there for missing
+   * casts, so it doesn't wait again.
    */
   adopt(sender: SectionId, cast: CastNumber, item: A, nowMs: number): A | undefined {
-    const record = this.#sender(sender, cast, nowMs)
-    if (isPast(record, cast)) return undefined
+    const record = this.#senderRecord(sender, cast, nowMs)
+    if (isOutdated(record, cast)) return undefined
     this.#bufferEarly(record, { series: cast.series, number: cast.number, item, sinceMs: -Infinity })
-    return this.#next(record, nowMs)
+    return this.#takeReady(record, nowMs)
   }
 
-  /** Returns the next cast, of one sender or of all, that need not wait any longer. Deliver it before the next call. */
+  /**
+   * Returns the next cast that is ready for delivery, from the given sender or from any sender. The caller must deliver
+   * that cast before it calls `next` again.
+   */
   next(nowMs: number, sender?: SectionId): A | undefined {
-    if (this.#early === 0) return undefined
+    if (this.#earlyCount === 0) return undefined
     if (sender !== undefined) {
       const record = this.#senders?.get(sender)
-      return record === undefined ? undefined : this.#next(record, nowMs)
+      return record === undefined ? undefined : this.#takeReady(record, nowMs)
     }
     for (const record of this.#senders?.values() ?? []) {
-      const item = record.early.length === 0 ? undefined : this.#next(record, nowMs)
+      const item = record.early.length === 0 ? undefined : this.#takeReady(record, nowMs)
       if (item !== undefined) return item
     }
     return undefined
   }
 
-  #next(record: SenderRecord<A>, nowMs: number): A | undefined {
+  #takeReady(record: SenderRecord<A>, nowMs: number): A | undefined {
     while (record.early.length > 0) {
       const head = record.early[0]!
-      if (!isPast(record, head) && !this.#isReady(record, head, nowMs)) return undefined
+      if (!isOutdated(record, head) && !this.#isReady(record, head, nowMs)) return undefined
       record.early.shift()
-      this.#early--
-      if (!isPast(record, head)) return this.#deliver(record, head, head.item, head.sinceMs !== -Infinity)
+      this.#earlyCount--
+      if (!isOutdated(record, head)) return this.#deliver(record, head, head.item, head.sinceMs !== -Infinity)
     }
     return undefined
   }
 
-  #isReady({ early, last, series }: SenderRecord<A>, head: Early<A>, nowMs: number): boolean {
+  #isReady({ early, last, series }: SenderRecord<A>, head: EarlyCast<A>, nowMs: number): boolean {
     return isExpected({ last, series }, head) || head.series < early[early.length - 1]!.series ||
-      this.#early > MAX_EARLY || dueMs(early) <= nowMs
+      this.#earlyCount > MAX_EARLY_CASTS || dueMs(early) <= nowMs
   }
 
-  #deliver(record: SenderRecord<A>, { number, series }: CastPosition, item: A, counts = true): A {
-    if (counts) this.#lost += number - 1 - (series === record.series ? record.last : 0)
+  #deliver(record: SenderRecord<A>, { number, series }: CastPosition, item: A, countsLosses = true): A {
+    if (countsLosses) this.#lostCount += number - 1 - (series === record.series ? record.last : 0)
     record.series = series
     record.last = number
     return item
   }
 
-  #sender(id: SectionId, { first, number, series }: CastNumber, nowMs: number): SenderRecord<A> {
+  #senderRecord(id: SectionId, { first, number, series }: CastNumber, nowMs: number): SenderRecord<A> {
     let record = this.#senders?.get(id)
     if (record === undefined) {
       if (this.size >= MAX_SENDERS) this.#evict()
@@ -232,13 +242,13 @@ export class CastLog<A> {
 
   #evict(): void {
     for (const [id, { early }] of this.#senders ?? []) {
-      this.#early -= early.length
+      this.#earlyCount -= early.length
       this.#senders!.delete(id)
       return
     }
   }
 
-  #bufferEarly({ early }: SenderRecord<A>, item: Early<A>): void {
+  #bufferEarly({ early }: SenderRecord<A>, item: EarlyCast<A>): void {
     let at = early.length
     while (at > 0 && compare(early[at - 1]!, item) > 0) at--
     const before = early[at - 1]
@@ -247,60 +257,66 @@ export class CastLog<A> {
       return
     }
     early.splice(at, 0, item)
-    this.#early++
+    this.#earlyCount++
   }
 
-  /** When the first waiting cast has waited long enough; `Infinity` if none waits. */
+  /** The time at which the first early cast stops waiting, or `Infinity` if no cast waits. */
   get dueMs(): number {
     let due = Infinity
-    if (this.#early === 0) return due
+    if (this.#earlyCount === 0) return due
     for (const { early } of this.#senders?.values() ?? []) due = Math.min(due, dueMs(early))
     return due
   }
 
-  /** Restarts the wait of all early casts: the missing ones may still arrive with a handoff. */
+  /** Restarts the wait of all early casts, because the missing casts may still arrive with a handoff. */
   hold(nowMs: number): void {
-    if (this.#early === 0) return
+    if (this.#earlyCount === 0) return
     for (const { early } of this.#senders?.values() ?? []) for (const item of early) item.sinceMs = nowMs
   }
 
   /** Removes and returns the waiting casts, in order, for the node that runs the process next. */
   takeEarly(): Array<A> {
-    const taken = [...this.#senders?.values() ?? []].flatMap(({ early }) => early.splice(0).map(({ item }) => item))
-    this.#early = 0
-    return taken
+    const casts = [...this.#senders?.values() ?? []].flatMap(({ early }) => early.splice(0).map(({ item }) => item))
+    this.#earlyCount = 0
+    return casts
   }
 
   get hasEarly(): boolean {
-    return this.#early > 0
+    return this.#earlyCount > 0
   }
 
-  /** Number of missing casts that were given up since the last `takeLost`. */
+  /** The number of missing casts that were counted as lost since the last `takeLost`. */
   get lost(): number {
-    return this.#lost
+    return this.#lostCount
   }
 
   takeLost(): number {
-    const lost = this.#lost
-    this.#lost = 0
+    const lost = this.#lostCount
+    this.#lostCount = 0
     return lost
   }
 
-  /** The progress of each sender; `waiting` are casts that were delivered to the mailbox, but not handled yet. */
+  /**
+   * Returns the progress of each sender. `waiting` lists the casts that are in the mailbox, but have not been handled
+   * yet.
+   */
   progress(waiting: Iterable<readonly [SectionId, CastNumber]>): Array<CastProgress> {
     if (this.size === 0) return []
-    const known = new Map<SectionId, CastProgress>()
-    for (const [sender, { last, series }] of this.#senders ?? []) known.set(sender, { sender, series, last })
+    const progressBySender = new Map<SectionId, CastProgress>()
+    for (const [sender, { last, series }] of this.#senders ?? []) progressBySender.set(sender, { sender, series, last })
     for (const [sender, { number, series }] of waiting) {
-      const at = known.get(sender)
-      // if a cast of an earlier series waits, none of this series was handled
-      if (at !== undefined && isPast(at, { series, number })) known.set(sender, { sender, series, last: number - 1 })
+      const current = progressBySender.get(sender)
+      // If a cast of an earlier series still waits, no cast of the later series has been handled.
+      if (current !== undefined && isOutdated(current, { series, number })) {
+        progressBySender.set(sender, { sender, series, last: number - 1 })
+      }
     }
-    return [...known.values()]
+    return [...progressBySender.values()]
   }
 
   /**
-   * Merges the progress that another node recorded. `isComplete`: the process comes from there, so nothing is missing.
+   * Merges the progress that another node has recorded. `isComplete` says that the process has moved here from that
+   * node, so no sender is missing.
    */
   absorb(progress: ReadonlyArray<CastProgress>, isComplete: boolean, nowMs: number): void {
     this.#isComplete ||= isComplete
@@ -333,14 +349,14 @@ type LastDelivered = Pick<CastProgress, "series" | "last">
 
 const compare = (a: CastPosition, b: CastPosition): number => a.series - b.series || a.number - b.number
 
-const isPast = ({ last, series }: LastDelivered, cast: CastPosition): boolean =>
+const isOutdated = ({ last, series }: LastDelivered, cast: CastPosition): boolean =>
   cast.series < series || (cast.series === series && cast.number <= last)
 
-/** A new series begins with 1, since the one before has ended. */
+/** Whether a cast is the next in order. A new series begins with 1, because the previous series has ended. */
 const isExpected = ({ last, series }: LastDelivered, cast: CastPosition): boolean =>
   cast.series >= series && cast.number === (cast.series === series ? last + 1 : 1)
 
-const dueMs = <A>(early: ReadonlyArray<Early<A>>): number => {
+const dueMs = <A>(early: ReadonlyArray<EarlyCast<A>>): number => {
   let since = Infinity
   for (const { sinceMs } of early) since = Math.min(since, sinceMs)
   return since + GAP_MS

@@ -1,8 +1,9 @@
 /**
- * The entries of a collection are items with the key `entry GENERATION KEY`. The head of a row has the generation of each of its
- * collections. Clearing one drops its generation, which takes constant time, and leaves its items to the sweeper.
+ * The entries of a collection are items with the key `entry GENERATION KEY`. The head of a row has the generation of
+ * each of its collections. Clearing a collection drops its generation, which takes constant time, and leaves its items
+ * to the sweeper.
  *
- * The writes of turns that are not committed form a list in the image, so undoing a turn undoes them.
+ * Uncommitted writes form a linked list in the process's image, so rolling back a turn also rolls back its writes.
  */
 
 export const MAX_KEY_BYTES = 512
@@ -23,7 +24,7 @@ export const NO_GENERATIONS: Generations = new Map()
 
 const DIGITS = 16
 
-/** Encodes a key so that the order of UTF-8 is that of the keys. */
+/** Encodes a key so that the UTF-8 order of encoded keys equals the order of the keys. */
 export const encodeKey = (key: EntryKey): string =>
   typeof key === "string"
     ? `t${key}`
@@ -34,17 +35,17 @@ export const decodeKey = (key: string): EntryKey =>
 
 export const entryPrefix = (generation: string): string => `entry ${generation} `
 
-/** The first text after all that begin with a prefix; `undefined` if there is none. */
+/** Returns the lowest string above all strings that begin with a prefix, or `undefined` if no such string exists. */
 export const endOfPrefix = (prefix: string): string | undefined => {
   const points = Array.from(prefix, (char) => char.codePointAt(0)!)
   const last = points.findLastIndex((point) => point < 0x10ffff)
-  // surrogates are no characters
+  // The increment skips the surrogate range, whose code points are not characters.
   return last < 0
     ? undefined
     : String.fromCodePoint(...points.slice(0, last), points[last] === 0xd7ff ? 0xe000 : points[last]! + 1)
 }
 
-/** The first text after this one. */
+/** Returns the lowest string that sorts after `key`. */
 export const justAfter = (key: string): string => `${key}\0`
 
 // ---- writes that are not committed
@@ -53,20 +54,29 @@ export interface PendingWrite {
   /** The key of the item; `undefined` if the write clears a collection. */
   readonly key: string | undefined
   readonly value: Uint8Array | undefined
-  /** As they are after this write. */
+  /** The generations of all collections after this write. */
   readonly generations: Generations
-  /** Totals of this write and all before it. */
+  /** The number of writes and their bytes, summed over this write and all earlier writes. */
   readonly count: number
   readonly bytes: number
-  /** `"committed"` once this write is, which frees the earlier ones. */
+  /**
+   * The previous write. Once this write is committed, the field is set to `"committed"`, so that earlier writes can be
+   * garbage-collected.
+   */
   before: PendingWrite | "committed" | undefined
-  /** A range that a read has found empty right after this write. Later reads skip it in the store, which still has its entries. */
+  /**
+   * A range that a read has found empty right after this write. Later reads skip it in the store, which still has its
+   * entries.
+   */
   emptied?: ItemRange
-  /** The whole range of that read, if the pending writes up to this one have touched only its `emptied` part. */
+  /**
+   * The whole range of the read that set `emptied`. It is set only if the pending writes up to this write have touched
+   * nothing in the range outside `emptied`.
+   */
   summarized?: ItemRange | undefined
 }
 
-/** The keys of items from `from` up to, but without, `to`. */
+/** A range of item keys, which includes `from` and excludes `to`. */
 export interface ItemRange {
   readonly from: string
   readonly to: string
@@ -89,7 +99,10 @@ export const withWrite = (
   before
 })
 
-/** The latest pending value of each selected item; `undefined` for one that is removed. Only writes after `since` count. */
+/**
+ * Returns the latest pending value of each selected item, which is `undefined` for a removed item. Only writes after
+ * `since` count.
+ */
 export const pendingItems = (
   last: PendingWrite | undefined,
   isSelected: (key: string) => boolean,
@@ -118,13 +131,16 @@ export const findEmptied = (
 
 const EXPIRING = "\n"
 
-/** The name of a collection of Sworm's own, whose entries are all written before this time. Release 0.1.3 drops it then. */
+/**
+ * Returns the name of an internal collection whose entries are all written before `wallMs`. Release 0.1.3 drops the
+ * collection at that time.
+ */
 export const expiringAt = (wallMs: number): string => `${EXPIRING}${wallMs}`
 
 export const isExpiring = (collection: string): boolean => collection.startsWith(EXPIRING)
 
-/** Drops the collections whose entries were all written before a time. Returns the same map if there is none. */
+/** Drops the collections whose entries were all written before a time. Returns the same map if nothing has expired. */
 export const withoutExpired = (generations: Generations, beforeMs: number): Generations => {
-  const left = [...generations].filter(([name]) => !isExpiring(name) || Number(name.slice(1)) > beforeMs)
-  return left.length === generations.size ? generations : new Map(left)
+  const remaining = [...generations].filter(([name]) => !isExpiring(name) || Number(name.slice(1)) > beforeMs)
+  return remaining.length === generations.size ? generations : new Map(remaining)
 }

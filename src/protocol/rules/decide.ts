@@ -1,7 +1,8 @@
 /**
  * Reconciliation of one name. `decide` compares what all sections say about the name with the process on this node, and
  * returns this node's next step (PROTOCOL R3 to R8). It runs whenever an entry or a member changes. All nodes order
- * claims alike, so they converge without a leader. Pure: `supervisor/reconciler.ts` carries the decisions out.
+ * claims alike, so they converge without a leader. This module is pure, and `supervisor/reconciler.ts` carries the
+ * decisions out.
  *
  * In the normal case a name has one claim, its node is alive and runs the process, and nothing is to be done.
  * Otherwise:
@@ -9,12 +10,12 @@
  * | what has happened                                    | decisions                                                           |
  * | ---------------------------------------------------- | ------------------------------------------------------------------- |
  * | another node has ended the registration              | `Stop`; `Reregister` if only a lease expired, and was renewed here  |
- * | the node with the first claim has died (failover)    | a surviving copy: `Renew`; else the home: `TakeOver`, or `Bury`     |
+ * | the node with the first claim has died (failover)    | a survivor: `Renew`; else the home: `TakeOver`, or `Bury`           |
  * | the source of a handoff has released the name        | the target: `GoLive`                                                |
  * | a handoff was aborted                                | the source: `Resume`; the target: `Close`                           |
- * | two copies live, as after a network partition        | the second in order: `Settle`, then `Close`                         |
+ * | two instances are live, as after a network partition | the second in order: `Settle`, then `Close`                         |
  * | an adopted name meets a process                      | the adopter: `Stop`                                                 |
- * | a name was released to a node that has no copy of it | that node: `Decline`                                                |
+ * | a name was released to a node without an instance    | that node: `Decline`                                                |
  * | another claim has replaced a released one            | `Erase`                                                             |
  */
 import { ADOPTION_ENDED, claimId, epochOfClaim, type SectionId, sectionOfClaim } from "./ids.ts"
@@ -34,27 +35,33 @@ export interface LocalState {
   readonly self: SectionId
   /** Whether the section's node is dead or has left, or has started again under a later boot. */
   readonly isGone: (section: SectionId) => boolean
-  /** Whether this node may start the process if no other does: it is synced, and placement selects it. */
+  /** Whether this node is synced and placement selects it, so that it may start the process if no other node does. */
   readonly isHome: () => boolean
   /** The state of the process on this node. */
   readonly running: "no" | "live" | "frozen" | "prepared"
-  /** For `prepared`: the section that the handoff comes from. */
+  /** For a prepared instance, the section of the handoff's source. */
   readonly preparedFrom: SectionId | undefined
-  /** For `prepared`: the epoch of the claim that was offered. */
+  /** For a prepared instance, the epoch of the claim that the source offered. */
   readonly preparedAbove?: number | undefined
-  /** Whether the process has a lease that has not expired here, and may outlive the expiry of another copy's. */
+  /**
+   * Whether the process's lease is still valid on this node, so that it may continue although another instance's lease
+   * has expired.
+   */
   readonly isRenewed?: () => boolean
   /** Whether the claim of this node is that of an `adopt` with `replace`. */
   readonly replaces?: boolean | undefined
 }
 
-/** The next step of this node for a name; `decide` returns `undefined` if there is none. */
+/** The next step of this node for a name. `decide` returns `undefined` if nothing is to be done. */
 export type Decision =
-  /** R3: another node has ended this registration. Stop the process at once, and write a tombstone. */
+  /** R3: another node has ended this registration. Stop the process immediately, and write a tombstone. */
   | { readonly _tag: "Stop" }
   /** R3: a caller has ended a registration with the same origin as these. Write a tombstone for them, too. */
   | { readonly _tag: "EndDescendants"; readonly registrations: ReadonlyArray<string> }
-  /** R3: the registration has lapsed for another copy. Keep this one, at this epoch, under a continuation of that registration. */
+  /**
+   * R3: the registration has lapsed for another instance. This instance continues at `epoch`, under a continuation of
+   * that registration.
+   */
   | { readonly _tag: "Reregister"; readonly epoch: number }
   /** R4, failover: no living node runs the process. Start it here from `from`, at this epoch at least. */
   | {
@@ -64,8 +71,8 @@ export type Decision =
     readonly from: Claim
   }
   /**
-   * R8: the name was released to this node, which has no copy and is not its home. Reject it, so that the home starts
-   * it.
+   * R8: the name was released to this node, which has no instance and is not the name's home. Reject the name, so that
+   * its home starts the process.
    */
   | {
     readonly _tag: "Decline"
@@ -75,27 +82,35 @@ export type Decision =
   }
   /** R4: an adopted process has died with its owner. Write a tombstone. */
   | { readonly _tag: "Bury"; readonly epoch: number; readonly registrations: ReadonlyArray<string> }
-  /** R4, R5: the live copy on this node stays, at this epoch, with these registrations. */
+  /** R4, R5: the live instance on this node stays, at this epoch, with these registrations. */
   | {
     readonly _tag: "Renew"
     readonly epoch: number
     readonly registrations: ReadonlyArray<string>
-    /** Whether another copy has answered calls that are missing in the state: it begins a new lineage. */
+    /** Whether another instance has handled calls that this state lacks. The state then begins a new lineage. */
     readonly isStale?: boolean
   }
-  /** R6: the source of a handoff is dead, or has released the name. The prepared copy on this node begins to serve. */
+  /**
+   * R6: the source of a handoff is dead, or has released the name. The prepared instance on this node begins to serve.
+   */
   | { readonly _tag: "GoLive" }
   /**
-   * R6: the process is frozen without a handoff, or an aborted handoff has left a prepared copy above it. Serve at this
-   * epoch.
+   * R6: the process is frozen without a handoff, or an aborted handoff has left a prepared claim with a higher epoch.
+   * Serve at this epoch.
    */
   | { readonly _tag: "Resume"; readonly epoch: number }
-  /** R7: another live copy precedes this one. Freeze, send it the state, and close once it has merged that. */
+  /**
+   * R7: another live instance precedes this instance. Freeze, send the state to the survivor, and close once the
+   * survivor has merged it.
+   */
   | { readonly _tag: "Settle"; readonly survivor: Held }
-  /** R7: the surviving copy has merged this claim. Close this copy, and keep its claim as released. */
+  /** R7: the surviving instance has merged this claim. Close this instance, and mark its claim as released. */
   | {
     readonly _tag: "Close"
-    /** R6: set if the claim of a prepared copy's source is unknown, and presumed to be erased. It may be on its way instead. */
+    /**
+     * R6: this flag is set if the claim of the handoff's source is unknown, and presumed to be erased. The claim may
+     * still be in flight instead.
+     */
     readonly isPresumed?: boolean
   }
   /** R8: `by` supersedes this claim, which no longer serves. Erase it once every node has `by`. */
@@ -103,36 +118,40 @@ export type Decision =
 
 const serves = ({ claim }: Held): boolean => claim.mode === "live" || claim.mode === "adopted"
 
+/** Returns this node's next step for a name. `own` is the name's entry in this node's section. */
 export const decide = (view: NameView, own: NameEntry | undefined, local: LocalState): Decision | undefined => {
   const { self, running } = local
-  const mine = own?.claim
+  const ownClaim = own?.claim
   const descendants = endedByOrigin(view)
   if (descendants.length > 0) return { _tag: "EndDescendants", registrations: descendants }
-  if (mine !== undefined && view.tombed.length > 0 && includesAll(view.tombed, mine.registrations)) {
-    return decideEnded(view, mine, local)
+  if (ownClaim !== undefined && view.tombed.length > 0 && includesAll(view.tombed, ownClaim.registrations)) {
+    return decideEnded(view, ownClaim, local)
   }
-  if (mine?.mode === "adopted" && meetsProcess(view, mine)) return { _tag: "Stop" }
+  if (ownClaim?.mode === "adopted" && conflictsWithProcess(view, ownClaim)) return { _tag: "Stop" }
   const top = view.claims[0]
   if (top === undefined) return undefined
-  // an aborted handoff, whose source is alive: it serves again, or has kept what it handed off elsewhere. Even if other
-  // nodes have died, none must wait for this copy
-  const isOver = running === "prepared" && mine !== undefined && isWithdrawn(view, local, mine)
-  if (isOver && !local.isGone(local.preparedFrom!)) return { _tag: "Close" }
+  // The handoff was aborted, and its source is alive: the source serves again, or has retained the state that it handed
+  // off elsewhere. No node must wait for this prepared instance, even if other nodes have died.
+  const isAborted = running === "prepared" && ownClaim !== undefined && isWithdrawn(view, local, ownClaim)
+  if (isAborted && !local.isGone(local.preparedFrom!)) return { _tag: "Close" }
   if (top.section === self) {
     return running === "no" ? decideIdle(view, top, local) : decideTop(view, top, local)
   }
-  const released = top.claim.mode === "released"
-  if (released ? isOrphan(top, local, mine) : local.isGone(top.section)) return decideGone(view, top, local)
-  return mine === undefined ? undefined : decideBelow(view, top, mine, local)
+  const isReleased = top.claim.mode === "released"
+  if (isReleased ? isOrphan(top, local, ownClaim) : local.isGone(top.section)) return decideGone(view, top, local)
+  return ownClaim === undefined ? undefined : decideBelow(view, top, ownClaim, local)
 }
 
-/** Tombstones cover the claim of this node. A running copy continues if they are only those of a failure or a lease elsewhere. */
-const decideEnded = (view: NameView, mine: Claim, local: LocalState): Decision | undefined => {
-  const isSpared = mine.registrations.some((id) => view.lapsed.includes(id)) &&
-    (isFailure(view, mine) || local.isRenewed?.() === true)
-  if (!isSpared || local.running === "no" || mine.mode === "released") return { _tag: "Stop" }
+/**
+ * Decides when tombstones cover the claim of this node. A running instance continues if they only record a failure or
+ * an expired lease on another node.
+ */
+const decideEnded = (view: NameView, ownClaim: Claim, local: LocalState): Decision | undefined => {
+  const mayContinue = ownClaim.registrations.some((id) => view.lapsed.includes(id)) &&
+    (isFailure(view, ownClaim) || local.isRenewed?.() === true)
+  if (!mayContinue || local.running === "no" || ownClaim.mode === "released") return { _tag: "Stop" }
   if (local.running === "prepared") {
-    // The running copy is in the middle of a move, and continues wherever that leaves it.
+    // The running instance is in the middle of a move, and continues on whichever node the move leaves it.
     const source = view.suspended?.find(({ section }) => section === local.preparedFrom)
     if (source?.claim.mode === "live" && !local.isGone(source.section)) return undefined
     if (source?.claim.successor !== local.self) return { _tag: "Stop" }
@@ -140,61 +159,71 @@ const decideEnded = (view: NameView, mine: Claim, local: LocalState): Decision |
   return { _tag: "Reregister", epoch: view.highestEpoch + 1 }
 }
 
-/** Whether a lapse is a failure. Only the latest tombstone has a reason, which may be that of a later adoption or lease of the name. */
-const isFailure = ({ endReason, tombed }: NameView, mine: Claim): boolean => {
+/**
+ * Whether a lapse was caused by a failure. Only the latest tombstone has a reason, and that reason may belong to a
+ * later adoption or lease of the name.
+ */
+const isFailure = ({ endReason, tombed }: NameView, ownClaim: Claim): boolean => {
   if (endReason === "GivenUp" || endReason === "Crashed") return true
-  const isOrdered = endReason === "Ended" || (endReason === "Unregistered" && !tombed.includes(ADOPTION_ENDED))
-  return !isOrdered && mine.extras?.leaseMs === undefined
+  const isRequestedEnd = endReason === "Ended" || (endReason === "Unregistered" && !tombed.includes(ADOPTION_ENDED))
+  return !isRequestedEnd && ownClaim.extras?.leaseMs === undefined
 }
 
-/** Whether a process has the name of an adopted claim, too. If they were merged, it would end with the adopter's scope. */
-const meetsProcess = ({ claims }: NameView, adopted: Claim): boolean =>
+/**
+ * Whether a supervised process has the same name as an adopted claim. The two must not be merged, or the process would
+ * end with the adopter's scope.
+ */
+const conflictsWithProcess = ({ claims }: NameView, adopted: Claim): boolean =>
   claims.some(({ claim }) => claim.mode !== "adopted" && !includesAll(adopted.registrations, claim.registrations))
 
 /**
- * Whether nobody resumes the process of a released claim: it names no successor, the successor is dead, or it is this
- * node, which has no copy. Otherwise the claim waits for that of its successor to arrive, also if its own node is dead.
+ * Whether no node will resume the process of a released claim: the claim names no successor, the successor is dead, or
+ * the successor is this node and has no instance. Otherwise the successor's claim is awaited, even if the releasing
+ * node is dead.
  */
 const isOrphan = (
   { claim: { mode, successor } }: Held,
   { isGone, self }: LocalState,
-  mine: Claim | undefined
+  ownClaim: Claim | undefined
 ): boolean =>
-  mode === "released" && (successor === undefined || isGone(successor) || (successor === self && mine === undefined))
+  mode === "released" &&
+  (successor === undefined || isGone(successor) || (successor === self && ownClaim === undefined))
 
 const sourceOf = ({ claims }: NameView, { preparedFrom }: LocalState): Claim | undefined =>
   claims.find(({ section }) => section === preparedFrom)?.claim
 
 /**
- * Whether a prepared copy is obsolete: its source has resumed, or has handed the process to another node since, or
- * another copy has resumed from the state that the source kept.
+ * Whether a prepared instance is obsolete, because its source has resumed or has handed the process to another node, or
+ * because another instance has resumed from the state that the source retained.
  */
 const isWithdrawn = (view: NameView, local: LocalState, prepared: Claim): boolean => {
   const { isGone, self } = local
   const source = sourceOf(view, local)
   if (source !== undefined && source.successor !== self && source.continuity <= prepared.continuity) {
-    if (source.epoch > prepared.epoch || isGivenAway(source, local)) return true
+    if (source.epoch > prepared.epoch || isReleasedElsewhere(source, local)) return true
   }
-  return view.claims.some((held) => serves(held) && !isGone(held.section) && hasTakenIn(held, local, prepared))
+  return view.claims.some((held) =>
+    serves(held) && !isGone(held.section) && includesPreparedState(held, local, prepared)
+  )
 }
 
 /**
- * Whether the source has released the process to another node since its offer. Its epoch then need not be above that of
- * the prepared copy: see `resume` in `handoff/source.ts`.
+ * Whether the source has released the process to another node since its offer. The source's epoch then need not be
+ * above the prepared instance's: see `resume` in `handoff/source.ts`.
  */
-const isGivenAway = ({ epoch, mode, successor }: Claim, { preparedAbove = Infinity }: LocalState): boolean =>
+const isReleasedElsewhere = ({ epoch, mode, successor }: Claim, { preparedAbove = Infinity }: LocalState): boolean =>
   mode === "released" && successor !== undefined && epoch >= preparedAbove
 
 /**
- * Whether a claim has resumed from the state that the source kept with this offer or a later one, which includes all
- * that was prepared here.
+ * Whether a claim has resumed from the state that the source retained with this offer or a later offer. That state
+ * includes everything that was prepared here.
  */
-const hasTakenIn = ({ claim }: Held, { preparedFrom }: LocalState, prepared: Claim): boolean =>
+const includesPreparedState = ({ claim }: Held, { preparedFrom }: LocalState, prepared: Claim): boolean =>
   claim.merged.some((id) => sectionOfClaim(id) === preparedFrom && epochOfClaim(id) >= prepared.epoch)
 
 /**
- * Whether the prepared copy on this node may serve: the source has released the name to it, or is dead. That the
- * source's claim is unknown proves neither.
+ * Whether the prepared instance on this node may serve, because the source has released the name to it or is dead. An
+ * unknown claim of the source proves neither.
  */
 const mayGoLive = (view: NameView, local: LocalState, prepared: Claim): boolean => {
   const { isGone, preparedFrom, self } = local
@@ -207,28 +236,29 @@ const mayGoLive = (view: NameView, local: LocalState, prepared: Claim): boolean 
     source.continuity > prepared.continuity
 }
 
-/** The node of the first claim is dead, or has released the name to nobody who resumes it. */
+/** Decides when the node of the first claim is dead, or has released the name without a successor that resumes it. */
 const decideGone = (view: NameView, top: Held, local: LocalState): Decision | undefined => {
   const { isGone, isHome, running, self } = local
   const registrations = registrationsOf(view.claims)
   const epoch = view.highestEpoch + 1
-  const isLeftHere = top.claim.mode === "released" && top.claim.successor === self
-  const declined = isLeftHere ? { _tag: "Decline", epoch, registrations, from: top.claim } as const : undefined
-  const best = view.claims.find((held) => serves(held) && !isGone(held.section))
-  if (best !== undefined) {
-    // the living node with a lower claim waits for this one
-    if (best.section !== self) return declined
+  const isReleasedHere = top.claim.mode === "released" && top.claim.successor === self
+  const decline = isReleasedHere ? { _tag: "Decline", epoch, registrations, from: top.claim } as const : undefined
+  const survivor = view.claims.find((held) => serves(held) && !isGone(held.section))
+  if (survivor !== undefined) {
+    // The surviving node has a lower claim, and waits until this node declines the name.
+    if (survivor.section !== self) return decline
     return running !== "no" ? { _tag: "Renew", epoch, registrations } : undefined
   }
   const prepared = view.claims.find((held) => held.claim.mode === "prepared" && !isGone(held.section))
   if (prepared !== undefined) {
     if (prepared.section !== self || running !== "prepared") return undefined
-    // the source withdrew the offer and has died since: this state is older than the lost one, but better than none
+    // The source withdrew the offer, and has died since. This state is older than the lost state, but better than no
+    // state.
     const isStale = isWithdrawn(view, local, prepared.claim)
     if (isStale && isGone(local.preparedFrom!)) return { _tag: "Renew", epoch, registrations, isStale }
     return mayGoLive(view, local, prepared.claim) ? { _tag: "Renew", epoch, registrations } : undefined
   }
-  if (!isHome()) return declined
+  if (!isHome()) return decline
   const from = view.claims.find(({ claim }) => claim.spec !== undefined)
   if (from === undefined || top.claim.mode === "adopted") {
     return { _tag: "Bury", epoch: view.highestEpoch, registrations }
@@ -236,28 +266,31 @@ const decideGone = (view: NameView, top: Held, local: LocalState): Decision | un
   return { _tag: "TakeOver", epoch, registrations, from: from.claim }
 }
 
-/** The first claim is that of this node, which has the process. */
+/** Decides when this node has the first claim and runs the process. */
 const decideTop = (view: NameView, top: Held, local: LocalState): Decision | undefined => {
   const { isGone, running, self } = local
   const epoch = view.highestEpoch + 1
   if (running === "prepared") return mayGoLive(view, local, top.claim) ? { _tag: "GoLive" } : undefined
   if (running === "frozen") return { _tag: "Resume", epoch }
-  const lost = view.claims.filter(({ section }) => section !== self && isGone(section))
-  // dead copies rarely add registrations; this runs for thousands of names when a node dies
-  const isMore = lost.some(({ claim }) => !includesAll(top.claim.registrations, claim.registrations))
-  const registrations = isMore ? registrationsOf([top, ...lost]) : top.claim.registrations
-  const tied = lost.some(({ claim }) => claim.epoch === top.claim.epoch)
-  if (tied || view.endedEpoch >= top.claim.epoch) return { _tag: "Renew", epoch, registrations }
+  const deadClaims = view.claims.filter(({ section }) => section !== self && isGone(section))
+  // This check runs for thousands of names when a node dies, and dead instances rarely add registrations, so the union
+  // is built only if needed.
+  const hasMoreRegistrations = deadClaims.some(({ claim }) =>
+    !includesAll(top.claim.registrations, claim.registrations)
+  )
+  const registrations = hasMoreRegistrations ? registrationsOf([top, ...deadClaims]) : top.claim.registrations
+  const hasTiedEpoch = deadClaims.some(({ claim }) => claim.epoch === top.claim.epoch)
+  if (hasTiedEpoch || view.endedEpoch >= top.claim.epoch) return { _tag: "Renew", epoch, registrations }
   if (registrations.length > top.claim.registrations.length) {
     return { _tag: "Renew", epoch: top.claim.epoch, registrations }
   }
   return undefined
 }
 
-/** The first claim is that of this node, but the process is not here. */
+/** Decides when this node has the first claim, but doesn't run the process. */
 const decideIdle = (view: NameView, top: Held, local: LocalState): Decision | undefined => {
   const { isGone, isHome, self } = local
-  // a node that wakes a name may have released it to itself
+  // A node that wakes a process may have released the name to itself.
   if (top.claim.mode === "released" && !isOrphan(top, local, undefined)) return undefined
   const other = view.claims.find((held) =>
     held.section !== self && !isGone(held.section) && held.claim.mode !== "released"
@@ -269,47 +302,52 @@ const decideIdle = (view: NameView, top: Held, local: LocalState): Decision | un
   return { _tag: "TakeOver", epoch: view.highestEpoch + 1, registrations, from: from.claim }
 }
 
-/** The claim of another living node precedes that of this one. */
-const decideBelow = (view: NameView, top: Held, mine: Claim, local: LocalState): Decision | undefined => {
+/** Decides when the claim of another living node precedes this node's claim. */
+const decideBelow = (view: NameView, top: Held, ownClaim: Claim, local: LocalState): Decision | undefined => {
   const { isGone, running, self } = local
   if (running === "live" || running === "frozen") {
-    // an aborted handoff has left a prepared copy: the process is still here, and takes an epoch above that
-    const elsewhere = view.claims.some((held) => held.section !== self && serves(held) && !isGone(held.section))
-    if (top.claim.mode === "prepared" && !elsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }
-    // the other nodes kept the name for this one, which had resumed it before it learnt that (R11)
+    // An aborted handoff has left a prepared claim behind. The process still runs here, and takes an epoch above that
+    // claim.
+    const servesElsewhere = view.claims.some((held) => held.section !== self && serves(held) && !isGone(held.section))
+    if (top.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }
+    // The other nodes have reserved the name for this node, which had resumed the process before it received that claim
+    // (R11).
     if (top.claim.mode === "released" && top.claim.successor === self) {
       return { _tag: "Renew", epoch: view.highestEpoch + 1, registrations: registrationsOf(view.claims) }
     }
-    if (top.claim.merged.includes(claimId(mine.epoch, self))) return { _tag: "Close" }
-    // an adoption with `replace` goes before an earlier one, whatever their epochs
-    if (local.replaces === true && top.claim.mode === "adopted" && mine.continuity > top.claim.continuity) {
-      return { _tag: "Renew", epoch: view.highestEpoch + 1, registrations: mine.registrations }
+    if (top.claim.merged.includes(claimId(ownClaim.epoch, self))) return { _tag: "Close" }
+    // An adoption with `replace` precedes an earlier adoption, whatever their epochs.
+    if (local.replaces === true && top.claim.mode === "adopted" && ownClaim.continuity > top.claim.continuity) {
+      return { _tag: "Renew", epoch: view.highestEpoch + 1, registrations: ownClaim.registrations }
     }
     return serves(top) ? { _tag: "Settle", survivor: top } : undefined
   }
-  const held = { section: self, claim: mine }
-  const isAbove = (other: Held): boolean => other.section !== self && !isGone(other.section) && supersedes(other, held)
+  const held = { section: self, claim: ownClaim }
+  const supersedesOwn = (other: Held): boolean =>
+    other.section !== self && !isGone(other.section) && supersedes(other, held)
   if (running === "prepared") {
-    // if the source is dead, this copy may have what is left of the state
-    if (isWithdrawn(view, local, mine)) return serves(top) ? { _tag: "Close" } : undefined
-    // with its source dead, this may be the only copy of the state: it takes part in conflict resolution like any other
-    if (mayGoLive(view, local, mine)) {
+    // If the source is dead, this instance may have all that is left of the state.
+    if (isWithdrawn(view, local, ownClaim)) return serves(top) ? { _tag: "Close" } : undefined
+    // If the source is dead, this instance may have the only state, so it takes part in conflict resolution like any
+    // other instance.
+    if (mayGoLive(view, local, ownClaim)) {
       if (serves(top)) return { _tag: "GoLive" }
       return { _tag: "Renew", epoch: view.highestEpoch + 1, registrations: registrationsOf(view.claims) }
     }
-    // the source may have released the name, and the update may be in flight: sooner or later the source releases it,
-    // takes a higher epoch, or dies
-    const by = view.claims.find((other) => serves(other) && isAbove(other))
+    // The source may have released the name, with the update still in flight. Waiting is safe, because the source
+    // eventually releases the name, takes a higher epoch, or dies.
+    const by = view.claims.find((other) => serves(other) && supersedesOwn(other))
     if (by === undefined || sourceOf(view, local) !== undefined) return undefined
-    return by.claim.continuity > mine.continuity ? { _tag: "GoLive" } : { _tag: "Close", isPresumed: true }
+    return by.claim.continuity > ownClaim.continuity ? { _tag: "GoLive" } : { _tag: "Close", isPresumed: true }
   }
-  // the successor may not know yet that it may serve
-  const successor = view.claims.find(({ section }) => section === mine.successor)
+  // The released claim must stay, because the successor may not have learned yet that it may serve.
+  const successor = view.claims.find(({ section }) => section === ownClaim.successor)
   if (successor?.claim.mode === "prepared" && !isGone(successor.section)) return undefined
-  // a prepared copy doesn't count: if its handoff is aborted, this claim is all that is left of the name
-  // Neither does a released claim of this lineage. Its copy may never have served, and then this claim leads to the state.
-  const counts = ({ continuity, mode }: Claim) =>
-    mode !== "prepared" && (mode !== "released" || continuity !== mine.continuity)
-  const by = view.claims.find((other) => counts(other.claim) && isAbove(other))
+  // A prepared claim doesn't supersede this claim: if its handoff is aborted, this claim is all that is left of the
+  // name. Nor does a released claim of the same lineage, whose instance may never have served. This claim then leads to
+  // the state.
+  const maySupersede = ({ continuity, mode }: Claim) =>
+    mode !== "prepared" && (mode !== "released" || continuity !== ownClaim.continuity)
+  const by = view.claims.find((other) => maySupersede(other.claim) && supersedesOwn(other))
   return by === undefined ? undefined : { _tag: "Erase", by }
 }

@@ -13,7 +13,7 @@ export interface Delta<Entries = ReadonlyArray<DecodedEntry>> {
   readonly section: SectionId
   readonly from: number
   readonly to: number
-  /** Every node has the marks of keys that were erased up to this version: they may be dropped. */
+  /** Every node has received the deletion marks up to this version, so those marks may be dropped. */
   readonly swept: number
   readonly entries: Entries
 }
@@ -23,21 +23,21 @@ export type AnyDelta = Delta<ReadonlyArray<DecodedEntry> | PackedEntries>
 export type VersionVector = ReadonlyMap<SectionId, number>
 
 /**
- * Reads the entries of a section after the version `from`, as many as fit into `room` bytes. The first entry of a frame is
- * read even if it is larger. `left` is the room that remains for other sections.
+ * Reads as many entries of a section after the version `from` as fit into `maxBytes`. The first entry of a frame is
+ * read even if it is larger. `left` is the number of bytes that remain for other sections.
  */
-export type Cut<Entries> = (section: Section, from: number, room: number, isFirst: boolean) => {
+export type Cut<Entries> = (section: Section, from: number, maxBytes: number, isFirst: boolean) => {
   readonly entries: Entries
   readonly to: number
   readonly left: number
 }
 
-/** Cuts entries as objects. */
-export const decodedCut = (cold: ColdNames): Cut<ReadonlyArray<DecodedEntry>> => (section, from, room, isFirst) => {
+/** Returns a `Cut` that decodes the entries into objects. */
+export const decodedCut = (cold: ColdNames): Cut<ReadonlyArray<DecodedEntry>> => (section, from, maxBytes, isFirst) => {
   const entries: Array<DecodedEntry> = []
-  let left = room
+  let left = maxBytes
   for (const item of section.since(from)) {
-    const entry = decoded(cold, item)
+    const entry = decodeItem(cold, item)
     const size = entry[0].length + 16 + weigh(entry[2])
     if (size > left && (entries.length > 0 || !isFirst)) return { entries, to: entries.at(-1)?.[1] ?? from, left: 0 }
     entries.push(entry)
@@ -46,34 +46,34 @@ export const decodedCut = (cold: ColdNames): Cut<ReadonlyArray<DecodedEntry>> =>
   return { entries, to: section.version, left }
 }
 
-const decoded = (cold: ColdNames, item: StoredEntry | number): DecodedEntry => {
+const decodeItem = (cold: ColdNames, item: StoredEntry | number): DecodedEntry => {
   if (typeof item !== "number") return [item.key, item.version, item.value]
   const { entry, name, sworm, version } = cold.read(item)
   return [nameKey(sworm, name), version, entry]
 }
 
-/** Cuts entries as bytes of the writer, without an object for names in cold storage. */
+/** Returns a `Cut` that encodes the entries into the writer, without allocating objects for names in cold storage. */
 export const packedCut =
-  (cold: ColdNames, writer: EntryWriter): Cut<PackedEntries> => (section, from, room, isFirst) => {
-    const begin = writer.size
+  (cold: ColdNames, writer: EntryWriter): Cut<PackedEntries> => (section, from, maxBytes, isFirst) => {
+    const startOffset = writer.size
     let count = 0
     let to = from
     for (const item of section.since(from)) {
       const { size } = writer
-      const version = write(cold, item, writer)
-      if (writer.size - begin > room && (count > 0 || !isFirst)) {
+      const version = writeItem(cold, item, writer)
+      if (writer.size - startOffset > maxBytes && (count > 0 || !isFirst)) {
         writer.setBack(size)
-        return { entries: new PackedEntries(writer.since(begin), count), to, left: 0 }
+        return { entries: new PackedEntries(writer.since(startOffset), count), to, left: 0 }
       }
       to = version
       count++
     }
-    const entries = new PackedEntries(writer.since(begin), count)
-    return { entries, to: section.version, left: room - (writer.size - begin) }
+    const entries = new PackedEntries(writer.since(startOffset), count)
+    return { entries, to: section.version, left: maxBytes - (writer.size - startOffset) }
   }
 
 /** Writes an entry, and returns its version. */
-const write = (cold: ColdNames, item: StoredEntry | number, writer: EntryWriter): number => {
+const writeItem = (cold: ColdNames, item: StoredEntry | number, writer: EntryWriter): number => {
   if (typeof item === "number") return cold.write(item, writer)
   if (item.sworm === undefined) writer.entry(item.name, item.version, item.value)
   else writer.name(item.sworm, item.name, item.version, item.value)
@@ -81,23 +81,24 @@ const write = (cold: ColdNames, item: StoredEntry | number, writer: EntryWriter)
 }
 
 /**
- * Returns what a peer with these versions lacks: about `maxBytes` of it, or one larger entry. A section may be cut off, but
- * nothing within it is skipped, so each delta is contiguous. Sections that the peer has dropped are left out.
+ * Returns what a peer with these versions lacks: about `maxBytes` of it, or one larger entry. A delta may end before
+ * its section does, but nothing within it is skipped, so each delta is contiguous. Sections that the peer has dropped
+ * are left out.
  */
 export const lacking = <Entries>(
   sections: Iterable<readonly [SectionId, Section]>,
-  have: VersionVector,
+  peerVersions: VersionVector,
   buried: VersionVector | undefined,
   maxBytes: number,
   cut: Cut<Entries>
 ): Array<Delta<Entries>> => {
   const deltas: Array<Delta<Entries>> = []
-  let room = maxBytes
+  let remainingBytes = maxBytes
   for (const [id, section] of sections) {
-    const from = have.get(id) ?? 0
-    if (section.version <= from || room <= 0 || (buried?.get(id) ?? -1) >= section.version) continue
-    const { entries, left, to } = cut(section, from, room, deltas.length === 0)
-    room = left
+    const from = peerVersions.get(id) ?? 0
+    if (section.version <= from || remainingBytes <= 0 || (buried?.get(id) ?? -1) >= section.version) continue
+    const { entries, left, to } = cut(section, from, remainingBytes, deltas.length === 0)
+    remainingBytes = left
     if (to > from) deltas.push({ section: id, from, to, swept: section.swept, entries })
   }
   return deltas

@@ -1,20 +1,23 @@
 /**
  * Garbage collection of tombstones and of dead nodes' sections (PROTOCOL R9 and R10), as far as one node's own replica
- * decides it. Pure; the caller checks what all other nodes have.
+ * decides it. This module is pure, and its caller checks what all other nodes have.
  */
 import { asEnded, includesAll, type NameEntry, type NameView, supersedes, type Tombstone, union } from "./claims.ts"
 import type { SectionId } from "./ids.ts"
 
 export interface DeadSections {
   readonly isGone: (section: SectionId) => boolean
-  /** Whether a peer has dropped at least what is stored here of the section: its tombstones are in living sections. */
+  /**
+   * Whether a peer has dropped at least as much of the section as is stored here, which proves that living sections
+   * have its tombstones.
+   */
   readonly isDischarged: (section: SectionId) => boolean
 }
 
 type Entries = Iterable<readonly [SectionId, NameEntry]>
 
 /** The union of the tombstones in living sections. */
-const livingTomb = (entries: Entries, { isGone }: DeadSections): Pick<Tombstone, "registrations" | "epoch"> => {
+const livingTombstones = (entries: Entries, { isGone }: DeadSections): Pick<Tombstone, "registrations" | "epoch"> => {
   let registrations: ReadonlyArray<string> = []
   let epoch = 0
   for (const [section, { tombstone }] of entries) {
@@ -25,12 +28,12 @@ const livingTomb = (entries: Entries, { isGone }: DeadSections): Pick<Tombstone,
   return { registrations, epoch }
 }
 
-/** The part of a dead node's entry that must be kept elsewhere before its section can be dropped. */
+/** The part of a dead node's entry that must be preserved elsewhere before its section can be dropped. */
 export type Leftover =
   | { readonly _tag: "Nothing" }
-  /** No tombstone covers its claim, and no living section supersedes it: failover comes first. */
+  /** No tombstone covers the entry's claim, and no living section supersedes it, so the failover must happen first. */
   | { readonly _tag: "Claim" }
-  /** No living section lists these ended registrations: the name's registrar copies them into its own. */
+  /** No living section lists these ended registrations, so the name's registrar must copy them into its own section. */
   | { readonly _tag: "Tombstone"; readonly tombstone: Tombstone }
 
 const NOTHING: Leftover = { _tag: "Nothing" }
@@ -39,22 +42,22 @@ const NOTHING: Leftover = { _tag: "Nothing" }
 export const leftover = (
   entries: Entries,
   view: NameView,
-  dead: SectionId,
+  deadSection: SectionId,
   { claim, tombstone }: NameEntry,
   deadSections: DeadSections
 ): Leftover => {
   const isCovered = claim !== undefined && includesAll(view.tombed, claim.registrations)
   if (claim !== undefined && !isCovered) {
-    const held = { section: dead, claim }
+    const held = { section: deadSection, claim }
     const isSuperseded = view.claims.some((other) =>
       other.claim.mode !== "prepared" && !deadSections.isGone(other.section) && supersedes(other, held)
     )
     if (!isSuperseded) return { _tag: "Claim" }
   }
-  if (deadSections.isDischarged(dead)) return NOTHING
+  if (deadSections.isDischarged(deadSection)) return NOTHING
   const registrations = union(tombstone?.registrations ?? [], isCovered ? asEnded(view, claim.registrations) : [])
   const epoch = Math.max(tombstone?.epoch ?? 0, isCovered ? claim.epoch : 0)
-  const living = livingTomb(entries, deadSections)
+  const living = livingTombstones(entries, deadSections)
   if (includesAll(living.registrations, registrations) && epoch <= living.epoch) return NOTHING
   return {
     _tag: "Tombstone",
@@ -62,7 +65,10 @@ export const leftover = (
   }
 }
 
-/** Whether this tombstone ends a claim outside of the given section, which would count again without it. */
+/**
+ * Whether a tombstone ends a claim outside the given section. Without the tombstone, that claim would become valid
+ * again.
+ */
 export const covers = (entries: Entries, view: NameView, tombstone: Tombstone, section?: SectionId): boolean => {
   for (const [other, { claim }] of entries) {
     if (other === section || claim === undefined) continue
@@ -72,8 +78,8 @@ export const covers = (entries: Entries, view: NameView, tombstone: Tombstone, s
 }
 
 /**
- * Whether a name is as its process has left it when it failed at this epoch: freed by the failure, or with a durable name still held.
- * Otherwise the record of that failure is outdated.
+ * Whether a name is unchanged since its process failed permanently at this epoch: the failure has freed the name, or a
+ * durable name is still held. Otherwise the record of that failure is outdated.
  */
 export const isStillFailed = ({ claims: [top], endedEpoch, endReason = "GivenUp" }: NameView, epoch: number): boolean =>
   top === undefined

@@ -1,6 +1,7 @@
 /**
  * The hash of names and nodes: MurmurHash3 (x86, 32 bit) over UTF-8, written here so that every runtime and every
- * version of it places a name alike. `HASH_ID` is exchanged in the handshake; nodes whose ids differ refuse each other.
+ * version of it places a name alike. `HASH_ID` is exchanged in the handshake; nodes with different values reject each
+ * other.
  *
  * Source: Austin Appleby, MurmurHash3, 2011 (public domain); scores after Thaler and Ravishankar, "Using name-based
  * mappings to increase hit rates", 1998 (rendezvous hashing).
@@ -35,23 +36,23 @@ export const mix32 = (value: number): number => {
   return (h ^ (h >>> 16)) >>> 0
 }
 
-/** Cache of the last text, since a registration hashes its name several times in a row. */
-const last = { text: "", hash: 0 }
+/** Caches the last hashed string, since a registration hashes its name several times in a row. */
+const lastHashed = { text: "", hash: 0 }
 
 /** MurmurHash3 of the UTF-8 bytes of `text`. A lone surrogate counts as U+FFFD. */
 export const hash32 = (text: string, seed = 0): number => {
   if (seed !== 0) return hashOf(text, seed)
-  if (last.text !== text) {
-    last.hash = hashOf(text, 0)
-    last.text = text
+  if (lastHashed.text !== text) {
+    lastHashed.hash = hashOf(text, 0)
+    lastHashed.text = text
   }
-  return last.hash
+  return lastHashed.hash
 }
 
 const hashOf = (text: string, seed: number): number => {
   let hash = seed | 0
-  const whole = text.length & ~3
-  for (let i = 0; i < whole; i += 4) {
+  const wholeBlocksLength = text.length & ~3
+  for (let i = 0; i < wholeBlocksLength; i += 4) {
     const a = text.charCodeAt(i)
     const b = text.charCodeAt(i + 1)
     const c = text.charCodeAt(i + 2)
@@ -59,18 +60,21 @@ const hashOf = (text: string, seed: number): number => {
     if ((a | b | c | d) >= 0x80) return hashOfBytes(text, seed)
     hash = mixBlock(hash, a | b << 8 | c << 16 | d << 24)
   }
-  if (whole === text.length) return mix32(hash ^ whole)
+  if (wholeBlocksLength === text.length) return mix32(hash ^ wholeBlocksLength)
   let block = 0
-  for (let i = whole; i < text.length; i++) {
+  for (let i = wholeBlocksLength; i < text.length; i++) {
     const code = text.charCodeAt(i)
     if (code >= 0x80) return hashOfBytes(text, seed)
-    block |= code << ((i - whole) * 8)
+    block |= code << ((i - wholeBlocksLength) * 8)
   }
   return mix32(hash ^ mixLast(block) ^ text.length)
 }
 
 const encoder = new TextEncoder()
-/** Takes the UTF-8 of short texts, at most three bytes for each unit: allocating takes longer than hashing. */
+/**
+ * A shared buffer for the UTF-8 of short strings, since allocating takes longer than hashing. A code unit takes at most
+ * three bytes.
+ */
 const scratch = new Uint8Array(3 * 1024)
 
 /** Hashes text with non-ASCII characters. `hashOf` gives the same result for ASCII, without encoding it. */
@@ -88,7 +92,7 @@ const hashOfBytes = (text: string, seed: number): number => {
   return mix32(hash ^ mixLast(block) ^ written)
 }
 
-/** A hash of 64 bits, as text. */
+/** Returns a 64-bit hash as a string. */
 export const hash64 = (text: string): string => [1, 2].map((seed) => hash32(text, seed).toString(36)).join("-")
 
 /**
@@ -98,8 +102,8 @@ export const hash64 = (text: string): string => [1, 2].map((seed) => hash32(text
 export const score = (nameHash: number, nodeHash: number): number => mix32(nameHash ^ Math.imul(nodeHash, 0x9e3779b1))
 
 /**
- * Rendezvous hashing: returns the member with the highest score for a key, of equal ones that with the lowest id;
- * `undefined` without members. When a member joins or leaves, only the keys that it gains or had move.
+ * Rendezvous hashing: returns the member with the highest score for a key, or `undefined` if there are no members. The
+ * lowest id breaks ties. When a member joins or leaves, only the keys that it gains or had move.
  */
 export const rendezvous = <M extends { readonly id: string; readonly hash: number }>(
   keyHash: number,
@@ -109,10 +113,10 @@ export const rendezvous = <M extends { readonly id: string; readonly hash: numbe
   let best: M | undefined
   let bestScore = -1
   for (const member of members) {
-    const s = score(keyHash, member.hash)
-    if (s > bestScore || (s === bestScore && best !== undefined && member.id < best.id)) {
+    const memberScore = score(keyHash, member.hash)
+    if (memberScore > bestScore || (memberScore === bestScore && best !== undefined && member.id < best.id)) {
       best = member
-      bestScore = s
+      bestScore = memberScore
     }
   }
   return best

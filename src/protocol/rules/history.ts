@@ -3,7 +3,7 @@ import type { Claim } from "./claims.ts"
 import { nodeOf, type SectionId } from "./ids.ts"
 import { stampMillis } from "./stamp.ts"
 
-/** The parts of a `Held` that tell one copy from another. */
+/** The parts of a `Held` that distinguish one instance from another. */
 export interface NotedHolder {
   readonly section: SectionId
   readonly claim: Pick<Claim, "epoch" | "continuity"> & Partial<Pick<Claim, "mode" | "merged">>
@@ -15,7 +15,7 @@ export interface HolderChange {
   readonly before: NotedHolder | undefined
   readonly after: NotedHolder | undefined
   readonly endReason: string | undefined
-  /** What had become of the node of `before`, if it was no member any more. */
+  /** What happened to the node of `before`, if that node was not a member any more. */
   readonly fate?: "died" | "left" | undefined
 }
 
@@ -23,13 +23,13 @@ export interface HolderChange {
 export interface Circumstances {
   /** Whether the process began with a snapshot. */
   readonly isRestored?: boolean | undefined
-  /** Whether it crashed under the epoch before. */
+  /** Whether the process crashed in the previous epoch. */
   readonly hasCrashed?: boolean | undefined
 }
 
 /** Something that happened to a process on its node, `count` times under one epoch. `atMs` is the last time. */
 export interface ProcessNote {
-  /** Rises with each note. */
+  /** The id increases with each note. */
   readonly id: number
   readonly epoch: number
   readonly atMs: number
@@ -38,8 +38,8 @@ export interface ProcessNote {
 }
 
 /**
- * Ranks reports of one change by how much their observer knows: the holder, a node that received the update at once, a node
- * that joined later.
+ * Ranks reports of one change by how much their observer knows: the holder, a node that received the update
+ * immediately, a node that joined later.
  */
 const RANK = { holder: 0, witness: 1, late: 2 } as const
 
@@ -59,11 +59,14 @@ export interface Happened {
   readonly what: string
 }
 
-/** Updates arrive within milliseconds. Later ones were received after a join or a network partition. */
+/**
+ * Updates normally arrive within milliseconds. An update that is later than this was received after a join or a network
+ * partition.
+ */
 const LATE_MS = 1000
 export const MAX_HAPPENED = 100
 
-const END_WORDS: Readonly<Record<string, string>> = {
+const END_DESCRIPTIONS: Readonly<Record<string, string>> = {
   Unregistered: "its name was freed by a request",
   Ended: "it stopped itself",
   Crashed: "it is temporary, and was not restarted",
@@ -72,25 +75,27 @@ const END_WORDS: Readonly<Record<string, string>> = {
   OwnerGone: "its node is gone"
 }
 
-const fateOf = ({ before, fate }: HolderChange): string => `its node "${nodeOf(before!.section)}" ${fate}`
+const describeFate = ({ before, fate }: HolderChange): string => `its node "${nodeOf(before!.section)}" ${fate}`
 
-const endOf = (change: HolderChange): string => {
+const describeEnd = (change: HolderChange): string => {
   const { before, endReason, fate } = change
   if (endReason === undefined) {
-    return fate === undefined ? `stopped running on "${nodeOf(before!.section)}"` : fateOf(change)
+    return fate === undefined ? `stopped running on "${nodeOf(before!.section)}"` : describeFate(change)
   }
-  return endReason in END_WORDS ? `ended: ${endReason} (${END_WORDS[endReason]})` : `ended: ${endReason}`
+  return endReason in END_DESCRIPTIONS ? `ended: ${endReason} (${END_DESCRIPTIONS[endReason]})` : `ended: ${endReason}`
 }
 
-/** Describes how one claim has replaced another. `known` is `undefined` unless the observer holds the new one. */
-const successionOf = (change: HolderChange, known: Circumstances | undefined): string => {
+/**
+ * Describes how one claim has replaced another. `circumstances` is `undefined` unless the observer holds the new claim.
+ */
+const describeSuccession = (change: HolderChange, circumstances: Circumstances | undefined): string => {
   const [before, after] = [change.before!, change.after!]
   const [from, to] = [`"${nodeOf(before.section)}"`, `"${nodeOf(after.section)}"`]
   const isUnbroken = before.claim.continuity === after.claim.continuity
   const isElsewhere = before.section !== after.section
   if (isElsewhere && (change.fate !== undefined || from === to)) {
-    const cause = from === to ? `its node ${from} was restarted` : fateOf(change)
-    if (known?.isRestored === true) return `${cause}; continued from its snapshot on ${to}`
+    const cause = from === to ? `its node ${from} was restarted` : describeFate(change)
+    if (circumstances?.isRestored === true) return `${cause}; continued from its snapshot on ${to}`
     if (after.claim.mode === "prepared") return `moved from ${from} to ${to}`
     return `${cause}; ${isUnbroken ? "continued" : "started again"} on ${to}`
   }
@@ -104,37 +109,51 @@ const successionOf = (change: HolderChange, known: Circumstances | undefined): s
   }
   const merged = after.claim.merged?.at(-1)
   if (merged !== undefined && merged !== before.claim.merged?.at(-1)) return `ran twice; the copies became one on ${to}`
-  return isUnbroken && known?.hasCrashed !== true ? `continued on ${to}` : `started again on ${to}`
+  return isUnbroken && circumstances?.hasCrashed !== true ? `continued on ${to}` : `started again on ${to}`
 }
 
-/** Describes a change for other nodes; `undefined` if there is nothing to say. `own`: the section of the observer. */
-export const accountOf = (change: HolderChange, own: SectionId, known: Circumstances = {}): Account | undefined => {
+/**
+ * Describes a change for other nodes, or returns `undefined` if there is nothing to report. `ownSection` is the
+ * observer's section.
+ */
+export const accountOf = (
+  change: HolderChange,
+  ownSection: SectionId,
+  circumstances: Circumstances = {}
+): Account | undefined => {
   const { after, atMs, before } = change
   const held = after ?? before
   if (held === undefined) return undefined
   const { claim: { continuity, epoch }, section } = held
-  const isOwn = section === own
+  const isOwn = section === ownSection
   const account = { epoch, section, isEnd: after === undefined, rank: isOwn ? RANK.holder : RANK.witness, atMs }
-  if (after === undefined) return { ...account, what: endOf(change) }
+  if (after === undefined) return { ...account, what: describeEnd(change) }
   const isStart = before?.claim.continuity !== continuity
-  // the holder stamps a start, so every node knows its time
+  // The continuity is the holder's timestamp of the start, so every node can tell when the process started.
   const startedMs = isStart && !isOwn ? stampMillis(continuity) : atMs
   if (before !== undefined) {
-    return { ...account, atMs: startedMs, what: successionOf(change, isOwn ? known : undefined) }
+    return { ...account, atMs: startedMs, what: describeSuccession(change, isOwn ? circumstances : undefined) }
   }
   const where = `"${nodeOf(section)}"`
-  // the process may have moved since
+  // This node has learned of the start late, so the process may have started elsewhere and moved since.
   if (atMs - startedMs > LATE_MS) {
     return { ...account, rank: RANK.late, atMs: startedMs, what: `started; later on ${where}` }
   }
-  const how = isOwn && known.isRestored === true ? ", from its snapshot" : ""
+  const how = isOwn && circumstances.isRestored === true ? ", from its snapshot" : ""
   return { ...account, atMs: startedMs, what: `started on ${where}${how}` }
 }
 
-/** Describes a note for other nodes. They keep one account for each epoch and section, so `at`, its position, goes into the section. */
-export const accountOfNote = ({ atMs, count, epoch, what }: ProcessNote, own: SectionId, at: number): Account => ({
+/**
+ * Describes a note for other nodes. Those nodes store one report per epoch and section, so the note's position `at` is
+ * appended to the section.
+ */
+export const accountOfNote = (
+  { atMs, count, epoch, what }: ProcessNote,
+  ownSection: SectionId,
+  at: number
+): Account => ({
   epoch,
-  section: `${own}#${at}`,
+  section: `${ownSection}#${at}`,
   isEnd: false,
   rank: RANK.holder,
   atMs,
@@ -148,18 +167,19 @@ const compare = (a: Account, b: Account): number =>
   a.epoch - b.epoch || Number(a.isEnd) - Number(b.isEnd) || a.atMs - b.atMs
 
 /**
- * Returns the latest changes, oldest first, each as reported by the node that knows most. `claim` is the present one.
+ * Returns the latest changes, oldest first, each as reported by the node that knows most. `claim` is the name's current
+ * claim.
  */
 export const historyOf = (accounts: Iterable<Account>, claim: Claim | undefined): ReadonlyArray<Happened> => {
   const best = new Map<string, Account>()
   for (const account of accounts) {
     const key = `${account.isEnd}/${account.epoch}/${account.section}`
-    const known = best.get(key)
-    if (known === undefined || isBetter(account, known)) best.set(key, account)
+    const bestSoFar = best.get(key)
+    if (bestSoFar === undefined || isBetter(account, bestSoFar)) best.set(key, account)
   }
   const history = [...best.values()].sort(compare).map(({ atMs, what }): Happened => ({ atMs, what }))
   const registeredMs = claim === undefined ? Infinity : stampMillis(claim.start)
-  // no node remembers the registration, but the claim has its time
+  // No node remembers the registration, but the claim records its time.
   if (registeredMs < (history[0]?.atMs ?? Infinity) - LATE_MS) {
     history.unshift({ atMs: registeredMs, what: "registered" })
   }

@@ -11,18 +11,18 @@ interface SectionParts {
 }
 
 /** Cache of parsed section ids: there are few, and each change of a name parses one. */
-const parts = new Map<SectionId, SectionParts>()
-const MAX_PARTS = 1024
+const parsedSections = new Map<SectionId, SectionParts>()
+const MAX_PARSED_SECTIONS = 1024
 
 const partsOf = (section: SectionId): SectionParts => {
-  const known = parts.get(section)
-  if (known !== undefined) return known
-  const cut = section.indexOf("/")
-  const made = { node: section.slice(cut + 1), boot: Number(section.slice(0, cut)) }
-  // bounded, since peers send the ids
-  if (parts.size >= MAX_PARTS) parts.clear()
-  parts.set(section, made)
-  return made
+  const cached = parsedSections.get(section)
+  if (cached !== undefined) return cached
+  const slashAt = section.indexOf("/")
+  const parsed = { node: section.slice(slashAt + 1), boot: Number(section.slice(0, slashAt)) }
+  // The cache is bounded, since peers choose the ids.
+  if (parsedSections.size >= MAX_PARSED_SECTIONS) parsedSections.clear()
+  parsedSections.set(section, parsed)
+  return parsed
 }
 
 export const nodeOf = (section: SectionId): string => partsOf(section).node
@@ -30,8 +30,8 @@ export const nodeOf = (section: SectionId): string => partsOf(section).node
 export const bootOf = (section: SectionId): number => partsOf(section).boot
 
 /**
- * A registration. The caller of `register` creates it; retries, failover, handoff and conflict resolution keep it
- * (H12).
+ * Identifies a registration. The caller of `register` creates the id, and retries, failovers, handoffs and conflict
+ * resolution preserve it (H12).
  */
 export type RegistrationId = string
 
@@ -40,31 +40,44 @@ export const registrationId = (seq: number, section: SectionId): RegistrationId 
 const LAPSED = "~"
 
 /**
- * Marks a registration in a tombstone as lapsed: one copy has failed, or its lease has expired. Another copy may continue.
+ * Marks a registration in a tombstone as lapsed, which means that one instance has failed or its lease has expired.
+ * Another instance may continue.
  */
 export const lapseOf = (id: RegistrationId): string => `${LAPSED}${id}`
 
-export const isLapse = (named: string): boolean => named.startsWith(LAPSED)
+export const isLapse = (listedId: string): boolean => listedId.startsWith(LAPSED)
 
-/** The registration that has lapsed. */
+/** Returns the registration that a lapse refers to. */
 export const lapsedIn = (lapse: string): RegistrationId => lapse.slice(LAPSED.length)
 
-/** Among the registrations of a request to end an adoption, this says that another adoption is about to take the name. */
+/**
+ * A marker among the registrations of a request to end an adoption. It means that another adoption is about to take the
+ * name.
+ */
 export const REPLACING = ">"
 
-/** Says the same in the tombstone with this epoch. Earlier releases take it for a registration of nobody. */
+/**
+ * Returns the form that `REPLACING` takes in the tombstone with this epoch. Earlier releases treat it as an unknown
+ * registration.
+ */
 export const replacementAt = (epoch: number): string => `${REPLACING}${epoch}`
 
-/** Says in a tombstone that its reason `Unregistered` is only the end of an adoption, which leaves earlier lapses as they are. */
+/**
+ * A marker in a tombstone. It means that the reason `Unregistered` refers only to the end of an adoption, so earlier
+ * lapses stay lapses.
+ */
 export const ADOPTION_ENDED = "="
 
 const CONTINUED = "^"
 
-/** The registration that a caller has made, and from which this one descends. */
+/** Returns the original registration, made by a caller, from which `id` descends. */
 export const originOf = (id: RegistrationId): RegistrationId =>
   id[0] === CONTINUED ? id.slice(id.indexOf(CONTINUED, 1) + 1) : id
 
-/** The registration of a copy that continues after a lapse. It names its origin, so that a late `unregister` still ends it. */
+/**
+ * Returns the registration of an instance that continues after a lapse. The id includes its origin, so that a late
+ * `unregister` still ends it.
+ */
 export const continuationOf = (id: RegistrationId, epoch: number): RegistrationId =>
   `${CONTINUED}${epoch}${CONTINUED}${originOf(id)}`
 

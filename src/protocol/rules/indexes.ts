@@ -1,6 +1,7 @@
 /**
- * The entries of an index are items without a value: `PREFIX FIELD… NAME`. Fields are encoded so that the order of UTF-8 is that of
- * the keys. The head of a row lists its entries, so each commit knows which ones to remove.
+ * The entries of an index are items without a value: `PREFIX FIELD… NAME`. Fields are encoded so that the UTF-8 order
+ * of the entries equals the order of the keys. The head of a row lists its entries, so each commit knows which entries
+ * to remove.
  *
  * A stored state for which the index has no valid key gets the entry `PREFIX~ NAME`, which fails all queries.
  */
@@ -9,8 +10,8 @@ import { MAX_KEY_BYTES } from "./collections.ts"
 /** One field of an index's key. */
 export type IndexField = string | number | boolean
 
-/** Sorts after the tag of every field, and after the space before a name. */
-const LAST = "~"
+/** This character sorts after the tag of every field, and after the space before a name. */
+const HIGHEST_CHAR = "~"
 
 /** The beginning of the prefixes of all indexes of a sworm. */
 export const indexesPrefix = (sworm: string): string => `index [${JSON.stringify(sworm)},`
@@ -23,7 +24,10 @@ export const indexPrefix = (sworm: string, type: string, index: string): string 
 const SIGN = 1n << 63n
 const bits = new DataView(new ArrayBuffer(8))
 
-/** The bits of a double sort as its value once the sign is flipped, and for a negative one all others, too. */
+/**
+ * Encodes a number so that the strings sort by value. That takes flipping the sign bit of a positive double, and all
+ * bits of a negative double.
+ */
 const encodeNumber = (value: number): string => {
   bits.setFloat64(0, value + 0)
   const raw = bits.getBigUint64(0)
@@ -36,7 +40,7 @@ const decodeNumber = (digits: string): number => {
   return bits.getFloat64(0)
 }
 
-/** Each field has a tag, and ends with U+0000, which texts escape. */
+/** Encodes a field with a tag for its type and a terminating U+0000, which is escaped inside strings. */
 const encodeField = (field: IndexField): string => {
   if (typeof field === "boolean") return `b${field}\0`
   if (typeof field === "number") return `n${encodeNumber(field)}\0`
@@ -54,7 +58,10 @@ const encodeFields = (key: ReadonlyArray<IndexField>): string => key.map(encodeF
 const isField = (u: unknown): u is IndexField =>
   typeof u === "string" ? u.isWellFormed() : typeof u === "boolean" || (typeof u === "number" && !Number.isNaN(u))
 
-/** Returns `undefined` for a valid key. The reason quotes no field, which may be private. */
+/**
+ * Returns why a key is invalid, or `undefined` if it is valid. The reason never quotes a field, since fields may be
+ * private.
+ */
 export const whyNoKey = (key: unknown): string | undefined => {
   if (!Array.isArray(key)) return "the key is not an array"
   const at = key.findIndex((field) => !isField(field))
@@ -66,7 +73,7 @@ export const whyNoKey = (key: unknown): string | undefined => {
 // ---- entries
 
 export const encodeIndexEntry = (prefix: string, key: ReadonlyArray<IndexField> | "invalid", name: string): string =>
-  `${prefix}${key === "invalid" ? `${LAST}\0` : encodeFields(key)} ${name}`
+  `${prefix}${key === "invalid" ? `${HIGHEST_CHAR}\0` : encodeFields(key)} ${name}`
 
 /** A name with its key in an index. */
 export interface IndexEntry<Key = ReadonlyArray<IndexField>> {
@@ -80,18 +87,24 @@ export const decodeIndexEntry = (prefix: string, entry: string): IndexEntry => {
   return { name: parts.join("\0").slice(1), key: fields.map(decodeField) }
 }
 
-/** The lowest of the entries of states without a valid key. */
-export const invalidFrom = (prefix: string): string => prefix + LAST
+/** Returns the lower bound of the entries that belong to states without a valid key. */
+export const invalidFrom = (prefix: string): string => prefix + HIGHEST_CHAR
 
-/** The entries with these leading fields, whose next field is between the bounds, and of their type. */
+/**
+ * Returns the range of entries that begin with the fields `equal`, and whose next field lies between the bounds and has
+ * the same type as the bounds.
+ */
 export const indexRange = (
   prefix: string,
   equal: ReadonlyArray<IndexField>,
   after: IndexField | undefined,
   before: IndexField | undefined
 ): { readonly from: string; readonly to: string } => {
-  const common = prefix + encodeFields(equal)
+  const commonPrefix = prefix + encodeFields(equal)
   const [low, high] = [after, before].map((bound) => bound === undefined ? undefined : encodeField(bound))
-  const nextTag = low === undefined ? LAST : String.fromCharCode(low.charCodeAt(0) + 1)
-  return { from: common + (low === undefined ? high?.[0] ?? "" : low + LAST), to: common + (high ?? nextTag) }
+  const nextTag = low === undefined ? HIGHEST_CHAR : String.fromCharCode(low.charCodeAt(0) + 1)
+  return {
+    from: commonPrefix + (low === undefined ? high?.[0] ?? "" : low + HIGHEST_CHAR),
+    to: commonPrefix + (high ?? nextTag)
+  }
 }

@@ -1,36 +1,44 @@
 /**
- * The answers that a process remembers for messages with a key: a call that is repeated with the same key gets the answer
- * of the first one, and is not executed again.
+ * The responses that a process remembers for messages with an idempotency key. A retry with the same key gets the
+ * response of the first call, and is not executed again.
  *
- * Each snapshot has all answers, and differs from the last one by those that are new. So answers are encoded once, newest
- * first: what a call adds is next to the state, and the rest is the same as before, from the end (`patches.ts`). Older
- * answers are joined to blocks, which never change: replicas and stores have them already.
+ * Each snapshot contains all responses, and differs from the previous snapshot only by the new responses. So each
+ * response is encoded once, and the newest comes first: a call adds its bytes next to the state, and the end of the
+ * snapshot stays the same (`patches.ts`). Older responses are joined into immutable blocks, which replicas and stores
+ * already have.
  *
  * ```text
- *   answer:      [id, sinceMs, kind, value]
- *   its origin:  ["", sinceMs, hash of id, [caller, fingerprint]]     follows the answer, if its message asks for either
+ *   response:    [id, sinceMs, kind, value]
+ *   its origin:  ["", sinceMs, hash of id, [caller, fingerprint]]     follows the response, if the message uses either
  * ```
  *
- * The origin is an entry of its own, since version 0.1.0 demands four fields. It finds the answer by its id, and passes the
- * origin on as an answer that nobody asks for. When it merges two copies it keeps one origin only, perhaps behind another answer.
+ * The origin is a separate entry, since version 0.1.0 requires exactly four fields. That version finds a response by
+ * its id, and passes the origin on as a response that nobody requests. When that version merges two instances, only one
+ * origin survives, possibly behind a different response.
  */
 import { msgpack } from "../wire/codec.ts"
 import { hash32 } from "./hash.ts"
 import { asArray, asCount, asText, optional } from "../wire/reading.ts"
 import { joined } from "../wire/joined.ts"
 
-/** How long an answer is remembered, unless its process type chooses another time. */
+/** How long a response is remembered, unless its process type chooses another time. */
 export const REMEMBER_MS = 10 * 60_000
-/** Limit of one process. Beyond it the process refuses messages with new keys, until the oldest answers expire. */
+/**
+ * The most responses that a process remembers. At the limit, the process rejects messages with new keys until the
+ * oldest responses expire.
+ */
 export const MAX_ANSWERS = 10_000
 
-/** Blocks have this size at least, and this share of those before. */
+/** A new block has at least `MIN_BLOCK_BYTES`, and at least `BLOCK_SHARE` of the total size of the earlier blocks. */
 const MIN_BLOCK_BYTES = 8 * 1024
 const BLOCK_SHARE = 1 / 32
-/** Expired blocks are dropped when they are this share of all, since the next snapshot is sent whole then. */
+/**
+ * Expired blocks are dropped only once they make up this fraction of all blocks, because the next snapshot must then be
+ * sent whole.
+ */
 const DROPPED_SHARE = 1 / 4
 
-/** The times of one moment: by the steady clock, and in ms since 1970. */
+/** One moment on both clocks: the monotonic clock, and the wall clock in ms since 1970. */
 export interface Moment {
   readonly nowMs: number
   readonly wallMs: number
@@ -41,51 +49,54 @@ export const momentOf = (clocks: { nowMs(): number; wallMs(): number }): Moment 
   wallMs: clocks.wallMs()
 })
 
-/** An answer as frames carry it. */
+/** A response in the form in which frames carry it. */
 export type PlainAnswer = readonly [kind: number, value: unknown]
 
-/** Who has sent a message, and with which payload. Each part is known only if the message asks for it. */
+/**
+ * The caller of a message, and the fingerprint of its payload. Each field is set only if the message's declaration uses
+ * it.
+ */
 export interface Origin {
   readonly caller?: string | undefined
   readonly fingerprint?: string | undefined
 }
 
-/** The id of an origin's entry. That of an answer has a line break in it. */
+/** The id of an origin's entry. It can't collide with the id of a response, which always contains a line break. */
 const ORIGIN_ID = ""
 
-/** Identifies a key of one caller; without a caller, a key that all share. */
+/** Returns the id of a key within the scope of one caller. Without a caller, all callers share the key. */
 export const scopedId = (id: string, caller: string | undefined): string =>
   caller === undefined ? id : `\n${caller.length}\n${caller}${id}`
 
-interface Remembered {
+interface RememberedResponse {
   readonly id: string
   readonly origin: Origin | undefined
-  /** By the steady clock of this node. */
+  /** When the response expires, by the monotonic clock of this node. */
   readonly untilMs: number
-  /** The entries of the answer and of its origin. */
+  /** The encoded entries of the response and of its origin. */
   readonly encoded: Uint8Array
 }
 
-const scopedIdOf = ({ id, origin }: Remembered): string => scopedId(id, origin?.caller)
+const scopedIdOf = ({ id, origin }: RememberedResponse): string => scopedId(id, origin?.caller)
 
-const answerIn = ({ encoded }: Remembered): PlainAnswer => {
+const responseIn = ({ encoded }: RememberedResponse): PlainAnswer => {
   const [, , kind, value] = asArray(msgpack.decodePart(encoded, 0)[0], 4)
   return [asCount(kind), value]
 }
 
-/** Encoded answers, which never change. */
+/** An immutable block of encoded responses. */
 export interface AnswerBlock {
   readonly bytes: Uint8Array
-  /** When its last answer expires. */
+  /** When the newest response in the block expires. */
   readonly untilMs: number
 }
 
 const encodeEntries = (id: string, [kind, value]: PlainAnswer, sinceMs: number, origin?: Origin): Uint8Array => {
-  const answer = new Uint8Array(msgpack.encode([id, sinceMs, kind, value]))
-  if (origin === undefined) return answer
+  const response = new Uint8Array(msgpack.encode([id, sinceMs, kind, value]))
+  if (origin === undefined) return response
   const { caller = null, fingerprint = null } = origin
   const next = msgpack.encode([ORIGIN_ID, sinceMs, hash32(id), [caller, fingerprint]])
-  return joined([answer, next])
+  return joined([response, next])
 }
 
 const decodeOrigin = (u: unknown): Origin => {
@@ -94,87 +105,90 @@ const decodeOrigin = (u: unknown): Origin => {
 }
 
 export class KeyedAnswers {
-  /** All answers by `scopedId`, oldest first. */
-  readonly #answers = new Map<string, Remembered>()
-  /** The latest answer with a caller for each id; allocated with the first one. */
-  #ofAnyCaller: Map<string, Remembered> | undefined
-  /** The encoded answers before `#recent`, newest first. */
+  /** All responses by `scopedId`, oldest first. */
+  readonly #responses = new Map<string, RememberedResponse>()
+  /** For each id, the latest response that has a caller. The map is allocated on first use. */
+  #latestOfAnyCaller: Map<string, RememberedResponse> | undefined
+  /** The encoded responses that are older than `#recent`, newest first. */
   #blocks: ReadonlyArray<AnswerBlock> = []
-  /** The latest answers, oldest first. */
-  #recent: Array<Remembered> = []
+  /** The responses that are not in a block yet, oldest first. */
+  #recent: Array<RememberedResponse> = []
   #recentBytes = 0
   #blockBytes = 0
   /** Scoped ids of messages that are being handled for the first time. */
   readonly running: Set<string> = new Set()
 
   get size(): number {
-    return this.#answers.size
+    return this.#responses.size
   }
 
-  /** The size of all answers, encoded. */
+  /** The encoded size of all responses. */
   get bytes(): number {
     return this.#blockBytes + this.#recentBytes
   }
 
   get(id: string, nowMs: number, caller?: string): PlainAnswer | undefined {
-    const known = this.#find(id, nowMs, caller)
-    return known && answerIn(known)
+    const remembered = this.#find(id, nowMs, caller)
+    return remembered && responseIn(remembered)
   }
 
-  /** All answers, with the tags of their messages. */
+  /** All responses, with the tags of their messages. */
   get all(): ReadonlyArray<readonly [tag: string, answer: PlainAnswer]> {
-    return Array.from(this.#answers.values(), (one) => [one.id.split("\n", 1)[0]!, answerIn(one)])
+    return Array.from(this.#responses.values(), (response) => [response.id.split("\n", 1)[0]!, responseIn(response)])
   }
 
-  /** Whether the answer that `get` returns is known to belong to another payload. */
+  /** Whether the response that `get` returns is known to belong to a different payload. */
   isOfOtherPayload(id: string, nowMs: number, { caller, fingerprint }: Origin): boolean {
-    const first = this.#find(id, nowMs, caller)?.origin?.fingerprint
-    return first !== undefined && fingerprint !== undefined && first !== fingerprint
+    const firstFingerprint = this.#find(id, nowMs, caller)?.origin?.fingerprint
+    return firstFingerprint !== undefined && fingerprint !== undefined && firstFingerprint !== fingerprint
   }
 
   /**
-   * Finds the answer for a caller. While a rollout changes whether a message names callers, the first call or its repetition
-   * has none: they match all the same, or the message would be executed twice.
+   * Finds the response for a caller. While a rollout changes whether a message scopes its keys by caller, either the
+   * first call or its retry has no caller. The two must still match, or the message would be executed twice.
    */
-  #find(id: string, nowMs: number, caller: string | undefined): Remembered | undefined {
-    const own = this.#answers.get(scopedId(id, caller))
+  #find(id: string, nowMs: number, caller: string | undefined): RememberedResponse | undefined {
+    const own = this.#responses.get(scopedId(id, caller))
     if (own !== undefined && own.untilMs > nowMs) return own
-    const shared = caller === undefined ? this.#ofAnyCaller?.get(id) : this.#answers.get(id)
+    const shared = caller === undefined ? this.#latestOfAnyCaller?.get(id) : this.#responses.get(id)
     return shared !== undefined && shared.untilMs > nowMs ? shared : undefined
   }
 
   /** Throws if the value can't be encoded. */
-  add(id: string, answer: PlainAnswer, { nowMs, wallMs }: Moment, rememberMs = REMEMBER_MS, origin?: Origin): void {
+  add(id: string, response: PlainAnswer, { nowMs, wallMs }: Moment, rememberMs = REMEMBER_MS, origin?: Origin): void {
     this.expire(nowMs)
-    this.#append({ id, origin, untilMs: nowMs + rememberMs, encoded: encodeEntries(id, answer, wallMs, origin) })
+    this.#append({ id, origin, untilMs: nowMs + rememberMs, encoded: encodeEntries(id, response, wallMs, origin) })
   }
 
-  #append(one: Remembered): void {
-    // an expired answer with this id is replaced, at the end of the order
-    const scoped = scopedIdOf(one)
-    this.#answers.delete(scoped)
-    this.#answers.set(scoped, one)
-    if (one.origin?.caller !== undefined) (this.#ofAnyCaller ??= new Map()).set(one.id, one)
-    this.#recent.push(one)
-    this.#recentBytes += one.encoded.byteLength
+  #append(response: RememberedResponse): void {
+    // Deleting first moves the id to the end of the map if an expired response still has that id.
+    const key = scopedIdOf(response)
+    this.#responses.delete(key)
+    this.#responses.set(key, response)
+    if (response.origin?.caller !== undefined) (this.#latestOfAnyCaller ??= new Map()).set(response.id, response)
+    this.#recent.push(response)
+    this.#recentBytes += response.encoded.byteLength
     if (this.#recentBytes < Math.max(MIN_BLOCK_BYTES, this.#blockBytes * BLOCK_SHARE)) return
-    this.#blocks = [{ bytes: this.recent, untilMs: one.untilMs }, ...this.#blocks]
+    this.#blocks = [{ bytes: this.recent, untilMs: response.untilMs }, ...this.#blocks]
     this.#blockBytes += this.#recentBytes
     this.#recent = []
     this.#recentBytes = 0
   }
 
-  /** The latest answers, encoded, newest first. They are followed by `blocks`. */
+  /** The encoded responses that are not in a block yet, newest first. In a snapshot, `blocks` follow them. */
   get recent(): Uint8Array {
     return joined(this.#recent.map(({ encoded }) => encoded).reverse(), this.#recentBytes)
   }
 
-  /** The encoded answers before `recent`, newest first. */
+  /** The encoded responses that are older than `recent`, newest first. */
   get blocks(): ReadonlyArray<AnswerBlock> {
     return this.#blocks
   }
 
-  /** The encoded answers of this moment, in constant time: `#recent` only grows, or is replaced. */
+  /**
+   * An immutable view of the current responses. Creating it takes constant time, because `#recent` is only appended to
+   * or replaced.
+   */
   get frozen(): Pick<KeyedAnswers, "blocks" | "bytes" | "recent" | "size"> {
     const [latest, { length }, latestBytes] = [this.#recent, this.#recent, this.#recentBytes]
     return {
@@ -187,73 +201,76 @@ export class KeyedAnswers {
     }
   }
 
-  /** All answers, encoded. */
+  /** Encodes all responses. */
   encode(): Uint8Array {
     return joined([this.recent, ...this.#blocks.map(({ bytes }) => bytes)], this.bytes)
   }
 
-  /** Whether there is no room for one more answer. */
+  /** Whether there is no room for another response. */
   isFull(nowMs: number, maxBytes: number): boolean {
     if (this.size < MAX_ANSWERS && this.bytes < maxBytes) return false
     this.expire(nowMs, 0)
     return this.size >= MAX_ANSWERS || this.bytes >= maxBytes
   }
 
-  /** Forgets expired answers. Encoded ones are dropped in larger steps, so that snapshots change little. */
+  /**
+   * Removes expired responses. Their encoded bytes are dropped in larger batches, so that successive snapshots differ
+   * little.
+   */
   expire(nowMs: number, droppedShare: number = DROPPED_SHARE): void {
-    for (const [scoped, one] of this.#answers) {
-      if (one.untilMs > nowMs) break
-      this.#answers.delete(scoped)
-      if (this.#ofAnyCaller?.get(one.id) === one) this.#ofAnyCaller.delete(one.id)
+    for (const [key, response] of this.#responses) {
+      if (response.untilMs > nowMs) break
+      this.#responses.delete(key)
+      if (this.#latestOfAnyCaller?.get(response.id) === response) this.#latestOfAnyCaller.delete(response.id)
     }
-    this.#drop(nowMs, droppedShare)
+    this.#dropExpiredBlocks(nowMs, droppedShare)
     const middle = this.#recent[this.#recent.length >> 1]
     if (middle === undefined || middle.untilMs > nowMs) return
     this.#recent = this.#recent.filter(({ untilMs }) => untilMs > nowMs)
     this.#recentBytes = this.#recent.reduce((sum, { encoded }) => sum + encoded.byteLength, 0)
   }
 
-  #drop(nowMs: number, share: number): void {
+  #dropExpiredBlocks(nowMs: number, share: number): void {
     if (this.#blocks.length === 0 || this.#blocks.at(-1)!.untilMs > nowMs) return
-    const left = this.#blocks.filter(({ untilMs }) => untilMs > nowMs)
-    const bytes = left.reduce((sum, { bytes }) => sum + bytes.byteLength, 0)
+    const remainingBlocks = this.#blocks.filter(({ untilMs }) => untilMs > nowMs)
+    const bytes = remainingBlocks.reduce((sum, { bytes }) => sum + bytes.byteLength, 0)
     if (bytes > this.#blockBytes * (1 - share)) return
-    this.#blocks = left
+    this.#blocks = remainingBlocks
     this.#blockBytes = bytes
   }
 
-  /** Decodes answers that another node, or an earlier copy, has encoded. */
+  /** Decodes responses that another node or an earlier instance has encoded. */
   static decode(bytes: Uint8Array, { nowMs, wallMs }: Moment, rememberMs = REMEMBER_MS): KeyedAnswers {
-    const found: Array<Remembered> = []
+    const decoded: Array<RememberedResponse> = []
     let last: { readonly at: number; readonly sinceMs: unknown } | undefined
     for (let at = 0; at < bytes.byteLength;) {
-      const [one, end] = msgpack.decodePart(bytes, at)
-      const [id, sinceMs, idHash, origin] = asArray(one, 4)
+      const [response, end] = msgpack.decodePart(bytes, at)
+      const [id, sinceMs, idHash, origin] = asArray(response, 4)
       if (id !== ORIGIN_ID) {
-        // a clock that was set back makes an answer new, and never lasting
+        // If the clock was set back, the response counts as new, but never lasts longer than `rememberMs`.
         const untilMs = nowMs + rememberMs - Math.max(0, wallMs - asCount(sinceMs))
-        found.push({ id: asText(id), origin: undefined, untilMs, encoded: bytes.subarray(at, end) })
-      } else if (last !== undefined && last.sinceMs === sinceMs && hash32(found.at(-1)!.id) === idHash) {
-        found.push({ ...found.pop()!, origin: decodeOrigin(origin), encoded: bytes.subarray(last.at, end) })
+        decoded.push({ id: asText(id), origin: undefined, untilMs, encoded: bytes.subarray(at, end) })
+      } else if (last !== undefined && last.sinceMs === sinceMs && hash32(decoded.at(-1)!.id) === idHash) {
+        decoded.push({ ...decoded.pop()!, origin: decodeOrigin(origin), encoded: bytes.subarray(last.at, end) })
       }
       last = id === ORIGIN_ID ? undefined : { at, sinceMs }
       at = end
     }
-    return KeyedAnswers.#of(found.reverse(), nowMs)
+    return KeyedAnswers.#fromResponses(decoded.reverse(), nowMs)
   }
 
-  /** Joins the answers of two copies of a process. */
+  /** Merges the responses of two instances of a process. */
   static merge(mine: KeyedAnswers | undefined, theirs: KeyedAnswers | undefined): KeyedAnswers | undefined {
     if (mine === undefined || theirs === undefined) return mine ?? theirs
-    // of two answers to one message, this copy's is added last, and stays
-    const all = [...theirs.#answers.values(), ...mine.#answers.values()]
-    const latest = new Map(all.map((one) => [scopedIdOf(one), one]))
-    return KeyedAnswers.#of([...latest.values()].sort((a, b) => a.untilMs - b.untilMs), -Infinity)
+    // If both instances have a response to one message, this instance's response is added last, and wins.
+    const all = [...theirs.#responses.values(), ...mine.#responses.values()]
+    const latest = new Map(all.map((response) => [scopedIdOf(response), response]))
+    return KeyedAnswers.#fromResponses([...latest.values()].sort((a, b) => a.untilMs - b.untilMs), -Infinity)
   }
 
-  static #of(all: ReadonlyArray<Remembered>, nowMs: number): KeyedAnswers {
-    const answers = new KeyedAnswers()
-    for (const one of all) if (one.untilMs > nowMs) answers.#append(one)
-    return answers
+  static #fromResponses(all: ReadonlyArray<RememberedResponse>, nowMs: number): KeyedAnswers {
+    const table = new KeyedAnswers()
+    for (const response of all) if (response.untilMs > nowMs) table.#append(response)
+    return table
   }
 }

@@ -1,19 +1,21 @@
 /**
- * A log as a state has it: its latest entries, and the number of full parts that are stored beside the state.
+ * The form of a log inside a state: the log's latest entries, and the number of full parts that are stored beside the
+ * state.
  *
- * A commit stores the full parts of the latest entries, and the next append drops these entries from the state. A part is always
- * cut at the same entry, and each row follows from the one before, so every copy writes the same bytes under the key of a part.
+ * A commit stores the full parts of the latest entries, and the next append drops these entries from the state. A part
+ * is always cut at the same entry, and each row follows from the previous row, so every instance writes the same bytes
+ * under the key of a part.
  */
 import { untagVersion } from "../wire/versionTag.ts"
 
-/** A part has the first entries whose lengths add up to this. Part of the stored format. */
+/** A part is full once the lengths of its entries add up to this value. The value is part of the stored format. */
 const PART_LENGTH = 8 * 1024
-/** The length that an entry counts beyond its text, so that empty ones fill a part, too. */
+/** Each entry counts this much in addition to its length, so that empty entries fill a part, too. */
 const ENTRY_LENGTH = 8
 
 /** The parts of a log in the store. */
 export interface PartsOfLog {
-  /** Empty until the log has an entry. */
+  /** The id is empty until the log has an entry. */
   readonly id: string
   readonly parts: number
 }
@@ -47,13 +49,13 @@ export const fullParts = ({ tail }: LogValue): ReadonlyArray<ReadonlyArray<strin
   return parts
 }
 
-/** The log after these of its `fullParts` are stored. */
+/** Returns the log as it is once the given `fullParts` are stored. */
 export const withParts = (log: LogValue, parts: ReadonlyArray<ReadonlyArray<string>>): LogValue => {
   const entries = parts.reduce((sum, { length }) => sum + length, 0)
   return { ...log, parts: log.parts + parts.length, sealed: log.sealed + entries, tail: log.tail.slice(entries) }
 }
 
-/** An empty log that remembers the parts of this one. */
+/** Returns an empty log that remembers the stored parts of `log`, so that they can be deleted. */
 export const clearedLog = (log: LogValue): LogValue => {
   const parts = log.parts + fullParts(log).length
   return { ...EMPTY_LOG, cleared: parts === 0 ? log.cleared : [...log.cleared, { id: log.id, parts }] }
@@ -72,6 +74,6 @@ export const logsIn = (data: unknown): ReadonlyArray<LogValue> => {
   )
 }
 
-/** The parts that the store may have of these logs. */
+/** Returns all parts of these logs that may be in the store. */
 export const storedPartsOf = (logs: ReadonlyArray<LogValue>): ReadonlyArray<PartsOfLog> =>
   logs.flatMap((log) => clearedLog(log).cleared)

@@ -1,4 +1,4 @@
-/** Members of a cluster, and which of two updates about one is newer. */
+/** The records of a cluster's members, and the rule that decides which of two updates about a member is newer. */
 import { hash32 } from "./hash.ts"
 
 /**
@@ -11,28 +11,37 @@ export interface MemberRecord {
   readonly id: string
   readonly boot: number
   readonly incarnation: number
-  /** How often it has rejoined after it was evicted. Updates about earlier lives are void (R11). Absent: never. */
+  /**
+   * How often the member has rejoined after an eviction, 0 by default. Updates with a lower count are ignored (R11).
+   */
   readonly life?: number | undefined
   readonly status: Status
-  /** Where it listens; empty if it can only be reached through a connection that it has opened. */
+  /**
+   * The address at which the member listens. It is empty if the member is reachable only through connections that it
+   * has opened.
+   */
   readonly address: string
   readonly synced: boolean
   readonly labels: Readonly<Record<string, string>>
-  /** Whether it is cordoned: it keeps its processes, and gets no new names and no handoffs. Absent: no. */
+  /**
+   * Whether the member is cordoned, `false` by default. A cordoned member continues to run its processes, but gets no
+   * new names and no handoffs.
+   */
   readonly cordoned?: boolean | undefined
   /**
-   * Whether it was evicted: it has been dead for so long that updates about this life are ignored (R11). Absent: no.
+   * Whether the member was evicted, `false` by default. An evicted member has been dead for so long that updates about
+   * this life are ignored (R11).
    */
   readonly forgotten?: boolean | undefined
-  /** Hash of the id, for rendezvous hashing. Computed here, never sent. */
+  /** The hash of the id, for rendezvous hashing. Each node computes the hash locally, so it is never sent. */
   readonly hash: number
 }
 
 /** The data about a member that nodes send each other. */
 export interface Update extends Omit<MemberRecord, "hash"> {
   /**
-   * Time since it died or left, in ms, as its sender knows it, so that all nodes evict it together. Absent: 0, or not
-   * gone.
+   * The time in ms since the member died or left, according to the sender, so that all nodes evict the member together.
+   * The field is absent if the time is 0 or the member is not gone.
    */
   readonly goneMs?: number | undefined
 }
@@ -57,8 +66,8 @@ const isForgotten = ({ forgotten = false }: Update): boolean => forgotten
 export const lifeOf = ({ life = 0 }: Update): number => life
 
 /**
- * Hash of what two nodes must agree on about a member; its other fields change together with these. The hashes of all
- * members are summed, so their order doesn't matter.
+ * Hashes the fields of a member on which two nodes must agree. The other fields change only together with these fields.
+ * The hashes of all members are summed, so their order doesn't matter.
  */
 export const digestOf = (member: MemberRecord): number => {
   const { boot, forgotten, hash, incarnation, status } = member

@@ -1,12 +1,12 @@
 /**
- * The fingerprint of an encoded payload, by which a repeated message is compared with the first one. Fingerprints are stored,
- * so every runtime and every release has to compute the same.
+ * The fingerprint of an encoded payload, by which a retry is compared with the first message. Fingerprints are stored,
+ * so every runtime and every release has to compute the same fingerprint.
  */
 import { hash64 } from "./hash.ts"
 
 const isDate = (value: unknown): boolean => Object.prototype.toString.call(value) === "[object Date]"
 
-/** Returns a text that is equal for equal values, in whatever order their fields are. */
+/** Returns a string that is equal for equal values, in whatever order their fields are. */
 const canonical = (value: unknown): string => {
   if (typeof value === "string" || isDate(value)) return JSON.stringify(value)
   if (typeof value !== "object" || value === null) return String(value)
@@ -16,7 +16,7 @@ const canonical = (value: unknown): string => {
 }
 
 /**
- * Hashes a payload to 64 bits. The hash finds mistakes and is not cryptographic: a caller who constructs a collision gets the
- * first answer, and nothing is executed.
+ * Hashes a payload to 64 bits. The hash finds mistakes and is not cryptographic: a caller who constructs a collision
+ * gets the first response, and nothing is executed.
  */
 export const payloadFingerprint = (encoded: unknown): string => hash64(canonical(encoded))

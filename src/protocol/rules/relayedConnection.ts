@@ -7,8 +7,8 @@ import { joined, totalBytes } from "../wire/joined.ts"
 
 /** Limit of the bytes that the other end has not confirmed. */
 const WINDOW_BYTES = 1024 * 1024
-/** The receiver confirms after so many bytes. */
-const CONFIRMED_BYTES = 128 * 1024
+/** The receiver sends a confirmation each time that this many bytes have arrived. */
+const CONFIRM_EVERY_BYTES = 128 * 1024
 /** Room for what a relay adds to a frame: two ids and an address. */
 const HEADER_BYTES = 2048
 const MIN_PART_BYTES = 1024
@@ -69,7 +69,7 @@ export class RelayedConnection {
     }
   }
 
-  /** The other end has confirmed so many bytes. */
+  /** Handles the other end's confirmation that `bytes` more bytes have arrived. */
   confirm(bytes: number): void {
     this.#inFlightBytes = Math.max(0, this.#inFlightBytes - bytes)
     this.#flush()
@@ -78,7 +78,7 @@ export class RelayedConnection {
   /** Receives a part of a frame. Returns the frame once it is complete. */
   receive({ body, hasMore, lane }: Data): Uint8Array | undefined {
     this.#unconfirmedBytes += body.byteLength
-    if (this.#unconfirmedBytes >= CONFIRMED_BYTES) {
+    if (this.#unconfirmedBytes >= CONFIRM_EVERY_BYTES) {
       this.#send({ _tag: "Got", bytes: this.#unconfirmedBytes })
       this.#unconfirmedBytes = 0
     }
@@ -87,7 +87,7 @@ export class RelayedConnection {
     parts.push(body)
     const isTooLarge = totalBytes(parts) > this.#limits.maxFrameBytes
     if (hasMore && !isTooLarge) return undefined
-    const whole = parts.splice(0)
-    return isTooLarge ? undefined : joined(whole)
+    const frameParts = parts.splice(0)
+    return isTooLarge ? undefined : joined(frameParts)
   }
 }

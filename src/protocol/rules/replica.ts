@@ -13,9 +13,9 @@
  * ```
  *
  * A section has one writer, so there are no conflicts: the higher version wins, and copies converge. Deltas are
- * contiguous: a copy refuses a delta that begins above its own version, so no copy ever has a gap.
+ * contiguous: a copy rejects a delta that begins above its own version, so no copy ever has a gap.
  *
- * Names that rest on other nodes are kept as bytes (`coldNames.ts`), and are merged (`arrivals.ts`) and sent
+ * The unchanging names of other nodes are held as bytes (`coldNames.ts`), and are merged (`arrivals.ts`) and sent
  * (`deltas.ts`) without an object for each.
  *
  * An erased key leaves a mark until every node has it (`sweep`). The section of a dead node is dropped when no node
@@ -45,32 +45,34 @@ interface WrittenKey {
 export type OnChange = (section: SectionId, key: string, before: unknown, after: unknown) => void
 
 export interface ReplicaOptions {
-  /** Makes hashes of names unpredictable. */
+  /** A secret key, which makes the hashes of names unpredictable. */
   readonly hashKey?: HashKey
   readonly arrivals?: ArrivalsOf | undefined
 }
 
-/** Number of entries of a dropped section that are discarded at once, which takes a few ms. */
-const MAX_DISCARDED = 1000
+/** The number of entries of a dropped section that are discarded in one batch, which takes a few ms. */
+const DISCARD_BATCH = 1000
 
 /** A node's copy of all sections, including its own. */
 export class Replica {
   #own: SectionId
   readonly #sections = new Map<SectionId, Section>()
   readonly #onChange: OnChange
-  /** Sections of dead nodes that were dropped, and their versions: up to those they are not accepted again (R9). */
-  readonly #buried = new Map<SectionId, number>()
+  /**
+   * The last versions of the dropped sections of dead nodes. A section is not accepted again up to that version (R9).
+   */
+  readonly #buriedVersions = new Map<SectionId, number>()
   /** Dropped sections with entries that are still to be discarded. */
-  readonly #discarded = new Map<SectionId, { readonly section: Section; readonly steps: Iterator<void> }>()
+  readonly #sectionsToDiscard = new Map<SectionId, { readonly section: Section; readonly steps: Iterator<void> }>()
   #digestHash: number | undefined
   readonly #cold: ColdNames
-  /** For the maps of the sections. */
+  /** The hash seed for the maps of the sections. */
   readonly #seed: number
-  /** The last name that came back from cold storage because it is about to change, for `thaw`. */
-  #thawed: ColdName | undefined
+  /** The last name that was taken out of cold storage before a change. The next `thaw` returns it to the listener. */
+  #lastThawed: ColdName | undefined
 
   readonly #writer = new EntryWriter(1024)
-  readonly #target: MergeTarget
+  readonly #mergeTarget: MergeTarget
 
   constructor(own: SectionId, onChange: OnChange, options: ReplicaOptions = {}) {
     this.#own = own
@@ -78,13 +80,16 @@ export class Replica {
     const hashKey = options.hashKey ?? [hash32(own), 0]
     this.#cold = new ColdNames(hashKey)
     this.#seed = hashKey[0] ^ hashKey[1]
-    this.#target = { cold: this.#cold, arrivals: options.arrivals, change: this.#change.bind(this) }
+    this.#mergeTarget = { cold: this.#cold, arrivals: options.arrivals, change: this.#applyEntry.bind(this) }
     this.#sections.set(own, new Section(0, this.#seed))
   }
 
   // ---- names in cold storage
 
-  /** Moves the entry of a name to cold storage; `false` if it does not fit there. No other section may have the name. */
+  /**
+   * Moves the entry of a name to cold storage, or returns `false` if the entry doesn't fit there. No other section may
+   * have the name.
+   */
   cool(id: SectionId, sworm: string, name: string): boolean {
     const key = nameKey(sworm, name)
     const section = this.#sections.get(id)
@@ -98,14 +103,14 @@ export class Replica {
 
   /** Takes a name out of cold storage, before it is changed. */
   thaw(sworm: string, name: string): ColdName | undefined {
-    const before = this.#thawed
-    this.#thawed = undefined
+    const before = this.#lastThawed
+    this.#lastThawed = undefined
     if (before?.name === name && before.sworm === sworm) return before
     const place = this.#cold.find(sworm, name)
     if (place === undefined) return undefined
     const found = this.#cold.read(place)
     this.#cold.remove(place)
-    this.#holding(found.section)?.thawed(nameKey(sworm, name), found)
+    this.#sectionIncludingDiscarded(found.section)?.thawed(nameKey(sworm, name), found)
     return found
   }
 
@@ -115,7 +120,7 @@ export class Replica {
     return place === undefined ? undefined : this.#cold.read(place)
   }
 
-  /** Reads who has a name that is in cold storage. */
+  /** Reads only the holder of a name that is in cold storage. */
   coldHolder(sworm: string, name: string): ColdHolder | undefined {
     const place = this.#cold.find(sworm, name)
     return place === undefined ? undefined : this.#cold.holderAt(place)
@@ -125,46 +130,53 @@ export class Replica {
     return this.#cold.size
   }
 
-  /** Reads all names of a sworm that are in cold storage, or those of all sworms, after the first `skipped`. */
-  *coldNames(sworm: string | undefined, skipped: number): Generator<ColdName> {
+  /** Reads the names in cold storage, of one sworm or of all sworms, and leaves out the first `skipCount`. */
+  *coldNames(sworm: string | undefined, skipCount: number): Generator<ColdName> {
     let at = 0
-    for (const place of this.#cold.places(sworm)) if (at++ >= skipped) yield this.#cold.read(place)
+    for (const place of this.#cold.places(sworm)) if (at++ >= skipCount) yield this.#cold.read(place)
   }
 
-  /** Names of a section that are in cold storage, oldest first: so many at most, written after a version. */
-  coldKeys(id: SectionId, after: number, atMost: number): ReadonlyArray<ColdKey> {
+  /**
+   * Returns up to `limit` names of a section that are in cold storage and were written after the version `after`,
+   * oldest first.
+   */
+  coldKeys(id: SectionId, after: number, limit: number): ReadonlyArray<ColdKey> {
     const keys: Array<ColdKey> = []
     const section = this.#sections.get(id)
     if (section === undefined || section.coldSize === 0) return keys
     for (const item of section.since(after)) {
       if (typeof item !== "number") continue
       keys.push(this.#cold.keyAt(item))
-      if (keys.length === atMost) break
+      if (keys.length === limit) break
     }
     return keys
   }
 
-  /** Keys of a section that have a value, oldest write first: so many at most, written after a version. */
-  keysAfter(id: SectionId, after: number, atMost: number): ReadonlyArray<WrittenKey> {
+  /**
+   * Returns up to `limit` keys of a section that have a value and were written after the version `after`, oldest first.
+   */
+  keysAfter(id: SectionId, after: number, limit: number): ReadonlyArray<WrittenKey> {
     const keys: Array<WrittenKey> = []
     for (const item of this.#sections.get(id)?.since(after) ?? []) {
       if (typeof item === "number") {
         const { name, sworm, version } = this.#cold.keyAt(item)
         keys.push({ key: nameKey(sworm, name), version })
       } else if (item.value !== undefined) keys.push(item)
-      if (keys.length === atMost) break
+      if (keys.length === limit) break
     }
     return keys
   }
 
   /** Reclaims some memory of names that have left cold storage; called until it returns `false`. */
   compactCold(): boolean {
-    return this.#cold.compact((section, version, place) => this.#holding(section)!.moved(version, place))
+    return this.#cold.compact((section, version, place) =>
+      this.#sectionIncludingDiscarded(section)!.moved(version, place)
+    )
   }
 
   /** The section that a stored name belongs to, even if it is being discarded. */
-  #holding(id: SectionId): Section | undefined {
-    return this.#sections.get(id) ?? this.#discarded.get(id)?.section
+  #sectionIncludingDiscarded(id: SectionId): Section | undefined {
+    return this.#sections.get(id) ?? this.#sectionsToDiscard.get(id)?.section
   }
 
   #coldEntry(section: SectionId, key: string): ColdName | undefined {
@@ -180,7 +192,7 @@ export class Replica {
     const parsed = parseKey(key)
     if (parsed?._tag !== "Name") return
     const isChange = value !== undefined || this.#coldEntry(section, key) !== undefined
-    if (isChange) this.#thawed = this.thaw(parsed.sworm, parsed.name)
+    if (isChange) this.#lastThawed = this.thaw(parsed.sworm, parsed.name)
   }
 
   // ---- sections
@@ -200,18 +212,18 @@ export class Replica {
       this.thaw(found.sworm, found.name)
       cold.set(nameKey(found.sworm, found.name), found)
     }
-    const written = [...section.entries].filter(({ value }) => value !== undefined)
+    const liveEntries = [...section.entries].filter(({ value }) => value !== undefined)
     this.#sections.delete(before)
-    for (const { key, value } of written) {
-      // the listener has no object for it yet
-      this.#thawed = cold.get(key)
+    for (const { key, value } of liveEntries) {
+      // The listener has no object for a cold name yet, and gets the name from `thaw`.
+      this.#lastThawed = cold.get(key)
       this.#onChange(before, key, value, undefined)
     }
     this.#own = own
-    this.#buried.delete(own)
+    this.#buriedVersions.delete(own)
     this.#sections.set(own, section)
     this.#digestHash = undefined
-    for (const { key, value } of written) this.#onChange(own, key, undefined, value)
+    for (const { key, value } of liveEntries) this.#onChange(own, key, undefined, value)
   }
 
   /** Writes into the node's own section; `undefined` erases. Returns the section's new version. */
@@ -226,8 +238,8 @@ export class Replica {
   }
 
   /**
-   * Writes the first entry of a name straight to cold storage, without `OnChange`. Returns the section's new version, or
-   * `undefined` if nothing was written: the entry has to be an object. No section may have the name.
+   * Writes the first entry of a name straight to cold storage, without `OnChange`. Returns the section's new version,
+   * or `undefined` if nothing was written because the entry has to be an object. No section may have the name.
    */
   writeCold(sworm: string, name: string, entry: NameEntry): number | undefined {
     const section = this.#sections.get(this.own)!
@@ -274,14 +286,14 @@ export class Replica {
     return this.#sections.keys()
   }
 
-  /** Keys of a section that have a value; `withCold`: those in cold storage, too. */
+  /** Yields the keys of a section that have a value. `withCold` includes the keys in cold storage. */
   *keysOf(section: SectionId, withCold = true): Generator<string> {
     const found = this.#sections.get(section)
     if (found === undefined) return
     for (const entry of found.entries) if (entry.value !== undefined) yield entry.key
     if (!withCold) return
     for (const place of found.coldPlaces()) {
-      // the caller may have thawed it meanwhile
+      // The caller may have thawed the name since the last `yield`.
       if (!this.#cold.has(place)) continue
       const { name, sworm } = this.#cold.read(place)
       yield nameKey(sworm, name)
@@ -296,16 +308,17 @@ export class Replica {
 
   /** The versions of dropped sections. */
   get buried(): VersionVector {
-    return this.#buried
+    return this.#buriedVersions
   }
 
   /** Whether a member may still have a section that this node has dropped. */
   get hasBurialMarks(): boolean {
-    return this.#buried.size > 0
+    return this.#buriedVersions.size > 0
   }
 
   /**
-   * Hash of all versions. Equal hashes mean equal copies, but for a 1 in 2^32 accident, which the next write repairs.
+   * Returns a hash of all versions. Equal hashes mean equal copies, except for a collision with a chance of 1 in 2^32,
+   * which the next write repairs.
    */
   digestHash(): number {
     if (this.#digestHash === undefined) {
@@ -318,60 +331,77 @@ export class Replica {
     return this.#digestHash
   }
 
-  /** Returns what a peer with these versions lacks, of all sections or of `only` one: see `lacking`. */
-  deltasFor(have: VersionVector, maxBytes: number, only?: SectionId, buried?: VersionVector): Array<Delta> {
-    return lacking(this.#selected(only), have, buried, maxBytes, decodedCut(this.#cold))
+  /**
+   * Returns the deltas that a peer with these versions lacks, for all sections or for `onlySection`. See
+   * `missingDeltas`.
+   */
+  deltasFor(
+    peerVersions: VersionVector,
+    maxBytes: number,
+    onlySection?: SectionId,
+    buried?: VersionVector
+  ): Array<Delta> {
+    return lacking(this.#selectSections(onlySection), peerVersions, buried, maxBytes, decodedCut(this.#cold))
   }
 
   /** Like `deltasFor`, but encoded: the bytes are valid until the next call. */
   packedFor(
-    have: VersionVector,
+    peerVersions: VersionVector,
     maxBytes: number,
-    only?: SectionId,
+    onlySection?: SectionId,
     buried?: VersionVector
   ): Array<Delta<PackedEntries>> {
     this.#writer.setBack(0)
-    return lacking(this.#selected(only), have, buried, maxBytes, packedCut(this.#cold, this.#writer))
+    return lacking(
+      this.#selectSections(onlySection),
+      peerVersions,
+      buried,
+      maxBytes,
+      packedCut(this.#cold, this.#writer)
+    )
   }
 
-  #selected(only: SectionId | undefined): Iterable<readonly [SectionId, Section]> {
-    if (only === undefined) return this.#sections
-    const section = this.#sections.get(only)
-    return section === undefined ? [] : [[only, section]]
+  #selectSections(onlySection: SectionId | undefined): Iterable<readonly [SectionId, Section]> {
+    if (onlySection === undefined) return this.#sections
+    const section = this.#sections.get(onlySection)
+    return section === undefined ? [] : [[onlySection, section]]
   }
 
-  /** Merges a delta of another node's section. `false` if it would leave a gap: then nothing of it is stored. */
+  /** Merges a delta of another node's section. Returns `false`, and stores nothing, if the delta would leave a gap. */
   apply(delta: AnyDelta): boolean {
     return this.applySome(delta, Infinity) !== "gap"
   }
 
   /**
-   * Merges a delta up to a number of changes that take long: those of names that don't go to cold storage as they arrive.
-   * After `some`, the next call with the same delta goes on.
+   * Merges a delta, but stops after `maxChanges` expensive changes, which are those that don't go straight to cold
+   * storage. If the result is `"some"`, another call with the same delta continues the merge.
    */
-  applySome(delta: AnyDelta, most: number): "all" | "some" | "gap" {
-    if (delta.section === this.own || this.#buried.has(delta.section)) return "all"
-    if (this.#discarded.has(delta.section)) this.#discardSome(delta.section, Infinity)
+  applySome(delta: AnyDelta, maxChanges: number): "all" | "some" | "gap" {
+    if (delta.section === this.own || this.#buriedVersions.has(delta.section)) return "all"
+    if (this.#sectionsToDiscard.has(delta.section)) this.#discardSome(delta.section, Infinity)
     let section = this.#sections.get(delta.section)
-    const have = section?.version ?? 0
-    if (section !== undefined && delta.swept > Math.max(have, section.begunAt)) {
-      // this copy has missed erasures whose marks are gone, so it may have erased keys: receive the section anew
+    const localVersion = section?.version ?? 0
+    if (section !== undefined && delta.swept > Math.max(localVersion, section.begunAt)) {
+      // This copy has missed erasures whose marks are gone, so it may contain erased keys, and must receive the whole
+      // section again.
       this.#discard(delta.section, section)
       return "gap"
     }
-    if (delta.from > have) return "gap"
-    if (delta.to <= have) return "all"
+    if (delta.from > localVersion) return "gap"
+    if (delta.to <= localVersion) return "all"
     if (section === undefined) this.#sections.set(delta.section, section = new Section(delta.swept, this.#seed))
     this.#digestHash = undefined
     if (delta.entries instanceof PackedEntries) {
-      if (!mergePacked(this.#target, delta.section, section, delta.entries, most)) return "some"
-    } else for (const entry of delta.entries) if (entry[1] > have) this.#change(delta.section, section, entry)
+      if (!mergePacked(this.#mergeTarget, delta.section, section, delta.entries, maxChanges)) return "some"
+    } else {
+      for (const entry of delta.entries) if (entry[1] > localVersion) this.#applyEntry(delta.section, section, entry)
+    }
     section.version = delta.to
     section.sweep(Math.min(delta.swept, delta.to))
     return "all"
   }
 
-  #change(id: SectionId, section: Section, [key, version, value]: DecodedEntry): void {
+  #applyEntry(id: SectionId, section: Section, [key, version, value]: DecodedEntry): void {
     this.#thawFor(id, key, value)
     const before = section.write(key, version, value)
     if (before !== undefined || value !== undefined) this.#onChange(id, key, before, value)
@@ -381,7 +411,7 @@ export class Replica {
   bury(id: SectionId): void {
     const section = this.#sections.get(id)
     if (section === undefined || id === this.own) return
-    this.#buried.set(id, section.version)
+    this.#buriedVersions.set(id, section.version)
     this.#discard(id, section)
   }
 
@@ -390,30 +420,30 @@ export class Replica {
    * the section any more.
    */
   exhume(id: SectionId): void {
-    this.#buried.delete(id)
+    this.#buriedVersions.delete(id)
   }
 
-  /** Drops the sections of all other nodes, when this one rejoins after it was evicted (R11). */
+  /** Drops the sections of all other nodes, when this node rejoins after it was evicted (R11). */
   dropForeign(): void {
     for (const [id, section] of [...this.#sections]) if (id !== this.own) this.#discard(id, section)
-    this.#buried.clear()
+    this.#buriedVersions.clear()
   }
 
   #discard(id: SectionId, section: Section): void {
     this.#sections.delete(id)
     this.#digestHash = undefined
-    this.#discarded.set(id, { section, steps: this.#discarding(id, section) })
-    this.#discardSome(id, MAX_DISCARDED)
+    this.#sectionsToDiscard.set(id, { section, steps: this.#discardSteps(id, section) })
+    this.#discardSome(id, DISCARD_BATCH)
   }
 
-  /** Discards the entries of a dropped section one by one, and tells of each. */
-  *#discarding(id: SectionId, section: Section): Generator<void> {
+  /** Discards the entries of a dropped section one by one, and reports each to the listener. */
+  *#discardSteps(id: SectionId, section: Section): Generator<void> {
     for (const place of section.coldPlaces()) {
-      // a listener may have thawed it meanwhile: then it is among the entries
+      // A listener may have thawed the name meanwhile. The loop over the entries below then discards it.
       if (!this.#cold.has(place)) continue
       const found = this.#cold.read(place)
       this.#cold.remove(place)
-      this.#thawed = found
+      this.#lastThawed = found
       this.#onChange(id, nameKey(found.sworm, found.name), found.entry, undefined)
       yield
     }
@@ -423,26 +453,26 @@ export class Replica {
     }
   }
 
-  #discardSome(id: SectionId, most: number): void {
-    const { steps } = this.#discarded.get(id)!
-    for (let step = 0; step < most; step++) {
+  #discardSome(id: SectionId, maxEntries: number): void {
+    const { steps } = this.#sectionsToDiscard.get(id)!
+    for (let step = 0; step < maxEntries; step++) {
       if (steps.next().done !== true) continue
-      this.#discarded.delete(id)
+      this.#sectionsToDiscard.delete(id)
       return
     }
   }
 
-  /** Goes on with large sections that were dropped, and with large sweeps; called until it returns `false`. */
+  /** Continues discarding large dropped sections and sweeping many marks. Call it until it returns `false`. */
   discardMore(): boolean {
     for (const section of this.#sections.values()) if (section.sweepMore()) return true
-    const [id] = this.#discarded.keys()
-    if (id !== undefined) this.#discardSome(id, MAX_DISCARDED)
-    return this.#discarded.size > 0
+    const [id] = this.#sectionsToDiscard.keys()
+    if (id !== undefined) this.#discardSome(id, DISCARD_BATCH)
+    return this.#sectionsToDiscard.size > 0
   }
 
   /**
-   * Drops marks of own keys that were erased up to a version that every node has. The other nodes drop theirs with the
-   * next delta.
+   * Drops the deletion marks of this node's section, up to a version that every node has. The other nodes drop their
+   * copies of the marks with the next delta.
    */
   sweep(seenByAll: number): void {
     this.#sections.get(this.own)!.sweep(seenByAll)

@@ -4,7 +4,10 @@ export interface RestartLimit {
   readonly withinMs: number
 }
 
-/** Times of a process's recent restarts. Each process has its own, so that none uses up the budget of another. */
+/**
+ * The times of a process's recent restarts. Each process has its own window, so that no process uses up the budget of
+ * another.
+ */
 export class RestartWindow {
   #times: Array<number> = []
 
@@ -14,7 +17,7 @@ export class RestartWindow {
     return last === undefined || last <= nowMs - withinMs
   }
 
-  /** Records a crash at `nowMs`. `false` if the limit is exceeded, and the process must not be restarted. */
+  /** Records a crash at `nowMs`. Returns `false` if the limit is exceeded, and the process must not be restarted. */
   allow(nowMs: number, limit: RestartLimit): boolean {
     this.#times = this.#times.filter((time) => time > nowMs - limit.withinMs)
     if (this.#times.length >= limit.max) return false

@@ -1,10 +1,11 @@
 /**
- * The row of a process: its snapshot in the snapshot store, with a head. A commit replaces the row that its writer has read, or
- * does nothing, so each row follows from the one before. After a refusal the writer loads the row, and `verdictOn` says what
- * it does next. Epochs decide only which copy goes first.
+ * The row of a process is its snapshot in the snapshot store, with a head. A commit replaces the row that its writer
+ * has read, or does nothing, so each row follows from the previous row. After a rejected commit the writer loads the
+ * row, and `verdictOn` decides what the writer does next. Epochs decide only which instance has priority.
  *
- * `FencedSnapshots.put` acts as that compare-and-set if its epoch is the next version, and its copy the id of the commit.
- * Earlier releases write many snapshots under one epoch, so their rows are fenced before they are replaced.
+ * `FencedSnapshots.put` acts as that compare-and-set if its epoch is the next version, and its `copy` field is the id
+ * of the commit. Earlier releases write many snapshots under one epoch, so their rows are fenced before they are
+ * replaced.
  */
 import { applyChange, type Change, extrasOf, withExtras } from "./claimExtras.ts"
 import { type Claim, type NameView, union } from "./claims.ts"
@@ -13,27 +14,30 @@ import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Snapshot } from "./snapshots.ts"
 import { type Generations, NO_GENERATIONS } from "./collections.ts"
 
-/** The parts of a claim that orders change. */
+/** The parts of a claim that an `Order` can change. */
 export interface ClaimDetails {
   readonly metadata: unknown
   readonly groups: ReadonlyArray<string>
   readonly aliases: ReadonlyArray<string>
-  /** The version of the writer's section in which its claim had them; 0 after an amendment. */
+  /** The version of the writer's section at which its claim had these details, or 0 after an amendment. */
   readonly claimVersion: number
 }
 
 export interface RowHead {
-  /** One more with each commit; 0 in a row of an earlier release. */
+  /** The version increases with each commit. It is 0 in a row of an earlier release. */
   readonly version: number
   /** Identifies the commit: `writer.seq`, followed by `+…` in an amendment, which leaves the state as it is. */
   readonly id: string
   readonly registrations: ReadonlyArray<RegistrationId>
-  /** The latest registrations of the name that have ended. Their copies may still run. */
+  /** The latest registrations of the name that have ended. Their instances may still run. */
   readonly ended: ReadonlyArray<RegistrationId>
-  /** `undefined` where the claim alone has them. */
+  /** The details of the claim, or `undefined` if only the claim has them. */
   readonly details: ClaimDetails | undefined
   readonly collections: Generations
-  /** Its entries in the indexes of its type. 0.1.3 drops this list, and leaves the entries. */
+  /**
+   * The process's entries in the indexes of its type. Release 0.1.3 drops this list, but leaves the entries in the
+   * store.
+   */
   readonly indexed: ReadonlyArray<string>
   /** Keys of the items that `reset` has set aside. */
   readonly setAside: ReadonlyArray<string>
@@ -67,17 +71,17 @@ export const commitId = (writer: string, seq: number): string => `${writer}.${se
 
 /** The commit that has written the image of a row. */
 export const commitOf = ({ id }: Pick<RowHead, "id">): CommitRange => {
-  const cut = id.lastIndexOf(".")
-  const seq = Number.parseInt(id.slice(cut + 1))
-  return [id.slice(0, cut), seq, seq]
+  const dotAt = id.lastIndexOf(".")
+  const seq = Number.parseInt(id.slice(dotAt + 1))
+  return [id.slice(0, dotAt), seq, seq]
 }
 
 export const isAmong = (ranges: ReadonlyArray<CommitRange>, head: Pick<RowHead, "id">): boolean => {
   const [writer, seq] = commitOf(head)
-  return ranges.some(([one, first, last]) => one === writer && first <= seq && seq <= last)
+  return ranges.some(([rangeWriter, first, last]) => rangeWriter === writer && first <= seq && seq <= last)
 }
 
-/** Whether both commits are of one writer, in this order. */
+/** Whether both commits come from the same writer, and `a` precedes `b`. */
 export const isBefore = (a: Pick<RowHead, "id">, b: Pick<RowHead, "id">): boolean => {
   const [writer, seq] = commitOf(b)
   return isAmong([[writer, 0, seq - 1]], a)
@@ -89,9 +93,9 @@ export interface Precondition {
   readonly id: string
   /** The version to write. */
   readonly version: number
-  /** `"due"`: the row has to be fenced at that version, and read again. */
+  /** `"due"` means that the row must first be fenced at `version`, and then read again. */
   readonly fence: "none" | "due" | "set"
-  /** Commits in a row that were refused although the row was unchanged. */
+  /** The number of consecutive commits that were rejected although the row was unchanged. */
   readonly misses: number
 }
 
@@ -102,16 +106,22 @@ export const preconditionAfter = ({ id, version }: Pick<RowHead, "id" | "version
   misses: 0
 })
 
-/** Demands a version above an epoch, so that the store refuses a copy of an earlier release with that epoch. */
-export const aboveEpoch = (over: Precondition, epoch: number): Precondition =>
-  over.version > epoch ? over : { ...over, version: epoch + 1, fence: "due" }
+/**
+ * Raises the version above an epoch, so that the store rejects the writes that an instance of an earlier release makes
+ * with that epoch.
+ */
+export const aboveEpoch = (precondition: Precondition, epoch: number): Precondition =>
+  precondition.version > epoch ? precondition : { ...precondition, version: epoch + 1, fence: "due" }
 
-/** The height of a fence that keeps the busy writer of a row out for a few round trips, until it has guessed that height. */
+/**
+ * Returns a fence version that locks the row's busy writer out for a few round trips, until that writer has guessed the
+ * version.
+ */
 export const fenceAgainst = ({ head }: ProcessRow): number => head.version === 0 ? 0 : head.version + 2 ** 16
 
 /**
- * Returns the condition for replacing a row that has just been read. `before` is that of a refused commit, or the one whose fence
- * has read the row.
+ * Returns the condition for replacing a row that has just been read. `before` is the condition of a rejected commit, or
+ * the condition whose fence led to this read.
  */
 export const preconditionOf = (row: ProcessRow | undefined, before?: Precondition, wallMs = 0): Precondition => {
   const head = row?.head ?? NO_HEAD
@@ -119,32 +129,37 @@ export const preconditionOf = (row: ProcessRow | undefined, before?: Preconditio
   if (before?.id !== head.id) {
     return head.version === 0 ? aboveEpoch(preconditionAfter(head), row?.epoch ?? 0) : preconditionAfter(head)
   }
-  // a fence has refused the commit, and a store doesn't tell its height. Behind a split, epochs begin at the time of day
+  // A fence has rejected the commit, and a store doesn't report the fence's version, so the version is guessed. After a
+  // network partition, epochs begin at the wall-clock time.
   const { misses, version } = before
-  const guess = Math.max(version + 16 ** Math.min(misses + 1, 8), misses === 0 ? 0 : Math.floor(wallMs))
-  return { id: head.id, version: guess, fence: "due", misses: misses + 1 }
+  const guessedVersion = Math.max(version + 16 ** Math.min(misses + 1, 8), misses === 0 ? 0 : Math.floor(wallMs))
+  return { id: head.id, version: guessedVersion, fence: "due", misses: misses + 1 }
 }
 
 // ---- after a refusal
 
-/** A copy of a process, compared with a row. */
+/** The facts about an instance of a process that are compared with a row. */
 export interface CopyFacts extends Pick<Snapshot, "epoch" | "holder" | "type"> {
   readonly registrations: ReadonlyArray<RegistrationId>
-  /** The commits that its image includes. */
+  /** The commits that the instance's image includes. */
   readonly included: ReadonlyArray<CommitRange>
-  /** How it deals with the image of another commit. */
+  /** What the instance does with the image of a commit that it doesn't include. */
   readonly resolution: "take" | "merge" | "replace"
 }
 
-/** `"yield"`: another copy goes first. `"end"`: the registration of this one has ended. */
+/**
+ * What an instance does after a rejected commit. `"yield"` means that another instance has priority, and `"end"` that
+ * this instance's registration has ended.
+ */
 export type RowVerdict = CopyFacts["resolution"] | "yield" | "end"
 
-export const verdictOn = (row: ProcessRow | undefined, copy: CopyFacts): RowVerdict => {
+/** Decides what an instance does after its commit was rejected, given the row that it has read since. */
+export const verdictOn = (row: ProcessRow | undefined, instance: CopyFacts): RowVerdict => {
   if (row === undefined) return "replace"
-  if (hasEndOf(row.head, copy.registrations)) return "end"
-  if (isAmong(copy.included, row.head) || (isEmptyRow(row) && row.head.version > 0)) return "replace"
-  if (row.epoch > copy.epoch || (row.epoch === copy.epoch && row.holder !== copy.holder)) return "yield"
-  return row.type === copy.type ? copy.resolution : "replace"
+  if (hasEndOf(row.head, instance.registrations)) return "end"
+  if (isAmong(instance.included, row.head) || (isEmptyRow(row) && row.head.version > 0)) return "replace"
+  if (row.epoch > instance.epoch || (row.epoch === instance.epoch && row.holder !== instance.holder)) return "yield"
+  return row.type === instance.type ? instance.resolution : "replace"
 }
 
 export const isOfRegistration = ({ head }: ProcessRow, registrations: ReadonlyArray<RegistrationId>): boolean =>
@@ -152,7 +167,7 @@ export const isOfRegistration = ({ head }: ProcessRow, registrations: ReadonlyAr
 
 // ---- orders
 
-/** A change of a claim from outside its process. It holds whichever row it meets. */
+/** A change of a claim that is requested from outside its process. An order stays valid on top of any row. */
 export type Order = Extract<Change, { readonly _tag: "Join" | "Leave" | "Alias" | "Unalias" | "Metadata" | "Renew" }>
 
 export const isOrder = (change: Change): change is Order =>
@@ -161,7 +176,7 @@ export const isOrder = (change: Change): change is Order =>
 const subjectOf = (order: Order): string =>
   "group" in order ? `group ${order.group}` : "alias" in order ? `alias ${order.alias}` : order._tag
 
-/** Adds an order in place of the one that it overrides. */
+/** Adds an order, and removes the earlier order that it overrides. */
 export const withOrder = (orders: ReadonlyArray<Order>, order: Order): ReadonlyArray<Order> => [
   ...orders.filter((earlier) => subjectOf(earlier) !== subjectOf(order)),
   order
@@ -181,28 +196,36 @@ export const withDetails = (
   orders: ReadonlyArray<Order>
 ): Claim => orders.reduce<Claim>(applyChange, withExtras({ ...claim, groups, metadata }, { aliases }))
 
-/** The claim of a copy that has taken a row. Two registrations of one name are united, as in a conflict. */
+/**
+ * Returns the claim of an instance that has taken over the state of a row. Two registrations of one name are merged, as
+ * in a conflict.
+ */
 export const claimAfter = (row: ProcessRow, claim: Claim, orders: ReadonlyArray<Order>): Claim => {
   const { details, registrations } = row.head
-  const united = { ...claim, registrations: union(claim.registrations, registrations) }
-  if (details === undefined) return united
-  if (isOfRegistration(row, claim.registrations)) return withDetails(united, details, orders)
+  const mergedClaim = { ...claim, registrations: union(claim.registrations, registrations) }
+  if (details === undefined) return mergedClaim
+  if (isOfRegistration(row, claim.registrations)) return withDetails(mergedClaim, details, orders)
   const [groups, aliases] = [union(claim.groups, details.groups), union(extrasOf(claim).aliases, details.aliases)]
-  return withDetails(united, { ...details, groups, aliases }, orders)
+  return withDetails(mergedClaim, { ...details, groups, aliases }, orders)
 }
 
 export const isAmendment = ({ id, version }: RowHead): boolean => version > 0 && id.includes("+")
 
-/** `unique` is in no other id. */
-export const amendmentId = (head: RowHead, unique: string): string => {
+/** Returns the commit id of an amendment. `uniqueSuffix` must not occur in any other id. */
+export const amendmentId = (head: RowHead, uniqueSuffix: string): string => {
   const [writer, seq] = commitOf(head)
-  return `${commitId(writer, seq)}+${unique}`
+  return `${commitId(writer, seq)}+${uniqueSuffix}`
 }
 
-/** Applies the orders of an outdated copy to the row of another. */
-export const amended = (row: ProcessRow, claim: Claim, orders: ReadonlyArray<Order>, unique: string): ProcessRow => {
+/** Applies the orders of an outdated instance to the row of another instance. */
+export const amended = (
+  row: ProcessRow,
+  claim: Claim,
+  orders: ReadonlyArray<Order>,
+  uniqueSuffix: string
+): ProcessRow => {
   const details = row.head.details && detailsOf(withDetails(claim, row.head.details, orders), 0)
-  return { ...row, head: { ...row.head, id: amendmentId(row.head, unique), details } }
+  return { ...row, head: { ...row.head, id: amendmentId(row.head, uniqueSuffix), details } }
 }
 
 // ---- ends
@@ -214,7 +237,10 @@ const MAX_ENDED = 8
 export const hasEndOf = (head: RowHead, registrations: ReadonlyArray<RegistrationId>): boolean =>
   areEnded(registrations, head.ended) || isLaterLife(head.registrations, registrations)
 
-/** An end leaves an empty row, and a life begins with one. No process has its type, so earlier releases ignore its state, too. */
+/**
+ * Whether a row is empty, as it is after a deletion and at the beginning of a life. No process has the empty type, so
+ * earlier releases ignore the row's state, too.
+ */
 export const isEmptyRow = ({ type }: Snapshot): boolean => type === ""
 
 /** The end of registrations up to an epoch. */
@@ -223,7 +249,10 @@ export interface RowEnd {
   readonly epoch: number
 }
 
-/** Whether an end replaces this row. A registration without a commit has continued from the row of an earlier one. */
+/**
+ * Whether an end erases this row. A registration that has never committed has continued from the row of an earlier
+ * registration, so its end erases that row.
+ */
 export const isErasedBy = (row: ProcessRow | undefined, { epoch, registrations }: RowEnd): boolean => {
   if (row !== undefined && hasLife(row.head)) {
     return isOfRegistration(row, registrations) || isLaterLife(registrations, row.head.registrations)
@@ -234,7 +263,10 @@ export const isErasedBy = (row: ProcessRow | undefined, { epoch, registrations }
   return isEmptyRow(row) ? registrations.length > 0 && !isKnown : !isKnown && row.epoch <= epoch
 }
 
-/** Whether the tombstones of a name apply to its row. Their epoch may be that of a copy which has outlived an earlier registration. */
+/**
+ * Whether the tombstones of a name apply to its row. The epoch alone doesn't decide that, since it may belong to an
+ * instance that has outlived an earlier registration.
+ */
 export const isTombed = (
   { epoch, head }: ProcessRow,
   { endedEpoch, endReason, tombed }: Pick<NameView, "endedEpoch" | "endReason" | "tombed">
@@ -243,11 +275,14 @@ export const isTombed = (
   return areEnded(head.registrations, tombed) || (!hasLife(head) && !areEnded(tombed.slice(-1), head.ended))
 }
 
-/** The registrations of a process that continues from a row whose copy may still run. The end of either then ends both. */
+/**
+ * Returns the registrations of a process that continues from the row of an instance that may still run. Deleting either
+ * instance then deletes both.
+ */
 export const joinedRegistrations = (head: RowHead, own: RegistrationId): ReadonlyArray<RegistrationId> =>
   union(withoutLives(head.registrations), [own]).slice(-MAX_ENDED)
 
-/** The commit that writes a row without a turn. */
+/** Identifies a commit that writes a row outside any turn. */
 export interface RowStamp {
   readonly holder: SectionId
   readonly id: string
@@ -259,7 +294,10 @@ const endedAfter = (before: RowHead, registrations: RowEnd["registrations"]): Ro
   return ended.length === 0 ? NO_HEAD.ended : ended.slice(-MAX_ENDED)
 }
 
-/** The row that an end leaves. It has no data of the process, and refuses the late commits of its copies. */
+/**
+ * Returns the row that a deletion leaves behind. The row has no data of the process, and makes the store reject late
+ * commits of its instances.
+ */
 export const endedRow = (
   before: RowHead,
   { epoch, registrations }: RowEnd,
@@ -273,13 +311,16 @@ export const endedRow = (
   continuity: 0,
   isComplete: false,
   type: "",
-  // `null`, packed
+  // This byte is `null` in MessagePack.
   state: Uint8Array.of(0xc0),
   handled: [[], [], []],
   head: { ...NO_HEAD, id, ended: endedAfter(before, registrations) }
 })
 
-/** The row with which a life begins: an empty one, or the state of a row that has not ended. */
+/**
+ * Returns the row with which a life begins. The row is empty, unless the life continues the state of a row that has not
+ * ended.
+ */
 export const firstRow = (
   before: RowHead,
   continued: ProcessRow | undefined,

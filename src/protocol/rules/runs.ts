@@ -1,72 +1,78 @@
 /**
- * Runs of one node id. Members are told apart by their ids, so only one run of an id can take part in a cluster. Another one
- * stays outside for as long as that run lives; then it comes in under a higher boot, since members believe the highest.
- * Pure: what was found out about other runs comes in, what to do goes out.
+ * Resolves conflicts between runs of one node id. Members are identified by their ids, so only one run of an id can
+ * take part in a cluster. A second run stays outside for as long as the first run lives, and then joins under a higher
+ * boot, since members accept the highest boot. This module is pure: it takes observations about other runs, and returns
+ * actions.
  */
 import { isGone, type MemberRecord } from "./members.ts"
 
 /** A run of a node, as another run with the same id sees it. */
 export interface Run {
   readonly boot: number
-  /** Whether it is in a cluster, not still looking for one. */
+  /** Whether the run has joined a cluster, and is not still looking for peers. */
   readonly hasJoined: boolean
 }
 
 /** A member's report about another run of this node's id. */
 export type ReportedRun = Pick<MemberRecord, "address" | "boot" | "status">
 
-/** The result of asking whether a run is alive, at its address. `Itself`: this node has answered there. */
+/** The result of probing a run at its address. `Itself` means that this node has responded at that address. */
 export type RunAnswer = "Alive" | "Silent" | "Itself"
 
 export type ContestOutput =
   /** Send nothing to members any more, since another run has the id, and look for that run every second. */
   | { readonly _tag: "StepOut" }
-  /** Ask the run at this address whether it is alive, and call `answered` with the result. */
+  /** Probe whether the run at this address is alive, and pass the result to `onProbeResult`. */
   | { readonly _tag: "Ask"; readonly address: string }
-  /** The other run is gone: join, under a boot above this one if it is given. */
+  /** The other run is gone, so join the cluster. If `above` is set, use a higher boot than that. */
   | { readonly _tag: "ComeIn"; readonly above: number | undefined }
 
 /** Whether `self` stays outside while `other`, a run with the same id, is alive. */
 export const yields = (self: Run, other: Run): boolean => {
   if (self.hasJoined !== other.hasJoined) return other.hasJoined
-  // members believe the later boot; before there are any, the one that was started first goes on
+  // Members accept the later boot. If neither run has joined, the run that started first continues.
   return self.hasJoined ? self.boot < other.boot : self.boot > other.boot
 }
 
-/** Why a node refuses another. Released nodes compare and log it. */
+/**
+ * Returns the reason why a node rejects a second run of an id. Released nodes compare and log this string, so it must
+ * not change.
+ */
 export const sameId = (id: string): string => `two nodes run as "${id}": give each an id of its own, or none`
 
-const SAME_ID = 'two nodes run as "'
+const SAME_ID_PREFIX = 'two nodes run as "'
 
-/** Whether a node has refused this one because another run has its id. Long reasons arrive truncated. */
+/** Whether a peer has rejected this node because another run has its id. Long reasons arrive truncated. */
 export const isSameId = (reason: string, id: string): boolean =>
-  reason.startsWith(SAME_ID) && sameId(id).startsWith(reason)
+  reason.startsWith(SAME_ID_PREFIX) && sameId(id).startsWith(reason)
 
-/** A run is alive if it answers within this time. */
+/** A run is alive if it responds within this time. */
 export const ALIVE_MS = 2000
 
-/** A member that is refused for longer than this by all that it reaches has lost its place. */
-const REFUSED_MS = 1000
+/** A member has been displaced if every node that it reaches rejects it for longer than this. */
+const MAX_REJECTED_MS = 1000
 
-/** After this many rounds of dials without a sign of another run, there is none. */
+/** After this many rounds of dials without a sign of another run, that run counts as gone. */
 const QUIET_ROUNDS = 2
 
-/** Decides whether this run of a node takes part. */
+/** Decides whether this run of a node takes part in the cluster. */
 export class Contest {
   #boot: number
   #hasJoined = false
   #isOutside = false
-  /** Whether this run was a member when it stepped out: then another one has taken its place. */
+  /** Whether this run was a member when it stepped out, which means that another run has taken its place. */
   #isDisplaced = false
-  /** The highest boot known of another run; 0: none. */
-  #highest = 0
+  /** The highest known boot of another run, or 0 if no other run is known. */
+  #highestOtherBoot = 0
   #quietRounds = 0
-  /** Since when this run, a member, has been refused by some members and accepted by none. */
-  #refusedSinceMs: number | undefined
-  /** Whether the other run is being asked if it is alive. */
+  /**
+   * The time since which some members have rejected this run, and no member has accepted it, although it has joined.
+   */
+  #rejectedSinceMs: number | undefined
+  /** Whether a probe of the other run is in progress. */
   #isContacting = false
-  /** Whether there was a sign of the other run since it was asked. */
-  #isSeen = false
+  /** Whether there was a sign of the other run since the probe began. */
+  #hasSeenOtherRun = false
 
   constructor(boot: number) {
     this.#boot = boot
@@ -76,7 +82,7 @@ export class Contest {
     return this.#boot
   }
 
-  /** Whether this run sends nothing to members, because another one is there, or may be. */
+  /** Whether this run sends nothing to members, because another run has or may have its id. */
   get isOutside(): boolean {
     return this.#isOutside
   }
@@ -85,78 +91,78 @@ export class Contest {
     return this.#isDisplaced
   }
 
-  /** This run has joined or formed a cluster. */
+  /** Records that this run has joined or formed a cluster. */
   joined(): void {
     this.#hasJoined = true
     this.#isDisplaced = false
   }
 
-  /** This run continues under another boot. */
+  /** Records that this run continues under another boot. */
   renewed(boot: number): void {
     this.#boot = boot
   }
 
-  /** Handles a dial that another run of this id has answered. */
+  /** Handles a dial that has reached another run of this id. */
   met(other: Run): ReadonlyArray<ContestOutput> {
     if (!yields({ boot: this.#boot, hasJoined: this.#hasJoined }, other)) return []
-    this.#highest = Math.max(this.#highest, other.boot)
-    return this.#seen()
+    this.#highestOtherBoot = Math.max(this.#highestOtherBoot, other.boot)
+    return this.#noteOtherRun()
   }
 
   /**
-   * A node refuses this one, since it is connected to another run. While members accept this one (`isHeard`), their
-   * reports decide: a run that is outside also connects to members for a moment, to look for this one.
+   * Handles a rejection by a peer that is connected to another run. While some members accept this run (`isAccepted`),
+   * their reports decide instead, because a run that is outside also connects to members briefly, to look for this run.
    */
-  refused(isHeard: boolean, nowMs: number): ReadonlyArray<ContestOutput> {
-    if (!this.#hasJoined) return this.#seen()
-    this.#refusedSinceMs = isHeard ? undefined : this.#refusedSinceMs ?? nowMs
-    return nowMs - (this.#refusedSinceMs ?? nowMs) < REFUSED_MS ? [] : this.#seen()
+  refused(isAccepted: boolean, nowMs: number): ReadonlyArray<ContestOutput> {
+    if (!this.#hasJoined) return this.#noteOtherRun()
+    this.#rejectedSinceMs = isAccepted ? undefined : this.#rejectedSinceMs ?? nowMs
+    return nowMs - (this.#rejectedSinceMs ?? nowMs) < MAX_REJECTED_MS ? [] : this.#noteOtherRun()
   }
 
-  /** A member is connected. */
+  /** Records that a member has accepted a connection. */
   connected(): void {
-    this.#refusedSinceMs = undefined
+    this.#rejectedSinceMs = undefined
   }
 
-  /** A member reports another run. */
+  /** Handles a member's report about another run. */
   reported({ address, boot, status }: ReportedRun): ReadonlyArray<ContestOutput> {
-    if (boot <= this.#boot || boot < this.#highest) return []
-    this.#highest = boot
+    if (boot <= this.#boot || boot < this.#highestOtherBoot) return []
+    this.#highestOtherBoot = boot
     if (isGone(status)) return this.#comeIn()
-    const out = this.#stepOut()
-    if (this.#isContacting || address === "") return out
+    const outputs = this.#stepOut()
+    if (this.#isContacting || address === "") return outputs
     this.#isContacting = true
-    this.#isSeen = false
-    return [...out, { _tag: "Ask", address }]
+    this.#hasSeenOtherRun = false
+    return [...outputs, { _tag: "Ask", address }]
   }
 
-  /** The other run was asked whether it is alive. */
-  answered(answer: RunAnswer): ReadonlyArray<ContestOutput> {
+  /** Handles the result of probing the other run. */
+  answered(result: RunAnswer): ReadonlyArray<ContestOutput> {
     if (!this.#isContacting) return []
     this.#isContacting = false
-    // if both runs advertise one address, a displaced one can't tell who has answered: it waits for members to report
-    // the other one as gone
-    const isAlive = this.#isSeen || answer === "Alive" || (answer === "Itself" && this.#isDisplaced)
+    // If both runs advertise the same address, a displaced run can't tell which run has responded. It then waits until
+    // members report the other run as gone.
+    const isAlive = this.#hasSeenOtherRun || result === "Alive" || (result === "Itself" && this.#isDisplaced)
     return isAlive ? [] : this.#comeIn()
   }
 
-  /** Every known address was dialled. */
+  /** Handles the end of a round in which every known address was dialled. */
   looked(): ReadonlyArray<ContestOutput> {
     if (!this.#isOutside || this.#isContacting || ++this.#quietRounds < QUIET_ROUNDS) return []
     return this.#comeIn()
   }
 
-  #seen(): ReadonlyArray<ContestOutput> {
-    this.#isSeen = true
-    const out = this.#stepOut()
-    // the round of dials in which it was seen is about to end
+  #noteOtherRun(): ReadonlyArray<ContestOutput> {
+    this.#hasSeenOtherRun = true
+    const outputs = this.#stepOut()
+    // The current round of dials has seen the other run, so its end must not count as a quiet round.
     this.#quietRounds = -1
-    return out
+    return outputs
   }
 
   #stepOut(): ReadonlyArray<ContestOutput> {
     this.#quietRounds = 0
-    this.#refusedSinceMs = undefined
+    this.#rejectedSinceMs = undefined
     if (this.#isOutside) return []
     this.#isOutside = true
     this.#isDisplaced ||= this.#hasJoined
@@ -167,6 +173,6 @@ export class Contest {
   #comeIn(): ReadonlyArray<ContestOutput> {
     this.#isOutside = false
     this.#isContacting = false
-    return [{ _tag: "ComeIn", above: this.#highest > this.#boot ? this.#highest : undefined }]
+    return [{ _tag: "ComeIn", above: this.#highestOtherBoot > this.#boot ? this.#highestOtherBoot : undefined }]
   }
 }

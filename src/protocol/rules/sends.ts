@@ -10,32 +10,37 @@
  *                         --- yes ----------------->   next turn: without the sender
  * ```
  *
- * Each copy of a sender has a series of its own, and numbers its sends. A receiver keeps the highest number of each series, so a
- * repeated delivery changes nothing. A sender repeats a delivery until it has a receipt, and delivers nothing after a refused
- * send until it has stored that it came back. So the receiver needs the outcome of the last send only.
+ * Each instance of a sender numbers its sends in a series of its own. A receiver stores the highest number of each
+ * series, so a duplicate delivery changes nothing. A sender retries a delivery until it has a receipt. After a rejected
+ * send, the sender delivers nothing more until it has stored that the send was returned. So the receiver only needs the
+ * outcome of the last send.
  *
- * A receiver forgets a sender that has stored all its outcomes. Only an outdated copy can deliver those sends again, and the
- * receiver tells them from new ones as SCMP does (Liskov, Shrira and Wroclawski, 1991): numbers follow the sender's clock, and
- * one above all forgotten numbers is new. For any other it gives a ticket, which the sender may use after a fenced write.
- * Clocks decide only how often that is needed.
+ * A receiver drops its record of a sender once the sender has stored all outcomes. Only an outdated instance can
+ * deliver those sends again, and the receiver distinguishes them from new sends as SCMP does (Liskov, Shrira and
+ * Wroclawski, 1991): numbers follow the sender's clock, and a number above all dropped numbers is new. For any other
+ * number the receiver issues a ticket, which the sender may use after a fenced write. Clocks decide only how often a
+ * ticket is needed.
  */
 import type { Spec } from "./claims.ts"
 
 export const MAX_PENDING_SENDS = 1000
 export const MAX_PENDING_BYTES = 1024 * 1024
-/** Limit of one payload, and of all in one delivery. */
+/** The size limit of one payload, and of all payloads in one delivery together. */
 export const MAX_SEND_BYTES = 256 * 1024
-/** Limit of the senders that a receiver remembers. Further ones wait until it has forgotten some. */
+/** The most senders that a receiver remembers. Further senders wait until the receiver has dropped some records. */
 export const MAX_SENDERS = 1000
-/** Limit of the full outboxes that wait for each other in a row. A circle of them counts up to it, as in distance-vector routing. */
+/**
+ * The longest chain of full outboxes that wait for each other. A cycle is detected because it counts up to this limit,
+ * as in distance-vector routing.
+ */
 export const MAX_WAITING_OUTBOXES = 8
-/** Limit of the stopping processes that wait for each other in a row. A longer chain is treated as a cycle. */
+/** The longest chain of stopping processes that wait for each other. A longer chain is treated as a cycle. */
 export const MAX_WAITING_ENDS = 32
-const MAX_DELIVERED = 100
+const MAX_SENDS_PER_DELIVERY = 100
 
 const NUMBERS_PER_MS = 1000
 
-/** A process, by the name that was used for it. */
+/** The address of a process, with the name or alias that the send has used. */
 export interface SendAddress {
   readonly sworm: string
   readonly name: string
@@ -48,20 +53,23 @@ export interface SendId {
 
 /** A message that waits for its receipt. */
 export interface StoredSend extends SendId, SendAddress {
-  /** The receiver's own name, if `name` is an alias: a repetition must not follow the alias to another process. */
+  /** The receiver's own name, if `name` is an alias: a retry must not follow the alias to another process. */
   readonly pinned: string | undefined
   readonly type: string
   readonly tag: string
   readonly payload: Uint8Array
-  /** Set if the send registers its receiver when nobody has the name. */
+  /** This field is set if the send registers its receiver when no process has the name. */
   readonly start: { readonly args: Uint8Array; readonly restart: Spec["restart"] } | undefined
-  /** The encoded trace context of its turn, or `null`. */
+  /** The encoded trace context of the turn that made the send, or `null`. */
   readonly span: unknown
-  /** Set once the receiver has refused the send, which then waits only for the turn of `returned`. */
+  /**
+   * This field is set once the receiver has rejected the send. The send then waits only for the turn of the `returned`
+   * hook.
+   */
   readonly refusal?: Refusal | undefined
 }
 
-/** Why a send has changed nothing, and never will. */
+/** Why a receiver has permanently rejected a send. */
 export interface Refusal {
   readonly reason: "Failed" | "Crashed" | "NotRegistered" | "OutcomeUnknown"
   readonly detail: string
@@ -73,20 +81,20 @@ export interface Refusal {
 export interface KnownSender extends SendId, SendAddress {
   /** The name that the sender has used for the receiver: sends are in order for each such name. */
   readonly to: string
-  /** Counts the changes of this receiver's records. */
+  /** The value of the ledger's change counter, `lastSerial`, when this record was last written. */
   readonly serial: number
   /** The outcome of the send with `number`; `undefined` if it was handled. */
   readonly refusal: Refusal | undefined
 }
 
 export interface Ledger {
-  /** In the order of sending. */
+  /** The sends that await their receipts, in the order of sending. */
   readonly pending: ReadonlyArray<StoredSend>
-  /** Invariant: no lower than in any earlier image of this state. */
+  /** Invariant: `lastNumber` is never lower than in any earlier image of this state. */
   readonly lastNumber: number
   readonly senders: ReadonlyArray<KnownSender>
   readonly lastSerial: number
-  /** The highest number and the highest serial of the records that were forgotten. */
+  /** The highest number and the highest serial of the records that were dropped. */
   readonly forgottenNumber: number
   readonly forgottenSerial: number
 }
@@ -101,8 +109,8 @@ export const EMPTY_LEDGER: Ledger = {
 }
 
 /**
- * The first ledger of a process. It counts all earlier sends and tickets as forgotten: the process may have had a ledger before,
- * which a node of an earlier release has erased.
+ * Returns the first ledger of a process. The ledger treats all earlier sends and tickets as dropped, because the
+ * process may have had a ledger that a node of an earlier release has erased.
  */
 export const firstLedger = (wallMs: number): Ledger => {
   const now = Math.floor(wallMs) * NUMBERS_PER_MS
@@ -113,7 +121,10 @@ export const firstLedger = (wallMs: number): Ledger => {
 export const isInUse = (ledger: Ledger | undefined): boolean =>
   ledger !== undefined && ledger.pending.length + ledger.senders.length > 0
 
-/** Changes a ledger for nothing, so that the answer of its turn proves that the store still accepts this copy. */
+/**
+ * Makes a harmless change to a ledger, which forces a commit. The turn's response then proves that the store still
+ * accepts this instance.
+ */
 export const touched = (ledger: Ledger): Ledger => ({ ...ledger, lastNumber: ledger.lastNumber + 1 })
 
 // ---- the sender
@@ -131,9 +142,12 @@ export const isTo = (send: SendAddress, to: SendAddress): boolean => send.name =
 export const bytesOfSend = ({ payload, start }: Pick<StoredSend, "payload" | "start">): number =>
   payload.byteLength + (start?.args.byteLength ?? 0)
 
-/** `returned` has twice the room: the sends that fill the outbox may all be waiting behind the one that it handles. */
-export const hasRoomFor = ({ pending }: Ledger, send: StoredSend, isOfReturned: boolean): boolean => {
-  const factor = isOfReturned ? 2 : 1
+/**
+ * Whether the outbox has room for a send. The `returned` hook gets twice the room, because the sends that fill the
+ * outbox may all be waiting behind the send that the hook handles.
+ */
+export const hasRoomFor = ({ pending }: Ledger, send: StoredSend, isFromReturnedHook: boolean): boolean => {
+  const factor = isFromReturnedHook ? 2 : 1
   return pending.length < factor * MAX_PENDING_SENDS &&
     pending.reduce((sum, other) => sum + bytesOfSend(other), bytesOfSend(send)) <= factor * MAX_PENDING_BYTES
 }
@@ -144,23 +158,23 @@ export const withSend = (ledger: Ledger, send: StoredSend): Ledger => ({
   lastNumber: send.number
 })
 
-/** Returns the same ledger if nothing is removed. */
-export const withoutSends = (ledger: Ledger, isOver: (send: StoredSend) => boolean): Ledger =>
-  ledger.pending.some(isOver) ? { ...ledger, pending: ledger.pending.filter((send) => !isOver(send)) } : ledger
+/** Removes the finished sends. Returns the same ledger if nothing is removed. */
+export const withoutSends = (ledger: Ledger, isFinished: (send: StoredSend) => boolean): Ledger =>
+  ledger.pending.some(isFinished) ? { ...ledger, pending: ledger.pending.filter((send) => !isFinished(send)) } : ledger
 
-/** Removes a send that comes back, and the earlier ones to that name, which have their receipts. */
-export const withoutRefused = (ledger: Ledger, refused: StoredSend): Ledger => {
-  const at = ledger.pending.findIndex((send) => isSameSend(send, refused))
-  return { ...ledger, pending: ledger.pending.filter((send, index) => index > at || !isTo(send, refused)) }
+/** Removes a returned send, and the earlier sends to the same name, which already have their receipts. */
+export const withoutRefused = (ledger: Ledger, rejectedSend: StoredSend): Ledger => {
+  const at = ledger.pending.findIndex((send) => isSameSend(send, rejectedSend))
+  return { ...ledger, pending: ledger.pending.filter((send, index) => index > at || !isTo(send, rejectedSend)) }
 }
 
-/** Records the refusals of pending sends. Returns the same ledger if it has them all. */
+/** Records the rejections of pending sends. Returns the same ledger if all rejections are already recorded. */
 export const withRefusals = (ledger: Ledger, refusalOf: (send: StoredSend) => Refusal | undefined): Ledger => {
-  const isNews = (send: StoredSend): boolean => send.refusal === undefined && refusalOf(send) !== undefined
-  if (!ledger.pending.some(isNews)) return ledger
+  const isNewlyRejected = (send: StoredSend): boolean => send.refusal === undefined && refusalOf(send) !== undefined
+  if (!ledger.pending.some(isNewlyRejected)) return ledger
   return {
     ...ledger,
-    pending: ledger.pending.map((send) => isNews(send) ? { ...send, refusal: refusalOf(send) } : send)
+    pending: ledger.pending.map((send) => isNewlyRejected(send) ? { ...send, refusal: refusalOf(send) } : send)
   }
 }
 
@@ -169,19 +183,22 @@ export const withPin = (ledger: Ledger, alias: SendAddress, pinned: string): Led
   pending: ledger.pending.map((send) => send.pinned === undefined && isTo(send, alias) ? { ...send, pinned } : send)
 })
 
-/** Selects the first of the sends to one name, and those after it that can go with it. */
+/**
+ * Selects the next delivery from the sends to one name: the first send, and the following sends that fit into the same
+ * batch.
+ */
 export const nextDelivered = (sends: ReadonlyArray<StoredSend>): ReadonlyArray<StoredSend> => {
   const [first] = sends
   let bytes = 0
   const end = sends.findIndex((send, at) => {
     bytes += send.payload.byteLength
-    const isAlike = send.series === first!.series && send.pinned === first!.pinned && send.type === first!.type
-    return at > 0 && (!isAlike || at === MAX_DELIVERED || bytes > MAX_SEND_BYTES)
+    const fitsBatch = send.series === first!.series && send.pinned === first!.pinned && send.type === first!.type
+    return at > 0 && (!fitsBatch || at === MAX_SENDS_PER_DELIVERY || bytes > MAX_SEND_BYTES)
   })
   return end < 0 ? sends : sends.slice(0, end)
 }
 
-/** Whether a sender will never deliver these sends again, if this is its latest ledger. */
+/** Whether a sender will never deliver the sends up to `number` again, provided that this is its latest ledger. */
 export const isDoneWith = ({ pending }: Ledger, to: SendAddress, { series, number }: SendId): boolean =>
   !pending.some((send) =>
     send.series === series && send.number <= number && isTo(send, to) && send.refusal === undefined
@@ -189,9 +206,9 @@ export const isDoneWith = ({ pending }: Ledger, to: SendAddress, { series, numbe
 
 // ---- the receiver
 
-/** A sender's knowledge of the receiver before its last fenced write. */
+/** What a sender had learned about the receiver before the sender's last fenced write. */
 export interface Proof {
-  /** The receiver's lineage. A send that came back while nobody had the name must not reach a later process. */
+  /** The receiver's lineage. A send that was returned while no process had the name must not reach a later process. */
   readonly continuity: number
   readonly ticket: number | undefined
 }
@@ -203,12 +220,14 @@ export const recordOf = ({ senders }: Ledger, series: string, to: string): Known
 export const isRepeated = (ledger: Ledger, { sends, series, to }: SendBatch): boolean =>
   sends[0]!.number <= (recordOf(ledger, series, to)?.number ?? -1)
 
-/** Whether a send from a sender without a record is known not to have come before. */
+/** Whether a send from a sender without a record is known not to have been delivered before. */
 export const isNew = (ledger: Ledger, continuity: number, number: number, proof: Proof | undefined): boolean =>
   proof?.continuity === continuity &&
   (number > ledger.forgottenNumber || (proof.ticket !== undefined && ledger.forgottenSerial <= proof.ticket))
 
-/** A ticket holds until a record is forgotten that was made or changed after it. */
+/**
+ * Issues a ticket, which stays valid until the receiver drops a record that was created or changed after the ticket.
+ */
 export const ticketOf = (ledger: Ledger): number => ledger.lastSerial
 
 export const withRecord = (ledger: Ledger, record: Omit<KnownSender, "serial">): Ledger => {
@@ -221,20 +240,21 @@ export const withRecord = (ledger: Ledger, record: Omit<KnownSender, "serial">):
   }
 }
 
-/** Returns the same ledger if nothing is forgotten. */
+/** Drops the records of finished senders. Returns the same ledger if nothing is dropped. */
 export const withoutRecords = (ledger: Ledger, isDone: (record: KnownSender) => boolean): Ledger => {
-  const done = ledger.senders.filter(isDone)
-  return done.length === 0 ? ledger : {
+  const finishedRecords = ledger.senders.filter(isDone)
+  return finishedRecords.length === 0 ? ledger : {
     ...ledger,
     senders: ledger.senders.filter((record) => !isDone(record)),
-    forgottenNumber: Math.max(ledger.forgottenNumber, ...done.map(({ number }) => number)),
-    forgottenSerial: Math.max(ledger.forgottenSerial, ...done.map(({ serial }) => serial))
+    forgottenNumber: Math.max(ledger.forgottenNumber, ...finishedRecords.map(({ number }) => number)),
+    forgottenSerial: Math.max(ledger.forgottenSerial, ...finishedRecords.map(({ serial }) => serial))
   }
 }
 
 /**
- * Returns the obstacle of a send whose handler has had no room for its own; `undefined` if they exceed an empty outbox. `depths`:
- * for each pending send of the receiver, the number of full outboxes that it waits for. Any of them may make room.
+ * Returns the obstacle for a send whose handler found its own outbox full, or `undefined` if the handler's sends don't
+ * even fit into an empty outbox. `depths` has, for each pending send of the receiver, the number of full outboxes that
+ * the send waits for. Any of those sends may make room.
  */
 export const whenFull = (depths: ReadonlyArray<number>): SendObstacle | undefined => {
   if (depths.length === 0) return undefined
@@ -248,26 +268,26 @@ export const whenFull = (depths: ReadonlyArray<number>): SendObstacle | undefine
 export interface SendWait {
   /** The number of full outboxes that wait for each other in a row. */
   readonly depth: number
-  /** A chain of copies of stopping processes, each of which waits for the deletion of the next. */
+  /** A chain of instances of stopping processes, each of which waits for the deletion of the next. */
   readonly ends: ReadonlyArray<string>
 }
 
 export const NO_WAIT: SendWait = { depth: 0, ends: [] }
 
 /**
- * Returns what the deletion of a stopping process waits for, given the waits of its pending sends. One chain is enough: in a
- * deadlock every process has a chain, so following the first chain of each process leads into a cycle.
+ * Returns what the deletion of a stopping process waits for, given the waits of its pending sends. One chain is enough:
+ * in a deadlock every process has a chain, so following the first chain of each process leads into a cycle.
  */
-export const waitOfEnd = (copy: string, waits: ReadonlyArray<SendWait>): SendWait => ({
+export const waitOfEnd = (instanceId: string, waits: ReadonlyArray<SendWait>): SendWait => ({
   depth: Math.max(0, ...waits.map(({ depth }) => depth)),
-  ends: [copy, ...waits.find(({ ends }) => ends.length > 0)?.ends ?? []].slice(0, MAX_WAITING_ENDS)
+  ends: [instanceId, ...waits.find(({ ends }) => ends.length > 0)?.ends ?? []].slice(0, MAX_WAITING_ENDS)
 })
 
-/** Whether the deletion of a receiver may be waiting for the deletion of this copy of a sender. */
-export const mayWaitFor = (wait: SendWait | undefined, copy: string): boolean =>
-  wait === undefined || wait.ends.includes(copy) || wait.ends.length >= MAX_WAITING_ENDS
+/** Whether the deletion of a receiver may be waiting for the deletion of this instance of a sender. */
+export const mayWaitFor = (wait: SendWait | undefined, instanceId: string): boolean =>
+  wait === undefined || wait.ends.includes(instanceId) || wait.ends.length >= MAX_WAITING_ENDS
 
-/** The ledger of a state that is dropped. */
+/** Returns the ledger that remains when a state is dropped: no pending sends, and no records of senders. */
 export const emptied = (ledger: Ledger): Ledger => withoutRecords({ ...ledger, pending: [] }, () => true)
 
 // ---- between them
@@ -282,7 +302,7 @@ export interface SendBatch {
   readonly type: string
   readonly sends: ReadonlyArray<Pick<StoredSend, "number" | "payload" | "span" | "tag">>
   readonly proof: Proof | undefined
-  /** Whether the first send is refused for good if its handler dies again. */
+  /** Whether the first send is rejected permanently if its handler dies again. */
   readonly isLastTry: boolean
 }
 
@@ -292,9 +312,14 @@ export type SendObstacle =
   /** The handler has died, and may be tried again. */
   | { readonly _tag: "Died"; readonly detail: string }
   | { readonly _tag: "Later"; readonly detail: string }
-  /** The handler has no room for its own sends. `depth`: how many full outboxes, this one first, wait for each other. */
+  /**
+   * The handler has no room for its own sends. `depth` is the length of the chain of full outboxes that begins with
+   * this receiver's.
+   */
   | { readonly _tag: "Full"; readonly depth: number }
-  /** The send may have come before: the sender has to make a fenced write, and to deliver it with this proof. */
+  /**
+   * The send may be a duplicate. The sender must make a fenced write, and then deliver the send again with this proof.
+   */
   | { readonly _tag: "Doubted"; readonly proof: Proof }
   | { readonly _tag: "Alias"; readonly name: string }
   /** The process has called `stop`, and takes no new sends. A node of an earlier release doesn't report `wait`. */
@@ -303,6 +328,6 @@ export type SendObstacle =
 export interface Receipt {
   /** How many sends of the delivery have changed the receiver, now or before. */
   readonly handled: number
-  /** Why the next send was not handled. Without an obstacle, the sender delivers it at once. */
+  /** Why the next send was not handled. Without an obstacle, the sender delivers that send immediately. */
   readonly obstacle: SendObstacle | undefined
 }

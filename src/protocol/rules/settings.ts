@@ -1,6 +1,6 @@
 /**
  * Compares the settings of two nodes that should be equal throughout a cluster: options, placements, and the schemas of
- * process types. Each node sends its own to the others, and warns of differences and their consequences.
+ * process types. Each node sends its settings to the others, and warns of differences and their consequences.
  */
 import { hash64 } from "./hash.ts"
 import { asArray, asText, asTexts } from "../wire/reading.ts"
@@ -14,16 +14,21 @@ export interface DifferenceRule {
   readonly advice: string
 }
 
-const EVERYWHERE = "Give all nodes the same value"
-const ITS_OWN = "A process uses the value of the node that runs it, so it may behave differently after a move"
+const SAME_VALUE_ADVICE = "Give all nodes the same value"
+const LOCAL_VALUE_CONSEQUENCE =
+  "A process uses the value of the node that runs it, so it may behave differently after a move"
 
-const warning = (follows: string, advice = EVERYWHERE): DifferenceRule => ({ matters: true, follows, advice })
-const harmless = (follows: string, advice = "Nothing to do while a rollout changes it"): DifferenceRule => ({
-  matters: false,
-  follows,
+const warning = (consequence: string, advice = SAME_VALUE_ADVICE): DifferenceRule => ({
+  matters: true,
+  follows: consequence,
   advice
 })
-const itsOwn = harmless(ITS_OWN)
+const harmless = (consequence: string, advice = "Nothing to do while a rollout changes it"): DifferenceRule => ({
+  matters: false,
+  follows: consequence,
+  advice
+})
+const usesLocalValue = harmless(LOCAL_VALUE_CONSEQUENCE)
 
 /** Rules for options. The page on upgrading has the same table, and a test compares them. */
 export const optionRules = {
@@ -51,17 +56,17 @@ export const optionRules = {
   syncInterval: harmless("Updates that were lost in transit reach some nodes later than others"),
   redistribution: harmless(`Only nodes with the value "active" rebalance their processes`),
   restart: harmless("A process uses the restart policy of the node that registers it"),
-  replicas: itsOwn,
-  restartLimit: itsOwn,
-  startTimeout: itsOwn,
-  mailboxCapacity: itsOwn,
-  shutdownTimeout: itsOwn,
-  idleTimeout: itsOwn,
-  reentrant: itsOwn,
-  rememberKeys: itsOwn
+  replicas: usesLocalValue,
+  restartLimit: usesLocalValue,
+  startTimeout: usesLocalValue,
+  mailboxCapacity: usesLocalValue,
+  shutdownTimeout: usesLocalValue,
+  idleTimeout: usesLocalValue,
+  reentrant: usesLocalValue,
+  rememberKeys: usesLocalValue
 } as const satisfies Readonly<Record<string, DifferenceRule>>
 
-/** Rules for schemas of which one node can't read what the other writes. */
+/** The rules for schemas that differ so that one node can't read what the other node writes. */
 const schemaRules = {
   names: warning("One node can't decode the names that the other registers"),
   metadata: warning("One node can't decode the metadata that the other writes"),
@@ -72,14 +77,14 @@ const schemaRules = {
   error: warning("Callers get Encoding instead of the error")
 } as const satisfies Readonly<Record<string, DifferenceRule>>
 
-const DECLARED = "Give new fields a default, or make them optional"
-const unclear = harmless(
+const SCHEMA_ADVICE = "Give new fields a default, or make them optional"
+const tooLargeToCompare = harmless(
   "The schemas are too large to tell whether each node can read what the other writes",
   "Make sure that new fields have a default, or are optional"
 )
-const readable = harmless("Each node can read what the other writes, and ignores fields that it doesn't know")
+const compatibleSchemas = harmless("Each node can read what the other writes, and ignores fields that it doesn't know")
 
-/** Rules for sets of which one node has elements that the other lacks. */
+/** The rules for sets in which one node has elements that the other node lacks. */
 const setRules = {
   "process types": harmless("Processes of such a type run only on nodes that know it"),
   messages: harmless(
@@ -92,7 +97,9 @@ export type OptionName = keyof typeof optionRules
 export type SchemaName = keyof typeof schemaRules
 export type SetName = keyof typeof setRules
 
-/** A setting of a node. `of` names the sworm, process type and message that it belongs to; empty for the node itself. */
+/**
+ * A setting of a node. `of` names the sworm, process type and message that it belongs to; empty for the node itself.
+ */
 export type Setting =
   | { readonly option: OptionName; readonly of: ReadonlyArray<string>; readonly value: string }
   | { readonly option: SetName; readonly of: ReadonlyArray<string>; readonly value: ReadonlyArray<string> }
@@ -121,18 +128,21 @@ const MAX_CHARACTERS = 48 * 1024
 export const encodeSettings = (settings: ReadonlyArray<Setting>): ReadonlyArray<unknown> => {
   const all = settings.map((setting) => encodeSetting(setting, (shape) => shape))
   if (JSON.stringify(all).length <= MAX_CHARACTERS) return all
-  let left = MAX_CHARACTERS
+  let remainingCharacters = MAX_CHARACTERS
   return settings.map((setting) => encodeSetting(setting, (shape) => ({ is: "cut", hash: hashOf(shape) })))
-    .filter((entry) => (left -= JSON.stringify(entry).length + 1) >= 0)
+    .filter((entry) => (remainingCharacters -= JSON.stringify(entry).length + 1) >= 0)
 }
 
-const encodeSetting = ({ of, option, value }: Setting, told: (shape: Shape) => Shape): ReadonlyArray<unknown> => [
+const encodeSetting = (
+  { of, option, value }: Setting,
+  shapeToSend: (shape: Shape) => Shape
+): ReadonlyArray<unknown> => [
   option,
   of,
-  isSchema(option) ? encodeShape(told(value as Shape)) : value
+  isSchema(option) ? encodeShape(shapeToSend(value as Shape)) : value
 ]
 
-/** Decodes settings, without those that only a later release has. */
+/** Decodes settings, and skips the settings that only a later release knows. */
 export const decodeSettings = (u: unknown): ReadonlyArray<Setting> =>
   asArray(u).flatMap((entry): ReadonlyArray<Setting> => {
     const [name, path, value] = asArray(entry)
@@ -143,7 +153,7 @@ export const decodeSettings = (u: unknown): ReadonlyArray<Setting> =>
     return isSchema(option) ? [{ option, of, value: decodeShape(value) }] : []
   })
 
-/** Hash of encoded settings, to find out whether two nodes have the same. */
+/** Hashes encoded settings, so that two nodes can cheaply check whether their settings are equal. */
 export const fingerprint = (encoded: ReadonlyArray<unknown>): string => hash64(JSON.stringify(encoded))
 
 // ---- comparing
@@ -159,41 +169,41 @@ export const compare = (
   there: ReadonlyArray<Setting>
 ): ReadonlyArray<SettingDifference> => {
   const theirs = new Map(there.map((setting) => [keyOf(setting), setting]))
-  const found: Array<SettingDifference> = []
+  const differences: Array<SettingDifference> = []
   for (const mine of here) {
     const other = theirs.get(keyOf(mine))
     const difference = other === undefined ? undefined : differenceOf(mine, other)
-    if (difference !== undefined && found.push(difference) === MAX_DIFFERENCES) break
+    if (difference !== undefined && differences.push(difference) === MAX_DIFFERENCES) break
   }
-  // placements with different names choose differently: one warning is enough
+  // Placements with different names also select different nodes, so the warning about the names is enough.
   const isRenamed = (sworm: string | undefined): boolean =>
-    found.some(({ of, option }) => option === "placement" && of[0] === sworm)
-  return found.filter(({ of, option }) => option !== "placement's choice" || !isRenamed(of[0]))
+    differences.some(({ of, option }) => option === "placement" && of[0] === sworm)
+  return differences.filter(({ of, option }) => option !== "placement's choice" || !isRenamed(of[0]))
 }
 
 const differenceOf = (mine: Setting, other: Setting): SettingDifference | undefined => {
   const { of, option } = mine
-  if (isSchema(option)) return shapesDiffer(option, of, mine.value as Shape, other.value as Shape)
+  if (isSchema(option)) return shapeDifference(option, of, mine.value as Shape, other.value as Shape)
   if (isSet(option)) {
-    return setsDiffer(option, of, mine.value as ReadonlyArray<string>, other.value as ReadonlyArray<string>)
+    return setDifference(option, of, mine.value as ReadonlyArray<string>, other.value as ReadonlyArray<string>)
   }
   const [here, there] = [mine.value as string, other.value as string]
   return here === there ? undefined : { option, of, here, there, ...optionRules[option as OptionName] }
 }
 
-const setsDiffer = (
+const setDifference = (
   option: SetName,
   of: ReadonlyArray<string>,
   mine: ReadonlyArray<string>,
   theirs: ReadonlyArray<string>
 ): SettingDifference | undefined => {
-  const more = (some: ReadonlyArray<string>, others: ReadonlyArray<string>): string =>
-    `${some.filter((one) => !others.includes(one)).map((one) => `"${one}"`).join(", ") || "none"} more`
-  const [here, there] = [more(mine, theirs), more(theirs, mine)]
+  const describeExtra = (items: ReadonlyArray<string>, others: ReadonlyArray<string>): string =>
+    `${items.filter((item) => !others.includes(item)).map((item) => `"${item}"`).join(", ") || "none"} more`
+  const [here, there] = [describeExtra(mine, theirs), describeExtra(theirs, mine)]
   return here === there ? undefined : { option, of, here, there, ...setRules[option] }
 }
 
-const shapesDiffer = (
+const shapeDifference = (
   option: SchemaName,
   of: ReadonlyArray<string>,
   mine: Shape,
@@ -204,28 +214,42 @@ const shapesDiffer = (
   const unreadableHere = unreadable(mine, theirs)
   const reason = unreadableHere ?? unreadable(theirs, mine)
   if (reason === undefined) {
-    return { option, of, here, there, ...(mine.is === "cut" || theirs.is === "cut" ? unclear : readable) }
+    return {
+      option,
+      of,
+      here,
+      there,
+      ...(mine.is === "cut" || theirs.is === "cut" ? tooLargeToCompare : compatibleSchemas)
+    }
   }
-  const who = unreadableHere === undefined
+  const direction = unreadableHere === undefined
     ? "They can't read what this node writes"
     : "This node can't read what they write"
   const { follows } = schemaRules[option]
-  return { option, of, here, there, matters: true, follows: `${who}: ${reason}. ${follows}`, advice: DECLARED }
+  return {
+    option,
+    of,
+    here,
+    there,
+    matters: true,
+    follows: `${direction}: ${reason}. ${follows}`,
+    advice: SCHEMA_ADVICE
+  }
 }
 
 // ---- texts
 
 export const millisText = (ms: number): string => ms === Infinity ? "no limit" : `${ms} ms`
 
-const quoted = (of: ReadonlyArray<string>): string => [...of].reverse().map((name) => ` of "${name}"`).join("")
+const describeOwners = (of: ReadonlyArray<string>): string => [...of].reverse().map((name) => ` of "${name}"`).join("")
 
 const subjectOf = ({ of, option }: Pick<SettingDifference, "of" | "option">): string =>
-  `The ${isOption(option) && !option.startsWith("placement") ? "option " : ""}${option}${quoted(of)}`
+  `The ${isOption(option) && !option.startsWith("placement") ? "option " : ""}${option}${describeOwners(of)}`
 
-/** A difference as a line of a log. */
+/** Formats a difference as a log line. */
 export const lineOf = (difference: SettingDifference, node: string): string => {
   const { advice, follows, here, option, there } = difference
-  // names of placements may have several words
+  // The name of a placement is quoted, since it may have several words.
   const show = (value: string): string => option === "placement" ? `"${value}"` : value
   return `${subjectOf(difference)}: ${show(here)} here, ${show(there)} on "${node}". ${follows}. ${advice}`
 }

@@ -7,7 +7,8 @@ import { asArray, asText, fail } from "../wire/reading.ts"
 
 export type Shape =
   /**
-   * A string, a number, a boolean or null; `unknown` for any value, `never` for none. `rules` are further conditions.
+   * A string, number, boolean or null. The type `unknown` allows any value, and `never` allows no value. `rules` are
+   * further constraints.
    */
   | { readonly is: "plain"; readonly type: string; readonly rules: ReadonlyArray<string> }
   /** A single literal value, as JSON. */
@@ -69,7 +70,7 @@ export const decodeShape = (u: unknown, depth = 0): Shape => {
     case "only":
       return { is, type: asText(first), value: asText(second) }
     case "union":
-      return { is, of: asArray(first).map((one) => decodeShape(one, depth + 1)) }
+      return { is, of: asArray(first).map((alternative) => decodeShape(alternative, depth + 1)) }
     case "stream":
       return { is, of: decodeShape(first, depth + 1) }
     case "object":
@@ -113,88 +114,105 @@ const textOf = (shape: Shape): string => {
   }
 }
 
-/** Describes a shape for people. Fields that an object has in common with `beside` are left out. */
-export const showShape = (shape: Shape, beside: Shape): string => {
-  if (shape.is !== "object" || beside.is !== "object") return short(textOf(shape))
-  const others = new Set(beside.fields.map((field) => JSON.stringify(field)))
+/** Describes a shape for people. Fields that an object has in common with `other` are left out. */
+export const showShape = (shape: Shape, other: Shape): string => {
+  if (shape.is !== "object" || other.is !== "object") return truncate(textOf(shape))
+  const others = new Set(other.fields.map((field) => JSON.stringify(field)))
   const fields = shape.fields.filter((field) => !others.has(JSON.stringify(field)))
   const text = textOf({ ...shape, fields })
-  return short(fields.length === shape.fields.length ? text : fields.length === 0 ? "{ … }" : `{ …, ${text.slice(2)}`)
+  return truncate(
+    fields.length === shape.fields.length ? text : fields.length === 0 ? "{ … }" : `{ …, ${text.slice(2)}`
+  )
 }
 
-const short = (text: string): string => text.length <= MAX_TEXT ? text : `${text.slice(0, MAX_TEXT)}…`
+const truncate = (text: string): string => text.length <= MAX_TEXT ? text : `${text.slice(0, MAX_TEXT)}…`
 
-/** Equal shapes have equal hashes, whether they are cut or not. */
+/** Hashes a shape. A `cut` shape has the same hash as the shape that it replaces. */
 export const hashOf = (shape: Shape): number =>
   shape.is === "cut" ? shape.hash : hash32(JSON.stringify(encodeShape(shape)))
 
 // ---- reading
 
-/** Returns why `reader` can't decode every value of `written`; `undefined` if it can, as far as shapes tell. */
+/** Returns why `reader` can't decode every value of `written`; `undefined` if it can, as far as the shapes show. */
 export const unreadable = (reader: Shape, written: Shape, path = ""): string | undefined => {
   const at = path === "" ? "" : ` ("${path}")`
-  const wrong = (): string => `it has ${textOfKind(written)} where ${textOfKind(reader)} is read${at}`
+  const describeMismatch = (): string => `it has ${textOfKind(written)} where ${textOfKind(reader)} is read${at}`
   if (reader.is === "cut" || written.is === "cut") return undefined
   if (isPlain(reader, "unknown") || isPlain(written, "never")) return undefined
-  if (written.is === "union") return first(written.of, (one) => unreadable(reader, one, path))
+  if (written.is === "union") return first(written.of, (alternative) => unreadable(reader, alternative, path))
   if (reader.is === "union") {
-    const reasons = reader.of.map((one) => ({ one, reason: unreadable(one, written, path) }))
+    const reasons = reader.of.map((alternative) => ({
+      one: alternative,
+      reason: unreadable(alternative, written, path)
+    }))
     if (reasons.some(({ reason }) => reason === undefined)) return undefined
-    // if several alternatives don't fit, the reason of the one of the same kind is the most helpful
-    const alike = reasons.filter(({ one }) => one.is === written.is && written.is !== "only")
-    return alike.length === 1 ? alike[0]!.reason : wrong()
+    // If no alternative fits, the most helpful reason comes from the alternative of the same kind.
+    const sameKind = reasons.filter(({ one }) => one.is === written.is && written.is !== "only")
+    return sameKind.length === 1 ? sameKind[0]!.reason : describeMismatch()
   }
   switch (reader.is) {
     case "only":
-      return written.is === "only" && written.value === reader.value ? undefined : wrong()
+      return written.is === "only" && written.value === reader.value ? undefined : describeMismatch()
     case "plain":
-      if ((written.is !== "plain" && written.is !== "only") || written.type !== reader.type) return wrong()
-      return written.is === "only" ? undefined : unheld(reader.rules, written.rules, at)
+      if ((written.is !== "plain" && written.is !== "only") || written.type !== reader.type) return describeMismatch()
+      return written.is === "only" ? undefined : whyRulesUnmet(reader.rules, written.rules, at)
     case "stream":
-      return written.is === "stream" ? unreadable(reader.of, written.of, path) : wrong()
+      return written.is === "stream" ? unreadable(reader.of, written.of, path) : describeMismatch()
     default:
-      if (written.is !== reader.is) return wrong()
-      return unheld(reader.rules, written.rules, at) ?? unreadFields(reader, written, path)
+      if (written.is !== reader.is) return describeMismatch()
+      return whyRulesUnmet(reader.rules, written.rules, at) ?? whyFieldsUnreadable(reader, written, path)
   }
 }
 
 type Composite = Extract<Shape, { readonly fields: unknown }>
 
-const unreadFields = (reader: Composite, written: Composite, path: string): string | undefined => {
-  const inside = (name: string): string => path === "" ? name : `${path}.${name}`
+const whyFieldsUnreadable = (reader: Composite, written: Composite, path: string): string | undefined => {
+  const pathOf = (name: string): string => path === "" ? name : `${path}.${name}`
   const theirs = new Map(written.fields.map((field) => [field.name, field]))
   return first(reader.fields, ({ isOptional, name, shape }) => {
     const field = theirs.get(name)
     if (field === undefined && written.rest === undefined) {
-      return isOptional ? undefined : `"${inside(name)}" is missing`
+      return isOptional ? undefined : `"${pathOf(name)}" is missing`
     }
-    if (!isOptional && field?.isOptional !== false) return `"${inside(name)}" may be missing`
-    return unreadable(shape, field?.shape ?? written.rest!, inside(name))
-  }) ?? unreadRest(reader, written, inside)
+    if (!isOptional && field?.isOptional !== false) return `"${pathOf(name)}" may be missing`
+    return unreadable(shape, field?.shape ?? written.rest!, pathOf(name))
+  }) ?? whyRestUnreadable(reader, written, pathOf)
 }
 
-const unreadRest = (reader: Composite, written: Composite, inside: (name: string) => string): string | undefined => {
+const whyRestUnreadable = (
+  reader: Composite,
+  written: Composite,
+  pathOf: (name: string) => string
+): string | undefined => {
   const known = new Set(reader.fields.map(({ name }) => name))
-  const more = written.fields.filter(({ name }) => !known.has(name))
+  const extraFields = written.fields.filter(({ name }) => !known.has(name))
   const { rest } = reader
   if (rest !== undefined) {
-    return first(more, ({ name, shape }) => unreadable(rest, shape, inside(name))) ??
-      (written.rest === undefined ? undefined : unreadable(rest, written.rest, inside("*")))
+    return first(extraFields, ({ name, shape }) => unreadable(rest, shape, pathOf(name))) ??
+      (written.rest === undefined ? undefined : unreadable(rest, written.rest, pathOf("*")))
   }
-  // an object ignores further fields; an array has a fixed length
-  if (reader.is === "object" || (more.length === 0 && written.rest === undefined)) return undefined
+  // An object ignores extra fields, but an array has a fixed length.
+  if (reader.is === "object" || (extraFields.length === 0 && written.rest === undefined)) return undefined
   return `it has more places than ${reader.fields.length}`
 }
 
-const unheld = (wanted: ReadonlyArray<string>, held: ReadonlyArray<string>, at: string): string | undefined => {
-  const missing = wanted.filter((rule) => !held.includes(rule))
+const whyRulesUnmet = (
+  required: ReadonlyArray<string>,
+  guaranteed: ReadonlyArray<string>,
+  at: string
+): string | undefined => {
+  const missing = required.filter((rule) => !guaranteed.includes(rule))
   return missing.length === 0 ? undefined : `it may break a rule: ${missing.join(", ")}${at}`
 }
 
 const isPlain = (shape: Shape, type: string): boolean => shape.is === "plain" && shape.type === type
 
 const textOfKind = (shape: Shape): string =>
-  shape.is === "plain" || shape.is === "only" ? textOf(shape) : shape.is === "union" ? short(textOf(shape)) : shape.is
+  shape.is === "plain" || shape.is === "only"
+    ? textOf(shape)
+    : shape.is === "union"
+    ? truncate(textOf(shape))
+    : shape.is
 
 const first = <A, B>(items: Iterable<A>, find: (item: A) => B | undefined): B | undefined => {
   for (const item of items) {

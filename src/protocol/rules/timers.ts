@@ -1,9 +1,9 @@
 /**
- * The list of a process's timers. A timer that is due stays in the list until its message has been handled, so it fires again
- * if its node is lost meanwhile.
+ * The list of a process's timers. A timer that is due stays in the list until its message has been handled, so it fires
+ * again if its node is lost meanwhile.
  *
- * The time of a repeated timer is _exact_ in an image, where each tick advances it. In a claim alone it only gives the phase,
- * except for the cases that `Timetable.inherit` lists.
+ * The time of a repeated timer is _exact_ in an image, where each tick advances it. If only the claim has the timer,
+ * its time just gives the phase, except for the cases that `Timetable.inherit` lists.
  */
 import { nextAt } from "./claimExtras.ts"
 import type { Timer } from "./claims.ts"
@@ -12,14 +12,17 @@ import { areSame } from "../wire/patches.ts"
 
 export type TimerList = ReadonlyArray<Timer>
 
-/** Ends the id of a due timer that another with its id has replaced. */
+/** This suffix is appended to the id of a due timer when a new timer with the same id replaces it. */
 const FIRED = "\nfired"
 const HALF_DONE = "\nhalf done"
 
-/** The id of an entry that only wakes a durable name. It has no message, so earlier releases drop it when it is due. */
+/**
+ * The id of an entry that only wakes a durable process. The entry has no message, so earlier releases drop it when it
+ * is due.
+ */
 const WAKE_ID = "\nwake"
 
-/** The id of the mark of a busy process: an entry that stays due, and has no message. */
+/** The id of the entry that marks a process as busy. The entry stays due, and has no message. */
 export const BUSY_ID = "\nbusy"
 
 export const busySince = (atMs: number): Timer => ({ id: BUSY_ID, atMs, everyMs: undefined, tag: "", payload: null })
@@ -34,7 +37,7 @@ export const ownId = ({ id }: Pick<Timer, "id">): string => id.endsWith(FIRED) ?
 /** Whether two entries stand for the same message. */
 export const isSameFiring = (a: Timer, b: Timer): boolean => a === b || (a.atMs === b.atMs && isSameMessage(a, b))
 
-const fired = (timer: Timer, atMs: number = timer.atMs): Timer => ({
+const asFired = (timer: Timer, atMs: number = timer.atMs): Timer => ({
   ...timer,
   id: ownId(timer) + FIRED,
   atMs,
@@ -43,17 +46,24 @@ const fired = (timer: Timer, atMs: number = timer.atMs): Timer => ({
 
 const hasFired = (timers: TimerList, timer: Timer): boolean => timers.some(({ id }) => id === ownId(timer) + FIRED)
 
-/** Sets a timer. One timer with its id is kept beside it, if `isOwed` says that its message has yet to be handled. */
-export const withTimer = (timers: TimerList, timer: Timer, isOwed: (replaced: Timer) => boolean): TimerList => {
-  const owed = timers.filter((other) => ownId(other) === timer.id && isOwed(other))
-  const remaining = owed.find(({ id }) => id.endsWith(FIRED)) ?? (owed[0] && fired(owed[0]))
+/**
+ * Sets a timer. At most one replaced timer with the same id stays in the list, if `isUnhandled` says that its message
+ * has yet to be handled.
+ */
+export const withTimer = (timers: TimerList, timer: Timer, isUnhandled: (replaced: Timer) => boolean): TimerList => {
+  const unhandledTimers = timers.filter((other) => ownId(other) === timer.id && isUnhandled(other))
+  const remaining = unhandledTimers.find(({ id }) => id.endsWith(FIRED)) ??
+    (unhandledTimers[0] && asFired(unhandledTimers[0]))
   return withoutTimer(timers, timer.id).concat(remaining ?? [], timer)
 }
 
-/** The entry that replaces a timer once a part of its turn is committed. It has no message, and goes when that turn ends. */
+/**
+ * Returns the mark that replaces a timer once a part of the timer's turn is committed. The mark has no message, and is
+ * removed when that turn ends.
+ */
 export const halfDoneMark = (timer: Timer): Timer => ({ ...wakeAt(timer.atMs), id: ownId(timer) + HALF_DONE })
 
-/** Returns the id of the timer if the entry is such a mark. */
+/** Returns the id of the original timer if the entry is a `halfDoneMark`. */
 export const halfDoneId = ({ id }: Timer): string | undefined =>
   id.endsWith(HALF_DONE) ? id.slice(0, -HALF_DONE.length) : undefined
 
@@ -62,19 +72,23 @@ export const isSameMessage = (a: Timer, b: Timer): boolean =>
   ownId(a) === ownId(b) && a.tag === b.tag &&
   areSame(new Uint8Array(msgpack.encode(a.payload ?? null)), msgpack.encode(b.payload ?? null))
 
-/** The schedule of a cron timer. One that was replaced while it was due has no further runs. */
+/**
+ * Returns the schedule of a cron timer. A timer that was replaced while it was due has no further runs, and so no
+ * schedule.
+ */
 export const scheduleOf = ({ cron, id }: Timer): string | undefined => id.endsWith(FIRED) ? undefined : cron?.schedule
 
 export const isRepeated = (timer: Timer): boolean => (timer.everyMs ?? scheduleOf(timer)) !== undefined
 
-/** Whether two timers were set alike. Repeated ones may be at different ticks. */
+/** Whether two timers were set with the same arguments. Repeated timers may be at different ticks. */
 export const isSameSetting = (a: Timer, b: Timer): boolean =>
   a.everyMs === b.everyMs && scheduleOf(a) === scheduleOf(b) &&
   (isRepeated(a) || a.atMs === b.atMs) && isSameMessage(a, b)
 
 /**
- * Sets a timer for `init`, which runs at each start and can't see the timers that there are. So it replaces no overdue one,
- * and one that it sets again stays as it is: a repeated one keeps its phase. Only a new cron schedule drops the overdue run.
+ * Sets a timer on behalf of `init`, which runs at each start and can't see the existing timers. So an overdue timer is
+ * not replaced, and a timer that is set again stays unchanged, which preserves the phase of a repeated timer. Only a
+ * new cron schedule drops the overdue run.
  */
 export const withTimerOfInit = (timers: TimerList, timer: Timer, wallMs: number): TimerList => {
   if (timers.some((other) => isSameSetting(other, timer)) || (timer.id === BUSY_ID && isBusy(timers))) return timers
@@ -86,7 +100,10 @@ export const withTimerOfInit = (timers: TimerList, timer: Timer, wallMs: number)
 export const withoutTimer = (timers: TimerList, id: string): TimerList =>
   timers.some((timer) => ownId(timer) === id) ? timers.filter((timer) => ownId(timer) !== id) : timers
 
-/** Removes a single timer, or advances a repeated one; `undefined` if it was cancelled or replaced since it fired. */
+/**
+ * Removes a one-time timer, or advances a repeated timer. Returns `undefined` if the timer was cancelled or replaced
+ * since it fired.
+ */
 export const consumed = (
   timers: TimerList,
   firing: Timer,
@@ -115,73 +132,75 @@ export const withMissedTicks = (
   timers: TimerList,
   sinceMs: number,
   wallMs: number,
-  counts: (timer: Timer) => boolean = () => true
+  isSelected: (timer: Timer) => boolean = () => true
 ): TimerList => [
   ...timers,
-  ...timers.filter(counts).flatMap((timer) => {
+  ...timers.filter(isSelected).flatMap((timer) => {
     if (timer.everyMs === undefined || hasFired(timers, timer)) return []
     const tickMs = nextAt(timer.atMs, timer.everyMs, sinceMs - 1)
-    return tickMs <= wallMs ? [fired(timer, tickMs)] : []
+    return tickMs <= wallMs ? [asFired(timer, tickMs)] : []
   })
 ]
 
 /** Limit of the ended timers that a process remembers for merges. */
 const MAX_ENDED = 64
 
-/** Identifies a timer in all copies of a process, and a repeated one over all its ticks. */
+/** Returns a key that identifies a timer in all instances of a process, and a repeated timer across all its ticks. */
 const keyOf = (timer: Timer): string =>
   scheduleOf(timer) !== undefined
     ? `${timer.cron!.sinceMs}/cron ${timer.id}`
     : `${timer.everyMs === undefined ? timer.atMs : `${timer.atMs % timer.everyMs}/${timer.everyMs}`} ${ownId(timer)}`
 
-/** Adds to a list of ended timers those that a change has consumed, cancelled or replaced. */
+/** Extends a list of ended timers by the timers that a change has consumed, cancelled or replaced. */
 export const endedBy = (ended: ReadonlyArray<string>, before: TimerList, after: TimerList): ReadonlyArray<string> => {
-  const left = new Set(after.map(keyOf))
-  return [...new Set([...ended, ...before.map(keyOf)])].filter((key) => !left.has(key)).slice(-MAX_ENDED)
+  const remainingKeys = new Set(after.map(keyOf))
+  return [...new Set([...ended, ...before.map(keyOf)])].filter((key) => !remainingKeys.has(key)).slice(-MAX_ENDED)
 }
 
-/** A copy's timers, and those that it has ended. */
+/** The timers of an instance, and the keys of the timers that the instance has ended. */
 export interface TimersOfCopy {
   readonly timers: TimerList
   readonly ended: ReadonlyArray<string>
 }
 
 /**
- * Merges the timers of two copies: what either has ended stays ended, and a repeated timer goes on from its later tick. Of two
- * others with one id, this copy's stays.
+ * Merges the timers of two instances. A timer that either instance has ended stays ended, and a repeated timer
+ * continues from its later tick. If two different timers have the same id, the timer in `mine` wins.
  */
 export const mergedTimers = (mine: TimersOfCopy, theirs: TimersOfCopy): TimersOfCopy => {
   const ended = new Set([...theirs.ended, ...mine.ended])
   const byId = new Map<string, Timer>()
   for (const timer of [...mine.timers, ...theirs.timers].filter((timer) => !ended.has(keyOf(timer)))) {
-    const own = byId.get(timer.id)
-    if (own === undefined || (keyOf(own) === keyOf(timer) && own.atMs < timer.atMs)) byId.set(timer.id, timer)
+    const existing = byId.get(timer.id)
+    if (existing === undefined || (keyOf(existing) === keyOf(timer) && existing.atMs < timer.atMs)) {
+      byId.set(timer.id, timer)
+    }
   }
   return { timers: [...byId.values()], ended: [...ended].slice(-MAX_ENDED) }
 }
 
 /**
- * The timers of one copy that a merge has dropped: they are neither in its result nor ended there. A repeated timer that goes on
- * with another phase is not dropped.
+ * Returns the timers of one instance that a merge has dropped, because the result lists them neither as set nor as
+ * ended. A repeated timer that continues with another phase doesn't count as dropped.
  */
 export const droppedBy = (result: TimersOfCopy, timers: TimerList): TimerList =>
   withoutBusy(withoutWake(timers)).filter((timer) =>
     !result.ended.includes(keyOf(timer)) && !result.timers.some((remaining) => isSameSetting(remaining, timer))
   )
 
-/** `Infinity` for an empty list. */
+/** Returns the time of the earliest timer, or `Infinity` for an empty list. */
 export const earliestMs = (timers: TimerList): number => Math.min(...timers.map(({ atMs }) => atMs))
 
 /**
- * Returns one entry for each id that the process has set, in the order of their times. A timer that has replaced an overdue one has
- * the time of the overdue message, which is still to be handled.
+ * Returns one entry for each id that the process has set, in the order of their times. A timer that has replaced an
+ * overdue timer has the time of the overdue message, which is still to be handled.
  */
 export const onePerId = (timers: TimerList): TimerList => {
-  const own = timers.filter(({ tag }) => tag !== "")
-  const merged = Array.from(new Set(own.map(ownId)), (id): Timer => {
-    const same = own.filter((timer) => ownId(timer) === id)
-    const current = same.find((timer) => timer.id === id) ?? { ...same[0]!, id, cron: undefined }
-    return { ...current, atMs: earliestMs(same) }
+  const userTimers = timers.filter(({ tag }) => tag !== "")
+  const merged = Array.from(new Set(userTimers.map(ownId)), (id): Timer => {
+    const timersWithId = userTimers.filter((timer) => ownId(timer) === id)
+    const current = timersWithId.find((timer) => timer.id === id) ?? { ...timersWithId[0]!, id, cron: undefined }
+    return { ...current, atMs: earliestMs(timersWithId) }
   })
   return merged.sort((a, b) => a.atMs - b.atMs)
 }

@@ -1,7 +1,7 @@
 /**
- * The life of a name on one node, as a state machine: `transition(entry, event)` says what the node writes about the name in
- * its section when something happens to it, and `outputOf` whether its process serves then. Pure: epochs and stamps come in with
- * the event, and `node/names.ts` writes and performs what follows.
+ * The life of a name on one node, as a state machine: `transition(entry, event)` says what the node writes about the
+ * name in its section when something happens to it, and `outputOf` whether its process serves then. This module is
+ * pure: the event carries all epochs and stamps, and `node/names.ts` writes and performs what follows.
  *
  * ```text
  *              Start                              Release
@@ -13,10 +13,11 @@
  *               Serve                 End, from any state: a tombstone, and no claim
  * ```
  *
- * In the normal case a name is started by its registrar's request, changes, and ends. When it moves, the target prepares a copy,
- * the source releases its claim, and the target serves (two-phase handoff). After a failover the new home starts the name above
- * every epoch known of it. After a network partition two live claims meet: the one that stands first merges the other, which is
- * released. `decide` says which of these is due when a node learns what others have written.
+ * In the normal case a name is started by its registrar's request, changes, and ends. When it moves, the target
+ * prepares an instance, the source releases its claim, and the target serves (two-phase handoff). After a failover the
+ * new home starts the name above every epoch known of it. After a network partition two live claims meet: the first in
+ * order merges the other, which is released. `decide` says which event is due when a node learns what others have
+ * written.
  *
  * | event     | requires                                  | the claim afterwards                                  | rules          |
  * | --------- | ----------------------------------------- | ----------------------------------------------------- | -------------- |
@@ -48,34 +49,37 @@ import {
 import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Suspicion } from "./suspicion.ts"
 
-/** The parts of a claim that are merged from another copy of its process. */
+/** The parts of a claim that are merged from another instance of its process. */
 export type MergedClaim =
   & Pick<Claim, "registrations" | "groups" | "extras" | "merged">
   & Partial<Pick<Claim, "metadata">>
 
 export type Transition =
-  /** A process was started here, or a running one was adopted. */
+  /** A process was started here, or a running process was adopted. */
   | { readonly _tag: "Start"; readonly claim: Claim }
-  /** The target of a handoff has a copy, which does not serve yet. */
+  /** The target of a handoff has an instance, which does not serve yet. */
   | { readonly _tag: "Prepare"; readonly offered: Claim; readonly epoch: number; readonly continuity: number }
   /** The source of a handoff has released the name to this node. */
   | { readonly _tag: "Serve" }
-  /** This copy takes an epoch above all that others have, or were promised. */
+  /** This instance takes an epoch above all epochs that other nodes have, or have been promised. */
   | {
     readonly _tag: "Rise"
     readonly epoch: number
     readonly registrations?: ReadonlyArray<RegistrationId>
     readonly continuity?: number
-    /** The process kept running: only a replica of its snapshots had promised the name to another node. */
+    /** The process has not stopped. Its epoch rises only because a replica has promised the name to another node. */
     readonly isRunning?: true
   }
-  /** The process has crashed, or follows one that has, and starts again. */
+  /** The process starts again, because it or a linked process has crashed. */
   | { readonly _tag: "Restart"; readonly epoch: number; readonly continuity: number; readonly link: Link | undefined }
-  /** This copy has merged the state of another one; without `other`, from its snapshot. */
+  /** This instance has merged the state of another instance. If `other` is absent, that state came from a snapshot. */
   | { readonly _tag: "Merge"; readonly epoch: number; readonly continuity: number; readonly other?: MergedClaim }
-  /** The successor resumes the process; without one the name's home starts it. */
+  /** This node hands the process over to its successor. Without a successor, the name's home starts the process. */
   | { readonly _tag: "Release"; readonly successor: SectionId | undefined }
-  /** This node rejects a name, above all known epochs, so that its successor or its home starts it. */
+  /**
+   * This node rejects a name with a claim above all known epochs, so that the successor or the name's home starts the
+   * process.
+   */
   | {
     readonly _tag: "Decline"
     readonly from: Claim
@@ -85,13 +89,13 @@ export type Transition =
   }
   | { readonly _tag: "Change"; readonly change: ClaimChange }
   | { readonly _tag: "Erase" }
-  /** Registrations have ended for good. */
+  /** Registrations have ended permanently. */
   | {
     readonly _tag: "End"
     readonly registrations: ReadonlyArray<string>
     readonly epoch: number
     readonly reason: EndReason
-    /** Whether the stores have this end already, as they have that of a life. */
+    /** Whether the stores have already recorded this end, as they always have for the end of a life. */
     readonly isStored?: boolean | undefined
   }
   | { readonly _tag: "Inherit"; readonly tombstone: Tombstone }
@@ -107,25 +111,28 @@ export type ClaimChange =
   | { readonly _tag: "Timers"; readonly timers: ReadonlyArray<Timer> }
   /** Snapshots of the state are replicated to other nodes. */
   | { readonly _tag: "Replicated"; readonly replicas: Replicas }
-  /** The process is about to store sends or senders, or has stored that none are left. */
+  /** The process is about to store sends or records of senders, or has stored that no such data is left. */
   | { readonly _tag: "Sends"; readonly hasSends: boolean }
   /** A marked attempt of the process begins or ends. */
   | { readonly _tag: "Suspicion"; readonly suspicion: Suspicion }
   /** An adopted name was registered again, and gets back its groups and extras. */
   | { readonly _tag: "Restore"; readonly groups: Claim["groups"]; readonly extras: Claim["extras"] }
 
-/** Limit of registrations in a tombstone, since all of them are replicated with each new one. */
+/** Limit of registrations in a tombstone, since all of them are replicated with each new registration. */
 const MAX_ENDS = 1000
 
-const endsOf = (before: Tombstone | undefined, registrations: ReadonlyArray<string>): ReadonlyArray<string> =>
+const addEnds = (
+  before: Tombstone | undefined,
+  registrations: ReadonlyArray<string>
+): ReadonlyArray<string> =>
   before === undefined ? registrations : union(before.registrations, registrations).slice(-MAX_ENDS)
 
-const serving = ({ mode }: Claim): Claim["mode"] => mode === "adopted" ? "adopted" : "live"
+const servingModeOf = ({ mode }: Claim): Claim["mode"] => mode === "adopted" ? "adopted" : "live"
 
-const isFree = (claim: Claim | undefined, epoch: number): boolean =>
+const mayReplace = (claim: Claim | undefined, epoch: number): boolean =>
   claim === undefined || claim.mode === "released" || epoch > claim.epoch
 
-const changed = (claim: Claim, change: ClaimChange): Claim => {
+const applyClaimChange = (claim: Claim, change: ClaimChange): Claim => {
   switch (change._tag) {
     case "Crashed":
       return withExtras(claim, { isDown: true })
@@ -150,14 +157,14 @@ const changed = (claim: Claim, change: ClaimChange): Claim => {
 const claimAfter = (claim: Claim | undefined, event: Transition): Claim | undefined => {
   switch (event._tag) {
     case "Start":
-      return isFree(claim, event.claim.epoch) ? event.claim : undefined
+      return mayReplace(claim, event.claim.epoch) ? event.claim : undefined
     case "Prepare": {
       const { continuity, epoch, offered } = event
-      return isFree(claim, epoch) ? { ...offered, epoch, mode: "prepared", continuity } : undefined
+      return mayReplace(claim, epoch) ? { ...offered, epoch, mode: "prepared", continuity } : undefined
     }
     case "Decline": {
       const { epoch, from, registrations, successor } = event
-      return isFree(claim, epoch) ? { ...from, epoch, registrations, mode: "released", successor } : undefined
+      return mayReplace(claim, epoch) ? { ...from, epoch, registrations, mode: "released", successor } : undefined
     }
   }
   if (claim === undefined || claim.mode === "released") return undefined
@@ -166,7 +173,9 @@ const claimAfter = (claim: Claim | undefined, event: Transition): Claim | undefi
       return claim.mode === "prepared" ? { ...claim, mode: "live" } : undefined
     case "Rise": {
       const { continuity = claim.continuity, epoch, registrations = claim.registrations } = event
-      return epoch < claim.epoch ? undefined : { ...claim, mode: serving(claim), epoch, registrations, continuity }
+      return epoch < claim.epoch
+        ? undefined
+        : { ...claim, mode: servingModeOf(claim), epoch, registrations, continuity }
     }
     case "Restart": {
       const { continuity, epoch, link } = event
@@ -175,19 +184,20 @@ const claimAfter = (claim: Claim | undefined, event: Transition): Claim | undefi
     }
     case "Merge": {
       const { continuity, epoch, other } = event
-      return epoch <= claim.epoch ? undefined : { ...claim, mode: serving(claim), epoch, continuity, ...other }
+      return epoch <= claim.epoch ? undefined : { ...claim, mode: servingModeOf(claim), epoch, continuity, ...other }
     }
     case "Release":
       return { ...claim, mode: "released", successor: event.successor }
     case "Change":
-      return changed(claim, event.change)
+      return applyClaimChange(claim, event.change)
     default:
       return undefined
   }
 }
 
 /**
- * The process's reaction once an event is written: to serve at the claim's epoch, or to take that epoch while it runs.
+ * Returns what the process does once an event is written: it begins to serve at the claim's epoch (`"serve"`), or takes
+ * that epoch while it keeps running (`"rise"`).
  */
 export const outputOf = (event: Transition): "serve" | "rise" | undefined => {
   switch (event._tag) {
@@ -216,13 +226,16 @@ export const transition = (entry: NameEntry = NOTHING, event: Transition): NameE
     case "End": {
       const { reason } = event
       const epoch = Math.max(event.epoch, tombstone?.epoch ?? 0)
-      return { claim: undefined, tombstone: { registrations: endsOf(tombstone, event.registrations), epoch, reason } }
+      return { claim: undefined, tombstone: { registrations: addEnds(tombstone, event.registrations), epoch, reason } }
     }
     case "Inherit": {
       const epoch = Math.max(event.tombstone.epoch, tombstone?.epoch ?? 0)
       const isLater = event.tombstone.registrations.length > 0 && event.tombstone.epoch > (tombstone?.epoch ?? 0)
       const { reason } = isLater ? event.tombstone : tombstone ?? event.tombstone
-      return { claim, tombstone: { registrations: endsOf(tombstone, event.tombstone.registrations), epoch, reason } }
+      return {
+        claim,
+        tombstone: { registrations: addEnds(tombstone, event.tombstone.registrations), epoch, reason }
+      }
     }
     case "Drop": {
       if (tombstone === undefined) return undefined

@@ -1,24 +1,28 @@
 /**
  * Circuit breaker for direct connections that are lost soon after they come up: a firewall lets two nodes greet each
  * other and then drops their traffic, or a proxy resets it. After several losses in a row the nodes use a relay. A new
- * connection is on trial until it has lived much longer than those, and trials become ever rarer. Pure.
+ * connection is on trial until it has lived much longer than the lost connections, and trials become ever rarer. This
+ * module is pure.
  */
 import type { RelayPeer } from "../wire/relayFrames.ts"
 
 /** A connection that has lived this long is reliable. */
-const GOOD_MS = 60_000
-/** Losses in a row that are tolerated: both nodes may have dialled at once, and dial again while the fault lasts. */
-const FORGIVEN = 2
-/** A connection passes its trial when it is this many times as old as the longest-lived of those that were lost. */
-const PROOF = 4
-const PROOF_MS_MIN = 2000
+const RELIABLE_AFTER_MS = 60_000
+/**
+ * This many consecutive losses are tolerated, because both nodes may have dialled concurrently, and dial again while
+ * the outage lasts.
+ */
+const TOLERATED_LOSSES = 2
+/** A connection passes its trial when it is this many times as old as the longest-lived of the lost connections. */
+const TRIAL_AGE_FACTOR = 4
+const MIN_TRIAL_MS = 2000
 /** Interval of test frames on a connection on trial. */
-const ASK_MS = 500
-/** Pause before the next direct connection while a relay is used. It doubles each time. */
+const TEST_INTERVAL_MS = 500
+/** The first pause before another direct dial while a relay is used. The pause doubles with each dial. */
 const PAUSE_MS = 1000
-const PAUSE_MS_MAX = 30_000
-/** After this long without a loss the record is dropped. Longer than a pause and a trial together. */
-const MEMORY_MS = 2 * GOOD_MS
+const MAX_PAUSE_MS = 30_000
+/** A record is dropped after this long without a loss, which is longer than a pause and a trial together. */
+const RECORD_TTL_MS = 2 * RELIABLE_AFTER_MS
 
 interface LossRecord {
   readonly boot: number
@@ -34,8 +38,8 @@ interface LossRecord {
 export class Trial {
   readonly peer: RelayPeer
   readonly sinceMs: number
-  #askedAtMs = -Infinity
-  #isAsked = false
+  #testSentAtMs = -Infinity
+  #isTestPending = false
   isAnswered = false
 
   constructor(peer: RelayPeer, sinceMs: number) {
@@ -45,15 +49,15 @@ export class Trial {
 
   /** Whether to send a test frame now. */
   startTest(now: number): boolean {
-    if (this.#isAsked || now < this.#askedAtMs + ASK_MS) return false
-    this.#askedAtMs = now
-    this.#isAsked = true
+    if (this.#isTestPending || now < this.#testSentAtMs + TEST_INTERVAL_MS) return false
+    this.#testSentAtMs = now
+    this.#isTestPending = true
     this.isAnswered = false
     return true
   }
 
   endTest(): void {
-    this.#isAsked = false
+    this.#isTestPending = false
     this.isAnswered = true
   }
 }
@@ -61,9 +65,9 @@ export class Trial {
 export class Trials {
   readonly #records = new Map<string, LossRecord>()
 
-  #of({ boot, id }: RelayPeer, now: number): LossRecord {
+  #recordOf({ boot, id }: RelayPeer, now: number): LossRecord {
     let record = this.#records.get(id)
-    // a restarted node has a clean record
+    // A restarted node begins with a clean record.
     if (record?.boot !== boot) {
       record = { boot, lost: 0, longestMs: 0, lostAtMs: -Infinity, pauseMs: PAUSE_MS, dialAtMs: now + PAUSE_MS }
       this.#records.set(id, record)
@@ -73,17 +77,17 @@ export class Trials {
 
   /** Records the end of a connection of this age. */
   lost(peer: RelayPeer, ageMs: number, now: number): void {
-    if (ageMs > GOOD_MS) return void this.#records.delete(peer.id)
-    const record = this.#of(peer, now)
+    if (ageMs > RELIABLE_AFTER_MS) return void this.#records.delete(peer.id)
+    const record = this.#recordOf(peer, now)
     record.lost++
     record.longestMs = Math.max(record.longestMs, ageMs)
     record.lostAtMs = now
   }
 
-  /** Whether one connection after the other is lost. */
+  /** Whether more consecutive connections to a node were lost early than are tolerated. */
   isDoubtful(id: string, now: number): boolean {
     const record = this.#records.get(id)
-    return record !== undefined && record.lost > FORGIVEN && now - record.lostAtMs < MEMORY_MS
+    return record !== undefined && record.lost > TOLERATED_LOSSES && now - record.lostAtMs < RECORD_TTL_MS
   }
 
   /** Whether it is too early for another trial. */
@@ -92,20 +96,23 @@ export class Trials {
     return this.isDoubtful(id, now) && now - record!.lostAtMs < record!.pauseMs / 2
   }
 
-  /** Whether a connection of this age has passed its trial. One more loss begins the next. */
+  /**
+   * Whether a connection of this age has passed its trial. After a passed trial, a single further loss leads to the
+   * next trial.
+   */
   hasPassed(id: string, ageMs: number, now: number): boolean {
     const record = this.#records.get(id)
     if (record === undefined || !this.isDoubtful(id, now)) return true
-    if (ageMs < Math.min(GOOD_MS, Math.max(PROOF_MS_MIN, PROOF * record.longestMs))) return false
-    record.lost = FORGIVEN
+    if (ageMs < Math.min(RELIABLE_AFTER_MS, Math.max(MIN_TRIAL_MS, TRIAL_AGE_FACTOR * record.longestMs))) return false
+    record.lost = TOLERATED_LOSSES
     return true
   }
 
   /** Whether to dial a node that is reached through a relay. */
   isDue(peer: RelayPeer, now: number): boolean {
-    const record = this.#of(peer, now)
+    const record = this.#recordOf(peer, now)
     if (now < record.dialAtMs) return false
-    record.pauseMs = Math.min(PAUSE_MS_MAX, 2 * record.pauseMs)
+    record.pauseMs = Math.min(MAX_PAUSE_MS, 2 * record.pauseMs)
     record.dialAtMs = now + record.pauseMs
     return true
   }
@@ -113,7 +120,7 @@ export class Trials {
   /** Drops old records. */
   clean(now: number): void {
     for (const [id, { dialAtMs, lostAtMs }] of this.#records) {
-      if (now > Math.max(dialAtMs, lostAtMs) + MEMORY_MS) this.#records.delete(id)
+      if (now > Math.max(dialAtMs, lostAtMs) + RECORD_TTL_MS) this.#records.delete(id)
     }
   }
 }

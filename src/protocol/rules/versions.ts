@@ -16,16 +16,16 @@ export const OLDEST_COMPATIBLE = 3
 const LAST_RELEASE = "0.3.0"
 
 /** The phrase has no release number, since the command also reads the reasons of nodes that run another release. */
-const OLDER = "runs a release before"
+const OLDER_RELEASE_PHRASE = "runs a release before"
 
-/** Why a node is refused, and what to do. */
+/** Returns the message that says why a node of an older release is rejected, and what to do. */
 export const olderRelease = (node: string): string =>
-  `"${node}" ${OLDER} ${LAST_RELEASE}, which can't be in one cluster with this one. ` +
+  `"${node}" ${OLDER_RELEASE_PHRASE} ${LAST_RELEASE}, which can't be in one cluster with this one. ` +
   `Upgrade all nodes to ${LAST_RELEASE} first, or stop all older nodes once`
 
-export const isOlderRelease = (reason: string): boolean => reason.includes(OLDER)
+export const isOlderRelease = (reason: string): boolean => reason.includes(OLDER_RELEASE_PHRASE)
 
-/** Returns the highest version that both support; `undefined` if there is none. */
+/** Returns the highest version that both support; `undefined` if the ranges don't overlap. */
 export const commonVersion = (a: Versions, b: Versions): number | undefined => {
   const highest = Math.min(a.newest, b.newest)
   return highest >= Math.max(a.oldest, b.oldest) ? highest : undefined

@@ -11,7 +11,10 @@ export type Right = "find" | "call"
 
 /** A visitor and its rights. */
 export interface Visitor {
-  /** The name under which members know its secret; empty if it has theirs. */
+  /**
+   * The name under which the members store the visitor's secret. It is empty if the visitor uses the members' own
+   * secret.
+   */
   readonly name: string
   /** A right for all sworms, or one for each sworm that is listed. */
   readonly may: Right | Readonly<Record<string, Right>>
@@ -22,7 +25,7 @@ const rightIn = ({ may }: Visitor, sworm: unknown): Right | undefined =>
 
 export const mayFind = (visitor: Visitor, sworm: unknown): boolean => rightIn(visitor, sworm) !== undefined
 
-/** Removes the entries of sworms that a visitor may not look into. */
+/** Removes the entries of sworms that a visitor has no right to look up. */
 export const shownTo = (visitor: Visitor | undefined, deltas: Array<Delta>): Array<Delta> => {
   if (visitor === undefined || typeof visitor.may === "string") return deltas
   const isShown = ([key]: Delta["entries"][number]): boolean =>
@@ -31,8 +34,9 @@ export const shownTo = (visitor: Visitor | undefined, deltas: Array<Delta>): Arr
 }
 
 /**
- * Returns why a visitor may not send this frame; `undefined` if it may. All other kinds of frames belong to a call or
- * cast that was accepted. A cast that names another sender was forwarded, which only members do.
+ * Returns why a visitor may not send this frame; `undefined` if it may. Only calls and casts are checked, since all
+ * other frames belong to a call or cast that was accepted. A cast that names another sender was forwarded, which only
+ * members do.
  */
 export const refusesCall = (visitor: Visitor, frame: ReadonlyArray<unknown>): string | undefined => {
   const sworm = frame[0] === CALL ? frame[3] : frame[0] === CAST ? frame[2] : undefined

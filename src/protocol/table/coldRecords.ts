@@ -18,13 +18,13 @@ export const NAME_AT = 7
 
 /** Flags of a record, its first byte. The two highest bits say how many bytes at its end are padding. */
 export const REMOVED = 1
-/** Metadata and groups follow the args. */
+/** This flag means that metadata and groups follow the args. */
 export const RICH = 2
 export const PADDING_SHIFT = 6
 
 export interface LogChunk {
   readonly bytes: Uint8Array
-  /** Epoch and start of the first record; the records store the differences to these. */
+  /** The epoch and start of the chunk's first record. All records store only their differences from these values. */
   readonly epoch: number
   readonly start: number
   end: number
@@ -50,20 +50,20 @@ export const isRich = (bytes: Uint8Array, from: number): boolean => (bytes[from]
 export const isMostlyGaps = (chunk: LogChunk | undefined): boolean =>
   chunk !== undefined && 2 * chunk.deadBytes > chunk.end
 
-export function* placesIn(at: number, chunk: LogChunk): Generator<number> {
+export function* placesIn(chunkIndex: number, chunk: LogChunk): Generator<number> {
   for (let from = 4 * FIRST_PLACE; from < chunk.end; from += lengthAt(chunk.bytes, from)) {
-    if ((chunk.bytes[from]! & REMOVED) === 0) yield placeOf(at, from)
+    if ((chunk.bytes[from]! & REMOVED) === 0) yield placeOf(chunkIndex, from)
   }
 }
 
-/** Copies a few bytes; `set` takes longer for them. Returns where they end. */
-export const copy = (from: Uint8Array, start: number, end: number, to: Uint8Array, at: number): number => {
+/** Copies bytes, and returns their end in the target. Short ranges are copied in a loop, which is faster than `set`. */
+export const copy = (source: Uint8Array, start: number, end: number, target: Uint8Array, at: number): number => {
   if (end - start > 64) {
-    to.set(from.subarray(start, end), at)
+    target.set(source.subarray(start, end), at)
     return at + end - start
   }
   let next = at
-  for (let i = start; i < end; i++) to[next++] = from[i]!
+  for (let i = start; i < end; i++) target[next++] = source[i]!
   return next
 }
 

@@ -1,5 +1,5 @@
 /**
- * HalfSipHash-1-3: a 32-bit hash with a secret key, so that nobody who chooses names can choose some that collide.
+ * HalfSipHash-1-3: a 32-bit hash with a secret key, so that an attacker can't choose names that collide.
  *
  * Source: Aumasson and Bernstein, "SipHash: a fast short-input PRF", 2012; HalfSipHash is its variant for 32-bit words.
  */
@@ -8,8 +8,8 @@
 export type HashKey = readonly [low: number, high: number]
 
 /**
- * Hashes the bytes from `from` to `to`. `salt` tells equal bytes of different kinds apart. The hash is signed: V8 would
- * allocate an unsigned one on the heap.
+ * Hashes the bytes from `from` to `to`. `salt` gives equal bytes of different kinds different hashes. The hash is
+ * signed, because V8 would allocate an unsigned hash on the heap.
  */
 export const keyedHash = (key: HashKey, salt: number, bytes: Uint8Array, from: number, to: number): number => {
   const low = key[0] ^ salt
@@ -18,10 +18,10 @@ export const keyedHash = (key: HashKey, salt: number, bytes: Uint8Array, from: n
   let v1 = high
   let v2 = 0x6c796765 ^ low
   let v3 = 0x74656462 ^ high
-  const whole = from + ((to - from) & ~3)
-  for (let at = from; at <= whole; at += 4) {
-    // the last word has the bytes that are left, and the length
-    const word = at < whole
+  const wholeWordsEnd = from + ((to - from) & ~3)
+  for (let at = from; at <= wholeWordsEnd; at += 4) {
+    // The last word contains the remaining bytes and the length.
+    const word = at < wholeWordsEnd
       ? bytes[at]! | bytes[at + 1]! << 8 | bytes[at + 2]! << 16 | bytes[at + 3]! << 24
       : lastWord(bytes, at, to) | (to - from) << 24
     v3 ^= word

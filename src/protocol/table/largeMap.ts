@@ -1,48 +1,55 @@
 /**
- * A map of things by their names that never holds the event loop for long. A `Map` copies all its entries when it grows, which
- * takes 80 ms with 500,000 of them, and 350 ms with two million. Here large numbers are divided among many maps, which grow one
- * at a time. The entries are copied there a few at a time, before the first map would grow once more.
+ * A map of values by their names that never blocks the event loop for long. A `Map` copies all its entries when it
+ * grows, which takes 80 ms with 500,000 entries, and 350 ms with two million. This map divides a large number of
+ * entries among many parts, which grow one at a time. The entries are copied to the parts incrementally, before the
+ * first map would grow again.
  */
 import { type HasName, NameMap } from "./nameMap.ts"
 
 const PARTS = 256
-/** Number of entries at which copying begins, and how many are copied with each new one: it ends before 2^16, when a `Map` grows. */
-const COPIED_FROM = 3 * 2 ** 14
-const COPIED_AT_ONCE = 8
+/**
+ * Copying to the parts begins at `SPLIT_THRESHOLD` entries, and each insertion copies `COPIES_PER_INSERT` more. Copying
+ * thus ends before 2^16 entries, where a `Map` would grow.
+ */
+const SPLIT_THRESHOLD = 3 * 2 ** 14
+const COPIES_PER_INSERT = 8
 
 export class LargeMap<A extends HasName> {
   readonly #seed: number
-  /** Has all entries until `#parts` does. A plain map is faster for names that are looked up again and again. */
-  #whole: Map<string, A> | undefined = new Map()
-  /** The copy, while it is made; then the map itself. */
+  /**
+   * This map has all entries until they have been copied to `#parts`. A plain map is faster for names that are looked
+   * up repeatedly.
+   */
+  #singleMap: Map<string, A> | undefined = new Map()
+  /** The parts are an incomplete copy while `#singleMap` exists, and hold all entries afterwards. */
   #parts: ReadonlyArray<NameMap<A>> | undefined
   /** The entries that are still to be copied. */
-  #uncopied: Iterator<A> | undefined
+  #uncopiedEntries: Iterator<A> | undefined
   #size = 0
 
-  /** `seed`: that of `NameMap`. */
+  /** `seed` is the secret hash seed, as in `NameMap`. */
   constructor(seed: number) {
     this.#seed = seed
   }
 
   get size(): number {
-    return this.#whole === undefined ? this.#size : this.#whole.size
+    return this.#singleMap === undefined ? this.#size : this.#singleMap.size
   }
 
   get(name: string): A | undefined {
-    return this.#whole === undefined ? this.#parts![partOf(name)]!.get(name) : this.#whole.get(name)
+    return this.#singleMap === undefined ? this.#parts![partOf(name)]!.get(name) : this.#singleMap.get(name)
   }
 
   has(name: string): boolean {
     return this.get(name) !== undefined
   }
 
-  /** Adds a value, or replaces that of the same name. */
+  /** Adds a value, or replaces the value with the same name. */
   set(value: A): void {
-    const whole = this.#whole
-    if (whole !== undefined) {
-      whole.set(value.name, value)
-      if (this.#parts !== undefined || whole.size >= COPIED_FROM) this.#copySome(whole, value)
+    const singleMap = this.#singleMap
+    if (singleMap !== undefined) {
+      singleMap.set(value.name, value)
+      if (this.#parts !== undefined || singleMap.size >= SPLIT_THRESHOLD) this.#copySome(singleMap, value)
       return
     }
     const part = this.#parts![partOf(value.name)]!
@@ -51,17 +58,17 @@ export class LargeMap<A extends HasName> {
     this.#size += part.size - size
   }
 
-  #copySome(whole: Map<string, A>, value: A): void {
+  #copySome(singleMap: Map<string, A>, value: A): void {
     const parts = this.#parts ??= Array.from({ length: PARTS }, () => new NameMap<A>(this.#seed))
-    const uncopied = this.#uncopied ??= whole.values()
-    // its former value may have been copied
+    const uncopied = this.#uncopiedEntries ??= singleMap.values()
+    // The name's previous value may already have been copied, and must be overwritten.
     parts[partOf(value.name)]!.set(value)
-    for (let count = 0; count < COPIED_AT_ONCE; count++) {
+    for (let count = 0; count < COPIES_PER_INSERT; count++) {
       const next = uncopied.next()
       if (next.done === true) {
-        this.#size = whole.size
-        this.#whole = undefined
-        this.#uncopied = undefined
+        this.#size = singleMap.size
+        this.#singleMap = undefined
+        this.#uncopiedEntries = undefined
         return
       }
       parts[partOf(next.value.name)]!.set(next.value)
@@ -69,23 +76,29 @@ export class LargeMap<A extends HasName> {
   }
 
   delete(name: string): boolean {
-    const isCopied = this.#parts !== undefined && this.#parts[partOf(name)]!.delete(name)
-    if (this.#whole !== undefined) return this.#whole.delete(name)
-    if (isCopied && --this.#size === 0) {
-      this.#whole = new Map()
+    const isDeletedFromPart = this.#parts !== undefined && this.#parts[partOf(name)]!.delete(name)
+    if (this.#singleMap !== undefined) return this.#singleMap.delete(name)
+    if (isDeletedFromPart && --this.#size === 0) {
+      this.#singleMap = new Map()
       this.#parts = undefined
     }
-    return isCopied
+    return isDeletedFromPart
   }
 
-  /** All values: in the order in which they were added if they are few. Entries may change meanwhile: then new ones may be left out. */
+  /**
+   * Yields all values, in insertion order while the map is small. Entries may change during the iteration, but new
+   * entries may then be left out.
+   */
   *values(): Generator<A> {
-    if (this.#whole !== undefined) yield* this.#whole.values()
+    if (this.#singleMap !== undefined) yield* this.#singleMap.values()
     else for (const part of this.#parts!) yield* part.values()
   }
 }
 
-/** FNV-1a, with its upper bits, which are the better ones. It has no seed, so that simulations iterate in the same order each time. */
+/**
+ * Selects a part by the upper bits of FNV-1a, which are better distributed. The hash has no seed, so that simulations
+ * iterate in the same order each time.
+ */
 const partOf = (name: string): number => {
   let hash = 0x811c9dc5
   for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)

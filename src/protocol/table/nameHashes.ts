@@ -1,7 +1,7 @@
 /** Hashes of names for the index of cold storage. Equal names of different sworms have different hashes. */
 import { type HashKey, keyedHash } from "./keyedHash.ts"
 
-/** Longer names stay objects. */
+/** A longer name doesn't go to cold storage, and stays an object. */
 export const MAX_NAME_BYTES = 512
 /** Limit of cached salts, since peers send the names of sworms. */
 const MAX_SALTS = 1024
@@ -20,8 +20,8 @@ export class NameHashes {
   readonly #salts = new Map<string, number>()
   /** The last salt, and its sworm. */
   #salt = 0
-  #salted: string | undefined
-  /** Caches the last name: a new one is searched before it is added. */
+  #saltedSworm: string | undefined
+  /** Caches the last name, because a new name is looked up just before it is added. */
   readonly #last = { sworm: "", name: "", bytes: new Uint8Array(3 * MAX_NAME_BYTES), length: 0, hash: 0 }
 
   /** `key` is secret, so that no one can choose names that collide. */
@@ -41,16 +41,16 @@ export class NameHashes {
   }
 
   ofBytes(sworm: string, bytes: Uint8Array, from: number, to: number): number {
-    if (sworm !== this.#salted) {
-      this.#salted = sworm
+    if (sworm !== this.#saltedSworm) {
+      this.#saltedSworm = sworm
       this.#salt = this.#saltOf(sworm)
     }
     return keyedHash(this.#key, this.#salt, bytes, from, to)
   }
 
   #saltOf(sworm: string): number {
-    const known = this.#salts.get(sworm)
-    if (known !== undefined) return known
+    const cached = this.#salts.get(sworm)
+    if (cached !== undefined) return cached
     const bytes = encoder.encode(sworm)
     const salt = keyedHash(this.#key, 0, bytes, 0, bytes.length)
     if (this.#salts.size >= MAX_SALTS) this.#salts.clear()
@@ -59,13 +59,13 @@ export class NameHashes {
   }
 }
 
-const encode = (name: string, to: Uint8Array): number => {
+const encode = (name: string, target: Uint8Array): number => {
   const { length } = name
   if (length > MAX_NAME_BYTES) return 0
   for (let at = 0; at < length; at++) {
     const code = name.charCodeAt(at)
-    if (code > 127) return name.isWellFormed() ? encoder.encodeInto(name, to).written : 0
-    to[at] = code
+    if (code > 127) return name.isWellFormed() ? encoder.encodeInto(name, target).written : 0
+    target[at] = code
   }
   return length
 }

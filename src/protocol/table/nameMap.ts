@@ -1,7 +1,7 @@
 /**
- * A map of things by their names, whose keys are hashes of the names. V8 14.6 internalizes each string that is looked up in a
- * `Map`. That takes 0.2 to 0.4 µs for a new name, and the runtime's table of such strings grows in one pause: 100 ms or more
- * with a million names.
+ * A map of values by their names, which uses the hashes of the names as its keys. V8 14.6 internalizes each string that
+ * is looked up in a `Map`. That takes 0.2 to 0.4 µs for a new name, and the runtime's table of such strings grows in a
+ * single pause, of 100 ms or more with a million names.
  */
 
 export interface HasName {
@@ -10,12 +10,15 @@ export interface HasName {
 
 export class NameMap<A extends HasName> {
   readonly #seed: number
-  /** By hash, or by name if another entry had the same hash. */
+  /** An entry is stored under its hash, or under its name if another entry already had that hash. */
   readonly #entries = new Map<number | string, A>()
   /** For each hash, the number of entries that are stored by name. */
   readonly #collisions = new Map<number, number>()
 
-  /** `seed` is secret, so that no one can choose names that fall into one bucket. The order of entries doesn't depend on it. */
+  /**
+   * `seed` is secret, so that no one can choose names that fall into one bucket. The order of entries doesn't depend on
+   * it.
+   */
   constructor(seed: number) {
     this.#seed = seed
   }
@@ -31,7 +34,7 @@ export class NameMap<A extends HasName> {
     return this.#hasCollided(hash) ? this.#entries.get(name) : undefined
   }
 
-  /** Adds a value, or replaces that of the same name. */
+  /** Adds a value, or replaces the value with the same name. */
   set(value: A): void {
     const { name } = value
     const hash = nameHash(this.#seed, name)
@@ -49,7 +52,7 @@ export class NameMap<A extends HasName> {
     return isDeleted
   }
 
-  /** All values, in the order in which their names were added. Entries may change meanwhile, as those of a `Map`. */
+  /** All values, in the order in which their names were added. Entries may change meanwhile, as in a `Map`. */
   values(): IterableIterator<A> {
     return this.#entries.values()
   }
@@ -58,14 +61,16 @@ export class NameMap<A extends HasName> {
     return this.#collisions.size > 0 && this.#collisions.has(hash)
   }
 
-  #countCollision(hash: number, by: number): void {
-    const count = (this.#collisions.get(hash) ?? 0) + by
+  #countCollision(hash: number, change: number): void {
+    const count = (this.#collisions.get(hash) ?? 0) + change
     if (count === 0) this.#collisions.delete(hash)
     else this.#collisions.set(hash, count)
   }
 }
 
-/** FNV-1a from a seed, mixed. It has 30 bits, so that no runtime allocates it on the heap. */
+/**
+ * Hashes a name with seeded FNV-1a and a final mix. The hash has 30 bits, so that no runtime allocates it on the heap.
+ */
 export const nameHash = (seed: number, name: string): number => {
   let hash = seed | 0
   for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)

@@ -1,18 +1,20 @@
 /**
- * A map that keeps its entries in a doubly linked list, from the least to the most recently set. It serves as a queue or an LRU cache.
+ * A map that keeps its entries in a doubly linked list, from the least to the most recently set. It serves as a queue
+ * or an LRU cache.
  *
- * A `Map` has an order, too, but V8 keeps deleted entries until it rebuilds the table. Moving a key to the end of a `Map`, and finding
- * the first entry after deletions, therefore take time in proportion to the size. Here both take constant time.
+ * A `Map` has an order, too, but V8 keeps deleted entries until it rebuilds the table. Moving a key to the end of a
+ * `Map`, and finding the first entry after deletions, therefore take time in proportion to the size. Here both take
+ * constant time.
  */
 import { LargeMap } from "./largeMap.ts"
 
 interface ListNode<K, V> {
-  /** The key. */
+  /** The key of the entry. The field is called `name`, because `LargeMap` requires that. */
   readonly name: K
   value: V
   /** A deleted node points to itself. */
   previous: ListNode<K, V> | undefined
-  /** A deleted node keeps its successor, so that an iteration that stands there continues. */
+  /** A deleted node keeps its successor, so that an iteration that is paused at the node can continue. */
   next: ListNode<K, V> | undefined
 }
 
@@ -33,7 +35,7 @@ export class OrderedMap<K, V> {
     this.#maxSize = maxSize
   }
 
-  /** Returns a map for millions of strings, which grows without long pauses. `seed` is that of `LargeMap`. */
+  /** Returns a map for millions of strings, which grows without long pauses. `seed` is the secret hash seed. */
   static large<V>(seed: number): OrderedMap<string, V> {
     const nodes = new LargeMap<ListNode<string, V>>(seed)
     const map = new OrderedMap<string, V>()
@@ -64,14 +66,16 @@ export class OrderedMap<K, V> {
     return this.#nodes.get(key) !== undefined
   }
 
-  /** Makes an entry the most recent one, and evicts the oldest entry beyond `maxSize`. Returns whether the key is new. */
+  /**
+   * Makes an entry the most recent one, and evicts the oldest entry beyond `maxSize`. Returns whether the key is new.
+   */
   set(key: K, value: V): boolean {
-    const known = this.#nodes.get(key)
-    if (known !== undefined) {
-      known.value = value
-      if (known === this.#last) return false
-      this.#unlink(known)
-      this.#append(known)
+    const existing = this.#nodes.get(key)
+    if (existing !== undefined) {
+      existing.value = value
+      if (existing === this.#last) return false
+      this.#unlink(existing)
+      this.#append(existing)
       return false
     }
     const node: ListNode<K, V> = { name: key, value, previous: undefined, next: undefined }
@@ -101,7 +105,10 @@ export class OrderedMap<K, V> {
     while (this.#first !== undefined) this.delete(this.#first.name)
   }
 
-  /** Yields all entries, oldest first. Meanwhile keys may be deleted or added, but not set again. New keys may be left out. */
+  /**
+   * Yields all entries, oldest first. During the iteration, keys may be deleted or added, but not set again. New keys
+   * may be left out.
+   */
   *[Symbol.iterator](): Generator<readonly [K, V], undefined> {
     for (let node = this.#first; node !== undefined; node = node.next) {
       if (node.previous !== node) yield [node.name, node.value]

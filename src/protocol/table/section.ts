@@ -6,18 +6,21 @@ import type { ColdName } from "./coldNames.ts"
 import { SectionEntries, type StoredEntry } from "./sectionEntries.ts"
 import { WriteLog } from "./writeLog.ts"
 
-/** Number of marks that are dropped at once, which takes about a ms. */
-const MAX_SWEPT = 1000
+/** The number of deletion marks that are dropped in one batch, which takes about a ms. */
+const SWEEP_BATCH = 1000
 
 export class Section {
-  /** Version up to which marks of erased keys had been dropped when this copy was created: it never had those keys. */
+  /**
+   * The version up to which deletion marks had already been dropped when this copy of the section was created. This
+   * copy never had the keys of those marks.
+   */
   readonly begunAt: number
   version = 0
   swept = 0
   readonly entries: SectionEntries
-  /** The marks of erased keys. They are among the entries, and in the log, too. */
-  readonly #marks = new WriteLog<StoredEntry>()
-  #erased = 0
+  /** The deletion marks of erased keys. Each mark is also in `entries` and in the log. */
+  readonly #deletionMarks = new WriteLog<StoredEntry>()
+  #erasedCount = 0
   /** Entries, and places of names in cold storage. */
   readonly #log = new WriteLog<StoredEntry | number>()
   /** Number of names in cold storage. */
@@ -35,8 +38,8 @@ export class Section {
     this.version = version
     if (before !== undefined && before.value === undefined) this.#unmark(before)
     if (value === undefined) {
-      this.#marks.push(version, entry)
-      this.#erased++
+      this.#deletionMarks.push(version, entry)
+      this.#erasedCount++
     }
     this.#log.push(version, entry)
     return before?.value
@@ -74,11 +77,11 @@ export class Section {
   }
 
   get erased(): number {
-    return this.#erased
+    return this.#erasedCount
   }
 
   isErased(key: string): boolean {
-    const entry = this.#erased === 0 ? undefined : this.entries.get(key)
+    const entry = this.#erasedCount === 0 ? undefined : this.entries.get(key)
     return entry !== undefined && entry.value === undefined
   }
 
@@ -89,21 +92,23 @@ export class Section {
     this.sweepMore()
   }
 
-  /** Drops some marks that are due; returns whether more may be. */
+  /** Drops a batch of the marks that are due. Returns whether more marks may be due. */
   sweepMore(): boolean {
-    const due: Array<StoredEntry> = []
-    for (const mark of this.#marks.since(0)) if (mark.version > this.swept || due.push(mark) === MAX_SWEPT) break
-    for (const mark of due) {
+    const dueMarks: Array<StoredEntry> = []
+    for (const mark of this.#deletionMarks.since(0)) {
+      if (mark.version > this.swept || dueMarks.push(mark) === SWEEP_BATCH) break
+    }
+    for (const mark of dueMarks) {
       this.#unmark(mark)
       this.entries.delete(mark.key)
       this.#log.drop(mark.version)
     }
-    return due.length === MAX_SWEPT
+    return dueMarks.length === SWEEP_BATCH
   }
 
   #unmark({ version }: StoredEntry): void {
-    this.#marks.drop(version)
-    this.#erased--
+    this.#deletionMarks.drop(version)
+    this.#erasedCount--
   }
 
   /** The writes after a version: entries, and places of names in cold storage. */

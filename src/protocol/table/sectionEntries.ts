@@ -1,12 +1,15 @@
-/** The entries of a section. Those of names are found by sworm and name, so that a change of a name builds no key. */
+/**
+ * The entries of a section. The entries of names are indexed by sworm and name, so that changing a name doesn't build a
+ * key string.
+ */
 import { nameKey, parseKey } from "../wire/entries.ts"
 import { LargeMap } from "./largeMap.ts"
 
 /** A stored value; `undefined` marks an erased key, until every node has the erasure. */
 export class StoredEntry {
-  /** For the entry of a name. */
+  /** The sworm, if this is the entry of a name. */
   readonly sworm: string | undefined
-  /** The name, or else the whole key. */
+  /** The name if this is the entry of a name, and otherwise the whole key. */
   readonly name: string
   readonly version: number
   readonly value: unknown
@@ -25,16 +28,16 @@ export class StoredEntry {
 
 export class SectionEntries {
   readonly #names = new Map<string, LargeMap<StoredEntry>>()
-  readonly #others: LargeMap<StoredEntry>
+  readonly #otherEntries: LargeMap<StoredEntry>
   readonly #seed: number
-  /** Caches the last sworm: most programs have few, and change many names of one. */
+  /** Caches the last sworm, since most programs have few sworms, and change many names of one sworm in a row. */
   #lastSworm: string | undefined
-  #last: LargeMap<StoredEntry> | undefined
+  #lastNames: LargeMap<StoredEntry> | undefined
   #size = 0
 
-  /** `seed`: that of `NameMap`. */
+  /** `seed` is the secret hash seed, as in `NameMap`. */
   constructor(seed: number) {
-    this.#others = new LargeMap(seed)
+    this.#otherEntries = new LargeMap(seed)
     this.#seed = seed
   }
 
@@ -44,10 +47,10 @@ export class SectionEntries {
 
   get(key: string): StoredEntry | undefined {
     const parsed = parseKey(key)
-    return parsed?._tag === "Name" ? this.#namesOf(parsed.sworm)?.get(parsed.name) : this.#others.get(key)
+    return parsed?._tag === "Name" ? this.#namesOf(parsed.sworm)?.get(parsed.name) : this.#otherEntries.get(key)
   }
 
-  /** Stores a value; returns the entry before. */
+  /** Stores a value, and returns the previous entry and the new entry. */
   set(
     key: string,
     version: number,
@@ -55,7 +58,7 @@ export class SectionEntries {
   ): { readonly before: StoredEntry | undefined; readonly entry: StoredEntry } {
     const parsed = parseKey(key)
     const isName = parsed?._tag === "Name"
-    const entries = isName ? this.#namesOf(parsed.sworm) ?? this.#add(parsed.sworm) : this.#others
+    const entries = isName ? this.#namesOf(parsed.sworm) ?? this.#addSworm(parsed.sworm) : this.#otherEntries
     const name = isName ? parsed.name : key
     const before = entries.get(name)
     if (before === undefined) this.#size++
@@ -68,26 +71,26 @@ export class SectionEntries {
     const parsed = parseKey(key)
     const isDeleted = parsed?._tag === "Name"
       ? this.#namesOf(parsed.sworm)?.delete(parsed.name)
-      : this.#others.delete(key)
+      : this.#otherEntries.delete(key)
     if (isDeleted === true) this.#size--
   }
 
   *[Symbol.iterator](): Generator<StoredEntry> {
-    yield* this.#others.values()
+    yield* this.#otherEntries.values()
     for (const names of this.#names.values()) yield* names.values()
   }
 
   #namesOf(sworm: string): LargeMap<StoredEntry> | undefined {
     if (sworm !== this.#lastSworm) {
       this.#lastSworm = sworm
-      this.#last = this.#names.get(sworm)
+      this.#lastNames = this.#names.get(sworm)
     }
-    return this.#last
+    return this.#lastNames
   }
 
-  #add(sworm: string): LargeMap<StoredEntry> {
+  #addSworm(sworm: string): LargeMap<StoredEntry> {
     const names = new LargeMap<StoredEntry>(this.#seed)
     this.#names.set(sworm, names)
-    return this.#last = names
+    return this.#lastNames = names
   }
 }

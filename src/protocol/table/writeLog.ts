@@ -1,13 +1,13 @@
 /**
- * The writes of a section in the order of their versions. Overwritten ones are dropped. The log is divided into blocks, so
- * that neither adding nor dropping takes long.
+ * The writes of a section in the order of their versions. Overwritten writes are dropped. The log is divided into
+ * blocks, so that neither adding nor dropping takes long.
  */
-const BLOCK = 1024
+const BLOCK_SIZE = 1024
 
 interface Block<A> {
-  /** In ascending order. */
+  /** The versions of the writes, in ascending order. */
   versions: Array<number>
-  /** `undefined` for a write that was dropped. */
+  /** The item of each write, or `undefined` if the write was dropped. */
   items: Array<A | undefined>
   dropped: number
 }
@@ -15,10 +15,10 @@ interface Block<A> {
 export class WriteLog<A extends object | number> {
   readonly #blocks: Array<Block<A>> = []
 
-  /** Adds a write. Its version is above all others. */
+  /** Adds a write, whose version must be above all earlier versions. */
   push(version: number, item: A): void {
     let block = this.#blocks[this.#blocks.length - 1]
-    if (block === undefined || block.versions.length >= BLOCK) {
+    if (block === undefined || block.versions.length >= BLOCK_SIZE) {
       if (block !== undefined) this.#trim(block)
       this.#blocks.push(block = { versions: [], items: [], dropped: 0 })
     }
@@ -34,13 +34,13 @@ export class WriteLog<A extends object | number> {
   }
 
   drop(version: number): void {
-    const number = this.#blockOf(version)
-    const block = this.#blocks[number]
+    const blockIndex = this.#blockOf(version)
+    const block = this.#blocks[blockIndex]
     const at = block === undefined ? -1 : indexAfter(block.versions, version - 1)
     if (block === undefined || block.versions[at] !== version || block.items[at] === undefined) return
     block.items[at] = undefined
     block.dropped++
-    if (block.dropped === block.items.length) this.#blocks.splice(number, 1)
+    if (block.dropped === block.items.length) this.#blocks.splice(blockIndex, 1)
     else if (2 * block.dropped > block.items.length && block.items.length > 32) this.#trim(block)
   }
 
@@ -59,16 +59,16 @@ export class WriteLog<A extends object | number> {
     }
   }
 
-  /** Removes dropped writes, and room to grow. */
+  /** Removes the dropped writes of a block, and frees the spare capacity of its arrays. */
   #trim(block: Block<A>): void {
     const { items, versions } = block
-    // copies by `slice` have no room to grow
+    // `slice` returns an array without spare capacity.
     block.versions = (block.dropped === 0 ? versions : versions.filter((_, at) => items[at] !== undefined)).slice()
     block.items = (block.dropped === 0 ? items : items.filter((item) => item !== undefined)).slice()
     block.dropped = 0
   }
 
-  /** The block that has a version, or would have it. */
+  /** Returns the index of the block that has a version, or would have it. */
   #blockOf(version: number): number {
     const blocks = this.#blocks
     let low = 0

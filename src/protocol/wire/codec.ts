@@ -21,26 +21,27 @@ const join = (values: ReadonlyArray<Uint8Array>): Uint8Array => {
 }
 
 /**
- * The packer that is not in use. A value's own code (a getter, `toJSON`) may encode another value, which takes a new
- * one.
+ * The packer that is not in use. A value's own code (a getter, `toJSON`) may encode another value meanwhile, and that
+ * nested call needs a new packer.
  */
-let idle: MessagePacker | undefined
+let idlePacker: MessagePacker | undefined
 const unpacker = new MessageUnpacker()
 
 /** MessagePack. Plain data arrives exactly as it was. */
 export const msgpack = {
   /** Throws on a value that can't be encoded: a symbol, or an object that refers to itself. */
   encode: (value: unknown): Uint8Array => {
-    const packer = idle ?? new MessagePacker()
-    idle = undefined
+    const packer = idlePacker ?? new MessagePacker()
+    idlePacker = undefined
     try {
       return packer.pack(value)
     } finally {
-      idle = packer
+      idlePacker = packer
     }
   },
-  /** Encodes into a buffer of its own. `room` is the expected size, so that a large value is written without copying. */
-  encodeAlone: (value: unknown, room: number): Uint8Array => new MessagePacker().packAlone(value, room),
+  /** Encodes into a buffer of its own. With the right `expectedBytes`, a large value is written without copying. */
+  encodeAlone: (value: unknown, expectedBytes: number): Uint8Array =>
+    new MessagePacker().packAlone(value, expectedBytes),
   join,
   /** Throws on anything that is not exactly one encoded value. */
   decode: (bytes: Uint8Array): unknown => unpacker.unpack(bytes),

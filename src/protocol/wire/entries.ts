@@ -1,6 +1,6 @@
 /**
- * Encodes the entries of a section as positional arrays: claims, tombstones, hosted sworms, given up processes. Also
- * the changes that a holder is asked for.
+ * Encodes the entries of a section as positional arrays: claims, tombstones, hosted sworms and permanently failed
+ * processes. Also encodes the changes that nodes request from the holder of a name.
  */
 import type {
   Claim,
@@ -68,7 +68,10 @@ export const decodeSpec = (u: unknown): Spec => {
   return options === null ? spec : { ...spec, options: specOptions.decode(options) }
 }
 
-/** A cron's schedule is written into its tag. Release 0.1.3 refuses further fields, but keeps a timer with an unknown message. */
+/**
+ * A cron timer's schedule is appended to its tag, after this separator. Release 0.1.3 rejects additional fields, but
+ * preserves a timer with an unknown message.
+ */
 const CRON = "\ncron "
 
 export const encodeTimer = ({ atMs, cron, everyMs, id, payload, tag }: Timer): ReadonlyArray<unknown> => [
@@ -133,7 +136,7 @@ const decodeExtras = (u: unknown): Extras => {
 const markedSpec = (spec: Spec, { extras }: Claim): Spec =>
   extras?.hasSends === true ? { ...spec, type: markedType(spec.type) } : spec
 
-const unmarked = (claim: Claim): Claim => {
+const withSendsMarkDecoded = (claim: Claim): Claim => {
   const { spec } = claim
   const type = spec === undefined ? undefined : unmarkedType(spec.type)
   return type === spec?.type ? claim : withExtras({ ...claim, spec: { ...spec!, type: type! } }, { hasSends: true })
@@ -158,7 +161,7 @@ export const decodeClaim = (u: unknown): Claim => {
     u,
     11
   )
-  return unmarked({
+  return withSendsMarkDecoded({
     epoch: asCount(epoch),
     start: asCount(start),
     registrations: asArray(registrations).length > 0 ? asTexts(registrations) : fail("a registration"),
@@ -249,8 +252,8 @@ export const metaKey = (sworm: string, key: string): string => `m${sworm}\n${key
 export const givenUpKey = (sworm: string, name: string): string => `g${sworm}\n${name}`
 
 /**
- * Key of a copy that still releases its resources, though its registration has ended. Earlier releases store and
- * forward this kind without reading it.
+ * Key of an instance that is still releasing its resources, although its registration has ended. Earlier releases store
+ * and forward this kind without reading it.
  */
 export const closingKey = (sworm: string, name: string): string => `c${sworm}\n${name}`
 
@@ -260,7 +263,7 @@ export interface Offer {
   readonly types: ReadonlyArray<string>
   /** Name of the placement. Nodes with different placements can't agree on homes. */
   readonly placement: string
-  /** Limit of processes; `Infinity` for none. */
+  /** The most processes that the node hosts, or `Infinity` without a limit. */
   readonly maxChildren: number
 }
 
@@ -273,7 +276,7 @@ export interface MetaEntry {
 /** A process that exceeded its restart limit, with all that is needed to start it again. */
 export interface GivenUpEntry {
   readonly epoch: number
-  /** When it exceeded the limit, as a hybrid logical timestamp. */
+  /** When the process exceeded the limit, as a hybrid logical timestamp. */
   readonly stamp: number
   readonly detail: string
   readonly spec: Spec
@@ -289,20 +292,25 @@ type NamedKind = "Name" | "Meta" | "GivenUp" | "Closing"
 
 const KINDS: Readonly<Record<string, NamedKind>> = { n: "Name", m: "Meta", g: "GivenUp", c: "Closing" }
 
-/** Splits a key. `undefined` for kinds of a later release, which are stored and forwarded, but not read. */
+/**
+ * Splits a key into its parts. Returns `undefined` for the kinds of a later release, which are stored and forwarded,
+ * but not read.
+ */
 export const parseKey = (key: string): ParsedKey | undefined => {
   if (key === lastNameKey) return lastName
   if (key[0] === "s") return { _tag: "Sworm", sworm: key.slice(1) }
   const kind = KINDS[key[0] ?? ""]
-  const cut = key.indexOf("\n")
-  return kind !== undefined && cut > 0 ? { _tag: kind, sworm: key.slice(1, cut), name: key.slice(cut + 1) } : undefined
+  const newlineAt = key.indexOf("\n")
+  return kind !== undefined && newlineAt > 0
+    ? { _tag: kind, sworm: key.slice(1, newlineAt), name: key.slice(newlineAt + 1) }
+    : undefined
 }
 
 const entry = Wire.format("entry", decodeEntry, encodeEntry)
 
 const offer: Wire.WireFormat<Offer> = Wire.exactFields({ placement: Wire.text, types: Wire.texts, maxChildren: limit })
 
-/** Its value may be `null`, so an erasure leaves the field out. */
+/** The value of a meta entry may be `null`, so an erasure is encoded by omitting the field. */
 const meta: Wire.WireFormat<MetaEntry> = Wire.fields({
   stamp: Wire.count,
   value: { ...Wire.plain, omits: (value: unknown) => value === undefined }
@@ -317,12 +325,12 @@ const givenUp: Wire.WireFormat<GivenUpEntry> = Wire.exactFields({
   groups: Wire.texts
 })
 
-/** The formats of values, by the first letter of their keys. All others are plain data. */
-const VALUES = new Map<string | undefined, object>([["n", entry], ["s", offer], ["m", meta], ["g", givenUp]])
+/** The formats of values, by the first letter of their keys. The values of all other keys are plain data. */
+const FORMATS_BY_KIND = new Map<string | undefined, object>([["n", entry], ["s", offer], ["m", meta], ["g", givenUp]])
 
-const formatOf = (key: string) => (VALUES.get(key[0]) ?? Wire.plain) as Wire.WireFormat<unknown>
+const formatOf = (key: string) => (FORMATS_BY_KIND.get(key[0]) ?? Wire.plain) as Wire.WireFormat<unknown>
 
-/** Encodes a value of a section; the key tells its kind. */
+/** Encodes a value of a section; the key determines the format. */
 export const encodeValue = (key: string, value: unknown): unknown =>
   value === undefined ? null : formatOf(key).encode(value)
 
@@ -333,12 +341,12 @@ export const decodeValue = (key: string, u: unknown): unknown => u === null ? un
 const STORE = "d"
 
 /**
- * Key of the store in which a node keeps the names of a sworm; the value is the store's id. Earlier releases store and
- * forward this kind without reading it.
+ * Key of the store in which a node persists the names of a sworm; the value is the store's id. Earlier releases store
+ * and forward this kind without reading it.
  */
 export const storeKey = (sworm: string): string => `${STORE}${sworm}`
 
-/** The sworm of such a key. */
+/** Returns the sworm of a `storeKey`, or `undefined` for any other key. */
 export const parseStoreKey = (key: string): string | undefined => key[0] === STORE ? key.slice(1) : undefined
 
 /** Key of the id of a node's snapshot store. Earlier releases store and forward it without reading it. */
@@ -347,7 +355,7 @@ export const ROW_STORE_KEY = "rows"
 /** Key by which a node announces that it begins and ends lives, and finds their timers in their rows. */
 export const LIVES_KEY = "lives"
 
-/** Key of the prefixes of the indexes that a node keeps. */
+/** Key of the prefixes of the indexes that a node maintains. */
 export const INDEXES_KEY = "indexes"
 
 // ---- names that no node can resume
@@ -358,6 +366,6 @@ const UNDECODABLE = "u"
 export const undecodableKey = (sworm: string, name: string): string => `${UNDECODABLE}${sworm}\n${name}`
 
 export const parseUndecodableKey = (key: string): { readonly sworm: string; readonly name: string } | undefined => {
-  const cut = key[0] === UNDECODABLE ? key.indexOf("\n") : -1
-  return cut < 0 ? undefined : { sworm: key.slice(1, cut), name: key.slice(cut + 1) }
+  const newlineAt = key[0] === UNDECODABLE ? key.indexOf("\n") : -1
+  return newlineAt < 0 ? undefined : { sworm: key.slice(1, newlineAt), name: key.slice(newlineAt + 1) }
 }

@@ -1,6 +1,6 @@
 /**
- * Formats: an encoder and a decoder of one type, written once. They describe the positional arrays that every release sends,
- * which `Schema` could only do with a transformation for each, and at several times the cost.
+ * A format is the encoder and the decoder of one type, defined together. Formats describe the positional arrays that
+ * every release sends. `Schema` would need a transformation for each array, and would cost several times as much.
  */
 import {
   asArray,
@@ -23,13 +23,15 @@ export interface WireFormat<A> {
   readonly encode: (value: A) => unknown
   /** Returns a value of its type, or throws `BadFrame`. */
   readonly decode: (u: unknown) => A
-  /** As a field: whether the value is left out when no other field follows. */
+  /** For a field of a record, whether this value is omitted when no other field follows. */
   readonly omits?: (value: A) => boolean
-  /** As the last field: its elements are those of the surrounding array. */
+  /** For the last field of a record, this flag spreads the field's elements into the record's array. */
   readonly isRest?: true
-  /** As a field: it is only on the wire, and not in the decoded record. */
+  /** For a field of a record, this flag means that the field exists only on the wire, and not in the decoded record. */
   readonly isConstant?: true
-  /** Whether encoded data has the constants of this format. Missing if it has none. */
+  /**
+   * Whether encoded data has the constant fields of this format. The function is absent if the format has no constants.
+   */
   readonly matches?: (u: unknown) => boolean
 }
 
@@ -40,12 +42,12 @@ export interface OptionalField<A> extends WireFormat<A | undefined> {
 
 export type ValueOf<F> = F extends { readonly decode: (u: unknown) => infer A } ? A : never
 
-const same = <A>(value: A): A => value
+const identity = <A>(value: A): A => value
 
 export const format = <A>(
   shape: string,
   decode: (u: unknown) => A,
-  encode: (value: A) => unknown = same
+  encode: (value: A) => unknown = identity
 ): WireFormat<A> => ({
   shape,
   encode,
@@ -63,25 +65,26 @@ export const bytes: WireFormat<Uint8Array> = format("bytes", asBytes)
 export const section: WireFormat<string> = format("section", asSection)
 
 /** Data that is encoded already, by a schema of the user or by `src/process/image`. */
-export const plain: WireFormat<unknown> = format("data", same)
+export const plain: WireFormat<unknown> = format("data", identity)
 
-/** No information: `filler` is sent, and anything is accepted. */
+/** The format of a value without content. The encoder sends `filler`, and the decoder accepts anything. */
 export const empty = (filler: true | null): WireFormat<void> => format<void>(`${filler}`, () => {}, () => filler)
 
 type Literal = string | number | boolean | null
 
-const shapeOf = (literals: ReadonlyArray<Literal>): string => literals.map((one) => JSON.stringify(one)).join(" | ")
+const shapeOf = (literals: ReadonlyArray<Literal>): string =>
+  literals.map((literal) => JSON.stringify(literal)).join(" | ")
 
-export const oneOf = <const L extends string>(...all: ReadonlyArray<L>): WireFormat<L> =>
-  format(shapeOf(all), (u) => all.find((one) => one === u) ?? fail(shapeOf(all)))
+export const oneOf = <const L extends string>(...values: ReadonlyArray<L>): WireFormat<L> =>
+  format(shapeOf(values), (u) => values.find((literal) => literal === u) ?? fail(shapeOf(values)))
 
-/** An enumeration of texts, sent as an index. */
-export const indexed = <const L extends string>(...all: ReadonlyArray<L>): WireFormat<L> =>
-  format("index", (u) => asIndexOf(all, u), (value) => all.indexOf(value))
+/** An enumeration of strings, sent as an index. */
+export const indexed = <const L extends string>(...values: ReadonlyArray<L>): WireFormat<L> =>
+  format("index", (u) => asIndexOf(values, u), (value) => values.indexOf(value))
 
 // ---- alternatives
 
-/** A missing value is sent as `null`. */
+/** Makes a format optional. A missing value is sent as `null`. */
 export const maybe = <A>({ decode, encode, shape }: WireFormat<A>): WireFormat<A | undefined> =>
   format(`${shape} | null`, (u) => optional(u, decode), (value) => value === undefined ? null : encode(value))
 
@@ -97,7 +100,7 @@ export const or = <A, const L extends Literal>(
   )
 }
 
-/** A text, or a value of a format that is no text. */
+/** Extends a format by strings. The format's own values must not be strings. */
 export const orText = <A>({ decode, encode, shape }: WireFormat<A>): WireFormat<A | string> =>
   format<A | string>(
     `${shape} | text`,
@@ -119,7 +122,7 @@ export const orBadFrame = <A>({ decode, encode, shape }: WireFormat<A>): WireFor
 // ---- arrays
 
 export const list = <A>({ decode, encode, shape }: WireFormat<A>): WireFormat<ReadonlyArray<A>> =>
-  format<ReadonlyArray<A>>(`[${shape}, …]`, (u) => asArray(u).map(decode), (all) => all.map(encode))
+  format<ReadonlyArray<A>>(`[${shape}, …]`, (u) => asArray(u).map(decode), (items) => items.map(encode))
 
 export const pair = <A, B>(first: WireFormat<A>, second: WireFormat<B>): WireFormat<readonly [A, B]> =>
   format<readonly [A, B]>(`[${first.shape}, ${second.shape}]`, (u) => {
@@ -127,7 +130,7 @@ export const pair = <A, B>(first: WireFormat<A>, second: WireFormat<B>): WireFor
     return [first.decode(a), second.decode(b)]
   }, ([a, b]) => [first.encode(a), second.encode(b)])
 
-/** Gives a format another type. */
+/** Converts a format to another type, with a function for each direction. */
 export const mapped = <A, B>(
   { decode, encode, shape }: WireFormat<A>,
   from: (a: A) => B,
@@ -143,53 +146,55 @@ export type FieldsOf<S> =
   & { readonly [K in Exclude<keyof S, OptionalKeys<S>>]: ValueOf<S[K]> }
   & { readonly [K in OptionalKeys<S>]?: ValueOf<S[K]> }
 
-/** A record, sent as the array of its fields in this order. Further elements are ignored: later releases may add them. */
+/**
+ * A record, sent as the array of its fields in this order. Further elements are ignored: later releases may add them.
+ */
 export const fields = <S extends FieldFormats>(formats: S): WireFormat<FieldsOf<S>> => {
   const keys = Object.keys(formats)
-  const all = Object.values<unknown>(formats) as ReadonlyArray<WireFormat<unknown>>
-  const shapes = all.map(({ isRest, matches, omits, shape }, at) =>
+  const fieldFormats = Object.values<unknown>(formats) as ReadonlyArray<WireFormat<unknown>>
+  const shapes = fieldFormats.map(({ isRest, matches, omits, shape }, at) =>
     matches !== undefined ? shape : `${isRest ? "…" : ""}${keys[at]}${omits === undefined ? "" : "?"}`
   )
   const encode = (record: Readonly<Record<string, unknown>>): ReadonlyArray<unknown> => {
-    let length = all.length
-    while (all[length - 1]?.omits?.(record[keys[length - 1]!])) length--
+    let length = fieldFormats.length
+    while (fieldFormats[length - 1]?.omits?.(record[keys[length - 1]!])) length--
     const array: Array<unknown> = []
-    for (let at = 0; at < length; at++) array.push(all[at]!.encode(record[keys[at]!]))
-    return all.at(-1)!.isRest ? array.concat(array.pop()) : array
+    for (let at = 0; at < length; at++) array.push(fieldFormats[at]!.encode(record[keys[at]!]))
+    return fieldFormats.at(-1)!.isRest ? array.concat(array.pop()) : array
   }
   const decode = (u: unknown): FieldsOf<S> => {
     const array = asArray(u)
     const record: Record<string, unknown> = {}
-    for (let at = 0; at < all.length; at++) {
-      const { decode, isConstant, isRest } = all[at]!
+    for (let at = 0; at < fieldFormats.length; at++) {
+      const { decode, isConstant, isRest } = fieldFormats[at]!
       if (!isConstant) record[keys[at]!] = decode(isRest ? array.slice(at) : array[at])
     }
     return record as FieldsOf<S>
   }
-  const made = format(`[${shapes.join(", ")}]`, decode, encode)
-  return all.some(({ matches }) => matches !== undefined)
-    ? { ...made, matches: (u) => all.every(({ matches }, at) => matches?.(asArray(u)[at]) ?? true) }
-    : made
+  const recordFormat = format(`[${shapes.join(", ")}]`, decode, encode)
+  return fieldFormats.some(({ matches }) => matches !== undefined)
+    ? { ...recordFormat, matches: (u) => fieldFormats.every(({ matches }, at) => matches?.(asArray(u)[at]) ?? true) }
+    : recordFormat
 }
 
-/** Refuses an array of another length. Released nodes do so, too: such a format can't get more fields. */
+/** Rejects an array of any other length. Released nodes do so, too, so such a format can never get more fields. */
 export const ofLength = <A>(length: number, { decode, encode, shape }: WireFormat<A>): WireFormat<A> =>
   format(shape, (u) => decode(asArray(u, length)), encode)
 
-/** Like `fields`, but refuses further elements. */
+/** Like `fields`, but rejects additional elements. */
 export const exactFields = <S extends FieldFormats>(formats: S): WireFormat<FieldsOf<S>> =>
   ofLength(Object.keys(formats).length, fields(formats))
 
-/** A field that may be missing, and is `null` then. */
-export const nullable = <A>(of: WireFormat<A>): OptionalField<A> => ({ ...maybe(of), isOptional: true })
+/** An optional field that is sent as `null` when it is missing. */
+export const nullable = <A>(inner: WireFormat<A>): OptionalField<A> => ({ ...maybe(inner), isOptional: true })
 
-/** A field that may be missing, and is left out then, unless another follows. */
-export const omissible = <A>(of: WireFormat<A>): OptionalField<A> => ({
-  ...nullable(of),
+/** An optional field that is omitted when it is missing, unless another field follows. */
+export const omissible = <A>(inner: WireFormat<A>): OptionalField<A> => ({
+  ...nullable(inner),
   omits: (value) => value === undefined
 })
 
-/** A field with a fixed value. It tells requests apart that share a number, or fills a place. */
+/** A field with a fixed value. It distinguishes requests that share a number, or fills an unused position. */
 export const constant = (value: Literal): OptionalField<never> => ({
   ...format(shapeOf([value]), () => undefined, () => value),
   isOptional: true,
@@ -197,7 +202,10 @@ export const constant = (value: Literal): OptionalField<never> => ({
   matches: (u) => u === value
 })
 
-export const rest = <A>(of: WireFormat<ReadonlyArray<A>>): WireFormat<ReadonlyArray<A>> => ({ ...of, isRest: true })
+export const rest = <A>(inner: WireFormat<ReadonlyArray<A>>): WireFormat<ReadonlyArray<A>> => ({
+  ...inner,
+  isRest: true
+})
 
 export type Flagged<Yes, No> = ({ readonly ok: true } & FieldsOf<Yes>) | ({ readonly ok: false } & FieldsOf<No>)
 
@@ -224,10 +232,16 @@ export const variants = <Cases extends Readonly<Record<string, FieldFormats>>, U
   onUnknown: () => Unknown
 ): WireFormat<VariantOf<Cases> | Unknown> => {
   const tags = Object.keys(cases)
-  const all = tags.map((tag) => fields({ _tag: indexed(...tags), ...cases[tag] }) as WireFormat<unknown>)
+  const caseFormats = tags.map((tag) => fields({ _tag: indexed(...tags), ...cases[tag] }) as WireFormat<unknown>)
   const decode = (u: unknown): VariantOf<Cases> | Unknown => {
     const [kind] = asArray(u)
-    return typeof kind === "number" && kind in all ? all[kind]!.decode(u) as VariantOf<Cases> : onUnknown()
+    return typeof kind === "number" && kind in caseFormats
+      ? caseFormats[kind]!.decode(u) as VariantOf<Cases>
+      : onUnknown()
   }
-  return format("[kind, …]", decode, (value) => all[tags.indexOf((value as { _tag: string })._tag)]!.encode(value))
+  return format(
+    "[kind, …]",
+    decode,
+    (value) => caseFormats[tags.indexOf((value as { _tag: string })._tag)]!.encode(value)
+  )
 }

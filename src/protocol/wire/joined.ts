@@ -3,13 +3,13 @@
 export const totalBytes = (parts: ReadonlyArray<Uint8Array>): number =>
   parts.reduce((sum, { byteLength }) => sum + byteLength, 0)
 
-/** Copies parts into new bytes. If `length` is more than they take, zeros follow. */
+/** Copies the parts into a new array. If `length` exceeds their total size, the rest is filled with zeros. */
 export const joined = (parts: ReadonlyArray<Uint8Array>, length: number = totalBytes(parts)): Uint8Array => {
-  const whole = new Uint8Array(length)
+  const result = new Uint8Array(length)
   let at = 0
   for (const part of parts) {
-    whole.set(part, at)
+    result.set(part, at)
     at += part.byteLength
   }
-  return whole
+  return result
 }

@@ -1,18 +1,20 @@
-/** The limit on the nesting of payloads. Encoders recurse, so a state that held a deeper one could not be stored. */
+/**
+ * The limit on the nesting of payloads. Encoders recurse, so a state that held a deeper payload could not be stored.
+ */
 
 const MAX_NESTING = 500
 
 const childrenOf = (value: object): Iterable<unknown> =>
   value instanceof Map || value instanceof Set ? value.values() : ArrayBuffer.isView(value) ? [] : Object.values(value)
 
-/** Says that a value is nested too deeply; `undefined` if it is not. */
+/** Returns an error detail if a value is nested too deeply, and otherwise `undefined`. */
 export const nestingOf = (value: unknown): string | undefined => {
   if (typeof value !== "object" || value === null) return undefined
   let level: Iterable<object> = [value]
   for (let depth = 0; depth < MAX_NESTING; depth++) {
     const next = new Set<object>()
-    for (const one of level) {
-      for (const child of childrenOf(one)) if (typeof child === "object" && child !== null) next.add(child)
+    for (const parent of level) {
+      for (const child of childrenOf(parent)) if (typeof child === "object" && child !== null) next.add(child)
     }
     if (next.size === 0) return undefined
     level = next
@@ -20,6 +22,9 @@ export const nestingOf = (value: unknown): string | undefined => {
   return `is nested more than ${MAX_NESTING} deep`
 }
 
-/** Like `nestingOf`, for a value that was parsed from JSON of this length. Each level takes two characters. */
+/**
+ * Like `nestingOf`, for a value that was parsed from JSON of this length. Each level takes two characters, so short
+ * JSON needs no check.
+ */
 export const nestingOfJson = (value: unknown, length: number): string | undefined =>
   length <= 2 * MAX_NESTING ? undefined : nestingOf(value)

@@ -1,6 +1,7 @@
 /**
- * Encoded entries of a section, as frames carry them: key, version, value, key, … They are read once, when they are checked.
- * That yields a table with the positions and numbers of the plain claims, from which they are merged without an object for each.
+ * Encoded entries of a section, as frames carry them: key, version, value, key, … They are read once, when they are
+ * checked. That yields a table with the positions and numbers of the plain claims, from which those claims are merged
+ * without an object for each.
  */
 import { msgpack } from "./codec.ts"
 import type { NameEntry } from "../rules/claims.ts"
@@ -12,31 +13,31 @@ import { asCount, asText, fail } from "./reading.ts"
 export type DecodedEntry = readonly [key: string, version: number, value: unknown]
 
 interface EntryTable {
-  /** For each entry the shape of its claim, or the entry itself if it is no plain claim. */
+  /** For each entry the shape of its claim, or the entry itself if it is not a plain claim. */
   readonly rows: ReadonlyArray<ClaimShape | DecodedEntry>
-  /** `FIELDS` numbers for each entry. The first is its version; the others are set for plain claims only. */
+  /** `FIELDS_PER_ENTRY` numbers for each entry. The first is its version; the others are set for plain claims only. */
   readonly fields: ReadonlyArray<number>
   readonly highestEpoch: number
   /** Number of bytes that the entries take. */
   readonly end: number
 }
 
-const FIELDS = 11
+const FIELDS_PER_ENTRY = 11
 /** Limit of entries for which room is reserved in advance: a peer may announce more than it has sent. */
 const MAX_RESERVED = 2048
 
 export class PackedEntries {
   readonly bytes: Uint8Array
   readonly count: number
-  /** Entries that are only sent are never read. */
-  #read: EntryTable | undefined
+  /** The table is built lazily, because entries that are only sent never need to be parsed. */
+  #parsedTable: EntryTable | undefined
 
   constructor(bytes: Uint8Array, count: number) {
     this.bytes = bytes
     this.count = count
   }
 
-  /** Packs entries. */
+  /** Encodes a list of decoded entries. */
   static of(entries: ReadonlyArray<DecodedEntry>): PackedEntries {
     const writer = new EntryWriter(1024)
     for (const [key, version, value] of entries) writer.entry(key, version, value)
@@ -44,18 +45,18 @@ export class PackedEntries {
   }
 
   /**
-   * Checks entries that a peer has sent; other bytes may follow them. Throws if one is malformed, or versions do not rise
-   * from `after`.
+   * Checks entries that a peer has sent; other bytes may follow them. Throws if an entry is malformed, or if the
+   * versions do not rise from `after`.
    */
   static check(bytes: Uint8Array, count: number, after: number): PackedEntries {
     const table = readTable(bytes, count, after)
     const entries = new PackedEntries(bytes.subarray(0, table.end), count)
-    entries.#read = table
+    entries.#parsedTable = table
     return entries
   }
 
   get #table(): EntryTable {
-    return this.#read ??= readTable(this.bytes, this.count, 0)
+    return this.#parsedTable ??= readTable(this.bytes, this.count, 0)
   }
 
   get highestEpoch(): number {
@@ -63,15 +64,18 @@ export class PackedEntries {
   }
 
   versionAt(index: number): number {
-    return this.#table.fields[FIELDS * index]!
+    return this.#table.fields[FIELDS_PER_ENTRY * index]!
   }
 
-  /** The entry at an index, if it is a plain claim. The result is valid until the next call, of any list of entries. */
+  /**
+   * Returns the entry at an index if it is a plain claim. All instances share the result object, so it is valid only
+   * until the next call on any instance.
+   */
   claimAt(index: number): PlainClaim | undefined {
     const { fields, rows } = this.#table
     const row = rows[index]!
     if (isDecoded(row)) return undefined
-    const at = FIELDS * index
+    const at = FIELDS_PER_ENTRY * index
     claim.shape = row
     claim.version = fields[at]!
     claim.epoch = fields[at + 1]!
@@ -89,14 +93,14 @@ export class PackedEntries {
 
   /** Decodes the entry at an index. */
   entryAt(index: number): DecodedEntry {
-    const plain = this.claimAt(index)
-    if (plain === undefined) return this.#table.rows[index] as DecodedEntry
+    const plainClaim = this.claimAt(index)
+    if (plainClaim === undefined) return this.#table.rows[index] as DecodedEntry
     const { bytes } = this
-    const { argsFrom, metadataFrom, metadataTo, nameFrom, nameTo, shape, version } = plain
+    const { argsFrom, metadataFrom, metadataTo, nameFrom, nameTo, shape, version } = plainClaim
     const [args] = msgpack.decodePart(bytes, argsFrom)
     const metadata = metadataTo === metadataFrom ? undefined : msgpack.decodePart(bytes, metadataFrom)[0]
     const key = nameKey(shape.sworm, nameText(bytes, nameFrom, nameTo))
-    return [key, version, plainEntry(shape, plain, args, metadata)]
+    return [key, version, plainEntry(shape, plainClaim, args, metadata)]
   }
 
   /** Decodes all entries. */
@@ -112,43 +116,43 @@ const reader = new PlainReader()
 
 const readTable = (bytes: Uint8Array, count: number, after: number): EntryTable => {
   const rows: Array<ClaimShape | DecodedEntry> = []
-  const fields = new Array<number>(FIELDS * Math.min(count, MAX_RESERVED))
+  const fields = new Array<number>(FIELDS_PER_ENTRY * Math.min(count, MAX_RESERVED))
   let highestEpoch = 0
-  let last = after
+  let lastVersion = after
   reader.open(bytes)
-  for (let at = 0; at < FIELDS * count; at += FIELDS) {
-    const plain = reader.next()
-    if (plain === undefined) {
+  for (let at = 0; at < FIELDS_PER_ENTRY * count; at += FIELDS_PER_ENTRY) {
+    const plainClaim = reader.next()
+    if (plainClaim === undefined) {
       const entry = decodeNext(bytes)
       rows.push(entry)
       fields[at] = entry[1]
       highestEpoch = Math.max(highestEpoch, epochOf(entry))
     } else {
-      rows.push(plain.shape)
-      writeFields(plain, fields, at)
-      highestEpoch = Math.max(highestEpoch, plain.epoch)
+      rows.push(plainClaim.shape)
+      writeFields(plainClaim, fields, at)
+      highestEpoch = Math.max(highestEpoch, plainClaim.epoch)
     }
-    if (fields[at]! <= last) fail("rising versions")
-    last = fields[at]!
+    if (fields[at]! <= lastVersion) fail("rising versions")
+    lastVersion = fields[at]!
   }
   return { rows, fields, highestEpoch, end: reader.at }
 }
 
-const writeFields = (plain: PlainClaim, fields: Array<number>, at: number): void => {
-  fields[at] = plain.version
-  fields[at + 1] = plain.epoch
-  fields[at + 2] = plain.start
-  fields[at + 3] = plain.continuity
-  fields[at + 4] = plain.seq
-  fields[at + 5] = plain.nameFrom
-  fields[at + 6] = plain.nameTo
-  fields[at + 7] = plain.argsFrom
-  fields[at + 8] = plain.argsTo
-  fields[at + 9] = plain.metadataFrom
-  fields[at + 10] = plain.metadataTo
+const writeFields = (plainClaim: PlainClaim, fields: Array<number>, at: number): void => {
+  fields[at] = plainClaim.version
+  fields[at + 1] = plainClaim.epoch
+  fields[at + 2] = plainClaim.start
+  fields[at + 3] = plainClaim.continuity
+  fields[at + 4] = plainClaim.seq
+  fields[at + 5] = plainClaim.nameFrom
+  fields[at + 6] = plainClaim.nameTo
+  fields[at + 7] = plainClaim.argsFrom
+  fields[at + 8] = plainClaim.argsTo
+  fields[at + 9] = plainClaim.metadataFrom
+  fields[at + 10] = plainClaim.metadataTo
 }
 
-/** Decodes the entry at which the reader has stopped, and moves the reader behind it. */
+/** Decodes the entry at which the reader has stopped, and moves the reader past it. */
 const decodeNext = (bytes: Uint8Array): DecodedEntry => {
   const [keyPart, versionAt] = msgpack.decodePart(bytes, reader.at)
   const [version, valueAt] = msgpack.decodePart(bytes, versionAt)

@@ -5,13 +5,13 @@
  */
 import { Packr } from "msgpackr/pack"
 
-const SLAB = 8192
-/** A new slab is begun when less than this is left. */
-const SLAB_END = 2048
-/** The bytes that a value without contents takes at most. */
-const ROOM = 16
-/** Text with fewer units is encoded unit by unit, longer text by `TextEncoder`. */
-const LONG = 64
+const SLAB_BYTES = 8192
+/** The packer begins a new slab when fewer bytes than this are free. */
+const MIN_FREE_BYTES = 2048
+/** An upper bound for the bytes of a value without its contents, such as a number or the header of an array. */
+const MAX_HEADER_BYTES = 16
+/** A shorter string is encoded unit by unit, and a longer string by `TextEncoder`. */
+const LONG_STRING_UNITS = 64
 
 /** The part of msgpackr that Sworm uses. The npm package contains the code of msgpackr, but not its types. */
 interface Fallback {
@@ -28,89 +28,89 @@ export const fallback: Fallback = new Packr({
   structuredClone: false
 })
 
-/** Instances that are encoded as a whole. */
-const CLOSED: ReadonlySet<string> = new Set(["[object Date]", "[object RegExp]", "[object ArrayBuffer]"])
+/** Instances of these classes are passed to the fallback encoder as a whole. */
+const OPAQUE_CLASSES: ReadonlySet<string> = new Set(["[object Date]", "[object RegExp]", "[object ArrayBuffer]"])
 
 const encoder = new TextEncoder()
 
 export class MessagePacker {
-  #bytes = new Uint8Array(SLAB)
+  #bytes = new Uint8Array(SLAB_BYTES)
   #view = new DataView(this.#bytes.buffer)
   #start = 0
   #at = 0
 
-  /** Encodes a value. The bytes stay valid: the next value is written behind them, or into another slab. */
+  /** Encodes a value. The bytes stay valid: the next value is written after them, or into another slab. */
   pack(value: unknown): Uint8Array {
-    if (this.#bytes.length !== SLAB || SLAB - this.#at < SLAB_END) this.#renew(SLAB)
+    if (this.#bytes.length !== SLAB_BYTES || SLAB_BYTES - this.#at < MIN_FREE_BYTES) this.#newBuffer(SLAB_BYTES)
     this.#start = this.#at
     this.#write(value)
     return this.#bytes.subarray(this.#start, this.#at)
   }
 
-  /** Encodes a value into a buffer of its own, which has `room` bytes at first. */
-  packAlone(value: unknown, room: number): Uint8Array {
-    this.#renew(room)
+  /** Encodes a value into a buffer of its own, which initially has `byteCount` bytes. */
+  packAlone(value: unknown, byteCount: number): Uint8Array {
+    this.#newBuffer(byteCount)
     this.#start = 0
     this.#write(value)
     return this.#bytes.subarray(this.#start, this.#at)
   }
 
-  #renew(size: number): void {
+  #newBuffer(size: number): void {
     this.#bytes = new Uint8Array(size)
     this.#view = new DataView(this.#bytes.buffer)
     this.#at = 0
   }
 
-  #reserve(room: number): void {
-    if (this.#at + room <= this.#bytes.length) return
+  #reserve(byteCount: number): void {
+    if (this.#at + byteCount <= this.#bytes.length) return
     const written = this.#bytes.subarray(this.#start, this.#at)
-    this.#renew(Math.max(SLAB, written.length * 2) + room)
+    this.#newBuffer(Math.max(SLAB_BYTES, written.length * 2) + byteCount)
     this.#bytes.set(written)
     this.#start = 0
     this.#at = written.length
   }
 
   #write(value: unknown): void {
-    if (this.#at + ROOM > this.#bytes.length) this.#reserve(ROOM)
+    if (this.#at + MAX_HEADER_BYTES > this.#bytes.length) this.#reserve(MAX_HEADER_BYTES)
     switch (typeof value) {
       case "string":
-        return this.#text(value)
+        return this.#writeString(value)
       case "number":
-        return this.#number(value)
+        return this.#writeNumber(value)
       case "boolean":
         this.#bytes[this.#at++] = value ? 0xc3 : 0xc2
         return
       case "undefined":
-        // an extension of one byte, of type 0
+        // `undefined` is written as a one-byte extension of type 0.
         this.#bytes[this.#at++] = 0xd4
         this.#bytes[this.#at++] = 0
         this.#bytes[this.#at++] = 0
         return
       case "object":
-        return value === null ? void (this.#bytes[this.#at++] = 0xc0) : this.#object(value)
+        return value === null ? void (this.#bytes[this.#at++] = 0xc0) : this.#writeObject(value)
       default:
         return this.#append(fallback.pack(value))
     }
   }
 
-  #object(value: object): void {
+  #writeObject(value: object): void {
     if (Array.isArray(value)) {
       const { length } = value
       if (length < 0x10) this.#bytes[this.#at++] = 0x90 | length
-      else this.#length(length, 0xdc)
+      else this.#writeLength(length, 0xdc)
       for (let i = 0; i < length; i++) this.#write(value[i])
       return
     }
     const prototype: unknown = Object.getPrototypeOf(value)
-    if (prototype === Object.prototype || prototype === null) return this.#fields(value as Record<string, unknown>)
-    if (!ArrayBuffer.isView(value)) return this.#instance(value)
+    if (prototype === Object.prototype || prototype === null) return this.#writeFields(value as Record<string, unknown>)
+    if (!ArrayBuffer.isView(value)) return this.#writeInstance(value)
     const bytes = value instanceof Uint8Array ? value : new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
     const { length } = bytes
     if (length < 0x100) {
       this.#bytes[this.#at++] = 0xc4
       this.#bytes[this.#at++] = length
     } else {
-      this.#length(length, 0xc5)
+      this.#writeLength(length, 0xc5)
     }
     this.#append(bytes)
   }
@@ -119,37 +119,37 @@ export class MessagePacker {
    * Encodes an instance as msgpackr does, except for its contents: msgpackr sends unrelated memory along with typed
    * arrays.
    */
-  #instance(value: object): void {
-    if (value.constructor === Map) return this.#entries(value as ReadonlyMap<unknown, unknown>)
+  #writeInstance(value: object): void {
+    if (value.constructor === Map) return this.#writeMap(value as ReadonlyMap<unknown, unknown>)
     const hasToJson = value.constructor !== Object && "toJSON" in value && typeof value.toJSON === "function"
     if (value instanceof Set && !hasToJson) return this.#write([...value])
     if (value instanceof Error && !hasToJson) return this.#write([value.name, value.message, value.cause])
-    if (CLOSED.has(Object.prototype.toString.call(value))) return this.#append(fallback.pack(value))
-    const written: unknown = hasToJson ? (value as { toJSON(): unknown }).toJSON() : value
-    return written === value ? this.#fields(value as Record<string, unknown>) : this.#write(written)
+    if (OPAQUE_CLASSES.has(Object.prototype.toString.call(value))) return this.#append(fallback.pack(value))
+    const json: unknown = hasToJson ? (value as { toJSON(): unknown }).toJSON() : value
+    return json === value ? this.#writeFields(value as Record<string, unknown>) : this.#write(json)
   }
 
-  #entries(entries: ReadonlyMap<unknown, unknown>): void {
+  #writeMap(entries: ReadonlyMap<unknown, unknown>): void {
     if (entries.size < 0x10) this.#bytes[this.#at++] = 0x80 | entries.size
-    else this.#length(entries.size, 0xde)
+    else this.#writeLength(entries.size, 0xde)
     for (const [key, value] of entries) {
       this.#write(key)
       this.#write(value)
     }
   }
 
-  #fields(value: Record<string, unknown>): void {
+  #writeFields(value: Record<string, unknown>): void {
     const keys = Object.keys(value)
-    this.#length(keys.length, 0xde)
+    this.#writeLength(keys.length, 0xde)
     for (let i = 0; i < keys.length; i++) {
       const key = keys[i]!
-      this.#text(key)
+      this.#writeString(key)
       this.#write(value[key])
     }
   }
 
-  /** Writes a length in two bytes, or in four with the next token. */
-  #length(length: number, token: number): void {
+  /** Writes `token` and a two-byte length, or `token + 1` and a four-byte length. */
+  #writeLength(length: number, token: number): void {
     const bytes = this.#bytes
     if (length < 0x10000) {
       bytes[this.#at++] = token
@@ -162,7 +162,7 @@ export class MessagePacker {
     }
   }
 
-  #number(value: number): void {
+  #writeNumber(value: number): void {
     const bytes = this.#bytes
     if (value >>> 0 === value && (value !== 0 || 1 / value > 0)) {
       if (value < 0x80) {
@@ -201,26 +201,26 @@ export class MessagePacker {
     }
   }
 
-  #text(text: string): void {
+  #writeString(text: string): void {
     const { length } = text
-    // a UTF-16 unit takes at most three bytes
-    if (this.#at + length * 3 + ROOM > this.#bytes.length) this.#reserve(length * 3 + ROOM)
+    // A UTF-16 code unit takes at most three bytes.
+    if (this.#at + length * 3 + MAX_HEADER_BYTES > this.#bytes.length) this.#reserve(length * 3 + MAX_HEADER_BYTES)
     const bytes = this.#bytes
     const at = this.#at
-    const guess = headOf(length)
-    const from = at + guess
-    const to = length < LONG || !text.isWellFormed()
+    const guessedHeaderBytes = headerBytesOf(length)
+    const from = at + guessedHeaderBytes
+    const to = length < LONG_STRING_UNITS || !text.isWellFormed()
       ? writeUnits(text, bytes, from)
       : from + encoder.encodeInto(text, bytes.subarray(from)).written
     const size = to - from
-    const head = headOf(size)
-    if (head !== guess) bytes.copyWithin(at + head, from, to)
-    if (head === 1) {
+    const headerBytes = headerBytesOf(size)
+    if (headerBytes !== guessedHeaderBytes) bytes.copyWithin(at + headerBytes, from, to)
+    if (headerBytes === 1) {
       bytes[at] = 0xa0 | size
-    } else if (head === 2) {
+    } else if (headerBytes === 2) {
       bytes[at] = 0xd9
       bytes[at + 1] = size
-    } else if (head === 3) {
+    } else if (headerBytes === 3) {
       bytes[at] = 0xda
       bytes[at + 1] = size >> 8
       bytes[at + 2] = size
@@ -228,7 +228,7 @@ export class MessagePacker {
       bytes[at] = 0xdb
       this.#view.setUint32(at + 1, size)
     }
-    this.#at = at + head + size
+    this.#at = at + headerBytes + size
   }
 
   #append(packed: Uint8Array): void {
@@ -238,8 +238,8 @@ export class MessagePacker {
   }
 }
 
-/** The size of the header of a text with this many bytes. */
-const headOf = (size: number): number => size < 0x20 ? 1 : size < 0x100 ? 2 : size < 0x10000 ? 3 : 5
+/** The size of the header of a string with this many bytes. */
+const headerBytesOf = (size: number): number => size < 0x20 ? 1 : size < 0x100 ? 2 : size < 0x10000 ? 3 : 5
 
 /** Writes text as UTF-8, and lone surrogates by the same scheme. Returns where the text ends. */
 const writeUnits = (text: string, bytes: Uint8Array, from: number): number => {

@@ -1,11 +1,11 @@
 /**
- * Bytes in parts, which a patch changes without copying those that stay. A replica gets a patch with each call, and reads the
- * state only when its node is lost.
+ * A byte array in several parts, so that a patch can change it without copying the unchanged bytes. A replica gets a
+ * patch with each call, but reads the state only when the process's node is lost.
  */
 import type { Patch, SplitPatch } from "./patches.ts"
 import { joined, totalBytes } from "./joined.ts"
 
-/** With more parts the bytes are copied. */
+/** Beyond this many parts, the parts are joined into one array. */
 const MAX_PARTS = 64
 
 export class PatchedBytes {
@@ -18,7 +18,7 @@ export class PatchedBytes {
     if (parts.length > MAX_PARTS) this.join()
   }
 
-  /** All bytes. */
+  /** Returns all bytes as one array. */
   join(): Uint8Array {
     if (this.#parts.length !== 1) this.#parts = [joined(this.#parts)]
     return this.#parts[0]!
@@ -32,7 +32,7 @@ export class PatchedBytes {
     return new PatchedBytes([...this.#patch(first, 0, at), ...this.#patch(second, at, this.byteLength)])
   }
 
-  /** Changes the bytes of a range; returns those that take their place. */
+  /** Applies a patch to a range, and returns the parts that replace the range. */
   #patch({ length, parts, tail }: Patch, from: number, to: number): ReadonlyArray<Uint8Array> {
     const changed = joined([...this.#slice(from, Math.min(to, from + length - tail))], length - tail)
     for (const [at, bytes] of parts) changed.set(bytes, at)

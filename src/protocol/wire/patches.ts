@@ -1,6 +1,6 @@
 /**
- * Binary differences between two states, since most calls change little of a large one. Usually bytes in the middle
- * were inserted, deleted or replaced. So the end is compared from behind, and the rest block by block at the same
+ * Binary differences between two states, since most calls change little of a large state. Usually bytes in the middle
+ * were inserted, deleted or replaced. So the end is compared backwards, and the rest block by block at the same
  * offsets.
  */
 import { asArray, asBytes, asCount, fail } from "./reading.ts"
@@ -11,7 +11,9 @@ export interface Patch {
   readonly length: number
   /** The number of bytes at the end that are the same in both states. */
   readonly tail: number
-  /** Changed bytes of the new state, by their offset. All others before the tail are the same at the same offset. */
+  /**
+   * Changed bytes of the new state, by their offset. All other bytes before the tail are the same at the same offset.
+   */
   readonly parts: ReadonlyArray<readonly [at: number, bytes: Uint8Array]>
 }
 
@@ -24,32 +26,35 @@ export interface SplitPatch {
 }
 
 const BLOCK_BYTES = 256
-/** Limit of parts: beyond it the whole state is sent. */
+/** If a patch would have more parts than this, the whole state is sent instead. */
 const MAX_PARTS = 256
 
-/** Allows to compare four bytes at a time, since each call compares megabytes. */
+/** Returns a view that compares four bytes at a time, since each call may compare megabytes. */
 const viewOf = ({ buffer, byteLength, byteOffset }: Uint8Array): DataView =>
   new DataView(buffer, byteOffset, byteLength)
 
 const commonTail = (before: DataView, after: DataView): number => {
   const [a, b] = [before.byteLength, after.byteLength]
-  const most = Math.min(a, b)
+  const maxTail = Math.min(a, b)
   let tail = 0
-  while (tail + 4 <= most && before.getInt32(a - tail - 4, true) === after.getInt32(b - tail - 4, true)) tail += 4
-  while (tail < most && before.getInt8(a - tail - 1) === after.getInt8(b - tail - 1)) tail++
+  while (tail + 4 <= maxTail && before.getInt32(a - tail - 4, true) === after.getInt32(b - tail - 4, true)) tail += 4
+  while (tail < maxTail && before.getInt8(a - tail - 1) === after.getInt8(b - tail - 1)) tail++
   return tail
 }
 
-/** Whether two arrays of bytes are equal. V8 keeps short ones in its heap, and a view would move them out. */
+/**
+ * Whether two arrays of bytes are equal. V8 keeps short arrays inside its heap, and creating a view would move them
+ * out, so they are compared byte by byte.
+ */
 export const areSame = (a: Uint8Array, b: Uint8Array): boolean => {
   const { length } = a
   if (length !== b.length) return false
-  if (length >= BLOCK_BYTES) return isSame(viewOf(a), viewOf(b), 0, length)
+  if (length >= BLOCK_BYTES) return isSameRange(viewOf(a), viewOf(b), 0, length)
   for (let at = 0; at < length; at++) if (a[at] !== b[at]) return false
   return true
 }
 
-const isSame = (before: DataView, after: DataView, from: number, to: number): boolean => {
+const isSameRange = (before: DataView, after: DataView, from: number, to: number): boolean => {
   if (to > before.byteLength) return false
   let at = from
   for (; at + 4 <= to; at += 4) if (before.getInt32(at, true) !== after.getInt32(at, true)) return false
@@ -57,29 +62,29 @@ const isSame = (before: DataView, after: DataView, from: number, to: number): bo
   return true
 }
 
-/** Returns how to make `after` of `before`; `undefined` if that takes more than `maxBytes`. */
+/** Returns the patch that turns `before` into `after`, or `undefined` if the patch would exceed `maxBytes`. */
 export const diff = (before: Uint8Array, after: Uint8Array, maxBytes: number): Patch | undefined => {
-  const [old, now] = [viewOf(before), viewOf(after)]
-  const tail = commonTail(old, now)
+  const [beforeView, afterView] = [viewOf(before), viewOf(after)]
+  const tail = commonTail(beforeView, afterView)
   const end = after.length - tail
   const parts: Array<readonly [number, Uint8Array]> = []
-  let bytes = 0
+  let changedBytes = 0
   let from: number | undefined
-  const close = (to: number): void => {
+  const endChangedPart = (to: number): void => {
     if (from !== undefined) parts.push([from, after.subarray(from, to)])
     from = undefined
   }
   for (let at = 0; at < end; at += BLOCK_BYTES) {
     const to = Math.min(end, at + BLOCK_BYTES)
-    if (isSame(old, now, at, to)) {
-      close(at)
+    if (isSameRange(beforeView, afterView, at, to)) {
+      endChangedPart(at)
       continue
     }
     from ??= at
-    bytes += to - at
-    if (bytes > maxBytes || parts.length >= MAX_PARTS) return undefined
+    changedBytes += to - at
+    if (changedBytes > maxBytes || parts.length >= MAX_PARTS) return undefined
   }
-  close(end)
+  endChangedPart(end)
   return { length: after.length, tail, parts }
 }
 
@@ -100,13 +105,16 @@ const decodePatch = (u: unknown): Patch => {
 
 export const patchFormat: WireFormat<Patch> = format("patch", decodePatch, encodePatch)
 
-/** Returns a peer's patch if it applies to a state of `before` bytes, and makes one of at most `maxBytes`. */
-export const checkPatch = (patch: Patch, before: number, maxBytes: number): Patch =>
-  patch.length > maxBytes || patch.tail > before ? fail("a patch that fits its state") : patch
+/**
+ * Returns a peer's patch if it fits a state of `baseLength` bytes and yields at most `maxBytes`. Otherwise throws
+ * `BadFrame`.
+ */
+export const checkPatch = (patch: Patch, baseLength: number, maxBytes: number): Patch =>
+  patch.length > maxBytes || patch.tail > baseLength ? fail("a patch that fits its state") : patch
 
 export const splitFormat: WireFormat<SplitPatch> = exactFields({ at: count, first: patchFormat, second: patchFormat })
 
-export const checkSplitPatch = ({ at, first, second }: SplitPatch, before: number, maxBytes: number): SplitPatch =>
-  at > before
+export const checkSplitPatch = ({ at, first, second }: SplitPatch, baseLength: number, maxBytes: number): SplitPatch =>
+  at > baseLength
     ? fail("a part that begins within its state")
-    : { at, first: checkPatch(first, at, maxBytes), second: checkPatch(second, before - at, maxBytes) }
+    : { at, first: checkPatch(first, at, maxBytes), second: checkPatch(second, baseLength - at, maxBytes) }

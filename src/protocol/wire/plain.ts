@@ -1,4 +1,4 @@
-/** Plain data: values that every wire and every store keeps unchanged. */
+/** Plain data: values that every wire and every store preserves unchanged. */
 
 const MAX_DEPTH = 32
 

@@ -6,8 +6,8 @@ export class BadFrame extends Error {
   override readonly name = "BadFrame"
 }
 
-export const fail = (what: string): never => {
-  throw new BadFrame(`Expected ${what}`)
+export const fail = (expected: string): never => {
+  throw new BadFrame(`Expected ${expected}`)
 }
 
 export const asArray = (u: unknown, length?: number): ReadonlyArray<unknown> =>
@@ -22,7 +22,7 @@ export const asCount = (u: unknown): number =>
 
 export const asBytes = (u: unknown): Uint8Array => u instanceof Uint8Array ? u : fail("bytes")
 
-/** Shared by all empty lists: there are many claims, and most of their lists are empty. */
+/** All empty lists share this array, since there are many claims, and most of their lists are empty. */
 const NONE: ReadonlyArray<string> = []
 
 export const asTexts = (u: unknown): ReadonlyArray<string> => {
@@ -33,20 +33,20 @@ export const asTexts = (u: unknown): ReadonlyArray<string> => {
 
 export const asFlag = (u: unknown): boolean => u === true || u === false ? u : fail("a boolean")
 
-export const asIndexOf = <A>(all: ReadonlyArray<A>, u: unknown): A => all[asCount(u)] ?? fail("a known tag")
+export const asIndexOf = <A>(values: ReadonlyArray<A>, u: unknown): A => values[asCount(u)] ?? fail("a known tag")
 
 export const asSection = (u: unknown): string => {
   const text = asText(u)
   return /^[1-9]\d{0,15}\/./s.test(text) && Number.isSafeInteger(bootOf(text)) ? text : fail("a section id")
 }
 
-/** A duration or time in ms; `Infinity` for none. */
+/** Decodes a duration or a time in ms, which may be `Infinity`. */
 export const asMillis = (u: unknown): number =>
   typeof u === "number" && u >= 0 ? u : fail("a time in milliseconds, or Infinity")
 
-/** A count; `Infinity` for no limit. */
+/** Decodes a count, or `Infinity` for no limit. */
 export const asLimit = (u: unknown): number => u === Infinity ? Infinity : asCount(u)
 
-/** An optional value, which is `null` on the wire if it is missing. */
+/** Decodes an optional value, which is `null` on the wire if it is missing. */
 export const optional = <A>(u: unknown, read: (u: unknown) => A): A | undefined =>
   u === null || u === undefined ? undefined : read(u)

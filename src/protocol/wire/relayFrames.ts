@@ -11,7 +11,7 @@
 import { bytes, count, flag, format, indexed, plain, text, type VariantOf, variants } from "./formats.ts"
 import type { MemberRecord } from "../rules/members.ts"
 
-/** A node at the end of a route, as the node that is connected to it knows it. */
+/** A node at the end of a route, as described by the relay that is connected to it. */
 export type RelayPeer = Pick<MemberRecord, "address" | "boot" | "id">
 
 /** The priority of a queued frame. Protocol frames never wait behind user traffic to the same peer. */
@@ -21,13 +21,16 @@ const lane = indexed<Lane>("protocol", "user")
 const flagIfSet = { ...format("flag", (u) => u === true), omits: (isSet: boolean) => !isSet }
 
 const messages = {
-  /** Opens a relayed connection. `isBeside`: the sender also has a direct one, which it doesn't trust. */
+  /**
+   * Opens a relayed connection. `isBeside` means that the sender also has a direct connection, which it considers
+   * unreliable.
+   */
   Open: { isBeside: flagIfSet },
   Accept: {},
   Close: {},
-  /** Flow control: so many bytes have arrived, so that many more may follow. */
+  /** Confirms that `bytes` bytes have arrived, so that the sender may send as many more. */
   Got: { bytes: count },
-  /** A frame, or a part of one; `hasMore` if further parts follow. */
+  /** A frame, or a part of a frame. `hasMore` is set if further parts follow. */
   Data: { lane, channel: count, hasMore: flag, body: bytes }
 }
 
@@ -39,8 +42,8 @@ export const relayedMessage = variants(messages, () => undefined)
 
 const frames = {
   /**
-   * The sender supports relaying, and uses this connection from now on. Sent first on each connection that is used;
-   * earlier releases ignore it.
+   * The sender supports relaying, and uses this connection from now on. This frame is sent first on each connection
+   * that is used, and earlier releases ignore it.
    */
   Knows: {},
   Pass: { to: text, session: count, lane, message: plain },

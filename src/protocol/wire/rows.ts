@@ -1,6 +1,7 @@
 /**
- * The stored form of a row. Earlier releases demand a snapshot of ten fields, so the head is the first of its handled calls, in
- * the form of one that has expired. They read such a row, and write one without a head.
+ * The stored form of a row. Earlier releases require a snapshot of exactly ten fields, so the head is disguised as an
+ * expired call, the first in the snapshot's handled calls. Those releases can read such a row, and write rows without a
+ * head.
  */
 import { type ClaimDetails, commitId, NO_HEAD, type ProcessRow, type RowHead } from "../rules/rows.ts"
 import { decodeSnapshot, encodeSnapshot, type Snapshot } from "../rules/snapshots.ts"
@@ -9,11 +10,12 @@ import { joinedBytes } from "./patchedBytes.ts"
 import { asArray, asCount, asText, asTexts, optional } from "./reading.ts"
 import { type Generations, NO_GENERATIONS } from "../rules/collections.ts"
 
-const HEAD = "0/row"
+const HEAD_CALLER = "0/row"
 
 const NONE: ReadonlyArray<never> = []
 
-// Each commit runs the next three functions. They avoid spreads and `push`, which would give each array room for 17 elements.
+// Each commit runs the next three functions. They avoid spreads and `push`, which would give each array room for 17
+// elements.
 
 const encodeDetails = ({ aliases, claimVersion, groups, metadata }: ClaimDetails): unknown =>
   metadata === undefined ? [claimVersion, groups, aliases] : [claimVersion, groups, aliases, metadata]
@@ -27,12 +29,12 @@ const encodeHead = (head: RowHead): unknown => {
     : [version, id, registrations, ended, details, setAside, garbage, collections, indexed]
 }
 
-/** Returns a part of a shared buffer: copy it to keep it for long. */
+/** Encodes a row. The result is a slice of a shared buffer, so a caller that holds it for long should copy it. */
 export const encodeRow = (snapshot: Snapshot, head: RowHead): Uint8Array => {
   const table = asArray(snapshot.handled)
   const calls = asArray(table[0])
-  const asCall = [HEAD, snapshot.epoch, 0, [0, encodeHead(head)]]
-  const withHead = calls.length === 0 ? [asCall] : [asCall, ...calls]
+  const headAsCall = [HEAD_CALLER, snapshot.epoch, 0, [0, encodeHead(head)]]
+  const withHead = calls.length === 0 ? [headAsCall] : [headAsCall, ...calls]
   return msgpack.encode(encodeSnapshot(snapshot, [withHead, table[1], table[2]]))
 }
 
@@ -61,20 +63,20 @@ const decodeHead = (u: unknown): RowHead => {
   }
 }
 
-/** Throws `BadFrame` on anything else. */
+/** Decodes a stored row. Throws `BadFrame` if the bytes are not a valid row. */
 export const decodeRow = (bytes: Uint8Array): ProcessRow => {
   const snapshot = decodeSnapshot(msgpack.decode(bytes))
   const { epoch, holder, seq, takenMs } = snapshot
-  const [all, casts, floors] = asArray(snapshot.handled ?? [[], [], []])
-  const calls = asArray(all).map((call) => asArray(call))
-  // an earlier release may pass a head on, under a later epoch
-  const own = calls.find(([caller, itsEpoch]) => caller === HEAD && itsEpoch === epoch)
+  const [encodedCalls, casts, floors] = asArray(snapshot.handled ?? [[], [], []])
+  const calls = asArray(encodedCalls).map((call) => asArray(call))
+  // An earlier release may pass an outdated head on under a later epoch, so only a head with the row's epoch counts.
+  const headEntry = calls.find(([caller, headEpoch]) => caller === HEAD_CALLER && headEpoch === epoch)
   return {
     ...snapshot,
     state: joinedBytes(snapshot.state),
-    handled: [calls.filter(([caller]) => caller !== HEAD), casts, floors],
-    head: own === undefined
+    handled: [calls.filter(([caller]) => caller !== HEAD_CALLER), casts, floors],
+    head: headEntry === undefined
       ? { ...NO_HEAD, id: commitId(`${takenMs}/${epoch}/${holder}`, seq) }
-      : decodeHead(asArray(own[3])[1])
+      : decodeHead(asArray(headEntry[3])[1])
   }
 }

@@ -1,4 +1,6 @@
-/** Encodes the ledger of stored sends, deliveries and receipts as positional arrays. Later versions may append fields. */
+/**
+ * Encodes the ledger of stored sends, deliveries and receipts as positional arrays. Later versions may append fields.
+ */
 import type { KnownSender, Ledger, Receipt, Refusal, SendBatch, StoredSend } from "../rules/sends.ts"
 import { RESTARTS } from "./entries.ts"
 import * as Wire from "./formats.ts"
@@ -6,7 +8,7 @@ import { asArray, asBytes, asCount, asFlag, asIndexOf, asText, fail, optional } 
 
 type SendFields = ReadonlyArray<unknown>
 
-/** Copies bytes that outlive their frame or snapshot, which they would keep in memory. */
+/** Copies bytes that outlive their frame or snapshot, because a view would keep the whole buffer in memory. */
 const asOwnBytes = (u: unknown): Uint8Array => new Uint8Array(asBytes(u))
 
 const ownBytes = Wire.format("bytes", asOwnBytes)
@@ -37,7 +39,7 @@ const encodeSend = (send: StoredSend): SendFields => {
 }
 
 const decodeSend = (u: unknown): StoredSend => {
-  const [series, number, sworm, name, pinned, type, tag, payload, start, span, refused] = asArray(u)
+  const [series, number, sworm, name, pinned, type, tag, payload, start, span, rejection] = asArray(u)
   return {
     series: asText(series),
     number: asCount(number),
@@ -52,22 +54,22 @@ const decodeSend = (u: unknown): StoredSend => {
       return { args: asOwnBytes(args), restart: asIndexOf(RESTARTS, restart) }
     }),
     span,
-    ...refused !== undefined && { refusal: refusal.decode(refused) }
+    ...rejection !== undefined && { refusal: refusal.decode(rejection) }
   }
 }
 
-const encodeRecord = ({ series, name, number, refusal: refused, serial, sworm, to }: KnownSender): SendFields => [
+const encodeRecord = ({ series, name, number, refusal: rejection, serial, sworm, to }: KnownSender): SendFields => [
   series,
   number,
   sworm,
   name,
   to,
   serial,
-  refused === undefined ? null : refusal.encode(refused)
+  rejection === undefined ? null : refusal.encode(rejection)
 ]
 
 const decodeRecord = (u: unknown): KnownSender => {
-  const [series, number, sworm, name, to, serial, refused] = asArray(u)
+  const [series, number, sworm, name, to, serial, rejection] = asArray(u)
   return {
     series: asText(series),
     number: asCount(number),
@@ -75,7 +77,7 @@ const decodeRecord = (u: unknown): KnownSender => {
     name: asText(name),
     to: asText(to),
     serial: asCount(serial),
-    refusal: optional(refused, refusal.decode)
+    refusal: optional(rejection, refusal.decode)
   }
 }
 

@@ -1,10 +1,13 @@
-/** A suspicion is written as a timer that is never due: earlier releases refuse further fields of a claim, but keep that. */
+/**
+ * A suspicion is encoded as a timer that is never due, because earlier releases reject additional fields in a claim,
+ * but preserve such a timer.
+ */
 import type { Extras, Timer } from "../rules/claims.ts"
 import type { Suspicion } from "../rules/suspicion.ts"
 import { count, fields, flag, maybe, millis, text } from "./formats.ts"
 
 const ID = "\nsuspicion"
-/** The year 9000. */
+/** This time is in the year 9000. */
 const NEVER_MS = 221_845_392_000_000
 
 const flatSuspicion = fields({
@@ -29,7 +32,10 @@ const fromTimer = ({ payload }: Timer): Suspicion => {
   return { ...rest, mark: marked === undefined ? undefined : { attempt: marked, isApart } }
 }
 
-/** Drops the entry from a list of timers. An earlier release may have copied it into an image. */
+/**
+ * Removes the suspicion's pseudo-timer from a list of timers. An earlier release may have copied that timer into an
+ * image.
+ */
 export const ownTimers = (timers: ReadonlyArray<Timer>): ReadonlyArray<Timer> => timers.filter(({ id }) => id !== ID)
 
 export const withSuspicion = (timers: ReadonlyArray<Timer>, suspicion: Suspicion | undefined): ReadonlyArray<Timer> =>

@@ -1,6 +1,6 @@
-/** Makes text of users and strangers safe for places where characters have a special meaning. */
+/** Makes untrusted strings safe for places where characters have a special meaning. */
 
-/** Returns the beginning of a text that fits into `maxBytes` of UTF-8, without cutting a character in half. */
+/** Returns the longest prefix of a string that fits into `maxBytes` of UTF-8, without cutting a character in half. */
 export const firstBytes = (text: string, maxBytes: number): string => {
   let bytes = 0
   let end = 0
@@ -19,10 +19,13 @@ const MAX_LINE = 4000
 /** The path of a schema error, which Effect puts on a line of its own. A line break after it begins the next issue. */
 const SCHEMA_PATH = /\n +at (\[.*)(\n?)/g
 
-/** Formats a text as one line of a log: control characters are escaped, and a very long text is truncated. */
+/** Formats a string as one log line: control characters are escaped, and a very long string is truncated. */
 export const asLine = (text: string): string => {
-  const short = text.length <= MAX_LINE ? text : `${text.slice(0, MAX_LINE)}… (${text.length} characters)`
-  const joined = short.replace(SCHEMA_PATH, (_, path: string, next: string) => ` at ${path}${next === "" ? "" : "; "}`)
+  const truncated = text.length <= MAX_LINE ? text : `${text.slice(0, MAX_LINE)}… (${text.length} characters)`
+  const joined = truncated.replace(
+    SCHEMA_PATH,
+    (_, path: string, next: string) => ` at ${path}${next === "" ? "" : "; "}`
+  )
   return joined.replace(
     CONTROLS,
     (control) => control === "\n" ? "\\n" : `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`

@@ -1,4 +1,7 @@
-/** A value of a later version than the first is stored as `["~version", number, value]`, which no struct of an earlier one accepts. */
+/**
+ * A value of version 2 or later is stored as `["~version", number, value]`, which the struct schema of an earlier
+ * version never accepts.
+ */
 
 const TAG = "~version"
 

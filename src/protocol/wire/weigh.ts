@@ -1,7 +1,10 @@
 /** Sizes of values on the wire. */
 import { msgpack } from "./codec.ts"
 
-/** Estimates the size of a value on the wire: its bytes if the text is ASCII, and a third of them at least. */
+/**
+ * Estimates the size of a value on the wire. The estimate covers the real size if all strings are ASCII, and is at
+ * least a third of it otherwise.
+ */
 export const weigh = (value: unknown): number => {
   if (typeof value === "string") return value.length + 2
   if (value instanceof Uint8Array) return value.byteLength + 5
@@ -20,7 +23,8 @@ export const weigh = (value: unknown): number => {
 
 /** Returns the size of an encoded value if it is above `max`. */
 export const bytesAbove = (encoded: unknown, max: number): number | undefined => {
-  // non-ASCII text may take three times its length: only what may be too large is encoded and measured
+  // A non-ASCII string may take three times its length, so only a value that could exceed the limit is encoded and
+  // measured.
   if (4 * weigh(encoded) <= max) return undefined
   const { byteLength } = msgpack.encode(encoded)
   return byteLength > max ? byteLength : undefined
