@@ -49,7 +49,7 @@ const isSomebodyNew = (core: Core): boolean => {
 
 /** The priority of a process: first those with a state that exists only here, then those with an outdated snapshot. */
 const worth = ({ snapshots, type }: LocalProcess): number =>
-  !type.hasState || snapshots?.isEachCall === true ? 0 : snapshots === undefined ? 2 : 1
+  !type.hasState || snapshots?.isAtomic === true ? 0 : snapshots === undefined ? 2 : 1
 
 /** Hands off all processes of one sworm, or of all. Limited by `shutdownTimeout`. */
 export type GiveAway = (sworm?: string) => Effect.Effect<void>

@@ -152,7 +152,7 @@ export class ProcessSnapshots {
     this.storage = storage
     this.plan = plan
     this.#process = process
-    this.commits = this.isEachCall ? new TurnCommits(process, this) : undefined
+    this.commits = this.isAtomic ? new TurnCommits(process, this) : undefined
   }
 
   /** `undefined` unless its turns are committed by transactions. */
@@ -160,7 +160,8 @@ export class ProcessSnapshots {
     return this.storage.itemsOf(this.#process)
   }
 
-  get isEachCall(): boolean {
+  /** Whether each turn is stored before its reply is sent, as with `snapshot: "eachCall"`. */
+  get isAtomic(): boolean {
     return this.plan.everyMs === 0
   }
 
@@ -262,14 +263,13 @@ export class ProcessSnapshots {
 
   /** Whether a state with the list `after` includes every change that this copy has acknowledged. Only `"eachCall"` tracks that. */
   isIncludedIn(after: ReadonlyArray<ClaimId>, holder: SectionId): boolean {
-    if (!this.isEachCall || !areAllIn(after, this.ancestry.after)) return false
+    if (!this.isAtomic || !areAllIn(after, this.ancestry.after)) return false
     return this.#changedAt === undefined || isIn(after, { ...this.#changedAt, holder })
   }
 
   /** Calls back when the first image is written; with `false` if the process stops before. */
   get onceStored(): (settle: (isStored: boolean) => void) => void {
-    return (settle) =>
-      this.isEachCall && this.isFirstDue ? void (this.#awaitingStored ??= []).push(settle) : settle(true)
+    return (settle) => this.isAtomic && this.isFirstDue ? void (this.#awaitingStored ??= []).push(settle) : settle(true)
   }
 
   settleAwaited(isStored: boolean): void {
@@ -338,12 +338,12 @@ export class ProcessSnapshots {
 
   /** Waits for the changes that are on their way to the store; `undefined` if there are none. */
   awaitWrites(): Effect.Effect<unknown> | undefined {
-    return this.commits?.earlier ?? (this.isEachCall && this.#isInDoubt ? this.lock.write(() => Exit.void) : undefined)
+    return this.commits?.earlier ?? (this.isAtomic && this.#isInDoubt ? this.lock.write(() => Exit.void) : undefined)
   }
 
   /** Called when the process restarts or ends: the calls that wait for their commit fail with `OutcomeUnknown`. */
   abandonWrites(): void {
-    if (this.isCommitting || (this.isEachCall && this.#isInDoubt)) this.#disown()
+    if (this.isCommitting || (this.isAtomic && this.#isInDoubt)) this.#disown()
     if (this.isCommitting) this.commits!.giveUp()
   }
 
@@ -496,7 +496,7 @@ export class ProcessSnapshots {
   }
 
   scheduleLooseChange(): void {
-    if (this.#process.isServing) this.schedule(this.isEachCall ? LOOSE_CHANGE_MS : this.plan.everyMs)
+    if (this.#process.isServing) this.schedule(this.isAtomic ? LOOSE_CHANGE_MS : this.plan.everyMs)
   }
 
   /** Called when the process begins to serve. The state of `init` needs no snapshot, since the next copy would begin with it, too. */
@@ -505,7 +505,7 @@ export class ProcessSnapshots {
     const isChanged = image.history.hasUnstored || image.history.hasInheritedChange || image.isStopping ||
       image.timers !== image.committedTimers
     if (this.packed !== undefined || isChanged || this.row.orders.length > 0) {
-      const mayWait = this.isEachCall && this.isFirstDue && !hasRun && workload.store.isOverloaded &&
+      const mayWait = this.isAtomic && this.isFirstDue && !hasRun && workload.store.isOverloaded &&
         !image.history.hasInheritedChange
       this.schedule(mayWait ? OVERLOADED_FIRST_MS : 0)
     } else if (type.implementation?.run !== undefined) this.scheduleLooseChange()
@@ -513,7 +513,7 @@ export class ProcessSnapshots {
 
   /** Called when a turn is rolled back. A snapshot may have come due during it, and no reply follows that would take it. */
   undone(): void {
-    if (this.isEachCall) this.serves()
+    if (this.isAtomic) this.serves()
     else this.schedule(0)
   }
 

@@ -52,7 +52,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "answer-before-kept",
     what: "a call is answered before its state is stored",
     rule: "H23",
-    edits: edit(when, "this.isEachCall ? new TurnCommits", "this.plan.everyMs < 0 ? new TurnCommits"),
+    edits: edit(when, "this.isAtomic ? new TurnCommits", "this.plan.everyMs < 0 ? new TurnCommits"),
     test: [tests, "survives the loss of one node after the other, with everything acknowledged"]
   },
   {

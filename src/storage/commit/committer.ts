@@ -116,8 +116,8 @@ export class Committer implements StorageOwner<LocalProcess> {
     const snapshot = this.#snapshotOf(process, claim, taken)
     const replicas = replication.replicasOf(process)
     // `afterReplacing` keeps unacknowledged turns out of merges only for the row's holder, so other copies write the row first
-    const { isEachCall, row } = process.snapshots!
-    const isMerged = isEachCall && rows?.isFenced === true && process.type.implementation?.resolveConflict !== undefined
+    const { isAtomic, row } = process.snapshots!
+    const isMerged = isAtomic && rows?.isFenced === true && process.type.implementation?.resolveConflict !== undefined
     const isRowFirst = isMerged && (row.base === undefined || !row.isWriterOf(row.base))
     const commit: PreparedCommit = { process, taken, claim, snapshot, replicas, withRecord, isRowFirst }
     return Plain.andThen(isRowFirst ? stored : this.#replicate(STORED, commit), this, this.#writeRow, commit)
@@ -188,7 +188,7 @@ export class Committer implements StorageOwner<LocalProcess> {
       after: snapshots!.ancestry.after,
       takenMs: taken.takenMs,
       continuity,
-      isComplete: snapshots!.isEachCall,
+      isComplete: snapshots!.isAtomic,
       type: type.name,
       state: NOTHING,
       handled: encodeHandled(core.parts, sworm, name, process, { answered, floors, isForLoss: true })

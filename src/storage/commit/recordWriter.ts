@@ -55,7 +55,7 @@ export class RecordWriter {
   goesWithRow(process: LocalProcess, taken: Taken): boolean {
     const { core, durable, lives, replication, rows } = this.#parts
     const { name, snapshots, sworm } = process
-    if (!durable.isIn(rows?.transactions?.names) || !durable.storesNamesOf(sworm) || !snapshots!.isEachCall) {
+    if (!durable.isIn(rows?.transactions?.names) || !durable.storesNamesOf(sworm) || !snapshots!.isAtomic) {
       return false
     }
     const claim = core.names.claimOf(process)

@@ -19,8 +19,8 @@ import { orUndefined } from "../../util/orUndefined.ts"
  * Whether a row only repeats the state from which a periodic copy has started, as when its holder got other replicas. Merging it
  * would drop the changes of the copy for nothing.
  */
-const isStartOf = ({ isEachCall, packed }: ProcessSnapshots, row: ProcessRow): boolean => {
-  if (isEachCall || packed === undefined) return false
+const isStartOf = ({ isAtomic, packed }: ProcessSnapshots, row: ProcessRow): boolean => {
+  if (isAtomic || packed === undefined) return false
   const stateIn = (state: PackedState): Uint8Array => new Uint8Array(msgpack.encode(unpackState(state)))
   return orUndefined(() => areSame(stateIn(packed), stateIn(row.state))) ?? false
 }
@@ -34,7 +34,7 @@ export const resolutionOf = (
 ): CopyFacts["resolution"] => {
   const { hosted, name, sworm, type } = process
   const snapshots = process.snapshots!
-  const { ancestry, isEachCall, row: cursor } = snapshots
+  const { ancestry, isAtomic, row: cursor } = snapshots
   const isReset = cursor.isReset && !hasFinalStop(row.state, claim.spec)
   if (snapshots.storage.hasLife(process)) return isReset ? "replace" : "take"
   const view = directory.view(sworm, name)
@@ -50,10 +50,10 @@ export const resolutionOf = (
   // the image may have come from a replica, by a merge, or from a node with another store
   if (cursor.isWriterOf(row) || ancestry.descendsFrom(row)) return "replace"
   const isMerging = type.implementation?.resolveConflict !== undefined
-  if (isEachCall && !isMerging && row.isComplete && row.continuity === claim.continuity) return "take"
+  if (isAtomic && !isMerging && row.isComplete && row.continuity === claim.continuity) return "take"
   // a store that isn't shared keeps what this node wrote long ago
   const mayBeOld = cursor.hasMovedHere && !sharing.isShared(sworm) &&
-    !(isEachCall && isMerging && hosted.names === "durable")
+    !(isAtomic && isMerging && hosted.names === "durable")
   const isAccounted = isIn([...ancestry.after, ...claim.merged], row) || isStartOf(snapshots, row)
   // a living copy brings its state by conflict resolution
   const isOrphan = isLeft(view, row.holder, members.isGone(row.holder) || row.holder === node.section)

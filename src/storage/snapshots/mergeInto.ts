@@ -21,7 +21,7 @@ export interface OtherCopy {
 
 /** Whether a copy has started from its args and acknowledged nothing. It gives way to any other, however old its lineage. */
 export const isBlank = ({ snapshots }: LocalProcess, { extras }: Pick<Claim, "extras">): boolean =>
-  snapshots?.isEachCall === true && snapshots.packed === undefined && extras?.replicas === undefined
+  snapshots?.isAtomic === true && snapshots.packed === undefined && extras?.replicas === undefined
 
 /** Whether the row decides the metadata, groups and aliases of two copies, so that their claims must not be united. */
 export const hasDetailsInRow = (process: LocalProcess | undefined, mine: Claim, theirs: Claim): boolean =>

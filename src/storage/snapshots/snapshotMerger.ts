@@ -105,7 +105,7 @@ export class SnapshotMerger {
         : this.#mergeInto(process, claim, isCached ? [] : others, ahead)
       if (undecodable !== undefined) return undecodable
       snapshots.ancestry.comesAfter(afterAll([], accountedBy(others, unmergedStates)), false)
-      if (!snapshots.isEachCall) {
+      if (!snapshots.isAtomic) {
         for (const held of unmergedStates) reportClaimedTimers(this.#core, process, claim, held)
       }
       return undefined
