@@ -1,15 +1,24 @@
-/** The collections that process types declare, and the access to them that `Collection` finds in a `self`. */
+/**
+ * Describes the collections that process types declare, and the interface through which `Collection` reads and writes
+ * them.
+ */
 import { type Effect, Function } from "effect"
 import type { RangeEntry, RowRange } from "../rows/transactions.ts"
 import type { HostedReceiver, HostedType, PlainCodec } from "./hosted.ts"
 import type { SelfInternals } from "./ownCode.ts"
 
-/** Shared by the pages that follow each other by `next`: who has read the last one, and from which generation. */
+/**
+ * The state of one scan, which all pages that are reached through `next` share. It records who has read the previous
+ * page, and from which generation of the collection.
+ */
 export interface EntryScan {
   last?: { readonly reader: object | undefined; readonly generation: string }
 }
 
-/** The collections of one process, with encoded keys and values. An error goes to the message's caller, not to its code. */
+/**
+ * Gives access to the collections of one process, with encoded keys and values. A store error fails the caller of the
+ * current message, so the handler never sees the error.
+ */
 export interface EntryAccess {
   get(collection: string, keys: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Uint8Array | undefined>>
   list(
@@ -17,17 +26,17 @@ export interface EntryAccess {
     range: Omit<RowRange, "sworm"> & { readonly to: string },
     scan: EntryScan
   ): Effect.Effect<ReadonlyArray<RangeEntry>>
-  /** Removes the entry without a value, and all without a key. */
+  /** Writes an entry. Without `value`, it removes the entry, and without `key`, it clears the whole collection. */
   write(collection: string, key?: string, value?: Uint8Array): Effect.Effect<void>
   /** The collections of the process's type. */
   readonly declared: ReadonlyMap<string, DeclaredCollection>
   /** Identifies the process. */
   readonly owner: object
-  /** Decodes the result of a read. It fails as soon as the node has no memory for the rest. */
+  /** Decodes the entries of a read. Fails as soon as the node lacks the memory for the remaining entries. */
   decode<A, B>(
-    found: ReadonlyArray<A>,
-    sizeOf: (one: A) => number,
-    decode: (one: A, at: number) => B
+    entries: ReadonlyArray<A>,
+    sizeOf: (entry: A) => number,
+    decode: (entry: A, index: number) => B
   ): Effect.Effect<Array<B>>
   refuse(detail: string): Effect.Effect<never>
 }
@@ -39,23 +48,29 @@ export interface DeclaredCollection {
   readonly keys: "text" | "integer"
 }
 
-const collections = Function.memoize((_views: object) => new Map<string, DeclaredCollection>())
+const collectionsByViews = Function.memoize((_views: object) => new Map<string, DeclaredCollection>())
 
-/** The collections of a process type. They are found by its `views`, as its logs are. */
+/**
+ * Returns the collections of a process type. The type's `views` map is the key, because copies of a type share that
+ * map.
+ */
 export const collectionsOf = ({ views }: { readonly views: object }): Map<string, DeclaredCollection> =>
-  collections(views)
+  collectionsByViews(views)
 
 export const hasCollections = ({ declared }: HostedType): boolean => collectionsOf(declared).size > 0
 
-/** The schemas of a sworm, for code that reads its store without a node. */
+/** The schemas of a sworm, for code that reads the sworm's store without starting a node. */
 export interface DeclaredSworm {
   readonly types: ReadonlyArray<HostedType>
-  /** Throws if a name encodes no key. */
+  /** Decodes a name into its typed key. Throws if the name is not a valid key. */
   readonly keyOf: (name: string) => unknown
   readonly metadata: PlainCodec | undefined
-  /** The process types of other sworms that its `toLayer` has named as receivers of sends. */
+  /** The process types of other sworms that this sworm's `toLayer` calls have declared as receivers of sends. */
   readonly receivers: Set<HostedReceiver>
 }
 
-/** Each class that `Sworm.Service` has made, by its `receiver`, which subclasses inherit. */
+/**
+ * The schemas of each class that `Sworm.Service` has created. The key is the class's `receiver` property, which
+ * subclasses inherit.
+ */
 export const declaredSworms: WeakMap<object, DeclaredSworm> = new WeakMap()

@@ -1,4 +1,4 @@
-/** A sworm and its process types as the engine sees them: implementations without their types, codecs ready to use. */
+/** Describes a sworm and its process types as the engine sees them: with erased type parameters and compiled codecs. */
 import type { Context, Effect, Exit, Schema, SchemaAST, Stream } from "effect"
 import type { Rpc, RpcMiddleware } from "effect/rpc"
 import type { Placement } from "../../Placement.ts"
@@ -7,55 +7,61 @@ import type * as Process from "../../Process.ts"
 import type { RestartLimit } from "../../protocol/rules/restarts.ts"
 import type { Declared } from "../../Sends.ts"
 
-/** Encodes to plain data and back; a failure is the text of what does not fit. */
+/** Converts values to plain data and back. A failure is a string that describes what doesn't match the schema. */
 export interface PlainConversion {
   readonly encode: (value: unknown) => Exit.Exit<unknown, unknown>
   readonly decode: (data: unknown) => Exit.Exit<unknown, unknown>
 }
 
 export interface PlainCodec extends PlainConversion {
-  /** Set if values have had earlier shapes: the codec of each, and the number of the one that is written. */
+  /**
+   * Present if the schema has several versions. `all` has the codec of each version, `written` is the version that
+   * `encode` writes, and `writing` returns a codec that writes another version.
+   */
   readonly versions?: {
     readonly all: ReadonlyArray<PlainCodec>
     readonly written: number
     readonly writing: (version: number) => PlainCodec
   } | undefined
-  /** Schema of the values and of their encoding. */
+  /** The schema of the values, including their encoding. */
   readonly schema: SchemaAST.AST
 }
 
 export interface Message {
-  /** Name of the process type that has it. */
+  /** The name of the process type that declares this message. */
   readonly type: string
   readonly tag: string
   readonly make: (input: unknown) => unknown
   readonly payload: PlainCodec
-  /** Schema of the answer, or of an element if the answer is a stream. */
+  /** The codec of the response, or of one element if the response is a stream. */
   readonly success: PlainCodec
   readonly error: PlainCodec
   readonly isStream: boolean
-  /** Runs around the handler, the last one outermost. */
+  /** The middleware that wraps the handler. The last middleware is the outermost. */
   readonly middleware?: ReadonlyArray<RpcMiddleware.AnyService> | undefined
-  /** Whether it only reads, beside other messages. */
+  /** Whether the handler only reads the state, so that it can run concurrently with other messages. */
   readonly isRead?: boolean | undefined
-  /** Whether the payload has a primary key, and the message is executed once for each. */
+  /** Whether the payload has an idempotency key (`primaryKey`), so that the handler runs only once for each key. */
   readonly hasKey?: boolean | undefined
-  /** Returns the caller for whom the key counts, within the middleware; `undefined` if all callers share keys. */
+  /**
+   * Identifies the caller to whom an idempotency key belongs. The effect runs inside the middleware. Without it, all
+   * callers share their keys.
+   */
   readonly keyCaller?: Effect.Effect<string, never, unknown> | undefined
-  /** Whether a key that comes again with another payload is refused. */
+  /** Whether a call that reuses an idempotency key with a different payload is rejected. */
   readonly needsSamePayload?: boolean | undefined
-  /** Whether the handler runs to its end when its caller gives up. */
+  /** Whether the handler runs to completion even if its caller stops waiting. */
   readonly isUninterruptible?: boolean | undefined
-  /** Set for the internal messages of stored sends, which no handler of the program gets. */
+  /** Set for the internal messages that implement stored sends. These messages never reach a user's handler. */
   readonly isOfSends?: boolean | undefined
   readonly rpc?: Rpc.AnyWithProps | undefined
-  /** Set for the message that follows a view of the state. */
+  /** Set for the internal message that subscribes to a view of the state. */
   readonly view?: Process.StateView | undefined
-  /** Number of further messages to check, on a node that verifies what it delivers to its own processes. */
+  /** The number of further local messages that this node checks for a faithful round trip through their schema. */
   unchecked?: number
   /**
-   * Sampling of call times: one call in `timedEvery` is timed. `untimed` counts down to the next one, from `untimedFrom`, so
-   * the difference is the number of calls that have not been counted yet.
+   * These fields sample call times: one call in `timedEvery` is timed. `untimed` counts down from `untimedFrom` to the
+   * next timed call, so the difference of the two is the number of calls that have not been counted yet.
    */
   untimed?: number
   untimedFrom?: number
@@ -67,28 +73,28 @@ export interface HostedType {
   readonly args: PlainCodec
   readonly state: PlainCodec
   readonly hasState: boolean
-  /** Whether it has messages with a key, whose answers are kept like a state. */
+  /** Whether the type has messages with an idempotency key, whose responses are saved with the state. */
   readonly hasKeys?: boolean | undefined
-  /** Whether it has messages that only read. */
+  /** Whether the type has read-only messages. */
   readonly hasReads?: boolean | undefined
   readonly messages: ReadonlyMap<string, Message>
   readonly options: ResolvedProcessOptions
   readonly implementation: ErasedImplementation | undefined
-  /** The services that its code was built with. */
+  /** The services with which the type's implementation was built. */
   readonly context: Context.Context<never>
-  /** Enters the `AsyncLocalStorage` context in which its layer was built. */
+  /** Enters the `AsyncLocalStorage` context in which the type's layer was built. */
   readonly inLayer: EnterContext
   readonly declared: Process.Any
-  /** The process types to which it sends. */
+  /** The process types to which this type may make stored sends. */
   readonly receivers?: ReadonlyArray<HostedReceiver> | undefined
 }
 
-/** A process type to which another one sends, with what a sender needs to know of its sworm. */
+/** A process type that receives stored sends, with the facts about its sworm that a sender needs. */
 export interface HostedReceiver {
   readonly sworm: string
   readonly isDurable: boolean
   readonly type: HostedType
-  /** Both throw `InvalidInput` if their argument doesn't fit the sworm's keys. */
+  /** `nameOf` and `keyOf` throw `InvalidInput` if their argument doesn't match the sworm's key schema. */
   readonly nameOf: (key: unknown) => string
   readonly keyOf: (name: string) => unknown
 }
@@ -98,8 +104,8 @@ type ErasedHandler = (
   self: Process.Self<unknown>
 ) => Effect.Effect<unknown, unknown> | Stream.Stream<unknown, unknown>
 
-// The implementation of a process type. Its types are `unknown`, since one table has all those of a sworm;
-// `Sworm.toLayer` has checked them.
+// The implementation of a process type. The type parameters are erased, because one table holds all implementations of
+// a sworm. `Sworm.toLayer` has already checked the types.
 export interface ErasedImplementation
   extends Process.Implementation<unknown, unknown, Rpc.Any, Readonly<Record<string, ErasedHandler>>, unknown, never> {
   readonly acquire?:
@@ -116,7 +122,9 @@ export interface ResolvedProcessOptions {
   readonly startTimeoutMs: number
   readonly mailboxCapacity: number
   readonly handoff: boolean
-  /** 0: nothing is waited for; `Infinity`: no limit. */
+  /**
+   * The time that a closing instance gets for its hooks and finalizers. 0 means no waiting, and `Infinity` no limit.
+   */
   readonly shutdownTimeoutMs: number
   readonly idleTimeoutMs: number | undefined
   readonly reentrant: boolean
@@ -125,10 +133,10 @@ export interface ResolvedProcessOptions {
 }
 
 export interface SnapshotPlan {
-  /** 0: after each call. */
+  /** The interval between snapshots. 0 means a snapshot after each call. */
   readonly everyMs: number
   readonly replicas: number
-  /** Whether the type has set `replicas`: then it has them although a store has each of its turns. */
+  /** Whether the type sets `replicas` explicitly. If so, its state is replicated even if a store persists each turn. */
   readonly hasOwnReplicas?: boolean | undefined
   readonly groupCommit?: boolean | undefined
 }
@@ -139,20 +147,20 @@ export interface Hosted {
   readonly types: ReadonlyMap<string, HostedType>
   readonly placement: Placement
   readonly redistribution: "active" | "passive"
-  /** Limit on this node; `Infinity` for none. */
+  /** The maximum number of the sworm's processes on this node, or `Infinity` if there is no limit. */
   readonly maxChildren: number
   readonly maxResident: number
-  /** As the program has given it. Default `"memory"`. */
+  /** The `names` option as the user has passed it. The default is `"memory"`. */
   readonly names?: "memory" | "durable" | undefined
-  /** As the program has given it. */
+  /** The `durable` option as the user has passed it. */
   readonly durable?: boolean | undefined
-  /** The service of the sworm, by which queries find its indexes. */
+  /** The sworm's service, which queries use as the key to find the sworm's indexes. */
   readonly client?: object | undefined
-  /** Schemas of names and metadata, if the sworm has any. */
+  /** The schemas of names and metadata, if the sworm declares them. */
   readonly schemas?: { readonly names: Schema.Top | undefined; readonly metadata: Schema.Top | undefined }
 }
 
-/** Handlers of an adopted name, with the services that they need. */
+/** The message handlers of an adopted process, with the services that the handlers need. */
 export interface Answering {
   readonly type: HostedType
   readonly handlers: ErasedImplementation["handlers"]

@@ -8,15 +8,18 @@ export interface DeclaredIndex {
   readonly keyOf: (state: never) => unknown
 }
 
-/** The indexes of each process type, by its `views`, as its collections are. */
+/** The indexes of each process type. The type's `views` map is the key, because copies of a type share that map. */
 export const declaredIndexes: WeakMap<object, ReadonlyArray<DeclaredIndex>> = new WeakMap()
 
-const NONE: ReadonlyArray<never> = []
+const NO_INDEXES: ReadonlyArray<never> = []
 
 export const indexesOf = ({ declared }: HostedType): ReadonlyArray<DeclaredIndex> =>
-  declaredIndexes.get(declared.views) ?? NONE
+  declaredIndexes.get(declared.views) ?? NO_INDEXES
 
-/** Returns the key of a state, `undefined` if it has none, or why it has no valid one. */
+/**
+ * Returns the index key of a state, `undefined` if the state is not indexed, or a string that says why the key is
+ * invalid.
+ */
 export const keyIn = ({ keyOf }: DeclaredIndex, state: unknown): ReadonlyArray<IndexField> | undefined | string => {
   try {
     const key = keyOf(state as never)
@@ -26,7 +29,7 @@ export const keyIn = ({ keyOf }: DeclaredIndex, state: unknown): ReadonlyArray<I
   }
 }
 
-/** Returns why a state has no valid key in one of its indexes. An index for which `isExempt` holds doesn't count. */
+/** Returns why a state has an invalid key in one of its type's indexes. Indexes that match `isExempt` are skipped. */
 export const whyUnindexable = (
   type: HostedType,
   state: unknown,

@@ -5,10 +5,10 @@ import type { CallError, SnapshotStoreError } from "../../SwormError.ts"
 /** The items in the snapshot store that hold the parts of logs. */
 export interface LogParts {
   readonly get: (key: string) => Effect.Effect<Uint8Array | undefined, SnapshotStoreError>
-  /** Reads parts in few requests. Returns none from a store without transactions. */
+  /** Reads several parts with few requests. Returns an empty map if the store has no transactions. */
   readonly getMany: (keys: ReadonlyArray<string>) => Effect.Effect<ReadonlyMap<string, Uint8Array>, SnapshotStoreError>
   readonly remove: (key: string) => Effect.Effect<void, SnapshotStoreError>
-  /** Returns a text that no other call returns, on any node. */
+  /** Returns an id that is unique in the cluster. */
   readonly newId: () => string
 }
 
@@ -26,18 +26,18 @@ export interface Memo<A> {
 }
 
 export interface SelfInternals {
-  /** `undefined` without a snapshot store. */
+  /** The stored parts of logs, or `undefined` if the node has no snapshot store. */
   readonly logParts: LogParts | undefined
-  /** Keys of the stored parts whose entries the state still has. */
+  /** The keys of the log parts that are already stored, but whose entries are still in the state. */
   readonly storedParts: ReadonlyArray<string> | undefined
   memo(): Memo<unknown>
   commit<A, E, R>(change: Effect.Effect<A, E, R>, timeoutMs: number): Effect.Effect<A, E | CallError, R>
 }
 
-/** The key of the method of `self` that returns them. The package doesn't export it. */
+/** The key of the method of `self` that returns the `SelfInternals`. The package doesn't export this symbol. */
 export const INTERNALS: unique symbol = Symbol.for("sworm/internals")
 
-/** A `self` that a test has made by hand stands for its own internals. */
+/** Returns the internals of a `self`. A mock `self` from a test lacks the method, and is returned unchanged. */
 export const internalsOf = (self: object): SelfInternals =>
   (self as { [INTERNALS]?: () => SelfInternals })[INTERNALS]?.() ?? self as SelfInternals
 
@@ -45,5 +45,8 @@ export interface BusyTimers {
   markBusy(isBusy: boolean): Effect.Effect<void>
 }
 
-/** The process types that have a `Log`, by their `views`: `Sends.from` copies a type, and keeps that map. */
+/**
+ * The process types that have a `Log`. The type's `views` map is the key, because `Sends.from` copies a type but shares
+ * that map.
+ */
 export const typesWithLogs: WeakSet<object> = new WeakSet()

@@ -1,4 +1,4 @@
-/** The table of a snapshot store in memory. */
+/** Implements the table of the in-memory snapshot store. */
 import { Effect } from "effect"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import { MAX_REQUEST_BYTES } from "./pages.ts"
@@ -26,17 +26,22 @@ export class MemoryRows {
     rows.set(name, row)
   }
 
-  /** Writes on the condition of `FencedSnapshots.put`. */
+  /**
+   * Writes a row unless a later epoch, or another instance of the same epoch, has written it. See
+   * `FencedSnapshots.put`.
+   */
   put(sworm: string, name: string, data: Uint8Array, epoch: number, copy: string): boolean {
-    const { copy: last = copy, epoch: lastEpoch = epoch } = this.get(sworm, name) ?? {}
-    if (epoch < lastEpoch || (epoch === lastEpoch && copy !== last)) return false
+    const { copy: lastWriter = copy, epoch: lastEpoch = epoch } = this.get(sworm, name) ?? {}
+    if (epoch < lastEpoch || (epoch === lastEpoch && copy !== lastWriter)) return false
     this.set(sworm, name, { data: data.slice(), epoch, copy })
     return true
   }
 
   #commit({ data, id, items, name, over, sworm, version }: RowCommit): boolean {
-    const last = this.get(sworm, name)?.copy
-    if ((over !== undefined && last !== over && last !== id) || !this.put(sworm, name, data, version, id)) return false
+    const lastWriter = this.get(sworm, name)?.copy
+    if ((over !== undefined && lastWriter !== over && lastWriter !== id) || !this.put(sworm, name, data, version, id)) {
+      return false
+    }
     for (const [key, value] of items) this.set(ITEMS, key, value && { data: value.slice() })
     return true
   }
@@ -46,15 +51,15 @@ export class MemoryRows {
   }
 
   #page(sworm: string, names: Iterable<string>, limit = Infinity): ReadonlyArray<RangeEntry> {
-    const found: Array<RangeEntry> = []
+    const entries: Array<RangeEntry> = []
     let bytes = 0
     for (const name of names) {
       const data = this.get(sworm, name)?.data
       if (data === undefined) continue
       bytes += data.length
-      if (found.push([name, data]) === limit || bytes >= MAX_REQUEST_BYTES) break
+      if (entries.push([name, data]) === limit || bytes >= MAX_REQUEST_BYTES) break
     }
-    return found
+    return entries
   }
 
   readonly transactions: Transactions = {
@@ -70,9 +75,9 @@ export class MemoryRows {
       }),
     removeRange: (range) =>
       Effect.sync(() => {
-        const found = this.#range(range)
-        for (const [name] of found) this.set(range.sworm, name, undefined)
-        return found.at(-1)?.[0]
+        const entries = this.#range(range)
+        for (const [name] of entries) this.set(range.sworm, name, undefined)
+        return entries.at(-1)?.[0]
       }),
     removeRow: (sworm, name, id) =>
       Effect.sync(() => this.get(sworm, name)?.copy === id ? this.set(sworm, name, undefined) : undefined)

@@ -1,4 +1,7 @@
-/** A store ends its answer with the value that reaches `MAX_REQUEST_BYTES`, so a query may take several requests. */
+/**
+ * A store truncates its response after the value that reaches `MAX_REQUEST_BYTES`, so a query may need several
+ * requests.
+ */
 import { justAfter } from "../../protocol/rules/collections.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import type { ItemQuery, RangeEntry } from "./transactions.ts"
@@ -8,17 +11,17 @@ export const MAX_REQUEST_BYTES = 4 * 1024 * 1024
 export const bytesIn = (page: ReadonlyArray<RangeEntry>): number =>
   page.reduce((sum, [, { length }]) => sum + length, 0)
 
-/** Whether the store may have left out entries for their size. */
+/** Whether the page has reached the size limit, so that the store may have omitted further entries. */
 export const isFullPage = (page: ReadonlyArray<RangeEntry>): boolean => bytesIn(page) >= MAX_REQUEST_BYTES
 
-/** The query for the entries that a page has left out; `undefined` if there are none. */
+/** Returns the query for the entries that a truncated page has omitted, or `undefined` if the result is complete. */
 export const queryAfter = (query: ItemQuery, page: ReadonlyArray<RangeEntry>): ItemQuery | undefined => {
   if (!isFullPage(page)) return undefined
-  const [last] = page.at(-1)!
+  const [lastKey] = page.at(-1)!
   if ("keys" in query) {
-    const keys = query.keys.filter((key) => compareUtf8(key, last) > 0)
+    const keys = query.keys.filter((key) => compareUtf8(key, lastKey) > 0)
     return keys.length === 0 ? undefined : { keys }
   }
-  const bound = query.isReversed === true ? { to: last } : { from: justAfter(last) }
+  const bound = query.isReversed === true ? { to: lastKey } : { from: justAfter(lastKey) }
   return page.length === query.limit ? undefined : { ...query, ...bound, limit: query.limit - page.length }
 }

@@ -1,4 +1,7 @@
-/** The position of one copy of a process in the history of its row: what it has read or written, and has yet to write. */
+/**
+ * Tracks the position of one instance of a process in the history of its row: what the instance has read or written,
+ * and what it still has to write.
+ */
 import type { PartsOfLog } from "../../protocol/rules/logs.ts"
 import {
   commitId,
@@ -13,25 +16,28 @@ import {
 import { type Generations, NO_GENERATIONS } from "../../protocol/rules/collections.ts"
 import type { HolderState } from "../../protocol/rules/snapshots.ts"
 
-/** A row without its image, as the next commit needs it. */
+/** The facts about the stored row that the next commit needs. */
 export interface RowBase {
   readonly over: Precondition
   readonly head: RowHead
   readonly continuity: number
-  /** The image of a row that was read. Its writer may commit that again, as when it gets other replicas. */
+  /**
+   * The encoded image, if the row was read from the store. The row's writer may commit the same image again, for
+   * example when its replicas change.
+   */
   readonly state?: Uint8Array | undefined
-  /** The snapshot in a row that was read, if its holder acknowledges changes only after a conditional write. */
+  /** The snapshot of a row that was read, if the row's holder acknowledges changes only after a conditional write. */
   readonly snapshot?: HolderState | undefined
-  /** Keys of the blocks of answers that it refers to. */
+  /** The keys of the blocks of stored responses to which the row refers. */
   readonly blocks: ReadonlyArray<string>
   readonly logs: ReadonlyArray<PartsOfLog>
-  /** Keys of the stored parts of logs whose entries the state still has. */
+  /** The keys of the log parts that are already stored, but whose entries are still in the state. */
   readonly parts: ReadonlyArray<string>
-  /** The key of the task that this copy has queued for the expiry of its answers. */
+  /** The key of the task that this instance has queued to expire its stored responses. */
   readonly expiry?: string | undefined
 }
 
-/** A cursor as it travels with an image. */
+/** The part of a cursor that is sent with the image when a process moves. */
 export interface MovedCursor {
   readonly included: ReadonlyArray<CommitRange> | undefined
   readonly orders: ReadonlyArray<Order>
@@ -40,71 +46,83 @@ export interface MovedCursor {
   readonly version?: number | undefined
 }
 
-const NONE: ReadonlyArray<never> = []
-/** Limit of remembered copies through which an image has moved without a commit. */
+const EMPTY: ReadonlyArray<never> = []
+/** An image may move through many instances without a commit. A move carries the commit ranges of at most this many. */
 const MAX_RANGES = 16
 
 export class RowCursor {
-  /** `undefined` if the next commit has to read the row first. */
+  /** The row that the next commit replaces, or `undefined` if the next commit has to read the row first. */
   base: RowBase | undefined
-  /** The orders that its claim has, and its row may lack. */
-  orders: ReadonlyArray<Order> = NONE
-  /** Set while `reset` waits for its commit, which replaces any image. */
+  /** The changes of metadata, groups, aliases and lease that the claim already has, and that the row may still lack. */
+  orders: ReadonlyArray<Order> = EMPTY
+  /** Set while `reset` waits for its commit, which overwrites any stored image. */
   isReset = false
-  /** Whether its state is from its args, and not committed: that commit drops the logs and collections of the row. */
+  /**
+   * Whether the state was freshly built from the args and is not committed yet. The first commit of such a state drops
+   * the logs and collections of the row.
+   */
   isAnew = false
-  /** Whether an end without an answer may be in the store, or on its way there. The next commit settles that. */
+  /**
+   * Whether a commit that deletes the process got no response, so that the store may have applied it or may still apply
+   * it. The next successful commit clears the flag.
+   */
   mayHaveEnded = false
   #collections: Generations | undefined
-  /** When it last took a change of another copy from the row, which may have renewed its lease. */
+  /**
+   * The time when this instance last loaded another instance's change from the row. That change may have renewed the
+   * lease.
+   */
   otherChangedMs = -Infinity
-  /** The fence for its next refusal, if an outdated copy has won the last race; otherwise 0. */
+  /** The fence to write after the next rejected commit, if an outdated instance has won the last race. Otherwise 0. */
   fence = 0
-  /** The time of the earliest timer that it last gave to the record of its name. */
+  /** The due time of the earliest timer, as this instance last wrote it to the name's record. */
   recordedMs = Infinity
-  /** The time that the store took for its last commit. */
+  /** The time that the store took for this instance's last commit. */
   storeMs = 0
   #version = 0
   #writer: string | undefined
   #lastSeq = 0
-  /** The id of its last commit, unless that is void. */
+  /** The id of this instance's last commit, or `undefined` if `voidCommits` has disowned that commit. */
   #lastId: string | undefined
-  #answered = 0
-  /** The first of its own commits that is not void. */
+  #responseCount = 0
+  /** The sequence number of this instance's first commit after the last call of `voidCommits`. */
   #firstSeq = 1
-  /** The commits from which its image descends, or the id of one; `undefined` if that is unknown. */
+  /** The commits from which the image descends, as ranges or as one commit id. `undefined` if the origin is unknown. */
   #origin: ReadonlyArray<CommitRange> | string | undefined
   #hasMovedHere = false
   #hasDetails = false
 
-  /** Its stored collections; `undefined` if it has come from an earlier release, and has not seen its row. */
+  /**
+   * The generations of the stored collections. `undefined` if the process has moved here from a node of an earlier
+   * release, and has not read its row yet.
+   */
   get collections(): Generations | undefined {
     return this.isAnew ? NO_GENERATIONS : this.#collections
   }
 
-  /** The version of the last row that its image is known to include; 0 if there is none. */
+  /** The version of the latest row that the image is known to include, or 0 if there is no such row. */
   get version(): number {
     return this.#version
   }
 
-  /** Whether it has come by a move, and has not seen its row since. */
+  /** Whether the process has moved to this node, and has neither read nor written its row since. */
   get hasMovedHere(): boolean {
     return this.#hasMovedHere
   }
 
-  /** Whether it knows from which row its image descends. */
+  /** Whether the row from which the image descends is known. */
   get hasOrigin(): boolean {
     return this.#origin !== undefined
   }
 
-  /** Whether its metadata, groups and aliases come from a row. */
+  /** Whether the metadata, groups and aliases of the process come from a row. */
   get hasDetails(): boolean {
     return this.#hasDetails
   }
 
-  /** The commits that its image includes: also those whose answers were lost. */
+  /** The commits that the image includes. Commits whose responses were lost count as included. */
   get included(): ReadonlyArray<CommitRange> {
-    const origin = typeof this.#origin === "string" ? [commitOf({ id: this.#origin })] : this.#origin ?? NONE
+    const origin = typeof this.#origin === "string" ? [commitOf({ id: this.#origin })] : this.#origin ?? EMPTY
     return this.#writer === undefined ? origin : [...origin, [this.#writer, this.#firstSeq, this.#lastSeq]]
   }
 
@@ -116,50 +134,54 @@ export class RowCursor {
     return commitOf(head)[0] === this.#writer
   }
 
-  /** Whether a commit may yet arrive in the store. */
+  /** Whether a commit has had no response, so that the store may still apply it. */
   get isInDoubt(): boolean {
-    return this.#answered < this.#lastSeq
+    return this.#responseCount < this.#lastSeq
   }
 
   answered(): void {
-    this.#answered++
+    this.#responseCount++
   }
 
-  /** Returns the id of a new commit. `ids` makes texts that are unique in the cluster. */
+  /** Returns the id of a new commit. `ids` generates strings that are unique in the cluster. */
   nextId(ids: { newId(): string }): string {
     return this.#lastId = commitId(this.#writer ??= ids.newId(), ++this.#lastSeq)
   }
 
-  /** Called when its image includes a row that it has read or written. */
+  /** Records that the image includes a row that this instance has read or written. */
   advance(base: RowBase): void {
     this.base = base
     this.#version = base.head.version
-    // a row that has gone missing is written again
+    // An empty id means that the row is missing. The known collections then stay, because the row will be written
+    // again.
     if (base.head.id !== "" || this.#collections === undefined) this.#collections = base.head.collections
-    this.#origin = base.head.id === "" ? NONE : base.head.id
+    this.#origin = base.head.id === "" ? EMPTY : base.head.id
     this.#hasMovedHere = false
     this.#hasDetails = base.head.details !== undefined
   }
 
-  /** Called when it has replaced its image: commits that may yet arrive have another. */
+  /**
+   * Disowns all earlier commits after the image has been replaced, because commits still in flight contain the old
+   * image.
+   */
   voidCommits(): void {
     this.#firstSeq = this.#lastSeq + 1
     this.#lastId = undefined
   }
 
-  /** Makes it treat every commit as another copy's, so that it takes the row. */
+  /** Treats every commit as that of another instance, so that this instance loads its image from the row. */
   disown(): void {
     this.voidCommits()
-    this.#origin = NONE
+    this.#origin = EMPTY
   }
 
-  /** Takes over the orders of a copy that has lost a conflict; returns all that are pending. */
-  inherit(theirs: ReadonlyArray<Order>): ReadonlyArray<Order> {
-    return this.orders = this.orders.reduce(withOrder, theirs)
+  /** Adds the pending orders of an instance that has lost a conflict, and returns all pending orders. */
+  inherit(loserOrders: ReadonlyArray<Order>): ReadonlyArray<Order> {
+    return this.orders = this.orders.reduce(withOrder, loserOrders)
   }
 
-  settle(stored: ReadonlyArray<Order>): void {
-    if (stored.length > 0) this.orders = this.orders.filter((order) => !stored.includes(order))
+  settle(storedOrders: ReadonlyArray<Order>): void {
+    if (storedOrders.length > 0) this.orders = this.orders.filter((order) => !storedOrders.includes(order))
   }
 
   get moved(): MovedCursor {
@@ -172,13 +194,13 @@ export class RowCursor {
     }
   }
 
-  /** Called at the target of a move. Earlier releases send no cursor. */
+  /** Restores the cursor on the target node of a move. Nodes of earlier releases send no cursor. */
   arrive(moved: MovedCursor | undefined): void {
     this.#hasMovedHere = true
     this.#origin = moved?.included
     this.#collections = moved?.collections
     this.#version = moved?.version ?? 0
     this.isAnew ||= moved?.isAnew === true
-    this.orders = moved?.orders ?? NONE
+    this.orders = moved?.orders ?? EMPTY
   }
 }

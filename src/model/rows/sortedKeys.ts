@@ -1,14 +1,14 @@
-/** A set of texts in the order of their UTF-8: a B-tree of two levels. */
+/** A set of strings, sorted by their UTF-8 bytes. The structure is a B-tree with two levels. */
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 
-const LEAF_KEYS = 1024
+const MAX_LEAF_KEYS = 1024
 
-/** Binary search: the number of leading elements that are before the one sought. */
-const countBefore = <A>(all: ReadonlyArray<A>, isBefore: (one: A) => boolean): number => {
-  let [low, high] = [0, all.length]
+/** Counts the leading elements that satisfy `isBefore`, by binary search. */
+const countBefore = <A>(elements: ReadonlyArray<A>, isBefore: (element: A) => boolean): number => {
+  let [low, high] = [0, elements.length]
   while (low < high) {
     const middle = (low + high) >> 1
-    if (isBefore(all[middle]!)) low = middle + 1
+    if (isBefore(elements[middle]!)) low = middle + 1
     else high = middle
   }
   return low
@@ -21,10 +21,10 @@ interface KeyPage {
 }
 
 export class SortedKeys {
-  /** No leaf is empty. */
+  /** Invariant: no leaf is empty. */
   readonly #leaves: Array<Array<string>> = []
 
-  /** The position of the first key that is not before this one; `undefined` stands after all keys. */
+  /** Returns the position of the first key that is at least `key`. `undefined` sorts after all keys. */
   #find(key: string | undefined): readonly [leaf: number, at: number] {
     const isBefore = (other: string): boolean => key === undefined || compareUtf8(other, key) < 0
     const leaf = Math.min(this.#leaves.length - 1, countBefore(this.#leaves, (keys) => isBefore(keys.at(-1)!)))
@@ -32,19 +32,19 @@ export class SortedKeys {
   }
 
   add(key: string): void {
-    const [leaf, at] = this.#find(key)
+    const [leaf, index] = this.#find(key)
     const keys = this.#leaves[leaf]
     if (keys === undefined) return void this.#leaves.push([key])
-    if (keys[at] !== key) keys.splice(at, 0, key)
-    if (keys.length > LEAF_KEYS) this.#leaves.splice(leaf + 1, 0, keys.splice(LEAF_KEYS / 2))
+    if (keys[index] !== key) keys.splice(index, 0, key)
+    if (keys.length > MAX_LEAF_KEYS) this.#leaves.splice(leaf + 1, 0, keys.splice(MAX_LEAF_KEYS / 2))
   }
 
   delete(key: string): void {
-    const [leaf, at] = this.#find(key)
+    const [leaf, index] = this.#find(key)
     const keys = this.#leaves[leaf]
-    if (keys?.[at] !== key) return
+    if (keys?.[index] !== key) return
     if (keys.length === 1) this.#leaves.splice(leaf, 1)
-    else keys.splice(at, 1)
+    else keys.splice(index, 1)
   }
 
   get isEmpty(): boolean {
@@ -61,12 +61,12 @@ export class SortedKeys {
     return keys
   }
 
-  /** The keys from `from` on and before `to`. */
+  /** Yields the keys from `from` (inclusive) to `to` (exclusive). */
   *between(from: string, to: string | undefined, isReversed = false): Generator<string> {
-    const [[first, start], [last, end]] = [this.#find(from), this.#find(to)]
-    for (let step = 0; step <= last - first; step++) {
-      const leaf = isReversed ? last - step : first + step
-      const keys = this.#leaves[leaf]?.slice(leaf === first ? start : 0, leaf === last ? end : undefined) ?? []
+    const [[firstLeaf, start], [lastLeaf, end]] = [this.#find(from), this.#find(to)]
+    for (let step = 0; step <= lastLeaf - firstLeaf; step++) {
+      const leaf = isReversed ? lastLeaf - step : firstLeaf + step
+      const keys = this.#leaves[leaf]?.slice(leaf === firstLeaf ? start : 0, leaf === lastLeaf ? end : undefined) ?? []
       yield* isReversed ? keys.reverse() : keys
     }
   }

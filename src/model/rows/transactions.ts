@@ -1,15 +1,19 @@
 /**
- * The transactions of Sworm's own stores. They are found by the identity of a store and of its methods: a program that wraps
- * one, as in `{ ...store, put }`, expects every write to pass through its methods.
+ * Defines the transactions that Sworm's own stores offer. A store's transactions are looked up by the identity of the
+ * store and of its methods. A wrapped store, such as `{ ...store, put }`, therefore has no transactions, because its
+ * author expects every write to pass through the wrapper.
  */
 import type { Effect } from "effect"
 import type { NameStore, StoredName, WrittenName } from "../../NameStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
 
-/** The sworm of items: records in the snapshot store that belong to a row, such as older answers and the parts of logs. */
+/**
+ * The sworm id under which items are stored. An item is a record in the snapshot store that belongs to a row, such as a
+ * block of older responses or a part of a log.
+ */
 export const ITEMS = ""
 
-/** Sets an item, or removes it. */
+/** A write of one item. The value `undefined` removes the item. */
 export type ItemWrite = readonly [key: string, value: Uint8Array | undefined]
 
 export interface RowCommit {
@@ -17,16 +21,19 @@ export interface RowCommit {
   readonly name: string
   readonly version: number
   readonly id: string
-  /** The id of the row to replace. Without one, only the condition of `FencedSnapshots.put` applies. */
+  /** The commit id of the row to replace. If the id is missing, only the condition of `FencedSnapshots.put` applies. */
   readonly over: string | undefined
   readonly data: Uint8Array
-  /** Has each key once. */
+  /** Invariant: each key occurs only once. */
   readonly items: ReadonlyArray<ItemWrite>
-  /** Replaces the name's record, which must have the revision before, or be missing for revision 1. */
+  /**
+   * The new record of the name. The stored record must have the preceding revision, or be missing if this is revision
+   * 1.
+   */
   readonly record?: WrittenName | undefined
 }
 
-/** Names from `from` on and before `to`, in the order of their UTF-8. */
+/** The names from `from` (inclusive) to `to` (exclusive), sorted by their UTF-8 bytes. */
 export interface RowRange {
   readonly sworm: string
   readonly from: string
@@ -41,7 +48,7 @@ export type RangeEntry = readonly [name: string, data: Uint8Array]
 export type ItemQuery = Omit<RowRange, "sworm"> | { readonly keys: ReadonlyArray<string> }
 
 export interface FoundItems {
-  /** The last commit of their row, at the same moment. */
+  /** The id of the row's latest commit at the moment when the items were read. */
   readonly id: string | undefined
   readonly items: ReadonlyArray<RangeEntry>
 }
@@ -50,45 +57,46 @@ export interface StoredParts {
   readonly own: StoredName | undefined
   /** The record that has the name as an alias. */
   readonly aliased: StoredName | undefined
-  /** What `get` returns. A store may leave it out, as it does for a large one. */
+  /** The row, as `get` would return it. A store may omit the row, for example if the row is large. */
   readonly row?: { readonly data: Uint8Array | undefined } | undefined
 }
 
-/** Reads what the start of a name needs by one request. */
+/** Reads, with a single request, the records and the row that the start of a process needs. */
 export type LookUp = (sworm: string, name: string, withRow: boolean) => Effect.Effect<StoredParts, SnapshotStoreError>
 
 export interface Transactions {
-  /** The store whose records a commit can include. */
+  /** The name store whose records a commit can write atomically with the row. */
   readonly names: NameStore | undefined
-  /** Only with `names`. */
+  /** Present only if `names` is set. */
   readonly lookUp?: LookUp | undefined
-  /** Writes all of a commit, or returns `false` and writes nothing. Repeating it does no harm, however late. */
+  /** Writes the whole commit, or writes nothing and returns `false`. A retry is harmless, however late it arrives. */
   readonly commit: (commit: RowCommit) => Effect.Effect<boolean, SnapshotStoreError>
-  /** Like `items`, it answers in the order of the names, and ends early at a limit in bytes (`pages.ts`). */
+  /** `range` and `items` return entries sorted by name, and stop early at a size limit (see `pages.ts`). */
   readonly range: (range: RowRange) => Effect.Effect<ReadonlyArray<RangeEntry>, SnapshotStoreError>
   readonly items: (sworm: string, name: string, query: ItemQuery) => Effect.Effect<FoundItems, SnapshotStoreError>
-  /** Returns the greatest name that it has removed, if any. */
+  /** Removes a range, and returns the greatest removed name, or `undefined` if the range was empty. */
   readonly removeRange: (range: RowRange) => Effect.Effect<string | undefined, SnapshotStoreError>
-  /** Removes a row if it is still that of this commit. */
+  /** Removes a row if `id` is still its latest commit. */
   readonly removeRow: (sworm: string, name: string, id: string) => Effect.Effect<void, SnapshotStoreError>
 }
 
-/** The members of a `SnapshotStore` that a transaction passes by. */
+/** The methods of a `SnapshotStore` that a transaction bypasses. */
 interface WritingStore {
   readonly put: unknown
   readonly remove: unknown
   readonly fenced?: { readonly put: unknown } | undefined
 }
 
-const known = new WeakMap<object, () => Transactions | undefined>()
+const transactionsByStore = new WeakMap<object, () => Transactions | undefined>()
 
 export const withTransactions = <Store extends WritingStore>(store: Store, transactions: Transactions): Store => {
   const [{ put, remove }, fencedPut, write] = [store, store.fenced?.put, transactions.names?.write]
   const isIntact = (): boolean =>
     store.put === put && store.remove === remove && store.fenced?.put === fencedPut &&
     transactions.names?.write === write
-  known.set(store, () => isIntact() ? transactions : undefined)
+  transactionsByStore.set(store, () => isIntact() ? transactions : undefined)
   return store
 }
 
-export const transactionsOf = (store: object | undefined): Transactions | undefined => store && known.get(store)?.()
+export const transactionsOf = (store: object | undefined): Transactions | undefined =>
+  store && transactionsByStore.get(store)?.()

@@ -1,9 +1,12 @@
-/** Describes how a value changes on its way to another node, if people could notice that. */
+/** Describes how encoding and decoding change a value on its way to another node, if users could notice the change. */
 import { Equal, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
 import { type Path, showPath } from "./misfits.ts"
 
-/** Ignores fields that `schema` does not have, missing fields of `undefined`, and values that it declares `void`. */
+/**
+ * Describes the first difference between two values. Ignores fields that `schema` doesn't declare, missing fields that
+ * were `undefined`, and values that `schema` declares as `void`.
+ */
 export const difference = (sent: unknown, arrived: unknown, schema: AST): string | undefined =>
   differenceAt(sent, arrived, [SchemaAST.toType(schema)], [])
 
@@ -13,24 +16,26 @@ const differenceAt = (
   types: ReadonlyArray<AST>,
   path: Path
 ): string | undefined => {
-  // any value is assignable to `void`: `Ref.set`, for one, succeeds with an object
+  // Any value is assignable to `void`. For example, `Ref.set` succeeds with an object.
   if (types.length > 0 && types.every(SchemaAST.isVoid)) return undefined
-  const [from, to] = [kindOf(sent), kindOf(arrived)]
-  if (from !== to) return Equal.equals(sent, arrived) ? undefined : `${from} arrives as ${to}${showPath(path)}`
-  if (typeof sent !== "object" || sent === null || (from !== "Object" && from !== "Array")) return undefined
+  const [sentKind, arrivedKind] = [kindOf(sent), kindOf(arrived)]
+  if (sentKind !== arrivedKind) {
+    return Equal.equals(sent, arrived) ? undefined : `${sentKind} arrives as ${arrivedKind}${showPath(path)}`
+  }
+  if (typeof sent !== "object" || sent === null || (sentKind !== "Object" && sentKind !== "Array")) return undefined
   const [before, after] = [sent as FieldValues, arrived as FieldValues]
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {
-    const known = types.flatMap((type) => fieldTypes(type, key))
-    if (!(key in after) && (before[key] === undefined || known.length === 0)) continue
-    const found = differenceAt(before[key], after[key], known, [...path, key])
-    if (found !== undefined) return found
+    const fieldSchemas = types.flatMap((type) => fieldTypes(type, key))
+    if (!(key in after) && (before[key] === undefined || fieldSchemas.length === 0)) continue
+    const description = differenceAt(before[key], after[key], fieldSchemas, [...path, key])
+    if (description !== undefined) return description
   }
   return undefined
 }
 
 type FieldValues = Readonly<Record<string, unknown>>
 
-/** Possible schemas of a field, over all members of a union. */
+/** Returns the possible schemas of a field, across all members of a union. */
 const fieldTypes = (type: AST, key: string): ReadonlyArray<AST> => {
   switch (type._tag) {
     case "Union":

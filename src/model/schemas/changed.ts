@@ -1,12 +1,12 @@
-/** Changes parts of a schema's node, by Effect's constructors. */
+/** Copies a node of a schema's AST with some parts replaced, using Effect's constructors. */
 import { SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
 
-/** Returns the same node if nothing changes: Effect caches parsers by the identity of nodes. */
-export const changed = <A extends AST>(before: A, changes: Partial<A>): AST =>
-  Object.entries(changes).every(([key, value]) => before[key as keyof A] === value)
-    ? before
-    : construct({ ...before, ...changes })
+/** Returns the original node if nothing changes, because Effect caches parsers by the identity of nodes. */
+export const changed = <A extends AST>(node: A, changes: Partial<A>): AST =>
+  Object.entries(changes).every(([key, value]) => node[key as keyof A] === value)
+    ? node
+    : construct({ ...node, ...changes })
 
 const construct = (parts: AST): AST => {
   const common = [parts.annotations, parts.checks, parts.encoding, parts.context] as const

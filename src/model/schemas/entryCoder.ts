@@ -19,7 +19,7 @@ import type { PlainCodec } from "../hosted/hosted.ts"
 import { untagVersion } from "../../protocol/wire/versionTag.ts"
 import { codecAfterReading } from "./versionedCodec.ts"
 
-/** A key, a value or a range that doesn't fit its collection. */
+/** The error for a key, a value or a range that is invalid for its collection. */
 export class UnfitEntry extends Error {}
 
 interface EntryRange {
@@ -32,25 +32,28 @@ interface EntryRange {
 
 const encoder = new TextEncoder()
 
-const shown = (key: unknown): string => typeof key === "string" ? JSON.stringify(key.slice(0, 60)) : String(key)
+const formatKey = (key: unknown): string => typeof key === "string" ? JSON.stringify(key.slice(0, 60)) : String(key)
 
-/** Its methods throw `UnfitEntry`. */
+/** Encodes and decodes the entries of one collection. All methods throw `UnfitEntry` for invalid input. */
 export class EntryCoder {
-  readonly #declared: DeclaredCollection
-  /** Each process writes the latest version that it has read, under all keys: it may copy a value to another. */
-  readonly #writers = new WeakMap<object, PlainCodec>()
+  readonly #collection: DeclaredCollection
+  /**
+   * The codec with which each process writes. After a process has read a later schema version, it writes that version
+   * under all keys, because it may copy a value from one key to another.
+   */
+  readonly #codecsByOwner = new WeakMap<object, PlainCodec>()
 
-  constructor(declared: DeclaredCollection) {
-    this.#declared = declared
+  constructor(collection: DeclaredCollection) {
+    this.#collection = collection
   }
 
   key(key: EntryKey): string {
-    if (this.#declared.keys === "integer") {
-      if (!Number.isSafeInteger(key)) throw new UnfitEntry(`the key ${shown(key)} is not a safe integer`)
+    if (this.#collection.keys === "integer") {
+      if (!Number.isSafeInteger(key)) throw new UnfitEntry(`the key ${formatKey(key)} is not a safe integer`)
     } else if (typeof key !== "string" || !key.isWellFormed()) {
-      throw new UnfitEntry(`the key ${shown(key)} is not a well-formed string`)
+      throw new UnfitEntry(`the key ${formatKey(key)} is not a well-formed string`)
     } else if (3 * key.length > MAX_KEY_BYTES && encoder.encode(key).length > MAX_KEY_BYTES) {
-      throw new UnfitEntry(`the key that begins with ${shown(key)} takes more than ${MAX_KEY_BYTES} bytes`)
+      throw new UnfitEntry(`the key that begins with ${formatKey(key)} takes more than ${MAX_KEY_BYTES} bytes`)
     }
     return encodeKey(key)
   }
@@ -73,17 +76,17 @@ export class EntryCoder {
   }
 
   #codecOf(owner: object): PlainCodec {
-    return this.#writers.get(owner) ?? this.#declared.codec
+    return this.#codecsByOwner.get(owner) ?? this.#collection.codec
   }
 
   encode(key: EntryKey, value: unknown, owner: object): Uint8Array {
     const encoded = this.#codecOf(owner).encode(value)
     if (encoded._tag === "Failure") {
-      throw new UnfitEntry(`the value of ${shown(key)} does not encode: ${describe(encoded)}`)
+      throw new UnfitEntry(`the value of ${formatKey(key)} does not encode: ${describe(encoded)}`)
     }
     const bytes = msgpack.encode(encoded.value)
     if (bytes.length > MAX_VALUE_BYTES) {
-      throw new UnfitEntry(`the value of ${shown(key)} takes ${bytes.length} bytes, more than ${MAX_VALUE_BYTES}`)
+      throw new UnfitEntry(`the value of ${formatKey(key)} takes ${bytes.length} bytes, more than ${MAX_VALUE_BYTES}`)
     }
     return new Uint8Array(bytes)
   }
@@ -91,23 +94,24 @@ export class EntryCoder {
   decode(key: EntryKey, bytes: Uint8Array, owner?: object): unknown {
     let decoded: Exit.Exit<unknown, unknown>
     try {
-      // copied, since binary fields are views of these bytes, which later reads may share
+      // The bytes are copied, because binary fields are decoded as views of them, and later reads may share the
+      // original.
       const data = msgpack.decode(new Uint8Array(bytes))
-      decoded = this.#declared.codec.decode(data)
-      if (owner !== undefined && this.#declared.codec.versions !== undefined) {
-        this.#writers.set(owner, codecAfterReading(this.#codecOf(owner), untagVersion(data)[0]))
+      decoded = this.#collection.codec.decode(data)
+      if (owner !== undefined && this.#collection.codec.versions !== undefined) {
+        this.#codecsByOwner.set(owner, codecAfterReading(this.#codecOf(owner), untagVersion(data)[0]))
       }
     } catch (error) {
       decoded = Exit.fail(error)
     }
     if (decoded._tag === "Success") return decoded.value
-    throw new UnfitEntry(`the stored value of ${shown(key)} can't be read by this program: ${describe(decoded)}`)
+    throw new UnfitEntry(`the stored value of ${formatKey(key)} can't be read by this program: ${describe(decoded)}`)
   }
 
   entry([encoded, bytes]: RangeEntry, owner?: object): { readonly key: EntryKey; readonly value: unknown } {
     const key = decodeKey(encoded)
-    if ((typeof key === "number") !== (this.#declared.keys === "integer")) {
-      throw new UnfitEntry(`the stored key ${shown(key)} is no ${this.#declared.keys}`)
+    if ((typeof key === "number") !== (this.#collection.keys === "integer")) {
+      throw new UnfitEntry(`the stored key ${formatKey(key)} is no ${this.#collection.keys}`)
     }
     return { key, value: this.decode(key, bytes, owner) }
   }

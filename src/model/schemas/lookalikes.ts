@@ -1,7 +1,7 @@
 /**
- * Finds unions whose members can't be distinguished once they are encoded, in whatever order: text beside a bigint,
- * `undefined` beside `null`. Candidates are tested with sample values, so each warning has an example and there are no
- * false ones. Finer checks of a schema than the samples meet are left to `LocalMessages`.
+ * Finds unions whose members can't be distinguished after encoding, whatever their order. Examples are a string and a
+ * bigint, or `undefined` and `null`. Each candidate is tested with sample values, so every warning has an example and
+ * there are no false positives. Schemas that reject all samples are checked later, by `LocalMessages`.
  */
 import { Effect, Exit, Formatter, Function, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
@@ -12,16 +12,16 @@ import { spares } from "./unionMembers.ts"
 import { isExact } from "./plainSchema.ts"
 import { dataOfBoth, readBy, type Work } from "./samples.ts"
 
-/** Limit of reported unions. */
-const MAX_TOLD = 5
-/** Limit of examined schema parts. */
-const MAX_WORK = 1000
+/** The maximum number of unions that one warning lists. */
+const MAX_REPORTED = 5
+/** The maximum number of schema nodes that are sampled. */
+const MAX_SAMPLED_NODES = 1000
 
-/** Logged by each node that hosts or calls the type. */
+/** Logs a warning about the ambiguous unions of a process type. Each node that hosts or calls the type logs it. */
 export const warnOfLookalikes = (type: HostedType): Effect.Effect<void> =>
-  Effect.suspend(() => describe(type) === "" ? Effect.void : warn(describe(type)))
+  Effect.suspend(() => warningOf(type) === "" ? Effect.void : warn(warningOf(type)))
 
-const describe = Function.memoize(({ args, messages, name, state }: HostedType): string => {
+const warningOf = Function.memoize(({ args, messages, name, state }: HostedType): string => {
   const parts: ReadonlyArray<readonly [what: string, codec: PlainCodec]> = [
     ["args", args],
     ["state", state],
@@ -31,30 +31,32 @@ const describe = Function.memoize(({ args, messages, name, state }: HostedType):
       [`error of "${tag}"`, error] as const
     ])
   ]
-  const found = parts.flatMap(([what, { schema }]) => lookalikes(schema).map((example) => what + example))
-  if (found.length === 0) return ""
-  const more = found.length > MAX_TOLD ? `; and ${found.length - MAX_TOLD} more` : ""
-  const examples = found.slice(0, MAX_TOLD).join("; ")
+  const findings = parts.flatMap(([label, { schema }]) => lookalikes(schema).map((example) => label + example))
+  if (findings.length === 0) return ""
+  const suffix = findings.length > MAX_REPORTED ? `; and ${findings.length - MAX_REPORTED} more` : ""
+  const examples = findings.slice(0, MAX_REPORTED).join("; ")
   return `Some values of "${name}" change on their way to another node, because members of a union look the same once ` +
-    `they are encoded: ${examples}${more}. Give each member a tag, or a struct of its own, and leave out a field ` +
+    `they are encoded: ${examples}${suffix}. Give each member a tag, or a struct of its own, and leave out a field ` +
     "instead of setting it to undefined beside null (Schema.optional)"
 })
 
-/** Returns the path of each such union, with an example. */
+/** Returns the path of each ambiguous union, with an example. */
 export const lookalikes = (schema: AST): ReadonlyArray<string> => {
-  const found = new Set<string>()
+  const findings = new Set<string>()
   const visited = new Set<AST>()
-  const work = { left: MAX_WORK }
+  const budget = { left: MAX_SAMPLED_NODES }
   const visit = (ast: AST, path: string): void => {
     visited.add(ast)
     if (ast.encoding !== undefined) return visit(ast.encoding.at(-1)!.to, path)
     switch (ast._tag) {
       case "Union":
-        for (const example of examplesOf(ast, work)) found.add(`${path === "" ? "" : `, at "${path}"`}: ${example}`)
+        for (const example of examplesOf(ast, budget)) {
+          findings.add(`${path === "" ? "" : `, at "${path}"`}: ${example}`)
+        }
         return ast.types.forEach((type) => visit(type, path))
       case "Objects":
-        ast.propertySignatures.forEach(({ name, type }) => visit(type, fieldOf(path, String(name))))
-        return ast.indexSignatures.forEach(({ type }) => visit(type, fieldOf(path, "*")))
+        ast.propertySignatures.forEach(({ name, type }) => visit(type, fieldPath(path, String(name))))
+        return ast.indexSignatures.forEach(({ type }) => visit(type, fieldPath(path, "*")))
       case "Arrays":
         return [...ast.elements, ...ast.rest].forEach((type) => visit(type, `${path}[]`))
       case "Suspend":
@@ -62,21 +64,21 @@ export const lookalikes = (schema: AST): ReadonlyArray<string> => {
     }
   }
   visit(schema, "")
-  return [...found]
+  return [...findings]
 }
 
-const fieldOf = (path: string, name: string): string => path === "" ? name : `${path}.${name}`
+const fieldPath = (path: string, name: string): string => path === "" ? name : `${path}.${name}`
 
 /** Returns one example for each member whose values another member accepts. */
-const examplesOf = (union: SchemaAST.Union, work: Work): ReadonlyArray<string> => {
+const examplesOf = (union: SchemaAST.Union, budget: Work): ReadonlyArray<string> => {
   const members = membersOf(union)
-  return members.flatMap((member, at) => {
+  return members.flatMap((member, index) => {
     if (isExact(member)) return []
-    const earlier = members.slice(0, at).filter((first) => !spares(first, member))
-    const tries = earlier.length === 0 ? [] : [...earlier, member]
-    const data = tries.flatMap((first) => dataOfBoth(first, member, work))
-    for (const each of data) {
-      const example = tried(union, readBy(member, each))
+    const earlierMembers = members.slice(0, index).filter((first) => !spares(first, member))
+    const rivals = earlierMembers.length === 0 ? [] : [...earlierMembers, member]
+    const samples = rivals.flatMap((first) => dataOfBoth(first, member, budget))
+    for (const sample of samples) {
+      const example = describeRoundTrip(union, readBy(member, sample))
       if (example !== undefined) return [example]
     }
     return []
@@ -86,18 +88,18 @@ const examplesOf = (union: SchemaAST.Union, work: Work): ReadonlyArray<string> =
 const membersOf = (union: SchemaAST.Union): ReadonlyArray<AST> =>
   union.types.flatMap((type) => type._tag === "Union" && type.encoding === undefined ? membersOf(type) : [type])
 
-const tried = (union: AST, sent: Exit.Exit<unknown, unknown>): string | undefined => {
+const describeRoundTrip = (union: AST, sent: Exit.Exit<unknown, unknown>): string | undefined => {
   if (Exit.isFailure(sent)) return undefined
   const written = readBy(SchemaAST.flip(union), sent.value)
   const arrived = Exit.isSuccess(written) ? readBy(union, written.value) : written
   if (Exit.isFailure(arrived) || difference(sent.value, arrived.value, union) === undefined) {
     return undefined
   }
-  return `${show(sent.value)} arrives as ${show(arrived.value)}`
+  return `${formatValue(sent.value)} arrives as ${formatValue(arrived.value)}`
 }
 
 /** Formats a value, with its class if that is not obvious. */
-const show = (value: unknown): string => {
+const formatValue = (value: unknown): string => {
   const [text, kind] = [Formatter.format(value), kindOf(value)]
   return typeof value !== "object" || value === null || kind === "Object" || text.startsWith(kind)
     ? text

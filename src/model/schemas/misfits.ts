@@ -1,4 +1,4 @@
-/** Readable errors of schemas: what was expected, and in which field. */
+/** Turns schema errors into readable messages that say what was expected, and in which field. */
 import { Exit, SchemaIssue } from "effect"
 import type { Message, PlainConversion } from "../hosted/hosted.ts"
 import { errorOf } from "../../util/done.ts"
@@ -6,37 +6,35 @@ import { errorOf } from "../../util/done.ts"
 export type Path = ReadonlyArray<PropertyKey>
 
 const format = SchemaIssue.makeFormatterDefault()
-const NO_JSON = "Expected JSON value"
+const NOT_JSON_MESSAGE = "Expected JSON value"
 
-/** The text of a schema error about `value`; `undefined` for other errors. */
-const misfit = (error: unknown, value: unknown): string | undefined => {
+/** Formats a schema error about `value`. Returns `undefined` for other errors. */
+const formatSchemaError = (error: unknown, value: unknown): string | undefined => {
   const issue = issueOf(error)
   if (issue === undefined) return undefined
-  // members of a union may miss the same field
+  // Duplicates are removed, because several members of a union may report the same missing field.
   const text = [...new Set(format(issue).split(/\n(?! )/))].join("\n")
-  // a schema that accepts any plain data does not report which part is not plain
-  if (!text.startsWith(NO_JSON)) return text
+  // A schema that accepts any JSON doesn't report which part is not JSON, so that part has to be searched for.
+  if (!text.startsWith(NOT_JSON_MESSAGE)) return text
   const path = pathOf(issue)
-  const found = findOther(path.reduce(fieldOf, value), path)
-  return found === undefined ? text : `${NO_JSON}, not ${found.what}${showPath(found.path)}`
+  const nonJson = findNonJson(path.reduce(fieldOf, value), path)
+  return nonJson === undefined ? text : `${NOT_JSON_MESSAGE}, not ${nonJson.what}${showPath(nonJson.path)}`
 }
 
-/** The text of an error of a message's constructor. */
+/** Formats an error that the constructor of a message's payload has thrown. */
 export const unfitPayload = ({ tag }: Pick<Message, "tag">, input: unknown, error: unknown): string =>
-  `payload of "${tag}": ${misfit(error, input) ?? String(error)}`
+  `payload of "${tag}": ${formatSchemaError(error, input) ?? String(error)}`
 
-/** A codec whose errors are texts that begin with their subject. */
-export const explained = ({ decode, encode }: PlainConversion, what: string): PlainConversion => {
+/** Wraps a codec so that its schema errors become strings that begin with `prefix`. */
+export const explained = ({ decode, encode }: PlainConversion, prefix: string): PlainConversion => {
   const explain = (exit: Exit.Exit<unknown, unknown>, value: unknown): Exit.Exit<unknown, unknown> => {
-    const text = misfit(errorOf(exit), value)
-    return text === undefined ? exit : Exit.fail(what + text)
+    const text = formatSchemaError(errorOf(exit), value)
+    return text === undefined ? exit : Exit.fail(prefix + text)
   }
   return { encode: (value) => explain(encode(value), value), decode: (data) => explain(decode(data), data) }
 }
 
-/**
- * Finds the issue of an error: schemas fail with one that has it, and constructors throw one that has it as its cause.
- */
+/** Extracts the schema issue from an error. Parsers put the issue in `issue`, and constructors put it in `cause`. */
 const issueOf = (error: unknown): SchemaIssue.Issue | undefined => {
   if (!(error instanceof Error)) return undefined
   const issue = "issue" in error ? error.issue : error.cause
@@ -53,31 +51,31 @@ const pathOf = (issue: SchemaIssue.Issue): Path => {
 const fieldOf = (value: unknown, key: PropertyKey): unknown =>
   typeof value === "object" && value !== null ? (value as Record<PropertyKey, unknown>)[key] : undefined
 
-/** Formats a path like Effect. */
+/** Formats a path in the same way as Effect's error messages. */
 export const showPath = (path: Path): string => {
   const keys = path.map((key) => `[${typeof key === "string" ? JSON.stringify(key) : String(key)}]`)
   return keys.length === 0 ? "" : `\n  at ${keys.join("")}`
 }
 
-interface Found {
+interface NonJsonValue {
   readonly what: string
   readonly path: Path
 }
 
 /** Finds the first value that JSON can't represent. */
-const findOther = (value: unknown, path: Path, within: ReadonlyArray<unknown> = []): Found | undefined => {
+const findNonJson = (value: unknown, path: Path, ancestors: ReadonlyArray<unknown> = []): NonJsonValue | undefined => {
   if (value === null || typeof value === "string" || typeof value === "boolean") return undefined
   if (typeof value === "number") return Number.isFinite(value) ? undefined : { what: String(value), path }
   if (typeof value !== "object") return { what: value === undefined ? "undefined" : `a ${typeof value}`, path }
-  if (within.includes(value)) return { what: "a value that refers to itself", path }
+  if (ancestors.includes(value)) return { what: "a value that refers to itself", path }
   const isArray = Array.isArray(value)
   const prototype: object | null = Object.getPrototypeOf(value)
   if (!isArray && prototype !== null && Object.getPrototypeOf(prototype) !== null) {
     return { what: `an instance of ${value.constructor.name}`, path }
   }
   for (const [key, field] of isArray ? value.entries() : Object.entries(value)) {
-    const found = findOther(field, [...path, key], [...within, value])
-    if (found !== undefined) return found
+    const nonJson = findNonJson(field, [...path, key], [...ancestors, value])
+    if (nonJson !== undefined) return nonJson
   }
   return undefined
 }

@@ -17,15 +17,19 @@ export const compiled = <S extends Schema.Top>(schema: S): S => {
 }
 
 /**
- * Codec between the values of a schema and JSON-shaped data, which every transport and store can carry. `what` is a prefix
- * for error texts.
+ * Creates a codec between the values of a schema and JSON-shaped data, which every transport and store can carry.
+ * `errorPrefix` begins each error message.
  */
-export const plainCodec = (schema: Schema.Top, what = ""): PlainCodec => codecOf(plainSchema(schema), what)
+export const plainCodec = (schema: Schema.Top, errorPrefix = ""): PlainCodec =>
+  codecOf(plainSchema(schema), errorPrefix)
 
 /** Like `plainCodec`, for a schema that encodes to JSON-shaped data already. */
-export const codecOf = (plain: Schema.Top, what = ""): PlainCodec => {
+export const codecOf = (plain: Schema.Top, errorPrefix = ""): PlainCodec => {
   const codec = compiled(plain) as unknown as Schema.Codec<unknown>
-  const exact = explained({ encode: Schema.encodeUnknownExit(codec), decode: Schema.decodeUnknownExit(codec) }, what)
-  const conversion = isOpen(SchemaAST.toEncoded(codec.ast)) ? checked(exact, what) : exact
+  const baseConversion = explained(
+    { encode: Schema.encodeUnknownExit(codec), decode: Schema.decodeUnknownExit(codec) },
+    errorPrefix
+  )
+  const conversion = isOpen(SchemaAST.toEncoded(codec.ast)) ? checked(baseConversion, errorPrefix) : baseConversion
   return { ...conversion, schema: codec.ast }
 }

@@ -1,8 +1,10 @@
 /**
- * Encodes values as plain data, for the wire and for stores: JSON-shaped, by Effect's codecs. In a union the first
- * matching member encodes a value, and the first matching one decodes it. So members are reordered until none accepts
- * what another would keep more of, and `undefined` beside `null` is omitted where the key may be missing. Nodes of
- * earlier releases read all of that.
+ * Derives schemas that encode values as JSON-shaped data for the wire and for stores, using Effect's codecs.
+ *
+ * In a union, the first matching member encodes or decodes a value, even if a later member would preserve more of the
+ * value. The members are therefore reordered so that no member loses data that a later member would preserve. If an
+ * optional field accepts both `undefined` and `null`, `undefined` is encoded by omitting the field. Nodes of earlier
+ * releases can read the resulting data.
  */
 import { Function, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
@@ -12,33 +14,39 @@ import { LEFT_OUT, spares } from "./unionMembers.ts"
 export const plainSchema = <S extends Schema.Constraint>(schema: S): Schema.toCodecJson<S> =>
   Schema.make(arrange(Schema.toCodecJson(schema).ast))
 
-/** Reorders the unions of a schema for constructors in the same way. */
+/** Reorders the unions of a schema as `plainSchema` does, so that constructors pick the same member as the codec. */
 export const orderedSchema = <S extends Schema.Top>(schema: S): S => {
   const ast = arrange(schema.ast)
   return ast === schema.ast ? schema : Schema.make<S>(ast)
 }
 
-/** Memoized, since a recursive schema refers to itself. */
+/** Reorders all unions of a schema. The function is memoized, because a recursive schema refers to itself. */
 const arrange = Function.memoize((ast: AST): AST => {
-  const encoding = ast.encoding && same(ast.encoding, (link) => {
+  const encoding = ast.encoding && mapOrReuse(ast.encoding, (link) => {
     const to = arrange(link.to)
     return to === link.to ? link : new SchemaAST.Link(to, link.transformation)
   })
   switch (ast._tag) {
     case "Union": {
-      const types = SchemaAST.isOptional(ast) && ast.types.some(takesNull) ? same(ast.types, leaveOut) : ast.types
-      return changed(ast, { encoding, types: same(arrangeMembers(types), arrange) })
+      const types = SchemaAST.isOptional(ast) && ast.types.some(acceptsNull)
+        ? mapOrReuse(ast.types, omitUndefined)
+        : ast.types
+      return changed(ast, { encoding, types: mapOrReuse(arrangeMembers(types), arrange) })
     }
     case "Objects":
       return changed(ast, {
         encoding,
-        propertySignatures: same(ast.propertySignatures, arrangeField),
-        indexSignatures: same(ast.indexSignatures, arrangeIndex)
+        propertySignatures: mapOrReuse(ast.propertySignatures, arrangeField),
+        indexSignatures: mapOrReuse(ast.indexSignatures, arrangeIndex)
       })
     case "Arrays":
-      return changed(ast, { encoding, elements: same(ast.elements, arrange), rest: same(ast.rest, arrange) })
+      return changed(ast, {
+        encoding,
+        elements: mapOrReuse(ast.elements, arrange),
+        rest: mapOrReuse(ast.rest, arrange)
+      })
     case "Declaration":
-      return changed(ast, { encoding, typeParameters: same(ast.typeParameters, arrange) })
+      return changed(ast, { encoding, typeParameters: mapOrReuse(ast.typeParameters, arrange) })
     case "Suspend":
       return changed(ast, { encoding, thunk: () => arrange(ast.thunk()) })
     default:
@@ -52,95 +60,103 @@ const arrangeField = (field: SchemaAST.PropertySignature): SchemaAST.PropertySig
 const arrangeIndex = (index: SchemaAST.IndexSignature): SchemaAST.IndexSignature =>
   arrange(index.type) === index.type ? index : new SchemaAST.IndexSignature(index.parameter, arrange(index.type))
 
-const same = <A, As extends ReadonlyArray<A>>(parts: As & ReadonlyArray<A>, change: (part: A, at: number) => A): As => {
-  const made = parts.map(change)
-  return made.every((part, at) => part === parts[at]) ? parts : made as unknown as As
+const mapOrReuse = <A, As extends ReadonlyArray<A>>(
+  parts: As & ReadonlyArray<A>,
+  change: (part: A, index: number) => A
+): As => {
+  const mapped = parts.map(change)
+  return mapped.every((part, index) => part === parts[index]) ? parts : mapped as unknown as As
 }
 
-/** Whether `null` is one of its values, or the encoding of another than `undefined`. */
-const takesNull = (type: AST): boolean => {
+/** Whether the schema has a value other than `undefined` that is encoded as `null`. */
+const acceptsNull = (type: AST): boolean => {
   if (type._tag === "Undefined") return false
-  if (type._tag === "Union" && !type.encoding) return type.types.some(takesNull)
+  if (type._tag === "Union" && !type.encoding) return type.types.some(acceptsNull)
   const { _tag } = SchemaAST.toEncoded(type)
-  // members that accept any plain data
+  // `Declaration` and `Any` accept any plain data, including `null`.
   return _tag === "Null" || _tag === "Declaration" || _tag === "Any"
 }
 
-const leaveOut = (type: AST): AST => {
+const omitUndefined = (type: AST): AST => {
   if (type._tag === "Undefined" && type.encoding) {
     return changed(type, { encoding: [new SchemaAST.Link(type.encoding[0].to, LEFT_OUT)] })
   }
-  return type._tag === "Union" && !type.encoding ? changed(type, { types: same(type.types, leaveOut) }) : type
+  return type._tag === "Union" && !type.encoding
+    ? changed(type, { types: mapOrReuse(type.types, omitUndefined) })
+    : type
 }
 
 const arrangeMembers = (types: ReadonlyArray<AST>): ReadonlyArray<AST> => {
-  if (areSure(types)) return types
-  const ordered = inOrder(types)
-  return areSure(ordered) ? ordered : exactFirst(ordered)
+  if (isSafeOrder(types)) return types
+  const ordered = sortMembers(types)
+  return isSafeOrder(ordered) ? ordered : withStrictVariantsFirst(ordered)
 }
 
-/** Whether no member accepts, and changes, values of a later one. */
-const areSure = (types: ReadonlyArray<AST>): boolean =>
-  types.every((type, at) => types.every((first, firstAt) => firstAt >= at || spares(first, type)))
+/** Whether no member accepts and alters the values of a later member. */
+const isSafeOrder = (types: ReadonlyArray<AST>): boolean =>
+  types.every((type, index) => types.every((first, firstIndex) => firstIndex >= index || spares(first, type)))
 
 /**
- * Sorts members: one that would lose data by another comes first. If two would change each other's values, they keep
- * their declared order.
+ * Sorts the members of a union, so that each member precedes those that would lose some of its data. Two members that
+ * would alter each other's values stay in their declared order.
  */
-const inOrder = (types: ReadonlyArray<AST>): ReadonlyArray<AST> => {
+const sortMembers = (types: ReadonlyArray<AST>): ReadonlyArray<AST> => {
   const ordered: Array<AST> = []
-  const left = [...types]
-  while (left.length > 0) {
-    const next = left.findIndex((type, at) =>
-      !left.some((other, otherAt) => !spares(type, other) && (otherAt < at || spares(other, type)))
+  const remaining = [...types]
+  while (remaining.length > 0) {
+    const next = remaining.findIndex((type, index) =>
+      !remaining.some((other, otherIndex) => !spares(type, other) && (otherIndex < index || spares(other, type)))
     )
-    // a cycle: each should come before another
+    // The constraints form a cycle, so no order is correct.
     if (next < 0) return types
-    ordered.push(...left.splice(next, 1))
+    ordered.push(...remaining.splice(next, 1))
   }
-  return same(types, (_, at) => ordered[at]!)
+  return mapOrReuse(types, (_, index) => ordered[index]!)
 }
 
 /**
- * Where no order is right for all values, as for `{ id, name? }` beside `{ id, mail? }`, structs are tried first for
- * values without fields that only another one has.
+ * Handles unions for which no order is correct, such as `{ id, name? }` and `{ id, mail? }`. Prepends a strict variant
+ * of each struct, which rejects values with fields that only the other structs declare.
  */
-const exactFirst = (types: ReadonlyArray<AST>): ReadonlyArray<AST> => {
-  const structs = types.filter((type) => namesOf(type) !== undefined)
+const withStrictVariantsFirst = (types: ReadonlyArray<AST>): ReadonlyArray<AST> => {
+  const structs = types.filter((type) => fieldNamesOf(type) !== undefined)
   const others = types.filter((type) => !structs.includes(type))
   if (structs.length < 2 || !others.every((other) => structs.every((first) => spares(first, other)))) return types
-  const names = new Set(structs.flatMap((type) => namesOf(type) ?? []))
-  return [...new Set([...structs.map((type) => withOnlyOwn(type, names)), ...types])]
+  const names = new Set(structs.flatMap((type) => fieldNamesOf(type) ?? []))
+  return [...new Set([...structs.map((type) => strictVariantOf(type, names)), ...types])]
 }
 
-/** Names of the encoded fields, if there can be no others. */
-const namesOf = (type: AST): ReadonlyArray<PropertyKey> | undefined => {
-  if (type.encoding) return namesOf(type.encoding.at(-1)!.to)
+/**
+ * Returns the names of a struct's encoded fields, or `undefined` for other schemas and for structs with index
+ * signatures.
+ */
+const fieldNamesOf = (type: AST): ReadonlyArray<PropertyKey> | undefined => {
+  if (type.encoding) return fieldNamesOf(type.encoding.at(-1)!.to)
   return type._tag === "Objects" && type.indexSignatures.length === 0
     ? type.propertySignatures.map(({ name }) => name)
     : undefined
 }
 
-const withOnlyOwn = (type: AST, names: ReadonlySet<PropertyKey>): AST => {
-  const own = namesOf(type) ?? []
-  const none = [...names].filter((name) => !own.includes(name)).map((name) =>
+const strictVariantOf = (type: AST, names: ReadonlySet<PropertyKey>): AST => {
+  const ownNames = fieldNamesOf(type) ?? []
+  const forbiddenFields = [...names].filter((name) => !ownNames.includes(name)).map((name) =>
     new SchemaAST.PropertySignature(name, NEVER)
   )
-  const add = (ast: AST): AST => {
+  const forbidFields = (ast: AST): AST => {
     if (ast._tag === "Objects" && !ast.encoding) {
-      return changed(ast, { propertySignatures: [...ast.propertySignatures, ...none] })
+      return changed(ast, { propertySignatures: [...ast.propertySignatures, ...forbiddenFields] })
     }
-    const last = ast.encoding!.at(-1)!
-    const exact = new SchemaAST.Link(add(last.to), last.transformation)
-    return changed(ast, { encoding: same(ast.encoding!, (link) => link === last ? exact : link) })
+    const lastLink = ast.encoding!.at(-1)!
+    const strictLink = new SchemaAST.Link(forbidFields(lastLink.to), lastLink.transformation)
+    return changed(ast, { encoding: mapOrReuse(ast.encoding!, (link) => link === lastLink ? strictLink : link) })
   }
-  return none.length === 0 ? type : add(type)
+  return forbiddenFields.length === 0 ? type : forbidFields(type)
 }
 
-/** Schema of a field that must be missing. */
+/** The schema of a field that must be absent. */
 const NEVER = new SchemaAST.Never(undefined, undefined, undefined, new SchemaAST.Context(true, false))
 
-/** Whether decoding restores the field for all values. */
+/** Whether a member of a union is one of the strict variants that `withStrictVariantsFirst` has added. */
 export const isExact = (type: AST): boolean =>
   type.encoding
     ? isExact(type.encoding.at(-1)!.to)

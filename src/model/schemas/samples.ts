@@ -3,97 +3,105 @@ import { Exit, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
 import { caught } from "../../util/done.ts"
 
-/** Limit of samples for each schema part. */
-const MAX_DATA = 24
-/** Recursion limit for schemas that contain themselves. */
-const MAX_REPEATS = 2
+/** The maximum number of samples for each schema node. */
+const MAX_SAMPLES = 24
+/** The recursion limit for schemas that contain themselves. */
+const MAX_RECURSION = 2
 
-/** Remaining budget of schema parts: large schemas are sampled in part. */
+/** The number of schema nodes that may still be sampled. Large schemas are therefore sampled only in part. */
 export interface Work {
   left: number
 }
 
 /** Strings that some schemas decode as something else. */
-const TEXTS = ["text", "2020-01-01T00:00:00.000Z", "http://localhost/", "YQ==", "5", "Europe/Paris", ""]
+const SAMPLE_STRINGS = ["text", "2020-01-01T00:00:00.000Z", "http://localhost/", "YQ==", "5", "Europe/Paris", ""]
 
-/** Decodes plain data synchronously; returns nothing if that is impossible without services. */
+/** Decodes plain data synchronously. Returns a failure if the schema needs services or throws. */
 export const readBy = (ast: AST, data: unknown): Exit.Exit<unknown, unknown> =>
   caught(() => Schema.decodeUnknownExit(Schema.make<Schema.Codec<unknown>>(ast))(data))
 
 /** Returns plain data that both schemas accept. */
-export const dataOfBoth = (first: AST, other: AST, work: Work, repeats = 0): ReadonlyArray<unknown> =>
-  repeats > MAX_REPEATS || work.left-- <= 0 ? [] : made(formOf(first), formOf(other), work, repeats)
-    .filter((data) => Exit.isSuccess(readBy(first, data)) && Exit.isSuccess(readBy(other, data)))
-    .slice(0, MAX_DATA)
+export const dataOfBoth = (first: AST, other: AST, budget: Work, recursion = 0): ReadonlyArray<unknown> =>
+  recursion > MAX_RECURSION || budget.left-- <= 0
+    ? []
+    : candidateSamples(encodedFormOf(first), encodedFormOf(other), budget, recursion)
+      .filter((data) => Exit.isSuccess(readBy(first, data)) && Exit.isSuccess(readBy(other, data)))
+      .slice(0, MAX_SAMPLES)
 
 /**
- * Returns the encoded side of a schema. Numbers are reduced to numbers: that they may also be the text "NaN" is no reason
- * to warn of text.
+ * Returns the encoded side of a schema. The string forms of a number, such as "NaN", are ignored, because they would
+ * cause a warning for every union of a number and a string.
  */
-const formOf = (ast: AST): AST => {
+const encodedFormOf = (ast: AST): AST => {
   const form = ast.encoding?.at(-1)?.to
   if (form === undefined) return ast
   return ast._tag === "Number" && form._tag === "Union" && form.types[0]?._tag === "Number"
     ? form.types[0]
-    : formOf(form)
+    : encodedFormOf(form)
 }
 
-const made = (first: AST, other: AST, work: Work, repeats: number): ReadonlyArray<unknown> => {
-  const deeper: Deeper = (a, b) => dataOfBoth(a, b, work, repeats)
+const candidateSamples = (first: AST, other: AST, budget: Work, recursion: number): ReadonlyArray<unknown> => {
+  const sampleChildren: SampleChildren = (a, b) => dataOfBoth(a, b, budget, recursion)
   if (other._tag === "Suspend") {
-    return dataOfBoth(first._tag === "Suspend" ? first.thunk() : first, other.thunk(), work, repeats + 1)
+    return dataOfBoth(first._tag === "Suspend" ? first.thunk() : first, other.thunk(), budget, recursion + 1)
   }
-  if (first._tag === "Suspend") return dataOfBoth(first.thunk(), other, work, repeats + 1)
-  if (other._tag === "Union") return other.types.flatMap((type) => deeper(first === other ? type : first, type))
-  if (first._tag === "Union") return first.types.flatMap((type) => deeper(type, other))
+  if (first._tag === "Suspend") return dataOfBoth(first.thunk(), other, budget, recursion + 1)
+  if (other._tag === "Union") return other.types.flatMap((type) => sampleChildren(first === other ? type : first, type))
+  if (first._tag === "Union") return first.types.flatMap((type) => sampleChildren(type, other))
   switch (other._tag) {
     case "Objects":
-      return objects(first._tag === "Objects" ? first : other, other, deeper)
+      return objectSamples(first._tag === "Objects" ? first : other, other, sampleChildren)
     case "Arrays":
-      return arrays(first._tag === "Arrays" ? first : other, other, deeper)
+      return arraySamples(first._tag === "Arrays" ? first : other, other, sampleChildren)
     case "Literal":
       return [other.literal]
     case "Enum":
       return other.enums.map(([, value]) => value)
     default:
       if (first._tag === "Literal") return [first.literal]
-      return [...TEXTS, 5, 0.5, true, false, null]
+      return [...SAMPLE_STRINGS, 5, 0.5, true, false, null]
   }
 }
 
-type Deeper = (a: AST, b: AST) => ReadonlyArray<unknown>
+type SampleChildren = (a: AST, b: AST) => ReadonlyArray<unknown>
 
 /** Returns a struct with all fields, and variants that differ in one field each. */
-const objects = (first: SchemaAST.Objects, other: SchemaAST.Objects, deeper: Deeper): ReadonlyArray<object> => {
+const objectSamples = (
+  first: SchemaAST.Objects,
+  other: SchemaAST.Objects,
+  sampleChildren: SampleChildren
+): ReadonlyArray<object> => {
   const fields = other.propertySignatures.map(({ name, type }) => {
-    const known = first.propertySignatures.find((field) => field.name === name)?.type ?? type
-    return { name, isOptional: SchemaAST.isOptional(type), data: deeper(known, type) }
+    const firstType = first.propertySignatures.find((field) => field.name === name)?.type ?? type
+    return { name, isOptional: SchemaAST.isOptional(type), data: sampleChildren(firstType, type) }
   })
   if (fields.some(({ data, isOptional }) => data.length === 0 && !isOptional)) return []
-  const whole = Object.fromEntries(
+  const baseSample = Object.fromEntries(
     fields.filter(({ data }) => data.length > 0).map(({ data, name }) => [name, data[0]])
   )
-  const others = fields.flatMap(({ data, isOptional, name }) => {
-    const { [name as string]: _, ...without } = whole
-    return [...(isOptional ? [without] : []), ...data.slice(1).map((value) => ({ ...whole, [name]: value }))]
+  const variants = fields.flatMap(({ data, isOptional, name }) => {
+    const { [name as string]: _, ...withoutField } = baseSample
+    return [...(isOptional ? [withoutField] : []), ...data.slice(1).map((value) => ({ ...baseSample, [name]: value }))]
   })
-  const entries = other.indexSignatures.flatMap(({ type }, at) =>
-    deeper(first.indexSignatures[at]?.type ?? type, type).map((value) => ({ ...whole, key: value }))
+  const entries = other.indexSignatures.flatMap(({ type }, index) =>
+    sampleChildren(first.indexSignatures[index]?.type ?? type, type).map((value) => ({ ...baseSample, key: value }))
   )
-  return [whole, ...others, ...entries]
+  return [baseSample, ...variants, ...entries]
 }
 
-const arrays = (
+const arraySamples = (
   first: SchemaAST.Arrays,
   other: SchemaAST.Arrays,
-  deeper: Deeper
+  sampleChildren: SampleChildren
 ): ReadonlyArray<ReadonlyArray<unknown>> => {
-  const dataAt = (type: AST, at: number) => deeper(first.elements[at] ?? first.rest[0] ?? type, type)
-  const elements = other.elements.map(dataAt)
+  const samplesAt = (type: AST, index: number) => sampleChildren(first.elements[index] ?? first.rest[0] ?? type, type)
+  const elements = other.elements.map(samplesAt)
   if (elements.some((data) => data.length === 0)) return []
-  const whole = elements.map((data) => data[0])
-  const others = elements.flatMap((data, at) => data.slice(1).map((value) => whole.with(at, value)))
+  const baseSample = elements.map((data) => data[0])
+  const variants = elements.flatMap((data, index) => data.slice(1).map((value) => baseSample.with(index, value)))
   const [rest] = other.rest
-  const longer = rest === undefined ? [] : dataAt(rest, whole.length).map((value) => [...whole, value])
-  return [...longer, whole, ...others]
+  const longerSamples = rest === undefined
+    ? []
+    : samplesAt(rest, baseSample.length).map((value) => [...baseSample, value])
+  return [...longerSamples, baseSample, ...variants]
 }

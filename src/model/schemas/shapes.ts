@@ -1,29 +1,31 @@
-/** Describes the encoded form of a schema as plain data, to compare it between nodes. */
+/** Describes the encoded form of a schema as plain data, so that nodes can compare their schemas. */
 import { Schema, SchemaAST } from "effect"
 import { type Field, hashOf, type Shape, unknown } from "../../protocol/rules/shapes.ts"
 
-/** Limit of parts that are sent to other nodes; of a larger schema only a hash. */
+/** A schema with more parts than this is sent to other nodes only as a hash. */
 const MAX_PARTS = 300
-/** Limit of examined parts. */
-const MAX_SEEN = 10_000
+/** The maximum number of parts that are visited. */
+const MAX_VISITED_PARTS = 10_000
 const MAX_DEPTH = 20
 
 export const shapeOf = (schema: Schema.Top): Shape => {
-  const seen: Array<SchemaAST.AST> = []
-  let parts = 0
-  const of = (ast: SchemaAST.AST): Shape => {
-    // a recursive schema is described by a reference
-    if (++parts > MAX_SEEN || seen.length === MAX_DEPTH || seen.includes(ast)) return { is: "cut", hash: 0 }
-    seen.push(ast)
-    const shape = partOf(ast, of)
-    seen.pop()
+  const ancestors: Array<SchemaAST.AST> = []
+  let partCount = 0
+  const describe = (ast: SchemaAST.AST): Shape => {
+    // The description is cut off where a schema refers to itself, or exceeds a limit.
+    if (++partCount > MAX_VISITED_PARTS || ancestors.length === MAX_DEPTH || ancestors.includes(ast)) {
+      return { is: "cut", hash: 0 }
+    }
+    ancestors.push(ast)
+    const shape = describeNode(ast, describe)
+    ancestors.pop()
     return shape
   }
-  const shape = of(SchemaAST.toEncoded(Schema.toCodecJson(schema).ast))
-  return parts > MAX_PARTS ? { is: "cut", hash: hashOf(shape) } : shape
+  const shape = describe(SchemaAST.toEncoded(Schema.toCodecJson(schema).ast))
+  return partCount > MAX_PARTS ? { is: "cut", hash: hashOf(shape) } : shape
 }
 
-const partOf = (ast: SchemaAST.AST, of: (ast: SchemaAST.AST) => Shape): Shape => {
+const describeNode = (ast: SchemaAST.AST, describe: (ast: SchemaAST.AST) => Shape): Shape => {
   switch (ast._tag) {
     case "String":
     case "Number":
@@ -32,26 +34,28 @@ const partOf = (ast: SchemaAST.AST, of: (ast: SchemaAST.AST) => Shape): Shape =>
     case "Never":
       return { is: "plain", type: ast._tag.toLowerCase(), rules: rulesOf(ast) }
     case "TemplateLiteral":
-      return { is: "plain", type: "string", rules: [`like ${ast.parts.map(placeOf).join("")}`] }
+      return { is: "plain", type: "string", rules: [`like ${ast.parts.map(templatePartOf).join("")}`] }
     case "Literal":
       return { is: "only", type: typeof ast.literal, value: JSON.stringify(ast.literal) }
     case "Union":
-      return unionOf(ast.types.map(of))
+      return unionOf(ast.types.map(describe))
     case "Suspend":
-      return of(ast.thunk())
+      return describe(ast.thunk())
     case "Arrays":
       return {
         is: "array",
-        fields: ast.elements.map((element, at) => fieldOf(String(at), element, of)),
-        rest: ast.rest.length === 0 ? undefined : unionOf(ast.rest.map(of)),
+        fields: ast.elements.map((element, index) => fieldOf(String(index), element, describe)),
+        rest: ast.rest.length === 0 ? undefined : unionOf(ast.rest.map(describe)),
         rules: rulesOf(ast)
       }
     case "Objects": {
-      const fields = ast.propertySignatures.map(({ name, type }) => fieldOf(String(name), type, of))
+      const fields = ast.propertySignatures.map(({ name, type }) => fieldOf(String(name), type, describe))
       return {
         is: "object",
         fields: fields.sort((a, b) => a.name < b.name ? -1 : 1),
-        rest: ast.indexSignatures.length === 0 ? undefined : unionOf(ast.indexSignatures.map(({ type }) => of(type))),
+        rest: ast.indexSignatures.length === 0
+          ? undefined
+          : unionOf(ast.indexSignatures.map(({ type }) => describe(type))),
         rules: rulesOf(ast)
       }
     }
@@ -60,26 +64,31 @@ const partOf = (ast: SchemaAST.AST, of: (ast: SchemaAST.AST) => Shape): Shape =>
   }
 }
 
-const placeOf = (part: SchemaAST.AST): string => part._tag === "Literal" ? String(part.literal) : `<${part._tag}>`
+const templatePartOf = (part: SchemaAST.AST): string =>
+  part._tag === "Literal" ? String(part.literal) : `<${part._tag}>`
 
-const fieldOf = (name: string, ast: SchemaAST.AST, of: (ast: SchemaAST.AST) => Shape): Field => ({
+const fieldOf = (name: string, ast: SchemaAST.AST, describe: (ast: SchemaAST.AST) => Shape): Field => ({
   name,
   isOptional: SchemaAST.isOptional(ast),
-  shape: of(ast)
+  shape: describe(ast)
 })
 
-/** Numbers that JSON lacks, as Effect encodes them. */
-const UNENDING = ["Infinity", "-Infinity", "NaN"].map((text) => JSON.stringify(text))
+/** The strings as which Effect encodes the numbers that JSON lacks. */
+const NON_FINITE_NUMBERS = ["Infinity", "-Infinity", "NaN"].map((text) => JSON.stringify(text))
 
 /** Flattens nested unions, and treats all kinds of numbers as one. */
 const unionOf = (shapes: ReadonlyArray<Shape>): Shape => {
-  const all = shapes.flatMap((shape) => shape.is === "union" ? shape.of : [shape])
-  const isNumber = UNENDING.every((text) => all.some((shape) => shape.is === "only" && shape.value === text))
-  const rest = isNumber ? all.filter((shape) => shape.is !== "only" || !UNENDING.includes(shape.value)) : all
-  return rest.length === 1 ? rest[0]! : { is: "union", of: rest }
+  const members = shapes.flatMap((shape) => shape.is === "union" ? shape.of : [shape])
+  const isNumber = NON_FINITE_NUMBERS.every((text) =>
+    members.some((shape) => shape.is === "only" && shape.value === text)
+  )
+  const remaining = isNumber
+    ? members.filter((shape) => shape.is !== "only" || !NON_FINITE_NUMBERS.includes(shape.value))
+    : members
+  return remaining.length === 1 ? remaining[0]! : { is: "union", of: remaining }
 }
 
-/** Names of checks that are the same in every release of Effect; a custom function has none. */
+/** Returns the names of a schema's checks, which are stable across releases of Effect. Custom checks have no name. */
 const rulesOf = ({ checks }: SchemaAST.AST): ReadonlyArray<string> =>
   (checks ?? []).flatMap((check) => check._tag === "FilterGroup" ? check.checks : [check]).flatMap(
     ({ annotations }) => {
@@ -89,7 +98,7 @@ const rulesOf = ({ checks }: SchemaAST.AST): ReadonlyArray<string> =>
       }
       if (typeof id !== "string") return []
       const name = id.slice(id.lastIndexOf("/") + 1)
-      // every JSON number is finite
+      // Every JSON number is finite, so this check makes no difference.
       if (name === "isFinite") return []
       return [payload === null || payload === undefined ? name : `${name} ${JSON.stringify(payload)}`]
     }

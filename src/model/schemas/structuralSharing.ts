@@ -11,7 +11,10 @@ export const shared = (before: unknown, after: unknown): unknown => {
   return Object.getPrototypeOf(before) === Object.getPrototypeOf(after) && shareParts(before, after) ? before : after
 }
 
-/** Returns whether both are equal. Instances of unknown classes never are, since they may have private fields. */
+/**
+ * Shares the parts of both objects, and returns whether the objects are equal. Instances of unknown classes never count
+ * as equal, because they may have private fields.
+ */
 const shareParts = (before: object, after: object): boolean => {
   if (Array.isArray(after)) return shareElements(before as Array<unknown>, after)
   if (after instanceof Map) {
@@ -25,28 +28,31 @@ const shareParts = (before: object, after: object): boolean => {
 }
 
 const areSame = (a: ReadonlyArray<unknown>, b: ReadonlyArray<unknown>): boolean =>
-  a.length === b.length && a.every((element, at) => Object.is(element, b[at]))
+  a.length === b.length && a.every((element, index) => Object.is(element, b[index]))
 
-/** The `message` and `cause` of an error are not enumerable. */
+/** Lists non-enumerable fields too, because the `message` and `cause` of an error are not enumerable. */
 const fieldsOf = (value: object): ReadonlyArray<string> =>
   Object.getOwnPropertyNames(value).filter((key) => key !== "stack" || !(value instanceof Error))
 
 const shareFields = (before: PlainObject, after: PlainObject): boolean => {
-  const [had, has] = [fieldsOf(before), fieldsOf(after)]
-  for (const key of has) if (Object.hasOwn(before, key)) Reflect.set(after, key, shared(before[key], after[key]))
-  return had.length === has.length && has.every((key, at) => key === had[at] && Object.is(before[key], after[key]))
+  const [oldKeys, newKeys] = [fieldsOf(before), fieldsOf(after)]
+  for (const key of newKeys) if (Object.hasOwn(before, key)) Reflect.set(after, key, shared(before[key], after[key]))
+  return oldKeys.length === newKeys.length &&
+    newKeys.every((key, index) => key === oldKeys[index] && Object.is(before[key], after[key]))
 }
 
-/** An element that has moved, as after an insertion, is found by its hash. */
+/**
+ * Shares the elements of two arrays. An element that has moved, for example after an insertion, is found by its hash.
+ */
 const shareElements = (before: ReadonlyArray<unknown>, after: Array<unknown>): boolean => {
   let byHash: Map<number, unknown> | undefined
-  for (const [at, element] of after.entries()) {
+  for (const [index, element] of after.entries()) {
     if (!isObject(element)) continue
     const hash = Hash.hash(element)
-    const moved = hash === Hash.hash(before[at])
+    const movedElement = hash === Hash.hash(before[index])
       ? undefined
-      : (byHash ??= new Map(before.map((one) => [Hash.hash(one), one]))).get(hash)
-    Reflect.set(after, at, shared(moved ?? before[at], element))
+      : (byHash ??= new Map(before.map((oldElement) => [Hash.hash(oldElement), oldElement]))).get(hash)
+    Reflect.set(after, index, shared(movedElement ?? before[index], element))
   }
   return areSame(before, after)
 }

@@ -1,4 +1,7 @@
-/** Stored data as JSON, without loss. `Schema.Any` can hold values that JSON lacks: each gets a tag, as in `{ "~bigint": "5" }`. */
+/**
+ * Converts stored data to JSON without loss. `Schema.Any` can hold values that JSON lacks, so each such value gets a
+ * tag, as in `{ "~bigint": "5" }`.
+ */
 import { Option, Result } from "effect"
 import { Base64 } from "effect/encoding"
 
@@ -18,7 +21,7 @@ export const mapParts = (
 
 const TAG_LIKE = /^~+(bigint|bytes|date|number|undefined|redacted|log)$/
 
-/** A key of the data that looks like a tag or a placeholder gets one more tilde. */
+/** Escapes a key that looks like a tag or a placeholder by prepending another tilde. */
 export const escapeKey = (key: string): string => TAG_LIKE.test(key) ? `~${key}` : key
 export const unescapeKey = (key: string): string => TAG_LIKE.test(key) ? key.replace("~~", "~") : key
 
@@ -40,7 +43,9 @@ const parsers = new Map<string, (text: string) => unknown>([
   ["~undefined", () => undefined]
 ])
 
-/** The value that an object with a tag stands for; none for other objects, and for a text that doesn't parse. */
+/**
+ * Returns the value that a tagged object stands for. Returns `None` for other objects, and if the string doesn't parse.
+ */
 export const parseTagged = (value: JsonFields): Option.Option<unknown> => {
   const [tag = ""] = Object.keys(value)
   return parsers.has(tag) ? Option.liftThrowable(parsers.get(tag)!)(String(value[tag])) : Option.none()

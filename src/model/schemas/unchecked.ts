@@ -1,26 +1,26 @@
 /**
- * `Schema.Any` accepts values that no encoding can represent, such as a symbol or a cyclic object. They are rejected when
- * they are encoded, like values that do not fit a schema.
+ * `Schema.Any` accepts values that no encoding can represent, such as a symbol or a cyclic object. This module rejects
+ * such values during encoding, like values that don't match a schema.
  */
 import { Exit, type SchemaAST } from "effect"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import type { PlainConversion } from "../hosted/hosted.ts"
 import { type Path, showPath } from "./misfits.ts"
 
-/** Whether the encoding of a schema is unconstrained. */
+/** Whether a schema contains `Schema.Any`, so that its encoded values are unconstrained. */
 export const isOpen = (ast: SchemaAST.AST, seen: Set<SchemaAST.AST> = new Set()): boolean => {
   if (seen.has(ast)) return false
   seen.add(ast)
-  const isAnyOpen = (parts: ReadonlyArray<SchemaAST.AST>): boolean => parts.some((part) => isOpen(part, seen))
+  const someContainsAny = (parts: ReadonlyArray<SchemaAST.AST>): boolean => parts.some((part) => isOpen(part, seen))
   switch (ast._tag) {
     case "Any":
       return true
     case "Arrays":
-      return isAnyOpen(ast.elements) || isAnyOpen(ast.rest)
+      return someContainsAny(ast.elements) || someContainsAny(ast.rest)
     case "Objects":
-      return isAnyOpen([...ast.propertySignatures, ...ast.indexSignatures].map(({ type }) => type))
+      return someContainsAny([...ast.propertySignatures, ...ast.indexSignatures].map(({ type }) => type))
     case "Union":
-      return isAnyOpen(ast.types)
+      return someContainsAny(ast.types)
     case "Suspend":
       return isOpen(ast.thunk(), seen)
     default:
@@ -28,28 +28,28 @@ export const isOpen = (ast: SchemaAST.AST, seen: Set<SchemaAST.AST> = new Set())
   }
 }
 
-export const checked = ({ decode, encode }: PlainConversion, what: string): PlainConversion => ({
+export const checked = ({ decode, encode }: PlainConversion, errorPrefix: string): PlainConversion => ({
   decode,
   encode: (value) => {
     const exit = encode(value)
-    const wrong = exit._tag === "Success" ? findUnsent(exit.value, []) : undefined
-    return wrong === undefined ? exit : Exit.fail(what + wrong)
+    const problem = exit._tag === "Success" ? whyUnsendable(exit.value, []) : undefined
+    return problem === undefined ? exit : Exit.fail(errorPrefix + problem)
   }
 })
 
 const MAX_DEPTH = 32
 
-const findUnsent = (value: unknown, path: Path): string | undefined => {
+const whyUnsendable = (value: unknown, path: Path): string | undefined => {
   try {
     msgpack.encode(value)
     return undefined
   } catch (error) {
     const fields = typeof value === "object" && value !== null && path.length < MAX_DEPTH ? Object.entries(value) : []
     for (const [key, field] of fields) {
-      const found = findUnsent(field, [...path, key])
-      if (found !== undefined) return found
+      const problem = whyUnsendable(field, [...path, key])
+      if (problem !== undefined) return problem
     }
-    const why = path.length < MAX_DEPTH ? String(error) : "it refers to itself, or is nested too deeply"
-    return `it can't be sent: ${why}${showPath(path)}`
+    const reason = path.length < MAX_DEPTH ? String(error) : "it refers to itself, or is nested too deeply"
+    return `it can't be sent: ${reason}${showPath(path)}`
   }
 }

@@ -1,11 +1,11 @@
 /**
- * Compares two members of a union by their schemas. The first matching member encodes a value, and the first matching one
- * decodes it, so a member may take, and change, values of another.
+ * Compares two members of a union by their schemas. The first matching member encodes or decodes a value, so an earlier
+ * member may accept and alter the values of a later member.
  */
 import { Function, Option, SchemaAST, SchemaGetter, SchemaTransformation } from "effect"
 import type { AST } from "effect/SchemaAST"
 
-/** Depth limit of the comparison: schemas may be recursive. */
+/** The comparison has a depth limit, because schemas may be recursive. */
 const MAX_DEPTH = 4
 
 /** Encodes `undefined` by omitting the field. */
@@ -15,35 +15,36 @@ export const LEFT_OUT: SchemaTransformation.Transformation<undefined, null> = ne
 )
 
 /**
- * Whether `first`, tried before `other`, certainly leaves all values of `other` unchanged: it rejects them, or encodes
- * and decodes them in the same way. Both must come from `Schema.toCodecJson`.
+ * Whether `first` is certain to leave all values of `other` unchanged when the union tries `first` before `other`. That
+ * is the case if `first` rejects those values, or encodes and decodes them as `other` does. Both schemas must come from
+ * `Schema.toCodecJson`.
  */
 export const spares = (first: AST, other: AST): boolean => {
   if (first === other || other.encoding?.[0].transformation === LEFT_OUT) return true
   if (isScalar(first) && isScalar(other)) return true
   if (other._tag === "Union" && !other.encoding) return other.types.every((type) => spares(first, type))
   if (first._tag === "Union" && !first.encoding) return first.types.every((type) => spares(type, other))
-  return isApart(first, other) || isAlike(first, other)
+  return isDisjoint(first, other) || encodesAlike(first, other)
 }
 
 /**
- * Whether `first` refuses all values of `other`. Decoded values are compared only for structs and arrays, which accept
- * a value without keeping all of its fields.
+ * Whether `first` rejects all values of `other`. The decoded sides are compared only for structs and arrays, because
+ * those may accept a value and drop some of its fields.
  */
-const isApart = (first: AST, other: AST): boolean =>
-  refuses(SchemaAST.toEncoded(first), SchemaAST.toEncoded(other)) &&
-  (first._tag !== "Objects" && first._tag !== "Arrays" || refuses(SchemaAST.toType(first), SchemaAST.toType(other)))
+const isDisjoint = (first: AST, other: AST): boolean =>
+  rejectsAll(SchemaAST.toEncoded(first), SchemaAST.toEncoded(other)) &&
+  (first._tag !== "Objects" && first._tag !== "Arrays" || rejectsAll(SchemaAST.toType(first), SchemaAST.toType(other)))
 
-const isAlike = (first: AST, other: AST): boolean => {
+const encodesAlike = (first: AST, other: AST): boolean => {
   if (first.encoding || other.encoding) return false
   if (first._tag === "Objects" && other._tag === "Objects") return preservesFields(first, other)
   if (first._tag === "Arrays" && other._tag === "Arrays") {
-    return sparesEach(first.elements, other.elements) && sparesEach(first.rest, other.rest)
+    return preservesEach(first.elements, other.elements) && preservesEach(first.rest, other.rest)
   }
   return false
 }
 
-/** Members without a separate encoding: whichever takes a value leaves it unchanged. */
+/** Whether a member is a scalar without a transformation. Such a member never alters a value that it accepts. */
 const isScalar = (ast: AST): boolean => ast.encoding === undefined && SCALARS.has(ast._tag)
 
 const SCALARS: ReadonlySet<string> = new Set([
@@ -56,51 +57,54 @@ const SCALARS: ReadonlySet<string> = new Set([
   "TemplateLiteral"
 ])
 
-const sparesEach = (first: ReadonlyArray<AST>, other: ReadonlyArray<AST>): boolean =>
-  first.length === other.length && first.every((type, at) => spares(type, other[at]!))
+const preservesEach = (first: ReadonlyArray<AST>, other: ReadonlyArray<AST>): boolean =>
+  first.length === other.length && first.every((type, index) => spares(type, other[index]!))
 
-/** Whether it has every field of `other`, and adds none. */
+/** Whether `first` preserves every field of `other`, and adds no field to the values of `other`. */
 const preservesFields = (first: SchemaAST.Objects, other: SchemaAST.Objects): boolean => {
   if (first.indexSignatures.length > 0 || other.indexSignatures.length > 0) return false
-  const [own, others] = [fieldsOf(first), fieldsOf(other)]
-  return [...others].every(([name, type]) => own.has(name) && spares(own.get(name)!, type)) &&
-    [...own].every(([name, type]) => others.has(name) || (SchemaAST.isOptional(type) && !type.encoding))
+  const [firstFields, otherFields] = [fieldsOf(first), fieldsOf(other)]
+  return [...otherFields].every(([name, type]) => firstFields.has(name) && spares(firstFields.get(name)!, type)) &&
+    [...firstFields].every(([name, type]) => otherFields.has(name) || (SchemaAST.isOptional(type) && !type.encoding))
 }
 
-/** Cached: each member of a large union is compared with all others. */
+/** The result is cached, because each member of a large union is compared with all other members. */
 const fieldsOf = Function.memoize((ast: SchemaAST.Objects): ReadonlyMap<PropertyKey, AST> =>
   new Map(ast.propertySignatures.map(({ name, type }) => [name, type]))
 )
 
-/** Whether certainly no value of `other` fits `first`; both sides decoded, or both encoded. */
-const refuses = (first: AST, other: AST, depth = 0): boolean => {
+/**
+ * Whether `first` is certain to reject every value of `other`. Both schemas must be decoded sides, or both encoded
+ * sides.
+ */
+const rejectsAll = (first: AST, other: AST, depth = 0): boolean => {
   if (first === other || depth > MAX_DEPTH) return false
-  if (first._tag === "Suspend") return refuses(first.thunk(), other, depth + 1)
-  if (other._tag === "Suspend") return refuses(first, other.thunk(), depth + 1)
-  if (other._tag === "Union") return other.types.every((type) => refuses(first, type, depth))
-  if (first._tag === "Union") return first.types.every((type) => refuses(type, other, depth))
+  if (first._tag === "Suspend") return rejectsAll(first.thunk(), other, depth + 1)
+  if (other._tag === "Suspend") return rejectsAll(first, other.thunk(), depth + 1)
+  if (other._tag === "Union") return other.types.every((type) => rejectsAll(first, type, depth))
+  if (first._tag === "Union") return first.types.every((type) => rejectsAll(type, other, depth))
   if (first._tag === "Objects" && other._tag === "Declaration") {
-    // an instance of a class has its fields
+    // An instance of a class matches a struct by its fields, which are the class's first type parameter.
     const fields = other.typeParameters[0]
-    return fields?._tag === "Objects" && refuses(first, fields, depth)
+    return fields?._tag === "Objects" && rejectsAll(first, fields, depth)
   }
-  const [kinds, others] = [kindsOf(first), kindsOf(other)]
-  if (kinds === undefined || others === undefined) return false
-  if (!kinds.some((kind) => others.includes(kind))) return true
+  const [kinds, otherKinds] = [kindsOf(first), kindsOf(other)]
+  if (kinds === undefined || otherKinds === undefined) return false
+  if (!kinds.some((kind) => otherKinds.includes(kind))) return true
   if (first._tag === "Literal" && other._tag === "Literal") return first.literal !== other.literal
-  return first._tag === "Objects" && other._tag === "Objects" && refusesFields(first, other, depth + 1)
+  return first._tag === "Objects" && other._tag === "Objects" && rejectsSomeField(first, other, depth + 1)
 }
 
-const refusesFields = (first: SchemaAST.Objects, other: SchemaAST.Objects, depth: number): boolean => {
-  const others = fieldsOf(other)
+const rejectsSomeField = (first: SchemaAST.Objects, other: SchemaAST.Objects, depth: number): boolean => {
+  const otherFields = fieldsOf(other)
   return first.propertySignatures.some(({ name, type }) => {
-    const field = others.get(name)
+    const field = otherFields.get(name)
     if (field === undefined) return !SchemaAST.isOptional(type) && other.indexSignatures.length === 0
-    return !(SchemaAST.isOptional(type) && SchemaAST.isOptional(field)) && refuses(type, field, depth)
+    return !(SchemaAST.isOptional(type) && SchemaAST.isOptional(field)) && rejectsAll(type, field, depth)
   })
 }
 
-/** Kinds of values that the schema accepts, if it tells. */
+/** Returns the kinds of values that a schema accepts, or `undefined` if the schema doesn't reveal them. */
 const kindsOf = (ast: AST): ReadonlyArray<string> | undefined => {
   switch (ast._tag) {
     case "Null":
@@ -120,7 +124,7 @@ const kindsOf = (ast: AST): ReadonlyArray<string> | undefined => {
     case "Arrays":
       return ["array"]
     case "Objects":
-      // an empty struct accepts every object
+      // An empty struct accepts every object.
       return ast.propertySignatures.length + ast.indexSignatures.length === 0 ? undefined : ["object"]
     default:
       return undefined

@@ -9,23 +9,26 @@ import { plainCodec } from "./plainCodec.ts"
 
 type ErasedStep = (value: unknown) => unknown
 
-const applied = (
+const applySteps = (
   steps: ReadonlyArray<VersionStep["up"]>,
   value: unknown,
-  what: string
+  direction: string
 ): Exit.Exit<unknown, unknown> => {
   try {
-    return Exit.succeed(steps.reduce((last, step) => (step as ErasedStep)(last), value))
+    return Exit.succeed(steps.reduce((current, step) => (step as ErasedStep)(current), value))
   } catch (error) {
-    return Exit.fail(`a step ${what} has thrown: ${textOf(error)}`)
+    return Exit.fail(`a step ${direction} has thrown: ${textOf(error)}`)
   }
 }
 
-const unknownVersion = (version: number, known: number): Exit.Exit<never, string> =>
-  Exit.fail(`it has version ${version}, and this program knows ${known}`)
+const unknownVersion = (version: number, versionCount: number): Exit.Exit<never, string> =>
+  Exit.fail(`it has version ${version}, and this program knows ${versionCount}`)
 
-/** A schema without versions comes first, since it may accept an array that looks like a tag. */
-const decodeOnly = (codec: PlainCodec, data: unknown): Exit.Exit<unknown, unknown> => {
+/**
+ * Decodes with a schema that has no versions. The schema is tried first, because it may accept an array that looks like
+ * a version tag.
+ */
+const decodeUnversioned = (codec: PlainCodec, data: unknown): Exit.Exit<unknown, unknown> => {
   const decoded = codec.decode(data)
   const version = decoded._tag === "Failure" ? untagVersion(data)[0] : 1
   return version === 1 ? decoded : unknownVersion(version, 1)
@@ -36,13 +39,16 @@ export const versionedCodec = (
   versions: Pick<VersionList<unknown>, "steps"> | undefined
 ): PlainCodec => {
   const latest = plainCodec(schema)
-  if (versions === undefined) return { ...latest, decode: (data) => decodeOnly(latest, data) }
+  if (versions === undefined) return { ...latest, decode: (data) => decodeUnversioned(latest, data) }
   const { steps } = versions
   const all = [...steps.slice(0, -1).map((step) => plainCodec(step.schema)), latest]
   return codecWriting(steps, all, steps.findLastIndex(({ down }) => down === undefined) + 1)
 }
 
-/** The codec for a value that was read in this version. Writing it in an earlier one would erase what `down` leaves out. */
+/**
+ * Returns the codec for writing a value that was read in `version`. Writing an earlier version would erase the fields
+ * that `down` omits.
+ */
 export const codecAfterReading = (codec: PlainCodec, version = 1): PlainCodec => {
   const { versions } = codec
   return versions !== undefined && version > versions.written && version <= versions.all.length
@@ -55,13 +61,13 @@ const codecWriting = (
   all: ReadonlyArray<PlainCodec>,
   written: number
 ): PlainCodec => {
-  const downs = steps.slice(written).map(({ down }) => down).reverse()
+  const downSteps = steps.slice(written).map(({ down }) => down).reverse()
   return {
     schema: all[written - 1]!.schema,
     versions: { all, written, writing: (version) => codecWriting(steps, all, version) },
     encode: (value) => {
-      const lowered = applied(downs, value, `down to version ${written}`)
-      const encoded = lowered._tag === "Success" ? all[written - 1]!.encode(lowered.value) : lowered
+      const downgraded = applySteps(downSteps, value, `down to version ${written}`)
+      const encoded = downgraded._tag === "Success" ? all[written - 1]!.encode(downgraded.value) : downgraded
       return Exit.map(encoded, (data) => tagVersion(written, data))
     },
     decode: (data) => {
@@ -69,12 +75,12 @@ const codecWriting = (
       const decoded = all[version - 1]?.decode(value) ??
         unknownVersion(version, all.length)
       if (decoded._tag === "Failure" || version === all.length) return decoded
-      const raised = applied(steps.slice(version).map(({ up }) => up), decoded.value, `up from version ${version}`)
-      // the types of the steps don't cover the checks of a schema
-      const checked = raised._tag === "Success" ? all.at(-1)!.encode(raised.value) : undefined
-      return checked?._tag === "Failure"
-        ? Exit.fail(`the steps from version ${version} give an invalid value: ${describe(checked)}`)
-        : raised
+      const upgraded = applySteps(steps.slice(version).map(({ up }) => up), decoded.value, `up from version ${version}`)
+      // The migrated value is validated, because the types of the steps don't cover the checks of a schema.
+      const validation = upgraded._tag === "Success" ? all.at(-1)!.encode(upgraded.value) : undefined
+      return validation?._tag === "Failure"
+        ? Exit.fail(`the steps from version ${version} give an invalid value: ${describe(validation)}`)
+        : upgraded
     }
   }
 }
