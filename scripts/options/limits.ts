@@ -209,7 +209,7 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   ["the response of a discovery source", `within ${time("adapters/discovery/combine.ts", "LOOKUP_TIMEOUT_MS")}`],
   [
     "how long a joining node waits for unresponsive members",
-    time("src/services/readiness.ts", "LOOK_MS", valueIn("src/services/readiness.ts", "LOOKS"))
+    time("src/services/readiness.ts", "WAIT_STEP_MS", valueIn("src/services/readiness.ts", "WAIT_STEPS"))
   ],
   [
     "how long a leaving node waits for a joining node, if no other node can take its processes",
@@ -233,8 +233,8 @@ const ofNodes = (): ReadonlyArray<Limit> => [
     `${
       count("src/node/directory/processNotes.ts", "HISTORY_SIZE")
     } lines each of timers, other events and changes per node; from ` +
-    `${count("src/services/inspection/witnesses.ts", "MAX_ASKED")} nodes, within ${
-      time("src/services/inspection/witnesses.ts", "ASK_MS")
+    `${count("src/services/inspection/witnesses.ts", "MAX_QUERIED_NODES")} nodes, within ${
+      time("src/services/inspection/witnesses.ts", "REQUEST_TIMEOUT_MS")
     }`
   ]
 ]

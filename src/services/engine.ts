@@ -1,15 +1,15 @@
 /**
- * The engine of one node: creates the parts and connects them. `services.ts` and its neighbours turn it into the public
- * services.
+ * Creates and connects the parts of one node's engine. `services.ts` and its neighbours build the public services on
+ * the engine.
  *
  * ```text
  *   backend       members, and the claims of all nodes
  *      |
  *      v
- *   directory     indexes the claims: who has which name
+ *   directory     indexes the claims: which node holds which name
  *      |          a name has changed
  *      v
- *   reconciler    decides what this node has to do about it
+ *   reconciler    decides what this node has to do about the change
  *      |
  *      v
  *   names  <----  registration and handoff, requested by callers and by the engines of other nodes
@@ -18,10 +18,12 @@
  *   backend       replicates them to all nodes
  * ```
  *
- * Faults take the same way: if a node dies, or a partition heals, the members or the claims change, and the reconciler looks
- * at the names that this affects. The backend is gossip, or an external store, which then also decides who has a name.
+ * Failures follow the same path. If a node dies or a network partition heals, the members or the claims change, and the
+ * reconciler examines the affected names. The backend is either gossip or an external store. An external store also
+ * decides which node holds a name.
  *
- * Each room builds its parts in its `parts.ts`, from those of the rooms below. What goes the other way is in `listeners.ts`.
+ * Each module builds its parts in its `parts.ts`, from the parts of the layers below. Calls from lower layers to upper
+ * layers go through `listeners.ts`.
  */
 import { Effect, Option, Scope } from "effect"
 import type { EngineOptions } from "../membership/options.ts"
@@ -64,14 +66,14 @@ export interface EngineParts extends RoomParts {
 
 /** Starts an engine, which leaves the cluster when the scope closes. */
 export const makeEngine = Effect.fnUntraced(function* <E, R>(
-  given: EngineOptions,
+  options: EngineOptions,
   makeBackend: MakeBackend<E, R>
 ): Effect.fn.Return<EngineParts, E, R | Node | Transport | Scope.Scope> {
   yield* watchMistakes
-  // The parts have a scope of their own, which closes after the leave. A closing scope starts no fiber, and the leave needs
-  // timers, retries and the handlers of requests.
+  // The parts have their own scope, which closes only after the node has left the cluster. A closing scope starts no
+  // fibers, but leaving needs timers, retries and request handlers.
   const partsScope = yield* Scope.fork(yield* Effect.scope)
-  const engine = yield* Effect.provideService(makeParts(given, makeBackend), Scope.Scope, partsScope)
+  const engine = yield* Effect.provideService(makeParts(options, makeBackend), Scope.Scope, partsScope)
   yield* Effect.addFinalizer((exit) =>
     engine.core.shuttingDown(Effect.ensuring(engine.leave, Scope.close(partsScope, exit)))
   )
@@ -79,24 +81,24 @@ export const makeEngine = Effect.fnUntraced(function* <E, R>(
   return engine
 })
 
-/** Builds the rooms from the ground up, connects the listeners of the lower ones, and joins the cluster. */
+/** Builds the modules from the lowest layer up, connects the listeners of the lower layers, and joins the cluster. */
 const makeParts = Effect.fnUntraced(function* <E, R>(
-  given: EngineOptions,
+  options: EngineOptions,
   makeBackend: MakeBackend<E, R>
 ): Effect.fn.Return<EngineParts, E, R | Node | Transport | Scope.Scope> {
   repairFiberResources()
   const { maxFrameBytes } = yield* Transport
   const nameStore = Option.getOrUndefined(yield* Effect.serviceOption(NameStore))
   const snapshotStore = Option.getOrUndefined(yield* Effect.serviceOption(SnapshotStore))
-  // other programs renew their marks in real time, for which a node on a clock of its own can't wait
-  const isGuarded = snapshotStore !== undefined && isInRealTime(yield* Effect.context<never>())
-  if (isGuarded) yield* Effect.orDie(requireOneBackend(snapshotStore))
+  // Other programs renew their marks in the store in real time, so a node on a virtual clock can't wait for them.
+  const checksOtherBackends = snapshotStore !== undefined && isInRealTime(yield* Effect.context<never>())
+  if (checksOtherBackends) yield* Effect.orDie(requireOneBackend(snapshotStore))
 
-  const { backend, connect, core } = yield* makeCore(given, makeBackend)
+  const { backend, connect, core } = yield* makeCore(options, makeBackend)
   const snapshots = makeSnapshots(core, snapshotStore)
   const durable = makeDurable(core, nameStore, snapshots)
   const { rows } = snapshots
-  rows?.requests.use.markAs(yield* OwnBackend, isGuarded && (yield* MarksAtStart))
+  rows?.requests.use.markAs(yield* OwnBackend, checksOtherBackends && (yield* MarksAtStart))
   const erasure = rows && new Erasure(core, rows, durable)
   const lastWrites = [durable.durable.close, erasure?.finish, rows?.requests.patience.outlive, rows?.requests.use.end]
   yield* Effect.addFinalizer(() => Effect.forEach(lastWrites, (write) => write ?? Effect.void))
@@ -107,7 +109,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   const { changed, isVisitor } = core.parts
   const sends = new StoredSends({ core, ...durable, ...registration, isFenced: rows?.isFenced === true })
   const eraseRow: EraseRow = (...end) => erasure?.resume(...end) ?? Effect.void
-  const rooms: RoomParts = {
+  const modules: RoomParts = {
     core,
     ...durable,
     ...snapshots,
@@ -127,21 +129,23 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
       isOnlyNode: yield* IsOnlyNode
     })
   }
-  connect(listenersOf(rooms))
-  changed.listen(() => onClusterChange(rooms))
+  connect(listenersOf(modules))
+  changed.listen(() => onClusterChange(modules))
 
-  yield* drive(rooms)
+  yield* startBackgroundTasks(modules)
   yield* backend.begin
   return {
-    ...rooms,
+    ...modules,
     recorder: new Recorder(core),
     witnesses: makeWitnesses(core),
     readiness: new Readiness(core, backend.causality)
   }
 })
 
-/** Starts the background work. Timers that are due at the same time fire in this order. */
-const drive = Effect.fnUntraced(function* (
+/**
+ * Starts the background tasks. Their order matters, because timers that are due at the same time fire in this order.
+ */
+const startBackgroundTasks = Effect.fnUntraced(function* (
   { core, ends, leases, redistribution, residency }: RoomParts
 ): Effect.fn.Return<void, never, Scope.Scope> {
   const { isAlone, memory, options } = core.parts

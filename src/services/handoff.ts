@@ -1,4 +1,4 @@
-/** The Handoff service: moves on command, and maintenance commands for nodes. */
+/** Implements the `Handoff` service: moves on request, and maintenance commands for nodes. */
 import { Duration, Effect, Option, Schedule, Stream } from "effect"
 import type { DrainOptions, DrainProgress, Handoff } from "../Handoff.ts"
 import { HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../SwormError.ts"
@@ -9,37 +9,40 @@ import { type BodyOf, Method, type ReplyOf } from "../messaging/requests/table.t
 import * as Known from "../util/knownOptions.ts"
 import { reportOptions } from "../util/mistakes.ts"
 
-/** Interval of progress events during a drain. */
+/** The interval between progress events during a drain. */
 const PROGRESS_MS = 200
 const MAX_DEADLINE_MS = 86_400_000
-/** Retry interval for a process that is locked by another operation. */
-const TURN_MS = 20
+/** The retry interval for a process that another operation has locked. */
+const BUSY_RETRY_MS = 20
 
 export const handoffOf = (engine: EngineParts): Handoff => {
   const { moves, requests } = engine.core.parts
-  requests.answer(Method.move, ({ name, sworm, target }) =>
-    Effect.match(moveHere(engine, sworm, name, target), {
-      onFailure: (error): ReplyOf<typeof Method.move> =>
-        error._tag === "HandoffError"
-          ? { ok: false, detail: error.detail, reason: error.reason }
-          : { ok: false, detail: error.message, reason: "NotRunning" },
-      onSuccess: ({ epoch }) => ({ ok: true as const, epoch })
-    }))
-  requests.answer(Method.control, ({ command, deadlineMs }) => obey(engine, command, deadlineMs))
+  requests.answer(
+    Method.move,
+    ({ name, sworm, target }) =>
+      Effect.match(moveLocalProcess(engine, sworm, name, target), {
+        onFailure: (error): ReplyOf<typeof Method.move> =>
+          error._tag === "HandoffError"
+            ? { ok: false, detail: error.detail, reason: error.reason }
+            : { ok: false, detail: error.message, reason: "NotRunning" },
+        onSuccess: ({ epoch }) => ({ ok: true as const, epoch })
+      })
+  )
+  requests.answer(Method.control, ({ command, deadlineMs }) => executeCommand(engine, command, deadlineMs))
   return {
-    move: (sworm, name, node) => asking("move", { sworm, name }, moveInTurn(engine, sworm, name, node)),
+    move: (sworm, name, node) => asking("move", { sworm, name }, moveWhenUnlocked(engine, sworm, name, node)),
     moves: moves.stream,
     finishWork: (wait) => engine.core.parts.closingSworms.finish(wait),
-    cordon: (node) => tell(engine, node, "cordon"),
-    uncordon: (node) => tell(engine, node, "uncordon"),
+    cordon: (node) => sendCommand(engine, node, "cordon"),
+    uncordon: (node) => sendCommand(engine, node, "uncordon"),
     drain: (options) => drain(engine, reportOptions("drain", Known.drain, options)),
-    pause: (node) => tell(engine, node, "pause"),
-    resume: (node) => tell(engine, node, "resume")
+    pause: (node) => sendCommand(engine, node, "pause"),
+    resume: (node) => sendCommand(engine, node, "resume")
   }
 }
 
 // ---- moves
-const moveHere = (
+const moveLocalProcess = (
   { core, mover }: EngineParts,
   sworm: string,
   name: string,
@@ -49,15 +52,20 @@ const moveHere = (
   return process === undefined ? Effect.fail(new NotRegistered({ sworm, name })) : mover.move(process, target)
 }
 
-/** Moves a process, after any operation under way: one that was just moved may be moved on at once. */
-const moveInTurn = Effect.fnUntraced(function* (engine: EngineParts, sworm: string, name: string, target: string) {
-  const { nowMs, options } = engine.core.parts
-  const untilMs = nowMs() + options.handoffTimeoutMs
-  return yield* Effect.retry(move(engine, sworm, name, target), {
-    schedule: Schedule.spaced(TURN_MS),
-    while: (error) => error._tag === "HandoffError" && error.reason === "Busy" && nowMs() < untilMs
-  })
-})
+/**
+ * Moves a process, and retries while another operation locks it. A process can therefore be moved again immediately
+ * after a move.
+ */
+const moveWhenUnlocked = Effect.fnUntraced(
+  function* (engine: EngineParts, sworm: string, name: string, target: string) {
+    const { nowMs, options } = engine.core.parts
+    const retryUntilMs = nowMs() + options.handoffTimeoutMs
+    return yield* Effect.retry(move(engine, sworm, name, target), {
+      schedule: Schedule.spaced(BUSY_RETRY_MS),
+      while: (error) => error._tag === "HandoffError" && error.reason === "Busy" && nowMs() < retryUntilMs
+    })
+  }
+)
 
 const move = Effect.fnUntraced(function* (
   engine: EngineParts,
@@ -66,23 +74,25 @@ const move = Effect.fnUntraced(function* (
   target: string
 ): Effect.fn.Return<ProcessRef, NotRegistered | HandoffError | Unavailable> {
   const { directory, members, node, options, requests } = engine.core.parts
-  const known = directory.ref(sworm, name)
+  const cachedRef = directory.ref(sworm, name)
   // The local registry may lag behind an earlier move, so another node has to confirm that it is the host.
-  const ref = known?.node === node.id ? known : Option.getOrUndefined((yield* engine.lookups.lookup(sworm, name)).ref)
+  const ref = cachedRef?.node === node.id
+    ? cachedRef
+    : Option.getOrUndefined((yield* engine.lookups.lookup(sworm, name)).ref)
   if (ref === undefined) return yield* Effect.fail(new NotRegistered({ sworm, name }))
   if (ref.node === target) return ref
-  if (ref.node === node.id) return yield* moveHere(engine, sworm, ref.name, target)
+  if (ref.node === node.id) return yield* moveLocalProcess(engine, sworm, ref.name, target)
   const operation = `move "${name}"`
-  const ask = requests.ask(ref.node, Method.move, { sworm, name: ref.name, target }, 2 * options.handoffTimeoutMs)
+  const request = requests.ask(ref.node, Method.move, { sworm, name: ref.name, target }, 2 * options.handoffTimeoutMs)
   return yield* retrying(engine.core, operation, 3 * options.handoffTimeoutMs, () =>
-    Effect.matchEffect(ask, {
+    Effect.matchEffect(request, {
       onFailure: ({ detail }) => Effect.fail(new Unavailable({ operation, detail })),
       onSuccess: (reply): Effect.Effect<ProcessRef | typeof AGAIN, HandoffError> => {
         if (reply.ok) return Effect.succeed({ ...ref, node: target, epoch: reply.epoch })
         const { detail, reason } = reply
-        // the holder may not know yet of a node that has just joined
-        const isNew = reason === "UnknownNode" && members.view().present.some(({ id }) => id === target)
-        return isNew ? again : Effect.fail(new HandoffError({ name, node: target, reason, detail }))
+        // The holder may not know yet about a node that has just joined.
+        const isTargetNew = reason === "UnknownNode" && members.view().present.some(({ id }) => id === target)
+        return isTargetNew ? again : Effect.fail(new HandoffError({ name, node: target, reason, detail }))
       }
     }))
 })
@@ -91,8 +101,8 @@ const move = Effect.fnUntraced(function* (
 
 type Command = BodyOf<typeof Method.control>["command"]
 
-/** Executes a maintenance command of its own program or of another node. 0 stands for the default deadline. */
-const obey = (
+/** Executes a maintenance command from this node or from another node. A `deadlineMs` of 0 selects the default. */
+const executeCommand = (
   { budget, core, draining, redistribution }: EngineParts,
   command: Command,
   deadlineMs: number
@@ -120,14 +130,14 @@ const obey = (
     }
   })
 
-const told = (
+const requestCommand = (
   engine: EngineParts,
   node: string | undefined,
   command: Command,
   deadlineMs = 0
 ): Effect.Effect<DrainProgress | undefined, Unavailable> => {
   const { node: self, requests } = engine.core.parts
-  if (node === undefined || node === self.id) return obey(engine, command, deadlineMs)
+  if (node === undefined || node === self.id) return executeCommand(engine, command, deadlineMs)
   const operation = `${command === "drained" ? "drain" : command} "${node}"`
   return Effect.mapError(
     requests.ask(node, Method.control, { command, deadlineMs }, ASK_TIMEOUT_MS),
@@ -135,8 +145,11 @@ const told = (
   )
 }
 
-const tell = (engine: EngineParts, node: string | undefined, command: Command): Effect.Effect<void, Unavailable> =>
-  Effect.asVoid(told(engine, node, command))
+const sendCommand = (
+  engine: EngineParts,
+  node: string | undefined,
+  command: Command
+): Effect.Effect<void, Unavailable> => Effect.asVoid(requestCommand(engine, node, command))
 
 const drain = (
   engine: EngineParts,
@@ -147,13 +160,13 @@ const drain = (
   return Stream.paginate<Command, DrainProgress, Unavailable>(
     "drain",
     (command) =>
-      Effect.flatMap(told(engine, node, command, deadlineMs), (progress) => {
+      Effect.flatMap(requestCommand(engine, node, command, deadlineMs), (progress) => {
         if (progress === undefined) {
           const detail = "it has restarted, and knows nothing of this drain"
           return Effect.fail(new Unavailable({ operation: `drain "${node}"`, detail }))
         }
-        const next: Option.Option<Command> = progress.isFinal ? Option.none() : Option.some("drained")
-        return Effect.succeed([[progress], next] as const)
+        const nextCommand: Option.Option<Command> = progress.isFinal ? Option.none() : Option.some("drained")
+        return Effect.succeed([[progress], nextCommand] as const)
       })
   )
 }

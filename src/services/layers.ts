@@ -1,6 +1,7 @@
 /**
- * The layer of each service, and the engine on which these layers are built. Every backend is `layerServices` on top of an
- * engine: `layer` composes one for any `Backend`, and `layerOnStore` for an external store that owns the names, such as etcd.
+ * Provides the layer of each service, and the engine on which these layers are built. Every backend is `layerServices`
+ * on top of an engine. `layer` composes the two for any `Backend`, and `layerOnStore` does so for an external store
+ * that owns the names, such as etcd.
  *
  * @module
  */
@@ -34,7 +35,9 @@ import { Supervisor } from "../Supervisor.ts"
 
 export { Engine } from "../Engine.ts"
 
-/** The layer is fresh, since a program can have several engines, whose services must not be shared. */
+/**
+ * Creates the layer of one service. The layer is fresh, because several engines in one program must not share services.
+ */
 const layerOf = <S>(key: Context.Service<S, S>, select: (engine: Engine) => S): Layer.Layer<S, never, Engine> =>
   Layer.fresh(Layer.effect(key)(Effect.map(Engine, select)))
 
@@ -42,10 +45,16 @@ const layerOf = <S>(key: Context.Service<S, S>, select: (engine: Engine) => S): 
 export const layerRegistry: Layer.Layer<Registry, never, Engine> = layerOf(Registry, ({ registry }) => registry)
 
 /** Provides the engine's `Supervisor`. */
-export const layerSupervisor: Layer.Layer<Supervisor, never, Engine> = layerOf(Supervisor, (of) => of.supervisor)
+export const layerSupervisor: Layer.Layer<Supervisor, never, Engine> = layerOf(
+  Supervisor,
+  (engine) => engine.supervisor
+)
 
 /** Provides the engine's `Membership`. */
-export const layerMembership: Layer.Layer<Membership, never, Engine> = layerOf(Membership, (of) => of.membership)
+export const layerMembership: Layer.Layer<Membership, never, Engine> = layerOf(
+  Membership,
+  (engine) => engine.membership
+)
 
 /** Provides the engine's `Handoff`. */
 export const layerHandoff: Layer.Layer<Handoff, never, Engine> = layerOf(Handoff, ({ handoff }) => handoff)
@@ -63,8 +72,8 @@ export const layerServices: Layer.Layer<Services, never, Engine> = Layer.fresh(L
 ))
 
 /**
- * Starts one of Sworm's backends, and provides only its engine. The layer dies with `InvalidInput` if the given services are
- * not built on an engine, as mocks are not.
+ * Starts one of Sworm's backends, and provides only its engine. The layer dies with `InvalidInput` if the given services
+ * are not built on an engine, as mocks are not.
  *
  * @example
  * ```ts
@@ -95,8 +104,8 @@ export const layer = <E, R>(
   options: EngineOptions = {}
 ): Layer.Layer<Services, E, Exclude<R, Scope.Scope> | Node | Transport> => {
   const layerEngine = Layer.effect(Engine)(announced(Effect.gen(function* () {
-    const checked = yield* Effect.orDie(usable("the backend", options, engineRules))
-    const engine = onScheduler(makeEngine(checked, makeBackend))
+    const checkedOptions = yield* Effect.orDie(usable("the backend", options, engineRules))
+    const engine = onScheduler(makeEngine(checkedOptions, makeBackend))
     const services = makeServices(yield* Effect.updateContext(engine, withoutSpan<Effect.Services<typeof engine>>))
     return (yield* Transport).isVisitor === true ? forVisitors(services) : services
   })))
@@ -107,17 +116,17 @@ export const layer = <E, R>(
 /** Creates the services on an external store that owns the names. */
 export const layerOnStore = (
   store: SharedStore,
-  given: StoreOptions = {},
+  givenOptions: StoreOptions = {},
   hints: StoreHints = {}
 ): Layer.Layer<Services, InvalidInput, Node | Transport> =>
   Layer.unwrap(Effect.gen(function* () {
     const { cluster } = yield* Node
     const transport = yield* Transport
-    const options = yield* usable("the backend", given, storeRules)
+    const options = yield* usable("the backend", givenOptions, storeRules)
     const resolved = resolveStoreOptions(options, cluster)
-    const invalid = (what: string, detail: string) => Effect.fail(new InvalidInput({ what, detail }))
-    if (transport.isVisitor === true) return yield* invalid("visitor", "a cluster takes visitors only on gossip")
-    if (!resolved.prefix.endsWith("/")) return yield* invalid("prefix", `"${resolved.prefix}" must end with "/"`)
+    const failInvalid = (what: string, detail: string) => Effect.fail(new InvalidInput({ what, detail }))
+    if (transport.isVisitor === true) return yield* failInvalid("visitor", "a cluster takes visitors only on gossip")
+    if (!resolved.prefix.endsWith("/")) return yield* failInvalid("prefix", `"${resolved.prefix}" must end with "/"`)
     yield* warnOfGossipOptions(options)
     const { maxStateBytes = 0 } = options
     if (maxStateBytes > resolved.maxKeptBytes) {
@@ -126,13 +135,13 @@ export const layerOnStore = (
           `maxKeptBytes (${resolved.maxKeptBytes}) can. Raise that, too`
       )
     }
-    const own = hints.nameInMark ?? store.name
+    const backendName = hints.nameInMark ?? store.name
     const makeBackend = flow(
       makeStoreBackend(store, resolved, hints),
       Effect.tap(({ members }) => watchForGossipNodes(transport, store.name, (id) => members.member(id) !== undefined))
     )
     return Layer.provide(
       layer(makeBackend, options),
-      Layer.succeedContext(Context.add(Context.make(Transport, ownChannels(transport)), OwnBackend, own))
+      Layer.succeedContext(Context.add(Context.make(Transport, ownChannels(transport)), OwnBackend, backendName))
     )
   }))

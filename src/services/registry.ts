@@ -1,4 +1,4 @@
-/** The Registry service. */
+/** Implements the `Registry` service. */
 import { Effect, Exit, Option, Stream } from "effect"
 import { compareText, nodeOf } from "../protocol/rules/ids.ts"
 import { type MetaEntry, metaKey } from "../protocol/wire/wire.ts"
@@ -27,7 +27,7 @@ export const registryOf = (engine: EngineParts): Registry => {
       guarantee === "owner"
         ? lookups.lookup(sworm, name)
         : guarantee === "linearizable"
-        ? linearizable(engine, sworm, name)
+        ? linearizableLookup(engine, sworm, name)
         : warming.known(() => ({ ref: Option.fromUndefinedOr(directory.ref(sworm, name)), guarantee })),
     exists: (sworm, name) => exists(engine, sworm, name),
     list: (sworm, query) => Stream.suspend(() => engine.names.listing.all(sworm, query, "registered")),
@@ -38,7 +38,7 @@ export const registryOf = (engine: EngineParts): Registry => {
     adopt: (sworm, name, adoption, answering) => adopt(engine, sworm, name, adoption ?? {}, answering),
     unregister: (sworm, name) => Effect.andThen(gated("unregister"), unregistering.unregister(sworm, name)),
     unregisterAll: (sworm, names) => gatedAll("unregister", names, () => unregistering.unregisterAll(sworm, names)),
-    alias: (sworm, alias, name) => changes.starts.unlessCycle(sworm, name, giveAlias(engine, sworm, alias, name)),
+    alias: (sworm, alias, name) => changes.starts.unlessCycle(sworm, name, addAlias(engine, sworm, alias, name)),
     setMetadata: (sworm, name, metadata) => {
       const invalid = checkMetadata(name, metadata, options.deltaBytes)
       return invalid === undefined ? changes.change(sworm, name, { _tag: "Metadata", metadata }) : Effect.fail(invalid)
@@ -56,8 +56,8 @@ export const registryOf = (engine: EngineParts): Registry => {
       Effect.suspend(() =>
         latestMeta(core, sworm, key)?.value === undefined ? Effect.void : writeMeta(core, sworm, key, undefined)
       ),
-    join: Effect.fnUntraced(function* (sworm, group, asked) {
-      const name = yield* checkName("group", group) ?? lookups.resolve(sworm, asked)
+    join: Effect.fnUntraced(function* (sworm, group, nameOrAlias) {
+      const name = yield* checkName("group", group) ?? lookups.resolve(sworm, nameOrAlias)
       const groups = directory.slot(sworm, name)?.top?.claim.groups ?? []
       yield* checkAll("group", groups, group, options.deltaBytes) ??
         changes.change(sworm, name, { _tag: "Join", group })
@@ -74,34 +74,36 @@ export const registryOf = (engine: EngineParts): Registry => {
   }
 }
 
-/** How often a monitor asks a store that is unavailable. */
-const ASK_AGAIN_MS = 2000
+/** The interval at which a monitor retries while the store is unavailable. */
+const MONITOR_RETRY_MS = 2000
 
 const find = ({ warming, parts: { directory } }: Core, sworm: string, name: string) =>
   warming.isHere ? Exit.succeed(directory.found(sworm, name)) : warming.known(() => directory.found(sworm, name))
 
 const CANNOT_WAIT = "the name may be in the store, for which Effect.runSync can't wait. Use Effect.runPromise"
 
-/** The registry is asked before the store, so that a name which falls asleep in between is not missed. */
+/** Checks the registry before the store, so that a process that falls asleep between the two reads is not missed. */
 const exists = Effect.fnUntraced(function* (engine: EngineParts, sworm: string, name: string) {
   const { core: { parts: { directory }, warming }, durable, lookups, names } = engine
   const unavailable = (detail: string): Unavailable => new Unavailable({ operation: `look for "${name}"`, detail })
   yield* warming.awaited
-  const trouble = names.listing.whyIncomplete(sworm, "registered")
-  if (trouble !== undefined) return yield* unavailable(trouble)
+  const problem = names.listing.whyIncomplete(sworm, "registered")
+  if (problem !== undefined) return yield* unavailable(problem)
   if (lookups.isKnown(sworm, name)) return true
   if (directory.isStored(sworm) && (yield* cannotWait)) return yield* unavailable(CANNOT_WAIT)
   if (yield* lookups.isInMemory(sworm, name)) return true
   const storeHosts = durable.storeHostsOf(sworm)
-  const found = durable.storesNamesOf(sworm)
+  const summary = durable.storesNamesOf(sworm)
     ? yield* readAsleep(engine, sworm, name)
     : storeHosts.length === 0
     ? undefined
     : yield* Effect.catch(names.storeHosts.ask(storeHosts, Method.asleep, { sworm, name }), Effect.succeed)
-  return typeof found === "string" ? yield* unavailable(found) : found !== undefined
+  return typeof summary === "string" ? yield* unavailable(summary) : summary !== undefined
 })
 
-/** Reports a sleeping name as stopped: memory alone takes it for one that is not registered. */
+/**
+ * Monitors a process, and reports a sleeping process as stopped. The registry alone would report it as not registered.
+ */
 const monitor = (engine: EngineParts, sworm: string, name: string): Stream.Stream<MonitorEvent> =>
   Stream.suspend(() => {
     const process: MonitoredProcess = {}
@@ -109,22 +111,23 @@ const monitor = (engine: EngineParts, sworm: string, name: string): Stream.Strea
     const events = directory.watches.monitor(sworm, name, process)
     return Stream.flatMap(events, (event): Stream.Stream<MonitorEvent> => {
       if (event._tag !== "Down" || event.reason !== "NotRegistered") return Stream.succeed(event)
-      const stopped: MonitorEvent = { ...event, reason: "Stopped", isFinal: false }
-      // While the store can't be read, the name may be asleep. The monitor asks again until it knows, or the name runs.
+      const stoppedEvent: MonitorEvent = { ...event, reason: "Stopped", isFinal: false }
+      // While the store is unavailable, the process may be asleep. The monitor retries until the store responds or the
+      // process runs.
       return Stream.paginate(
         false as boolean,
         Effect.fnUntraced(function* (isRetry) {
-          if (isRetry) yield* Effect.timeoutOption(directory.changed(sworm, name), ASK_AGAIN_MS)
+          if (isRetry) yield* Effect.timeoutOption(directory.changed(sworm, name), MONITOR_RETRY_MS)
           if (isRetry && directory.isClaimed(sworm, name)) return [[], Option.none()]
-          const found = yield* askAsleep(engine, sworm, name)
-          const told = found === undefined ? [event] : isRetry ? [] : [stopped]
-          if (found === undefined) return [told, Option.none()]
-          // If the store has an alias that the claim in memory lacks, one of the two is behind.
-          const isUndecided = typeof found === "string" ||
-            (directory.isClaimed(sworm, found.name) && !directory.isClaimed(sworm, name))
-          if (isUndecided) return [told, Option.some(true)]
-          Object.assign(process, { name: found.name, isFoundAsleep: true })
-          return [told, Option.none()]
+          const summary = yield* askAsleep(engine, sworm, name)
+          const eventsToEmit = summary === undefined ? [event] : isRetry ? [] : [stoppedEvent]
+          if (summary === undefined) return [eventsToEmit, Option.none()]
+          // If the store has an alias that the claim in memory lacks, either the store or the claim is out of date.
+          const isUndecided = typeof summary === "string" ||
+            (directory.isClaimed(sworm, summary.name) && !directory.isClaimed(sworm, name))
+          if (isUndecided) return [eventsToEmit, Option.some(true)]
+          Object.assign(process, { name: summary.name, isFoundAsleep: true })
+          return [eventsToEmit, Option.none()]
         })
       )
     })
@@ -150,19 +153,19 @@ const tables = ({ core, heldReplicas }: EngineParts): RegistryTables => {
 
 const select = ({ parts: { directory } }: Core, sworm: string, query: Query = {}): ReadonlyArray<Entry> => {
   const { group, node, prefix, type, where } = query
-  const found: Array<Entry> = []
+  const entries: Array<Entry> = []
   for (const [slot, top] of presentNames(directory, sworm)) {
     if (prefix !== undefined && !slot.name.startsWith(prefix)) continue
     if (node !== undefined && nodeOf(top.section) !== node) continue
     if (type !== undefined && top.claim.spec?.type !== type) continue
     if (group !== undefined && !top.claim.groups.includes(group)) continue
     const entry = entryOf(slot, top)
-    if (where === undefined || where(entry)) found.push(entry)
+    if (where === undefined || where(entry)) entries.push(entry)
   }
-  return found.sort((a, b) => a.ref.name < b.ref.name ? -1 : 1)
+  return entries.sort((a, b) => a.ref.name < b.ref.name ? -1 : 1)
 }
 
-const linearizable = (
+const linearizableLookup = (
   { core, lookups }: EngineParts,
   sworm: string,
   name: string
@@ -174,7 +177,7 @@ const linearizable = (
   }
   const attempt = Effect.gen(function* () {
     const ref = Option.fromUndefinedOr(yield* authority.lookup(sworm, name))
-    // the backend lacks a name that sleeps, until its claim is stored after the wake
+    // The backend has no claim for a sleeping process. The look-up wakes the process, and the retry finds its claim.
     const mayWake = Option.isNone(ref) && directory.isStored(sworm)
     if (mayWake && Option.isSome((yield* lookups.lookup(sworm, name)).ref)) return AGAIN
     return { ref, guarantee: "linearizable" as const }
@@ -184,9 +187,9 @@ const linearizable = (
 
 // ---- aliases
 
-const giveAlias = Effect.fnUntraced(
+const addAlias = Effect.fnUntraced(
   function* ({ changes, core, lookups, registering }: EngineParts, sworm: string, alias: string, name: string) {
-    // an alias of an alias refers to the process
+    // An alias of an alias refers directly to the process.
     const { directory, options } = core.parts
     const primary = yield* lookups.resolve(sworm, name)
     const aliases = directory.slot(sworm, primary)?.top?.claim.extras?.aliases ?? []
@@ -200,7 +203,7 @@ const giveAlias = Effect.fnUntraced(
       .pipe(
         Effect.map((ref) => ({ ...ref, name: primary })),
         Effect.catchTags({
-          // answer of the alias's registrar if nobody has the name
+          // The alias's registrar responds with `Unregistered` if no process has the name.
           Unregistered: () => Effect.fail(new NotRegistered({ sworm, name })),
           StartFailed: unavailable,
           TooManyProcesses: unavailable
@@ -212,15 +215,15 @@ const giveAlias = Effect.fnUntraced(
 // ---- values of a sworm
 
 const latestMeta = ({ parts: { directory } }: Core, sworm: string, key: string): MetaEntry | undefined => {
-  const written = [...directory.metas.of(sworm, key)]
-  return written.sort(([a, ofA], [b, ofB]) => ofA.stamp - ofB.stamp || compareText(a, b)).at(-1)?.[1]
+  const writes = [...directory.metas.of(sworm, key)]
+  return writes.sort(([a, entryA], [b, entryB]) => entryA.stamp - entryB.stamp || compareText(a, b)).at(-1)?.[1]
 }
 
 const writeMeta = Effect.fnUntraced(function* (core: Core, sworm: string, key: string, value: unknown) {
   const { options, sections, stamps, wallMs } = core.parts
   const invalid = checkName("meta key", key) ?? checkMetadata(key, value, options.deltaBytes)
   if (invalid !== undefined) return yield* invalid
-  // above all stamps that this node has seen, whatever its clock says
+  // The stamp must exceed all stamps that this node has seen, even if the node's clock is behind.
   const stamp = Math.max(stamps.next(wallMs()), (latestMeta(core, sworm, key)?.stamp ?? 0) + 1)
   const version = sections.write(metaKey(sworm, key), { stamp, value } satisfies MetaEntry)
   yield* sections.stored(version, `write meta "${key}"`)

@@ -1,4 +1,4 @@
-/** The public services: Membership in this file, the others beside it. */
+/** Creates the public services. `Membership` is implemented here, and the other services in the neighbouring files. */
 import { Effect } from "effect"
 import type { Dispatch } from "../Dispatch.ts"
 import type { Handoff } from "../Handoff.ts"
@@ -20,7 +20,7 @@ import type { Engine } from "../Engine.ts"
 /** The services that a backend provides. */
 export type Services = Membership | Registry | Supervisor | Handoff | Dispatch
 
-/** Creates all services, since some of them also respond to the requests of other nodes. */
+/** Creates all services together, because some of them also handle requests from other nodes. */
 export const makeServices = (parts: EngineParts): Engine => ({
   membership: membershipOf(parts),
   registry: registryOf(parts),
@@ -52,29 +52,29 @@ const MAX_LABELS = 64
 const MAX_LABEL_CHARACTERS = 4096
 
 const setLabels = Effect.fnUntraced(function* (members: Members, labels: Readonly<Record<string, string>>) {
-  const flat: ReadonlyArray<unknown> = Object.entries(labels).flat()
-  if (!flat.every((text) => typeof text === "string")) {
+  const keysAndValues: ReadonlyArray<unknown> = Object.entries(labels).flat()
+  if (!keysAndValues.every((text) => typeof text === "string")) {
     return yield* new InvalidInput({ what: "labels", detail: "each key and value must be a string" })
   }
-  const characters = flat.join("").length
-  if (flat.length > 2 * MAX_LABELS || characters > MAX_LABEL_CHARACTERS) {
-    const detail = `${flat.length / 2} labels of ${characters} characters: give at most ${MAX_LABELS} of ` +
+  const characters = keysAndValues.join("").length
+  if (keysAndValues.length > 2 * MAX_LABELS || characters > MAX_LABEL_CHARACTERS) {
+    const detail = `${keysAndValues.length / 2} labels of ${characters} characters: give at most ${MAX_LABELS} of ` +
       `${MAX_LABEL_CHARACTERS} in all`
     return yield* new InvalidInput({ what: "labels", detail })
   }
   members.announce({ labels: { ...labels } })
 })
 
-/** Writes of other nodes that are stored here. */
-const arrived = ({ replica }: Sections): number => {
+/** Counts the writes of other nodes that have been replicated to this node. */
+const countReplicatedWrites = ({ replica }: Sections): number => {
   let writes = 0
   for (const [section, version] of replica.versions()) if (section !== replica.own) writes += version
   return writes
 }
 
 const awaitSynced = Effect.fnUntraced(function* ({ core: { parts, warming }, readiness }: EngineParts) {
-  if (yield* warming.whileArriving(() => arrived(parts.sections))) return yield* readiness.awaited
-  const outside = parts.members.outside?.()
-  const detail = `not synced within ${AWAIT_SYNCED_MS} ms${outside === undefined ? "" : `: ${outside}`}`
+  if (yield* warming.whileArriving(() => countReplicatedWrites(parts.sections))) return yield* readiness.awaited
+  const exclusionReason = parts.members.outside?.()
+  const detail = `not synced within ${AWAIT_SYNCED_MS} ms${exclusionReason === undefined ? "" : `: ${exclusionReason}`}`
   return yield* new Unavailable({ operation: "join the cluster", detail })
 })

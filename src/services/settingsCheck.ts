@@ -1,6 +1,7 @@
 /**
- * Warns of settings that differ between nodes and should not. Each node requests the settings of each other when that
- * joins or hosts other sworms, and logs each difference once. Nothing is sent while nothing changes.
+ * Warns about settings that differ between nodes although they should match. A node requests another node's settings
+ * when that node joins or changes the sworms that it hosts, and logs each difference once. A stable cluster sends
+ * nothing.
  */
 import { Effect } from "effect"
 import type { Difference } from "../Membership.ts"
@@ -29,16 +30,16 @@ import { sectionOf } from "../membership/views.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
 
 /**
- * Delay after a change: a node that has just joined hosts its sworms within this time, and several changes share one
- * round.
+ * The delay between a change and the comparison. A node that has just joined starts its sworms within this time, and
+ * several changes share one round.
  */
 const SETTLE_MS = 1000
-/** Retry interval for nodes that did not answer. */
+/** The retry interval for nodes that haven't responded. */
 const RETRY_MS = 10_000
 const TIMEOUT_MS = 5000
-const ASKED_AT_A_TIME = 4
-/** Limit of remembered settings; a cluster has one for each version of the program. */
-const MAX_KNOWN = 16
+const REQUEST_CONCURRENCY = 4
+/** The maximum number of cached sets of settings. A cluster has one set for each version of the program. */
+const MAX_CACHED_SETTINGS = 16
 
 interface Settings {
   readonly print: string
@@ -46,119 +47,126 @@ interface Settings {
 }
 
 interface OwnSettings extends Settings {
-  /** Differences to the settings of other nodes: a cache. */
+  /** Caches the differences between these settings and those of other nodes. */
   readonly compared: WeakMap<Settings, ReadonlyArray<Differing>>
   readonly sworms: ReadonlyArray<Hosted>
 }
 
-interface Answered {
-  /** The sworms that both nodes hosted at that time. */
+interface SettingsResponse {
+  /** The ids of the sworms that both nodes hosted at the time of the request, joined by newlines. */
   readonly shared: string
-  /** Missing if the node's release does not know the request, or its response does not decode. */
+  /** Missing if the node's release doesn't support the request, or if its response can't be decoded. */
   readonly theirs: Settings | undefined
 }
 
 export class Comparing {
   readonly #core: Core
   readonly #maxFrameBytes: number
-  readonly #isOn: boolean
-  readonly #answered = new Map<SectionId, Answered>()
-  readonly #known = new OrderedMap<string, Settings>(MAX_KNOWN)
-  #own: OwnSettings | undefined
-  /** Current differences to living nodes. */
-  #found: ReadonlyMap<string, Difference> = new Map()
+  readonly #isEnabled: boolean
+  readonly #responses = new Map<SectionId, SettingsResponse>()
+  readonly #settingsByFingerprint = new OrderedMap<string, Settings>(MAX_CACHED_SETTINGS)
+  #cachedOwnSettings: OwnSettings | undefined
+  /** The current differences between this node and the other live nodes. */
+  #differences: ReadonlyMap<string, Difference> = new Map()
   /** Differences that were logged and still exist. */
-  readonly #reported = new Map<string, Difference>()
-  #isWanted = false
-  #isLooking = false
+  readonly #loggedDifferences = new Map<string, Difference>()
+  #needsRound = false
+  #isComparing = false
 
-  constructor(core: Core, maxFrameBytes: number, isOn: boolean) {
+  constructor(core: Core, maxFrameBytes: number, isEnabled: boolean) {
     this.#core = core
     this.#maxFrameBytes = maxFrameBytes
-    this.#isOn = isOn
-    core.parts.requests.answer(Method.settings, (known) =>
+    this.#isEnabled = isEnabled
+    core.parts.requests.answer(Method.settings, (knownSettings) =>
       Effect.sync(() => {
-        const { print, settings } = this.#mine()
-        return known.includes(print) ? { print } : { print, settings }
+        const { print, settings } = this.#ownSettings()
+        return knownSettings.includes(print) ? { print } : { print, settings }
       }))
   }
 
   get differences(): ReadonlyArray<Difference> {
-    return [...this.#found.values()]
+    return [...this.#differences.values()]
   }
 
-  /** Schedules a round after a change of members or hosts. */
+  /** Schedules a round of comparisons after the members or hosts have changed. */
   look(): void {
-    this.#isWanted = true
-    if (!this.#isOn || this.#isLooking) return
-    this.#isLooking = true
+    this.#needsRound = true
+    if (!this.#isEnabled || this.#isComparing) return
+    this.#isComparing = true
     this.#core.parts.fork(this.#rounds)
   }
 
   readonly #rounds = Effect.gen({ self: this }, function* () {
-    while ((this.#isLooking = this.#isWanted)) {
+    while ((this.#isComparing = this.#needsRound)) {
       yield* Effect.sleep(SETTLE_MS)
       yield* Effect.catchCause(this.#round, (cause) => warn("Comparing settings failed", cause))
     }
   })
 
   readonly #round = Effect.gen({ self: this }, function* () {
-    this.#isWanted = false
-    const others = this.#others()
-    const sections = new Set(others.map(sectionOf))
-    for (const section of this.#answered.keys()) if (!sections.has(section)) this.#answered.delete(section)
-    const answers = yield* Effect.forEach(others, (member) => this.#ask(member), { concurrency: ASKED_AT_A_TIME })
+    this.#needsRound = false
+    const otherMembers = this.#otherMembers()
+    const sections = new Set(otherMembers.map(sectionOf))
+    for (const section of this.#responses.keys()) if (!sections.has(section)) this.#responses.delete(section)
+    const outcomes = yield* Effect.forEach(otherMembers, (member) => this.#requestSettings(member), {
+      concurrency: REQUEST_CONCURRENCY
+    })
     yield* this.#report()
-    if (!answers.includes(false)) return
-    this.#isWanted = true
+    if (!outcomes.includes(false)) return
+    this.#needsRound = true
     yield* Effect.sleep(RETRY_MS)
   })
 
-  #others(): ReadonlyArray<MemberRecord> {
+  #otherMembers(): ReadonlyArray<MemberRecord> {
     const { members, node } = this.#core.parts
     return members.view().present.filter(({ id }) => id !== node.id)
   }
 
   // ---- settings of other nodes
 
-  /** Returns `false` if the node has to be asked again. */
-  #ask(member: MemberRecord): Effect.Effect<boolean> {
+  /** Requests the settings of a member. Returns `false` if the request has to be retried. */
+  #requestSettings(member: MemberRecord): Effect.Effect<boolean> {
     const { directory, requests } = this.#core.parts
     const section = sectionOf(member)
-    const { print, sworms } = this.#mine()
-    const shared = sworms.map(({ id }) => id).filter((id) => directory.offer(id, section) !== undefined).join("\n")
-    if (this.#answered.get(section)?.shared === shared) return Effect.succeed(true)
-    const known = new Map(this.#known).set(print, this.#mine())
-    return Effect.match(requests.ask(member.id, Method.settings, [...known.keys()], TIMEOUT_MS), {
+    const { print, sworms } = this.#ownSettings()
+    const sharedSworms = sworms.map(({ id }) => id).filter((id) => directory.offer(id, section) !== undefined).join(
+      "\n"
+    )
+    if (this.#responses.get(section)?.shared === sharedSworms) return Effect.succeed(true)
+    const knownSettings = new Map(this.#settingsByFingerprint).set(print, this.#ownSettings())
+    return Effect.match(requests.ask(member.id, Method.settings, [...knownSettings.keys()], TIMEOUT_MS), {
       onFailure: ({ reason }: NoAnswer) => {
         if (reason === "Unreachable" || reason === "TooMuch") return false
-        this.#answered.set(section, { shared, theirs: undefined })
+        this.#responses.set(section, { shared: sharedSworms, theirs: undefined })
         return true
       },
-      onSuccess: (answer) => {
-        this.#answered.set(section, { shared, theirs: this.#read(answer, known) })
+      onSuccess: (reply) => {
+        this.#responses.set(section, { shared: sharedSworms, theirs: this.#settingsIn(reply, knownSettings) })
         return true
       }
     })
   }
 
-  /** `known`: fingerprints that the request has listed; the response contains only the fingerprint then. */
-  #read(
+  /**
+   * Extracts the settings from a response. If the request has listed their fingerprint in `knownSettings`, the response
+   * contains only that fingerprint.
+   */
+  #settingsIn(
     { print, settings }: ReplyOf<typeof Method.settings>,
-    known: ReadonlyMap<string, Settings>
+    knownSettings: ReadonlyMap<string, Settings>
   ): Settings | undefined {
-    if (known.has(print) || settings === undefined) return known.get(print)
+    if (knownSettings.has(print) || settings === undefined) return knownSettings.get(print)
     const theirs = { print, settings }
-    this.#known.set(print, theirs)
+    this.#settingsByFingerprint.set(print, theirs)
     return theirs
   }
 
   /**
-   * The settings of a node that has not sent them: every release publishes the placement and the process types of its
-   * sworms.
+   * Derives the settings of a node that hasn't sent any. Nodes of all releases publish the placement and the process
+   * types of their sworms.
    */
-  #offered(section: SectionId): Settings {
-    const settings = this.#mine().sworms.flatMap(({ id }): ReadonlyArray<Setting> => {
+  #publishedSettings(section: SectionId): Settings {
+    const settings = this.#ownSettings().sworms.flatMap(({ id }): ReadonlyArray<Setting> => {
       const offer = this.#core.parts.directory.offer(id, section)
       return offer === undefined ? [] : [
         { option: "placement", of: [id], value: offer.placement },
@@ -170,22 +178,24 @@ export class Comparing {
 
   // ---- settings of this node
 
-  /** Cached until other sworms are hosted. */
-  #mine(): OwnSettings {
+  /** Returns this node's settings, which are cached until the set of hosted sworms changes. */
+  #ownSettings(): OwnSettings {
     const sworms = [...this.#core.parts.processes.sworms()].sort((a, b) => compareText(a.id, b.id))
-    const own = this.#own
-    if (own?.sworms.length === sworms.length && sworms.every((sworm, at) => sworm === own.sworms[at])) return own
-    const settings = [...this.#options(sworms), ...sworms.flatMap(settingsOf)]
+    const cached = this.#cachedOwnSettings
+    if (cached?.sworms.length === sworms.length && sworms.every((sworm, index) => sworm === cached.sworms[index])) {
+      return cached
+    }
+    const settings = [...this.#nodeSettings(sworms), ...sworms.flatMap(settingsOf)]
     const print = fingerprint(encodeSettings(settings))
-    return this.#own = { sworms, settings, print, compared: new WeakMap() }
+    return this.#cachedOwnSettings = { sworms, settings, print, compared: new WeakMap() }
   }
 
-  #options(sworms: ReadonlyArray<Hosted>): ReadonlyArray<Setting> {
+  #nodeSettings(sworms: ReadonlyArray<Hosted>): ReadonlyArray<Setting> {
     const { convergence, options } = this.#core.parts
     const { maxStateBytes, maxTombs, stopWithinMs, syncIntervalMs } = options
     const of: ReadonlyArray<string> = []
     return [
-      // relevant only if a placement uses quorums
+      // `stopWithin` matters only if a placement uses a quorum.
       ...sworms.some(Quorum.usesQuorum) ? [{ option: "stopWithin", of, value: millisText(stopWithinMs) } as const] : [],
       { option: "maxFrameBytes", of, value: String(this.#maxFrameBytes) },
       { option: "maxStateBytes", of, value: String(maxStateBytes) },
@@ -202,50 +212,50 @@ export class Comparing {
 
   #report(): Effect.Effect<void> {
     const { members } = this.#core.parts
-    // a leaving node hosts fewer and fewer sworms
+    // A leaving node stops hosting its sworms one by one, which would look like differences.
     if (members.self().status !== "alive") return Effect.void
-    const found = this.#found = this.#compare()
+    const differences = this.#differences = this.#compare()
     const lines: Array<Effect.Effect<void>> = []
-    for (const [key, difference] of found) {
-      if (!this.#reported.has(key)) {
+    for (const [key, difference] of differences) {
+      if (!this.#loggedDifferences.has(key)) {
         lines.push((difference.matters ? logWarning : info)(lineOf(difference, difference.nodes[0]!)))
       }
-      this.#reported.set(key, difference)
+      this.#loggedDifferences.set(key, difference)
     }
-    const ended = [...this.#reported].filter(([key, { nodes }]) =>
-      // a dead node may come back with its settings
-      !found.has(key) && !nodes.some((id) => members.member(id)?.status === "dead")
+    const resolved = [...this.#loggedDifferences].filter(([key, { nodes }]) =>
+      // A difference to a dead node is not resolved, because the node may return with the same settings.
+      !differences.has(key) && !nodes.some((id) => members.member(id)?.status === "dead")
     )
-    for (const [key] of ended) this.#reported.delete(key)
+    for (const [key] of resolved) this.#loggedDifferences.delete(key)
     const subjectOf = ({ of, option }: Difference): string => JSON.stringify([option, of])
-    const open = new Set([...this.#reported.values()].map(subjectOf))
-    for (const [, difference] of ended) {
+    const handledSubjects = new Set([...this.#loggedDifferences.values()].map(subjectOf))
+    for (const [, difference] of resolved) {
       const subject = subjectOf(difference)
-      if (!open.has(subject)) lines.push(info(settledLine(difference)))
-      open.add(subject)
+      if (!handledSubjects.has(subject)) lines.push(info(settledLine(difference)))
+      handledSubjects.add(subject)
     }
     return Effect.all(lines, { discard: true })
   }
 
-  #differing(theirs: Settings): ReadonlyArray<Differing> {
-    const { compared, settings } = this.#mine()
+  #differencesTo(theirs: Settings): ReadonlyArray<Differing> {
+    const { compared, settings } = this.#ownSettings()
     return getOrInsert(compared, theirs, () => compare(settings, theirs.settings))
   }
 
   /** Groups nodes by setting and by both values. */
   #compare(): ReadonlyMap<string, Difference> {
-    const found = new Map<string, Difference>()
-    for (const member of this.#others()) {
-      const { print } = this.#mine()
+    const differences = new Map<string, Difference>()
+    for (const member of this.#otherMembers()) {
+      const { print } = this.#ownSettings()
       const section = sectionOf(member)
-      const answered = this.#answered.get(section)
-      if (answered === undefined || answered.theirs?.print === print) continue
-      for (const difference of this.#differing(answered.theirs ?? this.#offered(section))) {
+      const response = this.#responses.get(section)
+      if (response === undefined || response.theirs?.print === print) continue
+      for (const difference of this.#differencesTo(response.theirs ?? this.#publishedSettings(section))) {
         const { here, of, option, there } = difference
         const key = JSON.stringify([option, of, here, there])
-        found.set(key, { ...difference, nodes: [...found.get(key)?.nodes ?? [], member.id] })
+        differences.set(key, { ...difference, nodes: [...differences.get(key)?.nodes ?? [], member.id] })
       }
     }
-    return found
+    return differences
   }
 }

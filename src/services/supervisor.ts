@@ -1,4 +1,4 @@
-/** The Supervisor service. */
+/** Implements the `Supervisor` service. */
 import { Duration, Effect, Fiber, Option } from "effect"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import { markedType } from "../protocol/rules/claimExtras.ts"
@@ -32,8 +32,8 @@ export const supervisorOf = (engine: EngineParts): Supervisor => {
       Effect.suspend(() => {
         const [first] = requests
         if (first === undefined) return Effect.succeed([])
-        const registered = gatedAll("register", requests, () => registering.registerAll(requests.map(registrationOf)))
-        return asking("registerAll", { sworm: first.sworm, names: requests.length }, registered)
+        const registration = gatedAll("register", requests, () => registering.registerAll(requests.map(registrationOf)))
+        return asking("registerAll", { sworm: first.sworm, names: requests.length }, registration)
       }),
     terminate: (sworm, name) => Effect.andThen(gated("unregister"), unregistering.unregister(sworm, name)),
     which: (sworm, node) =>
@@ -52,8 +52,8 @@ export const supervisorOf = (engine: EngineParts): Supervisor => {
   }
 }
 
-/** The members of a link are woken together, or the first would be asleep again before the last is awake. */
-const AT_ONCE = { concurrency: "unbounded" } as const
+/** The members of a link are woken concurrently. Otherwise the first could be asleep again before the last is awake. */
+const CONCURRENTLY = { concurrency: "unbounded" } as const
 
 const host = Effect.fnUntraced(function* (engine: EngineParts, hosted: Hosted) {
   const { core: { parts }, indexing, lives, names, readiness, rows, sends, sharing, sweeper, unmet } = engine
@@ -70,19 +70,19 @@ const host = Effect.fnUntraced(function* (engine: EngineParts, hosted: Hosted) {
   parts.processes.host(hosted)
   parts.closingSworms.reopen(hosted.id)
   const { maxChildren, placement, types } = hosted
-  const marked = hosted.names === "durable" ? [...types.keys()].map(markedType) : []
-  const offer: Offer = { types: [...types.keys(), ...marked], placement: placement.name, maxChildren }
+  const markedTypes = hosted.names === "durable" ? [...types.keys()].map(markedType) : []
+  const offer: Offer = { types: [...types.keys(), ...markedTypes], placement: placement.name, maxChildren }
   readiness.hosts(parts.sections.write(swormKey(hosted.id), offer))
   yield* unmet.check(hosted)
 })
 
 const unhost = ({ core: { parts }, names, redistribution }: EngineParts, sworm: string): Effect.Effect<unknown> => {
   parts.sections.write(swormKey(sworm), undefined)
-  const over = Effect.sync(() => {
+  const stopHosting = Effect.sync(() => {
     names.unhost(sworm)
     parts.processes.unhost(sworm)
   })
-  return parts.closingSworms.close([sworm], Effect.ensuring(redistribution.giveAway(sworm), over))
+  return parts.closingSworms.close([sworm], Effect.ensuring(redistribution.giveAway(sworm), stopHosting))
 }
 
 const start = (registering: Registering, request: StartRequest): Effect.Effect<ProcessRef, RegisterError> => {
@@ -107,12 +107,12 @@ const registrationOf = (request: StartRequest): Registration => {
 const which = (
   { parts: { directory, node, processes } }: Core,
   sworm: string,
-  of: string | undefined
+  nodeId: string | undefined
 ): Array<Child> => {
-  const children: Array<Child> = of === undefined || of === node.id ? [...processes.of(sworm)].map(childOf) : []
+  const children: Array<Child> = nodeId === undefined || nodeId === node.id ? [...processes.of(sworm)].map(childOf) : []
   for (const [slot, { claim, section }] of presentNames(directory, sworm)) {
     const holder = nodeOf(section)
-    if (holder === node.id || claim.spec === undefined || (of !== undefined && holder !== of)) continue
+    if (holder === node.id || claim.spec === undefined || (nodeId !== undefined && holder !== nodeId)) continue
     const status = claim.mode === "prepared" ? "moving" : claim.extras?.isDown === true ? "restarting" : "running"
     children.push({ ref: slot.ref!, type: claim.spec.type, status })
   }
@@ -130,19 +130,23 @@ const MAX_LINKED = 256
 const link = Effect.fnUntraced(
   function* ({ changes, core, lookups }: EngineParts, sworm: string, { names, strategy }: LinkOptions) {
     const { directory } = core.parts
-    // resolves aliases to registered names
-    const primaries = yield* Effect.forEach(names.slice(0, MAX_LINKED), (name) => lookups.resolve(sworm, name), AT_ONCE)
+    // A link refers to registered names, so aliases are resolved first.
+    const primaries = yield* Effect.forEach(
+      names.slice(0, MAX_LINKED),
+      (name) => lookups.resolve(sworm, name),
+      CONCURRENTLY
+    )
     if (names.length > MAX_LINKED || new Set(primaries).size !== names.length) {
       const detail = `${names.length} names: give each process once, and at most ${MAX_LINKED}`
       return yield* new InvalidInput({ what: "link", detail })
     }
-    // failures before the link are ignored
-    const declared = { strategy, names: primaries, failed: 0, answered: core.names.stampAfter(sworm, primaries) }
-    // all names must exist before the first is linked
-    const unknown = primaries.filter((name) => directory.find(sworm, name) === undefined)
-    const located = yield* Effect.forEach(unknown, (name) => lookups.locate(sworm, name), AT_ONCE)
-    const absent = unknown.find((_, at) => located[at] === undefined)
-    if (absent !== undefined) return yield* new NotRegistered({ sworm, name: absent })
-    for (const name of primaries) yield* changes.change(sworm, name, { _tag: "Link", link: declared })
+    // The stamp makes the link ignore failures that happened before it was created.
+    const newLink = { strategy, names: primaries, failed: 0, answered: core.names.stampAfter(sworm, primaries) }
+    // All names must exist before the first process is linked.
+    const unknownNames = primaries.filter((name) => directory.find(sworm, name) === undefined)
+    const located = yield* Effect.forEach(unknownNames, (name) => lookups.locate(sworm, name), CONCURRENTLY)
+    const missingName = unknownNames.find((_, index) => located[index] === undefined)
+    if (missingName !== undefined) return yield* new NotRegistered({ sworm, name: missingName })
+    for (const name of primaries) yield* changes.change(sworm, name, { _tag: "Link", link: newLink })
   }
 )

@@ -1,6 +1,7 @@
 /**
- * Warns of options of a sworm that this node's stores, or the cluster, can't meet. Each is logged once; only
- * `durable: true` is refused. A lack of the cluster counts only when it lasts, since nodes start, and are replaced, one after another.
+ * Warns about options of a sworm that this node's stores or the cluster can't satisfy. Each warning is logged once, and
+ * only an unsatisfiable `durable: true` is an error. A shortfall of the cluster is reported only if it persists,
+ * because nodes start and are replaced one after another.
  */
 import { Context, Effect } from "effect"
 import type { Hosted, HostedType } from "../model/hosted/hosted.ts"
@@ -11,14 +12,14 @@ import { warn } from "../util/log.ts"
 import { warnOfMistake } from "../util/mistakes.ts"
 import { type NodeSetup, SQL, takesSnapshots, whatIsLost, whyNotDurable } from "./durability.ts"
 
-const LASTING_MS = 60_000
+const GRACE_PERIOD_MS = 60_000
 
-/** See `NodeSetup`. */
+/** Whether the backend is `Memory.layer`. See `NodeSetup.isOnlyNode`. */
 export const IsOnlyNode: Context.Reference<boolean> = Context.Reference("sworm/IsOnlyNode", {
   defaultValue: () => false
 })
 
-/** Something that a sworm needs of the cluster. */
+/** A requirement that a sworm has of the cluster, such as enough nodes for its replicas. */
 interface ClusterNeed {
   readonly hosted: Hosted
   /** Returns the warning while the need is not met. */
@@ -29,9 +30,9 @@ interface ClusterNeed {
 export class UnmetOptions {
   readonly #core: Core
   readonly #setup: NodeSetup
-  /** Needs without a warning so far. */
+  /** The needs for which no warning has been logged yet. */
   readonly #needs = new Set<ClusterNeed>()
-  #isWaiting = false
+  #isCheckScheduled = false
 
   constructor(core: Core, setup: NodeSetup) {
     this.#core = core
@@ -43,7 +44,7 @@ export class UnmetOptions {
     (provided) => provided._tag === "Some" && this.#setup.snapshots === undefined
   )
 
-  /** Called before this node hosts a sworm. */
+  /** Dies if a sworm has `durable: true` and this node can't satisfy that. Called before the node hosts the sworm. */
   require({ durable, id }: Hosted): Effect.Effect<void> {
     return Effect.flatMap(this.#isStoreMisplaced, (isMisplaced) => {
       const detail = durable === true ? whyNotDurable(this.#setup, isMisplaced) : undefined
@@ -51,13 +52,15 @@ export class UnmetOptions {
     })
   }
 
-  /** Called when this node has begun to host a sworm. */
+  /**
+   * Warns about a sworm's unmet options, and starts watching its needs. Called when the node begins to host the sworm.
+   */
   check(hosted: Hosted): Effect.Effect<void> {
     for (const type of [...hosted.types.values()].filter(takesSnapshots)) {
-      if (this.#needsReplicas(type)) this.#needs.add({ hosted, lack: () => this.#lackOfReplicas(hosted, type) })
+      if (this.#needsReplicas(type)) this.#needs.add({ hosted, lack: () => this.#missingReplicasWarning(hosted, type) })
     }
     if (hosted.names === "durable" && this.#core.parts.authority === undefined) {
-      this.#needs.add({ hosted, lack: () => this.#lackOfDurableNames(hosted) })
+      this.#needs.add({ hosted, lack: () => this.#undurableHostWarning(hosted) })
     }
     this.look()
     const { authority } = this.#core.parts
@@ -70,33 +73,37 @@ export class UnmetOptions {
     })
   }
 
-  /** One replica is the default, which a store replaces, and which a cluster within one program has no use for. */
+  /**
+   * Whether missing replicas deserve a warning. The default of one replica doesn't if a store takes its place, or if
+   * the whole cluster runs in one program.
+   */
   #needsReplicas({ options }: HostedType): boolean {
     const { isOneProgram, snapshots } = this.#setup
     return options.snapshot!.replicas > (snapshots !== undefined || isOneProgram ? 1 : 0)
   }
 
-  #lackOfReplicas({ id }: Hosted, { name, options }: HostedType): string | undefined {
+  #missingReplicasWarning({ id }: Hosted, { name, options }: HostedType): string | undefined {
     const { hosts, parts: { node } } = this.#core
     const { replicas } = options.snapshot!
-    const others = hosts.of(id, name).filter((host) => host.id !== node.id).length
-    if (others >= replicas) return undefined
-    const lack = `Snapshots of "${name}" of "${id}" have ${others} of ${replicas} replicas, since too few nodes host it`
-    return others === 0 && this.#setup.snapshots === undefined
-      ? `${lack}: the loss of this node loses their states. Start more nodes, or provide a store, such as ${SQL}`
-      : `${lack}. Run ${replicas + 1} such nodes, or lower snapshot.replicas`
+    const otherHostCount = hosts.of(id, name).filter((host) => host.id !== node.id).length
+    if (otherHostCount >= replicas) return undefined
+    const problem =
+      `Snapshots of "${name}" of "${id}" have ${otherHostCount} of ${replicas} replicas, since too few nodes host it`
+    return otherHostCount === 0 && this.#setup.snapshots === undefined
+      ? `${problem}: the loss of this node loses their states. Start more nodes, or provide a store, such as ${SQL}`
+      : `${problem}. Run ${replicas + 1} such nodes, or lower snapshot.replicas`
   }
 
-  #lackOfDurableNames({ id }: Hosted): string | undefined {
+  #undurableHostWarning({ id }: Hosted): string | undefined {
     const { hosts, parts: { directory } } = this.#core
-    const other = hosts.of(id).find(({ section }) => directory.storeOf(id, section) === undefined)
-    return other === undefined
+    const hostWithoutStore = hosts.of(id).find(({ section }) => directory.storeOf(id, section) === undefined)
+    return hostWithoutStore === undefined
       ? undefined
-      : `Option names: "durable" of sworm "${id}" is not met on "${other.id}", which lacks that option: names that begin ` +
+      : `Option names: "durable" of sworm "${id}" is not met on "${hostWithoutStore.id}", which lacks that option: names that begin ` +
         "or end there are not stored. Give all its hosts the option, and the same store"
   }
 
-  /** Warns of the lacks that have lasted, and looks again when the next one would. */
+  /** Warns about needs that have been unmet for `GRACE_PERIOD_MS`, and schedules a check for the next such need. */
   look(): void {
     const { fork, nowMs, processes } = this.#core.parts
     let nextMs = Infinity
@@ -104,15 +111,15 @@ export class UnmetOptions {
       const isHosted = processes.hosted(need.hosted.id) === need.hosted
       const text = isHosted ? need.lack() : undefined
       need.sinceMs = text === undefined ? undefined : need.sinceMs ?? nowMs()
-      const leftMs = (need.sinceMs ?? Infinity) + LASTING_MS - nowMs()
-      if (!isHosted || leftMs <= 0) this.#needs.delete(need)
-      if (leftMs <= 0) fork(warn(text!))
-      else nextMs = Math.min(nextMs, leftMs)
+      const remainingMs = (need.sinceMs ?? Infinity) + GRACE_PERIOD_MS - nowMs()
+      if (!isHosted || remainingMs <= 0) this.#needs.delete(need)
+      if (remainingMs <= 0) fork(warn(text!))
+      else nextMs = Math.min(nextMs, remainingMs)
     }
-    if (nextMs === Infinity || this.#isWaiting) return
-    this.#isWaiting = true
+    if (nextMs === Infinity || this.#isCheckScheduled) return
+    this.#isCheckScheduled = true
     fork(Effect.map(Effect.sleep(nextMs), () => {
-      this.#isWaiting = false
+      this.#isCheckScheduled = false
       this.look()
     }))
   }

@@ -1,49 +1,51 @@
-/** The services of a visitor: look-ups and calls. Everything else fails at once, since it needs a member. */
+/**
+ * Restricts the services of a visitor to look-ups and calls. All other operations need a member, and fail immediately.
+ */
 import { Effect, Exit, Stream } from "effect"
 import { Unavailable } from "../SwormError.ts"
 import type { Engine } from "../Engine.ts"
 
 const DETAIL = "this node is a visitor, which looks up names and calls: do this on a node of the cluster"
 
-const refusal = (operation: string): Exit.Exit<never, Unavailable> =>
+const rejection = (operation: string): Exit.Exit<never, Unavailable> =>
   Exit.fail(new Unavailable({ operation, detail: DETAIL }))
 
-const refuse = (operation: string) => (): Effect.Effect<never, Unavailable> => refusal(operation)
+const reject = (operation: string) => (): Effect.Effect<never, Unavailable> => rejection(operation)
 
 export const forVisitors = (engine: Engine): Engine => ({
   ...engine,
   registry: {
     ...engine.registry,
-    adopt: refuse("adopt"),
-    unregister: refuse("unregister"),
-    unregisterAll: (_, names) => Effect.succeed(names.map(() => refusal("unregister"))),
-    alias: refuse("give an alias"),
-    setMetadata: refuse("set metadata"),
-    updateMetadata: refuse("update metadata"),
-    renew: refuse("renew a lease"),
-    putMeta: refuse("write a value of the sworm"),
-    deleteMeta: refuse("delete a value of the sworm"),
-    join: refuse("join a group"),
-    leave: refuse("leave a group")
+    adopt: reject("adopt"),
+    unregister: reject("unregister"),
+    unregisterAll: (_, names) => Effect.succeed(names.map(() => rejection("unregister"))),
+    alias: reject("give an alias"),
+    setMetadata: reject("set metadata"),
+    updateMetadata: reject("update metadata"),
+    renew: reject("renew a lease"),
+    putMeta: reject("write a value of the sworm"),
+    deleteMeta: reject("delete a value of the sworm"),
+    join: reject("join a group"),
+    leave: reject("leave a group")
   },
   supervisor: {
     ...engine.supervisor,
-    start: refuse("register"),
-    startAll: (requests) => Effect.succeed(requests.map(() => refusal("register"))),
-    terminate: refuse("unregister"),
-    link: refuse("link"),
-    unlink: refuse("unlink"),
-    reset: refuse("reset"),
+    start: reject("register"),
+    startAll: (requests) => Effect.succeed(requests.map(() => rejection("register"))),
+    terminate: reject("unregister"),
+    link: reject("link"),
+    unlink: reject("unlink"),
+    reset: reject("reset"),
     host: ({ id }) =>
       Effect.die(new Error(`A visitor runs no processes: provide the layerClient of "${id}" instead of its layer`))
   },
   handoff: {
     ...engine.handoff,
-    move: refuse("move"),
-    cordon: refuse("cordon"),
-    uncordon: refuse("uncordon"),
-    drain: () => Stream.fromEffect(refuse("drain")()),
-    pause: refuse("pause"),
-    resume: refuse("resume")
+    move: reject("move"),
+    cordon: reject("cordon"),
+    uncordon: reject("uncordon"),
+    drain: () => Stream.fromEffect(reject("drain")()),
+    pause: reject("pause"),
+    resume: reject("resume")
   }
 })

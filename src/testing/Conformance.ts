@@ -1,6 +1,6 @@
 /**
- * The conformance cases that every backend must pass. They need no test runner: write a harness that starts nodes of the
- * backend, and run each case with any runner.
+ * The conformance cases that every backend must pass. They are independent of test runners: write a harness that starts
+ * nodes of the backend, and run each case with any runner.
  *
  * @module
  */

@@ -92,8 +92,8 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     rule: "reports",
     edits: edit(
       "src/services/inspection/conditions.ts",
-      "Effect.map(own(engine, withProblems)",
-      "Effect.map(own(engine, false)"
+      "ownCondition(engine, withProblems),",
+      "ownCondition(engine, false),"
     ),
     test: ["test/engine/process/turns/operating.test.ts", "is reported by another node"]
   },

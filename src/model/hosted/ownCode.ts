@@ -1,4 +1,4 @@
-/** The members of a running process that the functions of `Process`, `Collection` and `Log` reach through its `self`. */
+/** Declares the internals of a running process, which `Process`, `Collection` and `Log` reach through its `self`. */
 import type { Effect } from "effect"
 import type { CallError, SnapshotStoreError } from "../../SwormError.ts"
 
@@ -13,8 +13,8 @@ export interface LogParts {
 }
 
 /**
- * A cache of stored data that follows the turns of a durable process. The value is never encoded. It is rolled back with
- * a turn, and is dropped when the process restarts, moves, or continues with the data of another instance.
+ * A cache of stored data that follows the turns of a durable process. The value is never encoded. It is rolled back
+ * with a turn, and is dropped when the process restarts, moves, or continues with the data of another instance.
  */
 export interface Memo<A> {
   /** In a turn, returns the working value. Other code gets the value of the last stored turn. */

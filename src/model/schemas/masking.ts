@@ -241,7 +241,10 @@ const leavesOf = (value: unknown, leaves: Leaves = noLeaves()): Leaves => {
   return leaves
 }
 
-/** Finds the first string or number in `value` that `known` lacks. With `only`, the search is limited to the field of that path. */
+/**
+ * Finds the first string or number in `value` that `knownLeaves` lacks. With `only`, the search is limited to the field
+ * at that path.
+ */
 const unknownLeaf = (
   value: unknown,
   knownLeaves: Leaves | undefined,
@@ -283,7 +286,10 @@ const whyAltered = (
   return reason + showPath(dropped.path)
 }
 
-/** Returns why `decoded` is not the payload that an operator has typed: the schema has dropped a field, or guessed a value. */
+/**
+ * Returns why `decoded` differs from the payload that an operator has typed, if the schema has dropped a field or
+ * guessed a value.
+ */
 export const whyPayloadIsAltered = (codec: PlainCodec, input: unknown, decoded: unknown): string | undefined => {
   const encoded = codec.encode(decoded)
   // The call itself reports a payload that it has to encode and can't.

@@ -1,11 +1,11 @@
-/** Call times as nodes send them to each other and as they are shown: the JSON of `/times` and `/nodes`. */
+/** Defines call times as nodes exchange them, and as the JSON routes `/times` and `/nodes` show them. */
 import { PARTS, type Parts } from "../../process/recordedCalls.ts"
 import type { Recent, Sum } from "../../process/callLatency.ts"
 import type { SentTimes } from "../../messaging/requests/messages/reports.ts"
 
 export { noParts, PARTS, type Parts } from "../../process/recordedCalls.ts"
 
-/** The calls of one message, or to one process. Times are averages in ms. */
+/** The times of the calls with one message, or to one process. All times are averages in ms, except `longestMs`. */
 export interface CallTimes {
   readonly sworm: string
   readonly type: string
@@ -13,12 +13,12 @@ export interface CallTimes {
   readonly name?: string
   /** The estimated number of calls. */
   readonly calls: number
-  /** The time from the arrival at the node to the answer. */
+  /** The time from a call's arrival at the node to its response. */
   readonly ms: number
   readonly longestMs: number
-  /** The parts of `ms`. */
+  /** The breakdown of `ms` into phases. */
   readonly parts: Parts
-  /** The part that takes most. */
+  /** The phase that takes the most time. */
   readonly mostly: keyof Parts
 }
 
@@ -43,22 +43,22 @@ const timesOf = ({ calls, longest, message, name, parts, sworm, type }: Sum): Ca
     ms: rounded(PARTS.reduce((sum, part) => sum + parts[part], 0) / calls),
     longestMs: rounded(longest),
     parts: average,
-    mostly: PARTS.reduce((most, part) => parts[part] > parts[most] ? part : most)
+    mostly: PARTS.reduce((slowestPart, part) => parts[part] > parts[slowestPart] ? part : slowestPart)
   }
 }
 
-/** Sorts and averages; `limit` is the most messages, and the most processes. */
+/** Computes average call times, slowest first. At most `limit` messages and `limit` processes are returned. */
 export const nodeTimesOf = ({ forMs, messages, processes }: Recent, limit = Infinity): NodeTimes => {
   const slowest = (sums: ReadonlyArray<Sum>) => sums.map(timesOf).sort((a, b) => b.ms - a.ms).slice(0, limit)
   return { forMs: Math.round(forMs), messages: slowest(messages), processes: slowest(processes) }
 }
 
-/** Completes the times of another node, which sends only what can't be computed from the rest. */
+/** Computes the derived fields of another node's call times, which that node doesn't send. */
 export const receivedTimes = ({ forMs, messages, processes }: SentTimes): NodeTimes => {
-  const complete = ({ calls: sent, longestMs, parts, ...of }: SentTimes["messages"][number]): CallTimes => {
-    const calls = Math.max(1, sent)
+  const complete = ({ calls: sentCalls, longestMs, parts, ...identity }: SentTimes["messages"][number]): CallTimes => {
+    const calls = Math.max(1, sentCalls)
     const sums = Object.fromEntries(PARTS.map((part) => [part, parts[part] * calls])) as unknown as Parts
-    return timesOf({ ...of, calls, longest: longestMs, parts: sums } as Sum)
+    return timesOf({ ...identity, calls, longest: longestMs, parts: sums } as Sum)
   }
   return { forMs, messages: messages.map(complete), processes: processes.map(complete) }
 }

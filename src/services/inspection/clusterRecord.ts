@@ -1,6 +1,7 @@
 /**
- * The records of all nodes, for the page. While somebody looks, each node is asked for what is new since the last time, and
- * this node keeps the hour: about 100 KB for each. Members answer members only, so visitors have no records.
+ * Collects the recorded metrics and events of all nodes for the dashboard. While the dashboard is open, this node
+ * requests each node's new data and caches the last hour, which takes about 100 KB per node. Members respond only to
+ * members, so a visitor gets no records.
  */
 import { Effect } from "effect"
 import { isUsual, type LoggedEvent } from "../../node/eventLog.ts"
@@ -14,88 +15,88 @@ import { MAX_POINTS, type Point, POINT_MS, type Recorder } from "./recorder.ts"
 export type { LoggedEvent, Point, RecordedMessage }
 export { POINT_MS }
 
-const ASK_MS = 1000
-const ASKED_AT_A_TIME = 32
-/** Records of further nodes are left out. */
+const REQUEST_TIMEOUT_MS = 1000
+const REQUEST_CONCURRENCY = 32
+/** The records of nodes beyond this number are omitted. */
 const MAX_NODES = 500
-/** Each node is asked once in this time, however many people look. */
+/** Each node gets at most one request in this time, however many dashboards are open. */
 const FRESH_MS = 1000
-/** Records are dropped when nobody has looked for this long. */
+/** The cached records are dropped when nobody has requested them for this long. */
 const CACHE_MS = 60_000
 const MAX_EVENTS = 600
-/** The nodes with the longest memory are asked for events of nodes, which all others have seen, too. */
+/** Every node logs the same membership events, so only this many of the oldest nodes are asked to send them. */
 const OBSERVERS = 2
 
 export interface NodeRecord {
   readonly node: string
-  /** Whether it didn't answer the last time. */
+  /** Whether the node has failed to respond to the latest request. */
   readonly isSilent: boolean
-  /** By this node's clock, oldest first. */
+  /** The node's data points, oldest first. Their slots are converted to this node's clock. */
   readonly points: ReadonlyArray<Point>
-  /** The same array while no event has changed. */
+  /** The node's events. The array keeps its identity until an event changes. */
   readonly events: ReadonlyArray<LoggedEvent>
 }
 
 export interface NodeMessages {
   readonly node: string
-  /** Missing if the node didn't answer. */
+  /** Missing if the node hasn't responded. */
   readonly messages: ReadonlyArray<RecordedMessage> | undefined
 }
 
 export interface ClusterRecord {
-  /** The period that has begun: see `Point.slot`. */
+  /** Returns the number of the current period. See `Point.slot`. */
   readonly slot: () => number
   readonly nodes: Effect.Effect<ReadonlyArray<NodeRecord>>
   readonly messages: (minutes: number) => Effect.Effect<ReadonlyArray<NodeMessages>>
 }
 
-/** The record of another node. */
+/** The cached record of another node. */
 class CachedRecord {
   readonly node: string
-  /** The node's section, which changes when it starts again. */
+  /** The node's section id, which changes when the node restarts. */
   #section = ""
-  /** How far the node's clock is ahead. */
+  /** The number of slots by which the node's clock is ahead of this node's. */
   #slotsAhead = 0
-  #slot = 0
-  #version = 0
+  #lastSlot = 0
+  #eventsVersion = 0
   #points: Array<Point> = []
   readonly #events = new Map<string, LoggedEvent>()
-  #listed: ReadonlyArray<LoggedEvent> = []
+  #eventList: ReadonlyArray<LoggedEvent> = []
   isSilent = true
 
   constructor(node: string) {
     this.node = node
   }
 
-  /** What to ask for: everything after this slot and this version of the events. */
+  /** The position up to which the record is cached. The next request asks for everything after this position. */
   get known(): Pick<SentRecord, "section" | "slot" | "version"> {
-    return { section: this.#section, slot: this.#slot, version: this.#version }
+    return { section: this.#section, slot: this.#lastSlot, version: this.#eventsVersion }
   }
 
   take({ events, points, section, slot: theirSlot, version }: SentRecord, slot: number): void {
     if (section !== this.#section) {
       this.#section = section
-      const ahead = theirSlot - slot
-      // two readings of the same clock may differ by one
-      this.#slotsAhead = Math.abs(ahead) > 1 ? ahead : 0
+      const slotsAhead = theirSlot - slot
+      // Two readings of the same clock may differ by one slot, so such a difference is ignored.
+      this.#slotsAhead = Math.abs(slotsAhead) > 1 ? slotsAhead : 0
     }
     this.isSilent = false
-    this.#version = version
-    this.#slot = points.at(-1)?.slot ?? this.#slot
+    this.#eventsVersion = version
+    this.#lastSlot = points.at(-1)?.slot ?? this.#lastSlot
     for (const point of points) this.#points.push({ ...point, slot: point.slot - this.#slotsAhead })
     this.#points = this.#points.slice(-MAX_POINTS)
     if (events.length === 0) return
     for (const event of events) this.#events.set(`${section} ${event.id}`, event)
-    // important ones go last
-    for (const drops of [isUsual, () => true]) {
+    // Routine events are dropped first, so that important events stay longest.
+    for (const mayDrop of [isUsual, () => true]) {
       for (const [key, event] of this.#events) {
-        if (this.#events.size > MAX_EVENTS && drops(event)) this.#events.delete(key)
+        if (this.#events.size > MAX_EVENTS && mayDrop(event)) this.#events.delete(key)
       }
     }
-    this.#listed = [...this.#events.values()]
+    this.#eventList = [...this.#events.values()]
   }
 
-  /** Called while the node isn't a member. Its last hour stays. */
+  /** Marks a node that is no longer a member. The node's points stay until they are an hour old. */
   gone(slot: number): void {
     this.isSilent = true
     if ((this.#points[0]?.slot ?? slot) < slot - MAX_POINTS) {
@@ -104,7 +105,7 @@ class CachedRecord {
   }
 
   get record(): NodeRecord {
-    return { node: this.node, isSilent: this.isSilent, points: this.#points, events: this.#listed }
+    return { node: this.node, isSilent: this.isSilent, points: this.#points, events: this.#eventList }
   }
 }
 
@@ -112,74 +113,74 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
   const { fork, isVisitor, members, node, nowMs, requests } = core.parts
   const slot = (): number => recorder.slot
   if (isVisitor) return { slot, nodes: Effect.succeed([]), messages: () => Effect.succeed([]) }
-  requests.answer(Method.record, (known) =>
+  requests.answer(Method.record, (position) =>
     Effect.sync(() => {
-      const isSameRun = known.section === node.section
+      const isSameRun = position.section === node.section
       return {
         section: node.section,
         slot: recorder.slot,
         version: core.reports.log.version,
-        points: recorder.since(isSameRun ? known.slot : 0),
-        events: core.reports.log.since(isSameRun ? known.version : 0, known.withNodes)
+        points: recorder.since(isSameRun ? position.slot : 0),
+        events: core.reports.log.since(isSameRun ? position.version : 0, position.withNodes)
       }
     }))
   requests.answer(Method.recordedMessages, ({ minutes }) => Effect.sync(() => recorder.messages(minutes)))
-  const present = (): ReadonlyArray<MemberRecord> =>
+  const presentMembers = (): ReadonlyArray<MemberRecord> =>
     members.everyone().filter(({ status }) => !isGone(status)).slice(0, MAX_NODES)
 
   const cachedRecords = new Map<string, CachedRecord>()
-  let askedAtMs = 0
-  let isForgetting = false
-  /** Drops the records when nobody has looked for a while. */
-  const forget = Effect.gen(function* () {
-    while (nowMs() - askedAtMs < CACHE_MS) yield* Effect.sleep(CACHE_MS)
+  let lastRequestMs = 0
+  let isEvictionScheduled = false
+  /** Drops the cached records when nobody has requested them for `CACHE_MS`. */
+  const evictWhenUnused = Effect.gen(function* () {
+    while (nowMs() - lastRequestMs < CACHE_MS) yield* Effect.sleep(CACHE_MS)
     cachedRecords.clear()
-    yield* drop
-    isForgetting = false
+    yield* invalidateNodes
+    isEvictionScheduled = false
   })
 
-  const askForNews = ({ id }: MemberRecord, withNodes: boolean): Effect.Effect<void> => {
+  const fetchUpdate = ({ id }: MemberRecord, withNodes: boolean): Effect.Effect<void> => {
     const record = cachedRecords.get(id) ?? new CachedRecord(id)
     cachedRecords.set(id, record)
-    return Effect.match(requests.ask(id, Method.record, { ...record.known, withNodes }, ASK_MS), {
+    return Effect.match(requests.ask(id, Method.record, { ...record.known, withNodes }, REQUEST_TIMEOUT_MS), {
       onFailure: () => void (record.isSilent = true),
-      onSuccess: (news) => record.take(news, recorder.slot)
+      onSuccess: (update) => record.take(update, recorder.slot)
     })
   }
-  const own = (): NodeRecord => ({
+  const ownRecord = (): NodeRecord => ({
     node: node.id,
     isSilent: false,
     points: recorder.since(0),
     events: core.reports.log.since(0, true)
   })
-  const all = Effect.suspend(() => {
-    askedAtMs = nowMs()
-    if (!isForgetting) {
-      isForgetting = true
-      fork(forget)
+  const fetchAllRecords = Effect.suspend(() => {
+    lastRequestMs = nowMs()
+    if (!isEvictionScheduled) {
+      isEvictionScheduled = true
+      fork(evictWhenUnused)
     }
-    const others = present().filter(({ id }) => id !== node.id)
-    const observers = others.toSorted((a, b) => a.boot - b.boot).slice(0, OBSERVERS)
-    const asked = Effect.forEach(others, (one) => askForNews(one, observers.includes(one)), {
-      concurrency: ASKED_AT_A_TIME,
+    const otherMembers = presentMembers().filter(({ id }) => id !== node.id)
+    const observers = otherMembers.toSorted((a, b) => a.boot - b.boot).slice(0, OBSERVERS)
+    const fetchUpdates = Effect.forEach(otherMembers, (member) => fetchUpdate(member, observers.includes(member)), {
+      concurrency: REQUEST_CONCURRENCY,
       discard: true
     })
-    return Effect.map(asked, () => {
-      const alive = new Set(others.map(({ id }) => id))
-      for (const record of cachedRecords.values()) if (!alive.has(record.node)) record.gone(recorder.slot)
+    return Effect.map(fetchUpdates, () => {
+      const aliveIds = new Set(otherMembers.map(({ id }) => id))
+      for (const record of cachedRecords.values()) if (!aliveIds.has(record.node)) record.gone(recorder.slot)
       for (const { isSilent, node } of cachedRecords.values()) {
         if (isSilent && cachedRecords.size > MAX_NODES) cachedRecords.delete(node)
       }
-      return [own(), ...Array.from(cachedRecords.values(), ({ record }) => record)]
+      return [ownRecord(), ...Array.from(cachedRecords.values(), ({ record }) => record)]
     })
   })
 
-  const [nodes, drop] = Effect.runSync(Effect.cachedInvalidateWithTTL(all, FRESH_MS))
+  const [nodes, invalidateNodes] = Effect.runSync(Effect.cachedInvalidateWithTTL(fetchAllRecords, FRESH_MS))
 
   const messagesOf = ({ id }: MemberRecord, minutes: number): Effect.Effect<NodeMessages> =>
     id === node.id
       ? Effect.sync(() => ({ node: id, messages: recorder.messages(minutes) }))
-      : Effect.match(requests.ask(id, Method.recordedMessages, { minutes }, ASK_MS), {
+      : Effect.match(requests.ask(id, Method.recordedMessages, { minutes }, REQUEST_TIMEOUT_MS), {
         onFailure: () => ({ node: id, messages: undefined }),
         onSuccess: (messages) => ({ node: id, messages })
       })
@@ -187,16 +188,18 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
   return {
     slot,
     nodes,
-    messages: (asked) => {
-      const minutes = Math.max(1, Math.min(RECORDED_MINUTES, Math.round(asked)))
-      let found = messages.get(minutes)
-      if (found === undefined) {
-        const asked = Effect.suspend(() =>
-          Effect.forEach(present(), (one) => messagesOf(one, minutes), { concurrency: ASKED_AT_A_TIME })
+    messages: (requestedMinutes) => {
+      const minutes = Math.max(1, Math.min(RECORDED_MINUTES, Math.round(requestedMinutes)))
+      let cachedRequest = messages.get(minutes)
+      if (cachedRequest === undefined) {
+        const fetchMessages = Effect.suspend(() =>
+          Effect.forEach(presentMembers(), (member) => messagesOf(member, minutes), {
+            concurrency: REQUEST_CONCURRENCY
+          })
         )
-        messages.set(minutes, found = Effect.runSync(Effect.cachedWithTTL(asked, FRESH_MS)))
+        messages.set(minutes, cachedRequest = Effect.runSync(Effect.cachedWithTTL(fetchMessages, FRESH_MS)))
       }
-      return found
+      return cachedRequest
     }
   }
 }

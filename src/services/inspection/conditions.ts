@@ -1,6 +1,6 @@
 /**
- * Health of each node, and its view of the members, for the page and the command. Requested from all nodes when somebody
- * looks. Members answer members only, so visitors have no health data.
+ * Collects the health of each node and its view of the members, for the dashboard and the CLI. The data is requested
+ * from all nodes on demand. Members respond only to members, so a visitor gets no health data.
  */
 import { Duration, Effect, Metric } from "effect"
 import { webConnections } from "../../messaging/calls/webConnections.ts"
@@ -14,29 +14,29 @@ import { problemsOf } from "./problems.ts"
 import type { SentCondition } from "../../messaging/requests/messages/reports.ts"
 
 const TIMEOUT_MS = 2000
-const ASKED_AT_A_TIME = 16
-/** Cache time: each node is asked once in this time, however many people look. */
+const REQUEST_CONCURRENCY = 16
+/** Each node gets at most one request in this time, however many dashboards are open. */
 const FRESH_MS = 900
-/** Number of processes with the longest mailboxes in a response. */
-const BUSIEST = 5
-/** Number of slowest messages and processes in a response. */
-const SLOWEST = 5
+/** A response lists this many processes with the longest mailboxes. */
+const MAX_BUSIEST = 5
+/** A response lists this many of the slowest messages, and of the slowest processes. */
+const MAX_SLOWEST = 5
 
 export type Busy = SentCondition["busiest"][number]
 
 export interface Condition extends Omit<SentCondition, "times"> {
   readonly node: string
-  /** Round-trip time of the request, including delays on the node. */
+  /** The round-trip time of the request, including delays on the other node. */
   readonly answeredInMs: number
-  /** Offset of its clock to this node's, with an error of up to half of `answeredInMs`. */
+  /** How far the node's clock is ahead of this node's. The error is at most half of `answeredInMs`. */
   readonly clockAheadMs: number
-  /** Number of its changes that have not been replicated to this node. */
+  /** The number of the node's changes that have not been replicated to this node yet. */
   readonly newsBehind: number
   /** The node's slowest calls. */
   readonly times?: NodeTimes | undefined
 }
 
-/** A node without health data. */
+/** A node that hasn't responded to the request for its health. */
 export interface SilentNode {
   readonly node: string
   readonly error: string
@@ -46,7 +46,7 @@ export type Conditions = ReadonlyArray<Condition | SilentNode>
 
 type OwnCondition = Omit<Condition, "node" | "answeredInMs" | "clockAheadMs" | "newsBehind">
 
-const own = Effect.fnUntraced(
+const ownCondition = Effect.fnUntraced(
   function* (engine: InspectedParts, withProblems: boolean): Effect.fn.Return<OwnCondition> {
     const { parts } = engine.core
     let [count, waiting] = [0, 0]
@@ -55,8 +55,11 @@ const own = Effect.fnUntraced(
       for (const { name, queued: { length } } of parts.processes.of(sworm)) {
         count++
         waiting += length
-        if (length <= (busiest[BUSIEST - 1]?.waiting ?? 0)) continue
-        busiest = [...busiest, { sworm, name, waiting: length }].sort((a, b) => b.waiting - a.waiting).slice(0, BUSIEST)
+        if (length <= (busiest[MAX_BUSIEST - 1]?.waiting ?? 0)) continue
+        busiest = [...busiest, { sworm, name, waiting: length }].sort((a, b) => b.waiting - a.waiting).slice(
+          0,
+          MAX_BUSIEST
+        )
       }
     }
     return {
@@ -66,7 +69,7 @@ const own = Effect.fnUntraced(
       waiting,
       busiest,
       sees: Object.fromEntries(parts.members.everyone().map(({ id, status }) => [id, status])),
-      times: nodeTimesOf(parts.timings.recent, SLOWEST),
+      times: nodeTimesOf(parts.timings.recent, MAX_SLOWEST),
       problems: withProblems ? problemsOf(engine) : undefined,
       webConnections: (yield* Metric.value(webConnections)).value
     }
@@ -74,26 +77,35 @@ const own = Effect.fnUntraced(
 )
 
 export interface ConditionRequests {
-  /** Health of all nodes, and their views of the members. */
+  /** The health of all nodes, and their views of the members. */
   readonly conditions: Effect.Effect<Conditions>
-  /** The same with their problems, which `sworm top` doesn't need. */
+  /** Like `conditions`, but includes each node's problems, which `sworm top` doesn't need. */
   readonly conditionsWithProblems: Effect.Effect<Conditions>
 }
 
 export const makeConditions = (engine: InspectedParts): ConditionRequests => {
   const { isVisitor, members, node, nowMs, requests, sections: { replica }, wallMs } = engine.core.parts
   if (isVisitor) return { conditions: Effect.succeed([]), conditionsWithProblems: Effect.succeed([]) }
-  const versionOfOwn = (): number => replica.version(replica.own)
+  const ownVersion = (): number => replica.version(replica.own)
   requests.answer(
     Method.condition,
     (withProblems) =>
-      Effect.map(own(engine, withProblems), (condition) => ({ wallMs: wallMs(), version: versionOfOwn(), condition }))
+      Effect.map(
+        ownCondition(engine, withProblems),
+        (condition) => ({ wallMs: wallMs(), version: ownVersion(), condition })
+      )
   )
-  const ask = Effect.fnUntraced(
+  const requestCondition = Effect.fnUntraced(
     function* (member: MemberRecord, withProblems: boolean): Effect.fn.Return<Condition | SilentNode> {
       const { id } = member
       if (id === node.id) {
-        return { node: id, answeredInMs: 0, clockAheadMs: 0, newsBehind: 0, ...yield* own(engine, withProblems) }
+        return {
+          node: id,
+          answeredInMs: 0,
+          clockAheadMs: 0,
+          newsBehind: 0,
+          ...yield* ownCondition(engine, withProblems)
+        }
       }
       const beganMs = nowMs()
       const reply = yield* Effect.result(requests.ask(id, Method.condition, withProblems, TIMEOUT_MS))
@@ -110,14 +122,16 @@ export const makeConditions = (engine: InspectedParts): ConditionRequests => {
       }
     }
   )
-  const askAll = (withProblems: boolean): Effect.Effect<Conditions> => {
-    const all = Effect.suspend(() => {
-      const here = members.everyone().filter(({ status }) => !isGone(status))
-      return Effect.forEach(here, (member) => ask(member, withProblems), { concurrency: ASKED_AT_A_TIME })
+  const cachedConditions = (withProblems: boolean): Effect.Effect<Conditions> => {
+    const requestAll = Effect.suspend(() => {
+      const presentMembers = members.everyone().filter(({ status }) => !isGone(status))
+      return Effect.forEach(presentMembers, (member) => requestCondition(member, withProblems), {
+        concurrency: REQUEST_CONCURRENCY
+      })
     })
-    return Effect.runSync(Effect.cachedWithTTL(all, Duration.millis(FRESH_MS)))
+    return Effect.runSync(Effect.cachedWithTTL(requestAll, Duration.millis(FRESH_MS)))
   }
-  return { conditions: askAll(false), conditionsWithProblems: askAll(true) }
+  return { conditions: cachedConditions(false), conditionsWithProblems: cachedConditions(true) }
 }
 
 export { STORE_ADVICE } from "../../node/storeFailures.ts"

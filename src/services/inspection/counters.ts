@@ -1,4 +1,4 @@
-/** Counters of rejections, losses and merged conflicts. The metrics show each from 0 on. */
+/** Lists the counters of rejections, losses and merged conflicts, so that the metrics show each of them even at 0. */
 import type { Metric } from "effect"
 import { dropped, lost } from "../../messaging/calls/droppedCasts.ts"
 import { overloaded } from "../../process/workload.ts"

@@ -1,4 +1,4 @@
-/** Details of one name for the page and the command: timers, groups, metadata, mailbox, sends. */
+/** Collects the details of one process for the dashboard and the CLI: timers, groups, metadata, mailbox and sends. */
 import { Effect } from "effect"
 import { Method } from "../../messaging/requests/table.ts"
 import type { InspectedParts } from "./parts.ts"
@@ -20,17 +20,17 @@ export interface Details {
   readonly groups: ReadonlyArray<string>
   readonly metadata: unknown
   readonly timers: ReadonlyArray<SeenTimer>
-  /** Messages in its mailbox; missing if its node does not answer. */
+  /** The number of messages in the mailbox. Missing if the process's node doesn't respond. */
   readonly waiting: number | undefined
-  /** The first of these. Missing if its node runs an earlier release. */
+  /** The first messages in the mailbox. Missing if the process's node runs an earlier release. */
   readonly mailbox: ReadonlyArray<WaitingMessage> | undefined
-  /** Names of the views that its type declares: `/view` shows them. Missing if its node runs an earlier release. */
+  /** The names of the type's views, which `/view` shows. Missing if the process's node runs an earlier release. */
   readonly views: ReadonlyArray<string> | undefined
-  /** Stored sends and senders. Missing if the process has none, or its node does not answer. */
+  /** The pending sends and the senders of the process. Missing if it has neither, or if its node doesn't respond. */
   readonly sends: SeenSends | undefined
 }
 
-/** Returns `undefined` if nobody has the name. */
+/** Returns the details of a process, or `undefined` if no process has the name. */
 export type DetailsOf = (sworm: string, name: string) => Effect.Effect<Details | undefined>
 
 const MAX_MESSAGES = 50
@@ -55,22 +55,23 @@ export const makeDetails = (engine: InspectedParts): DetailsOf => {
   const { directory, node, requests } = core.parts
   requests.answer(Method.inspect, ({ name, sworm }) => Effect.sync(() => inspect(engine, sworm, name)))
   requests.answer(Method.asleep, ({ name, sworm }) => readAsleep(engine, sworm, name))
-  return Effect.fnUntraced(function* (sworm, asked) {
-    const slot = directory.resolve(sworm, asked)
-    const ref = directory.ref(sworm, asked)
+  return Effect.fnUntraced(function* (sworm, nameOrAlias) {
+    const slot = directory.resolve(sworm, nameOrAlias)
+    const ref = directory.ref(sworm, nameOrAlias)
     if (slot?.top === undefined || ref === undefined) {
-      const asleep = yield* findAsleep(engine, sworm, asked)
-      // a view would wake it
-      return asleep && { ...asleep, waiting: 0, mailbox: [], views: [], sends: undefined }
+      const storedSummary = yield* findAsleep(engine, sworm, nameOrAlias)
+      // No views are listed, because showing a view would wake the process.
+      return storedSummary && { ...storedSummary, waiting: 0, mailbox: [], views: [], sends: undefined }
     }
     const summary = summaryOf(slot.name, slot.top.claim)
-    const found = ref.node === node.id
+    const inspection = ref.node === node.id
       ? inspect(engine, sworm, slot.name)
       : yield* inspectAt(core, ref.node, sworm, slot.name)
-    const waiting = found?.waiting ?? (yield* witnesses.waiting(sworm, slot.name, ref.node))
-    const { mailbox, sends, views } = found ?? {}
-    // only the holder of a life has its present timers
-    const held = waiting !== undefined && directory.isStored(sworm) && (yield* findAsleep(engine, sworm, slot.name))
-    return { ...held || summary, waiting, mailbox, views, sends }
+    const waiting = inspection?.waiting ?? (yield* witnesses.waiting(sworm, slot.name, ref.node))
+    const { mailbox, sends, views } = inspection ?? {}
+    // Only the node that holds a durable process knows its current timers, so the claim is requested from that node.
+    const holderSummary = waiting !== undefined && directory.isStored(sworm) &&
+      (yield* findAsleep(engine, sworm, slot.name))
+    return { ...holderSummary || summary, waiting, mailbox, views, sends }
   })
 }

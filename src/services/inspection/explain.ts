@@ -1,4 +1,4 @@
-/** Explains why a name is where it is, and simulates changes of placement. Read-only. */
+/** Explains why a process runs where it does, and simulates changes of placement. Nothing here changes any state. */
 import { Effect } from "effect"
 import type { Candidate, Placement } from "../../Placement.ts"
 import { markedType } from "../../protocol/rules/claimExtras.ts"
@@ -31,23 +31,23 @@ const statusOf = ({ parts: { directory } }: Core, top: Held | undefined, isClaim
   return top.claim.extras?.isDown === true ? "down" : "running"
 }
 
-/** Combines this node's view of a name with what the holder and others report: status and history. */
+/** Combines this node's view of a process with the status and history that its holder and other nodes report. */
 export const explain = Effect.fnUntraced(
   function* (engine: InspectedParts, sworm: string, name: string): Effect.fn.Return<Explanation> {
     const { core: { hosts, parts: { directory } }, witnesses } = engine
     const slot = directory.resolve(sworm, name)
-    // an unknown name needs no requests to other nodes
+    // A name that the registry lacks has no holder and no history, but its process may be asleep in the store.
     if (slot === undefined) {
-      const asleep = (yield* inStore(engine, sworm, name)) ?? (yield* findAsleep(engine, sworm, name))
-      const explanation = { ...known(engine, sworm, asleep?.name ?? name), history: [] }
-      if (asleep === undefined) return explanation
-      // every readable record has a type
-      const why = asleep.type === undefined ? UNREADABLE_RECORD : whyTypeIsMissing(hosts, sworm, asleep.type)
+      const storedEntry = (yield* storedEntryOf(engine, sworm, name)) ?? (yield* findAsleep(engine, sworm, name))
+      const explanation = { ...known(engine, sworm, storedEntry?.name ?? name), history: [] }
+      if (storedEntry === undefined) return explanation
+      // Every readable record has a type, so a missing type means that the record is unreadable.
+      const why = storedEntry.type === undefined ? UNREADABLE_RECORD : whyTypeIsMissing(hosts, sworm, storedEntry.type)
       return { ...explanation, status: why === undefined ? "passive" : "waiting", why: why ?? ASLEEP }
     }
     const holder = directory.ref(sworm, name)?.node
-    const asked = [witnesses.ask(sworm, slot.name, holder), reasonElsewhere(engine, sworm, slot.name)] as const
-    const [{ accounts, holdUp, status }, reason] = yield* Effect.all(asked, { concurrency: "unbounded" })
+    const reports = [witnesses.ask(sworm, slot.name, holder), remoteExplanation(engine, sworm, slot.name)] as const
+    const [{ accounts, holdUp, status }, reason] = yield* Effect.all(reports, { concurrency: "unbounded" })
     const explanation = { ...known(engine, sworm, name), ...reason }
     const isPassive = explanation.status === "running" && explanation.holder?.node === holder && status === "passive"
     return {
@@ -60,10 +60,10 @@ export const explain = Effect.fnUntraced(
 )
 
 /**
- * Only nodes that host a sworm know its placement, and so the reason for the place of a name. Only the home of a name that
- * waits knows why its start fails.
+ * Requests the explanation from a node that knows more. Only the hosts of a sworm know its placement, and only the home
+ * of a waiting process knows why its start fails.
  */
-const reasonElsewhere = (
+const remoteExplanation = (
   engine: InspectedParts,
   sworm: string,
   name: string
@@ -79,15 +79,18 @@ const reasonElsewhere = (
   if (host === undefined || host === node.id) return Effect.succeed({})
   return Effect.map(
     inspectAt(core, host, sworm, name),
-    (found) => found === undefined ? {} : { home: found.home, pendingMove: found.pendingMove, why: found.why }
+    (inspection) =>
+      inspection === undefined
+        ? {}
+        : { home: inspection.home, pendingMove: inspection.pendingMove, why: inspection.why }
   )
 }
 
 /**
- * The entry of a process that only the store knows; `undefined` if there is none, if the store does not answer, or if the
- * caller can't wait (`Effect.runSync`).
+ * Reads the entry of a process from the name store. Returns `undefined` if there is no entry, if the store doesn't
+ * respond, or if the caller can't wait (`Effect.runSync`).
  */
-const inStore = (
+const storedEntryOf = (
   { core, names }: InspectedParts,
   sworm: string,
   name: string
@@ -101,7 +104,7 @@ const inStore = (
       : Effect.undefined
   )
 
-/** What this node knows without asking others. */
+/** Explains a name from this node's own data, without any request. */
 export const known = (
   { core, redistribution, takeovers }: InspectedParts,
   sworm: string,
@@ -118,37 +121,37 @@ export const known = (
   const home = hosted === undefined || type === undefined || isSticky
     ? undefined
     : core.placing.home(hosted, primary, type)?.id
-  const placement = hosted?.placement.name ?? placementElsewhere(core, sworm) ?? "unknown"
+  const placement = hosted?.placement.name ?? remotePlacementName(core, sworm) ?? "unknown"
   const holder = slot === undefined ? undefined : directory.ref(sworm, name)
   const process = processes.get(sworm, primary)
   const status = statusOf(core, top, claims.length > 0)
-  const stays = core.hosts.of(sworm).some(({ id, isCordoned }) => id === holder?.node && isCordoned)
-  const pending = process === undefined
-    ? holder !== undefined && home !== undefined && home !== holder.node && !stays ? home : undefined
+  const isHolderCordoned = core.hosts.of(sworm).some(({ id, isCordoned }) => id === holder?.node && isCordoned)
+  const moveTarget = process === undefined
+    ? holder !== undefined && home !== undefined && home !== holder.node && !isHolderCordoned ? home : undefined
     : redistribution.target(process)
-  const offered = type !== undefined && isMarked(directory, sworm, primary) ? markedType(type) : type
+  const offeredType = type !== undefined && isMarked(directory, sworm, primary) ? markedType(type) : type
   return {
     name: primary,
     home,
     holder,
     status,
-    why: stays && status === "running"
+    why: isHolderCordoned && status === "running"
       ? `"${
         holder!.node
       }" is cordoned and keeps its processes: this process stays there until the node is drained or uncordoned`
       : status === "waiting"
       ? whyWaiting(core, takeovers, sworm, primary)
-      : why(core, sworm, status, holder?.node, home),
+      : placementReason(core, sworm, status, holder?.node, home),
     placement,
-    candidates: core.hosts.candidates(sworm, offered).map(({ id, load }) => ({ node: id, load })),
+    candidates: core.hosts.candidates(sworm, offeredType).map(({ id, load }) => ({ node: id, load })),
     registrar: registrarOf(core.parts.members, name),
-    pendingMove: pending === (holder?.node ?? node.id) || isFull(core, sworm, pending) ? undefined : pending,
+    pendingMove: moveTarget === (holder?.node ?? node.id) || isFull(core, sworm, moveTarget) ? undefined : moveTarget,
     keptBy: (top?.claim.extras?.replicas?.nodes ?? []).map(nodeOf),
     aliveSince: top === undefined ? undefined : stampMillis(top.claim.continuity)
   }
 }
 
-const placementElsewhere = (core: Core, sworm: string): string | undefined => {
+const remotePlacementName = (core: Core, sworm: string): string | undefined => {
   const [host] = core.hosts.candidates(sworm)
   return host && core.parts.directory.offer(sworm, host.section)?.placement
 }
@@ -156,7 +159,13 @@ const placementElsewhere = (core: Core, sworm: string): string | undefined => {
 const isFull = ({ hosts }: Core, sworm: string, id: string | undefined): boolean =>
   id !== undefined && hosts.at(sworm, id)?.hasRoom === false
 
-const why = (core: Core, sworm: string, status: Explanation["status"], holder?: string, home?: string): string => {
+const placementReason = (
+  core: Core,
+  sworm: string,
+  status: Explanation["status"],
+  holder?: string,
+  home?: string
+): string => {
   const hosted = core.parts.processes.hosted(sworm)
   if (status === "not registered") return "no registration of it is known here"
   if (status === "adopted") return "it was adopted on its node, and ends with it"
@@ -167,61 +176,69 @@ const why = (core: Core, sworm: string, status: Explanation["status"], holder?: 
   const { isSticky, name: placement } = hosted.placement
   if (isSticky === true) return `${placement} put it on "${holder}", and leaves it there`
   if (home === undefined) return `${placement} accepts no node for it: it stays where it is`
-  const wanted = placement.startsWith("rendezvous/")
+  const choice = placement.startsWith("rendezvous/")
     ? `its name hashes to "${home}"`
-    : `the placement "${placement.replace(HASH, "")}" chooses "${home}"`
+    : `the placement "${placement.replace(HASH_SUFFIX, "")}" chooses "${home}"`
   if (home === holder) {
     const hosts = core.hosts.candidates(sworm).length
     return hosts === 1
       ? `"${home}" is the only node that hosts "${sworm}"`
-      : `${wanted}, of ${hosts} that host "${sworm}"`
+      : `${choice}, of ${hosts} that host "${sworm}"`
   }
-  if (isFull(core, sworm, home)) return `${wanted}, which is full: it stays where it is until that node has room`
+  if (isFull(core, sworm, home)) return `${choice}, which is full: it stays where it is until that node has room`
   return hosted.redistribution === "passive"
-    ? `${wanted}, but redistribution is passive: it stays where it is`
-    : `${wanted}: it is about to move, unless its process type keeps it`
+    ? `${choice}, but redistribution is passive: it stays where it is`
+    : `${choice}: it is about to move, unless its process type keeps it`
 }
 
-/** The end of the names of placements that hash. */
-const HASH = /\/murmur3-32\/\d+$/
+/** Matches the suffix that the names of hashing placements have. */
+const HASH_SUFFIX = /\/murmur3-32\/\d+$/
 
 // ---- simulation of changes
 
-interface Planned extends Candidate {
+interface PlannedNode extends Candidate {
   load: number
   readonly max: number
 }
 
-/** A hypothetical set of nodes; loads rise as names are placed. */
-const candidatesOf = (core: Core, sworm: string, change: PlanChange): Array<Planned> => {
-  const without = new Set(change.without ?? [])
-  const hosts = core.hosts.of(sworm).filter(({ id }) => !without.has(id))
-  const open = hosts.filter(({ isCordoned }) => !isCordoned)
-  const remainingHosts = open.length > 0 || (change.with ?? []).length > 0 ? open : hosts
+/** Returns the nodes that would be candidates after the change. Their loads are updated as processes are placed. */
+const candidatesOf = (core: Core, sworm: string, change: PlanChange): Array<PlannedNode> => {
+  const removedIds = new Set(change.without ?? [])
+  const hosts = core.hosts.of(sworm).filter(({ id }) => !removedIds.has(id))
+  const uncordonedHosts = hosts.filter(({ isCordoned }) => !isCordoned)
+  const remainingHosts = uncordonedHosts.length > 0 || (change.with ?? []).length > 0 ? uncordonedHosts : hosts
   const max = core.parts.processes.hosted(sworm)?.maxChildren ?? Infinity
-  const added = (change.with ?? []).map(({ id, labels = {} }) => ({ id, labels, hash: hash32(id), load: 0, max }))
-  return [...remainingHosts.map(({ hash, id, labels, load, max }) => ({ hash, id, labels, load, max })), ...added]
+  const addedNodes = (change.with ?? []).map(({ id, labels = {} }) => ({ id, labels, hash: hash32(id), load: 0, max }))
+  return [...remainingHosts.map(({ hash, id, labels, load, max }) => ({ hash, id, labels, load, max })), ...addedNodes]
 }
 
-const hasRoom = ({ load, max }: Planned): boolean => load < max
+const hasRoom = ({ load, max }: PlannedNode): boolean => load < max
 
 const placeBy = (
   placement: Placement,
   name: string,
   from: string,
-  candidates: ReadonlyArray<Planned>
+  candidates: ReadonlyArray<PlannedNode>
 ): Candidate | undefined => {
   if (candidates.length < (placement.quorum ?? 0)) return undefined
   const pick = pickOf(placement)
-  const here = candidates.find(({ id }) => id === from)
-  const stays = here !== undefined && (placement.allows?.(name, here) ?? true) ? here : undefined
+  const current = candidates.find(({ id }) => id === from)
+  const allowedCurrent = current !== undefined && (placement.allows?.(name, current) ?? true) ? current : undefined
   const isSticky = placement.isSticky === true
-  if (isSticky && stays !== undefined && stays.load <= (placement.limit?.(stays, candidates) ?? Infinity)) return stays
-  const first = pick(name, candidates)
-  if (first === undefined || first.id === from || candidates.some((one) => one.id === first.id && hasRoom(one))) {
-    return first
+  if (
+    isSticky && allowedCurrent !== undefined &&
+    allowedCurrent.load <= (placement.limit?.(allowedCurrent, candidates) ?? Infinity)
+  ) return allowedCurrent
+  const firstChoice = pick(name, candidates)
+  if (
+    firstChoice === undefined || firstChoice.id === from ||
+    candidates.some((candidate) => candidate.id === firstChoice.id && hasRoom(candidate))
+  ) {
+    return firstChoice
   }
-  return isSticky || stays === undefined ? pick(name, candidates.filter(hasRoom)) ?? stays : stays
+  return isSticky || allowedCurrent === undefined
+    ? pick(name, candidates.filter(hasRoom)) ?? allowedCurrent
+    : allowedCurrent
 }
 
 export const plan = (core: Core, sworm: string, change: PlanChange): Plan | undefined => {
@@ -229,7 +246,7 @@ export const plan = (core: Core, sworm: string, change: PlanChange): Plan | unde
   const placement = change.placement ?? processes.hosted(sworm)?.placement
   if (placement === undefined) return undefined
   const candidates = candidatesOf(core, sworm, change)
-  // a cordoned node neither receives nor gives away processes
+  // A cordoned node neither receives nor gives away processes.
   const cordoned = core.hosts.of(sworm).filter(({ id, isCordoned }) => isCordoned && !change.without?.includes(id))
   const cordonedIds = new Set(cordoned.map(({ id }) => id))
   const byId = new Map(candidates.map((candidate) => [candidate.id, candidate]))
@@ -239,18 +256,18 @@ export const plan = (core: Core, sworm: string, change: PlanChange): Plan | unde
     if (to === undefined) return false
     if (to === from) return true
     moves.push({ name, from, to })
-    const left = byId.get(from)
-    if (left !== undefined) left.load--
+    const sourceNode = byId.get(from)
+    if (sourceNode !== undefined) sourceNode.load--
     byId.get(to)!.load++
     return true
   }
-  const waiting: Array<readonly [name: string, from: string]> = []
+  const unplaced: Array<readonly [name: string, from: string]> = []
   for (const [{ name }, { claim, section }] of presentNames(directory, sworm)) {
     const from = nodeOf(section)
     if (claim.spec === undefined || cordonedIds.has(from)) continue
-    if (!place(name, from)) waiting.push([name, from])
+    if (!place(name, from)) unplaced.push([name, from])
   }
-  // moves may have made room elsewhere
-  const homeless = waiting.filter(([name, from]) => !place(name, from)).map(([name]) => name)
+  // The moves may have made room, so the processes without a node are tried again.
+  const homeless = unplaced.filter(([name, from]) => !place(name, from)).map(([name]) => name)
   return { moves, homeless, loads: new Map(candidates.map(({ id, load }) => [id, load])) }
 }

@@ -1,6 +1,6 @@
 /**
- * Access to a node's internals for the page, the command and metrics, beyond what the public services offer: counts,
- * health, call times, a search over names, and the restart of a process.
+ * Gives the dashboard, the CLI and the metrics access to a node's internals beyond the public services: counts, health,
+ * call times, a search over names, and the restart of a process.
  */
 import { Effect } from "effect"
 import { Engine } from "../../Engine.ts"
@@ -30,59 +30,61 @@ import { makeStateReading, type StateReading } from "./storedStates.ts"
 import { type FindView, makeFindView } from "./viewing.ts"
 import { statusOf } from "./witnesses.ts"
 
-/** Processes grouped by type and status: there may be a million. */
+/**
+ * The totals of the processes with one type and status. Processes are aggregated, because a node may have a million.
+ */
 export interface SeenProcesses {
   readonly sworm: string
   readonly type: string
   readonly status: Child["status"]
   count: number
-  /** Messages that wait in mailboxes. */
+  /** The number of messages that wait in the mailboxes of these processes. */
   waiting: number
 }
 
 /** A page of search results, in the node's own order. */
 export interface Page {
   readonly entries: ReadonlyArray<Entry>
-  /** Offset of the next page; missing on the last. */
+  /** The offset of the next page. Missing on the last page. */
   readonly next: number | undefined
 }
 
 export interface Inside extends ConditionRequests {
-  /** Whether the node is ready: it has learned the cluster, and all members know it. If not, it announces itself. */
+  /** Whether the node has caught up and all members know it. If not, the call makes the node announce itself. */
   readonly isReady: () => boolean
-  /** Set while all starts on this node fail. */
+  /** Returns the reason while all starts of processes on this node fail. */
   readonly whyFailing: () => string | undefined
   readonly obstacles: () => ReadonlyArray<Obstacle>
   /** Sets the obstacles that an adapter has found on this node. */
   readonly setObstacles: (found: ReadonlyArray<Obstacle>) => void
   /** Evicts a dead member. */
   readonly forget: (id: string) => Effect.Effect<void, Unavailable>
-  /** Totals of what ended with this node because no other node took it over. */
+  /** Counts the processes and states that were lost when this node left, because no other node took them over. */
   readonly ended: () => { readonly processes: number; readonly states: number }
-  /** Set while the node stays outside its cluster, because another run has its id. */
+  /** Returns the reason while the node can't join its cluster because another run uses its id. */
   readonly outside: () => string | undefined
-  /** Sworms that some node hosts, or that still have names. */
+  /** Returns the sworms that any node hosts, or that still have registered names. */
   readonly sworms: () => ReadonlyArray<string>
   readonly names: (sworm: string) => number
-  /** Whether a store keeps the sworm's names, so that some may be asleep. */
+  /** Whether the sworm's names are in a name store, so that some of its processes may be asleep. */
   readonly isStored: (sworm: string) => boolean
-  /** Whether the sworm's names outlive all nodes: in a store, or on a strict backend. */
+  /** Whether the sworm's names survive the loss of all nodes, in a name store or on a strict backend. */
   readonly isDurable: (sworm: string) => boolean
-  /** Counts stored names; `undefined` unless this node keeps them in a store that can count. */
+  /** Counts stored names. Returns `undefined` unless this node has the sworm's names in a store that can count them. */
   readonly countStored: (sworm: string, query: CountQuery) => Effect.Effect<NameCount, string> | undefined
-  /** Number of names on each node. */
+  /** Returns the number of names on each node. */
   readonly loads: () => Readonly<Record<string, number>>
-  /** Processes of this node. */
+  /** Returns the totals of this node's processes, by type and status. */
   readonly processes: () => ReadonlyArray<SeenProcesses>
-  /** Pending sends of this node's processes. */
+  /** Returns the totals of the pending sends of this node's processes. */
   readonly sends: () => ReadonlyArray<SendTotals>
-  /** Memory use, relative to the limit: at 1 the node accepts no more processes. */
+  /** Returns the memory use as a fraction of the limit. At 1, the node accepts no more processes. */
   readonly memoryFull: () => number
-  /** What all nodes have recorded. */
+  /** The metrics and events that all nodes have recorded. */
   readonly record: ClusterRecord
-  /** Recent call times of this node. */
+  /** Returns the recent call times of this node. */
   readonly times: () => NodeTimes
-  /** Totals of call times by message, since the start of the node. */
+  /** Returns the total call times of each message since the node has started. */
   readonly timesInAll: () => ReadonlyArray<Sum>
   readonly details: DetailsOf
   readonly view: FindView
@@ -92,11 +94,13 @@ export interface Inside extends ConditionRequests {
   readonly restart: RestartByHand
   /** Sets or removes the listener for calls that this node makes. */
   readonly observeCalls: (observer: CallObserver | undefined) => void
-  /** Schemas of a message to a name, which may be asleep. Fails with the reason if this node can't tell them. */
+  /**
+   * Finds the schemas of a message to a process, which may be asleep. Fails with the reason if this node lacks them.
+   */
   readonly message: (sworm: string, name: string, tag: string) => Effect.Effect<Message, string>
   /**
-   * Substring search over names, paginated: `from` is the offset, and a limited number of names is searched for each
-   * page.
+   * Returns one page of the names that contain `text`, starting at the offset `from`. A page has at most `limits.found`
+   * names, and examines at most `limits.looked`.
    */
   readonly search: (sworm: string, text: string, from: number, limits: { found: number; looked: number }) => Page
   /** Finds names of one sworm or of all, the best matches first. */
@@ -113,7 +117,9 @@ export interface InspectedMembership {
 export const lookInside = (membership: object): Inside | undefined =>
   (membership as Partial<InspectedMembership>)[inside]
 
-/** The program's `Membership`. If that is a wrapper without the node's internals, they are added from the engine. */
+/**
+ * Gets the program's `Membership`. If the service is a wrapper without the node's internals, the engine supplies them.
+ */
 export const inspectedMembership: Effect.Effect<Membership, never, Membership> = Effect.gen(function* () {
   const [wrapper, engine] = [yield* Membership, yield* Effect.serviceOption(Engine)]
   if (lookInside(wrapper) !== undefined || engine._tag === "None") return wrapper
@@ -151,7 +157,7 @@ export const insideOf = (engine: InspectedParts): Inside => {
       return Object.fromEntries(countsByNode(directory, counts))
     },
     processes: () => {
-      const seen: Array<SeenProcesses> = []
+      const totals: Array<SeenProcesses> = []
       for (const { id: sworm } of processes.sworms()) {
         const byType = new Map<string, Map<string, SeenProcesses>>()
         for (const process of processes.of(sworm)) {
@@ -159,16 +165,16 @@ export const insideOf = (engine: InspectedParts): Inside => {
           const status = statusOf(process)
           let byStatus = byType.get(type)
           if (byStatus === undefined) byType.set(type, byStatus = new Map())
-          let alike = byStatus.get(status)
-          if (alike === undefined) {
-            byStatus.set(status, alike = { sworm, type, status, count: 0, waiting: 0 })
-            seen.push(alike)
+          let group = byStatus.get(status)
+          if (group === undefined) {
+            byStatus.set(status, group = { sworm, type, status, count: 0, waiting: 0 })
+            totals.push(group)
           }
-          alike.count++
-          alike.waiting += queued.length
+          group.count++
+          group.waiting += queued.length
         }
       }
-      return seen
+      return totals
     },
     times: () => nodeTimesOf(timings.recent),
     timesInAll: () => timings.totals,
@@ -176,12 +182,12 @@ export const insideOf = (engine: InspectedParts): Inside => {
     message: (sworm, name, tag) => findMessage(engine, sworm, name, tag),
     view: makeFindView(core),
     find: (text, sworm, limits) => findNames(directory, text, sworm, limits),
-    search: (sworm, text, from, { found, looked }) => {
+    search: (sworm, text, from, { found, looked: maxExamined }) => {
       const entries: Array<Entry> = []
-      let at = from
+      let offset = from
       for (const slot of directory.slots(sworm, from)) {
-        if (entries.length === found || at === from + looked) return { entries, next: at }
-        at++
+        if (entries.length === found || offset === from + maxExamined) return { entries, next: offset }
+        offset++
         const { top } = slot
         if (slot.name.includes(text) && top !== undefined && !directory.isGone(top.section)) {
           entries.push(entryOf(slot, top))

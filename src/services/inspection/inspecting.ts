@@ -1,22 +1,25 @@
 /**
- * Facts about a process that only a node which hosts its sworm has: the reason for its place, its mailbox, its
- * views and its sends. Members answer members only.
+ * Requests the facts about a process that only a host of its sworm has: the reason for its placement, its mailbox, its
+ * views and its sends. Members respond only to members.
  */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
 import { Method, type ReplyOf } from "../../messaging/requests/table.ts"
 
-const ASK_MS = 1000
+const REQUEST_TIMEOUT_MS = 1000
 
 export interface WaitingMessage {
   readonly message: string
-  /** The process that sent it, if it was on the same node. */
+  /** The process that has sent the message, if the sender runs on the same node. */
   readonly from?: string | undefined
 }
 
 export type Inspection = ReplyOf<typeof Method.inspect>
 
-/** `undefined` if the node doesn't answer, or if the caller can't wait (`Effect.runSync`). */
+/**
+ * Inspects a process on `host`. Returns `undefined` if the host doesn't respond, or if the caller can't wait
+ * (`Effect.runSync`).
+ */
 export const inspectAt = (
   { parts: { isVisitor, requests } }: Core,
   host: string,
@@ -25,7 +28,7 @@ export const inspectAt = (
 ): Effect.Effect<Inspection | undefined> =>
   Effect.withFiber(({ cache: { scheduler } }) =>
     isVisitor || scheduler.executionMode === "sync" ? Effect.undefined : Effect.catchCause(
-      requests.ask(host, Method.inspect, { sworm, name }, ASK_MS),
+      requests.ask(host, Method.inspect, { sworm, name }, REQUEST_TIMEOUT_MS),
       () => Effect.undefined
     )
   )

@@ -1,9 +1,9 @@
-/** Finds the schemas of a message by the name of its receiver, for calls from the command and the page. */
+/** Finds the schemas of a message by the name of its receiver, for calls from the CLI and the dashboard. */
 import { Effect } from "effect"
 import type { Message } from "../../model/hosted/hosted.ts"
 import type { InspectedParts } from "./parts.ts"
 
-/** Returns the process type of a name; only the store knows that of a sleeping one. */
+/** Returns the type of a process. The type of a sleeping process has to be read from the store. */
 const typeOf = (
   { core, durable }: InspectedParts,
   sworm: string,
@@ -22,12 +22,12 @@ export const findMessage = Effect.fnUntraced(function* (
   name: string,
   tag: string
 ): Effect.fn.Return<Message, string> {
-  const unknown = `this node does not know the message "${tag}" of "${name}"`
+  const errorPrefix = `this node does not know the message "${tag}" of "${name}"`
   const hosted = parts.core.parts.processes.hosted(sworm)
-  if (hosted === undefined) return yield* Effect.fail(`${unknown}: use a node that hosts "${sworm}"`)
-  const type = yield* Effect.mapError(typeOf(parts, sworm, name), (why) => `${unknown}: ${why}`)
+  if (hosted === undefined) return yield* Effect.fail(`${errorPrefix}: use a node that hosts "${sworm}"`)
+  const type = yield* Effect.mapError(typeOf(parts, sworm, name), (why) => `${errorPrefix}: ${why}`)
   const message = type === undefined ? undefined : hosted.types.get(type)?.messages.get(tag)
   if (message !== undefined) return message
   const why = type === undefined ? `no process of "${sworm}" has this name` : `its program has none for a "${type}"`
-  return yield* Effect.fail(`${unknown}: ${why}`)
+  return yield* Effect.fail(`${errorPrefix}: ${why}`)
 })

@@ -1,4 +1,4 @@
-/** The parts of other rooms that inspection reads. */
+/** Declares the parts of other modules that inspection reads. */
 import type { NamesInStore } from "../../storage/names/namesInStore.ts"
 import type { Redistribution } from "../../handoff/redistribution.ts"
 import type { Core } from "../../node/core.ts"

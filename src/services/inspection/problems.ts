@@ -1,4 +1,6 @@
-/** What is wrong on one node and needs an operator, for `sworm doctor` and `sworm status` on any node. */
+/**
+ * Collects the problems of one node that need an operator. `sworm doctor` and `sworm status` show them from any node.
+ */
 import type { Envelope } from "../../process/envelope.ts"
 import { stuckTimersOf } from "../../process/timers/retries.ts"
 import { storeTrouble } from "../../supervisor/unreadable.ts"
@@ -11,11 +13,15 @@ import { foldWarnings } from "./foldedWarnings.ts"
 import { awaitedMembers } from "./forgetting.ts"
 import { skippingTimerOf } from "../../process/timers/queue.ts"
 
-/** How long a warning of the log is shown. */
+/** How long a logged warning is shown. */
 const WARNINGS_MS = 10 * 60_000
-/** How long a failure or an overload is shown: as long as the calls that it has delayed count in the call times. */
+/**
+ * How long a failure or an overload is shown. The calls that it has delayed count in the call times for equally long.
+ */
 const FAILURES_MS = 60_000
-/** How long the message of a timer may wait or be handled before that is reported. It has no caller who would time out. */
+/**
+ * A timer's message that waits or runs for longer than this is reported, because it has no caller that would time out.
+ */
 const HANGING_MINUTES = 15
 
 export type ObstacleKind =
@@ -38,26 +44,28 @@ export type ObstacleKind =
   | "relayed member"
   | "pending send"
 
-/** All obstacles of one kind: a store that fails, processes and timers that don't run, or sends that wait. */
+/**
+ * Summarizes all problems of one kind, such as a failing store, processes or timers that don't run, or delayed sends.
+ */
 export interface Obstacle {
-  /** An `ObstacleKind`; adapters and later releases add others. */
+  /** An `ObstacleKind`, or another string that an adapter or a later release has added. */
   readonly kind: string
   readonly count: number
-  /** The description of one of them. */
+  /** The description of one example. */
   readonly text: string
 }
 
 export interface Problems {
   readonly obstacles: ReadonlyArray<Obstacle>
-  /** Recent warnings of the log, oldest first. */
+  /** The warnings that were recently logged, oldest first. */
   readonly warnings: ReadonlyArray<string>
 }
 
-/** Selects the last different warnings that are recent enough. */
+/** Returns the latest distinct warnings of the last `WARNINGS_MS`. */
 export const recentWarnings = (warnings: ReadonlyArray<Warning>, nowMs: number): ReadonlyArray<string> =>
   foldWarnings(warnings.filter(({ atMs }) => nowMs - atMs < WARNINGS_MS).map(({ text }) => text)).slice(-MAX_WARNINGS)
 
-/** Mistakes in the setup don't pass with time. */
+/** Returns the configuration mistakes and the logged warnings. Mistakes never expire, so their time is `Infinity`. */
 export const warningsAndMistakes = (): ReadonlyArray<Warning> => [
   ...currentMistakes().map((text) => ({ atMs: Infinity, text })),
   ...lastWarnings()
@@ -68,17 +76,17 @@ export const obstaclesOf = (
 ): ReadonlyArray<Obstacle> => {
   const { firstStarts: { whyFailing }, parts: { authority, directory, members, nowMs, processes, workload }, reports } =
     core
-  const found = new Map<ObstacleKind, Obstacle>()
+  const obstacles = new Map<ObstacleKind, Obstacle>()
   const add = (kind: ObstacleKind, text: string | undefined): void => {
     if (text === undefined) return
-    const before = found.get(kind)
-    found.set(kind, { kind, count: (before?.count ?? 0) + 1, text: before?.text ?? text })
+    const previous = obstacles.get(kind)
+    obstacles.set(kind, { kind, count: (previous?.count ?? 0) + 1, text: previous?.text ?? text })
   }
-  const ifRecent = (last: Warning | undefined): string | undefined =>
+  const textIfRecent = (last: Warning | undefined): string | undefined =>
     last !== undefined && nowMs() - last.atMs < FAILURES_MS ? last.text : undefined
   for (const { store, text } of reports.storeFailures.within(FAILURES_MS)) add(store, text)
-  add("names", ifRecent(authority?.lastFailure))
-  add("spent timer", ifRecent(reports.spentTimer))
+  add("names", textIfRecent(authority?.lastFailure))
+  add("spent timer", textIfRecent(reports.spentTimer))
   if (nowMs() - workload.store.overloadedMs < FAILURES_MS) {
     add("overloaded store", "The store is overloaded: calls wait for it, or are refused")
   }
@@ -93,14 +101,14 @@ export const obstaclesOf = (
       add("unreadable state", `"${name}" of "${sworm}" waits with a state that no node can read`)
     }
   }
-  // only hosts report these, since the names of a sworm that a deploy has removed wait for ever
+  // Only hosts report these problems, because the names of a sworm that a deployment has removed would wait for ever.
   for (const sworm of processes.sworms()) {
     add("waiting name", reconciler.longWaits.describe(sworm.id))
     add("skipping timer", names.due.skippingTimer(sworm.id))
     add("overdue name", names.due.overdue(sworm.id))
   }
-  const hangingMs = nowMs() - HANGING_MINUTES * 60_000
-  const hangs = (envelope: Envelope): boolean => (envelope.firedMs ?? Infinity) < hangingMs
+  const hangingBeforeMs = nowMs() - HANGING_MINUTES * 60_000
+  const isHanging = (envelope: Envelope): boolean => (envelope.firedMs ?? Infinity) < hangingBeforeMs
   for (const process of processes.all()) {
     const { atHand, name, sworm } = process
     if (process.probation?.quarantine !== undefined) {
@@ -108,7 +116,7 @@ export const obstaclesOf = (
     }
     if (names.due.skippingTimer(sworm) === undefined) add("skipping timer", skippingTimerOf(process))
     if (process.isPaused) add("pause", `"${name}" of "${sworm}" has crashed too often, and pauses`)
-    if (atHand !== undefined && (hangs(atHand) || process.queued.some(hangs))) {
+    if (atHand !== undefined && (isHanging(atHand) || process.queued.some(isHanging))) {
       const timer = `A timer of "${name}" of "${sworm}" has fired over ${HANGING_MINUTES} minutes ago`
       add("hanging timer", `${timer}, and the handler "${atHand.message.tag}" still runs`)
     }
@@ -119,21 +127,21 @@ export const obstaclesOf = (
     }
   }
   add("failing starts", whyFailing)
-  for (const { address, id: other } of members.view().present) {
-    const via = address === "" ? undefined : core.parts.relayOf(other)
+  for (const { address, id: peerId } of members.view().present) {
+    const relay = address === "" ? undefined : core.parts.relayOf(peerId)
     add(
       "relayed member",
-      via && `"${id}" has no connection to "${other}" at ${address}, so "${via}" relays their messages`
+      relay && `"${id}" has no connection to "${peerId}" at ${address}, so "${relay}" relays their messages`
     )
   }
-  const [dead] = awaitedMembers(core)
-  if (dead !== undefined && leavingMemory.awaitsMembers) {
-    const text = `Idle names stay in memory, since the dead node "${dead.id}" may return`
-    found.set("dead member", { kind: "dead member", count: awaitedMembers(core).length, text })
+  const [deadMember] = awaitedMembers(core)
+  if (deadMember !== undefined && leavingMemory.awaitsMembers) {
+    const text = `Idle names stay in memory, since the dead node "${deadMember.id}" may return`
+    obstacles.set("dead member", { kind: "dead member", count: awaitedMembers(core).length, text })
   }
-  const long = longSends(sends)
-  if (long !== undefined) found.set("pending send", { kind: "pending send", ...long })
-  return [...found.values(), ...reports.obstacles]
+  const overdue = longSends(sends)
+  if (overdue !== undefined) obstacles.set("pending send", { kind: "pending send", ...overdue })
+  return [...obstacles.values(), ...reports.obstacles]
 }
 
 export const problemsOf = (engine: InspectedParts): Problems => ({

@@ -1,6 +1,6 @@
 /**
- * The record of a node: one point each 5 seconds for an hour, which takes about 200 KB, and the calls and events that are
- * recorded elsewhere. Nothing is sent until another node asks.
+ * Records a node's metrics as one point every 5 seconds for an hour, which takes about 200 KB. Calls and events are
+ * recorded elsewhere. Nothing is sent until another node requests the record.
  */
 import { Effect, Latch } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -10,48 +10,51 @@ import type { SentRecord } from "../../messaging/requests/messages/reports.ts"
 
 export const POINT_MS = 5000
 export const MAX_POINTS: number = (RECORDED_MINUTES * 60_000) / POINT_MS
-/** Interval at which the delay of the event loop is measured. */
+/** The interval at which the lag of the event loop is measured. */
 const LAG_EVERY_MS = 1000
 const IDLE_AFTER_MS = 10_000
 
-/** What has happened in `POINT_MS`. */
+/** The metrics of one period of `POINT_MS`. */
 export type Point = SentRecord["points"][number]
 
 export class Recorder {
   readonly #core: Core
   readonly #points: Array<Point> = []
-  readonly #woken = Latch.makeUnsafe(false)
-  /** The period whose point comes next. */
-  #slot: number
-  /** The totals at the last point. */
-  #moves = { arrived: 0, departed: 0 }
+  readonly #wakeLatch = Latch.makeUnsafe(false)
+  /** The number of the period for which the next point is recorded. */
+  #nextSlot: number
+  /** The total numbers of moves at the time of the last point. */
+  #movesAtLastPoint = { arrived: 0, departed: 0 }
   #lagMs = 0
-  #isResting = false
-  #busyAtMs: number
+  #isPaused = false
+  #lastActiveMs: number
 
   constructor(core: Core) {
     this.#core = core
-    this.#slot = this.slot
-    this.#busyAtMs = core.parts.nowMs()
+    this.#nextSlot = this.slot
+    this.#lastActiveMs = core.parts.nowMs()
     core.parts.timings.recorded.worked.listen(this.#wake)
     core.reports.log.worked.listen(this.#wake)
   }
 
-  /** The period that has begun, by the wall clock, so that those of all nodes begin together. */
+  /** The number of the current period. It follows the wall clock, so that the periods of all nodes begin together. */
   get slot(): number {
     return Math.floor(this.#core.parts.wallMs() / POINT_MS)
   }
 
   readonly #wake = (): void => {
-    if (!this.#isResting) return
-    this.#isResting = false
-    this.#busyAtMs = this.#core.parts.nowMs()
-    // before what has woken it is counted
-    this.#look()
-    this.#woken.openUnsafe()
+    if (!this.#isPaused) return
+    this.#isPaused = false
+    this.#lastActiveMs = this.#core.parts.nowMs()
+    // The idle periods are closed first, so that the work that has woken the recorder counts for the current period.
+    this.#recordEndedPeriods()
+    this.#wakeLatch.openUnsafe()
   }
 
-  /** Runs until it is interrupted. It rests while the node is idle, so that it doesn't wake the program. */
+  /**
+   * Records points until interrupted. The loop pauses while the node is idle, so that its timer doesn't wake the
+   * program.
+   */
   readonly run: Effect.Effect<never> = Effect.gen({ self: this }, function* () {
     const { nowMs, wallMs } = this.#core.parts
     while (true) {
@@ -59,46 +62,67 @@ export class Recorder {
       const beganMs = nowMs()
       yield* Effect.sleep(pauseMs)
       this.#lagMs = Math.max(this.#lagMs, nowMs() - beganMs - pauseMs)
-      // with a new point all calls are counted, and the next of each message wakes it
-      if (!this.#look() || nowMs() - this.#busyAtMs < IDLE_AFTER_MS) continue
-      this.#woken.closeUnsafe()
-      this.#isResting = true
-      yield* this.#woken.await
+      // The loop pauses only right after a new point. All calls are counted then, so the next call wakes the loop.
+      if (!this.#recordEndedPeriods() || nowMs() - this.#lastActiveMs < IDLE_AFTER_MS) continue
+      this.#wakeLatch.closeUnsafe()
+      this.#isPaused = true
+      yield* this.#wakeLatch.await
     }
   })
 
-  /** Adds the points of the periods that are over; `false` if there are none. */
-  #look(): boolean {
+  /** Adds a point for each period that has ended. Returns `false` if no point was added. */
+  #recordEndedPeriods(): boolean {
     const { slot } = this
-    if (slot === this.#slot) return false
-    // the clock was set back: the times of the points are wrong
-    if (slot < this.#slot) {
+    if (slot === this.#nextSlot) return false
+    // The clock was set back, so the times of the existing points are wrong.
+    if (slot < this.#nextSlot) {
       this.#points.length = 0
-      this.#slot = slot
+      this.#nextSlot = slot
       return false
     }
     const { parts: { nowMs, processes, timings }, reports: { moves } } = this.#core
     timings.catchUp()
     const { calls, errors, latencies } = timings.recorded.take()
-    const [arrived, departed] = [moves.arrived - this.#moves.arrived, moves.departed - this.#moves.departed]
-    if (calls + errors + arrived + departed > 0) this.#busyAtMs = nowMs()
+    const [arrived, departed] = [
+      moves.arrived - this.#movesAtLastPoint.arrived,
+      moves.departed - this.#movesAtLastPoint.departed
+    ]
+    if (calls + errors + arrived + departed > 0) this.#lastActiveMs = nowMs()
     const count = [...processes.sworms()].reduce((sum, { id }) => sum + processes.count(id), 0)
-    const now = { processes: count, memoryBytes: usage().memoryBytes }
-    this.#points.push({ slot: this.#slot, calls, errors, latencies, arrived, departed, lagMs: this.#lagMs, ...now })
-    // the node was idle, or blocked
-    for (let idle = Math.max(this.#slot + 1, slot - MAX_POINTS); idle < slot; idle++) {
-      this.#points.push({ slot: idle, calls: 0, errors: 0, latencies: [], arrived: 0, departed: 0, lagMs: 0, ...now })
+    const gauges = { processes: count, memoryBytes: usage().memoryBytes }
+    this.#points.push({
+      slot: this.#nextSlot,
+      calls,
+      errors,
+      latencies,
+      arrived,
+      departed,
+      lagMs: this.#lagMs,
+      ...gauges
+    })
+    // The node was idle or blocked during the remaining periods, which get empty points.
+    for (let idleSlot = Math.max(this.#nextSlot + 1, slot - MAX_POINTS); idleSlot < slot; idleSlot++) {
+      this.#points.push({
+        slot: idleSlot,
+        calls: 0,
+        errors: 0,
+        latencies: [],
+        arrived: 0,
+        departed: 0,
+        lagMs: 0,
+        ...gauges
+      })
     }
     this.#points.splice(0, this.#points.length - MAX_POINTS)
-    this.#slot = slot
-    this.#moves = { ...moves }
+    this.#nextSlot = slot
+    this.#movesAtLastPoint = { ...moves }
     this.#lagMs = 0
     return true
   }
 
-  /** The points after a slot. */
+  /** Returns the points of the periods after `slot`. */
   since(slot: number): ReadonlyArray<Point> {
-    this.#look()
+    this.#recordEndedPeriods()
     return this.#points.filter((point) => point.slot > slot)
   }
 

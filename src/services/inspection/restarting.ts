@@ -1,6 +1,6 @@
 /**
- * Restarts a process on request, as if it had crashed: its restart policy applies. A process that pauses goes on, and timers
- * that were kept fire again.
+ * Restarts a process on request as if it had crashed, so that its restart policy applies. A paused process resumes, and
+ * timers that were held back fire again.
  */
 import { Effect, Exit } from "effect"
 import { stuckTimersOf } from "../../process/timers/retries.ts"
@@ -10,7 +10,7 @@ import type { InspectedParts } from "./parts.ts"
 import { explain } from "./explain.ts"
 import type { Failed } from "../../process/envelope.ts"
 
-const ASK_MS = 5000
+const REQUEST_TIMEOUT_MS = 5000
 
 const PASSIVE = "it is passive, so there is nothing to restart: its next message starts it, and runs its init"
 const BUSY = "it is not running just now: try again in a moment"
@@ -19,7 +19,7 @@ export type RestartByHand = (sworm: string, name: string) => Effect.Effect<void,
 
 export const makeRestart = (engine: InspectedParts): RestartByHand => {
   const { directory, node, processes, requests } = engine.core.parts
-  const here = (sworm: string, name: string): boolean => {
+  const restartLocally = (sworm: string, name: string): boolean => {
     const process = processes.get(sworm, name)
     if (process === undefined) return false
     if (process.isPaused) return process.lifecycle.endPause()
@@ -31,26 +31,26 @@ export const makeRestart = (engine: InspectedParts): RestartByHand => {
     process.timetable.retryTimers()
     return true
   }
-  requests.answer(Method.restart, ({ name, sworm }) => Exit.succeed(here(sworm, name)))
+  requests.answer(Method.restart, ({ name, sworm }) => Exit.succeed(restartLocally(sworm, name)))
   return (sworm, name) =>
     Effect.suspend((): Effect.Effect<void, NotRegistered | Unavailable> => {
       const operation = `restart "${name}"`
-      const refuse = (detail: string) => Effect.fail(new Unavailable({ operation, detail }))
-      const explainRefusal = Effect.flatMap(
+      const reject = (detail: string) => Effect.fail(new Unavailable({ operation, detail }))
+      const failWithReason = Effect.flatMap(
         explain(engine, sworm, name),
         ({ status, why }): Effect.Effect<never, NotRegistered | Unavailable> =>
           status === "not registered"
             ? Effect.fail(new NotRegistered({ sworm, name }))
-            : refuse(status === "passive" ? PASSIVE : status === "waiting" ? why : BUSY)
+            : reject(status === "passive" ? PASSIVE : status === "waiting" ? why : BUSY)
       )
       const ref = directory.ref(sworm, name)
-      if (ref === undefined) return explainRefusal
-      const asked = ref.node === node.id
-        ? Effect.sync(() => here(sworm, ref.name))
-        : requests.ask(ref.node, Method.restart, { sworm, name: ref.name }, ASK_MS)
-      return Effect.matchEffect(asked, {
-        onFailure: ({ detail }) => refuse(detail),
-        onSuccess: (is) => is ? Effect.void : explainRefusal
+      if (ref === undefined) return failWithReason
+      const request = ref.node === node.id
+        ? Effect.sync(() => restartLocally(sworm, ref.name))
+        : requests.ask(ref.node, Method.restart, { sworm, name: ref.name }, REQUEST_TIMEOUT_MS)
+      return Effect.matchEffect(request, {
+        onFailure: ({ detail }) => reject(detail),
+        onSuccess: (hasRestarted) => hasRestarted ? Effect.void : failWithReason
       })
     })
 }

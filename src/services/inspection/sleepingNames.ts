@@ -1,4 +1,4 @@
-/** Reads the claim of a durable name or alias from its holder or from the stores, without waking it. */
+/** Reads the claim of a durable process from its holder or from the stores, without waking the process. */
 import { Effect } from "effect"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
@@ -7,7 +7,7 @@ import { Method, type ReplyOf } from "../../messaging/requests/table.ts"
 import { ofLastCopy, withTimersOf } from "../../storage/commit/rowTimers.ts"
 import type { InspectedParts } from "./parts.ts"
 
-const ASK_MS = 3000
+const REQUEST_TIMEOUT_MS = 3000
 
 export type ClaimSummary = Extract<ReplyOf<typeof Method.asleep>, object>
 
@@ -23,29 +23,34 @@ export const summaryOf = (name: string, claim: Claim): ClaimSummary => {
   }
 }
 
-/** A text says why the store can't be read. */
+/** Reads a summary of a claim. A string result is the reason why the store can't be read. */
 type ReadAsleep = (engine: InspectedParts, sworm: string, name: string) => Effect.Effect<ReplyOf<typeof Method.asleep>>
 
-/** The holder of a name answers from its claim. A record may lack the latest changes of timers, which the row has. */
+/**
+ * The holder of a process responds from its own claim. Other nodes combine the name's record with the row, because the
+ * record may lack the latest changes of timers.
+ */
 export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durable, rows, waking }, sworm, name) {
   if (!durable.storesNamesOf(sworm)) return `the node has stopped hosting "${sworm}"`
-  const own = core.names.entry(sworm, name)?.claim
-  if (own?.mode === "live") return summaryOf(name, own)
-  const found = yield* waking.find(sworm, name)
-  const row = found && rows && (yield* Effect.orElseSucceed(rows.read({ sworm, name: found.name }), () => undefined))
-  return found && summaryOf(found.name, withTimersOf(ofLastCopy(row, found.record), found.claim))
+  const ownClaim = core.names.entry(sworm, name)?.claim
+  if (ownClaim?.mode === "live") return summaryOf(name, ownClaim)
+  const stored = yield* waking.find(sworm, name)
+  const row = stored && rows && (yield* Effect.orElseSucceed(rows.read({ sworm, name: stored.name }), () => undefined))
+  return stored && summaryOf(stored.name, withTimersOf(ofLastCopy(row, stored.record), stored.claim))
 }, Effect.catch(Effect.succeed))
 
-/** `undefined` if there is no such name, or nobody can tell. */
-export const findAsleep = (...asked: Parameters<typeof askAsleep>): Effect.Effect<ClaimSummary | undefined> =>
-  Effect.map(askAsleep(...asked), (found) => typeof found === "object" ? found : undefined)
+/** Like `requestAsleep`, but returns `undefined` both if the name doesn't exist and if the read fails. */
+export const findAsleep = (...args: Parameters<typeof askAsleep>): Effect.Effect<ClaimSummary | undefined> =>
+  Effect.map(askAsleep(...args), (result) => typeof result === "object" ? result : undefined)
 
-/** Whether the caller is `Effect.runSync`. */
+/** Whether the current fiber runs under `Effect.runSync`, and therefore can't wait. */
 export const cannotWait: Effect.Effect<boolean> = Effect.withFiber(({ cache: { scheduler } }) =>
   Effect.succeed(scheduler.executionMode === "sync")
 )
 
-/** Like `readAsleep`, on any node. A caller that can't wait (`Effect.runSync`) finds nothing. */
+/**
+ * Runs `readAsleep` on a node that can read the claim. A caller that can't wait (`Effect.runSync`) gets `undefined`.
+ */
 export const askAsleep: ReadAsleep = (engine, sworm, name) =>
   Effect.flatMap(cannotWait, (isSync) => {
     const { core: { parts: { directory, node, requests } }, durable } = engine
@@ -53,7 +58,7 @@ export const askAsleep: ReadAsleep = (engine, sworm, name) =>
       (durable.storesNamesOf(sworm) ? node : durable.storeHostsOf(sworm)[0])?.id
     if (host === undefined || isSync) return Effect.undefined
     return host === node.id ? readAsleep(engine, sworm, name) : Effect.catch(
-      requests.ask(host, Method.asleep, { sworm, name }, ASK_MS),
+      requests.ask(host, Method.asleep, { sworm, name }, REQUEST_TIMEOUT_MS),
       ({ detail }) => Effect.succeed(detail)
     )
   })

@@ -1,4 +1,4 @@
-/** Stored states as operators see them: as JSON, without secrets, and without waking their processes. */
+/** Reads stored states for operators: as JSON, without secrets, and without waking their processes. */
 import { Effect, Stream } from "effect"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
@@ -22,7 +22,10 @@ export interface ShownState {
   readonly sworm: string
   readonly name: string
   readonly type: string
-  /** Changes with the state. It is made of what is shown, so that it tells nothing about a secret. */
+  /**
+   * A fingerprint that changes with the state. It is computed from the masked state, so it reveals nothing about
+   * secrets.
+   */
   readonly revision: string
   readonly state: unknown
   readonly unreadable?: string | undefined
@@ -80,8 +83,8 @@ const entryLines = (
   if (codec === undefined) {
     return Stream.succeed<ExportLine>({ name, collection, unreadable: "this program doesn't declare it" })
   }
-  const first = after === undefined ? "" : justAfter(encodeKey(after))
-  return Stream.map(scanEntries(store, sworm, { name, row }, collection, first), ([key, bytes]): ExportLine => {
+  const firstKey = after === undefined ? "" : justAfter(encodeKey(after))
+  return Stream.map(scanEntries(store, sworm, { name, row }, collection, firstKey), ([key, bytes]): ExportLine => {
     const { shown, unreadable } = orUndefined(() => mask(codec, msgpack.decode(bytes))) ??
       { shown: undefined, unreadable: "it is damaged" }
     return { name, collection, key: decodeKey(key), value: shown, unreadable }
@@ -129,19 +132,21 @@ export const makeStateReading = (engine: InspectedParts): StateReading => {
         ? Effect.fail("this node has no snapshot store")
         : Effect.succeed({ hosted, store: rows.store })
     })
-  const open: StateReading["open"] = Effect.fnUntraced(function* (sworm, asked) {
+  const open: StateReading["open"] = Effect.fnUntraced(function* (sworm, nameOrAlias) {
     const { hosted, store } = yield* sourceOf(sworm)
-    const name = (parts.directory.resolve(sworm, asked) ?? (yield* findAsleep(engine, sworm, asked)))?.name ?? asked
-    const found = yield* Effect.mapError(findRow(store, sworm, name), ({ message }) => message)
-    if (found === undefined) return yield* Effect.fail(NO_STATE)
-    const { data, row, type } = yield* plainStateOf(hosted, found.row)
+    const name =
+      (parts.directory.resolve(sworm, nameOrAlias) ?? (yield* findAsleep(engine, sworm, nameOrAlias)))?.name ??
+        nameOrAlias
+    const scannedRow = yield* Effect.mapError(findRow(store, sworm, name), ({ message }) => message)
+    if (scannedRow === undefined) return yield* Effect.fail(NO_STATE)
+    const { data, row, type } = yield* plainStateOf(hosted, scannedRow.row)
     const masked = mask(type.state, data)
     const { shown: state, unreadable } = masked
     return {
       shown: { sworm, name, type: type.name, revision: revisionOf(row, masked), unreadable, state },
       collections: collectionsIn(row),
       entries: (collection, after) =>
-        Stream.mapError(entryLines(store, sworm, found, type, collection, after), ({ message }) => message)
+        Stream.mapError(entryLines(store, sworm, scannedRow, type, collection, after), ({ message }) => message)
     }
   })
   return {
@@ -150,7 +155,7 @@ export const makeStateReading = (engine: InspectedParts): StateReading => {
     export: (sworm, prefix) =>
       Stream.unwrap(Effect.map(sourceOf(sworm), ({ hosted, store }) =>
         scanRows(store, sworm, prefix).pipe(
-          Stream.flatMap((found) => linesOf(store, sworm, hosted, found)),
+          Stream.flatMap((scannedRow) => linesOf(store, sworm, hosted, scannedRow)),
           Stream.mapError(({ message }) => message)
         )))
   }

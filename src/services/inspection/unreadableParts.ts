@@ -1,4 +1,7 @@
-/** Decodes the row and the record of a name as a node would, and says which parts fail: for `States.check`. */
+/**
+ * Implements `States.check`: decodes the row and the record of a process as a node would, and reports the parts that
+ * fail.
+ */
 import { Clock, Effect, type Exit, Option, Result, Stream } from "effect"
 import { NameStore, type StoredName } from "../../NameStore.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
@@ -21,36 +24,43 @@ import { blockKey, blockRefsIn, decodeBlock } from "../../storage/snapshots/stor
 import { findRow, scanEntries, type ScannedRow, stateIn } from "../../storage/snapshots/storeScan.ts"
 import { describe } from "../../util/describe.ts"
 
-const RECORDS = 100
-/** Limit of the failures of one row, which may have millions of answers. */
+const RECORDS_PER_PAGE = 100
+/** At most this many failures are reported for one row, which may have millions of stored responses. */
 const MAX_FAILURES = 100
 
 type CheckedSworm = DeclaredSworm & { readonly id: string; readonly store: SnapshotStore }
 type Failures = ReadonlyArray<string>
 
-/** `decoded` is `undefined` if the program has no such message. */
-const failureOf = (what: string, decoded: Exit.Exit<unknown, unknown> | undefined): Failures =>
-  decoded?._tag === "Success" ? [] : [`${what}: ${decoded ? describe(decoded) : "this program has no such message"}`]
+/** Describes a failed decoding. `decoded` is `undefined` if the program doesn't declare the message. */
+const failureOf = (subject: string, decoded: Exit.Exit<unknown, unknown> | undefined): Failures =>
+  decoded?._tag === "Success" ? [] : [`${subject}: ${decoded ? describe(decoded) : "this program has no such message"}`]
 
-// Sworm's own marks among the timers have no tag
-const inTimer = ({ messages }: HostedType, { id, payload, tag }: Timer): Failures =>
+// Sworm's internal timers have an empty tag and no payload to check.
+const timerFailures = ({ messages }: HostedType, { id, payload, tag }: Timer): Failures =>
   tag === "" ? [] : failureOf(`its timer "${ownId({ id })}"`, messages.get(tag)?.payload.decode(payload))
 
-const inSend = ({ id, receivers, types }: CheckedSworm, { payload, start, sworm, tag, type }: StoredSend): Failures => {
-  const what = `its send of "${tag}" to "${type}"`
-  const known = sworm === id ? types : [...receivers].flatMap((one) => one.sworm === sworm ? one.type : [])
-  const receiver = known.find(({ name }) => name === type)
-  if (receiver === undefined) return [`${what}: no toLayer that this program has imported declares that receiver`]
+const sendFailures = (
+  { id, receivers, types }: CheckedSworm,
+  { payload, start, sworm, tag, type }: StoredSend
+): Failures => {
+  const subject = `its send of "${tag}" to "${type}"`
+  const receiverTypes = sworm === id
+    ? types
+    : [...receivers].flatMap((candidate) => candidate.sworm === sworm ? candidate.type : [])
+  const receiver = receiverTypes.find(({ name }) => name === type)
+  if (receiver === undefined) return [`${subject}: no toLayer that this program has imported declares that receiver`]
   const message = receiver.messages.get(tag)
-  const inArgs = start === undefined ? [] : failureOf(`the args of ${what}`, fromBytes(receiver.args, start.args))
-  return [...failureOf(what, message && fromBytes(message.payload, payload)), ...inArgs]
+  const argsFailures = start === undefined
+    ? []
+    : failureOf(`the args of ${subject}`, fromBytes(receiver.args, start.args))
+  return [...failureOf(subject, message && fromBytes(message.payload, payload)), ...argsFailures]
 }
 
-const inAttachments = (sworm: CheckedSworm, type: HostedType, wallMs: number, bytes?: Uint8Array): Failures => {
+const attachmentFailures = (sworm: CheckedSworm, type: HostedType, wallMs: number, bytes?: Uint8Array): Failures => {
   const { agenda, answers, ledger } = decodeAttachments(type, bytes, { nowMs: 0, wallMs })
   return [
-    ...agenda?.timers.flatMap((timer) => inTimer(type, timer)) ?? [],
-    ...ledger?.pending.flatMap((send) => inSend(sworm, send)) ?? [],
+    ...agenda?.timers.flatMap((timer) => timerFailures(type, timer)) ?? [],
+    ...ledger?.pending.flatMap((send) => sendFailures(sworm, send)) ?? [],
     ...answers?.all.flatMap(([tag, [kind, value]]) => {
       const message = type.messages.get(tag)
       if (message?.hasKey !== true || kind === CALL_ERROR) return []
@@ -59,20 +69,22 @@ const inAttachments = (sworm: CheckedSworm, type: HostedType, wallMs: number, by
   ]
 }
 
-/** Checks the state, timers, sends and answers of a row. Equal failures are listed once. */
+/** Checks the state, timers, sends and stored responses of a row. Identical failures are listed once. */
 export const unreadableInRow = (
   sworm: CheckedSworm,
   { name, row }: ScannedRow
 ): Effect.Effect<Failures, SnapshotStoreError> =>
   Effect.gen(function* () {
     const { id, store, types } = sworm
-    const type = types.find((one) => one.name === row?.type)
+    const type = types.find((item) => item.name === row?.type)
     const state = stateIn(row, type)
     const failures = new Set(Result.isFailure(state) ? [state.failure] : [])
     if (row === undefined || type === undefined) return [...failures]
     const wallMs = yield* Clock.currentTimeMillis
     const check = (bytes: Uint8Array | undefined): void => {
-      for (const one of inAttachments(sworm, type, wallMs, bytes)) if (failures.size < MAX_FAILURES) failures.add(one)
+      for (const item of attachmentFailures(sworm, type, wallMs, bytes)) {
+        if (failures.size < MAX_FAILURES) failures.add(item)
+      }
     }
     check(unpack(row.state).answers)
     for (const ref of blockRefsIn(row.state)) {
@@ -88,28 +100,30 @@ export const unreadableInRow = (
     Effect.succeed(["its snapshot is damaged"])
   ))
 
-const inRecord = (
+const recordFailures = (
   { keyOf, metadata, types }: CheckedSworm,
   { data, name }: StoredName,
-  found?: ScannedRow
+  scannedRow?: ScannedRow
 ): Failures => {
   try {
     keyOf(name)
     const { claim } = decodeDurableName(data)
     if (claim?.spec === undefined) return []
-    const type = types.find((one) => one.name === claim.spec!.type)
+    const type = types.find((candidate) => candidate.name === claim.spec!.type)
     if (type === undefined) return [`it is a "${claim.spec.type}", which this program doesn't declare`]
     return [
       ...failureOf("its args", type.args.decode(claim.spec.args)),
       ...metadata && claim.metadata !== undefined ? failureOf("its metadata", metadata.decode(claim.metadata)) : [],
-      ...withTimersOf(found?.row, claim).extras?.timers.flatMap((timer) => inTimer(type, timer)) ?? []
+      ...withTimersOf(scannedRow?.row, claim).extras?.timers.flatMap((timer) => timerFailures(type, timer)) ?? []
     ]
   } catch (error) {
     return [`its record: ${textOf(error)}`]
   }
 }
 
-/** Checks the names, args, metadata and timers in the store of names. Leaves out the failures that their rows have, too. */
+/**
+ * Checks the names, args, metadata and timers in the name store. Failures that a row's check also reports are omitted.
+ */
 export const unreadableInRecords = (
   sworm: CheckedSworm,
   prefix: string | undefined
@@ -119,15 +133,17 @@ export const unreadableInRecords = (
     Effect.fnUntraced(function* (after: string | undefined) {
       const { id, store } = sworm
       const names = Option.getOrElse(yield* Effect.serviceOption(NameStore), () => transactionsOf(store)?.names)
-      const page = names === undefined ? [] : yield* names.list(id, { after, prefix, limit: RECORDS, isBounded: true })
-      const found = []
+      const page = names === undefined
+        ? []
+        : yield* names.list(id, { after, prefix, limit: RECORDS_PER_PAGE, isBounded: true })
+      const findings = []
       for (const record of page) {
-        if (inRecord(sworm, record).length === 0) continue
+        if (recordFailures(sworm, record).length === 0) continue
         const row = yield* findRow(store, id, record.name)
-        const listed = row === undefined ? [] : yield* unreadableInRow(sworm, row)
-        const failures = inRecord(sworm, record, row)
-        for (const detail of failures) if (!listed.includes(detail)) found.push({ name: record.name, detail })
+        const rowFailures = row === undefined ? [] : yield* unreadableInRow(sworm, row)
+        const failures = recordFailures(sworm, record, row)
+        for (const detail of failures) if (!rowFailures.includes(detail)) findings.push({ name: record.name, detail })
       }
-      return [found, Option.fromNullishOr(page.at(-1)?.name)] as const
+      return [findings, Option.fromNullishOr(page.at(-1)?.name)] as const
     })
   )

@@ -1,30 +1,33 @@
-/** Finds the view of a process for the page, which knows only names. */
+/** Finds a view of a process by name, for the dashboard. */
 import { Schema } from "effect"
 import type { Core } from "../../node/core.ts"
 import type * as Process from "../../Process.ts"
 import type { AnyView } from "../../View.ts"
 
-/** Views of types that this node doesn't have: readers of the same one share a stream. */
-const MAX_ELSEWHERE = 100
+/**
+ * The size of the cache of views whose sworm this node doesn't host. The cache lets readers of a view share one stream.
+ */
+const MAX_REMOTE_VIEWS = 100
 
-/** `undefined` if nobody has the name, or if its type is known here and doesn't declare the view. */
+/** Returns `undefined` if no process has the name, or if this node knows that the process's type has no such view. */
 export type FindView = (sworm: string, name: string, view: string) => AnyView | undefined
 
 export const makeFindView = ({ parts: { directory, processes } }: Core): FindView => {
-  const elsewhere = new Map<string, AnyView>()
+  const remoteViews = new Map<string, AnyView>()
   return (sworm, name, view) => {
     const type = directory.entry(sworm, name)?.type
     if (type === undefined) return undefined
     const hosted = processes.hosted(sworm)
     if (hosted !== undefined) return hosted.types.get(type)?.declared.views.get(view) as AnyView | undefined
     const key = `${type}\n${view}`
-    let found = elsewhere.get(key)
-    if (found === undefined) {
-      // the process's node shows the view that it has declared, and sends encoded values
-      found = { type: { name: type } as Process.Any, name: view, schema: Schema.Unknown, show: () => undefined }
-      elsewhere.set(key, found)
-      for (const first of elsewhere.keys()) if (elsewhere.size > MAX_ELSEWHERE) elsewhere.delete(first)
+    let remoteView = remoteViews.get(key)
+    if (remoteView === undefined) {
+      // A placeholder suffices, because the process's node computes the view that it has declared, and sends encoded
+      // values.
+      remoteView = { type: { name: type } as Process.Any, name: view, schema: Schema.Unknown, show: () => undefined }
+      remoteViews.set(key, remoteView)
+      for (const oldestKey of remoteViews.keys()) if (remoteViews.size > MAX_REMOTE_VIEWS) remoteViews.delete(oldestKey)
     }
-    return found
+    return remoteView
   }
 }

@@ -1,4 +1,4 @@
-/** Status and history of processes, collected from the nodes that know them. */
+/** Collects the status and history of processes from the nodes that know them. */
 import { Effect, Exit } from "effect"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 import type { Core } from "../../node/core.ts"
@@ -7,13 +7,13 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import { Method, type ReplyOf, type RequestKind } from "../../messaging/requests/table.ts"
 import type { Child } from "../../Supervisor.ts"
 
-const ASK_MS = 1000
-/** Limit of nodes that are asked: the holder of a name, and the longest-running ones. */
-const MAX_ASKED = 16
-/** Limit of processes in a response that are not running. */
-const MAX_NAMED = 10_000
-/** A commit that waits for a store fails again within this time. */
-const STORE_FAILS_MS = 10_000
+const REQUEST_TIMEOUT_MS = 1000
+/** At most this many nodes are queried: the holder of the process, and then the oldest nodes. */
+const MAX_QUERIED_NODES = 16
+/** A response lists at most this many processes that are not running. */
+const MAX_LISTED_PROCESSES = 10_000
+/** While a commit waits for an unavailable store, a failure is recorded at least this often. */
+const STORE_FAILURE_WINDOW_MS = 10_000
 
 const STATUSES: Readonly<Record<LocalProcess["status"], Child["status"]>> = {
   starting: "starting",
@@ -30,57 +30,67 @@ const STATUSES: Readonly<Record<LocalProcess["status"], Child["status"]>> = {
 export const statusOf = ({ status }: LocalProcess): Child["status"] => STATUSES[status]
 
 /** A node's report about one name. */
-type Testimony = ReplyOf<typeof Method.testimony>
+type ProcessReport = ReplyOf<typeof Method.testimony>
 
-const SILENT: Testimony = { waiting: 0, status: undefined, accounts: [] }
+const EMPTY_REPORT: ProcessReport = { waiting: 0, status: undefined, accounts: [] }
 
 export interface Witnesses {
-  /** Requests the length of a process's mailbox; `undefined` if its node does not answer. */
+  /** Requests the length of a process's mailbox. Returns `undefined` if the process's node doesn't respond. */
   readonly waiting: (sworm: string, name: string, node: string) => Effect.Effect<number | undefined>
-  /** Combines the reports about a name; `status` and `holdUp` are the holder's. */
-  readonly ask: (sworm: string, name: string, holder: string | undefined) => Effect.Effect<Omit<Testimony, "waiting">>
-  /** Replaces registry data about processes on other nodes by their own reports. */
+  /** Combines the reports of several nodes about a process. `status` and `holdUp` come from the holder's report. */
+  readonly ask: (
+    sworm: string,
+    name: string,
+    holder: string | undefined
+  ) => Effect.Effect<Omit<ProcessReport, "waiting">>
+  /** Replaces the statuses from the registry with those that the processes' own nodes report. */
   readonly correct: (sworm: string, children: ReadonlyArray<Child>) => Effect.Effect<ReadonlyArray<Child>>
 }
 
 export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
   const { directory, isVisitor, members, node, processes, requests } = parts
 
-  const holdUpOf = (process: LocalProcess | undefined): string | undefined => {
-    const failures = process?.snapshots?.isCommitting === true ? reports.storeFailures.within(STORE_FAILS_MS) : []
+  const whyBlocked = (process: LocalProcess | undefined): string | undefined => {
+    const failures = process?.snapshots?.isCommitting === true
+      ? reports.storeFailures.within(STORE_FAILURE_WINDOW_MS)
+      : []
     if (failures.length === 0) return undefined
     const texts = failures.map(({ text }) => text).join(". ")
     return `its turn waits for the store, and its other calls wait behind it: ${STORE_ADVICE}. ${texts}`
   }
-  const testify = (sworm: string, name: string): Testimony => {
+  const reportOn = (sworm: string, name: string): ProcessReport => {
     const process = processes.get(sworm, name)
     return {
       waiting: process?.queued.length ?? 0,
       status: process === undefined ? undefined : statusOf(process),
       accounts: directory.history.of(sworm, name, node.section),
-      holdUp: holdUpOf(process)
+      holdUp: whyBlocked(process)
     }
   }
-  const idle = (sworm: string): ReadonlyArray<readonly [name: string, status: Child["status"]]> => {
-    const found: Array<readonly [string, Child["status"]]> = []
+  const nonRunningProcesses = (sworm: string): ReadonlyArray<readonly [name: string, status: Child["status"]]> => {
+    const entries: Array<readonly [string, Child["status"]]> = []
     for (const process of processes.of(sworm)) {
       const status = statusOf(process)
-      if (status !== "running" && found.push([process.name, status]) === MAX_NAMED) break
+      if (status !== "running" && entries.push([process.name, status]) === MAX_LISTED_PROCESSES) break
     }
-    return found
+    return entries
   }
-  requests.answer(Method.mailbox, ({ name, sworm }) => Exit.succeed(testify(sworm, name).waiting))
-  requests.answer(Method.testimony, ({ name, sworm }) => Exit.succeed(testify(sworm, name)))
-  requests.answer(Method.statuses, ({ sworm }) => Exit.succeed(idle(sworm)))
+  requests.answer(Method.mailbox, ({ name, sworm }) => Exit.succeed(reportOn(sworm, name).waiting))
+  requests.answer(Method.testimony, ({ name, sworm }) => Exit.succeed(reportOn(sworm, name)))
+  requests.answer(Method.statuses, ({ sworm }) => Exit.succeed(nonRunningProcesses(sworm)))
 
-  const questioned = <Body, Reply, Else>(
-    of: string,
+  const requestOr = <Body, Reply, Else>(
+    nodeId: string,
     kind: RequestKind<Body, Reply>,
     body: NoInfer<Body>,
-    otherwise: Else
-  ): Effect.Effect<Reply | Else> => Effect.orElseSucceed(requests.ask(of, kind, body, ASK_MS), () => otherwise)
-  /** Returns no nodes if the caller can't wait (`Effect.runSync`), or is a visitor, which members do not answer. */
-  const others: Effect.Effect<ReadonlyArray<MemberRecord>> = Effect.withFiber(({ cache: { scheduler } }) =>
+    fallback: Else
+  ): Effect.Effect<Reply | Else> =>
+    Effect.orElseSucceed(requests.ask(nodeId, kind, body, REQUEST_TIMEOUT_MS), () => fallback)
+  /**
+   * The members that can be queried. The list is empty if the caller can't wait (`Effect.runSync`), or if this node is
+   * a visitor, to which members don't respond.
+   */
+  const reachableMembers: Effect.Effect<ReadonlyArray<MemberRecord>> = Effect.withFiber(({ cache: { scheduler } }) =>
     Effect.succeed(
       isVisitor || scheduler.executionMode === "sync"
         ? []
@@ -89,30 +99,35 @@ export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
   )
 
   return {
-    waiting: Effect.fnUntraced(function* (sworm, name, of) {
-      if (of === node.id) return testify(sworm, name).waiting
-      const isPresent = (yield* others).some(({ id }) => id === of)
-      return isPresent ? yield* questioned(of, Method.mailbox, { sworm, name }, undefined) : undefined
+    waiting: Effect.fnUntraced(function* (sworm, name, nodeId) {
+      if (nodeId === node.id) return reportOn(sworm, name).waiting
+      const isPresent = (yield* reachableMembers).some(({ id }) => id === nodeId)
+      return isPresent ? yield* requestOr(nodeId, Method.mailbox, { sworm, name }, undefined) : undefined
     }),
     ask: Effect.fnUntraced(function* (sworm, name, holder) {
-      const few = (yield* others).toSorted((a, b) =>
+      const queriedMembers = (yield* reachableMembers).toSorted((a, b) =>
         Number(b.id === holder) - Number(a.id === holder) || a.boot - b.boot
       )
-        .slice(0, MAX_ASKED)
-      const asked = few.map(({ id }) => questioned(id, Method.testimony, { sworm, name }, SILENT))
-      const answers = yield* Effect.all(asked, { concurrency: "unbounded" })
-      const own = testify(sworm, name)
-      const ofHolder = holder === node.id ? own : answers[few.findIndex(({ id }) => id === holder)]
-      const accounts = [own, ...answers].flatMap(({ accounts }) => accounts)
-      return { status: ofHolder?.status, holdUp: ofHolder?.holdUp, accounts }
+        .slice(0, MAX_QUERIED_NODES)
+      const queries = queriedMembers.map(({ id }) => requestOr(id, Method.testimony, { sworm, name }, EMPTY_REPORT))
+      const responses = yield* Effect.all(queries, { concurrency: "unbounded" })
+      const ownReport = reportOn(sworm, name)
+      const holderReport = holder === node.id
+        ? ownReport
+        : responses[queriedMembers.findIndex(({ id }) => id === holder)]
+      const accounts = [ownReport, ...responses].flatMap(({ accounts }) => accounts)
+      return { status: holderReport?.status, holdUp: holderReport?.holdUp, accounts }
     }),
     correct: Effect.fnUntraced(function* (sworm, children) {
       const nodes = new Set(children.map(({ ref }) => ref.node))
-      const holders = (yield* others).filter(({ id }) => nodes.has(id))
+      const holders = (yield* reachableMembers).filter(({ id }) => nodes.has(id))
       if (holders.length === 0) return children
-      const idleAt = ({ id }: MemberRecord) =>
-        Effect.map(questioned(id, Method.statuses, { sworm }, []), (idle) => [id, new Map(idle)] as const)
-      const byNode = new Map(yield* Effect.forEach(holders, idleAt, { concurrency: MAX_ASKED }))
+      const statusesAt = ({ id }: MemberRecord) =>
+        Effect.map(
+          requestOr(id, Method.statuses, { sworm }, []),
+          (nonRunningProcesses) => [id, new Map(nonRunningProcesses)] as const
+        )
+      const byNode = new Map(yield* Effect.forEach(holders, statusesAt, { concurrency: MAX_QUERIED_NODES }))
       return children.map((child) => {
         const status = byNode.get(child.ref.node)?.get(child.ref.name)
         return status === undefined || child.status !== "running" ? child : { ...child, status }

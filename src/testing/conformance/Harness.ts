@@ -22,13 +22,13 @@ export interface BackendNode {
   readonly kill?: Effect.Effect<void> | undefined
 }
 
-/** The stores of states and of durable names. */
+/** The snapshot store and the name store. */
 export type HarnessStores = SnapshotStore | NameStore
 
 /** The options with which a case asks its harness to start a node. */
 export interface StartOptions {
   readonly id: string
-  /** Running nodes of the cluster; none for the first node. */
+  /** The running nodes of the cluster. The list is empty for the first node. */
   readonly seeds: ReadonlyArray<BackendNode>
   /** The stores that the nodes of the case share, to be provided to the backend. Missing if the case needs none. */
   readonly stores?: Layer.Layer<HarnessStores> | undefined
@@ -44,11 +44,17 @@ export type Capability = "kill" | "reliable"
 export interface Harness {
   /** Starts a node. Closing the scope is a graceful leave. */
   readonly start: (options: StartOptions) => Effect.Effect<BackendNode, unknown, Scope.Scope>
-  /** Capabilities that the backend lacks, with the reason for which cases are skipped. */
+  /** The capabilities that the backend lacks, each with the reason to show for skipped cases. */
   readonly missing?: Missing | undefined
-  /** Whether `start` provides its option `stores` to the backend. Otherwise the cases about durable names must be skipped. */
+  /**
+   * Whether `start` provides its option `stores` to the backend. Otherwise the cases about durable names must be
+   * skipped.
+   */
   readonly takesStores?: boolean | undefined
-  /** Whether idle durable processes sleep. If so, the cases check that they leave memory, and wake them from the stores. */
+  /**
+   * Whether idle durable processes sleep. If so, the cases check that the processes leave memory, and wake them from
+   * the stores.
+   */
   readonly sleepingNames?: boolean | undefined
 }
 
@@ -59,9 +65,9 @@ export type Missing = { readonly [C in Capability]?: string }
 export interface ConformanceCase {
   /** The guarantee that the case checks, as a sentence that is unique in the suite. */
   readonly name: string
-  /** The topic, for runners with groups. */
+  /** The topic of the case, for test runners that group their tests. */
   readonly group: string
-  /** Whether the case takes many seconds, as for a nightly run. */
+  /** Whether the case takes many seconds, and is therefore better suited to a nightly run. */
   readonly slow: boolean
   readonly needs: ReadonlyArray<Capability>
   /** Whether the case requires a harness with `takesStores`. Skip the case on other harnesses, where it would fail. */
@@ -70,16 +76,16 @@ export interface ConformanceCase {
   readonly effect: (harness: Harness) => Effect.Effect<void, unknown, Scope.Scope>
 }
 
-/** Why a case can't run on a backend; `undefined` if it can. */
+/** Returns the reason why a case can't run on a backend, or `undefined` if the case can run. */
 export const skipReason = (
-  one: ConformanceCase,
+  testCase: ConformanceCase,
   missing: Missing = {},
   { takesStores = false }: Pick<Harness, "takesStores"> = {}
 ): string | undefined => {
-  if (one.needsStores === true && !takesStores) {
+  if (testCase.needsStores === true && !takesStores) {
     return "it needs stores. Provide the option `stores` of `start` to the backend, and give the harness `takesStores: true`"
   }
-  for (const capability of one.needs) {
+  for (const capability of testCase.needs) {
     const reason = missing[capability]
     if (reason !== undefined) return reason
   }

@@ -34,16 +34,16 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* b.stop
     yield* eventuallyEqual(namesIn(client.members("all")), ["running@a"], "the running members")
 
-    const early = yield* client.multicall(Probe, "all", "Get", undefined, { timeout: "1 second" })
-    yield* equal(early.map(({ ref }) => ref.name), names, "the members that multicall has called")
-    yield* callFails(early[1]!.exit, "Timeout", "the call to the waiting member")
+    const earlyResults = yield* client.multicall(Probe, "all", "Get", undefined, { timeout: "1 second" })
+    yield* equal(earlyResults.map(({ ref }) => ref.name), names, "the members that multicall has called")
+    yield* callFails(earlyResults[1]!.exit, "Timeout", "the call to the waiting member")
 
-    const published = yield* forkNow(client.publish(Probe, "all", "Add", { by: 1 }))
-    const called = yield* forkNow(client.multicall(Probe, "all", "Where", undefined, { timeout: PATIENCE_MS }))
+    const publishFiber = yield* forkNow(client.publish(Probe, "all", "Add", { by: 1 }))
+    const multicallFiber = yield* forkNow(client.multicall(Probe, "all", "Where", undefined, { timeout: PATIENCE_MS }))
     yield* eventuallyEqual(countOf(stage, client, "running@a"), 1, "the running member has the message first")
     yield* stage.host(c, Pinned)
-    yield* equal(yield* Fiber.join(published), 2, "the number of recipients")
-    const results = yield* Fiber.join(called)
+    yield* equal(yield* Fiber.join(publishFiber), 2, "the number of recipients")
+    const results = yield* Fiber.join(multicallFiber)
     yield* equal(results.map(({ exit }) => exit), [Exit.succeed("a"), Exit.succeed("c")], "the results of multicall")
     yield* eventuallyEqual(countOf(stage, client, "waiting@b,c"), 1, "the other member has the message once it runs")
   }, { needs: ["reliable"] }),
@@ -57,7 +57,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.failLists
       const results = yield* stage.on(a).multicall(Journal, "all", "Read", undefined, { timeout: PATIENCE_MS })
       yield* check(results[0]?.exit._tag === "Success", `the running member is called: ${show(results)}`)
-      // A backend that keeps all names in its registry needs no store to list them.
+      // A backend with all names in its registry can list them without the store.
       if (!stage.sleepingNames && results.length === 1) return
       yield* equal(results.map(({ ref }) => ref.name), ["running", ""], "the names of the results")
       yield* fails(results[1]!.exit, { _tag: "CallError", code: "StoreUnavailable" }, "the last result")

@@ -8,10 +8,10 @@ import { Counter, Echo, Journal, Narrow } from "./sworms.ts"
 const define = group("calls")
 
 /**
- * Waits until everything that a node has sent to another has arrived: messages arrive in order, also those of other
- * processes.
+ * Waits until all earlier messages from `node` have arrived at `home`. One call suffices, because messages between two
+ * nodes arrive in order, even if they are for different processes.
  */
-const arrived = (node: TestNode, home: string): Effect.Effect<unknown, unknown> =>
+const awaitDelivery = (node: TestNode, home: string): Effect.Effect<unknown, unknown> =>
   Effect.andThen(
     node.workers.whereisOrRegister(`last@${home}`, Counter, { start: 0 }),
     node.workers.client(Counter, `last@${home}`, { timeout: "20 seconds" }).Get()
@@ -117,7 +117,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         for (const [i, node] of [a, b].entries()) {
           const impatient = node.workers.client(Counter, name, { timeout: "100 millis" })
           const call = callFails(impatient.Slow({ millis: 60_000 }), "Timeout", `${name}, ${node.id}`)
-          // on a busy machine the deadline may pass before the handler begins: then nothing is interrupted
+          // On a busy machine, the deadline may pass before the handler begins. Nothing is interrupted then, so the
+          // call is retried.
           const interrupted = Effect.andThen(call, node.counter(name).Interrupted())
           yield* eventuallyEqual(interrupted, i + 1, `interrupted handlers of ${name}`)
         }
@@ -137,7 +138,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           const client = node.workers.client(Counter, name, { timeout: "30 seconds" })
           const running = yield* forkNow(client.Slow({ millis: 30_000 }))
           const waiting = yield* forkNow(client.Increment({ by: 100 }))
-          yield* arrived(node, home)
+          yield* awaitDelivery(node, home)
           yield* Fiber.interrupt(waiting)
           yield* Fiber.interrupt(running)
           yield* equal(yield* client.Interrupted(), i + 1, `interrupted handlers of ${name}, called from ${node.id}`)
@@ -164,13 +165,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
             Array.from({ length: 10 }, () => client.Increment({ by: 1 })),
             (call) => forkNow(Effect.exit(call))
           )
-          const ended = Effect.sync(() => calls.filter((call) => call.pollUnsafe() !== undefined).length)
-          yield* eventuallyThat(ended, (count) => count >= 8, "those without room are refused")
+          const endedCount = Effect.sync(() => calls.filter((call) => call.pollUnsafe() !== undefined).length)
+          yield* eventuallyThat(endedCount, (count) => count >= 8, "those without room are refused")
           yield* Fiber.interrupt(busy)
           const exits = yield* Effect.forEach(calls, Fiber.join)
-          const answered = exits.filter((exit) => exit._tag === "Success").length
+          const successCount = exits.filter((exit) => exit._tag === "Success").length
           yield* equal(
-            answered,
+            successCount,
             2,
             `answered of 10 with room for 2 (${home} from ${node.id}): ${show(exits.map(show))}`
           )
@@ -197,12 +198,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   }, { needs: ["reliable"] }),
 
   define(2, "[D4] [D5] a circle of calls ends in a typed error, on one node and across nodes", function* ([a]) {
-    for (const [one, two] of [["x@a", "y@a"], ["u@a", "v@b"], ["p@b", "q@b"]] as const) {
-      for (const name of [one, two]) yield* a.workers.register(name, Counter, { start: 0 })
-      const first = a.workers.client(Counter, one, { timeout: "20 seconds" })
-      const answer = yield* first.Visit({ path: [two, one] })
-      yield* check(answer === "Reentrant" || answer === "Timeout", `the circle ${one}, ${two} answered "${answer}"`)
-      for (const name of [one, two]) yield* equal(yield* a.counter(name).Get(), 0, `"${name}" goes on`)
+    for (const [firstName, secondName] of [["x@a", "y@a"], ["u@a", "v@b"], ["p@b", "q@b"]] as const) {
+      for (const name of [firstName, secondName]) yield* a.workers.register(name, Counter, { start: 0 })
+      const first = a.workers.client(Counter, firstName, { timeout: "20 seconds" })
+      const response = yield* first.Visit({ path: [secondName, firstName] })
+      yield* check(
+        response === "Reentrant" || response === "Timeout",
+        `the circle ${firstName}, ${secondName} answered "${response}"`
+      )
+      for (const name of [firstName, secondName]) yield* equal(yield* a.counter(name).Get(), 0, `"${name}" goes on`)
     }
   }, { needs: ["reliable"] }),
 
@@ -240,14 +244,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       )
       for (const node of [a, b]) {
         const sent = lines(node.id)
-        const mine = Effect.map(
+        const ownLines = Effect.map(
           cluster.repeat(node.workers.client(Journal, name, { timeout: "2 seconds" }).Read()),
           (all) => all.filter((line) => line.startsWith(node.id))
         )
         if (cluster.reliable) {
-          yield* eventuallyEqual(mine, sent, `what ${name} has of ${node.id}`)
+          yield* eventuallyEqual(ownLines, sent, `what ${name} has of ${node.id}`)
         } else {
-          const seen = yield* mine
+          const seen = yield* ownLines
           yield* equal(seen, sent.filter((line) => seen.includes(line)), `what ${name} has of ${node.id}, in order`)
         }
       }
@@ -261,8 +265,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       concurrency: "unbounded",
       discard: true
     })
-    const took = (yield* Clock.currentTimeMillis) - before
-    yield* check(took >= 190, `5 messages of 40 ms each took ${took} ms`)
+    const elapsedMs = (yield* Clock.currentTimeMillis) - before
+    yield* check(elapsedMs >= 190, `5 messages of 40 ms each took ${elapsedMs} ms`)
   }, { needs: ["reliable"] }),
 
   define(2, "[P2] [D5] a handler can join a group and register a name", function* ([a, b]) {

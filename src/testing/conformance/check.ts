@@ -1,4 +1,4 @@
-/** Assertions of the cases, and waiting for conditions. */
+/** Provides the assertions of the cases, and helpers that wait for conditions. */
 import { Cause, Clock, Duration, Effect, Equal, Exit, type Fiber, Ref, type Scope, Stream } from "effect"
 import type { CallError } from "../../SwormError.ts"
 
@@ -25,35 +25,39 @@ export const show = (value: unknown): string => {
 export const check = (condition: boolean, message: string): Assertion => condition ? Effect.void : failure(message)
 
 /** Asserts structural equality. */
-export const equal = <A>(actual: A, expected: A, what: string): Assertion =>
-  Equal.equals(actual, expected) ? Effect.void : failure(`${what}: expected ${show(expected)}, got ${show(actual)}`)
+export const equal = <A>(actual: A, expected: A, description: string): Assertion =>
+  Equal.equals(actual, expected)
+    ? Effect.void
+    : failure(`${description}: expected ${show(expected)}, got ${show(actual)}`)
 
 /** Asserts that the effect fails with an error that has these properties, for instance `{ _tag: "NameTaken" }`. */
 export const fails = <A, E, R>(
   effect: Effect.Effect<A, E, R>,
   expected: Readonly<Record<string, unknown>>,
-  what: string
+  description: string
 ): Effect.Effect<E, ConformanceFailure, R> =>
   Effect.flatMap(Effect.exit(effect), (exit) => {
     const reason = exit._tag === "Failure" ? exit.cause.reasons[0] : undefined
-    if (reason?._tag !== "Fail") return failure(`${what}: expected the error ${show(expected)}, got ${show(exit)}`)
+    if (reason?._tag !== "Fail") {
+      return failure(`${description}: expected the error ${show(expected)}, got ${show(exit)}`)
+    }
     const error = reason.error as Readonly<Record<string, unknown>>
-    const wrong = Object.keys(expected).filter((key) => !Equal.equals(error[key], expected[key]))
-    return wrong.length === 0
+    const mismatchedKeys = Object.keys(expected).filter((key) => !Equal.equals(error[key], expected[key]))
+    return mismatchedKeys.length === 0
       ? Effect.succeed(reason.error)
-      : failure(`${what}: expected the error ${show(expected)}, got ${show(reason.error)} ${show({ ...error })}`)
+      : failure(`${description}: expected the error ${show(expected)}, got ${show(reason.error)} ${show({ ...error })}`)
   })
 
 /** Asserts that a call fails for this reason. */
 export const callFails = <A, E, R>(
   call: Effect.Effect<A, E, R>,
   reason: CallError["reason"],
-  what: string
-): Effect.Effect<E, ConformanceFailure, R> => fails(call, { _tag: "CallError", reason }, what)
+  description: string
+): Effect.Effect<E, ConformanceFailure, R> => fails(call, { _tag: "CallError", reason }, description)
 
 const POLL_MIN_MS = 2
 const POLL_MAX_MS = 25
-const LIMIT = Duration.seconds(60)
+const TIME_LIMIT = Duration.seconds(60)
 
 /**
  * Repeats the effect until its value satisfies the predicate. A failure of the effect counts as "not yet". After the
@@ -62,37 +66,41 @@ const LIMIT = Duration.seconds(60)
 export const eventuallyThat = <A, E, R>(
   effect: Effect.Effect<A, E, R>,
   predicate: (value: A) => boolean,
-  what: string
+  description: string
 ): Assertion<R> =>
   Effect.gen(function* () {
-    const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(LIMIT)
-    for (let wait = POLL_MIN_MS;; wait = Math.min(POLL_MAX_MS, wait * 1.5)) {
+    const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(TIME_LIMIT)
+    for (let pollMs = POLL_MIN_MS;; pollMs = Math.min(POLL_MAX_MS, pollMs * 1.5)) {
       const exit = yield* Effect.exit(effect)
       if (exit._tag === "Success" && predicate(exit.value)) return
       if ((yield* Clock.currentTimeMillis) > deadline) {
-        return yield* failure(`never within ${Duration.format(LIMIT)}: ${what}; at last: ${show(exit)}`)
+        return yield* failure(`never within ${Duration.format(TIME_LIMIT)}: ${description}; at last: ${show(exit)}`)
       }
-      yield* Effect.sleep(wait)
+      yield* Effect.sleep(pollMs)
     }
   })
 
 /** Waits until the condition holds. */
-export const eventually = <E, R>(condition: Effect.Effect<boolean, E, R>, what: string): Assertion<R> =>
-  eventuallyThat(condition, (holds) => holds, what)
+export const eventually = <E, R>(condition: Effect.Effect<boolean, E, R>, description: string): Assertion<R> =>
+  eventuallyThat(condition, (holds) => holds, description)
 
 /** Waits until the value is the expected one. */
-export const eventuallyEqual = <A, E, R>(effect: Effect.Effect<A, E, R>, expected: A, what: string): Assertion<R> =>
-  eventuallyThat(effect, (value) => Equal.equals(value, expected), `${what}; expected ${show(expected)}`)
+export const eventuallyEqual = <A, E, R>(
+  effect: Effect.Effect<A, E, R>,
+  expected: A,
+  description: string
+): Assertion<R> =>
+  eventuallyThat(effect, (value) => Equal.equals(value, expected), `${description}; expected ${show(expected)}`)
 
 /** Repeats the effect until it succeeds. */
-export const eventuallySucceeds = <A, E, R>(effect: Effect.Effect<A, E, R>, what: string): Assertion<R> =>
-  eventuallyThat(effect, () => true, what)
+export const eventuallySucceeds = <A, E, R>(effect: Effect.Effect<A, E, R>, description: string): Assertion<R> =>
+  eventuallyThat(effect, () => true, description)
 
 /** Forks an effect, which runs up to its first wait before the case continues. */
 export const forkNow = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<Fiber.Fiber<A, E>, never, R> =>
   Effect.forkChild(effect, { startImmediately: true })
 
-/** Collects the elements of a stream from now on; the result reads them. */
+/** Collects the elements of a stream in the background. The returned effect reads the elements collected so far. */
 export const collect = <A>(
   stream: Stream.Stream<A>
 ): Effect.Effect<Effect.Effect<ReadonlyArray<A>>, never, Scope.Scope> =>

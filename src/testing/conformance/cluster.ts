@@ -1,4 +1,6 @@
-/** The nodes of one case: started by the harness with the sworms of the cases, and stopped together at the end. */
+/**
+ * Starts the nodes of one case through the harness, gives them the suite's sworms, and stops them together at the end.
+ */
 import { Context, Effect, Exit, Layer, Option, Scope } from "effect"
 import { Handoff } from "../../Handoff.ts"
 import { type Member, Membership } from "../../Membership.ts"
@@ -26,7 +28,7 @@ export interface TestNode {
   readonly handoff: Handoff
   readonly workers: WorkersClient
   readonly settled: SettledClient
-  /** A client of one counter. On an unreliable network, idempotent calls are repeated. */
+  /** Returns a client of one counter. On an unreliable network, the client retries calls that get no response. */
   readonly counter: (name: string) => CounterClient
   /** Closes the node's scope: a graceful leave. */
   readonly stop: Effect.Effect<void>
@@ -39,7 +41,7 @@ export type CounterClient = ReturnType<typeof counterClient>
 const counterClient = (workers: WorkersClient, name: string) => workers.client(Counter, name)
 
 export interface StartNode {
-  /** Whether the node hosts Workers; otherwise it only uses them. Default `true`. */
+  /** Whether the node hosts `Workers`. Otherwise the node is only a client of that sworm. Default `true`. */
   readonly hosts?: boolean
 }
 
@@ -49,7 +51,7 @@ export interface TestCluster {
   readonly start: (id: string, options?: StartNode) => Effect.Effect<TestNode, unknown>
   /** The running nodes. */
   readonly nodes: () => ReadonlyArray<TestNode>
-  /** Repeats an idempotent call without a response in time, if the network is unreliable. */
+  /** Retries an idempotent call that gets no response in time, if the network is unreliable. */
   readonly repeat: <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
 }
 
@@ -58,7 +60,7 @@ interface RunningTestNode {
   readonly backend: BackendNode
 }
 
-/** Whether the response, or the end of the process, was lost on the network. */
+/** Whether a call has failed without a response, which the network may have lost. */
 const isUnanswered = (error: unknown): boolean =>
   typeof error === "object" && error !== null && "reason" in error &&
   (error.reason === "Timeout" || error.reason === "OutcomeUnknown")
@@ -90,23 +92,23 @@ const makeCluster = (harness: Harness): Effect.Effect<TestCluster, never, Scope.
           yield* build(Layer.fresh(hosts ? settledLayer : Settled.layerClient) as typeof settledLayer),
           Settled
         )
-        let ended = false
+        let hasEnded = false
         const close = Effect.andThen(Scope.close(sworms, Exit.void), Scope.close(backendScope, Exit.void))
-        const once = (effect: Effect.Effect<void>): Effect.Effect<void> =>
+        const endOnce = (effect: Effect.Effect<void>): Effect.Effect<void> =>
           Effect.suspend(() => {
-            if (ended) return Effect.void
-            ended = true
+            if (hasEnded) return Effect.void
+            hasEnded = true
             running.delete(id)
             return effect
           })
         const counter = (name: string): CounterClient => {
           if (reliable) return counterClient(workers, name)
           const client = workers.client(Counter, name, { timeout: "1 second" })
-          const repeated = Object.entries(client).map(([tag, method]) =>
+          const retryingMethods = Object.entries(client).map(([tag, method]) =>
             [tag, (payload: never) =>
               repeat((method as (payload: never) => Effect.Effect<unknown, unknown>)(payload))] as const
           )
-          return Object.fromEntries(repeated) as unknown as CounterClient
+          return Object.fromEntries(retryingMethods) as unknown as CounterClient
         }
         const node: TestNode = {
           id: backend.id,
@@ -117,9 +119,9 @@ const makeCluster = (harness: Harness): Effect.Effect<TestCluster, never, Scope.
           workers,
           settled,
           counter,
-          stop: once(close),
-          // a killed node's fibers end later: they can't reach anybody
-          kill: once(
+          stop: endOnce(close),
+          // The fibers of a killed node are closed in the background, because they can no longer reach other nodes.
+          kill: endOnce(
             Effect.andThen(
               backend.kill ?? Effect.die(new Error("this backend can't kill nodes")),
               Effect.asVoid(Effect.forkDetach(close))
@@ -137,21 +139,21 @@ const makeCluster = (harness: Harness): Effect.Effect<TestCluster, never, Scope.
         const started = yield* startNode(id, options)
         running.set(id, started)
         yield* started.node.membership.awaitSynced
-        yield* settle(nodes(), started.node)
+        yield* awaitJoined(nodes(), started.node)
         return started.node
       })
 
     return { reliable, start, nodes, repeat }
   })
 
-/** Ids of the members that a node considers usable. */
+/** Returns the ids of the members that a node sees as alive and synced. */
 export const aliveIds = (node: TestNode): Effect.Effect<ReadonlyArray<string>> =>
   Effect.map(node.membership.members, (members) => members.filter(isUp).map(({ id }) => id).sort())
 
 const isUp = ({ status, synced }: Member): boolean => status === "alive" && synced
 
 /** Waits until all nodes see each other, and know the new node's earlier writes. */
-const settle = (nodes: ReadonlyArray<TestNode>, fresh: TestNode): Effect.Effect<void, unknown> =>
+const awaitJoined = (nodes: ReadonlyArray<TestNode>, newNode: TestNode): Effect.Effect<void, unknown> =>
   Effect.gen(function* () {
     const ids = nodes.map(({ id }) => id).sort()
     for (const node of nodes) {
@@ -162,15 +164,15 @@ const settle = (nodes: ReadonlyArray<TestNode>, fresh: TestNode): Effect.Effect<
       )
     }
     if (nodes.length === 1) return
-    // a node's writes arrive in order: a node with this name also knows which sworms the new node hosts
+    // A node's writes are replicated in order, so a node that sees this name also knows the new node's sworms.
     yield* Effect.scoped(Effect.gen(function* () {
-      const name = `settled-${fresh.id}`
-      yield* fresh.registry.adopt("conformance/settle", name)
+      const name = `settled-${newNode.id}`
+      yield* newNode.registry.adopt("conformance/settle", name)
       for (const node of nodes) {
         yield* eventuallyThat(
           node.registry.whereis("conformance/settle", name),
           Option.isSome,
-          `"${node.id}" sees what "${fresh.id}" registered`
+          `"${node.id}" sees what "${newNode.id}" registered`
         )
       }
     }))
@@ -186,7 +188,7 @@ export interface CaseOptions {
 /** The steps of a case, as for `Effect.gen`. */
 export type CaseBody<Stage = TestCluster> = (nodes: Nodes, stage: Stage) => Effect.fn.Return<void, unknown, Scope.Scope>
 
-/** Defines a case on nodes named a, b, c … */
+/** Defines a case that runs on the given number of nodes, which are named a, b, c and so on. */
 export type Define<Stage = TestCluster> = (
   nodes: number,
   name: string,
@@ -194,7 +196,7 @@ export type Define<Stage = TestCluster> = (
   options?: CaseOptions
 ) => ConformanceCase
 
-/** The nodes of a case; the requested number exists. */
+/** The nodes of a case. Whatever the type says, only as many nodes exist as the case has requested. */
 export type Nodes = readonly [TestNode, TestNode, TestNode, ...ReadonlyArray<TestNode>]
 
 export const describeCase = (
@@ -211,8 +213,8 @@ export const runCase = (harness: Harness, nodes: number, body: CaseBody): Effect
     yield* body(started as unknown as Nodes, cluster)
   })
 
-export const group = (theme: string): Define => (nodes, name, body, options) => ({
-  ...describeCase(theme, name, options),
+export const group = (topic: string): Define => (nodes, name, body, options) => ({
+  ...describeCase(topic, name, options),
   effect: (harness) => runCase(harness, nodes, body)
 })
 
@@ -236,11 +238,11 @@ export const seenBy = (
 
 type Named = Pick<ProcessRef, "name">
 
-/** The names of listed processes, in their order. */
+/** Returns the names of the listed processes, in the same order. */
 export const namesIn = (listing: Effect.Effect<ReadonlyArray<Named>>): Effect.Effect<ReadonlyArray<string>> =>
   Effect.map(listing, (all) => all.map(({ name }) => name))
 
-/** The names of Workers that a node knows, sorted. */
+/** Returns the sorted names of the `Workers` processes that a node knows. */
 export const names = (node: TestNode): Effect.Effect<ReadonlyArray<string>> => namesIn(node.workers.registered)
 
 export const memberNames = (node: TestNode, group: string): Effect.Effect<ReadonlyArray<string>> =>
@@ -249,29 +251,32 @@ export const memberNames = (node: TestNode, group: string): Effect.Effect<Readon
 export const metadataOf = (node: TestNode, name: string): Effect.Effect<unknown> =>
   Effect.map(node.workers.entry(name), (entry) => Option.getOrUndefined(entry)?.metadata)
 
-/** The processes of Workers on a node. */
+/** Returns the `Workers` processes that run on a node. */
 export const childrenOf = ({ id, supervisor }: TestNode): Effect.Effect<ReadonlyArray<Child>> =>
   supervisor.which(Workers.key, id)
 
 export const numbered = (count: number, nameOf = (i: number): string => `p${i}`): ReadonlyArray<string> =>
   Array.from({ length: count }, (_, i) => nameOf(i))
 
-/** Fails if the ref is not on this node, which the case needs. */
+/** Asserts that a process runs on the given node, as a precondition of a case. */
 export const isOn = (ref: ProcessRef, node: TestNode): Effect.Effect<void, unknown> =>
   ref.node === node.id
     ? Effect.void
     : failure(`"${ref.name}" runs on "${ref.node}": placement wants it on "${node.id}"`)
 
-/** Asserts that one of the attempts to get a name has succeeded and all others got its ref, which it returns. */
+/**
+ * Asserts that exactly one attempt to register a name has succeeded, and that all other attempts have failed with
+ * `NameTaken` and the winner's ref. Returns that ref.
+ */
 export const oneWinner = (
   name: string,
   exits: ReadonlyArray<Exit.Exit<ProcessRef, unknown>>
 ): Effect.Effect<ProcessRef, unknown> =>
   Effect.gen(function* () {
-    const won = exits.filter(Exit.isSuccess).map(({ value }) => value)
-    yield* equal(won.length, 1, `successful registrations of "${name}" among ${show(exits.slice(0, 4).map(show))}`)
+    const winners = exits.filter(Exit.isSuccess).map(({ value }) => value)
+    yield* equal(winners.length, 1, `successful registrations of "${name}" among ${show(exits.slice(0, 4).map(show))}`)
     for (const exit of exits.filter(Exit.isFailure)) {
-      yield* fails(exit, { _tag: "NameTaken", ref: won[0] }, `the others that registered "${name}"`)
+      yield* fails(exit, { _tag: "NameTaken", ref: winners[0] }, `the others that registered "${name}"`)
     }
-    return won[0]!
+    return winners[0]!
   })

@@ -17,8 +17,12 @@ const registerMany = (clients: ReadonlyArray<ProbesClient>, count: number, nameO
     { concurrency: 32 }
   )
 
-/** Waits until each of these nodes finds all names, on one of these nodes. */
-const allFound = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArray<string>, nodes: ReadonlyArray<string>) =>
+/** Waits until every client finds all names, each running on one of `nodes`. */
+const awaitAllFound = (
+  clients: ReadonlyArray<ProbesClient>,
+  names: ReadonlyArray<string>,
+  nodes: ReadonlyArray<string>
+) =>
   Effect.gen(function* () {
     for (const client of clients) {
       yield* eventuallyThat(
@@ -36,7 +40,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const names = numbered(1000, (i) => `task${i}`)
     yield* Effect.forEach(
       names,
-      // a process may end before its registration is answered
+      // A process may end before its registration has returned.
       (name, i) =>
         Effect.catchTag(
           clients[i % 2]!.register(name, Probe, { start: 0 }, { restart: "transient" }),
@@ -58,9 +62,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b], stage) {
       const clients = yield* stage.hostAll([a, b], Many)
       const names = yield* registerMany(clients, 200, (i) => `p${i}@${"ab"[i % 2]}`)
-      yield* allFound([clients[0]], names, ["a", "b"])
+      yield* awaitAllFound([clients[0]], names, ["a", "b"])
       yield* b.kill
-      yield* allFound([clients[0]], names, ["a"])
+      yield* awaitAllFound([clients[0]], names, ["a"])
       for (const [i, name] of names.entries()) {
         yield* equal(yield* clients[0].client(Probe, name).Get(), i, `the state of "${name}"`)
       }
@@ -74,11 +78,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b], stage) {
       const clients = yield* stage.hostAll([a, b], Many)
       const names = yield* registerMany(clients, 2000, (i) => `worker${i}`)
-      yield* allFound(clients, names, ["a", "b"])
+      yield* awaitAllFound(clients, names, ["a", "b"])
       const counts = yield* clients[0].countChildren
       yield* check(counts.get("a")! > 800 && counts.get("b")! > 800, "both have their share")
       yield* b.stop
-      yield* allFound([clients[0]], names, ["a"])
+      yield* awaitAllFound([clients[0]], names, ["a"])
       yield* equal((yield* clients[0].which("a")).length, 2000, "processes")
     }
   ),
@@ -89,16 +93,16 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b, c, d], stage) {
       const clients = yield* stage.hostAll([a, b, c, d!], Many)
       const names = yield* registerMany(clients, 60, (i) => `kept${i}`)
-      yield* allFound(clients, names, ["a", "b", "c", "d"])
+      yield* awaitAllFound(clients, names, ["a", "b", "c", "d"])
       yield* d!.kill
-      yield* allFound(clients.slice(0, 3), names, ["a", "b", "c"])
+      yield* awaitAllFound(clients.slice(0, 3), names, ["a", "b", "c"])
       yield* c.kill
-      yield* allFound(clients.slice(0, 2), names, ["a", "b"])
+      yield* awaitAllFound(clients.slice(0, 2), names, ["a", "b"])
       const e = yield* stage.cluster.start("e")
       const onE = yield* stage.host(e, Many)
-      yield* allFound([clients[0], clients[1], onE], names, ["a", "b", "e"])
+      yield* awaitAllFound([clients[0], clients[1], onE], names, ["a", "b", "e"])
       yield* b.kill
-      yield* allFound([clients[0], onE], names, ["a", "e"])
+      yield* awaitAllFound([clients[0], onE], names, ["a", "e"])
       for (const [i, name] of names.entries()) {
         yield* equal(yield* countOf(stage, onE, name), i, `the state of "${name}"`)
         const holders = yield* Effect.forEach([clients[0], onE], (client) => holderOf(client, name))

@@ -1,4 +1,4 @@
-/** Cases about singletons and daemons: effects that run as long as the cluster. */
+/** Cases about singletons and daemons, which are effects that run for as long as the cluster does. */
 import { Effect, Option, Schedule } from "effect"
 import * as Sworm from "../../Sworm.ts"
 import { check, equal, eventually, eventuallyEqual, eventuallyThat } from "./check.ts"
@@ -8,12 +8,12 @@ import { group } from "./probes.ts"
 
 const define = group("daemons")
 
-/** The running effects, as `index@node`, and how often each was started. */
+/** Records the effects that are running now, and all that have started, each as `index@node`. */
 class Runs {
   readonly now = new Set<string>()
   readonly begun: Array<string> = []
 
-  /** An effect that runs for ever, and knows its node. */
+  /** Wraps `work`, so that its start and its end are recorded. */
   readonly body = (index: number, node: string, work: Effect.Effect<unknown, string> = Effect.never) =>
     Effect.acquireUseRelease(
       Effect.sync(() => {
@@ -24,7 +24,9 @@ class Runs {
       () => Effect.sync(() => void this.now.delete(`${index}@${node}`))
     )
 
-  /** Only on these nodes, since the effects of a killed node keep running unseen. */
+  /**
+   * Lists the effects that run on these nodes. The filter is needed because the effects of a killed node keep running.
+   */
   readonly on = (nodes: ReadonlyArray<TestNode>) =>
     Effect.sync(() => [...this.now].filter((run) => nodes.some(({ id }) => run.endsWith(`@${id}`))).sort())
 }
@@ -32,7 +34,9 @@ class Runs {
 const registeredOn = (node: TestNode, sworm: string) =>
   Effect.map(node.registry.registered(sworm), (refs) => refs.map((ref) => `${ref.name}@${ref.node}`))
 
-/** The node of the effect, since a singleton doesn't get it as an argument. */
+/**
+ * Declares the singleton for one node. The node's id is passed in, because a singleton's effect isn't told its node.
+ */
 const singleton = (runs: Runs, node: TestNode, work?: Effect.Effect<unknown, string>) =>
   Sworm.singleton("janitor", runs.body(0, node.id, work), { backoff: Schedule.spaced("10 millis") })
 
@@ -41,15 +45,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const runs = new Runs()
     const nodes = [a, b, c]
     for (const node of nodes) yield* stage.run(node, singleton(runs, node))
-    let left: ReadonlyArray<TestNode> = nodes
-    while (left.length > 0) {
-      yield* eventuallyThat(runs.on(left), (all) => all.length === 1, "one runs")
-      const [run] = yield* runs.on(left)
-      for (const node of left) yield* eventuallyEqual(registeredOn(node, "singleton/janitor"), [run!], "registered")
-      const holder = left.find(({ id }) => run!.endsWith(id))!
+    let remainingNodes: ReadonlyArray<TestNode> = nodes
+    while (remainingNodes.length > 0) {
+      yield* eventuallyThat(runs.on(remainingNodes), (all) => all.length === 1, "one runs")
+      const [run] = yield* runs.on(remainingNodes)
+      for (const node of remainingNodes) {
+        yield* eventuallyEqual(registeredOn(node, "singleton/janitor"), [run!], "registered")
+      }
+      const holder = remainingNodes.find(({ id }) => run!.endsWith(id))!
       yield* holder.stop
       yield* check(!runs.now.has(run!), "it ended where its node has stopped")
-      left = left.filter((node) => node !== holder)
+      remainingNodes = remainingNodes.filter((node) => node !== holder)
     }
   }),
 
@@ -65,16 +71,18 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const [run] = yield* registeredOn(a, "singleton/janitor")
     const holder = nodes.find(({ id }) => run === `0@${id}`)!
     yield* holder.kill
-    const left = nodes.filter((node) => node !== holder)
-    yield* eventuallyThat(runs.on(left), (all) => all.length === 1, "one runs")
+    const remainingNodes = nodes.filter((node) => node !== holder)
+    yield* eventuallyThat(runs.on(remainingNodes), (all) => all.length === 1, "one runs")
   }, { needs: ["kill"] }),
 
   define(2, "a singleton that fails or ends starts again", function* ([a, b], stage) {
     const runs = new Runs()
-    let turns = 0
-    const work = Effect.suspend(() => ++turns > 6 ? Effect.never : turns % 2 === 0 ? Effect.void : Effect.fail("no"))
+    let startCount = 0
+    const work = Effect.suspend(() =>
+      ++startCount > 6 ? Effect.never : startCount % 2 === 0 ? Effect.void : Effect.fail("no")
+    )
     for (const node of [a, b]) yield* stage.run(node, singleton(runs, node, work))
-    yield* eventually(Effect.sync(() => turns === 7), "it was begun seven times")
+    yield* eventually(Effect.sync(() => startCount === 7), "it was begun seven times")
     yield* equal(runs.now.size, 1, "it runs")
   }),
 
@@ -86,17 +94,19 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const nodes = [a, b, c]
       const pool = Sworm.daemons("pool", { size: 3 }, ({ index, node }) => runs.body(index, node))
       for (const node of nodes) yield* stage.run(node, pool)
-      const spread = (left: ReadonlyArray<TestNode>, most: number) =>
-        Effect.map(runs.on(left), (all) => {
+      const isSpread = (remainingNodes: ReadonlyArray<TestNode>, maxPerNode: number) =>
+        Effect.map(runs.on(remainingNodes), (all) => {
           const indexes = all.map((run) => run.split("@")[0])
-          const most_ = Math.max(...left.map(({ id }) => all.filter((run) => run.endsWith(`@${id}`)).length))
-          return indexes.join() === "0,1,2" && most_ <= most
+          const highestCount = Math.max(
+            ...remainingNodes.map(({ id }) => all.filter((run) => run.endsWith(`@${id}`)).length)
+          )
+          return indexes.join() === "0,1,2" && highestCount <= maxPerNode
         })
-      yield* eventually(spread(nodes, 1), "one on each node")
+      yield* eventually(isSpread(nodes, 1), "one on each node")
       yield* c.stop
-      yield* eventually(spread([a, b], 2), "three on two nodes")
+      yield* eventually(isSpread([a, b], 2), "three on two nodes")
       yield* b.stop
-      yield* eventually(spread([a], 3), "three on one node")
+      yield* eventually(isSpread([a], 3), "three on one node")
       const refs = yield* a.registry.registered("daemons/pool")
       yield* equal(refs.map(({ name }) => name), ["0", "1", "2"], "registered")
     }
@@ -124,11 +134,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(2, "a daemon on each node runs also on one that joins, and ends with its node", function* ([a, b], stage) {
     const runs = new Runs()
-    const each = Sworm.daemons("each", { size: "each node" }, ({ index, node }) => runs.body(index, node))
-    for (const node of [a, b]) yield* stage.run(node, each)
+    const daemonPerNode = Sworm.daemons("each", { size: "each node" }, ({ index, node }) => runs.body(index, node))
+    for (const node of [a, b]) yield* stage.run(node, daemonPerNode)
     yield* eventuallyEqual(runs.on([a, b]), ["0@a", "0@b"], "those that run")
     const c = yield* stage.cluster.start("c")
-    yield* stage.run(c, each)
+    yield* stage.run(c, daemonPerNode)
     yield* eventuallyEqual(runs.on([a, b, c]), ["0@a", "0@b", "0@c"], "those that run")
     for (const node of [a, b, c]) {
       yield* eventuallyEqual(registeredOn(node, "daemons/each"), ["a@a", "b@b", "c@c"], "registered")

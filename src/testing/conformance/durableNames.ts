@@ -8,8 +8,8 @@ import { groupWithJournals, type JournalStage, PATIENCE_MS } from "./journalStag
 
 const define = groupWithJournals("durable names", journals("Durable", { names: "durable" }), { needsStores: true })
 
-/** Reaches one name first by a call, one by its alias, and one by its group. */
-const outlives = (how: "kill" | "stop"): CaseBody<JournalStage> =>
+/** Ends all nodes, and then reaches one process by its name, one by its alias, and one by its group. */
+const survivesRestart = (how: "kill" | "stop"): CaseBody<JournalStage> =>
   function* ([a, b], stage) {
     const names = ["called@a", "aliased@b", "member@b"]
     for (const name of names) {
@@ -44,17 +44,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "a durable name outlives the crash of all nodes, with its state, args, metadata, groups, aliases and keyed answers",
-    outlives("kill"),
+    survivesRestart("kill"),
     { needs: ["kill"] }
   ),
 
-  define(2, "a durable name outlives the shutdown of all nodes, with all that it has", outlives("stop")),
+  define(2, "a durable name outlives the shutdown of all nodes, with all that it has", survivesRestart("stop")),
 
   define(
     2,
     "timers of durable names fire after the crash of all nodes, without a call, and commit once",
     function* ([a, b], stage) {
-      // the holds keep both turns from committing before the crash, however late that is
+      // The holds prevent both turns from committing before the crash, however late the crash happens.
       yield* stage.hold("waiting", [a, b])
       const running = yield* stage.hold("running", [a, b])
       for (const [line, millis] of [["running", 200], ["waiting", 1000]] as const) {
@@ -66,7 +66,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const line of ["running", "waiting"]) yield* stage.diary.until("acquired", `${line}@a`, 2)
       for (const line of ["running", "waiting"]) {
         yield* stage.awaitLines(x, `${line}@a`, [line])
-        // a second firing would come before that of a later timer
+        // If the timer fired twice, its second line would come before the line of this later timer.
         yield* stage.call(y, `${line}@a`, (journal) => journal.NoteAfter({ line: "last", millis: 50 }))
         yield* stage.awaitLines(y, `${line}@a`, [line, "last"])
       }
@@ -86,7 +86,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* stage.write(a, name, "second")
       }
       yield* stage.on(b).unregister("unregistered@a")
-      // a repeated call would find no process, so on an unreliable network the caller is on its node
+      // A retried call would find no process, so on an unreliable network the call comes from the process's own node.
       yield* stage.call(stage.cluster.reliable ? a : b, "stopped@b", (journal) => journal.Close())
       const [x, y] = yield* stage.restart("kill")
       yield* equal(yield* stage.read(x, "kept"), ["first", "second"], "the name that has not ended")

@@ -1,4 +1,7 @@
-/** Cases about the end of names: the next copy starts when the last one has released its resources. */
+/**
+ * Cases about deleted processes. The next instance of a name starts only after the previous one has released its
+ * resources.
+ */
 import { Effect } from "effect"
 import * as Placement from "../../Placement.ts"
 import type { RegisterOptions } from "../../SwormClient.ts"
@@ -8,15 +11,19 @@ import { ask, crash, group, Probe, probes, type ProbesClient } from "./probes.ts
 
 const define = group("ends")
 
-/** A sworm whose processes start on the requesting node and stay there, so that the next copy can be on another node. */
+/**
+ * Processes of this sworm start on the requesting node and stay there, so that the next instance can be on another
+ * node.
+ */
 const Ending = probes("Ending", { placement: Placement.preferLocal(), redistribution: "passive" })
 
-/** Long enough for a next copy to start too early, if it does. */
-const slowly = () => Effect.sleep("100 millis")
-const slow = { stop: slowly, release: slowly }
+/** The delay gives a faulty backend enough time to start the next instance too early. */
+const delay = () => Effect.sleep("100 millis")
+const slowHooks = { stop: delay, release: delay }
 
 /**
- * A way to end a process; the effect returns when the end has begun. `onA` is a client on its node, `onB` one on another.
+ * A way to end a process. `begin` returns when the process has begun to end. `onA` is a client on the process's node,
+ * and `onB` is a client on another node.
  */
 interface End {
   readonly how: string
@@ -37,10 +44,12 @@ const ends: ReadonlyArray<End> = [
   }
 ]
 
-/** Waits until the name is free: it is taken until the end is stored. */
-const registerNext = (next: ProbesClient, name: string) =>
+/**
+ * Retries the registration until the name is free. The name is taken until the end of the previous process is stored.
+ */
+const registerNext = (nextClient: ProbesClient, name: string) =>
   eventually(
-    Effect.match(next.register(name, Probe, { start: 2 }), {
+    Effect.match(nextClient.register(name, Probe, { start: 2 }), {
       onFailure: ({ _tag }) => _tag !== "NameTaken",
       onSuccess: () => true
     }),
@@ -53,18 +62,18 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       3,
       `the next copy of a process that ${how} starts when the last one has closed, on the same node or on another`,
       function* ([a, b, c], stage) {
-        const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Ending, slow)
-        // several names, so that their registrars are on several nodes
-        yield* Effect.forEach([onA, onB, onC, onA, onB, onC], (next, i) =>
+        const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Ending, slowHooks)
+        // Several names are used, so that their registrars are on different nodes.
+        yield* Effect.forEach([onA, onB, onC, onA, onB, onC], (nextClient, i) =>
           Effect.gen(function* () {
             const name = `${how} ${i}`
             yield* onA.register(name, Probe, { start: 1 }, options)
             yield* begin(onA, onB, name)
             yield* stage.diary.until("stopping", name, 1)
-            if (i > 2) yield* registerNext(next, name)
+            if (i > 2) yield* registerNext(nextClient, name)
             const timeout = stage.cluster.reliable ? "20 seconds" : "3 seconds"
-            const last = next.ensure(Probe, name, { start: 2 }, { timeout })
-            yield* equal(yield* ask(stage, last.Get()), 2, `the state of the next "${name}"`)
+            const nextProcess = nextClient.ensure(Probe, name, { start: 2 }, { timeout })
+            yield* equal(yield* ask(stage, nextProcess.Get()), 2, `the state of the next "${name}"`)
             yield* equal(stage.diary.mostOpen(name), 1, `copies of "${name}" open at once: ${stage.diary.of(name)}`)
           }), { concurrency: "unbounded", discard: true })
       }

@@ -1,4 +1,7 @@
-/** Cases about `exists` and `list`. Both are optional: without one, the client of a sworm must fail with `Unavailable`. */
+/**
+ * Cases about `exists` and `list`. A backend may omit either, and the client's method must then fail with
+ * `Unavailable`.
+ */
 import { Effect, Stream } from "effect"
 import type { ListingQuery } from "../../SwormClient.ts"
 import { equal, eventuallyEqual, fails } from "./check.ts"
@@ -14,9 +17,9 @@ const defineDurable = groupWithJournals(GROUP, journals("Existing", { names: "du
 
 const UNAVAILABLE = { _tag: "Unavailable" }
 
-/** More names than the engine sorts in one step. */
-const MANY = 520
-const PAGE = 150
+/** This is more names than the engine sorts in one step. */
+const NAME_COUNT = 520
+const PAGE_SIZE = 150
 
 const namesIn = <E>(list: Stream.Stream<{ readonly name: string }, E>): Effect.Effect<ReadonlyArray<string>, E> =>
   Stream.runCollect(Stream.map(list, ({ name }) => name))
@@ -40,9 +43,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       if (a.registry.exists === undefined) return void (yield* fails(a.workers.exists("any"), UNAVAILABLE, "exists"))
       yield* registerAll(a)
       const present = ["x/echo@a", "y/counter@b", "y/adopted", "alias"]
-      const asked = [...present, "y/ended@b", "ended alias", "y/closed", "nobody"]
+      const queriedNames = [...present, "y/ended@b", "ended alias", "y/closed", "nobody"]
       for (const { id, workers } of [a, b]) {
-        yield* eventuallyEqual(Effect.filter(asked, (name) => workers.exists(name)), present, `the names on "${id}"`)
+        yield* eventuallyEqual(
+          Effect.filter(queriedNames, (name) => workers.exists(name)),
+          present,
+          `the names on "${id}"`
+        )
       }
     }
   ),
@@ -74,15 +81,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(2, "list returns many names page by page, and follows their changes between two lists", function* ([a, b]) {
     if (a.registry.list === undefined) return void (yield* fails(namesIn(a.workers.list()), UNAVAILABLE, "list"))
-    const names = numbered(MANY, (at) => `m${1000 + at}`)
+    const names = numbered(NAME_COUNT, (index) => `m${1000 + index}`)
     const add = (name: string) => Effect.andThen(a.workers.adopt(name), a.workers.join("many", name))
     yield* Effect.forEach(names.toReversed(), add, { concurrency: 50, discard: true })
     const expectPages = Effect.fnUntraced(function* (expected: ReadonlyArray<string>, query: ListingQuery) {
       for (const { id, workers } of [a, b]) {
         yield* eventuallyEqual(namesIn(workers.list(query)), expected, `the list by [${Object.keys(query)}] on "${id}"`)
-        for (let at = 0; at < expected.length; at += PAGE) {
-          const page = yield* namesIn(Stream.take(workers.list({ ...query, after: expected[at - 1] }), PAGE))
-          yield* equal(page, expected.slice(at, at + PAGE), `the page from ${at} on "${id}"`)
+        for (let index = 0; index < expected.length; index += PAGE_SIZE) {
+          const page = yield* namesIn(Stream.take(workers.list({ ...query, after: expected[index - 1] }), PAGE_SIZE))
+          yield* equal(page, expected.slice(index, index + PAGE_SIZE), `the page from ${index} on "${id}"`)
         }
       }
     })

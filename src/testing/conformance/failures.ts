@@ -1,4 +1,4 @@
-/** Cases about nodes that die: their processes continue elsewhere. */
+/** Cases about nodes that die, and whose processes continue on other nodes. */
 import { Effect, Fiber } from "effect"
 import { callFails, check, equal, eventuallyEqual, eventuallyThat, fails, forkNow } from "./check.ts"
 import { childrenOf, group, memberNames, names, numbered, seenBy, type TestNode, whereis } from "./cluster.ts"
@@ -9,8 +9,11 @@ const define = group("failures")
 
 const needs = ["kill"] as const
 
-/** Waits until every name runs on one of these nodes, from its args, at a higher epoch than before. */
-const allBack = (
+/**
+ * Waits until every process runs on one of these nodes. Asserts that the processes of dead nodes have restarted from
+ * their args at a higher epoch, and that the other processes are unchanged.
+ */
+const awaitRecovery = (
   nodes: ReadonlyArray<TestNode>,
   before: ReadonlyArray<
     { readonly name: string; readonly epoch: number; readonly start: number; readonly dead: boolean }
@@ -18,30 +21,30 @@ const allBack = (
 ) =>
   Effect.gen(function* () {
     const ids = nodes.map(({ id }) => id)
-    const all = before.map(({ name }) => name).sort()
+    const allNames = before.map(({ name }) => name).sort()
     for (const node of nodes) {
       yield* eventuallyThat(
         node.workers.registered,
-        (refs) => refs.length === all.length && refs.every((ref) => ids.includes(ref.node)),
+        (refs) => refs.length === allNames.length && refs.every((ref) => ids.includes(ref.node)),
         `"${node.id}" finds every name on ${ids.join(" or ")}`
       )
-      yield* equal(yield* names(node), all, `names on ${node.id}`)
+      yield* equal(yield* names(node), allNames, `names on ${node.id}`)
       for (const { dead, epoch, name, start } of before) {
         yield* equal(
           yield* node.counter(name).Get(),
           dead ? start : start + 500,
           `the state of "${name}" from ${node.id}`
         )
-        const now = (yield* whereis(node, name))!.epoch
-        yield* check(dead ? now > epoch : now === epoch, `"${name}" had epoch ${epoch}, has ${now}`)
+        const current = (yield* whereis(node, name))!.epoch
+        yield* check(dead ? current > epoch : current === epoch, `"${name}" had epoch ${epoch}, has ${current}`)
       }
     }
     const children = yield* Effect.forEach(nodes, childrenOf)
     const running = children.flat().map(({ ref }) => ref.name)
-    yield* equal([...running].sort(), all, "each runs once")
+    yield* equal([...running].sort(), allNames, "each runs once")
   })
 
-const populate = (node: TestNode, count: number, dead: string) =>
+const populate = (node: TestNode, count: number, deadNodeIds: string) =>
   Effect.forEach(
     numbered(count, (i) => `p${i}@${"abc"[i % 3]}`),
     (name, i) =>
@@ -49,7 +52,7 @@ const populate = (node: TestNode, count: number, dead: string) =>
         const { epoch } = yield* node.workers.register(name, Counter, { start: i })
         yield* node.counter(name).Set({ to: i + 500 })
         yield* node.workers.join("all", name)
-        return { name, epoch, start: i, dead: dead.includes(name.at(-1)!) }
+        return { name, epoch, start: i, dead: deadNodeIds.includes(name.at(-1)!) }
       }),
     { concurrency: 16 }
   )
@@ -61,7 +64,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b, c]) {
       const before = yield* populate(a, 60, "c")
       yield* c.kill
-      yield* allBack([a, b], before)
+      yield* awaitRecovery([a, b], before)
       const all = before.map(({ name }) => name).sort()
       for (const node of [a, b]) yield* eventuallyEqual(memberNames(node, "all"), all, `the group on ${node.id}`)
     },
@@ -76,7 +79,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const { name, epoch } of before) yield* seenBy([a], name, { sworm: "", name, epoch, node: name.at(-1)! })
       yield* b.kill
       yield* c.kill
-      yield* allBack([a], before)
+      yield* awaitRecovery([a], before)
     },
     { needs }
   ),
@@ -87,7 +90,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (const node of [a, b]) {
       yield* eventuallyThat(
         whereis(node, "only@c"),
-        (now) => now !== undefined && now.node !== "c" && now.epoch > ref.epoch,
+        (current) => current !== undefined && current.node !== "c" && current.epoch > ref.epoch,
         `"${node.id}" finds it`
       )
       yield* equal(yield* node.counter("only@c").Get(), 6, "its state")
@@ -100,14 +103,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "an acknowledged registration survives the death of the requesting node, of the holder, or of any other",
     function* ([a, b, c]) {
-      const kept = yield* Effect.forEach(
+      const survivingNames = yield* Effect.forEach(
         numbered(30, (i) => `kept${i}@${"bc"[i % 2]}`),
         (name) => Effect.as(c.workers.register(name, Counter, { start: 1 }), name),
         { concurrency: 10 }
       )
       yield* c.kill
-      for (const node of [a, b]) yield* eventuallyEqual(names(node), [...kept].sort(), `names on ${node.id}`)
-      for (const name of kept) {
+      for (const node of [a, b]) yield* eventuallyEqual(names(node), [...survivingNames].sort(), `names on ${node.id}`)
+      for (const name of survivingNames) {
         yield* eventuallyThat(a.counter(name).Get(), (n) => n === 1, `"${name}" runs`)
       }
     },
@@ -127,7 +130,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   }, { needs }),
 
   define(3, "names can be registered and unregistered right after a node was killed", function* ([a, b, c]) {
-    const held = yield* a.workers.register("held@c", Counter, { start: 1 })
+    const firstRef = yield* a.workers.register("held@c", Counter, { start: 1 })
     yield* c.kill
     yield* Effect.forEach(
       Array.from({ length: 30 }, (_, i) => i),
@@ -138,8 +141,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* fails(b.workers.register("held@c", Counter, { start: 2 }), { _tag: "NameTaken" }, "the dead node's name")
     yield* a.workers.unregister("held@c")
     yield* seenBy([a, b], "held@c", undefined)
-    const again = yield* b.workers.register("held@c", Counter, { start: 3 })
-    yield* check(again.epoch > held.epoch, "a higher epoch")
+    const secondRef = yield* b.workers.register("held@c", Counter, { start: 3 })
+    yield* check(secondRef.epoch > firstRef.epoch, "a higher epoch")
   }, { needs }),
 
   define(3, "a call in flight to a killed node fails with a typed error", function* ([a, , c]) {
@@ -153,7 +156,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     )
     yield* c.kill
     yield* callFails(yield* Fiber.join(call), "OutcomeUnknown", "the call under way")
-    yield* eventuallyThat(client.Epoch(), (now) => now > epoch, "it runs again")
+    yield* eventuallyThat(client.Epoch(), (current) => current > epoch, "it runs again")
     yield* equal(yield* client.Get(), 2, "from its args")
   }, { needs: ["kill", "reliable"] }),
 
@@ -180,7 +183,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(3, "a node that joins after a death gets its share, and every name runs once", function* ([a, b, c], cluster) {
     const before = yield* populate(a, 30, "c")
     yield* c.kill
-    yield* allBack([a, b], before)
+    yield* awaitRecovery([a, b], before)
     const d = yield* cluster.start("d")
     yield* a.workers.register("new@d", Counter, { start: 3 })
     yield* eventuallyThat(whereis(d, "new@d"), (ref) => ref?.node === "d", "d runs what is placed there")

@@ -140,9 +140,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const all = yield* node.workers.multicall(Counter, "asked", "Get", undefined)
         yield* equal(all.map(({ ref }) => ref.name), names, "who was asked")
         yield* equal(all.map(({ exit }) => exit._tag === "Success" ? exit.value : -1), [0, 1, 2, 3], "the answers")
-        const refusals = yield* node.workers.multicall(Counter, "asked", "Refuse", { code: 3 })
-        for (const { exit } of refusals) yield* fails(exit, { _tag: "Refused", code: 3 }, "a refusal")
-        const sleeping = yield* forkNow(
+        const rejections = yield* node.workers.multicall(Counter, "asked", "Refuse", { code: 3 })
+        for (const { exit } of rejections) yield* fails(exit, { _tag: "Refused", code: 3 }, "a refusal")
+        const slowCall = yield* forkNow(
           Effect.exit(node.workers.client(Counter, "m2@b", { timeout: "1 minute" }).Slow({ millis: 60_000 }))
         )
         yield* eventuallyThat(
@@ -158,8 +158,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           `answers with one slow member: ${show(partial)}`
         )
         yield* callFails(partial[1]!.exit, "Timeout", "the slow member")
-        yield* check(sleeping.pollUnsafe() === undefined, "the slow member was slow until here")
-        sleeping.interruptUnsafe()
+        yield* check(slowCall.pollUnsafe() === undefined, "the slow member was slow until here")
+        slowCall.interruptUnsafe()
         yield* eventuallySucceeds(node.workers.client(Counter, "m2@b").Get(), "m2 is free again")
       }
       const crashes = yield* a.workers.multicall(Counter, "asked", "Crash", undefined)
@@ -198,9 +198,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(2, "an adopted name with handlers answers calls from every node, and ends with its scope", function* ([a, b]) {
     const scope = yield* Scope.make()
-    const heard: Array<string> = []
+    const receivedTexts: Array<string> = []
     const handlers = {
-      Say: ({ text }: { readonly text: string }) => Effect.sync(() => `heard ${heard.push(text)}`)
+      Say: ({ text }: { readonly text: string }) => Effect.sync(() => `heard ${receivedTexts.push(text)}`)
     }
     const ref = yield* Scope.provide(a.workers.adopt("ear", Echo, handlers), scope)
     yield* seenBy([a, b], "ear", ref)
@@ -227,12 +227,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   }, { needs: ["reliable"] }),
 
   define(2, "an adopt with replace takes the name on any node, and the earlier holder is told", function* ([a, b]) {
-    const lost: Array<number> = []
+    const replacedTurns: Array<number> = []
     for (const [turn, node] of [a, a, b, a].entries()) {
-      const ref = yield* node.workers.adopt("ear", { replace: true, onLost: Effect.sync(() => lost.push(turn)) })
+      const ref = yield* node.workers.adopt("ear", {
+        replace: true,
+        onLost: Effect.sync(() => replacedTurns.push(turn))
+      })
       yield* seenBy([a, b], "ear", ref)
     }
-    yield* eventuallyEqual(Effect.succeed(lost), [0, 1, 2], "the holders that were told")
+    yield* eventuallyEqual(Effect.succeed(replacedTurns), [0, 1, 2], "the holders that were told")
   }, { needs: ["reliable"] }),
 
   define(3, "[P10] [P19] one of several concurrent adopts of a name succeeds", function* (nodes) {

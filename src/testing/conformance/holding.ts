@@ -1,4 +1,4 @@
-/** Cases about acquired resources: only one copy of a process has them open at a time. */
+/** Cases about acquired resources, which only one instance of a process may have open at a time. */
 import { Effect } from "effect"
 import { equal, eventuallySucceeds, eventuallyThat } from "./check.ts"
 import type { ConformanceCase } from "./Harness.ts"
@@ -6,7 +6,7 @@ import { ask, crash, group, Probe, probes } from "./probes.ts"
 
 const define = group("holding")
 
-const slowly = () => Effect.sleep("50 millis")
+const delay = () => Effect.sleep("50 millis")
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
@@ -14,8 +14,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "a process's resource is closed before it is opened elsewhere: after a move, a crash, or a leave",
     function* ([a, b, c], stage) {
       const sworm = probes("Holding", { redistribution: "passive" })
-      const acts = { holds: { refuses: () => false }, release: slowly }
-      const [onA, , onC] = yield* stage.hostAll([a, b, c], sworm, acts)
+      const behaviour = { holds: { refuses: () => false }, release: delay }
+      const [onA, , onC] = yield* stage.hostAll([a, b, c], sworm, behaviour)
       const name = "one@a,b,c"
       const probe = onC.client(Probe, name, { timeout: "20 seconds" })
       yield* onA.register(name, Probe, { start: 1 })

@@ -6,9 +6,9 @@ import type { BackendServices, Harness } from "./Harness.ts"
 
 export interface Hosting {
   readonly define: Define
-  /** The node's client of the sworm. */
+  /** Returns the node's client of the sworm. */
   readonly on: <I, Client>(node: TestNode, service: Context.Key<I, Client>) => Client
-  /** Builds a layer on a node that runs already, until the scope closes. */
+  /** Builds a layer on a running node. The layer lasts until the scope closes. */
   readonly build: <B>(node: TestNode, layer: Layer.Layer<B, never, BackendServices>) => Effect.Effect<
     Context.Context<B>,
     never,
@@ -16,32 +16,32 @@ export interface Hosting {
   >
 }
 
-/** Like `group`, with a layer on each node: the same on all, or chosen by the node's id. */
+/** Like `group`, but builds an additional layer on each node. `layerFor` chooses the layer by the node's id. */
 export const groupHosting = <A>(
-  theme: string,
+  topic: string,
   layerFor: (node: string) => Layer.Layer<A, never, BackendServices>
 ): Hosting => {
-  const define = group(theme)
-  // each node has its own registry, which identifies the node of a client
-  const built = new WeakMap<Registry, Context.Context<A | BackendServices>>()
+  const define = group(topic)
+  // Each node has its own `Registry`, which therefore serves as the key for the node's services.
+  const servicesByRegistry = new WeakMap<Registry, Context.Context<A | BackendServices>>()
   const build = <B>(services: Context.Context<BackendServices>, layer: Layer.Layer<B, never, BackendServices>) =>
     Layer.build(Layer.fresh(layer).pipe(Layer.provide(Layer.succeedContext(services))))
-  const hosting = (harness: Harness): Harness => ({
+  const withLayer = (harness: Harness): Harness => ({
     ...harness,
     start: (options) =>
       Effect.gen(function* () {
         const backend = yield* harness.start(options)
         const context = yield* build(backend.services, layerFor(backend.id))
-        built.set(Context.get(backend.services, Registry), Context.merge(backend.services, context))
+        servicesByRegistry.set(Context.get(backend.services, Registry), Context.merge(backend.services, context))
         return backend
       })
   })
   return {
     define: (...definition) => {
-      const one = define(...definition)
-      return { ...one, effect: (harness) => one.effect(hosting(harness)) }
+      const testCase = define(...definition)
+      return { ...testCase, effect: (harness) => testCase.effect(withLayer(harness)) }
     },
-    on: (node, service) => Context.getUnsafe(built.get(node.registry)!, service),
-    build: (node, layer) => build(built.get(node.registry)!, layer)
+    on: (node, service) => Context.getUnsafe(servicesByRegistry.get(node.registry)!, service),
+    build: (node, layer) => build(servicesByRegistry.get(node.registry)!, layer)
   }
 }

@@ -1,4 +1,4 @@
-/** Cases about idle durable names. These behave the same whether they are passive or have left memory. */
+/** Cases about idle durable processes, which must behave the same whether they are passive or asleep. */
 import { Effect, Exit, Option, Stream } from "effect"
 import { equal, eventually, eventuallyEqual, fails } from "./check.ts"
 import type { ConformanceCase } from "./Harness.ts"
@@ -6,14 +6,16 @@ import { Journal, journals, Text } from "./journals.ts"
 import { groupWithJournals, PATIENCE_MS } from "./journalStage.ts"
 
 const Idle = journals("IdleJournals", { names: "durable", idleTimeout: "50 millis" })
-/** A process becomes passive only when another one starts on its node, so that its starts can be counted. */
+/**
+ * A process of this sworm becomes passive only when another starts on its node, so that a case can count its starts.
+ */
 const Crowded = journals("CrowdedJournals", { names: "durable", maxResident: 1 })
 
 const define = groupWithJournals("idle names", Idle, { needsStores: true })
 const defineCrowded = groupWithJournals("idle names", Crowded, { needsStores: true })
 
-/** A timer that is due within 30 seconds keeps its name in memory. */
-const FAR_MS = 33_000
+/** A delay of over 30 seconds, because a timer that is due sooner prevents its process from sleeping. */
+const DISTANT_TIMER_MS = 33_000
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
@@ -38,25 +40,25 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "idle durable names are reached by casts, in order, and by publish and multicall to their group",
     function* ([a, b], stage) {
       const names = ["one@a", "two@b"]
-      const allIdle = Effect.forEach(names, (name) => stage.awaitIdle(name))
+      const awaitAllIdle = Effect.forEach(names, (name) => stage.awaitIdle(name))
       for (const name of names) {
         yield* stage.register(a, name)
         yield* stage.call(a, name, (journal) => journal.Join({ group: "all" }))
       }
-      // reading would wake the names, so the case waits for their handlers
-      let handled = 0
-      for (const line of ["cast 2", "published"]) stage.intercept(line, () => Effect.sync(() => void handled++))
-      yield* allIdle
+      // Reading would wake the processes, so the case counts the runs of their handlers instead.
+      let handledCount = 0
+      for (const line of ["cast 2", "published"]) stage.intercept(line, () => Effect.sync(() => void handledCount++))
+      yield* awaitAllIdle
       for (const name of names) {
         for (const line of ["cast 1", "cast 2"]) {
           yield* equal(yield* stage.on(a).cast(Journal, name, "Note", { line }), true, "whether the name exists")
         }
       }
-      yield* eventuallyEqual(Effect.sync(() => handled), 2, "the casts are handled")
-      yield* allIdle
+      yield* eventuallyEqual(Effect.sync(() => handledCount), 2, "the casts are handled")
+      yield* awaitAllIdle
       yield* equal(yield* stage.on(b).publish(Journal, "all", "Note", { line: "published" }), 2, "members reached")
-      yield* eventuallyEqual(Effect.sync(() => handled), 4, "the published message is handled")
-      yield* allIdle
+      yield* eventuallyEqual(Effect.sync(() => handledCount), 4, "the published message is handled")
+      yield* awaitAllIdle
       const results = yield* stage.on(a).multicall(Journal, "all", "Read", undefined, { timeout: PATIENCE_MS })
       yield* equal(
         results.map(({ exit, ref }) => [ref.name, exit]),
@@ -71,12 +73,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     let hasFired = false
     stage.intercept("due", () => Effect.sync(() => void (hasFired = true)))
     yield* stage.register(a, "timed@b")
-    const millis = stage.sleepingNames ? FAR_MS : 1000
+    const millis = stage.sleepingNames ? DISTANT_TIMER_MS : 1000
     yield* stage.call(a, "timed@b", (journal) => journal.NoteAfter({ line: "due", millis }))
-    // on a busy machine the timer may come too near before the name has left memory
-    const fired = eventually(Effect.sync(() => hasFired), "the timer fires")
-    yield* Effect.raceFirst(stage.awaitIdle("timed@b"), fired)
-    yield* fired
+    // On a busy machine, the timer may be due too soon for the process to fall asleep at all.
+    const awaitFiring = eventually(Effect.sync(() => hasFired), "the timer fires")
+    yield* Effect.raceFirst(stage.awaitIdle("timed@b"), awaitFiring)
+    yield* awaitFiring
     yield* stage.awaitIdle("timed@b")
     yield* stage.call(b, "timed@b", (journal) => journal.NoteAfter({ line: "last", millis: 50 }))
     yield* stage.awaitLines(a, "timed@b", ["due", "last"])
@@ -89,11 +91,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* stage.register(a, "other@b")
     yield* stage.awaitIdle("wanted@b")
     const calls = nodes.flatMap((node) => [1, 2, 3].map((i) => ({ node, line: `${node.id}${i}` })))
-    const answers = yield* Effect.forEach(calls, ({ line, node }) => stage.write(node, "wanted@b", line), {
+    const responses = yield* Effect.forEach(calls, ({ line, node }) => stage.write(node, "wanted@b", line), {
       concurrency: "unbounded"
     })
     const lines = yield* stage.read(a, "wanted@b")
-    yield* equal(answers.map((count) => lines[count - 1]), calls.map(({ line }) => line), "the line of each answer")
+    yield* equal(responses.map((count) => lines[count - 1]), calls.map(({ line }) => line), "the line of each answer")
     yield* equal(lines.length, 1 + calls.length, "its lines")
     yield* equal(stage.diary.of("wanted@b"), ["acquired@b", "released@b", "acquired@b"], "its starts and ends")
   }),

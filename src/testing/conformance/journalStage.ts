@@ -1,4 +1,4 @@
-/** Cases whose nodes host a sworm of journals, with shared stores if the case needs them. */
+/** Sets up cases whose nodes host a sworm of journals, with shared stores if the case needs them. */
 import { Context, Deferred, Effect, Layer, Option, type Scope } from "effect"
 import { eventually, eventuallyEqual, eventuallySucceeds } from "./check.ts"
 import { type Define, describeCase, runCase, type TestCluster, type TestNode } from "./cluster.ts"
@@ -12,19 +12,19 @@ export type JournalClient = ReturnType<typeof journalClient>
 const journalClient = (client: JournalsClient, name: string, timeout: number) =>
   client.client(Journal, name, { timeout })
 
-/** Longer than the leases of harnesses, so that one call outlasts a failover. */
+/** A call timeout that is longer than the leases of all harnesses, so that a single call outlasts a failover. */
 export const PATIENCE_MS = 40_000
-/** The timeout of a call that is repeated on an unreliable network. */
+/** The timeout of each attempt of a call on an unreliable network. */
 const ATTEMPT_MS = 1000
 
-/** Runs in a handler that has appended a line on a node. */
+/** A hook that runs inside a handler after the handler has appended a line. The argument is the id of the node. */
 type Interception = (node: string) => Effect.Effect<void>
 
-/** What the nodes of one run of a case share. */
-class Shared {
+/** The state that all nodes share during one run of a case. */
+class SharedCaseState {
   readonly diary: Diary = new Diary()
   readonly clients: Map<string, JournalsClient> = new Map()
-  /** By line. */
+  /** The hook for each line. */
   readonly interceptions: Map<string, Interception> = new Map()
   readonly stores: SharedStores = new SharedStores()
 
@@ -55,7 +55,7 @@ class Shared {
   }
 }
 
-/** Handlers that wait after they have appended a line, before their turn commits. */
+/** Controls handlers that are blocked after they have appended a line, and before their turn commits. */
 export interface Hold {
   /** Waits until a handler is held. */
   readonly reached: Effect.Effect<void, unknown>
@@ -64,14 +64,14 @@ export interface Hold {
 
 export class JournalStage {
   readonly cluster: TestCluster
-  /** Starts and ends of the journals' copies. */
+  /** Records when instances of the journals start and end. */
   readonly diary: Diary
   /** Whether idle durable names leave memory. */
   readonly sleepingNames: boolean
   readonly #sworm: JournalSworm
-  readonly #shared: Shared
+  readonly #shared: SharedCaseState
 
-  constructor(harness: Harness, sworm: JournalSworm, shared: Shared, cluster: TestCluster) {
+  constructor(harness: Harness, sworm: JournalSworm, shared: SharedCaseState, cluster: TestCluster) {
     this.cluster = cluster
     this.diary = shared.diary
     this.sleepingNames = harness.sleepingNames === true
@@ -79,7 +79,7 @@ export class JournalStage {
     this.#shared = shared
   }
 
-  /** The node's client of the sworm. */
+  /** Returns the node's client of the sworm. */
   on(node: TestNode): JournalsClient {
     return this.#shared.clients.get(node.id)!
   }
@@ -89,7 +89,7 @@ export class JournalStage {
     return Effect.asVoid(this.on(node).register(name, Journal, { title: name }))
   }
 
-  /** Makes an idempotent call to a journal, and repeats it if the network is unreliable. */
+  /** Makes an idempotent call to a journal, with retries if the network is unreliable. */
   call<A, E>(node: TestNode, name: string, call: (journal: JournalClient) => Effect.Effect<A, E>): Effect.Effect<A, E> {
     const { reliable, repeat } = this.cluster
     return repeat(Effect.suspend(() => call(journalClient(this.on(node), name, reliable ? PATIENCE_MS : ATTEMPT_MS))))
@@ -118,7 +118,7 @@ export class JournalStage {
     this.#shared.interceptions.set(line, interception)
   }
 
-  /** Holds the handlers that append this line on these nodes, at most until the case ends. */
+  /** Blocks the handlers that append this line on these nodes, until the hold is released or the case ends. */
   hold(line: string, nodes: ReadonlyArray<TestNode>): Effect.Effect<Hold, never, Scope.Scope> {
     return Effect.suspend(() => {
       const gate = Deferred.makeUnsafe<void>()
@@ -134,7 +134,10 @@ export class JournalStage {
     })
   }
 
-  /** Waits until the process has become passive, and has left the memory of all nodes if the backend does that. */
+  /**
+   * Waits until the process is passive. If the backend lets processes sleep, also waits until it has left all nodes'
+   * memory.
+   */
   awaitIdle(name: string): Effect.Effect<void, unknown> {
     const { cluster, diary } = this
     const isClosed = Effect.sync(() => diary.count("acquired", name) === diary.count("released", name))
@@ -150,10 +153,10 @@ export class JournalStage {
     )
   }
 
-  /** Makes every later list of the store of names fail. */
+  /** Makes every later `list` request to the name store fail. */
   readonly failLists: Effect.Effect<void> = Effect.sync(() => void (this.#shared.stores.failsLists = true))
 
-  /** Ends all nodes at once, and starts the nodes x and y. */
+  /** Stops or kills all nodes concurrently, and then starts the new nodes x and y. */
   restart(how: "kill" | "stop"): Effect.Effect<readonly [TestNode, TestNode], unknown> {
     return Effect.gen({ self: this }, function* () {
       yield* Effect.forEach(this.cluster.nodes(), (node) => how === "kill" ? node.kill : node.stop, {
@@ -165,25 +168,27 @@ export class JournalStage {
   }
 }
 
-/** Like `group` of the cluster, with a sworm of journals on each node. */
+/** Like `group` in `cluster.ts`, but each node also hosts a sworm of journals. */
 export const groupWithJournals = (
-  theme: string,
+  topic: string,
   sworm: JournalSworm,
   { needsStores = false }: Pick<ConformanceCase, "needsStores"> = {}
 ): Define<JournalStage> =>
 (nodes, name, body, options) => {
-  const one: ConformanceCase = {
-    ...describeCase(theme, name, options),
+  const testCase: ConformanceCase = {
+    ...describeCase(topic, name, options),
     needsStores,
     effect: (harness) =>
       Effect.suspend(() => {
         if (needsStores && harness.takesStores !== true) {
-          return Effect.die(new Error(`Skip the case "${name}", as Conformance.skipReason says: ${skipReason(one)}`))
+          return Effect.die(
+            new Error(`Skip the case "${name}", as Conformance.skipReason says: ${skipReason(testCase)}`)
+          )
         }
-        const shared = new Shared()
+        const shared = new SharedCaseState()
         const hosting = shared.hosting(harness, sworm, needsStores)
         return runCase(hosting, nodes, (all, cluster) => body(all, new JournalStage(harness, sworm, shared, cluster)))
       })
   }
-  return one
+  return testCase
 }

@@ -1,4 +1,7 @@
-/** A process type with `"eachCall"` snapshots. Its state is a list of lines, which shows each lost or repeated turn. */
+/**
+ * Defines a process type with `"eachCall"` snapshots. The state is a list of lines, which reveals any lost or repeated
+ * turn.
+ */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Process from "../../Process.ts"
@@ -19,17 +22,17 @@ export const Journal = Process.make("Journal", {
   state: Lines,
   snapshot: "eachCall",
   protocol: [
-    /** Appends a line, which is also the key, and returns the number of lines. */
+    /** Appends a line, and returns the number of lines. The line is also the idempotency key. */
     Rpc.make("Write", { payload: Line, success: Schema.Int, primaryKey: ({ line }) => line }),
-    /** Appends a line, without a key. */
+    /** Appends a line, without an idempotency key. */
     Rpc.make("Note", { payload: Line }),
-    /** Fails if the journal lacks the line, which is also the key. */
+    /** Fails if the journal lacks the line. The line is also the idempotency key. */
     Rpc.make("Expect", { payload: Line, error: Schema.Literal("missing"), primaryKey: ({ line }) => line }),
     /** Sets a timer that sends `Note`. */
     Rpc.make("NoteAfter", { payload: { ...Line, millis: Schema.Int }, primaryKey: ({ line }) => line }),
     /** Appends the step, and sets a timer for the next one. */
     Rpc.make("Count", { payload: { step: Schema.Int }, primaryKey: ({ step }) => String(step) }),
-    /** Joins a group within a turn, whose answer waits until the claim is stored. */
+    /** Joins a group within a turn, so that the response waits until the claim is stored. */
     Rpc.make("Join", { payload: { group: Schema.String } }),
     Rpc.make("Read", { success: Lines }),
     Rpc.make("Title", { success: Schema.String }),

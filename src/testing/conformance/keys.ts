@@ -1,4 +1,4 @@
-/** Cases about messages with a key, whose answers are stored on replicas only. */
+/** Cases about messages with an idempotency key, whose responses are saved only on replicas. */
 import { Effect, Fiber } from "effect"
 import { equal } from "./check.ts"
 import type { TestNode } from "./cluster.ts"
@@ -18,10 +18,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const expect = (node: TestNode): Effect.Effect<unknown, unknown> =>
         Effect.flip(stage.call(node, "keyed@b", (journal) => journal.Expect({ line: "once" })))
       yield* equal(yield* expect(a), "missing", "the first error")
-      const answers = yield* Effect.forEach([...nodes, ...nodes], (node) => stage.write(node, "keyed@b", "once"), {
+      const responses = yield* Effect.forEach([...nodes, ...nodes], (node) => stage.write(node, "keyed@b", "once"), {
         concurrency: "unbounded"
       })
-      yield* equal(answers, [1, 1, 1, 1, 1, 1], "the answers")
+      yield* equal(responses, [1, 1, 1, 1, 1, 1], "the answers")
       for (const node of nodes) yield* equal(yield* expect(node), "missing", "the error of a repeated key")
       yield* equal(yield* stage.read(b, "keyed@b"), ["once"], "its lines")
     }

@@ -1,4 +1,4 @@
-/** Cases about links: processes that restart and are given up together, on any nodes. */
+/** Cases about linked processes, which restart together and fail permanently together, on whichever nodes they run. */
 import { Effect } from "effect"
 import { check, equal, eventuallyEqual, eventuallyThat, fails } from "./check.ts"
 import { namesIn } from "./cluster.ts"
@@ -21,36 +21,39 @@ const define = group("links")
 const Linked = probes("Linked", { restartLimit: { max: 10, within: "1 minute" } })
 
 /** Registers names, links them, and gives each process a state that differs from its initial one. */
-const linked = (
+const registerLinked = (
   stage: Stage,
   clients: ReadonlyArray<ProbesClient>,
   strategy: "one_for_all" | "rest_for_one",
   names: ReadonlyArray<string>
 ) =>
   Effect.gen(function* () {
-    const on = clients[0]!
+    const client = clients[0]!
     for (const name of names) {
-      yield* on.register(name, Probe, { start: 0 })
+      yield* client.register(name, Probe, { start: 0 })
       yield* clientAt(clients, name).client(Probe, name).Add({ by: 5 })
     }
-    yield* on.link({ strategy, names })
-    // the link is part of each process's claim: other nodes follow what they see of it
+    yield* client.link({ strategy, names })
+    // The link is part of each process's claim, so the case waits until all nodes have seen the claims.
     for (const name of names) yield* foundOn(clients, name, nodeOf(name))
-    for (const name of names) yield* equal(yield* countOf(stage, on, name), 5, `"${name}" at first`)
+    for (const name of names) yield* equal(yield* countOf(stage, client, name), 5, `"${name}" at first`)
   })
 
-/** Names contain their node; clients are those of a, b, c … in order. */
+/** Returns the node that a name such as `x@b` asks for. */
 const nodeOf = (name: string): string => name.slice(name.indexOf("@") + 1, name.indexOf("@") + 2)
 const clientAt = (clients: ReadonlyArray<ProbesClient>, name: string): ProbesClient =>
   clients["abc".indexOf(nodeOf(name))]!
 
-/** Waits until each process was started this often, and has its initial state if it was restarted. */
-const startedTimes = (stage: Stage, on: ProbesClient, times: Readonly<Record<string, number>>) =>
+/**
+ * Waits until each process has started the given number of times. Asserts that only restarted processes have lost their
+ * state.
+ */
+const awaitStartCounts = (stage: Stage, client: ProbesClient, startCounts: Readonly<Record<string, number>>) =>
   Effect.gen(function* () {
-    for (const [name, count] of Object.entries(times)) yield* stage.diary.until("serves", name, count)
-    for (const [name, count] of Object.entries(times)) {
+    for (const [name, count] of Object.entries(startCounts)) yield* stage.diary.until("serves", name, count)
+    for (const [name, count] of Object.entries(startCounts)) {
       yield* equal(stage.diary.count("acquired", name), count, `starts of "${name}"`)
-      yield* equal(yield* countOf(stage, on, name), count > 1 ? 0 : 5, `the state of "${name}"`)
+      yield* equal(yield* countOf(stage, client, name), count > 1 ? 0 : 5, `the state of "${name}"`)
     }
   })
 
@@ -64,12 +67,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b, c], stage) {
       const clients = yield* stage.hostAll([a, b, c], Linked)
       const names = ["one@a", "two@b", "three@c"]
-      yield* linked(stage, clients, "one_for_all", names)
+      yield* registerLinked(stage, clients, "one_for_all", names)
       for (const [round, name] of [...names, "one@a"].entries()) {
         yield* crash(clientAt(clients, name), name)
         for (const other of names) yield* stage.diary.until("serves", other, round + 2)
       }
-      // restarts that cause further ones would show as higher numbers
+      // If a restart caused further restarts, the numbers of starts would be higher.
       for (const name of names) {
         yield* equal(stage.diary.count("acquired", name), 5, `starts of "${name}"`)
         yield* foundOn(clients, name, nodeOf(name))
@@ -83,17 +86,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "rest_for_one: processes after the crashed one restart, and those before it continue",
     function* ([a, b, c], stage) {
       const clients = yield* stage.hostAll([a, b, c], Linked)
-      yield* linked(stage, clients, "rest_for_one", ["first@a", "second@b", "third@c"])
+      yield* registerLinked(stage, clients, "rest_for_one", ["first@a", "second@b", "third@c"])
       yield* crash(clients[1], "second@b")
-      yield* startedTimes(stage, clients[0], { "first@a": 1, "second@b": 2, "third@c": 2 })
+      yield* awaitStartCounts(stage, clients[0], { "first@a": 1, "second@b": 2, "third@c": 2 })
       const before = yield* epochOf(clients[0], "third@c")
       yield* crash(clients[2], "third@c")
-      yield* startedTimes(stage, clients[0], { "first@a": 1, "second@b": 2, "third@c": 3 })
-      // node a knows of the restart: a failure there is now a later one
-      yield* eventuallyThat(epochOf(clients[0], "third@c"), (now) => now > before, "a knows of it")
+      yield* awaitStartCounts(stage, clients[0], { "first@a": 1, "second@b": 2, "third@c": 3 })
+      // Node a must know about the restart, so that it counts the next failure as a later one.
+      yield* eventuallyThat(epochOf(clients[0], "third@c"), (epoch) => epoch > before, "a knows of it")
       yield* crash(clients[0], "first@a")
       yield* stage.diary.until("serves", "first@a", 2)
-      yield* startedTimes(stage, clients[0], { "first@a": 2, "second@b": 3, "third@c": 4 })
+      yield* awaitStartCounts(stage, clients[0], { "first@a": 2, "second@b": 3, "third@c": 4 })
     }
   ),
 
@@ -102,19 +105,19 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "the loss of a node counts as a failure: processes linked to its own restart",
     function* ([a, b, c], stage) {
       const clients = yield* stage.hostAll([a, b, c], Linked)
-      yield* linked(stage, clients, "rest_for_one", ["before@a", "lost@c,b", "after@b"])
-      yield* linked(stage, clients, "one_for_all", ["all1@a", "all2@c,a"])
+      yield* registerLinked(stage, clients, "rest_for_one", ["before@a", "lost@c,b", "after@b"])
+      yield* registerLinked(stage, clients, "one_for_all", ["all1@a", "all2@c,a"])
       yield* c.kill
       yield* foundOn([clients[0], clients[1]], "lost@c,b", "b")
-      yield* startedTimes(stage, clients[0], { "before@a": 1, "lost@c,b": 2, "after@b": 2 })
-      yield* startedTimes(stage, clients[0], { "all1@a": 2, "all2@c,a": 2 })
+      yield* awaitStartCounts(stage, clients[0], { "before@a": 1, "lost@c,b": 2, "after@b": 2 })
+      yield* awaitStartCounts(stage, clients[0], { "all1@a": 2, "all2@c,a": 2 })
     },
     { needs: ["kill"] }
   ),
 
   define(2, "a move is no failure: linked processes continue", function* ([a, b], stage) {
     const clients = yield* stage.hostAll([a, b], Linked)
-    yield* linked(stage, clients, "one_for_all", ["stays@a", "moves@b,a"])
+    yield* registerLinked(stage, clients, "one_for_all", ["stays@a", "moves@b,a"])
     yield* b.stop
     yield* foundOn([clients[0]], "moves@b,a", "a")
     yield* stage.diary.until("serves", "moves@b,a", 2)
@@ -122,7 +125,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(yield* clients[0].client(Probe, name).Get(), 5, `the state of "${name}"`)
     }
     yield* equal(stage.diary.count("acquired", "stays@a"), 1, "starts of the one that stays")
-    // they are still linked
+    // The processes are still linked after the move.
     yield* crash(clients[0], "stays@a")
     yield* stage.diary.until("serves", "moves@b,a", 3)
   }, { needs: ["reliable"] }),
@@ -138,7 +141,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.diary.until("serves", "leader@a", i + 1)
       yield* stage.diary.until("serves", "follower@b", i + 1)
     }
-    // its own restart budget of one is unused
+    // The follower's own limit of one restart is still unused.
     yield* crash(onB, "follower@b")
     yield* stage.diary.until("serves", "follower@b", 6)
     yield* crash(onB, "follower@b")
@@ -177,7 +180,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b], stage) {
       const clients = yield* stage.hostAll([a, b], Linked)
       const [onA, onB] = clients
-      yield* linked(stage, clients, "one_for_all", ["one@a", "two@b", "three@b"])
+      yield* registerLinked(stage, clients, "one_for_all", ["one@a", "two@b", "three@b"])
       const missing = onB.link({ strategy: "one_for_all", names: ["one@a", "nobody"] })
       yield* fails(missing, { _tag: "NotRegistered", name: "nobody" }, "a name that nobody has")
       yield* fails(
@@ -189,7 +192,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* onA.unlink("two@b")
       yield* crash(onB, "two@b")
       yield* stage.diary.until("serves", "two@b", 2)
-      // a new link replaces the earlier one
+      // A new link replaces the earlier link.
       yield* onA.link({ strategy: "rest_for_one", names: ["three@b", "one@a"] })
       yield* crash(onB, "three@b")
       yield* stage.diary.until("serves", "one@a", 2)

@@ -1,4 +1,4 @@
-/** Cases about many names in one request: each has the same result as alone. */
+/** Cases about requests for many names. Each name must get the same result as in a request of its own. */
 import { Effect, Exit } from "effect"
 import type { Outcome } from "../../SwormClient.ts"
 import { equal, eventuallyEqual, fails } from "./check.ts"
@@ -30,11 +30,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(outcomes.map(({ name }) => name), [...names, "taken", "", "bad", names[0]!], "their order")
       const refs = valuesOf(outcomes)
       yield* equal(refs.map(({ name }) => name), names, "those that were registered")
-      const [byName, empty, bad, twice] = outcomes.slice(names.length).map(({ exit }) => exit)
-      yield* fails(byName!, { _tag: "NameTaken", ref: taken }, "a name that is taken")
-      yield* fails(empty!, { _tag: "InvalidInput" }, "a name that is none")
-      yield* fails(bad!, { _tag: "StartFailed" }, "one whose init fails")
-      yield* fails(twice!, { _tag: "NameTaken", ref: refs[0] }, "a name given twice")
+      const [takenExit, emptyExit, failedInitExit, duplicateExit] = outcomes.slice(names.length).map(({ exit }) => exit)
+      yield* fails(takenExit!, { _tag: "NameTaken", ref: taken }, "a name that is taken")
+      yield* fails(emptyExit!, { _tag: "InvalidInput" }, "a name that is none")
+      yield* fails(failedInitExit!, { _tag: "StartFailed" }, "one whose init fails")
+      yield* fails(duplicateExit!, { _tag: "NameTaken", ref: refs[0] }, "a name given twice")
       yield* equal(new Set(refs.map(({ node }) => node)).size, nodes.length, "nodes that run some")
       for (const client of clients) {
         yield* eventuallyEqual(namesOf(client), [...names, "taken"].sort(), "the names that each node knows")
@@ -45,11 +45,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(3, "many names ensured by all nodes at once run once each", function* (nodes, stage) {
     const clients = yield* stage.hostAll(nodes, probes("Ensured"))
     const names = namesUpTo(200)
-    const each = yield* Effect.forEach(clients, (client) => client.ensureAll(Probe, toRegister(names)), {
+    const outcomesByClient = yield* Effect.forEach(clients, (client) => client.ensureAll(Probe, toRegister(names)), {
       concurrency: "unbounded"
     })
-    for (const outcomes of each) yield* equal(valuesOf(outcomes), valuesOf(each[0]!), "what each was told")
-    yield* equal(valuesOf(each[0]!).length, names.length, "how many run")
+    for (const outcomes of outcomesByClient) {
+      yield* equal(valuesOf(outcomes), valuesOf(outcomesByClient[0]!), "what each was told")
+    }
+    yield* equal(valuesOf(outcomesByClient[0]!).length, names.length, "how many run")
     for (const name of names) yield* equal(stage.diary.count("serves", name), 1, `copies of "${name}"`)
   }),
 
@@ -61,8 +63,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const outcomes = yield* onB.unregisterAll([...names, "nobody"])
     yield* equal(valuesOf(outcomes).length, names.length, "how many were ended")
     yield* fails(outcomes.at(-1)!.exit, { _tag: "NotRegistered", name: "nobody" }, "a name that nobody has")
-    const again = yield* onB.registerAll(Probe, toRegister(names))
-    yield* equal(again.filter(({ exit }) => Exit.isFailure(exit)), [], "names that are not free")
+    const secondOutcomes = yield* onB.registerAll(Probe, toRegister(names))
+    yield* equal(secondOutcomes.filter(({ exit }) => Exit.isFailure(exit)), [], "names that are not free")
     for (const name of names) yield* equal(stage.diary.count("stopped", name), 1, `ends of "${name}"`)
     for (const client of clients) {
       yield* eventuallyEqual(namesOf(client), [...names, "stays"].sort(), "the names that each node knows")

@@ -19,15 +19,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(self.synced, true, "self is synced")
       const members = yield* node.membership.members
       yield* equal(members.map(({ id }) => id), ["a", "b", "c"], "in order of id")
-      const mine = members.find(({ id }) => id === node.id)
-      yield* equal(mine, self, "self among the members")
+      const ownEntry = members.find(({ id }) => id === node.id)
+      yield* equal(ownEntry, self, "self among the members")
     }
     const boots = yield* Effect.forEach(
       nodes,
       ({ membership }) => Effect.map(membership.members, (members) => members.map(({ boot }) => boot))
     )
-    for (const found of boots) {
-      yield* equal(found, boots[0]!, "the boots that others see")
+    for (const bootsOnNode of boots) {
+      yield* equal(bootsOnNode, boots[0]!, "the boots that others see")
     }
   }),
 
@@ -46,7 +46,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         (status) => status === "left" || status === "dead" || status === undefined,
         `"${node.id}" sees that c is gone`
       )
-      // a leave message that the network loses is no fault of the backend
+      // The backend is not at fault if the network loses the message that announces the leave.
       if (cluster.reliable) yield* equal(yield* statusOf(node, "c"), "left", `the status of c on ${node.id}`)
       yield* equal(yield* aliveIds(node), ["a", "b"], `members on ${node.id}`)
     }
@@ -79,18 +79,18 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "changes are reported when a node joins, leaves, and returns with a later boot",
     function* ([a, b], cluster) {
       const changes = yield* collect(a.membership.changes)
-      const told = Effect.map(
+      const changeLines = Effect.map(
         changes,
         (all) => all.map(({ before, member }) => `${member.id} ${before?.status ?? "unknown"} ${member.status}`)
       )
       const c = yield* cluster.start("c")
       const boot = (yield* c.membership.self).boot
-      yield* eventuallyThat(told, (all) => all.includes("c unknown alive"), "c has come")
+      yield* eventuallyThat(changeLines, (all) => all.includes("c unknown alive"), "c has come")
       yield* c.stop
-      yield* eventuallyThat(told, (all) => all.some((line) => /(left|dead)$/.test(line)), "c is gone")
-      const again = yield* cluster.start("c")
-      yield* check((yield* again.membership.self).boot > boot, "a later boot")
-      for (const node of [a, b, again]) {
+      yield* eventuallyThat(changeLines, (all) => all.some((line) => /(left|dead)$/.test(line)), "c is gone")
+      const restartedNode = yield* cluster.start("c")
+      yield* check((yield* restartedNode.membership.self).boot > boot, "a later boot")
+      for (const node of [a, b, restartedNode]) {
         yield* eventuallyEqual(aliveIds(node), ["a", "b", "c"], `members on ${node.id}`)
       }
       yield* a.workers.register("back@c", Counter, { start: 1 })
@@ -102,8 +102,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const c = yield* cluster.start("c")
     yield* a.workers.register("moving@c", Counter, { start: 3 })
     yield* c.kill
-    const again = yield* cluster.start("c")
-    for (const node of [a, b, again]) {
+    const restartedNode = yield* cluster.start("c")
+    for (const node of [a, b, restartedNode]) {
       yield* eventuallyEqual(aliveIds(node), ["a", "b", "c"], `members on ${node.id}`)
     }
     yield* eventuallyThat(

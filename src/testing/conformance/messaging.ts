@@ -1,5 +1,5 @@
 /**
- * Cases about calls and groups in difficult situations: allowed circles, processes started by their first message,
+ * Cases about the edge cases of calls and groups: reentrant call cycles, processes that their first message starts, and
  * partial results.
  */
 import { Effect, Exit, Fiber, Option } from "effect"
@@ -23,7 +23,7 @@ import { Counter, Journal, type WorkersClient } from "./sworms.ts"
 
 const { define, on } = groupHosting("messaging", () => sourcesLayer)
 
-const patient = { timeout: "15 seconds" } as const
+const longTimeout = { timeout: "15 seconds" } as const
 
 /** Whether the process is busy, so that a message would have to wait. */
 const isBusy = (workers: WorkersClient, name: string): Effect.Effect<boolean> =>
@@ -33,16 +33,16 @@ const isBusy = (workers: WorkersClient, name: string): Effect.Effect<boolean> =>
   )
 
 /** Sends ten messages to a busy process, and returns how many were accepted. */
-const taken = Effect.fnUntraced(function* (node: TestNode, name: string) {
-  const client = on(node, Sources).client(Member, name, patient)
+const countAccepted = Effect.fnUntraced(function* (node: TestNode, name: string) {
+  const client = on(node, Sources).client(Member, name, longTimeout)
   const busy = yield* forkNow(Effect.exit(client.Ask()))
   const impatient = on(node, Sources).client(Member, name, { timeout: "50 millis" })
   yield* eventuallyThat(Effect.exit(impatient.Told()), Exit.isFailure, `"${name}" is busy`)
   const waiting = yield* Effect.forEach(Array.from({ length: 10 }), () => forkNow(Effect.exit(client.Told())))
   yield* eventually(Effect.sync(() => waiting.some((fiber) => fiber.pollUnsafe() !== undefined)), "some are refused")
-  const refused = Effect.sync(() => waiting.flatMap((fiber) => fiber.pollUnsafe() ?? []).length)
-  // another message is refused after these
-  const last = yield* Effect.andThen(Effect.exit(client.Told()), refused)
+  const countRejected = Effect.sync(() => waiting.flatMap((fiber) => fiber.pollUnsafe() ?? []).length)
+  // Messages are handled in order, so all rejections have happened once this additional call has returned.
+  const rejectedCount = yield* Effect.andThen(Effect.exit(client.Told()), countRejected)
   for (const fiber of waiting) {
     const exit = fiber.pollUnsafe()
     if (exit?._tag === "Success") {
@@ -50,7 +50,7 @@ const taken = Effect.fnUntraced(function* (node: TestNode, name: string) {
     }
   }
   yield* Fiber.interruptAll([busy, ...waiting])
-  return 10 - last
+  return 10 - rejectedCount
 })
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -61,15 +61,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const path of [["x@a"], ["y@b"], ["x@a", "z@a"], ["x@a", "y@b"], ["x@a", "y@b", "z@a"]]) {
         for (const name of path) yield* on(a, Sources).whereisOrRegister(name, Loop, {})
         const [first, ...rest] = path
-        const round = [...rest, ...path]
+        const cycle = [...rest, ...path]
         for (const node of [a, b]) {
-          const client = on(node, Sources).client(Loop, first!, patient)
-          yield* equal(yield* client.Visit({ path: round }), "end", `the circle ${show(round)} from ${node.id}`)
-          yield* equal(yield* client.Visit({ path: [...round, ...path] }), "end", "and round once more")
+          const client = on(node, Sources).client(Loop, first!, longTimeout)
+          yield* equal(yield* client.Visit({ path: cycle }), "end", `the circle ${show(cycle)} from ${node.id}`)
+          yield* equal(yield* client.Visit({ path: [...cycle, ...path] }), "end", "and round once more")
         }
       }
       yield* check(
-        (yield* cluster.repeat(on(b, Sources).client(Loop, "x@a", patient).Visits())) > 8,
+        (yield* cluster.repeat(on(b, Sources).client(Loop, "x@a", longTimeout).Visits())) > 8,
         "they were visited"
       )
     },
@@ -84,7 +84,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         for (const name of path) yield* on(a, Sources).whereisOrRegister(name, Straight, {})
         const [first, ...rest] = path
         for (const node of [a, b]) {
-          const client = on(node, Sources).client(Straight, first!, patient)
+          const client = on(node, Sources).client(Straight, first!, longTimeout)
           yield* equal(yield* client.Visit({ path: [...rest, first!] }), "Reentrant", `${show(path)} from ${node.id}`)
           yield* equal(yield* client.Visit({ path: rest }), "end", "without the circle")
         }
@@ -101,7 +101,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const name = `lazy@${home}`
         const clients = Array.from(
           { length: 20 },
-          (_, i) => [a, b][i % 2]!.workers.ensure(Counter, name, { start: 100 }, patient)
+          (_, i) => [a, b][i % 2]!.workers.ensure(Counter, name, { start: 100 }, longTimeout)
         )
         yield* callFails(a.workers.client(Counter, name).Get(), "NotRegistered", "before")
         const counts = yield* Effect.forEach(clients, (client) => client.Increment({ by: 1 }), {
@@ -141,7 +141,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const node of [...nodes, d]) {
         yield* eventuallyEqual(node.workers.groups, ["group-0", "group-1", "group-2"], `groups on ${node.id}`)
         for (let i = 0; i < 3; i++) {
-          const expected = joined.filter((_, at) => at % 3 === i).sort()
+          const expected = joined.filter((_, index) => index % 3 === i).sort()
           yield* eventuallyEqual(memberNames(node, `group-${i}`), expected, `group-${i} on ${node.id}`)
         }
       }
@@ -176,8 +176,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const node of nodes) {
         yield* eventuallyEqual(perNode(node), [1, 2, 1], `members per node, asked from ${node.id}`)
         yield* eventuallyEqual(Effect.map(node.workers.members("counted"), ({ length }) => length), 4, "in all")
-        const is = (name: string) => Effect.map(memberNames(node, "counted"), (all) => all.includes(name))
-        yield* equal([yield* is("m2@b"), yield* is("outside@b")], [true, false], "who is a member")
+        const isMember = (name: string) => Effect.map(memberNames(node, "counted"), (all) => all.includes(name))
+        yield* equal([yield* isMember("m2@b"), yield* isMember("outside@b")], [true, false], "who is a member")
         yield* equal(yield* node.workers.publish(Journal, "nobody's", "Write", { line: "x" }), 0, "of no group")
       }
       yield* a.workers.unregister("m2@b")
@@ -192,17 +192,27 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[P118] a multicall returns a result for each member that answers, refuses, crashes or never answers",
     function* ([a, b]) {
-      const does = { "m1@a": "answer", "m2@b": "die", "m3@a": "wait", "m4@b": "refuse", "m5@b": "answer" } as const
-      for (const [name, what] of Object.entries(does)) {
-        yield* on(a, Sources).register(name, Member, { does: what })
+      const behaviours = {
+        "m1@a": "answer",
+        "m2@b": "die",
+        "m3@a": "wait",
+        "m4@b": "refuse",
+        "m5@b": "answer"
+      } as const
+      for (const [name, behaviour] of Object.entries(behaviours)) {
+        yield* on(a, Sources).register(name, Member, { does: behaviour })
         yield* on(a, Sources).join("asked", name)
       }
       for (const node of [a, b]) {
-        yield* eventuallyEqual(namesIn(on(node, Sources).members("asked")), Object.keys(does), `members on ${node.id}`)
-        // the crashed member is back
+        yield* eventuallyEqual(
+          namesIn(on(node, Sources).members("asked")),
+          Object.keys(behaviours),
+          `members on ${node.id}`
+        )
+        // The case waits until the member that crashed in the previous round has restarted.
         yield* eventuallySucceeds(on(node, Sources).client(Member, "m2@b").Told(), "all answer")
         const results = yield* on(node, Sources).multicall(Member, "asked", "Ask", undefined, { timeout: "3 seconds" })
-        yield* equal(results.map(({ ref }) => ref.name), Object.keys(does), "who was asked")
+        yield* equal(results.map(({ ref }) => ref.name), Object.keys(behaviours), "who was asked")
         const [m1, m2, m3, m4, m5] = results.map(({ exit }) => exit)
         yield* equal([m1, m5].map((exit) => exit?._tag === "Success" ? exit.value : ""), ["m1@a", "m5@b"], "answers")
         yield* callFails(m2!, "Crashed", "the one that crashes")
@@ -230,13 +240,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal(yield* on(node, Sources).publish(Member, "told", "Tell", undefined), 3, `told from ${node.id}`)
       }
       for (const name of all) {
-        yield* eventuallyEqual(on(b, Sources).client(Member, name, patient).Told(), 3, `what "${name}" was told`)
+        yield* eventuallyEqual(on(b, Sources).client(Member, name, longTimeout).Told(), 3, `what "${name}" was told`)
       }
       yield* on(c, Sources).unregister("p3@c")
       yield* equal(yield* on(c, Sources).publish(Member, "told", "Tell", undefined), 2, "without the one that is gone")
       for (const name of ["p1@a", "p2@b"]) {
         yield* eventuallyEqual(
-          on(b, Sources).client(Member, name, patient).Told(),
+          on(b, Sources).client(Member, name, longTimeout).Told(),
           4,
           `what "${name}" was told at last`
         )
@@ -252,8 +262,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const home of ["a", "b"]) {
         yield* on(a, Sources).register(`type@${home}`, Member, { does: "wait" })
         yield* on(a, Sources).register(`own@${home}`, Member, { does: "wait" }, { mailboxCapacity: 2 })
-        yield* equal(yield* taken(a, `type@${home}`), 4, "by the type's capacity")
-        yield* equal(yield* taken(a, `own@${home}`), 2, "by the registration's capacity")
+        yield* equal(yield* countAccepted(a, `type@${home}`), 4, "by the type's capacity")
+        yield* equal(yield* countAccepted(a, `own@${home}`), 2, "by the registration's capacity")
       }
     },
     { needs: ["reliable"] }
@@ -271,10 +281,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const bytes = Uint8Array.from({ length: 100_000 }, (_, i) => i & 255)
       for (const data of [null, 0, "", [], {}, nested, { deep: { deeper: { deepest: [[[]]] } } }]) {
         for (const node of [a, b]) {
-          const client = on(node, Sources).client(Member, "echo@b", patient)
-          const answer = yield* cluster.repeat(client.Data({ data, bytes }))
-          yield* equal<unknown>(answer.data, data, `the data, from ${node.id}`)
-          const isSame = answer.bytes.length === bytes.length && answer.bytes.every((byte, i) => byte === bytes[i])
+          const client = on(node, Sources).client(Member, "echo@b", longTimeout)
+          const response = yield* cluster.repeat(client.Data({ data, bytes }))
+          yield* equal<unknown>(response.data, data, `the data, from ${node.id}`)
+          const isSame = response.bytes.length === bytes.length && response.bytes.every((byte, i) => byte === bytes[i])
           yield* check(isSame, `the bytes, from ${node.id}`)
         }
       }
@@ -287,8 +297,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "[P121] [P122] [P123] calls follow a process that moves, from any node, and are executed once",
     function* (nodes) {
       const [a, , c] = nodes
-      // Settled doesn't redistribute: only the case moves its processes
-      const counterOn = ({ settled }: TestNode) => settled.client(Counter, "wanderer@a", patient)
+      // `Settled` doesn't rebalance, so only the case moves its processes.
+      const counterOn = ({ settled }: TestNode) => settled.client(Counter, "wanderer@a", longTimeout)
       yield* a.settled.register("wanderer@a", Counter, { start: 0 })
       let sent = 0
       for (const to of ["b", "c", "a", "c", "b"]) {
@@ -315,12 +325,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const name = `late@${home}`
         yield* a.workers.register(name, Counter, { start: 0 })
         for (const node of [a, b]) {
-          const busy = yield* forkNow(Effect.exit(node.workers.client(Counter, name, patient).Slow({ millis: 60_000 })))
+          const busy = yield* forkNow(
+            Effect.exit(node.workers.client(Counter, name, longTimeout).Slow({ millis: 60_000 }))
+          )
           yield* eventually(isBusy(node.workers, name), `"${name}" is busy`)
-          const hurried = node.workers.client(Counter, name, { timeout: "100 millis" })
-          yield* callFails(hurried.Increment({ by: 1 }), "Timeout", "a call that waits")
+          const impatient = node.workers.client(Counter, name, { timeout: "100 millis" })
+          yield* callFails(impatient.Increment({ by: 1 }), "Timeout", "a call that waits")
           yield* Fiber.interrupt(busy)
-          yield* equal(yield* node.workers.client(Counter, name, patient).Get(), 0, "the call past its deadline")
+          yield* equal(yield* node.workers.client(Counter, name, longTimeout).Get(), 0, "the call past its deadline")
         }
       }
     },
@@ -328,7 +340,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(2, "[D13] every kind of read on a node shows the changes that it has just made", function* ([a, b]) {
-    const looks = Effect.fnUntraced(function* (node: TestNode, name: string) {
+    const readAllWays = Effect.fnUntraced(function* (node: TestNode, name: string) {
       const { count, entry, members, registered, select } = node.workers
       return [
         (yield* whereis(node, name)) !== undefined,
@@ -344,14 +356,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const node of [a, b]) {
         for (const home of ["a", "b"]) {
           const name = `mine-${i}@${home}`
-          yield* equal(yield* looks(node, name), all(false), "before")
+          yield* equal(yield* readAllWays(node, name), all(false), "before")
           yield* node.workers.register(name, Counter, { start: 0 })
           yield* node.workers.join("all", name)
-          yield* equal(yield* looks(node, name), all(true), `after its registration by ${node.id}`)
+          yield* equal(yield* readAllWays(node, name), all(true), `after its registration by ${node.id}`)
           yield* node.workers.unregister(name)
-          yield* equal(yield* looks(node, name), all(false), `after its end by ${node.id}`)
+          yield* equal(yield* readAllWays(node, name), all(false), `after its end by ${node.id}`)
           const other = node === a ? b : a
-          yield* eventuallyEqual(looks(other, name), all(false), `on ${other.id}`)
+          yield* eventuallyEqual(readAllWays(other, name), all(false), `on ${other.id}`)
         }
       }
     }

@@ -13,14 +13,14 @@ const rooms = groupHosting("metadata", () => roomsLayer)
 const meta = (node: TestNode, key: string): Effect.Effect<unknown> =>
   Effect.map(node.workers.meta(key), Option.getOrUndefined)
 
-/** The time of the last renewal, and the longest time between two earlier ones. */
+/** The time of the latest renewal, and the longest gap between two renewals. */
 interface Renewals {
   readonly last: number
   readonly longest: number
 }
 
 /** Renews a lease until it is interrupted, and records the times. */
-const renewing = (node: TestNode, name: string, renewals: Ref.Ref<Renewals>): Effect.Effect<never, unknown> =>
+const renewForever = (node: TestNode, name: string, renewals: Ref.Ref<Renewals>): Effect.Effect<never, unknown> =>
   Effect.forever(Effect.gen(function* () {
     yield* Effect.sleep(50)
     yield* node.workers.renew(name)
@@ -69,18 +69,18 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "[P39] setting metadata replaces them, and setting the same again notifies no watcher", function* ([a, b]) {
     yield* a.workers.register("told@b", Counter, { start: 0 }, { metadata: { n: 0 } })
     yield* eventuallyEqual(metadataOf(b, "told@b"), { n: 0 }, "b knows it")
-    const told: Array<unknown> = []
+    const events: Array<unknown> = []
     yield* Effect.forkScoped(Stream.runForEach(b.workers.watch({ name: "told@b" }), (event) =>
       Effect.sync(() => {
-        told.push(event._tag === "Updated" ? event.entry.metadata : event._tag)
+        events.push(event._tag === "Updated" ? event.entry.metadata : event._tag)
       })))
-    yield* eventually(Effect.sync(() => told.length === 1), "the watch begins")
+    yield* eventually(Effect.sync(() => events.length === 1), "the watch begins")
     for (const n of [0, 0, 1, 1, 1, 2]) {
       yield* a.workers.setMetadata("told@b", { n })
       yield* eventuallyEqual(metadataOf(b, "told@b"), { n }, "b knows the next")
     }
-    yield* eventually(Effect.sync(() => told.length >= 3), "the changes are told")
-    yield* equal<unknown>(told, ["Present", { n: 1 }, { n: 2 }], "what was told")
+    yield* eventually(Effect.sync(() => events.length >= 3), "the changes are told")
+    yield* equal<unknown>(events, ["Present", { n: 1 }, { n: 2 }], "what was told")
   }),
 
   define(3, "[P29] a value of the sworm can be set, read, replaced and deleted from every node", function* (nodes) {
@@ -116,8 +116,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b]) {
       const lease = `${LEASE_MS} millis` as const
       const renewals = yield* Ref.make<Renewals>({ last: yield* Clock.currentTimeMillis, longest: 0 })
-      const kept = yield* a.workers.register("kept@b", Counter, { start: 3 }, { lease })
-      yield* Effect.forkScoped(renewing(a, "kept@b", renewals))
+      const renewedRef = yield* a.workers.register("kept@b", Counter, { start: 3 }, { lease })
+      yield* Effect.forkScoped(renewForever(a, "kept@b", renewals))
       const scope = yield* Scope.make()
       yield* Scope.provide(b.workers.adopt("by hand", { lease }), scope)
       for (const home of ["a", "b"]) yield* a.workers.register(`left@${home}`, Counter, { start: 0 }, { lease })
@@ -129,10 +129,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* a.workers.renew("left@a")
       const [found, state] = [yield* whereis(a, "kept@b"), yield* Effect.exit(b.counter("kept@b").Get())]
       const { last, longest } = yield* Ref.get(renewals)
-      const unrenewed = Math.max(longest, (yield* Clock.currentTimeMillis) - last)
-      // if the program was too slow to renew in time, the case proves nothing
-      if (unrenewed < LEASE_MS / 2) {
-        yield* equal(found, kept, "what was renewed")
+      const longestGapMs = Math.max(longest, (yield* Clock.currentTimeMillis) - last)
+      // If the machine was too slow to renew the lease in time, the outcome proves nothing.
+      if (longestGapMs < LEASE_MS / 2) {
+        yield* equal(found, renewedRef, "what was renewed")
         yield* equal(state, Exit.succeed(3), "its state")
       }
       yield* Scope.close(scope, Exit.void)
@@ -146,12 +146,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b], cluster) {
       const [onA, onB] = [rooms.on(a, Rooms), rooms.on(b, Rooms)]
       const key = { floor: 2, door: 'blue "one"' }
-      const same = { door: 'blue "one"', floor: 2 }
+      const reorderedKey = { door: 'blue "one"', floor: 2 }
       const ref = yield* onA.register(key, Room, {})
-      yield* fails(onB.register(same, Room, {}), { _tag: "NameTaken", ref }, "the same key, in another order")
-      yield* equal(yield* cluster.repeat(onB.client(Room, same).Enter({ who: "ann" })), 1, "a call")
+      yield* fails(onB.register(reorderedKey, Room, {}), { _tag: "NameTaken", ref }, "the same key, in another order")
+      yield* equal(yield* cluster.repeat(onB.client(Room, reorderedKey).Enter({ who: "ann" })), 1, "a call")
       for (const rooms of [onA, onB]) {
-        yield* eventuallyEqual(rooms.whereis(same), Option.some(ref), "whereis")
+        yield* eventuallyEqual(rooms.whereis(reorderedKey), Option.some(ref), "whereis")
         yield* equal(yield* rooms.keyOf(ref), key, "the key of the ref")
         yield* equal(yield* rooms.whereis({ ...key, floor: 3 }), Option.none(), "another key")
       }
@@ -160,7 +160,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* fails(onA.keyOf({ name: "no key" }), { _tag: "InvalidInput" }, "a name that stands for no key")
       yield* onB.alias({ floor: 0, door: "front" }, key)
       yield* equal(yield* onB.whereis({ floor: 0, door: "front" }), Option.some(ref), "an alias by key")
-      yield* onB.unregister(same)
+      yield* onB.unregister(reorderedKey)
       yield* eventuallyEqual(onA.whereis(key), Option.none(), "unregistered by key")
     }
   ),
@@ -171,25 +171,29 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b]) {
       const [onA, onB] = [rooms.on(a, Rooms), rooms.on(b, Rooms)]
       const key = { floor: 1, door: "red" }
-      const about = { seats: 4, since: new Date("2024-02-29T12:00:00.000Z") }
-      yield* onA.register(key, Room, {}, { metadata: about })
+      const sampleMetadata = { seats: 4, since: new Date("2024-02-29T12:00:00.000Z") }
+      yield* onA.register(key, Room, {}, { metadata: sampleMetadata })
       for (const rooms of [onA, onB]) {
-        const known = Effect.map(rooms.entry(key), (entry) => Option.getOrUndefined(entry)?.metadata)
-        yield* eventuallyThat(known, (data) => data?.since.getTime() === about.since.getTime(), "a date, decoded")
+        const readMetadata = Effect.map(rooms.entry(key), (entry) => Option.getOrUndefined(entry)?.metadata)
+        yield* eventuallyThat(
+          readMetadata,
+          (data) => data?.since.getTime() === sampleMetadata.since.getTime(),
+          "a date, decoded"
+        )
         const large = yield* rooms.select({ where: ({ metadata }) => (metadata?.seats ?? 0) > 3 })
         yield* equal(large.length, 1, "a predicate over what was decoded")
       }
-      const wrong = { seats: 0.5, since: about.since }
-      yield* fails(onA.setMetadata(key, wrong), { _tag: "InvalidInput" }, "setMetadata")
+      const invalidMetadata = { seats: 0.5, since: sampleMetadata.since }
+      yield* fails(onA.setMetadata(key, invalidMetadata), { _tag: "InvalidInput" }, "setMetadata")
       yield* fails(
-        onA.register({ ...key, floor: 2 }, Room, {}, { metadata: wrong }),
+        onA.register({ ...key, floor: 2 }, Room, {}, { metadata: invalidMetadata }),
         { _tag: "InvalidInput" },
         "register"
       )
       const holder = (yield* Effect.map(onA.whereis(key), Option.getOrThrow)).node === "a" ? onA : onB
-      yield* fails(holder.updateMetadata(key, () => wrong), { _tag: "InvalidInput" }, "updateMetadata")
+      yield* fails(holder.updateMetadata(key, () => invalidMetadata), { _tag: "InvalidInput" }, "updateMetadata")
       const next = yield* holder.updateMetadata(key, (old) => ({ ...old!, seats: old!.seats + 1 }))
-      yield* equal([next.seats, next.since.getTime()], [5, about.since.getTime()], "the new value")
+      yield* equal([next.seats, next.since.getTime()], [5, sampleMetadata.since.getTime()], "the new value")
     }
   )
 ]

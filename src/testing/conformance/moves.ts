@@ -36,26 +36,26 @@ const populate = (node: TestNode, count: number, nameOf: (i: number) => string) 
 type Populated = Effect.Success<ReturnType<typeof populate>>
 
 /** Waits until each counter runs once with its state and groups, and no node shows a lower epoch. */
-const allKept = Effect.fnUntraced(function* (nodes: ReadonlyArray<TestNode>, before: Populated) {
-  const all = before.map(({ name }) => name).sort()
+const awaitAllIntact = Effect.fnUntraced(function* (nodes: ReadonlyArray<TestNode>, before: Populated) {
+  const allNames = before.map(({ name }) => name).sort()
   const even = before.filter((_, i) => i % 2 === 0).map(({ name }) => name).sort()
   const ids = nodes.map(({ id }) => id)
   for (const node of nodes) {
     yield* eventuallyThat(
       node.workers.registered,
-      (refs) => refs.length === all.length && refs.every((ref) => ids.includes(ref.node)),
+      (refs) => refs.length === allNames.length && refs.every((ref) => ids.includes(ref.node)),
       `"${node.id}" finds every name on one of ${ids.join(", ")}`
     )
-    yield* equal(yield* names(node), all, `names on ${node.id}`)
+    yield* equal(yield* names(node), allNames, `names on ${node.id}`)
     yield* eventuallyEqual(memberNames(node, "even"), even, `the group on ${node.id}`)
     for (const { name, state } of before) {
       yield* equal(yield* node.counter(name).Get(), state, `the state of "${name}" asked from ${node.id}`)
     }
   }
-  yield* eventually(runsOnce(nodes, all.length), "each runs once")
+  yield* eventually(runsOnce(nodes, allNames.length), "each runs once")
 })
 
-/** Waits until all nodes together have this many processes, without a repeated name. */
+/** Checks whether the nodes together run exactly `count` processes, each under a different name. */
 const runsOnce = (nodes: ReadonlyArray<TestNode>, count: number) =>
   Effect.map(
     Effect.forEach(nodes, childrenOf),
@@ -66,7 +66,7 @@ const runsOnce = (nodes: ReadonlyArray<TestNode>, count: number) =>
   )
 
 /** Waits until this many processes run on a node that has joined. */
-const getsItsShare = (node: TestNode, count: number) =>
+const awaitShare = (node: TestNode, count: number) =>
   eventuallyThat(
     childrenOf(node),
     (children) => children.filter(({ status }) => status === "running").length === count,
@@ -74,7 +74,7 @@ const getsItsShare = (node: TestNode, count: number) =>
   )
 
 interface Load {
-  /** Stops the load; returns for each counter the number of acknowledged and of uncertain increments. */
+  /** Stops the load. Returns the acknowledged increments of each counter, and the total with an unknown outcome. */
   readonly stop: Effect.Effect<
     { readonly acknowledged: ReadonlyMap<string, number>; readonly doubtful: number },
     unknown
@@ -82,16 +82,16 @@ interface Load {
   readonly acknowledged: () => number
 }
 
-/** Increments counters from all nodes without a pause, until it is stopped. Every call must be answered. */
-const load = (cluster: TestCluster, nodes: ReadonlyArray<TestNode>, all: ReadonlyArray<string>) =>
+/** Increments counters from all nodes until it is stopped. On a reliable network, every call must succeed. */
+const load = (cluster: TestCluster, nodes: ReadonlyArray<TestNode>, counterNames: ReadonlyArray<string>) =>
   Effect.gen(function* () {
-    const acknowledged = new Map<string, number>(all.map((name) => [name, 0]))
+    const acknowledged = new Map<string, number>(counterNames.map((name) => [name, 0]))
     let doubtful = 0
-    let ends = false
+    let isStopping = false
     let total = 0
     const worker = Effect.fnUntraced(function* (node: TestNode) {
-      while (!ends) {
-        const name = all[yield* Random.nextIntBetween(0, all.length - 1)]!
+      while (!isStopping) {
+        const name = counterNames[yield* Random.nextIntBetween(0, counterNames.length - 1)]!
         const timeout = cluster.reliable ? "20 seconds" : "1 second"
         const exit = yield* Effect.exit(node.workers.client(Counter, name, { timeout }).Increment({ by: 1 }))
         if (exit._tag === "Success") {
@@ -109,32 +109,35 @@ const load = (cluster: TestCluster, nodes: ReadonlyArray<TestNode>, all: Readonl
       Effect.forEach([...nodes, ...nodes, ...nodes, ...nodes], worker, { concurrency: "unbounded", discard: true })
     )
     const stop: Load["stop"] = Effect.suspend(() => {
-      ends = true
+      isStopping = true
       return Effect.map(Fiber.join(fiber), () => ({ acknowledged, doubtful }))
     })
     return { stop, acknowledged: () => total } satisfies Load
   })
 
-/** Compares the counters with the acknowledged increments: none may be lost or executed twice. */
-const addsUp = Effect.fnUntraced(function* (cluster: TestCluster, node: TestNode, load: Load) {
+/** Compares the counters with the acknowledged increments. No increment may be lost or executed twice. */
+const assertIncrementsMatch = Effect.fnUntraced(function* (cluster: TestCluster, node: TestNode, load: Load) {
   const { acknowledged, doubtful } = yield* load.stop
   let sum = 0
-  let known = 0
+  let acknowledgedTotal = 0
   for (const [name, count] of acknowledged) {
     const actual = yield* node.counter(name).Get()
     sum += actual
-    known += count
+    acknowledgedTotal += count
     if (cluster.reliable) yield* equal(actual, count, `increments of "${name}"`)
     else yield* check(actual >= count, `"${name}" has ${actual} increments, ${count} were acknowledged`)
   }
-  yield* check(sum <= known + doubtful, `${sum} increments counted, ${known} acknowledged and ${doubtful} in doubt`)
-  yield* check(known > 100, `there was load: ${known} increments`)
+  yield* check(
+    sum <= acknowledgedTotal + doubtful,
+    `${sum} increments counted, ${acknowledgedTotal} acknowledged and ${doubtful} in doubt`
+  )
+  yield* check(acknowledgedTotal > 100, `there was load: ${acknowledgedTotal} increments`)
 })
 
-const enoughLoad = (running: Load, more: number) =>
+const awaitMoreCalls = (running: Load, callCount: number) =>
   Effect.suspend(() => {
-    const goal = running.acknowledged() + more
-    return eventually(Effect.sync(() => running.acknowledged() >= goal), `${more} more acknowledged calls`)
+    const goal = running.acknowledged() + callCount
+    return eventually(Effect.sync(() => running.acknowledged() >= goal), `${callCount} more acknowledged calls`)
   })
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -145,7 +148,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const before = yield* populate(a, 60, (i) => `p${i}@${"abc"[i % 3]}`)
       for (const { name, node } of before) yield* check(name.endsWith(`@${node}`), `"${name}" is on ${node}`)
       yield* c.stop
-      yield* allKept([a, b], before)
+      yield* awaitAllIntact([a, b], before)
       for (const { epoch, name } of before) {
         const ref = yield* whereis(a, name)
         if (name.endsWith("@c")) yield* check(ref!.epoch > epoch, `"${name}" has a higher epoch after its move`)
@@ -161,14 +164,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const before = yield* populate(b, 30, (i) => `p${i}`)
       yield* c.stop
       yield* b.stop
-      yield* allKept([a], before)
+      yield* awaitAllIntact([a], before)
     }
   ),
 
   define(3, "the last node has every process with its state after two others have left at once", function* ([a, b, c]) {
     const before = yield* populate(b, 30, (i) => `p${i}@${"abc"[i % 3]}`)
     yield* Effect.all([c.stop, b.stop], { concurrency: "unbounded" })
-    yield* allKept([a], before)
+    yield* awaitAllIntact([a], before)
   }),
 
   define(
@@ -178,8 +181,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const before = yield* populate(a, 60, (i) => `p${i}@${"abc"[i % 3]}`)
       const homes = new Map(before.map(({ name, node }) => [name, node]))
       const c = yield* cluster.start("c")
-      yield* getsItsShare(c, 20)
-      yield* allKept([a, b, c], before)
+      yield* awaitShare(c, 20)
+      yield* awaitAllIntact([a, b, c], before)
       for (const { epoch, name } of before) {
         const ref = yield* whereis(c, name)
         const home = name.endsWith("@c") ? "c" : homes.get(name)
@@ -209,12 +212,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* a.settled.client(Counter, "sent@a").Set({ to: 31 })
     yield* a.settled.join("movers", "sent@a")
     const moves = yield* collect(a.handoff.moves)
-    let last = ref.epoch
+    let latest = ref.epoch
     for (const [from, target] of [[b, "c"], [a, "b"], [a, "a"], [b, "c"]] as const) {
       const moved = yield* from.handoff.move("conformance/Settled", "sent@a", target)
       yield* equal(moved.node, target, "where it is")
-      yield* check(moved.epoch > last, `epoch ${moved.epoch} follows ${last}`)
-      last = moved.epoch
+      yield* check(moved.epoch > latest, `epoch ${moved.epoch} follows ${latest}`)
+      latest = moved.epoch
       for (const node of nodes) {
         const counter = node.settled.client(Counter, "sent@a")
         yield* equal(yield* counter.Where(), target, `where it is, asked from ${node.id}`)
@@ -276,9 +279,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* Fiber.join(move)
     const lines = yield* clients[0]!.Read()
     for (const n of ["0", "1"]) {
-      const mine = lines.filter((line) => line.startsWith(n))
-      yield* equal(mine, [...mine].sort(), `the calls of client ${n}, in order`)
-      yield* equal(mine.length, 50, `the calls of client ${n}`)
+      const ownLines = lines.filter((line) => line.startsWith(n))
+      yield* equal(ownLines, [...ownLines].sort(), `the calls of client ${n}, in order`)
+      yield* equal(ownLines.length, 50, `the calls of client ${n}`)
     }
   }, { needs: ["reliable"] }),
 
@@ -289,11 +292,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const all = numbered(30, (i) => `load${i}@${"abc"[i % 3]}`)
       yield* Effect.forEach(all, (name) => a.workers.register(name, Counter, { start: 0 }), { concurrency: 10 })
       const running = yield* load(cluster, [a, b], all)
-      yield* enoughLoad(running, 200)
+      yield* awaitMoreCalls(running, 200)
       const c = yield* cluster.start("c")
-      yield* getsItsShare(c, 10)
-      yield* enoughLoad(running, 200)
-      yield* addsUp(cluster, c, running)
+      yield* awaitShare(c, 10)
+      yield* awaitMoreCalls(running, 200)
+      yield* assertIncrementsMatch(cluster, c, running)
     }
   ),
 
@@ -304,10 +307,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const all = numbered(30, (i) => `load${i}@${"abc"[i % 3]}`)
       yield* Effect.forEach(all, (name) => a.workers.register(name, Counter, { start: 0 }), { concurrency: 10 })
       const running = yield* load(cluster, [a, b], all)
-      yield* enoughLoad(running, 200)
+      yield* awaitMoreCalls(running, 200)
       yield* c.stop
-      yield* enoughLoad(running, 200)
-      yield* addsUp(cluster, b, running)
+      yield* awaitMoreCalls(running, 200)
+      yield* assertIncrementsMatch(cluster, b, running)
       yield* equal((yield* names(a)).length, 30, "names")
     }
   ),
@@ -320,22 +323,26 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* Effect.forEach(all, (name) => a.workers.register(name, Counter, { start: 0 }))
       const running = yield* load(cluster, [a, b, c], all)
       for (let round = 0; round < 6; round++) {
-        yield* enoughLoad(running, 30)
+        yield* awaitMoreCalls(running, 30)
         yield* Effect.forEach(all, (name, i) => {
           const target = "abc"[(i + round + 1) % 3]!
           return Effect.exit([a, b, c][round % 3]!.handoff.move("conformance/Workers", name, target))
         }, { concurrency: "unbounded" })
       }
-      yield* addsUp(cluster, b, running)
+      yield* assertIncrementsMatch(cluster, b, running)
     }
   ),
 
   define(3, "drain moves every process of a node away with its state, and the node stays empty", function* ([a, b, c]) {
     const before = yield* populate(a, 30, (i) => `p${i}@${"abc"[i % 3]}`)
-    const last = Option.getOrThrow(yield* Stream.runLast(c.handoff.drain()))
-    yield* equal([last.moved, last.left, last.failed, last.isFinal], [10, 0, 0, true], "moved, left, failed, final")
+    const latest = Option.getOrThrow(yield* Stream.runLast(c.handoff.drain()))
+    yield* equal(
+      [latest.moved, latest.left, latest.failed, latest.isFinal],
+      [10, 0, 0, true],
+      "moved, left, failed, final"
+    )
     yield* equal((yield* childrenOf(c)).length, 0, "processes of c")
-    yield* allKept([a, b], before)
+    yield* awaitAllIntact([a, b], before)
     for (let i = 0; i < 5; i++) {
       const ref = yield* c.workers.register(`later${i}@c`, Counter, { start: 0 })
       yield* check(ref.node !== "c", `"${ref.name}" was started on the drained node`)
@@ -366,5 +373,5 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   })
 ]
 
-const byName = (one: { readonly name: string }, other: { readonly name: string }): number =>
-  one.name < other.name ? -1 : 1
+const byName = (left: { readonly name: string }, right: { readonly name: string }): number =>
+  left.name < right.name ? -1 : 1

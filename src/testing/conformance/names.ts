@@ -1,4 +1,4 @@
-/** Cases about the other data of a name in the registry, aliases, metadata and values of the sworm, and about queries. */
+/** Cases about the further data of a name in the registry, such as aliases and metadata, and about queries. */
 import { Effect, Exit, Option } from "effect"
 import type { ProcessRef } from "../../SwormError.ts"
 import { callFails, check, equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
@@ -16,12 +16,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[P1] [P20] [P34] a process is found by its name, by its ref and by its metadata, from every node",
     function* (nodes) {
-      const about = { role: "printer", floors: [1, 2] }
-      const ref = yield* nodes[0].workers.register("known@b", Counter, { start: 1 }, { metadata: about })
+      const sampleMetadata = { role: "printer", floors: [1, 2] }
+      const ref = yield* nodes[0].workers.register("known@b", Counter, { start: 1 }, { metadata: sampleMetadata })
       yield* nodes[0].workers.register("other@b", Counter, { start: 1 })
       yield* seenBy(nodes, "known@b", ref)
       for (const node of nodes) {
-        const entry = { ref, type: "Counter", metadata: about, groups: [], names: ["known@b"] }
+        const entry = { ref, type: "Counter", metadata: sampleMetadata, groups: [], names: ["known@b"] }
         yield* equal<unknown>(Option.getOrUndefined(yield* node.workers.entry("known@b")), entry, "the entry")
         yield* equal(yield* node.workers.keys(ref), ["known@b"], "the names of its ref")
         const isPrinter = (entry: { readonly metadata: unknown }): boolean =>
@@ -121,16 +121,16 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b], cluster) {
       const first = yield* a.workers.register("main@b", Counter, { start: 5 }, { metadata: "kept" })
       yield* a.workers.alias("alias", "main@b")
-      const isSame = Effect.fnUntraced(function* (node: TestNode, after: ProcessRef) {
+      const isIntact = Effect.fnUntraced(function* (node: TestNode, after: ProcessRef) {
         const ref = yield* whereis(node, "alias")
         return ref !== undefined && ref.epoch > after.epoch && (yield* node.workers.keys(ref)).length === 2 &&
           (yield* metadataOf(node, "alias")) === "kept"
       })
       yield* Effect.ignore(a.workers.client(Counter, "alias").Crash())
-      for (const node of [a, b]) yield* eventually(isSame(node, first), `it is back on ${node.id} with all it had`)
+      for (const node of [a, b]) yield* eventually(isIntact(node, first), `it is back on ${node.id} with all it had`)
       const second = (yield* whereis(a, "alias"))!
       yield* cluster.repeat(a.handoff.move("conformance/Workers", "main@b", "a"))
-      for (const node of [a, b]) yield* eventually(isSame(node, second), `it has moved, seen by ${node.id}`)
+      for (const node of [a, b]) yield* eventually(isIntact(node, second), `it has moved, seen by ${node.id}`)
       yield* equal(yield* b.counter("alias").Get(), 5, "a call by its alias")
     },
     { needs: ["reliable"] }
@@ -151,7 +151,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const node of nodes) {
         yield* eventuallyThat(node.workers.count(), (count) => count === 7, `"${node.id}" knows them all`)
         yield* eventuallyThat(node.workers.members("even"), (all) => all.length === 3, "and the group")
-        const odd = ({ metadata }: { readonly metadata: unknown }): boolean => Number(metadata) % 2 === 1
+        const isOdd = ({ metadata }: { readonly metadata: unknown }): boolean => Number(metadata) % 2 === 1
         const expected: ReadonlyArray<readonly [Parameters<typeof selected>[1], ReadonlyArray<string>]> = [
           [undefined, ["x/1@a", "x/2@b", "x/3@b", "x/by hand", "x/echo@b", "y/1@b", "y/2@c"]],
           [{ prefix: "x/" }, ["x/1@a", "x/2@b", "x/3@b", "x/by hand", "x/echo@b"]],
@@ -159,20 +159,23 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           [{ node: "b" }, ["x/2@b", "x/3@b", "x/echo@b", "y/1@b"]],
           [{ type: "Echo" }, ["x/echo@b"]],
           [{ group: "even" }, ["x/2@b", "y/1@b", "y/2@c"]],
-          [{ where: odd }, ["x/2@b", "y/1@b"]],
-          [{ prefix: "x", node: "b", type: "Counter", group: "even", where: odd }, ["x/2@b"]],
+          [{ where: isOdd }, ["x/2@b", "y/1@b"]],
+          [{ prefix: "x", node: "b", type: "Counter", group: "even", where: isOdd }, ["x/2@b"]],
           [{ prefix: "x", node: "c", type: "Counter" }, []]
         ]
         for (const [query, names] of expected) {
           yield* equal(yield* selected(node, query), names, `${show(query ?? "all")} on ${node.id}`)
         }
       }
-      const broken = yield* Effect.exit(a.workers.select({
+      const failedSelect = yield* Effect.exit(a.workers.select({
         where: () => {
           throw new Error("no predicate")
         }
       }))
-      yield* check(Exit.hasDies(broken), `a predicate that throws is a defect of its caller: ${show(broken)}`)
+      yield* check(
+        Exit.hasDies(failedSelect),
+        `a predicate that throws is a defect of its caller: ${show(failedSelect)}`
+      )
       const matching = yield* nodes[1].workers.select({ prefix: "x/", type: "Counter" })
       yield* Effect.forEach(matching, ({ ref }) => nodes[1].workers.unregister(ref.name), { discard: true })
       for (const node of nodes) {
@@ -188,24 +191,24 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const [a, b, c] = nodes
       const counts = (node: TestNode) =>
         Effect.forEach([undefined, "a", "b", "c", "nowhere"], (id) => node.workers.count(id))
-      const right = Effect.fnUntraced(function* (expected: ReadonlyArray<number>, after: string) {
+      const expectCounts = Effect.fnUntraced(function* (expected: ReadonlyArray<number>, after: string) {
         yield* equal(yield* counts(a), expected, `on the node that did it, right after ${after}`)
         for (const node of [b, c]) yield* eventuallyEqual(counts(node), expected, `on ${node.id} after ${after}`)
       })
-      yield* right([0, 0, 0, 0, 0], "the start")
+      yield* expectCounts([0, 0, 0, 0, 0], "the start")
       yield* a.workers.register("one@a", Counter, { start: 0 })
-      yield* right([1, 1, 0, 0, 0], "a registration here")
+      yield* expectCounts([1, 1, 0, 0, 0], "a registration here")
       yield* a.workers.register("two@b", Counter, { start: 0 })
       yield* a.workers.register("three@b", Counter, { start: 0 })
-      yield* right([3, 1, 2, 0, 0], "registrations elsewhere")
+      yield* expectCounts([3, 1, 2, 0, 0], "registrations elsewhere")
       yield* a.workers.alias("deux", "two@b")
-      yield* right([3, 1, 2, 0, 0], "an alias, which is no process")
+      yield* expectCounts([3, 1, 2, 0, 0], "an alias, which is no process")
       yield* fails(a.workers.register("two@b", Counter, { start: 0 }), { _tag: "NameTaken" }, "a refused one")
-      yield* right([3, 1, 2, 0, 0], "a refused registration")
-      yield* Effect.scoped(Effect.andThen(a.workers.adopt("by hand"), right([4, 2, 2, 0, 0], "an adoption")))
-      yield* right([3, 1, 2, 0, 0], "its end")
+      yield* expectCounts([3, 1, 2, 0, 0], "a refused registration")
+      yield* Effect.scoped(Effect.andThen(a.workers.adopt("by hand"), expectCounts([4, 2, 2, 0, 0], "an adoption")))
+      yield* expectCounts([3, 1, 2, 0, 0], "its end")
       yield* a.workers.unregister("two@b")
-      yield* right([2, 1, 1, 0, 0], "unregister")
+      yield* expectCounts([2, 1, 1, 0, 0], "unregister")
       for (const node of nodes) {
         const running = (yield* childrenOf(node)).length
         yield* equal(yield* node.workers.count(node.id), running, `what ${node.id} counts of itself, and runs`)
@@ -219,15 +222,23 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* (nodes) {
       for (let i = 0; i < 20; i++) {
         const name = `owned-${i}@${nodes[i % 3]!.id}`
-        const [doer, asker] = [nodes[(i + 1) % 3]!, nodes[(i + 2) % 3]!]
-        const ref = yield* doer.workers.register(name, Counter, { start: i })
-        const owned = yield* asker.workers.whereis(name, "owner")
-        yield* equal(owned, { ref: Option.some(ref), guarantee: "owner" as const }, `"${name}" right after register`)
-        const cached = yield* doer.workers.whereis(name, "cached")
+        const [writer, reader] = [nodes[(i + 1) % 3]!, nodes[(i + 2) % 3]!]
+        const ref = yield* writer.workers.register(name, Counter, { start: i })
+        const ownerResult = yield* reader.workers.whereis(name, "owner")
+        yield* equal(
+          ownerResult,
+          { ref: Option.some(ref), guarantee: "owner" as const },
+          `"${name}" right after register`
+        )
+        const cached = yield* writer.workers.whereis(name, "cached")
         yield* equal(cached, { ref: Option.some(ref), guarantee: "cached" as const }, "the copy of who registered it")
-        yield* doer.workers.unregister(name)
-        const gone = yield* asker.workers.whereis(name, "owner")
-        yield* equal(gone, { ref: Option.none(), guarantee: "owner" as const }, `"${name}" right after unregister`)
+        yield* writer.workers.unregister(name)
+        const resultAfterEnd = yield* reader.workers.whereis(name, "owner")
+        yield* equal(
+          resultAfterEnd,
+          { ref: Option.none(), guarantee: "owner" as const },
+          `"${name}" right after unregister`
+        )
       }
     }
   ),

@@ -108,8 +108,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal([status, home], ["waiting", undefined], `what is told of it: ${why}`)
         yield* check(why.includes("accepts none"), why)
       }
-      const again = yield* stage.cluster.start("c")
-      const onC = yield* stage.host(again, Pinned)
+      const restartedNode = yield* stage.cluster.start("c")
+      const onC = yield* stage.host(restartedNode, Pinned)
       yield* foundOn([onA, onB, onC], "pinned-c", "c")
       yield* equal(yield* countOf(stage, onA, "pinned-c"), 6, "its state")
       yield* equal(Option.getOrUndefined(yield* onA.entry("pinned-c"))?.metadata, "kept", "its metadata")
@@ -152,7 +152,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* eventuallyEqual(countsOf(onA), { a: 15, b: 15 }, "how many each has")
     for (const name of numbered(30)) yield* countOf(stage, onA, name)
     const onC = yield* stage.host(c, Least)
-    // a tenth above the average of ten is allowed
+    // A node may have 10% more than the average of ten processes.
     for (const client of [onA, onB, onC]) {
       yield* eventuallyThat(
         countsOf(client),
@@ -169,8 +169,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (const [i, name] of numbered(36).entries()) {
       const [node] = yield* registerInTurn(clients, [name])
       counts[node!] = (counts[node!] ?? 0) + 1
-      const most = Math.max(...Object.values(counts))
-      yield* check(most <= Math.ceil(1.25 * (i + 1) / 3), `${most} of ${i + 1} on one node`)
+      const highestCount = Math.max(...Object.values(counts))
+      yield* check(highestCount <= Math.ceil(1.25 * (i + 1) / 3), `${highestCount} of ${i + 1} on one node`)
     }
     for (const client of clients) yield* eventuallyEqual(countsOf(client), counts, "how many each has")
   }),
@@ -193,23 +193,23 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (const { name, node } of before) yield* foundOn(clients, name, node)
     const plan = (change: Parameters<typeof onA.plan>[0]) => Effect.map(onA.plan(change), Option.getOrThrow)
     yield* equal((yield* plan({})).moves, [], "without a change")
-    const without = yield* plan({ without: ["b", "c"] })
+    const planWithoutNodes = yield* plan({ without: ["b", "c"] })
     yield* equal(
-      [...without.moves].sort((one, other) => one.name < other.name ? -1 : 1),
+      [...planWithoutNodes.moves].sort((one, other) => one.name < other.name ? -1 : 1),
       [{ name: "two@b,a", from: "b", to: "a" }, { name: "three@c,b", from: "c", to: "a" }].sort((one, other) =>
         one.name < other.name ? -1 : 1
       ),
       "with two nodes less"
     )
-    yield* equal([...without.loads], [["a", 3]], "loads")
+    yield* equal([...planWithoutNodes.loads], [["a", 3]], "loads")
     const other = yield* plan({ placement: Placement.allow(["d"]) })
     yield* equal([...other.homeless].sort(), [...names].sort(), "under a placement that accepts no node")
-    const more = yield* plan({
+    const planWithNewNode = yield* plan({
       placement: Placement.labels({ disk: "fast" }),
       with: [{ id: "d", labels: { disk: "fast" } }]
     })
-    yield* equal(more.moves.map(({ to }) => to), ["d", "d", "d"], "with a node that alone fits")
-    yield* equal(more.loads.get("d"), 3, "its load")
+    yield* equal(planWithNewNode.moves.map(({ to }) => to), ["d", "d", "d"], "with a node that alone fits")
+    yield* equal(planWithNewNode.loads.get("d"), 3, "its load")
     const quorum = yield* plan({ placement: Placement.quorum(4, preferred) })
     yield* equal(quorum.homeless.length, 3, "without a quorum")
     for (const { epoch, name, node } of before) {

@@ -1,4 +1,7 @@
-/** Sworms of a single case, hosted on the nodes that it chooses, whose processes record what happens to them. */
+/**
+ * Defines probes, which are processes that record what happens to them. Each case hosts its own sworm of probes on the
+ * nodes that it chooses.
+ */
 import { Context, Deferred, Effect, Layer, Ref, Schema, Scope } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Node from "../../Node.ts"
@@ -13,20 +16,20 @@ import { type Define, describeCase, namesIn, runCase, type TestCluster, type Tes
 import type { BackendNode, BackendServices, Harness } from "./Harness.ts"
 
 /**
- * Places a name `x@c,a` on c if that hosts the sworm, otherwise on a, and other names by rendezvous hashing. So a case
- * decides where its processes run and move.
+ * Places a name such as `x@c,a` on c if c hosts the sworm, and otherwise on a. Other names are placed by rendezvous
+ * hashing. A case thus decides where its processes run and move.
  */
 export const preferred: Placement.Placement = Placement.make("conformance/preferred", (key, candidates) => {
-  const at = key.lastIndexOf("@")
-  for (const id of at < 0 ? [] : key.slice(at + 1).split(",")) {
+  const separatorIndex = key.lastIndexOf("@")
+  for (const id of separatorIndex < 0 ? [] : key.slice(separatorIndex + 1).split(",")) {
     const found = candidates.find((candidate) => candidate.id === id)
     if (found !== undefined) return found
   }
   return Placement.rendezvous.pick(key, candidates)
 })
 
-/** Payload of a probe's timers; the date shows that it was encoded by its schema. */
-const Told = { what: Schema.String, when: Schema.Date }
+/** The payload of a probe's timers. The date proves that the payload was encoded with its schema. */
+const TimerPayload = { what: Schema.String, when: Schema.Date }
 
 export const Probe = Process.make("Probe", {
   args: { start: Schema.Int },
@@ -38,10 +41,10 @@ export const Probe = Process.make("Probe", {
     Rpc.make("Epoch", { success: Schema.Number }),
     Rpc.make("Crash"),
     Rpc.make("StopNormally"),
-    /** Answers once the case opens the gate. */
+    /** Responds once the case opens the gate. */
     Rpc.make("Wait"),
     /** The message that timers send. */
-    Rpc.make("Hear", { payload: Told }),
+    Rpc.make("Hear", { payload: TimerPayload }),
     Rpc.make("Heard", { success: Schema.Array(Schema.String) }),
     Rpc.make("After", { payload: { id: Schema.String, millis: Schema.Int, what: Schema.String } }),
     Rpc.make("Every", { payload: { id: Schema.String, millis: Schema.Int, what: Schema.String } }),
@@ -90,7 +93,7 @@ export class Diary {
     return Effect.sync(() => void this.lines.push({ node, name, what, detail }))
   }
 
-  /** Events of a name as `what@node`. */
+  /** Returns the events of a process, each as `what@node`. */
   of(name: string): ReadonlyArray<string> {
     return this.lines.filter((line) => line.name === name).map(({ node, what }) => `${what}@${node}`)
   }
@@ -103,18 +106,18 @@ export class Diary {
     return this.lines.filter((line) => line.what === what && line.name === name).map(({ detail }) => detail)
   }
 
-  /** The maximum number of copies of a process that held a resource at the same time. */
+  /** Returns the highest number of instances of a process that have held a resource at the same time. */
   mostOpen(name: string): number {
-    let [open, most] = [0, 0]
+    let [openCount, maxOpen] = [0, 0]
     for (const line of this.lines) {
       if (line.name !== name) continue
-      if (line.what === "acquired") most = Math.max(most, ++open)
-      if (line.what === "released") open--
+      if (line.what === "acquired") maxOpen = Math.max(maxOpen, ++openCount)
+      if (line.what === "released") openCount--
     }
-    return most
+    return maxOpen
   }
 
-  /** Waits until an event has happened to a process this often. */
+  /** Waits until an event has happened to a process at least `times` times. */
   until(what: Happening, name: string, times: number): Effect.Effect<void, unknown> {
     return Effect.catch(
       eventually(Effect.sync(() => this.count(what, name) >= times), `"${name}": ${what}, ${times} times`),
@@ -130,15 +133,18 @@ export interface Acts {
   readonly stop?: (name: string, node: string) => Effect.Effect<void>
   /** The finalizer of the resource that `init` acquires. */
   readonly release?: (name: string, node: string) => Effect.Effect<void>
-  /** Acquires a resource by the argument of `toLayer` instead of `init`, except on nodes that refuse. */
+  /**
+   * Acquires the resource in the `acquire` argument of `toLayer` instead of in `init`. The acquisition fails on the
+   * nodes for which `refuses` is true.
+   */
   readonly holds?: { readonly refuses: (node: string) => boolean }
-  /** The gate of `Wait`. */
+  /** The `Wait` message blocks until this deferred is completed. */
   readonly gate?: Deferred.Deferred<void>
 }
 
-const at = new Date(1_000_000)
+const SAMPLE_DATE = new Date(1_000_000)
 
-const handlersOf = (node: string, diary: Diary, acts: Acts) => ({
+const handlersOf = (node: string, diary: Diary, behaviour: Acts) => ({
   Add: ({ by }: { readonly by: number }, { state }: ProbeSelf) =>
     Ref.modify(state, (s) => [s.count + by, { ...s, count: s.count + by }]),
   Get: (_: void, { state }: ProbeSelf) => Effect.map(Ref.get(state), ({ count }) => count),
@@ -146,59 +152,60 @@ const handlersOf = (node: string, diary: Diary, acts: Acts) => ({
   Epoch: (_: void, self: ProbeSelf) => Effect.succeed(self.epoch),
   Crash: () => Effect.die(new Error("crash on purpose")),
   StopNormally: (_: void, self: ProbeSelf) => self.stop,
-  Wait: () => acts.gate === undefined ? Effect.void : Deferred.await(acts.gate),
+  Wait: () => behaviour.gate === undefined ? Effect.void : Deferred.await(behaviour.gate),
   Hear: ({ what, when }: { readonly what: string; readonly when: Date }, self: ProbeSelf) =>
     Effect.andThen(
       Ref.update(self.state, (s) => ({ ...s, heard: [...s.heard, what] })),
-      diary.note(node, self.name, "heard", when.getTime() === at.getTime() ? what : `${what}, at another date`)
+      diary.note(node, self.name, "heard", when.getTime() === SAMPLE_DATE.getTime() ? what : `${what}, at another date`)
     ),
   Heard: (_: void, { state }: ProbeSelf) => Effect.map(Ref.get(state), ({ heard }) => heard),
   After: (
     { id, millis, what }: { readonly id: string; readonly millis: number; readonly what: string },
     self: ProbeSelf
-  ) => self.timers.after("Hear", millis, { what, when: at }, { id }),
+  ) => self.timers.after("Hear", millis, { what, when: SAMPLE_DATE }, { id }),
   Every: (
     { id, millis, what }: { readonly id: string; readonly millis: number; readonly what: string },
     self: ProbeSelf
-  ) => self.timers.every("Hear", millis, { what, when: at }, { id }),
+  ) => self.timers.every("Hear", millis, { what, when: SAMPLE_DATE }, { id }),
   At: ({ atMs, id, what }: { readonly id: string; readonly atMs: number; readonly what: string }, self: ProbeSelf) =>
-    self.timers.at("Hear", new Date(atMs), { what, when: at }, { id }),
+    self.timers.at("Hear", new Date(atMs), { what, when: SAMPLE_DATE }, { id }),
   Soon: ({ millis, what }: { readonly millis: number; readonly what: string }, self: ProbeSelf) =>
-    self.timers.after("Hear", millis, { what, when: at }),
+    self.timers.after("Hear", millis, { what, when: SAMPLE_DATE }),
   Cancel: ({ id }: { readonly id: string }, self: ProbeSelf) => self.timers.cancel(id),
   Fill: ({ count }: { readonly count: number }, self: ProbeSelf) =>
     Effect.forEach(
       Array.from({ length: count }, (_, i) => String(i)),
-      (id) => self.timers.after("Hear", "1 day", { what: id, when: at }, { id }),
+      (id) => self.timers.after("Hear", "1 day", { what: id, when: SAMPLE_DATE }, { id }),
       { discard: true }
     )
 })
 
-const implementation = (sworm: ProbeSworm, node: string, diary: Diary, acts: Acts) => {
+const implementation = (sworm: ProbeSworm, node: string, diary: Diary, behaviour: Acts) => {
   const acquire = ({ handoff, name }: Process.AcquireContext<unknown, ProbeState>) =>
     Effect.acquireRelease(
       diary.note(node, name, "acquired", handoff === undefined ? "" : `handoff ${handoff.count}`),
-      () => Effect.andThen(acts.release?.(name, node) ?? Effect.void, diary.note(node, name, "released"))
+      () => Effect.andThen(behaviour.release?.(name, node) ?? Effect.void, diary.note(node, name, "released"))
     )
   const hold = (context: Process.AcquireContext<unknown, ProbeState>) =>
-    acts.holds?.refuses(node) === true ? Effect.fail(`${node} refuses`) : acquire(context)
+    behaviour.holds?.refuses(node) === true ? Effect.fail(`${node} refuses`) : acquire(context)
   const code = {
     init: (context: Process.InitContext<{ readonly start: number }, ProbeState>) =>
       Effect.gen(function* () {
-        if (acts.holds === undefined) yield* acquire(context)
-        yield* acts.init?.(context.name, node) ?? Effect.void
+        if (behaviour.holds === undefined) yield* acquire(context)
+        yield* behaviour.init?.(context.name, node) ?? Effect.void
         return { count: context.args.start, heard: [] }
       }),
-    handlers: handlersOf(node, diary, acts),
-    run: (self: ProbeSelf) => Effect.andThen(diary.note(node, self.name, "serves"), acts.run?.(self) ?? Effect.void),
+    handlers: handlersOf(node, diary, behaviour),
+    run: (self: ProbeSelf) =>
+      Effect.andThen(diary.note(node, self.name, "serves"), behaviour.run?.(self) ?? Effect.void),
     stop: (reason: Process.StopReason, { name }: ProbeSelf) =>
       Effect.gen(function* () {
         yield* diary.note(node, name, "stopping", reason)
-        yield* acts.stop?.(name, node) ?? Effect.void
+        yield* behaviour.stop?.(name, node) ?? Effect.void
         yield* diary.note(node, name, "stopped")
       })
   }
-  return acts.holds === undefined ? sworm.toLayer(Probe, code) : sworm.toLayer(Probe, hold, code)
+  return behaviour.holds === undefined ? sworm.toLayer(Probe, code) : sworm.toLayer(Probe, hold, code)
 }
 
 // ---- cases with probes
@@ -207,14 +214,14 @@ export interface Stage {
   readonly cluster: TestCluster
   readonly diary: Diary
   /** Hosts a sworm on a node, until the node stops. */
-  readonly host: (node: TestNode, sworm: ProbeSworm, acts?: Acts) => Effect.Effect<ProbesClient>
+  readonly host: (node: TestNode, sworm: ProbeSworm, behaviour?: Acts) => Effect.Effect<ProbesClient>
   /** Hosts a sworm on all these nodes, and waits until each knows all hosts. */
   readonly hostAll: <const N extends ReadonlyArray<TestNode>>(
     nodes: N,
     sworm: ProbeSworm,
-    acts?: Acts
+    behaviour?: Acts
   ) => Effect.Effect<{ readonly [I in keyof N]: ProbesClient }, unknown>
-  /** Uses a sworm on a node that doesn't host it. */
+  /** Creates a client of a sworm on a node that doesn't host the sworm. */
   readonly use: (node: TestNode, sworm: ProbeSworm) => Effect.Effect<ProbesClient>
   /** Runs a layer on a node, until the node stops. */
   readonly run: (
@@ -246,17 +253,17 @@ const makeStage = (started: ReadonlyMap<string, StartedNode>, cluster: TestClust
     const { backend, scope } = started.get(node.id)!
     return Layer.buildWithScope(Layer.fresh(Layer.provide(layer, Layer.succeedContext(backend.services))), scope)
   }
-  const host: Stage["host"] = (node, sworm, acts = {}) => {
-    const layer = Layer.provide(sworm.layer, implementation(sworm, node.id, diary, acts))
+  const host: Stage["host"] = (node, sworm, behaviour = {}) => {
+    const layer = Layer.provide(sworm.layer, implementation(sworm, node.id, diary, behaviour))
     return Effect.map(build(node, layer), Context.get(sworm))
   }
   return {
     cluster,
     diary,
     host,
-    hostAll: (nodes, sworm, acts) =>
+    hostAll: (nodes, sworm, behaviour) =>
       Effect.gen(function* () {
-        const clients = yield* Effect.forEach(nodes, (node) => host(node, sworm, acts))
+        const clients = yield* Effect.forEach(nodes, (node) => host(node, sworm, behaviour))
         yield* knowHosts(clients, nodes.length)
         return clients as never
       }),
@@ -265,10 +272,10 @@ const makeStage = (started: ReadonlyMap<string, StartedNode>, cluster: TestClust
   }
 }
 
-/** Like `group` of the cluster, with a stage for the case. */
-export const group = (theme: string): Define<Stage> => (nodes, name, body, options) => ({
-  ...describeCase(theme, name, options),
-  // a case may run on several harnesses at once, each with its own nodes
+/** Like `group` in `cluster.ts`, but gives each case a `Stage`. */
+export const group = (topic: string): Define<Stage> => (nodes, name, body, options) => ({
+  ...describeCase(topic, name, options),
+  // The state is created for each run, because a case may run on several harnesses concurrently.
   effect: (harness) =>
     Effect.suspend(() => {
       const started = new Map<string, StartedNode>()
@@ -290,14 +297,14 @@ export const crash = (client: ProbesClient, name: string): Effect.Effect<void, u
     (error) => error.reason === "Crashed" ? Effect.void : failure(`the call that crashes "${name}": ${error.message}`)
   )
 
-/** The names that a node knows, sorted. */
+/** Returns the sorted names that a client's node knows. */
 export const namesOf = (client: ProbesClient): Effect.Effect<ReadonlyArray<string>> => namesIn(client.registered)
 
-/** The holder of a name, as a client's node knows it. */
+/** Returns the node that holds a name, according to a client's node. */
 export const holderOf = (client: ProbesClient, name: string): Effect.Effect<string | undefined> =>
   Effect.map(client.whereis(name), (ref) => ref._tag === "Some" ? ref.value.node : undefined)
 
-/** Waits until every node finds the name on this node, or nowhere. */
+/** Waits until every client finds the name on `node`, or doesn't find the name if `node` is `undefined`. */
 export const foundOn = (
   clients: ReadonlyArray<ProbesClient>,
   name: string,
@@ -310,14 +317,14 @@ export const foundOn = (
       `each finds "${name}" on ${node ?? "no node"}`
     ), { discard: true })
 
-/** Repeats an idempotent call whose response was lost. */
+/** Retries an idempotent call whose response was lost. */
 export const ask = <A, E, R>(stage: Stage, effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   stage.cluster.repeat(effect)
 
-/** A client of one process. Its calls time out early enough to be repeated on an unreliable network. */
+/** Returns a client of one probe. On an unreliable network, its calls time out early enough to be retried. */
 export const probe = (stage: Stage, client: ProbesClient, name: string) =>
   client.client(Probe, name, { timeout: stage.cluster.reliable ? "20 seconds" : "1 second" })
 
-/** The count of a probe, asked from a client's node. */
+/** Reads the count of a probe through a client. */
 export const countOf = (stage: Stage, client: ProbesClient, name: string): Effect.Effect<number, unknown> =>
   ask(stage, probe(stage, client, name).Get())

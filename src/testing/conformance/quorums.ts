@@ -12,7 +12,7 @@ const Three = probes("Three", { placement: Placement.quorum(3, preferred) })
 const Two = probes("Two", { placement: Placement.quorum(2, preferred) })
 const Settled = probes("SettledProbes", { redistribution: "passive" })
 
-const holds = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArray<string>) =>
+const awaitNames = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArray<string>) =>
   Effect.forEach(clients, (client) => eventuallyEqual(namesOf(client), [...names].sort(), "names"), { discard: true })
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -53,9 +53,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* onA.join("all", name)
       }
       yield* onA.client(Probe, "one@a").Every({ id: "tick", millis: 20, what: "tick" })
-      yield* holds(clients, names)
+      yield* awaitNames(clients, names)
       yield* c.stop
-      yield* holds([onA, onB], [])
+      yield* awaitNames([onA, onB], [])
       for (const name of names) yield* stage.diary.until("released", name, 1)
       for (const client of [onA, onB]) {
         yield* equal((yield* client.which()).length, 0, "processes")
@@ -71,18 +71,18 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         )
         yield* fails(client.register("one@a", Probe, { start: 0 }), { _tag: "NameTaken" }, "its name meanwhile")
       }
-      const heard = stage.diary.count("heard", "one@a")
-      const again = yield* stage.cluster.start("c")
-      const back = yield* stage.host(again, Three)
-      const all = [onA, onB, back]
-      yield* holds(all, names)
+      const tickCount = stage.diary.count("heard", "one@a")
+      const restartedNode = yield* stage.cluster.start("c")
+      const restartedClient = yield* stage.host(restartedNode, Three)
+      const all = [onA, onB, restartedClient]
+      yield* awaitNames(all, names)
       for (const [i, name] of names.entries()) {
         yield* foundOn(all, name, name.includes("@c") ? "c" : name.at(-1))
         yield* equal(yield* countOf(stage, onB, name), i, `the state of "${name}"`)
         yield* equal(Option.getOrThrow(yield* onB.entry(name)).metadata, { i }, `the metadata of "${name}"`)
       }
-      yield* eventuallyEqual(namesIn(back.members("all")), [...names].sort(), "the group")
-      yield* eventually(Effect.sync(() => stage.diary.count("heard", "one@a") > heard), "its timer goes on")
+      yield* eventuallyEqual(namesIn(restartedClient.members("all")), [...names].sort(), "the group")
+      yield* eventually(Effect.sync(() => stage.diary.count("heard", "one@a") > tickCount), "its timer goes on")
     }
   ),
 
@@ -90,13 +90,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const [onA, onB] = yield* stage.hostAll([a, b, c], Three)
     const names = ["one@a", "two@b", "three@c"]
     for (const name of names) yield* onA.register(name, Probe, { start: 4 })
-    yield* holds([onB], names)
+    yield* awaitNames([onB], names)
     yield* c.kill
-    yield* holds([onA, onB], [])
+    yield* awaitNames([onA, onB], [])
     for (const name of ["one@a", "two@b"]) yield* stage.diary.until("released", name, 1)
     const d = yield* stage.cluster.start("d")
     const onD = yield* stage.host(d, Three)
-    yield* holds([onA, onB, onD], names)
+    yield* awaitNames([onA, onB, onD], names)
     for (const name of names) yield* equal(yield* countOf(stage, onD, name), 4, `"${name}"`)
   }, { needs: ["kill"] }),
 
@@ -113,7 +113,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* foundOn(clients, "two@c,b", "b")
       yield* equal(stage.diary.count("acquired", "one@a"), 1, "starts of the other")
     },
-    // lost frames can make a node seem dead for a moment, so that the quorum is lost
+    // Lost frames can make a node seem dead for a moment, which would cost the quorum.
     { needs: ["reliable"] }
   ),
 
@@ -127,8 +127,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     }
     const ref = yield* onA.register("told@b", Probe, { start: 0 })
     yield* foundOn(clients, "told@b", "b")
-    const told = yield* Effect.forEach(clients, (client) => client.explain("told@b"))
-    for (const { aliveSince, candidates, history, holder, home, pendingMove, placement, status, why } of told) {
+    const explanations = yield* Effect.forEach(clients, (client) => client.explain("told@b"))
+    for (const { aliveSince, candidates, history, holder, home, pendingMove, placement, status, why } of explanations) {
       yield* equal([holder, home, status, pendingMove], [ref, "b", "running", undefined] as const, "where it is")
       yield* equal(placement, "conformance/preferred", "its placement")
       yield* check(why.includes(`chooses "b"`), why)
@@ -136,20 +136,20 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         Effect.succeed(candidates.some(({ load, node }) => node === "b" && load === 1)),
         "the load of b"
       )
-      // a registration that has taken over a second is listed before its start
+      // A registration that takes more than a second gets its own entry in the history, before the start.
       const starts = history.filter(({ what }) => what !== "registered")
       yield* check(starts.length === 1 && starts[0]!.what.includes(`started on "b"`), "its history")
       yield* check(aliveSince! > 0, "since when")
     }
-    yield* equal(told[0]!.registrar, told[1]!.registrar, "the registrar, asked from both")
-    yield* check(["a", "b"].includes(told[0]!.registrar!), "the registrar")
+    yield* equal(explanations[0]!.registrar, explanations[1]!.registrar, "the registrar, asked from both")
+    yield* check(["a", "b"].includes(explanations[0]!.registrar!), "the registrar")
     const moved = yield* b.handoff.move("conformance/SettledProbes", "told@b", "a")
     yield* foundOn(clients, "told@b", "a")
     for (const client of clients) {
       const { aliveSince, history, holder, home, pendingMove, status, why } = yield* client.explain("told@b")
       yield* equal([holder, home, status], [moved, "b", "running"] as const, "after a move")
       yield* check(why.includes("passive"), why)
-      yield* equal(aliveSince, told[0]!.aliveSince, "its state is unbroken")
+      yield* equal(aliveSince, explanations[0]!.aliveSince, "its state is unbroken")
       yield* check(history.at(-1)!.what.includes(`moved from "b" to "a"`), "its history")
       yield* check(pendingMove === undefined || pendingMove === "b", "where it would go")
     }

@@ -8,10 +8,13 @@ import { Counter } from "./sworms.ts"
 
 const define = group("races")
 
-/** Limit of registrations under way. Nodes in one program share an event loop, and more can stall it for longer than a lease. */
-const MAX_AT_ONCE = 4000
+/**
+ * The maximum number of concurrent registrations. Nodes in one program share an event loop, and more registrations
+ * could block that loop for longer than a lease lasts.
+ */
+const MAX_CONCURRENT_REGISTRATIONS = 4000
 
-/** Registers every name from all racers at once; returns the results by name. */
+/** Registers each name `racers` times concurrently, and returns the results by name. */
 const race = (
   nodes: ReadonlyArray<TestNode>,
   names: ReadonlyArray<string>,
@@ -19,7 +22,7 @@ const race = (
 ): Effect.Effect<ReadonlyMap<string, ReadonlyArray<Exit.Exit<ProcessRef, unknown>>>> =>
   Effect.gen(function* () {
     const outcomes = new Map<string, Array<Exit.Exit<ProcessRef, unknown>>>(names.map((name) => [name, []]))
-    for (const wave of Arr.chunksOf(names, Math.floor(MAX_AT_ONCE / racers))) {
+    for (const wave of Arr.chunksOf(names, Math.floor(MAX_CONCURRENT_REGISTRATIONS / racers))) {
       const attempts = wave.flatMap((name) =>
         Array.from({ length: racers }, (_, i) => ({ name, node: nodes[i % nodes.length]! }))
       )
@@ -84,7 +87,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         )
       }, { concurrency: "unbounded", discard: true })
       for (let i = 0; i < 10; i++) yield* Effect.exit(nodes[2].workers.unregister(`busy-${i}`))
-      // a node that doesn't know yet that a name is free would return its last holder
+      // A node that doesn't know yet that the name is free would return the previous holder.
       for (const node of nodes) yield* eventuallyEqual(names(node), [], `names on ${node.id}`)
       yield* nodes[1].workers.whereisOrRegister("busy-0", Counter, { start: 0 })
       for (const node of nodes) yield* eventuallyEqual(names(node), ["busy-0"], `names on ${node.id}`)

@@ -1,4 +1,7 @@
-/** Cases about nodes that can't run a process, or not yet: they get none, and use those of other nodes. */
+/**
+ * Cases about nodes that can't run a process type, or can't yet. Such nodes get no processes, but can call those of
+ * other nodes.
+ */
 import { Context, Effect, Exit, Option, Scope } from "effect"
 import { check, equal, eventually, eventuallyEqual, eventuallyThat, fails, show } from "./check.ts"
 import type { TestNode } from "./cluster.ts"
@@ -13,11 +16,11 @@ const { build, define, on } = groupHosting(
     node === "c" ? Rooms.layerClient : node === "b" ? olderRoomsLayer as unknown as typeof roomsLayer : roomsLayer
 )
 
-/** The holders of a process type's names, as each of these nodes knows them. */
+/** Returns the nodes that run processes of a type, according to `node`. */
 const holders = (node: TestNode, type: "Room" | "Closet"): Effect.Effect<ReadonlyArray<string>> =>
   Effect.map(on(node, Rooms).select({ type }), (entries) => [...new Set(entries.map(({ ref }) => ref.node))].sort())
 
-const running = (node: TestNode): Effect.Effect<number> =>
+const processCountOn = (node: TestNode): Effect.Effect<number> =>
   Effect.map(node.supervisor.which("conformance/Rooms", node.id), ({ length }) => length)
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -38,10 +41,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* eventuallyEqual(holders(node, "Room"), ["a"], `rooms, as ${node.id} knows them`)
         yield* eventuallyEqual(holders(node, "Closet"), ["a", "b"], `closets, as ${node.id} knows them`)
       }
-      yield* equal(yield* running(c), 0, "processes of a client")
+      yield* equal(yield* processCountOn(c), 0, "processes of a client")
       const d = yield* cluster.start("d")
-      const share = Effect.map(holders(c, "Room"), (all) => all.includes("d"))
-      yield* eventually(share, "a node that knows rooms gets its share")
+      const hasShare = Effect.map(holders(c, "Room"), (all) => all.includes("d"))
+      yield* eventually(hasShare, "a node that knows rooms gets its share")
       yield* a.stop
       for (const node of [b, c, d]) {
         yield* eventuallyEqual(holders(node, "Room"), ["d"], `rooms after a has left, as ${node.id} knows them`)
@@ -61,7 +64,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* eventuallyThat(on(c, Rooms).whereis(key), Option.isNone, "nobody can run it")
       const call = on(c, Rooms).client(Room, key, { timeout: "100 millis" }).Where()
       yield* fails(call, { _tag: "CallError" }, "a call while it waits")
-      yield* equal(yield* running(b), 0, "processes of the older program")
+      yield* equal(yield* processCountOn(b), 0, "processes of the older program")
       const d = yield* cluster.start("d")
       for (const node of [b, c, d]) {
         const where = Effect.map(on(node, Rooms).whereis(key), (ref) => Option.getOrUndefined(ref)?.node)
@@ -77,14 +80,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b, c]) {
       const keys = Array.from({ length: 30 }, (_, floor) => ({ floor, door: "room" }))
       yield* Effect.forEach(keys, (key) => on(c, Rooms).register(key, Room, {}), { concurrency: 8 })
-      const held = yield* holders(c, "Room")
-      yield* equal(held, ["a"], "before c implements it")
+      const initialHolders = yield* holders(c, "Room")
+      yield* equal(initialHolders, ["a"], "before c implements it")
       const layer = yield* Scope.make()
       const hosting = Context.get(yield* Scope.provide(build(c, roomsLayer), layer), Rooms)
       for (const node of [a, b, c]) {
         yield* eventuallyEqual(holders(node, "Room"), ["a", "c"], `with c, as ${node.id} knows it`)
       }
-      yield* check((yield* running(c)) > 0, show(yield* hosting.registered))
+      yield* check((yield* processCountOn(c)) > 0, show(yield* hosting.registered))
       yield* Scope.close(layer, Exit.void)
       for (const node of [a, b, c]) {
         yield* eventuallyEqual(holders(node, "Room"), ["a"], `without c, as ${node.id} knows it`)

@@ -18,9 +18,10 @@ const register = (client: ProbesClient, name: string) => client.register(name, P
 const Marker = probes("Marker")
 
 /**
- * Waits until each of these nodes has redistributed after a join: a process that belongs to the new node has left each.
+ * Waits until each of these nodes has rebalanced after a join. Each node gets a marker process that belongs on the new
+ * node, and the wait ends when all markers have moved there.
  */
-const roundOfMoves = Effect.fnUntraced(function* (stage: Stage, nodes: ReadonlyArray<TestNode>, joined: TestNode) {
+const awaitRebalancing = Effect.fnUntraced(function* (stage: Stage, nodes: ReadonlyArray<TestNode>, joined: TestNode) {
   const clients = yield* Effect.forEach(nodes, (node) => stage.host(node, Marker))
   yield* knowHosts(clients, nodes.length)
   const names = nodes.map(({ id }) => `marker@${joined.id},${id}`)
@@ -29,11 +30,11 @@ const roundOfMoves = Effect.fnUntraced(function* (stage: Stage, nodes: ReadonlyA
   for (const name of names) yield* foundOn(clients, name, joined.id)
 })
 
-const knowCordon = (nodes: ReadonlyArray<TestNode>, node: string, cordoned: boolean) =>
+const awaitCordonSeen = (nodes: ReadonlyArray<TestNode>, node: string, cordoned: boolean) =>
   Effect.forEach(nodes, ({ id, membership }) =>
     eventuallyThat(
       membership.members,
-      (all) => all.some((one) => one.id === node && one.cordoned === cordoned),
+      (all) => all.some((member) => member.id === node && member.cordoned === cordoned),
       `"${id}" knows whether "${node}" is cordoned`
     ), { discard: true })
 
@@ -54,7 +55,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       }
       const c = yield* stage.cluster.start("c")
       for (const sworm of sworms) yield* stage.host(c, sworm)
-      yield* roundOfMoves(stage, [a, b], c)
+      yield* awaitRebalancing(stage, [a, b], c)
       for (const [client, name, node, epoch] of placed) {
         const found = Option.getOrUndefined(yield* client.whereis(name))
         yield* equal([found?.node, found?.epoch], [node, epoch], `where "${name}" is, at which epoch`)
@@ -76,8 +77,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const onC = yield* stage.host(c, Active)
       for (const { epoch, name, node } of before) {
         yield* foundOn([...clients, onC], name, name.startsWith("goes") ? "c" : node)
-        const now = Option.getOrThrow(yield* onC.whereis(name)).epoch
-        yield* check(name.startsWith("goes") ? now > epoch : now === epoch, `the epoch of "${name}"`)
+        const currentEpoch = Option.getOrThrow(yield* onC.whereis(name)).epoch
+        yield* check(name.startsWith("goes") ? currentEpoch > epoch : currentEpoch === epoch, `the epoch of "${name}"`)
       }
     }
   ),
@@ -106,7 +107,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* equal(status, "adopted", why)
     const c = yield* stage.cluster.start("c")
     const onC = yield* stage.host(c, Active)
-    yield* roundOfMoves(stage, [a, b], c)
+    yield* awaitRebalancing(stage, [a, b], c)
     for (const client of [...clients, onC]) {
       yield* eventuallyThat(
         client.whereis("by hand@c,b"),
@@ -142,21 +143,21 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* (nodes, stage) {
       const [a, b, c] = nodes
       const clients = yield* stage.hostAll([a, b, c], Active)
-      const kept = yield* register(clients[0], "kept@c,a")
-      yield* equal(kept.node, "c", "where it runs at first")
+      const existingRef = yield* register(clients[0], "kept@c,a")
+      yield* equal(existingRef.node, "c", "where it runs at first")
       yield* a.handoff.cordon("c")
-      yield* knowCordon(nodes, "c", true)
+      yield* awaitCordonSeen(nodes, "c", true)
       const names = numbered(8, (i) => `p${i}@c,${"ab"[i % 2]}`)
       for (const [i, name] of names.entries()) yield* register(clients[i % 3]!, name)
       for (const name of ["kept@c,a", ...names]) {
         yield* foundOn(clients, name, name.startsWith("kept") ? "c" : name.split(",")[1])
       }
       yield* b.handoff.uncordon("c")
-      yield* knowCordon(nodes, "c", false)
+      yield* awaitCordonSeen(nodes, "c", false)
       for (const name of ["kept@c,a", ...names]) yield* foundOn(clients, name, "c")
       yield* equal(
         Option.getOrThrow(yield* clients[2].whereis("kept@c,a")).epoch,
-        kept.epoch,
+        existingRef.epoch,
         "the epoch of what was kept"
       )
     }
@@ -168,7 +169,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const names = numbered(12, (i) => `p${i}@c,b,a`)
     for (const name of names) yield* register(clients[0], name)
     yield* b.handoff.cordon()
-    yield* knowCordon(nodes, "b", true)
+    yield* awaitCordonSeen(nodes, "b", true)
     const last = Option.getOrThrow(yield* Stream.runLast(a.handoff.drain({ node: "c" })))
     yield* equal([last.node, last.moved, last.left, last.isFinal], ["c", 12, 0, true], "node, moved, left, final")
     for (const name of names) yield* foundOn(clients, name, "a")

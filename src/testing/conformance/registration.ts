@@ -92,13 +92,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(3, "[P36] a name that is registered again has a higher epoch, 30 times in a row", function* (nodes) {
-    let last = 0
+    let lastEpoch = 0
     for (let i = 0; i < 30; i++) {
       const node = nodes[i % 3]!
       const ref = yield* node.workers.register("again", Counter, { start: i })
-      yield* check(ref.epoch > last, `epoch ${ref.epoch} follows ${last}`)
+      yield* check(ref.epoch > lastEpoch, `epoch ${ref.epoch} follows ${lastEpoch}`)
       yield* equal(yield* node.counter("again").Epoch(), ref.epoch, "the epoch that the process sees")
-      last = ref.epoch
+      lastEpoch = ref.epoch
       yield* node.workers.unregister("again")
     }
   }),
@@ -144,9 +144,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(2, "[P37] two sworms on one node have separate names", function* ([a, b]) {
-    const one = yield* a.workers.register("same@b", Counter, { start: 1 })
-    const two = yield* a.settled.register("same@b", Counter, { start: 2 })
-    yield* check(one.sworm !== two.sworm, "the refs name their sworms")
+    const workersRef = yield* a.workers.register("same@b", Counter, { start: 1 })
+    const settledRef = yield* a.settled.register("same@b", Counter, { start: 2 })
+    yield* check(workersRef.sworm !== settledRef.sworm, "the refs name their sworms")
     for (const node of [a, b]) {
       yield* equal(yield* node.counter("same@b").Get(), 1, "the one in Workers")
       yield* equal(yield* node.settled.client(Counter, "same@b").Get(), 2, "the one in Settled")
@@ -208,6 +208,6 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     )
     yield* a.supervisor.terminate("conformance/Workers", "n4@b")
     yield* equal(yield* whereis(a, "n4@b"), undefined, "a terminated process")
-    yield* eventuallyEqual(Effect.map(childrenOf(b), (left) => left.length), 1, "processes of b")
+    yield* eventuallyEqual(Effect.map(childrenOf(b), (remaining) => remaining.length), 1, "processes of b")
   })
 ]

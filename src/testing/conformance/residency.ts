@@ -14,7 +14,7 @@ const Few = probes("Few", { maxResident: 3 })
 const statusOn = (client: ProbesClient, node: string, name: string) =>
   Effect.map(client.which(node), (all) => all.find(({ ref }) => ref.name === name)?.status)
 
-const becomesPassive = (client: ProbesClient, node: string, name: string) =>
+const awaitPassive = (client: ProbesClient, node: string, name: string) =>
   eventuallyThat(statusOn(client, node, name), (status) => status === "passive", `"${name}" is passive`)
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -29,18 +29,18 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* home.join("sleepers", name)
         yield* home.client(Probe, name).Add({ by: 10 })
         for (let round = 1; round <= 3; round++) {
-          yield* becomesPassive(home, ref.node, name)
+          yield* awaitPassive(home, ref.node, name)
           yield* stage.diary.until("released", name, round)
           for (const client of clients) yield* foundOn([client], name, ref.node)
-          // woken from its own node and from another
+          // The rounds alternate between waking the process from its own node and from another node.
           const other = clients[(i + round) % 2]!
           yield* equal(yield* countOf(stage, other, name), 11, "its state")
           yield* check(stage.diary.count("acquired", name) > round, "it was started again")
         }
-        // it may have become passive before the first call
+        // The process may have become passive before the first call, so the number of starts can vary.
         const [first, ...later] = stage.diary.details("acquired", name)
         yield* equal(first, "", "what init was told at first")
-        yield* check(later.every((told) => told.startsWith("handoff")) && later.includes("handoff 11"), "and later")
+        yield* check(later.every((detail) => detail.startsWith("handoff")) && later.includes("handoff 11"), "and later")
         yield* check(stage.diary.details("stopping", name).every((reason) => reason === "Idle"), "why it stopped")
         yield* equal((yield* home.whereis(name))._tag, "Some", "its name")
         yield* equal(yield* home.client(Probe, name).Epoch(), ref.epoch, "its epoch")
@@ -55,8 +55,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* lasting.register("brief", Probe, { start: 0 }, { idleTimeout: "50 millis" })
     yield* idle.register("long", Probe, { start: 0 }, { idleTimeout: "1 hour" })
     yield* idle.register("short", Probe, { start: 0 })
-    yield* becomesPassive(lasting, "a", "brief")
-    yield* becomesPassive(idle, "a", "short")
+    yield* awaitPassive(lasting, "a", "brief")
+    yield* awaitPassive(idle, "a", "short")
     yield* equal(yield* statusOn(idle, "a", "long"), "running", "the one with an hour")
   }),
 
@@ -66,25 +66,25 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* client.register("working", Probe, { start: 2 })
     yield* client.register("idle", Probe, { start: 2 })
     const working = yield* forkNow(client.client(Probe, "working", { timeout: "30 seconds" }).Wait())
-    // another process that became idle at the same time is passive by now
-    yield* becomesPassive(client, "a", "idle")
+    // The control process has become passive twice by now, so the idle timeout has certainly elapsed.
+    yield* awaitPassive(client, "a", "idle")
     yield* client.client(Probe, "idle").Add({ by: 1 })
-    yield* becomesPassive(client, "a", "idle")
+    yield* awaitPassive(client, "a", "idle")
     yield* equal(yield* statusOn(client, "a", "working"), "running", "the one at work")
     yield* Deferred.succeed(gate, undefined)
     yield* Fiber.join(working)
-    yield* becomesPassive(client, "a", "working")
+    yield* awaitPassive(client, "a", "working")
   }),
 
   define(1, "the resources of a passive process are released before init acquires them again", function* ([a], stage) {
-    const opened = yield* Deferred.make<void>()
-    const release = () => Deferred.await(opened)
+    const gate = yield* Deferred.make<void>()
+    const release = () => Deferred.await(gate)
     const [client] = yield* stage.hostAll([a], Idle, { release })
     yield* client.register("slow", Probe, { start: 4 }, { shutdownTimeout: "infinite" })
     yield* stage.diary.until("stopped", "slow", 1)
     const call = yield* forkNow(client.client(Probe, "slow", { timeout: "30 seconds" }).Get())
     yield* equal(stage.diary.count("acquired", "slow"), 1, "starts before the release")
-    yield* Deferred.succeed(opened, undefined)
+    yield* Deferred.succeed(gate, undefined)
     yield* equal(yield* Fiber.join(call), 4, "its state")
     const [, ...rest] = stage.diary.of("slow").filter((line) => !line.startsWith("stop"))
     yield* equal(rest.slice(0, 3), ["serves@a", "released@a", "acquired@a"], "the order")
@@ -94,19 +94,19 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Idle)
     yield* onA.register("moved@c,b", Probe, { start: 1 })
     yield* onC.client(Probe, "moved@c,b").Add({ by: 20 })
-    yield* becomesPassive(onC, "c", "moved@c,b")
+    yield* awaitPassive(onC, "c", "moved@c,b")
     yield* c.stop
     yield* foundOn([onA, onB], "moved@c,b", "b")
     yield* equal(yield* countOf(stage, onA, "moved@c,b"), 21, "its state")
     yield* equal(yield* ask(stage, probe(stage, onA, "moved@c,b").Where()), "b", "where it is")
-    yield* becomesPassive(onB, "b", "moved@c,b")
+    yield* awaitPassive(onB, "b", "moved@c,b")
   }, { needs: ["reliable"] }),
 
   define(3, "a passive process whose node is killed runs again elsewhere, from its args", function* ([a, b, c], stage) {
     const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Idle)
     yield* onA.register("lost@c,b", Probe, { start: 1 })
     yield* onC.client(Probe, "lost@c,b").Add({ by: 20 })
-    yield* becomesPassive(onC, "c", "lost@c,b")
+    yield* awaitPassive(onC, "c", "lost@c,b")
     yield* foundOn([onA, onB], "lost@c,b", "c")
     yield* c.kill
     yield* foundOn([onA, onB], "lost@c,b", "b")
@@ -114,17 +114,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   }, { needs: ["kill"] }),
 
   define(1, "a process whose init fails when it wakes restarts with its state", function* ([a], stage) {
-    let failures = 0
-    const init = () => Effect.suspend(() => failures-- > 0 ? Effect.die("not now") : Effect.void)
+    let remainingFailures = 0
+    const init = () => Effect.suspend(() => remainingFailures-- > 0 ? Effect.die("not now") : Effect.void)
     const [client] = yield* stage.hostAll([a], Idle, { init })
     yield* client.register("waking", Probe, { start: 3 })
     yield* client.client(Probe, "waking").Add({ by: 1 })
-    yield* becomesPassive(client, "a", "waking")
+    yield* awaitPassive(client, "a", "waking")
     const before = stage.diary.count("acquired", "waking")
-    failures = 2
+    remainingFailures = 2
     yield* equal(yield* client.client(Probe, "waking").Get(), 4, "its state")
     yield* equal(stage.diary.count("acquired", "waking"), before + 3, "starts")
-    // after a crash, in contrast, it starts from its args
+    // After a crash, in contrast, the process starts from its args.
     yield* crash(client, "waking")
     yield* eventuallyThat(client.client(Probe, "waking").Get(), (n) => n === 3, "it is back")
   }),

@@ -1,4 +1,4 @@
-/** Cases about crashes: which processes restart, with which data, and which are given up. */
+/** Cases about crashes: which processes restart, with which data, and which fail permanently. */
 import { Effect, Fiber } from "effect"
 import {
   callFails,
@@ -22,13 +22,13 @@ type AnyCounter = typeof Counter | typeof Permanent | typeof Temporary | typeof 
 const crash = (workers: WorkersClient, type: AnyCounter, name: string) =>
   callFails(workers.client(type as typeof Counter, name).Crash(), "Crashed", `the call that crashes "${name}"`)
 
-const isGone = (nodes: ReadonlyArray<TestNode>, name: string) => seenBy(nodes, name, undefined)
+const awaitGone = (nodes: ReadonlyArray<TestNode>, name: string) => seenBy(nodes, name, undefined)
 
 /** Waits until the process runs again, at a higher epoch and with its initial state. */
-const isBack = (node: TestNode, name: string, type: AnyCounter, epoch: number, start: number) =>
+const awaitRestarted = (node: TestNode, name: string, type: AnyCounter, epoch: number, start: number) =>
   Effect.gen(function* () {
     const client = node.workers.client(type as typeof Counter, name)
-    yield* eventuallyThat(client.Epoch(), (now) => now > epoch, `"${name}" runs above epoch ${epoch}`)
+    yield* eventuallyThat(client.Epoch(), (currentEpoch) => currentEpoch > epoch, `"${name}" runs above epoch ${epoch}`)
     yield* equal(yield* client.Get(), start, `the state of "${name}" after its restart`)
     yield* eventuallyThat(whereis(node, name), (ref) => (ref?.epoch ?? 0) > epoch, "its claim has the new epoch")
   })
@@ -46,7 +46,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         for (const node of [a, b]) {
           const before = (yield* whereis(a, name))?.epoch ?? 0
           yield* crash(node.workers, Counter, name)
-          yield* isBack(node, name, Counter, before, 5)
+          yield* awaitRestarted(node, name, Counter, before, 5)
           yield* equal((yield* whereis(node, name))?.node, ref.node, "it stays on its node")
         }
       }
@@ -76,10 +76,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b]) {
       const { epoch } = yield* a.workers.register("transient@b", Counter, { start: 2 })
       yield* crash(a.workers, Counter, "transient@b")
-      yield* isBack(a, "transient@b", Counter, epoch, 2)
+      yield* awaitRestarted(a, "transient@b", Counter, epoch, 2)
       yield* a.workers.join("leaving", "transient@b")
       yield* a.counter("transient@b").StopNormally()
-      yield* isGone([a, b], "transient@b")
+      yield* awaitGone([a, b], "transient@b")
       yield* eventuallyEqual(memberNames(a, "leaving"), [], "the group")
       yield* callFails(a.counter("transient@b").Get(), "NotRegistered", "a call after")
     },
@@ -89,31 +89,31 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "[P108] [D9] a permanent process restarts after a crash and after a normal stop", function* ([a]) {
     const { epoch } = yield* a.workers.register("permanent@b", Permanent, { start: 2 })
     yield* crash(a.workers, Permanent, "permanent@b")
-    yield* isBack(a, "permanent@b", Permanent, epoch, 2)
-    const second = (yield* whereis(a, "permanent@b"))!.epoch
+    yield* awaitRestarted(a, "permanent@b", Permanent, epoch, 2)
+    const secondEpoch = (yield* whereis(a, "permanent@b"))!.epoch
     yield* a.workers.client(Permanent, "permanent@b").Set({ to: 9 })
     yield* a.workers.client(Permanent, "permanent@b").StopNormally()
-    yield* isBack(a, "permanent@b", Permanent, second, 2)
+    yield* awaitRestarted(a, "permanent@b", Permanent, secondEpoch, 2)
   }, { needs: ["reliable"] }),
 
   define(2, "[P94] [P106] [P108] a temporary process ends with a crash or a normal stop", function* ([a, b]) {
     for (const name of ["crashed@a", "crashed@b"]) {
       yield* a.workers.register(name, Temporary, { start: 2 })
       yield* crash(a.workers, Temporary, name)
-      yield* isGone([a, b], name)
+      yield* awaitGone([a, b], name)
     }
     yield* a.workers.register("stopped@b", Temporary, { start: 2 })
     yield* a.workers.client(Temporary, "stopped@b").StopNormally()
-    yield* isGone([a, b], "stopped@b")
+    yield* awaitGone([a, b], "stopped@b")
   }, { needs: ["reliable"] }),
 
   define(2, "[P104] the restart policy of a registration overrides the process type's", function* ([a, b]) {
     yield* a.workers.register("brief@b", Counter, { start: 0 }, { restart: "temporary" })
     yield* crash(a.workers, Counter, "brief@b")
-    yield* isGone([a, b], "brief@b")
+    yield* awaitGone([a, b], "brief@b")
     const { epoch } = yield* a.workers.register("lasting@b", Temporary, { start: 3 }, { restart: "permanent" })
     yield* crash(a.workers, Temporary, "lasting@b")
-    yield* isBack(a, "lasting@b", Temporary, epoch, 3)
+    yield* awaitRestarted(a, "lasting@b", Temporary, epoch, 3)
   }, { needs: ["reliable"] }),
 
   define(
@@ -127,11 +127,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* a.workers.join("limited", name)
         for (let i = 0; i < 2; i++) {
           yield* crash(a.workers, Limited, name)
-          yield* isBack(a, name, Limited, epoch, 0)
+          yield* awaitRestarted(a, name, Limited, epoch, 0)
           epoch = (yield* whereis(a, name))!.epoch
         }
         yield* crash(a.workers, Limited, name)
-        yield* isGone([a, b], name)
+        yield* awaitGone([a, b], name)
         yield* eventuallyThat(
           events,
           (all) => all.some((event) => event._tag === "GivenUp" && event.ref.name === name),
@@ -142,8 +142,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const last = all.at(-1)
         yield* check(last?._tag === "GivenUp" && last.detail.includes("crash on purpose"), `why: ${show(last)}`)
         yield* eventuallyEqual(memberNames(a, "limited"), [], "the group")
-        const again = yield* a.workers.register(name, Limited, { start: 1 })
-        yield* check(again.epoch > epoch, "the freed name starts above the epochs it had")
+        const nextRef = yield* a.workers.register(name, Limited, { start: 1 })
+        yield* check(nextRef.epoch > epoch, "the freed name starts above the epochs it had")
       }
     },
     { needs: ["reliable"] }
@@ -157,11 +157,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* crash(a.workers, Limited, "wild")
       if (i < 2) yield* eventuallySucceeds(a.workers.client(Limited, "wild").Get(), "wild is back")
     }
-    yield* isGone([a], "wild")
+    yield* awaitGone([a], "wild")
     yield* equal(yield* a.workers.client(Limited, "sibling").Get(), 77, "the sibling's state")
     yield* equal(yield* a.workers.client(Limited, "sibling").Epoch(), sibling.epoch, "the sibling's epoch")
     yield* crash(a.workers, Limited, "sibling")
-    yield* isBack(a, "sibling", Limited, sibling.epoch, 1)
+    yield* awaitRestarted(a, "sibling", Limited, sibling.epoch, 1)
   }),
 
   define(1, "unregister ends a process that is restarting", function* ([a]) {

@@ -1,13 +1,13 @@
-/** A sworm with schemas for keys and metadata: rooms of a house. */
+/** Defines a sworm of the rooms of a house, which has schemas for its keys and metadata. */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Process from "../../Process.ts"
 import * as Sworm from "../../Sworm.ts"
 
-const Place = Schema.Struct({ floor: Schema.Int, door: Schema.String })
+const RoomKey = Schema.Struct({ floor: Schema.Int, door: Schema.String })
 
-/** `since` is sent as text, and is a date on each node. */
-const About = Schema.Struct({ seats: Schema.Int, since: Schema.Date })
+/** The metadata of a room. `since` is sent as a string, and decoded to a date on each node. */
+const RoomMetadata = Schema.Struct({ seats: Schema.Int, since: Schema.Date })
 
 export const Room = Process.make("Room", {
   state: Schema.Array(Schema.String),
@@ -18,27 +18,27 @@ export const Room = Process.make("Room", {
   ]
 })
 
-/** A second type, for keys that are no rooms. */
+/** A second process type, which the older program implements too. */
 export const Closet = Process.make("Closet", { protocol: [Rpc.make("Where", { success: Schema.String })] })
 
 export class Rooms extends Sworm.Service<Rooms>()("conformance/Rooms", {
   processes: [Room, Closet],
-  key: Place,
-  metadata: About
+  key: RoomKey,
+  metadata: RoomMetadata
 }) {}
 
-/** The same sworm in an older program, which doesn't know rooms. */
+/** The same sworm in an older program, which lacks the type `Room`. */
 class OlderRooms extends Sworm.Service<OlderRooms>()("conformance/Rooms", {
   processes: [Closet],
-  key: Place,
-  metadata: About
+  key: RoomKey,
+  metadata: RoomMetadata
 }) {}
 
 const room = Rooms.toLayer(Room, {
   init: () => Effect.succeed<ReadonlyArray<string>>([]),
   handlers: {
     Enter: ({ who }, { state }) =>
-      Effect.map(Ref.updateAndGet(state, (inside) => [...inside, who]), (inside) => inside.length),
+      Effect.map(Ref.updateAndGet(state, (occupants) => [...occupants, who]), (occupants) => occupants.length),
     Name: (_, { name }) => Effect.succeed(name),
     Where: (_, { node }) => Effect.succeed(node)
   }

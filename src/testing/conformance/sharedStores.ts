@@ -1,4 +1,4 @@
-/** The stores of one case: in memory, and shared by its nodes. */
+/** Provides the in-memory stores that all nodes of one case share. */
 import { Context, Effect, Layer } from "effect"
 import * as NameStore from "../../NameStore.ts"
 import * as SnapshotStore from "../../SnapshotStore.ts"
@@ -10,10 +10,13 @@ type StoreOperation<Args extends ReadonlyArray<unknown>, A> = (...args: Args) =>
 export class SharedStores {
   readonly #snapshots: SnapshotStore.SnapshotStore = SnapshotStore.makeMemory()
   readonly #names: NameStore.NameStore = NameStore.makeMemory()
-  /** Whether the store of names fails to list names, as in an outage. */
+  /** Whether the name store fails all `list` requests, as in an outage. */
   failsLists = false
 
-  /** Connects a node. The fibers of a killed node run on for a while, and must not reach the stores. */
+  /**
+   * Returns the stores for one node. The fibers of a killed node keep running for a while, and must not reach the
+   * stores.
+   */
   layer(isKilled: () => boolean): Layer.Layer<HarnessStores> {
     const guard =
       <Args extends ReadonlyArray<unknown>, A>(operation: StoreOperation<Args, A>): StoreOperation<Args, A> =>

@@ -7,7 +7,7 @@ import { foundOn, group, Probe, probe, probes } from "./probes.ts"
 
 const define = group("shutdowns")
 
-/** Processes that stay on the node to which they were moved. */
+/** These sworms don't rebalance, so their processes stay on the node to which a case has moved them. */
 const Brutal = probes("Brutal", { shutdownTimeout: "brutal", redistribution: "passive" })
 const Hasty = probes("HastyStop", { shutdownTimeout: "50 millis", redistribution: "passive" })
 const Patient = probes("PatientStop", { shutdownTimeout: "infinite", redistribution: "passive" })
@@ -55,12 +55,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const slow = yield* forkNow(move("slow@a"))
       yield* stage.diary.until("stopping", "slow@a", 1)
       const call = yield* forkNow(onB.client(Probe, "slow@a", { timeout: "30 seconds" }).Where())
-      // another process moves meanwhile
+      // Another process must be able to move while the slow one is still stopping.
       yield* move("fast@a")
       yield* equal(yield* probe(stage, onA, "fast@a").Where(), "b", "where the fast one is")
       yield* equal(stage.diary.count("serves", "slow@a"), 1, "copies of the slow one that serve")
-      const explained = yield* onB.explain("slow@a")
-      yield* equal([explained.status, explained.holder?.node], ["moving", "b"], "what is told of it")
+      const explanation = yield* onB.explain("slow@a")
+      yield* equal([explanation.status, explanation.holder?.node], ["moving", "b"], "what is told of it")
       yield* Deferred.succeed(gate, undefined)
       yield* Fiber.join(slow)
       yield* equal(yield* Fiber.join(call), "b", "where the call was answered")

@@ -1,4 +1,4 @@
-/** A sworm of processes that stream, call each other in circles, or behave as their args say. */
+/** Defines a sworm of processes that stream, call each other in cycles, or behave as their args say. */
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Process from "../../Process.ts"
@@ -27,22 +27,22 @@ export const Source = Process.make("Source", {
   ]
 })
 
-/** Leaves out how many streams have ended. */
+/** A view that omits the number of ended streams. */
 export const Produced = View.of(Source, "Produced", Schema.Struct({ produced: Schema.Int }), (tally) => tally)
 
-const looping = <const Name extends string>(name: Name, options: Process.ProcessOptions) =>
+const makeLoopType = <const Name extends string>(name: Name, options: Process.ProcessOptions) =>
   Process.make(name, {
     ...options,
     state: Schema.Int,
     protocol: [
-      /** Calls processes along a path; returns the last response, "end", or the reason of the first failed call. */
+      /** Calls processes along a path. Returns "end", or the reason why the first failed call has failed. */
       Rpc.make("Visit", { payload: { path: Schema.Array(Schema.String) }, success: Schema.String }),
       Rpc.make("Visits", { success: Schema.Int })
     ]
   })
 
-export const Loop = looping("Loop", { reentrant: true })
-export const Straight = looping("Straight", {})
+export const Loop = makeLoopType("Loop", { reentrant: true })
+export const Straight = makeLoopType("Straight", {})
 
 /** Handles `Ask` as its args say. */
 export const Member = Process.make("Member", {
@@ -68,7 +68,7 @@ export class Sources extends Sworm.Service<Sources>()("conformance/Sources", {
 
 type SourceSelf = Process.Self<typeof Tally.Type>
 
-const counted = <A, E>({ state }: SourceSelf, stream: Stream.Stream<A, E>): Stream.Stream<A, E> =>
+const withTally = <A, E>({ state }: SourceSelf, stream: Stream.Stream<A, E>): Stream.Stream<A, E> =>
   stream.pipe(
     Stream.tap(() => Ref.update(state, (tally) => ({ ...tally, produced: tally.produced + 1 }))),
     Stream.ensuring(Ref.update(state, (tally) => ({ ...tally, ended: tally.ended + 1 })))
@@ -77,16 +77,16 @@ const counted = <A, E>({ state }: SourceSelf, stream: Stream.Stream<A, E>): Stre
 const source = Sources.toLayer(Source, {
   init: () => Effect.succeed({ produced: 0, ended: 0 }),
   handlers: {
-    // in chunks of a hundred, like most streams: counted one by one they would also be sent one by one
-    Count: ({ to }, self) => Stream.rechunk(counted(self, Stream.range(1, to)), 100),
+    // The elements are rechunked, because counting them one by one would otherwise send them one by one.
+    Count: ({ to }, self) => Stream.rechunk(withTally(self, Stream.range(1, to)), 100),
     Pages: ({ count, size }, self) => {
       const page = (i: number) => String(i).padEnd(size, ".")
-      return counted(self, Stream.map(Stream.rechunk(Stream.range(0, count - 1), 1), page))
+      return withTally(self, Stream.map(Stream.rechunk(Stream.range(0, count - 1), 1), page))
     },
-    Hang: (_, self) => counted(self, Stream.concat(Stream.succeed(1), Stream.never)),
+    Hang: (_, self) => withTally(self, Stream.concat(Stream.succeed(1), Stream.never)),
     Refuse: ({ after }, self) =>
-      counted(self, Stream.concat(Stream.range(1, after), Stream.fail({ _tag: "Refused" as const, code: after }))),
-    Break: ({ after }, self) => counted(self, Stream.concat(Stream.range(1, after), Stream.die(new Error("broken")))),
+      withTally(self, Stream.concat(Stream.range(1, after), Stream.fail({ _tag: "Refused" as const, code: after }))),
+    Break: ({ after }, self) => withTally(self, Stream.concat(Stream.range(1, after), Stream.die(new Error("broken")))),
     Tally: (_, { state }) => Ref.get(state),
     Stop: (_, self) => self.stop,
     Crash: () => Effect.die(new Error("crash on purpose"))
@@ -101,15 +101,15 @@ const loop = (type: typeof Loop | typeof Straight) => ({
         yield* Ref.update(state, (visits) => visits + 1)
         if (next === undefined) return "end"
         const { client } = yield* Sources
-        const answer = client(type, next, { timeout: "10 seconds" }).Visit({ path: rest })
-        return yield* Effect.catch(answer, ({ reason }) => Effect.succeed(reason))
+        const response = client(type, next, { timeout: "10 seconds" }).Visit({ path: rest })
+        return yield* Effect.catch(response, ({ reason }) => Effect.succeed(reason))
       }),
     Visits: (_: void, { state }: Process.Self<number>) => Ref.get(state)
   }
 })
 
 const member = Sources.toLayer(Member, {
-  // a negative state is the behaviour from the args; a positive one counts the messages
+  // A negative state encodes the behaviour from the args. Any other state counts the `Tell` messages.
   init: ({ args: { does } }) => Effect.succeed(does === "answer" ? 0 : -["refuse", "die", "wait"].indexOf(does) - 1),
   handlers: {
     Ask: (_, { name, state }) =>

@@ -49,17 +49,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const gate = yield* Deferred.make<void>()
       const init = (name: string) => name === "slow@b" ? Deferred.await(gate) : Effect.void
       const [onA, onB] = yield* stage.hostAll([a, b, c], Starting, { init })
-      const slow = yield* forkNow(onA.register("slow@b", Probe, { start: 0 }))
+      const slowRegistration = yield* forkNow(onA.register("slow@b", Probe, { start: 0 }))
       yield* stage.diary.until("acquired", "slow@b", 1)
-      const quick = ["a", "b", "c"].flatMap((home) => numbered(20, (i) => `quick-${i}@${home}`))
-      yield* Effect.forEach(quick, (name) => onA.register(name, Probe, { start: 0 }), {
+      const quickNames = ["a", "b", "c"].flatMap((home) => numbered(20, (i) => `quick-${i}@${home}`))
+      yield* Effect.forEach(quickNames, (name) => onA.register(name, Probe, { start: 0 }), {
         concurrency: "unbounded",
         discard: true
       })
       yield* equal(yield* holderOf(onB, "slow@b"), undefined, "whereis while its init runs")
-      yield* equal(slow.pollUnsafe(), undefined, "the slow registration, after 60 others")
+      yield* equal(slowRegistration.pollUnsafe(), undefined, "the slow registration, after 60 others")
       yield* Deferred.succeed(gate, undefined)
-      yield* Fiber.join(slow)
+      yield* Fiber.join(slowRegistration)
       yield* foundOn([onA, onB], "slow@b", "b")
     }
   ),
@@ -90,7 +90,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         Effect.timeout(a.workers.register("self@b", Starter, { init: "register", text: "self@b" }), "45 seconds")
       )
       yield* fails(exit, { _tag: "StartFailed" }, "a registration of itself")
-      // its own attempt may have succeeded after the first one had ended
+      // The registration that `init` made may have succeeded after the outer registration had failed.
       yield* a.workers.whereisOrRegister("self@b", Counter, { start: 0 })
       yield* eventuallyEqual(a.counter("self@b").Where(), "b", "the name is usable")
     }

@@ -20,7 +20,7 @@ import { Counter, Permanent, Temporary, Workers } from "./sworms.ts"
 const define = group("storms")
 
 /** The errors with which an operation may fail. */
-const documented = new Set([
+const documentedErrors = new Set([
   "NameTaken",
   "NotRegistered",
   "Unregistered",
@@ -32,45 +32,48 @@ const documented = new Set([
   "CallError"
 ])
 
-/** Asserts that an operation ends in time, with a result or a documented error. */
-const endsWell = <A, E>(what: string, effect: Effect.Effect<A, E>): Effect.Effect<Exit.Exit<A, unknown>, unknown> =>
+/** Asserts that an operation finishes in time, with a result or a documented error. */
+const assertTerminates = <A, E>(
+  description: string,
+  effect: Effect.Effect<A, E>
+): Effect.Effect<Exit.Exit<A, unknown>, unknown> =>
   Effect.gen(function* () {
     const exit = yield* Effect.exit(Effect.timeout(effect, "25 seconds"))
     if (exit._tag === "Success") return exit
     const reason = exit.cause.reasons[0]
     const tag = reason?._tag === "Fail" ? (reason.error as { readonly _tag?: string })._tag : undefined
-    yield* check(documented.has(tag ?? ""), `${what} ended with ${show(exit)}`)
+    yield* check(documentedErrors.has(tag ?? ""), `${description} ended with ${show(exit)}`)
     return exit
   })
 
-/** The data on which all nodes must agree in the end. */
-const known = (node: TestNode, nodes: ReadonlyArray<TestNode>): Effect.Effect<unknown> =>
+/** Reads the data on which all nodes must eventually agree. */
+const registryViewOf = (node: TestNode, nodes: ReadonlyArray<TestNode>): Effect.Effect<unknown> =>
   Effect.gen(function* () {
     const { count, entry, groups, members, registered } = node.workers
     const refs = yield* registered
     const entries = yield* Effect.forEach(refs, ({ name }) => entry(name))
-    const named = yield* groups
+    const groupNames = yield* groups
     return {
-      entries: entries.map((one) => one._tag === "Some" ? one.value : undefined),
-      groups: yield* Effect.forEach(named, (group) => Effect.map(members(group), (all) => [group, all])),
+      entries: entries.map((found) => found._tag === "Some" ? found.value : undefined),
+      groups: yield* Effect.forEach(groupNames, (group) => Effect.map(members(group), (all) => [group, all])),
       counts: yield* Effect.forEach(nodes, ({ id }) => count(id)),
       total: yield* count()
     }
   })
 
-/** Waits until all nodes agree, and each known process runs once, on its known node. */
-const agree = (cluster: TestCluster): Effect.Effect<void, unknown> =>
+/** Waits until all nodes agree, and each process runs exactly once, on the node that the registry names. */
+const awaitAgreement = (cluster: TestCluster): Effect.Effect<void, unknown> =>
   Effect.gen(function* () {
     const nodes = cluster.nodes()
     const running = (node: TestNode) =>
       Effect.map(childrenOf(node), (children) => children.map(({ ref }) => ref.name).sort())
     const isSettled = Effect.gen(function* () {
-      const views = yield* Effect.forEach(nodes, (node) => known(node, nodes))
+      const views = yield* Effect.forEach(nodes, (node) => registryViewOf(node, nodes))
       if (new Set(views.map((view) => JSON.stringify(view))).size > 1) return false
       for (const node of nodes) {
-        const here = (yield* nodes[0]!.workers.registered).filter((ref) => ref.node === node.id)
-        if (JSON.stringify(here.map(({ name }) => name)) !== JSON.stringify(yield* running(node))) return false
-        if (here.length !== (yield* node.workers.count(node.id))) return false
+        const localRefs = (yield* nodes[0]!.workers.registered).filter((ref) => ref.node === node.id)
+        if (JSON.stringify(localRefs.map(({ name }) => name)) !== JSON.stringify(yield* running(node))) return false
+        if (localRefs.length !== (yield* node.workers.count(node.id))) return false
       }
       const total = yield* nodes[0]!.workers.registered
       return total.every((ref) => nodes.some(({ id }) => id === ref.node))
@@ -79,14 +82,14 @@ const agree = (cluster: TestCluster): Effect.Effect<void, unknown> =>
       Effect.gen(function* () {
         const views = yield* Effect.forEach(
           nodes,
-          (node) => Effect.all([known(node, nodes), running(node), aliveIds(node)])
+          (node) => Effect.all([registryViewOf(node, nodes), running(node), aliveIds(node)])
         )
         for (const view of views) yield* Effect.logError(JSON.stringify(view))
         return yield* Effect.fail(error)
       }))
     for (const ref of yield* nodes[0]!.workers.registered) {
       for (const node of nodes) {
-        // it may still move, since its home has changed with the nodes
+        // The process may still be moving, because its home has changed with the set of nodes.
         const isThere = Effect.gen(function* () {
           return (yield* node.counter(ref.name).Where()) === (yield* whereis(node, ref.name))?.node
         })
@@ -95,7 +98,7 @@ const agree = (cluster: TestCluster): Effect.Effect<void, unknown> =>
     }
   })
 
-interface Walk {
+interface RandomWalk {
   readonly cluster: TestCluster
   readonly random: () => number
   readonly pick: <A>(all: ReadonlyArray<A>) => A
@@ -106,9 +109,9 @@ const NAMES = Array.from({ length: 12 }, (_, i) => i < 8 ? `walk-${i}` : `walk-$
 const ALIASES = ["also-0", "also-1", "also-2"]
 const GROUPS = ["g0", "g1"]
 
-/** An operation of a program, on any node, about any name. */
+/** Picks a random operation on a random name for `node`. */
 const operation = (
-  { cluster, pick, random }: Walk,
+  { cluster, pick, random }: RandomWalk,
   node: TestNode
 ): readonly [what: string, Effect.Effect<unknown, unknown>] => {
   const { workers } = node
@@ -129,25 +132,28 @@ const operation = (
     [2, "move", node.handoff.move(Workers.key, name, pick(cluster.nodes()).id)],
     [1, "owner", workers.whereis(name, "owner")]
   ]
-  let at = random() * operations.reduce((sum, [weight]) => sum + weight, 0)
-  const [, what, effect] = operations.find(([weight]) => (at -= weight) < 0) ?? operations[0]!
-  return [`${what} of "${name}" on ${node.id}`, effect]
+  let remainingWeight = random() * operations.reduce((sum, [weight]) => sum + weight, 0)
+  const [, description, effect] = operations.find(([weight]) => (remainingWeight -= weight) < 0) ?? operations[0]!
+  return [`${description} of "${name}" on ${node.id}`, effect]
 }
 
-/** Executes an operation. Its result is ignored if the program's own node is gone. */
-const doOne = (walk: Walk): Effect.Effect<void, unknown> =>
+/** Executes a random operation on a random node. The result is ignored if that node stops or is killed meanwhile. */
+const runRandomOperation = (walk: RandomWalk): Effect.Effect<void, unknown> =>
   Effect.suspend(() => {
     const { cluster, pick } = walk
     const node = pick(cluster.nodes())
-    const [what, effect] = operation(walk, node)
-    const gone = Effect.repeat(Effect.andThen(Effect.sleep(20), Effect.sync(() => cluster.nodes().includes(node))), {
-      while: (isThere) => isThere
-    })
-    return Effect.asVoid(Effect.raceFirst(endsWell(what, effect), gone))
+    const [description, effect] = operation(walk, node)
+    const awaitNodeGone = Effect.repeat(
+      Effect.andThen(Effect.sleep(20), Effect.sync(() => cluster.nodes().includes(node))),
+      {
+        while: (isThere) => isThere
+      }
+    )
+    return Effect.asVoid(Effect.raceFirst(assertTerminates(description, effect), awaitNodeGone))
   })
 
 /** Starts, stops or kills a node. */
-const upheaval = (walk: Walk): Effect.Effect<void, unknown> => {
+const changeMembership = (walk: RandomWalk): Effect.Effect<void, unknown> => {
   const { cluster, pick, random } = walk
   const nodes = cluster.nodes()
   if (nodes.length < 3 || (nodes.length < 4 && random() < 0.5)) {
@@ -174,9 +180,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     let epoch = 0
     for (let i = 0; i < 100; i++) {
       const node = i % 2 === 0 ? a : b
-      // the caller may learn of the crash before the registry: until then the name is taken
+      // The caller may learn about the crash before the registry does. The name is still taken until then.
       yield* eventually(
-        Effect.map(endsWell("register", node.workers.register("again@b", Temporary, { start: i })), (exit) => {
+        Effect.map(assertTerminates("register", node.workers.register("again@b", Temporary, { start: i })), (exit) => {
           if (exit._tag === "Failure") return false
           const isAbove = exit.value.epoch > epoch
           epoch = exit.value.epoch
@@ -224,9 +230,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           workers.join("hammered", name),
           workers.leave("hammered", name)
         ]
-        return endsWell(`operation ${i}`, operations[(i >>> 2) % operations.length]!)
+        return assertTerminates(`operation ${i}`, operations[(i >>> 2) % operations.length]!)
       }, { concurrency: "unbounded", discard: true })
-      yield* agree(cluster)
+      yield* awaitAgreement(cluster)
       for (const node of nodes) {
         const all = yield* names(node)
         yield* check(
@@ -244,14 +250,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       function* (_, cluster) {
         const random = seededRandom(seed)
         const pick = <A>(all: ReadonlyArray<A>): A => all[Math.floor(random() * all.length)]!
-        const walk: Walk = { cluster, random, pick, started: 0 }
+        const walk: RandomWalk = { cluster, random, pick, started: 0 }
         for (let round = 0; round < 8; round++) {
-          const some = Array.from({ length: 20 }, () => doOne(walk))
-          const doing = yield* forkNow(Effect.all(some, { concurrency: 5, discard: true }))
-          if (round % 2 === 1) yield* upheaval(walk)
-          yield* Fiber.join(doing)
+          const operations = Array.from({ length: 20 }, () => runRandomOperation(walk))
+          const runningOperations = yield* forkNow(Effect.all(operations, { concurrency: 5, discard: true }))
+          if (round % 2 === 1) yield* changeMembership(walk)
+          yield* Fiber.join(runningOperations)
         }
-        yield* agree(cluster)
+        yield* awaitAgreement(cluster)
       },
       { needs: ["kill"] }
     )
@@ -261,15 +267,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[D4] every request to a node that dies meanwhile ends, with a result or a documented error",
     function* ([a, b, c]) {
-      const held = ["held-0@c", "held-1@c", "held-2@c", "held-3@c", "held-4@c"] as const
-      for (const name of held) {
+      const heldNames = ["held-0@c", "held-1@c", "held-2@c", "held-3@c", "held-4@c"] as const
+      for (const name of heldNames) {
         yield* a.workers.register(name, Counter, { start: 0 })
         yield* a.workers.join("held", name)
       }
-      const ask = (
+      const requestsOf = (
         { handoff, id, workers }: TestNode
       ): ReadonlyArray<readonly [string, Effect.Effect<unknown, unknown>]> => {
-        const [name, ended, moved, aliased, slow] = held
+        const [name, ended, moved, aliased, slow] = heldNames
         return [
           ["register", workers.register(`fresh-${id}@c`, Counter, { start: 0 })],
           ["whereisOrRegister", workers.whereisOrRegister("both@c", Counter, { start: 0 })],
@@ -293,13 +299,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           ["explain", workers.explain(name)]
         ]
       }
-      const askAll = Effect.forEach([...ask(a), ...ask(b)], ([what, effect]) => endsWell(what, effect), {
-        concurrency: "unbounded",
-        discard: true
-      })
-      const before = yield* forkNow(askAll)
+      const runAllRequests = Effect.forEach(
+        [...requestsOf(a), ...requestsOf(b)],
+        ([description, effect]) => assertTerminates(description, effect),
+        {
+          concurrency: "unbounded",
+          discard: true
+        }
+      )
+      const before = yield* forkNow(runAllRequests)
       yield* c.kill
-      const after = yield* forkNow(askAll)
+      const after = yield* forkNow(runAllRequests)
       yield* Fiber.join(before)
       yield* Fiber.join(after)
     },

@@ -1,4 +1,7 @@
-/** Cases about streams: complete and in order, as fast as their reader, and ended by either side. */
+/**
+ * Cases about streams, which must arrive completely and in order, follow their reader's pace, and end on either side's
+ * request.
+ */
 import { Deferred, Effect, Fiber, Option, Stream } from "effect"
 import { callFails, check, equal, eventually, eventuallyEqual, fails, forkNow } from "./check.ts"
 import type { CaseBody, TestNode } from "./cluster.ts"
@@ -8,11 +11,11 @@ import { Produced, Source, Sources, sourcesLayer } from "./sources.ts"
 
 const { define, on } = groupHosting("streaming", () => sourcesLayer)
 
-const patient = { timeout: "15 seconds" } as const
+const longTimeout = { timeout: "15 seconds" } as const
 
-const sourceOn = (node: TestNode, name: string) => on(node, Sources).client(Source, name, patient)
+const sourceOn = (node: TestNode, name: string) => on(node, Sources).client(Source, name, longTimeout)
 
-/** Reads each source from its own node and from the other one. */
+/** Runs `body` for a source on each node, once with a local reader and once with a remote reader. */
 const eachReader = (body: (reader: TestNode, name: string) => Effect.fn.Return<void, unknown>): CaseBody =>
   function* ([a, b]) {
     for (const home of [a, b]) {
@@ -22,12 +25,12 @@ const eachReader = (body: (reader: TestNode, name: string) => Effect.fn.Return<v
     }
   }
 
-/** Reads a stream, and stores the elements for the case. */
-const reading = <A, E>(stream: Stream.Stream<A, E>) =>
+/** Reads a stream in the background. Returns the fiber, and an array that collects the elements. */
+const startReading = <A, E>(stream: Stream.Stream<A, E>) =>
   Effect.gen(function* () {
     const read: Array<A> = []
     const fiber = yield* forkNow(
-      Effect.exit(Stream.runForEach(stream, (one) => Effect.sync(() => void read.push(one))))
+      Effect.exit(Stream.runForEach(stream, (element) => Effect.sync(() => void read.push(element))))
     )
     return { read, fiber }
   })
@@ -40,13 +43,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const to of [1, 10, 20_000]) {
         const read = yield* Stream.runCollect(sourceOn(reader, name).Count({ to }))
         yield* equal(read.length, to, `elements of "${name}" on ${reader.id}`)
-        yield* check(read.every((one, i) => one === i + 1), "their order")
+        yield* check(read.every((element, i) => element === i + 1), "their order")
       }
-      const many = Array.from(
+      const collectors = Array.from(
         { length: 10 },
         (_, i) => Stream.runCollect(sourceOn(reader, name).Count({ to: i * 100 }))
       )
-      const read = yield* Effect.all(many.slice(1), { concurrency: "unbounded" })
+      const read = yield* Effect.all(collectors.slice(1), { concurrency: "unbounded" })
       yield* equal(read.map(({ length }) => length), Array.from({ length: 9 }, (_, i) => (i + 1) * 100), "at once")
     })
   ),
@@ -56,21 +59,21 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "a slow reader slows its stream down, and gets all of it",
     eachReader(function* (reader, name) {
       const count = 1500
-      const goOn = yield* Deferred.make<void>()
+      const gate = yield* Deferred.make<void>()
       const source = sourceOn(reader, name)
       const before = (yield* source.Tally()).produced
       const read: Array<string> = []
       const slow = Stream.runForEach(source.Pages({ count, size: 8192 }), (page) => {
         read.push(page)
-        return read.length === 1 ? Deferred.await(goOn) : Effect.void
+        return read.length === 1 ? Deferred.await(gate) : Effect.void
       })
       const fiber = yield* forkNow(slow)
       yield* eventually(Effect.sync(() => read.length === 1), "the first page")
-      // time for further elements if the stream were not slowed down: each of these calls is a round trip
+      // These round trips give the source time to produce further elements, if backpressure doesn't work.
       for (let i = 0; i < 200; i++) yield* source.Tally()
       const produced = (yield* source.Tally()).produced - before
       yield* check(produced < count / 3, `${produced} of ${count} pages were made for a reader that has taken one`)
-      yield* Deferred.succeed(goOn, undefined)
+      yield* Deferred.succeed(gate, undefined)
       yield* Fiber.join(fiber)
       yield* equal(read.length, count, "pages at last")
       yield* check(read.every((page, i) => page.startsWith(`${i}.`)), "their order")
@@ -85,10 +88,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const source = sourceOn(reader, name)
       const ended = Effect.map(source.Tally(), (tally) => tally.ended)
       const before = yield* ended
-      const some = yield* Stream.runCollect(Stream.take(source.Pages({ count: 1_000_000, size: 100 }), 3))
-      yield* equal(some.length, 3, "pages that were taken")
+      const firstPages = yield* Stream.runCollect(Stream.take(source.Pages({ count: 1_000_000, size: 100 }), 3))
+      yield* equal(firstPages.length, 3, "pages that were taken")
       yield* eventuallyEqual(ended, before + 1, "ended by a reader's stop")
-      const { fiber, read } = yield* reading(source.Hang())
+      const { fiber, read } = yield* startReading(source.Hang())
       yield* eventually(Effect.sync(() => read.length === 1), "the only element")
       yield* Fiber.interrupt(fiber)
       yield* eventuallyEqual(ended, before + 2, "ended by an interruption")
@@ -101,7 +104,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "a stream fails with its declared error, after all elements before that",
     eachReader(function* (reader, name) {
-      const { fiber, read } = yield* reading(sourceOn(reader, name).Refuse({ after: 300 }))
+      const { fiber, read } = yield* startReading(sourceOn(reader, name).Refuse({ after: 300 }))
       const exit = yield* Fiber.join(fiber)
       yield* fails(exit, { _tag: "Refused", code: 300 }, `"${name}" on ${reader.id}`)
       yield* equal(read.length, 300, "elements before it")
@@ -114,7 +117,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     eachReader(function* (reader, name) {
       const source = sourceOn(reader, name)
       const { produced } = yield* source.Tally()
-      const { fiber, read } = yield* reading(source.Break({ after: 20 }))
+      const { fiber, read } = yield* startReading(source.Break({ after: 20 }))
       yield* callFails(yield* Fiber.join(fiber), "Crashed", `"${name}" on ${reader.id}`)
       yield* equal(read.length, 20, "elements before it")
       yield* equal((yield* source.Tally()).produced, produced + 20, "the state of the process, kept")
@@ -130,7 +133,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           const { unregister, whereisOrRegister } = on(reader, Sources)
           yield* whereisOrRegister(name, Source, {})
           const source = sourceOn(reader, name)
-          const { fiber, read } = yield* reading(source.Hang())
+          const { fiber, read } = yield* startReading(source.Hang())
           yield* eventually(Effect.sync(() => read.length === 1), "the first element")
           const ending: Effect.Effect<void, unknown> = end === "unregister"
             ? unregister(name)
@@ -141,7 +144,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           const exit = yield* Fiber.join(fiber)
           yield* callFails(exit, "Stopped", `${end} of "${name}", read on ${reader.id}`)
           yield* Effect.ignore(unregister(name))
-          // another node's copy of the registry may be outdated
+          // The other node's registry may be out of date.
           for (const node of [a, b]) {
             yield* eventuallyEqual(on(node, Sources).whereis(name), Option.none(), `"${name}" on ${node.id}`)
           }
@@ -152,16 +155,19 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(2, "a follower sees the latest state on any node, and stays with a process that moves", function* ([a, b]) {
     yield* on(a, Sources).register("followed@a", Source, {})
-    const followers = yield* Effect.forEach([a, b], (node) => reading(on(node, Sources).follow(Produced, "followed@a")))
-    const allSee = (produced: number): Effect.Effect<void, unknown> =>
+    const followers = yield* Effect.forEach(
+      [a, b],
+      (node) => startReading(on(node, Sources).follow(Produced, "followed@a"))
+    )
+    const awaitAllSee = (produced: number): Effect.Effect<void, unknown> =>
       eventually(
         Effect.sync(() => followers.every(({ read }) => read.at(-1)?.produced === produced)),
         `all see ${produced}`
       )
-    yield* allSee(0)
-    for (const [at, to] of [b, a, b].entries()) {
+    yield* awaitAllSee(0)
+    for (const [index, to] of [b, a, b].entries()) {
       yield* Stream.runDrain(sourceOn(b, "followed@a").Count({ to: 1000 }))
-      yield* allSee((at + 1) * 1000)
+      yield* awaitAllSee((index + 1) * 1000)
       yield* a.handoff.move(Sources.key, "followed@a", to.id)
     }
     for (const { fiber, read } of followers) {
@@ -176,9 +182,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     eachReader(function* (reader, name) {
       const nobody = Stream.runDrain(sourceOn(reader, "nobody").Count({ to: 1 }))
       yield* fails(nobody, { _tag: "CallError", reason: "NotRegistered", name: "nobody" }, "of nobody")
-      const unfit = Stream.runDrain(sourceOn(reader, name).Count({ to: 0.5 }))
-      yield* callFails(unfit, "Encoding", "what does not fit")
-      const ensured = on(reader, Sources).ensure(Source, `ensured-${reader.id}-${name}`, {}, patient)
+      const invalidCall = Stream.runDrain(sourceOn(reader, name).Count({ to: 0.5 }))
+      yield* callFails(invalidCall, "Encoding", "what does not fit")
+      const ensured = on(reader, Sources).ensure(Source, `ensured-${reader.id}-${name}`, {}, longTimeout)
       yield* equal((yield* Stream.runCollect(ensured.Count({ to: 3 }))).length, 3, "of one that it starts")
     })
   ),
@@ -189,8 +195,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b, c]) {
       yield* on(a, Sources).register("lost@c", Source, {})
       yield* on(a, Sources).register("kept@a", Source, {})
-      const lost = yield* reading(sourceOn(b, "lost@c").Hang())
-      const kept = yield* reading(sourceOn(c, "kept@a").Hang())
+      const lost = yield* startReading(sourceOn(b, "lost@c").Hang())
+      const kept = yield* startReading(sourceOn(c, "kept@a").Hang())
       yield* eventually(Effect.sync(() => lost.read.length + kept.read.length === 2), "both are read")
       yield* c.kill
       yield* eventually(Effect.sync(() => lost.fiber.pollUnsafe() !== undefined), "the reader is told")

@@ -1,6 +1,6 @@
 /**
- * Cases about the supervisor, besides restarts: options, limits, back-off, full nodes, counts, and processes that were
- * given up.
+ * Cases about the supervisor other than restarts: options, limits, back-off, full nodes, counts, and processes that
+ * have failed permanently.
  */
 import { Deferred, Effect, Fiber, Option, Schedule } from "effect"
 import { callFails, check, collect, equal, eventuallyEqual, eventuallyThat, fails, forkNow } from "./check.ts"
@@ -17,7 +17,8 @@ const Patient = probes("Patient", {
   restartLimit: { max: 100, within: "1 minute" }
 })
 const Waiting = probes("Waiting", { backoff: Schedule.spaced("1 hour") })
-// passive, since a process that was passed over would otherwise move into the room that a case has just freed
+// Rebalancing is off, because a process that has missed its full home would otherwise take the room that a case has
+// just freed.
 const Crowded = probes("Crowded", { maxChildren: 2, redistribution: "passive" })
 const Limited = probes("LimitedProbes", { restartLimit: { max: 1, within: "1 minute" } })
 
@@ -44,11 +45,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* client.register("narrow", Probe, { start: 0 }, { mailboxCapacity: 1 })
     const narrow = client.client(Probe, "narrow", { timeout: "20 seconds" })
     const busy = yield* forkNow(narrow.Wait())
-    const waits = yield* forkNow(narrow.Add({ by: 1 }))
+    const waitingCall = yield* forkNow(narrow.Add({ by: 1 }))
     yield* callFails(narrow.Add({ by: 10 }), "MailboxFull", "one too many")
     yield* Deferred.succeed(gate, undefined)
     yield* Fiber.join(busy)
-    yield* equal(yield* Fiber.join(waits), 1, "the one that waited")
+    yield* equal(yield* Fiber.join(waitingCall), 1, "the one that waited")
   }),
 
   define(
@@ -131,14 +132,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[P92] which and countChildren cover all nodes, and terminate ends a process, from every node",
     function* ([a, b], stage) {
-      const both = yield* stage.hostAll([a, b], Plain)
-      for (const client of both) {
+      const clients = yield* stage.hostAll([a, b], Plain)
+      for (const client of clients) {
         yield* equal((yield* client.which()).length, 0, "processes at first")
         yield* equal([...yield* client.countChildren].filter(([, count]) => count > 0), [], "counts at first")
       }
       const names = ["p0@a", "p1@b", "p2@a", "p3@b", "p4@b"]
-      for (const name of names) yield* both[0].register(name, Probe, { start: 0 })
-      for (const client of both) {
+      for (const name of names) yield* clients[0].register(name, Probe, { start: 0 })
+      for (const client of clients) {
         const all = Effect.map(client.which(), (children) => children.map(({ ref }) => `${ref.name} on ${ref.node}`))
         yield* eventuallyEqual(all, names.map((name) => `${name} on ${name.at(-1)}`).sort(), "all of them")
         yield* eventuallyEqual(Effect.map(client.which("b"), (children) => children.length), 3, "those of b")
@@ -149,12 +150,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         )
         yield* check((yield* client.which()).every(({ status, type }) => status === "running" && type === "Probe"), "")
       }
-      yield* both[0].terminate("p1@b")
-      yield* both[1].terminate("p0@a")
-      for (const client of both) yield* eventuallyEqual(namesOf(client), ["p2@a", "p3@b", "p4@b"], "those left")
+      yield* clients[0].terminate("p1@b")
+      yield* clients[1].terminate("p0@a")
+      for (const client of clients) yield* eventuallyEqual(namesOf(client), ["p2@a", "p3@b", "p4@b"], "those left")
       yield* stage.diary.until("released", "p1@b", 1)
       yield* stage.diary.until("released", "p0@a", 1)
-      yield* fails(both[0].terminate("p0@a"), { _tag: "NotRegistered" }, "once more")
+      yield* fails(clients[0].terminate("p0@a"), { _tag: "NotRegistered" }, "once more")
     }
   ),
 
@@ -165,7 +166,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const [onA, onB] = yield* stage.hostAll([a, b], Crowded)
       const nodes = yield* Effect.forEach(
         ["one@b", "two@b", "three@b", "four@b"],
-        (name, at) => Effect.map((at % 2 === 0 ? onA : onB).register(name, Probe, { start: 0 }), ({ node }) => node)
+        (name, index) =>
+          Effect.map((index % 2 === 0 ? onA : onB).register(name, Probe, { start: 0 }), ({ node }) => node)
       )
       yield* equal(nodes, ["b", "b", "a", "a"], "where they are")
       for (const client of [onA, onB]) {
@@ -216,7 +218,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* crash(onB, "given@b")
       for (const client of all) {
         yield* eventuallyEqual(
-          Effect.map(client.givenUp, (those) => those.map(({ name, node, type }) => `${name} ${node} ${type}`)),
+          Effect.map(client.givenUp, (failures) => failures.map(({ name, node, type }) => `${name} ${node} ${type}`)),
           ["given@b b Probe"],
           "given up"
         )
@@ -228,7 +230,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const ref = yield* onC.reset("given@b")
       yield* check(ref.epoch > found!.epoch && ref.node === "b", "it starts above the epochs it had")
       for (const client of all) {
-        yield* eventuallyEqual(Effect.map(client.givenUp, (those) => those.length), 0, "given up")
+        yield* eventuallyEqual(Effect.map(client.givenUp, (failures) => failures.length), 0, "given up")
         yield* eventuallyEqual(
           Effect.map(client.select({ group: "reds" }), (entries) => entries.map(({ metadata }) => metadata)),
           [{ team: "red" }],
@@ -236,7 +238,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         )
       }
       yield* equal(yield* countOf(stage, onC, "given@b"), 7, "its state")
-      // with a fresh budget
+      // `reset` has also reset the restart limit, so this crash causes a restart.
       yield* crash(onB, "given@b")
       yield* stage.diary.until("serves", "given@b", 4)
       yield* fails(onA.reset("given@b"), { _tag: "NotRegistered" }, "what was not given up")

@@ -1,4 +1,7 @@
-/** The sworms of the cases: counters with different options, a journal, and a type whose start fails on purpose. */
+/**
+ * Defines the sworms that most cases use: counters with different options, a journal, and types whose start fails or is
+ * slow.
+ */
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Placement from "../../Placement.ts"
@@ -6,8 +9,8 @@ import * as Process from "../../Process.ts"
 import * as Sworm from "../../Sworm.ts"
 
 /**
- * Places a name that ends in `@<node>` on that node if it hosts the sworm, and others by rendezvous hashing. So a case
- * decides where its processes run.
+ * Places a name that ends in `@<node>` on that node if the node hosts the sworm. Other names are placed by rendezvous
+ * hashing. A case thus decides where its processes run.
  */
 export const steered: Placement.Placement = Placement.make("conformance/steered", (key, candidates) => {
   const id = key.slice(key.lastIndexOf("@") + 1)
@@ -18,7 +21,7 @@ const Token = Schema.Struct({ epoch: Schema.Number, node: Schema.String, boot: S
 
 export const Refused = Schema.TaggedStruct("Refused", { code: Schema.Int })
 
-const counter = <const Name extends string>(name: Name, options: Process.ProcessOptions = {}) =>
+const makeCounterType = <const Name extends string>(name: Name, options: Process.ProcessOptions = {}) =>
   Process.make(name, {
     ...options,
     args: { start: Schema.Int },
@@ -36,23 +39,23 @@ const counter = <const Name extends string>(name: Name, options: Process.Process
       Rpc.make("Slow", { payload: { millis: Schema.Int }, success: Schema.Int }),
       Rpc.make("Interrupted", { success: Schema.Int }),
       Rpc.make("StopNormally"),
-      /** Calls processes along a path; returns the last response, "end", or the reason of the first failed call. */
+      /** Calls processes along a path. Returns "end", or the reason why the first failed call has failed. */
       Rpc.make("Visit", { payload: { path: Schema.Array(Schema.String) }, success: Schema.String }),
-      /** Calls `<prefix><left - 1>`, which calls the next, down to 0; returns the number of called processes. */
+      /** Calls `<prefix><left - 1>`, which calls the next process, down to 0. Returns the length of the chain. */
       Rpc.make("Chain", { payload: { prefix: Schema.String, left: Schema.Int }, success: Schema.Int }),
       Rpc.make("JoinFromHandler", { payload: { group: Schema.String } }),
       Rpc.make("RegisterFromHandler", { payload: { name: Schema.String }, success: Schema.Number })
     ]
   })
 
-export const Counter = counter("Counter")
-export const Permanent = counter("Permanent", { restart: "permanent" })
-export const Temporary = counter("Temporary", { restart: "temporary" })
-/** A type that is given up at the third crash. */
-export const Limited = counter("Limited", { restartLimit: { max: 2, within: "1 minute" } })
-export const Narrow = counter("Narrow", { mailboxCapacity: 2 })
+export const Counter = makeCounterType("Counter")
+export const Permanent = makeCounterType("Permanent", { restart: "permanent" })
+export const Temporary = makeCounterType("Temporary", { restart: "temporary" })
+/** A type that fails permanently at its third crash. */
+export const Limited = makeCounterType("Limited", { restartLimit: { max: 2, within: "1 minute" } })
+export const Narrow = makeCounterType("Narrow", { mailboxCapacity: 2 })
 /** A type without handoff, which starts from its args after a move. */
-export const Stateless = counter("Stateless", { handoff: false })
+export const Stateless = makeCounterType("Stateless", { handoff: false })
 
 /** A type that remembers its messages in order. */
 export const Journal = Process.make("Journal", {
@@ -73,7 +76,7 @@ export const Echo = Process.make("Echo", {
 export const Starter = Process.make("Starter", {
   args: { init: Schema.Literals(["fail", "die", "join", "call", "register"]), text: Schema.String },
   state: Schema.String,
-  // its `init` makes requests to other nodes, which take seconds on a busy machine
+  // This type's `init` makes requests to other nodes, which can take seconds on a busy machine.
   startTimeout: "10 seconds",
   protocol: [Rpc.make("Get", { success: Schema.String })]
 })
@@ -100,14 +103,14 @@ export class Workers extends Sworm.Service<Workers>()("conformance/Workers", {
   placement: steered
 }) {}
 
-/** A second sworm, whose processes are not redistributed. */
+/** A second sworm, whose processes are not rebalanced. */
 export class Settled extends Sworm.Service<Settled>()("conformance/Settled", {
   processes: [Counter],
   placement: steered,
   redistribution: "passive"
 }) {}
 
-/** Timeout of calls that processes make to each other. */
+/** The timeout of the calls that processes make to each other. */
 const NESTED_TIMEOUT = "5 seconds"
 const CHAIN_TIMEOUT = "25 seconds"
 
@@ -157,7 +160,7 @@ const counterHandlers = {
     )
 }
 
-const implementation = {
+const counterImplementation = {
   init: ({ args }: { readonly args: { readonly start: number } }) =>
     Effect.succeed({ count: args.start, interrupted: 0 }),
   handlers: counterHandlers
@@ -195,7 +198,7 @@ const starter = Workers.toLayer(Starter, {
   handlers: { Get: (_, { state }) => Ref.get(state) }
 })
 
-const sleeping = {
+const slowStartImplementation = {
   init: ({ args: { millis } }: { readonly args: { readonly millis: number } }) =>
     Effect.as(Effect.sleep(millis), millis),
   handlers: { Get: (_: void, { state }: Process.Self<number>) => Ref.get(state) }
@@ -203,21 +206,21 @@ const sleeping = {
 
 /** Hosts Workers. */
 export const workersLayer = Workers.layer.pipe(Layer.provide([
-  Workers.toLayer(Counter, implementation),
-  Workers.toLayer(Permanent, implementation),
-  Workers.toLayer(Temporary, implementation),
-  Workers.toLayer(Limited, implementation),
-  Workers.toLayer(Narrow, implementation),
-  Workers.toLayer(Stateless, implementation),
+  Workers.toLayer(Counter, counterImplementation),
+  Workers.toLayer(Permanent, counterImplementation),
+  Workers.toLayer(Temporary, counterImplementation),
+  Workers.toLayer(Limited, counterImplementation),
+  Workers.toLayer(Narrow, counterImplementation),
+  Workers.toLayer(Stateless, counterImplementation),
   journal,
   echo,
   starter,
-  Workers.toLayer(Hasty, sleeping),
-  Workers.toLayer(Sleeper, sleeping)
+  Workers.toLayer(Hasty, slowStartImplementation),
+  Workers.toLayer(Sleeper, slowStartImplementation)
 ]))
 
-/** messages that go through Workers are not used in Settled, so their results don't matter */
-const settledCounter = Settled.toLayer(Counter, implementation).pipe(Layer.provide(Workers.layerClient))
+/** The shared handlers require a client of `Workers`, although no case sends those messages to `Settled`. */
+const settledCounter = Settled.toLayer(Counter, counterImplementation).pipe(Layer.provide(Workers.layerClient))
 
 /** Hosts Settled. */
 export const settledLayer = Settled.layer.pipe(Layer.provide(settledCounter))

@@ -14,7 +14,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "a chain of timers skips and repeats no turn across moves and the loss of a node",
     function* ([a, b, c], stage) {
       const name = "counting@a,b"
-      const countsOn = (node: TestNode): Effect.Effect<void, unknown> =>
+      const assertStillCounting = (node: TestNode): Effect.Effect<void, unknown> =>
         Effect.gen(function* () {
           const before = (yield* stage.read(node, name)).length
           yield* eventuallyThat(stage.read(node, name), ({ length }) => length > before + 1, "it counts on")
@@ -25,10 +25,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.call(a, name, (journal) => journal.Count({ step: 0 }))
       for (const node of [b, c]) {
         yield* stage.move(name, node)
-        yield* countsOn(node)
+        yield* assertStillCounting(node)
       }
       yield* c.kill
-      yield* countsOn(b)
+      yield* assertStillCounting(b)
     },
     { needs: ["kill"] }
   ),
@@ -48,7 +48,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* hold.reached
       yield* c.kill
       yield* stage.awaitLines(a, name, ["committed", "running"])
-      // a second firing would come before that of a later timer
+      // If the timer fired twice, its second line would come before the line of this later timer.
       yield* noteAfter(b, "last")
       yield* stage.awaitLines(b, name, ["committed", "running", "last"])
     },

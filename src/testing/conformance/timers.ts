@@ -7,19 +7,19 @@ import { countOf, crash, foundOn, group, Probe, probes, type ProbesClient, type 
 const define = group("timers")
 
 const Timed = probes("Timed", { restartLimit: { max: 10, within: "1 minute" } })
-/** Processes that stay on the node to which they were moved. */
+/** This sworm doesn't rebalance, so its processes stay on the node to which a case has moved them. */
 const Sent = probes("TimedSent", { redistribution: "passive" })
 
-/** Longer than any case takes. */
+/** A delay that is longer than any case takes. */
 const NEVER_MS = 3_600_000
 
-/** The messages that a process has got, on any node. */
-const heard = (stage: Stage, name: string): ReadonlyArray<string> => stage.diary.details("heard", name)
+/** Returns the timer messages that a process has received, on any node. */
+const receivedBy = (stage: Stage, name: string): ReadonlyArray<string> => stage.diary.details("heard", name)
 
-const hears = (stage: Stage, name: string, what: string, times = 1): Effect.Effect<void, unknown> => {
-  const all = (): ReadonlyArray<string> => heard(stage, name)
+const awaitReceived = (stage: Stage, name: string, what: string, times = 1): Effect.Effect<void, unknown> => {
+  const all = (): ReadonlyArray<string> => receivedBy(stage, name)
   return Effect.catch(
-    eventually(Effect.sync(() => all().filter((one) => one === what).length >= times), `"${name}" hears "${what}"`),
+    eventually(Effect.sync(() => all().filter((item) => item === what).length >= times), `"${name}" hears "${what}"`),
     ({ message }) => failure(`${message} ${times} times; so far ${all().length}: ${all().slice(0, 10).join(", ")}`)
   )
 }
@@ -41,19 +41,19 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* timed.At({ id: "past", atMs: now - 60_000, what: "past" })
       yield* timed.Every({ id: "every", millis: 15, what: "every" })
       yield* timed.After({ id: "never", millis: NEVER_MS, what: "never" })
-      yield* hears(stage, "timed@b", "every", 4)
-      for (const what of ["after", "at", "past"]) yield* hears(stage, "timed@b", what)
+      yield* awaitReceived(stage, "timed@b", "every", 4)
+      for (const what of ["after", "at", "past"]) yield* awaitReceived(stage, "timed@b", what)
       yield* timed.Cancel({ id: "every" })
       yield* timed.Cancel({ id: "every" })
       yield* timed.Cancel({ id: "never" })
-      const before = heard(stage, "timed@b").length
-      // a timer that is set later fires after all that were due before
+      const before = receivedBy(stage, "timed@b").length
+      // This timer fires after all timers that were due earlier.
       yield* timed.After({ id: "last", millis: 60, what: "last" })
-      yield* hears(stage, "timed@b", "last")
-      const all = heard(stage, "timed@b")
+      yield* awaitReceived(stage, "timed@b", "last")
+      const all = receivedBy(stage, "timed@b")
       yield* equal(all.slice(before), ["last"], "heard after they were cancelled")
-      for (const once of ["after", "at", "past"]) {
-        yield* equal(all.filter((what) => what === once).length, 1, `how often "${once}" was heard`)
+      for (const oneTimeMessage of ["after", "at", "past"]) {
+        yield* equal(all.filter((what) => what === oneTimeMessage).length, 1, `how often "${oneTimeMessage}" was heard`)
       }
       yield* equal(yield* timed.Heard(), all, "what its state has")
     }
@@ -65,21 +65,21 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a], stage) {
       const [client] = yield* stage.hostAll([a], Timed)
       yield* register(client, "one")
-      const one = client.client(Probe, "one")
-      yield* one.After({ id: "same", millis: NEVER_MS, what: "never" })
-      yield* one.After({ id: "same", millis: 10, what: "second" })
-      yield* hears(stage, "one", "second")
-      yield* one.Soon({ millis: NEVER_MS, what: "never" })
-      yield* one.After({ id: "Hear", millis: 10, what: "by its tag" })
-      yield* hears(stage, "one", "by its tag")
-      yield* one.Every({ id: "turns", millis: 10, what: "every" })
-      yield* hears(stage, "one", "every")
-      yield* one.After({ id: "turns", millis: 10, what: "no longer" })
-      yield* hears(stage, "one", "no longer")
-      const count = heard(stage, "one").length
-      yield* one.After({ id: "last", millis: 50, what: "last" })
-      yield* hears(stage, "one", "last")
-      yield* equal(heard(stage, "one").slice(count), ["last"], "what was heard since")
+      const item = client.client(Probe, "one")
+      yield* item.After({ id: "same", millis: NEVER_MS, what: "never" })
+      yield* item.After({ id: "same", millis: 10, what: "second" })
+      yield* awaitReceived(stage, "one", "second")
+      yield* item.Soon({ millis: NEVER_MS, what: "never" })
+      yield* item.After({ id: "Hear", millis: 10, what: "by its tag" })
+      yield* awaitReceived(stage, "one", "by its tag")
+      yield* item.Every({ id: "turns", millis: 10, what: "every" })
+      yield* awaitReceived(stage, "one", "every")
+      yield* item.After({ id: "turns", millis: 10, what: "no longer" })
+      yield* awaitReceived(stage, "one", "no longer")
+      const count = receivedBy(stage, "one").length
+      yield* item.After({ id: "last", millis: 50, what: "last" })
+      yield* awaitReceived(stage, "one", "last")
+      yield* equal(receivedBy(stage, "one").slice(count), ["last"], "what was heard since")
     }
   ),
 
@@ -89,17 +89,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* register(onA, name)
       const full = client.client(Probe, name, { timeout: "20 seconds" })
       yield* full.Fill({ count: 64 })
-      // setting the same timers again adds none
+      // Setting the same timers again adds no timers.
       yield* full.Fill({ count: 64 })
       const error = yield* Effect.flip(full.After({ id: "one more", millis: 10, what: "one more" }))
       yield* equal(error.reason, "Crashed", "one more")
       yield* check(error.detail.includes("64"), `why: ${error.detail}`)
       yield* stage.diary.until("serves", name, 2)
-      // timers survive the crash, so cancelling one makes room
+      // The timers have survived the crash, so one has to be cancelled to make room.
       yield* full.Cancel({ id: "7" })
       yield* full.After({ id: "instead", millis: 10, what: "instead" })
-      yield* hears(stage, name, "instead")
-      yield* equal(heard(stage, name), ["instead"], "heard")
+      yield* awaitReceived(stage, name, "instead")
+      yield* equal(receivedBy(stage, name), ["instead"], "heard")
     }
   }),
 
@@ -110,13 +110,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const crashing = clients[i]!.client(Probe, name)
       yield* crashing.Every({ id: "every", millis: 15, what: "every" })
       yield* crashing.After({ id: "later", millis: 300, what: "later" })
-      yield* hears(stage, name, "every")
+      yield* awaitReceived(stage, name, "every")
       yield* crash(clients[i]!, name)
       yield* stage.diary.until("serves", name, 2)
-      const before = heard(stage, name).length
-      yield* hears(stage, name, "every", before + 2)
-      yield* hears(stage, name, "later")
-      yield* equal(heard(stage, name).filter((what) => what === "later").length, 1, "how often")
+      const before = receivedBy(stage, name).length
+      yield* awaitReceived(stage, name, "every", before + 2)
+      yield* awaitReceived(stage, name, "later")
+      yield* equal(receivedBy(stage, name).filter((what) => what === "later").length, 1, "how often")
     }
   }),
 
@@ -126,13 +126,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const moving = onA.client(Probe, "moving@a", { timeout: "20 seconds" })
     yield* moving.Every({ id: "every", millis: 15, what: "every" })
     yield* moving.After({ id: "later", millis: 200, what: "later" })
-    yield* hears(stage, "moving@a", "every")
+    yield* awaitReceived(stage, "moving@a", "every")
     yield* a.handoff.move("conformance/TimedSent", "moving@a", "b")
     const from = stage.diary.lines.length
-    yield* hears(stage, "moving@a", "later")
-    yield* hears(stage, "moving@a", "every", heard(stage, "moving@a").length + 3)
-    const since = stage.diary.lines.slice(from).filter(({ what }) => what === "heard")
-    yield* check(since.every(({ node }) => node === "b"), "what is heard since the move is heard on b")
+    yield* awaitReceived(stage, "moving@a", "later")
+    yield* awaitReceived(stage, "moving@a", "every", receivedBy(stage, "moving@a").length + 3)
+    const laterEvents = stage.diary.lines.slice(from).filter(({ what }) => what === "heard")
+    yield* check(laterEvents.every(({ node }) => node === "b"), "what is heard since the move is heard on b")
     const all = yield* moving.Heard()
     yield* equal(all.filter((what) => what === "later").length, 1, "how often the one-time timer was heard")
   }, { needs: ["reliable"] }),
@@ -143,8 +143,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const lost = onC.client(Probe, "lost@c,b")
     yield* lost.After({ id: "later", millis: 200, what: "later" })
     yield* lost.Every({ id: "every", millis: 15, what: "every" })
-    yield* hears(stage, "lost@c,b", "every")
-    // changes of a name are replicated in order: a node with the latest one has all earlier ones
+    yield* awaitReceived(stage, "lost@c,b", "every")
+    // The changes of a name are replicated in order, so a node that sees this metadata also has the timers.
     yield* onC.setMetadata("lost@c,b", "seen")
     for (const client of [onA, onB]) {
       yield* eventuallyThat(
@@ -159,7 +159,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       Effect.sync(() => stage.diary.lines.some((line) => line.node === "b" && line.detail === "every")),
       "the repeated timer fires on b"
     )
-    yield* hears(stage, "lost@c,b", "later")
+    yield* awaitReceived(stage, "lost@c,b", "later")
   }, { needs: ["kill"] }),
 
   define(2, "a timer wakes a passive process", function* ([a, b], stage) {
@@ -170,7 +170,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* sleeping.Add({ by: 3 })
       yield* sleeping.After({ id: "wake", millis: 3000, what: "wake" })
       yield* stage.diary.until("released", name, 1)
-      yield* hears(stage, name, "wake")
+      yield* awaitReceived(stage, name, "wake")
       yield* check(stage.diary.count("acquired", name) >= 2, "it was started again")
       yield* equal(yield* countOf(stage, clients[0], name), 3, "its state")
     }
@@ -184,13 +184,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* register(onA, "ending@b")
       const ending = onB.client(Probe, "ending@b")
       yield* ending.Every({ id: "every", millis: 15, what: "every" })
-      yield* hears(stage, "ending@b", "every")
+      yield* awaitReceived(stage, "ending@b", "every")
       yield* onA.unregister("ending@b")
       yield* foundOn([onA, onB], "ending@b", undefined)
       yield* register(onA, "ending@b")
       yield* foundOn([onB], "ending@b", "b")
       yield* ending.After({ id: "last", millis: 100, what: "last" })
-      yield* hears(stage, "ending@b", "last")
+      yield* awaitReceived(stage, "ending@b", "last")
       yield* eventuallyEqual(ending.Heard(), ["last"], "what the new one has heard")
     }
   )

@@ -21,13 +21,15 @@ const follow = (stage: JournalStage, node: TestNode, name: string): Effect.Effec
     return { seen, fiber }
   })
 
-/** Waits until all followers have these lines, and asserts that they have seen only growing prefixes of them before. */
-const allSee = (followers: ReadonlyArray<Follower>, lines: ReadonlyArray<string>): Effect.Effect<void, unknown> =>
+/**
+ * Waits until all followers have these lines, and asserts that their earlier values were growing prefixes of the lines.
+ */
+const awaitAllSee = (followers: ReadonlyArray<Follower>, lines: ReadonlyArray<string>): Effect.Effect<void, unknown> =>
   Effect.gen(function* () {
     for (const { seen } of followers) {
       yield* eventuallyEqual(Effect.sync(() => seen.at(-1)), lines, "the latest value of a follower")
       const isInOrder = seen.every((value, i) =>
-        value.length >= (seen[i - 1]?.length ?? 0) && value.every((line, at) => line === lines[at])
+        value.length >= (seen[i - 1]?.length ?? 0) && value.every((line, index) => line === lines[index])
       )
       yield* check(isInOrder, `a follower went back, or saw what was not committed: ${show(seen)}`)
     }
@@ -42,19 +44,20 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.register(a, name)
       yield* stage.write(a, name, "first")
       const followers = [yield* follow(stage, a, name), yield* follow(stage, b, name)]
-      yield* allSee(followers, ["first"])
+      yield* awaitAllSee(followers, ["first"])
       yield* stage.move(name, c)
       yield* stage.write(b, name, "moved")
-      yield* allSee(followers, ["first", "moved"])
-      // the caller is lost with the process, so nobody repeats its call
+      yield* awaitAllSee(followers, ["first", "moved"])
+      // The caller is on the node that is killed, so nobody retries the call.
       const hold = yield* stage.hold("uncommitted", [c])
       yield* Effect.forkScoped(stage.write(c, name, "uncommitted"))
       yield* hold.reached
-      // the pause lets a faulty backend show the change; the result does not depend on it
+      // The pause gives a faulty backend time to show the uncommitted change. A correct backend passes without the
+      // pause.
       yield* Effect.sleep("100 millis")
       yield* c.kill
       yield* stage.write(b, name, "taken over")
-      yield* allSee(followers, ["first", "moved", "taken over"])
+      yield* awaitAllSee(followers, ["first", "moved", "taken over"])
     },
     { needs: ["kill"] }
   ),
@@ -65,13 +68,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b], stage) {
       yield* stage.register(a, "ending@b")
       const followers = [yield* follow(stage, a, "ending@b"), yield* follow(stage, b, "ending@b")]
-      yield* allSee(followers, [])
+      yield* awaitAllSee(followers, [])
       yield* stage.write(a, "ending@b", "last")
       yield* stage.on(a).unregister("ending@b")
       for (const { fiber } of followers) {
         yield* fails(Effect.timeout(Fiber.join(fiber), PATIENCE_MS), { reason: "Stopped" }, "the end of a follower")
       }
-      if (stage.cluster.reliable) yield* allSee(followers, ["last"])
+      if (stage.cluster.reliable) yield* awaitAllSee(followers, ["last"])
       yield* fails(Fiber.join((yield* follow(stage, a, "ending@b")).fiber), { reason: "NotRegistered" }, "a later one")
     }
   )

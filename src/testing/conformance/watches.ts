@@ -1,4 +1,4 @@
-/** Cases about watches, monitors and change events: who gets them, and whether any is missed. */
+/** Cases about watches, monitors and change events: who receives the events, and whether any event is missed. */
 import { Deferred, Effect, Option, Scope, Stream } from "effect"
 import type { MonitorEvent, WatchEvent } from "../../Registry.ts"
 import { equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
@@ -8,17 +8,17 @@ import { Counter, Limited, Temporary } from "./sworms.ts"
 
 const define = group("watches")
 
-/** The elements of a stream so far. The list grows while the stream continues. */
+/** Collects a stream in the background, and waits for the first element. The returned array keeps growing. */
 const collect = <A, E>(stream: Stream.Stream<A, E>): Effect.Effect<ReadonlyArray<A>, unknown, Scope.Scope> =>
   Effect.gen(function* () {
-    const told: Array<A> = []
-    yield* Effect.forkScoped(Stream.runForEach(stream, (one) => Effect.sync(() => void told.push(one))))
-    yield* eventually(Effect.sync(() => told.length > 0), "the first element")
-    return told
+    const events: Array<A> = []
+    yield* Effect.forkScoped(Stream.runForEach(stream, (element) => Effect.sync(() => void events.push(element))))
+    yield* eventually(Effect.sync(() => events.length > 0), "the first element")
+    return events
   })
 
-/** A short text for an event: its tag, its name and its reason. */
-const brief = (event: WatchEvent): string => {
+/** Describes an event by its tag, its name and its reason. */
+const describeWatchEvent = (event: WatchEvent): string => {
   switch (event._tag) {
     case "Present":
       return `Present ${event.entries.map(({ ref }) => ref.name).sort().join(" ")}`
@@ -29,10 +29,10 @@ const brief = (event: WatchEvent): string => {
   }
 }
 
-const briefly = (told: ReadonlyArray<WatchEvent>): Effect.Effect<ReadonlyArray<string>> =>
-  Effect.sync(() => told.map(brief))
+const describeAll = (events: ReadonlyArray<WatchEvent>): Effect.Effect<ReadonlyArray<string>> =>
+  Effect.sync(() => events.map(describeWatchEvent))
 
-const step = (event: MonitorEvent): string => {
+const describeMonitorEvent = (event: MonitorEvent): string => {
   switch (event._tag) {
     case "Up":
       return `Up ${event.ref.node}`
@@ -43,14 +43,15 @@ const step = (event: MonitorEvent): string => {
   }
 }
 
-/** Waits until each of these monitors has reported exactly this. */
-const allTold = (
+/** Waits until each monitor has reported exactly the expected events. */
+const awaitReported = (
   monitors: ReadonlyArray<ReadonlyArray<MonitorEvent>>,
   expected: ReadonlyArray<string>
 ): Effect.Effect<void, unknown> =>
   Effect.forEach(
     monitors,
-    (told, i) => eventuallyEqual(Effect.sync(() => told.map(step)), expected, `what monitor ${i} was told`),
+    (events, i) =>
+      eventuallyEqual(Effect.sync(() => events.map(describeMonitorEvent)), expected, `what monitor ${i} was told`),
     { discard: true }
   )
 
@@ -58,21 +59,26 @@ const monitorAll = (nodes: ReadonlyArray<TestNode>, name: string) =>
   Effect.forEach(nodes, ({ workers }) => collect(workers.monitor(name)))
 
 /**
- * The names that result from a watch, and contradictions in it: a name that is added twice, or removed without having
- * been added.
+ * Replays the events of a watch. Returns the resulting names, and any contradictions, such as a name that is added
+ * twice or is removed without having been added.
  */
-const replay = (told: ReadonlyArray<WatchEvent>): { readonly names: ReadonlyArray<string>; readonly wrong: string } => {
+const replay = (
+  events: ReadonlyArray<WatchEvent>
+): { readonly names: ReadonlyArray<string>; readonly wrong: string } => {
   const present = new Set<string>()
-  let wrong = ""
-  for (const event of told) {
+  let contradictions = ""
+  for (const event of events) {
     if (event._tag === "Present") { for (const { ref } of event.entries) present.add(ref.name) }
     else if (event._tag === "Registered") {
-      if (present.has(event.entry.ref.name)) wrong += `${brief(event)} twice; `
+      if (present.has(event.entry.ref.name)) contradictions += `${describeWatchEvent(event)} twice; `
       present.add(event.entry.ref.name)
-    } else if (event._tag === "Unregistered" && !present.delete(event.before.ref.name)) wrong += `${brief(event)}; `
-    else if (event._tag === "Updated" && !present.has(event.entry.ref.name)) wrong += `${brief(event)}; `
+    } else if (event._tag === "Unregistered" && !present.delete(event.before.ref.name)) {
+      contradictions += `${describeWatchEvent(event)}; `
+    } else if (event._tag === "Updated" && !present.has(event.entry.ref.name)) {
+      contradictions += `${describeWatchEvent(event)}; `
+    }
   }
-  return { names: [...present].sort(), wrong }
+  return { names: [...present].sort(), wrong: contradictions }
 }
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -85,25 +91,25 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* seenBy(nodes, "first@a", first)
       const watches = yield* Effect.forEach(nodes, ({ workers }) => collect(workers.watch("everything")))
       const expected = ["Present first@a"]
-      const told = Effect.fnUntraced(function* (event: string) {
+      const events = Effect.fnUntraced(function* (event: string) {
         expected.push(event)
         for (const [i, watch] of watches.entries()) {
-          yield* eventuallyEqual(briefly(watch), [...expected], `what was told on ${nodes[i]!.id}`)
+          yield* eventuallyEqual(describeAll(watch), [...expected], `what was told on ${nodes[i]!.id}`)
         }
       })
       yield* a.workers.register("next@b", Counter, { start: 0 })
-      yield* told("Registered next@b")
+      yield* events("Registered next@b")
       yield* c.workers.join("group", "next@b")
-      yield* told("Updated next@b")
+      yield* events("Updated next@b")
       yield* a.workers.leave("group", "next@b")
-      yield* told("Updated next@b")
+      yield* events("Updated next@b")
       yield* a.workers.leave("group", "next@b")
       yield* a.workers.setMetadata("next@b", "new")
-      yield* told("Updated next@b")
+      yield* events("Updated next@b")
       yield* b.workers.alias("more", "next@b")
-      yield* told("Updated next@b")
+      yield* events("Updated next@b")
       yield* c.workers.unregister("first@a")
-      yield* told("Unregistered first@a Unregistered")
+      yield* events("Unregistered first@a Unregistered")
       for (const watch of watches) {
         const joined = watch.find((event) => event._tag === "Updated")
         yield* equal(joined?._tag === "Updated" ? joined.entry.groups : [], ["group"], "what the update says")
@@ -135,8 +141,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       "Unregistered unregistered@b Unregistered"
     ]
     for (const watch of watches) {
-      const ended = Effect.map(briefly(watch), (all) => all.filter((event) => event.startsWith("Unreg")).sort())
-      // a name that was added and removed before its update was sent causes no events on the other node
+      const ended = Effect.map(describeAll(watch), (all) => all.filter((event) => event.startsWith("Unreg")).sort())
+      // The adopted name causes no events on the other node if it is removed before its registration is replicated.
       const expected = watch === watches[1] ? ends : ends.slice(1)
       yield* eventuallyEqual(
         Effect.map(ended, (all) => all.filter((event) => expected.includes(event))),
@@ -160,7 +166,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* a.workers.unregister("here/1@b")
     yield* a.workers.unregister("here/2@b")
     yield* eventuallyEqual(
-      briefly(byPrefix),
+      describeAll(byPrefix),
       [
         "Present here/1@b",
         "Registered here/2@b",
@@ -171,11 +177,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       "by prefix"
     )
     yield* eventuallyEqual(
-      briefly(byName),
+      describeAll(byName),
       ["Present ", "Registered here/2@b", "Unregistered here/2@b Unregistered"],
       "by name"
     )
-    yield* equal(yield* briefly(settled), ["Present "], "of another sworm")
+    yield* equal(yield* describeAll(settled), ["Present "], "of another sworm")
   }),
 
   define(3, "[P44] a watch that starts during changes misses none and reports none twice", function* (nodes) {
@@ -193,10 +199,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       watches.push([node, yield* collect(node.workers.watch({ prefix: "churn-" }))])
     }
     yield* eventually(Effect.sync(() => changing.pollUnsafe() !== undefined), "the changes are over")
-    for (const [node, told] of watches) {
-      const agrees = Effect.map(names(node), (known) => show(replay(told).names) === show(known))
+    for (const [node, events] of watches) {
+      const agrees = Effect.map(names(node), (knownNames) => show(replay(events).names) === show(knownNames))
       yield* eventually(agrees, `a watch on ${node.id} leads to what is there`)
-      yield* equal(replay(told).wrong, "", "what it told that can't be")
+      yield* equal(replay(events).wrong, "", "what it told that can't be")
     }
   }),
 
@@ -206,23 +212,23 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b]) {
       yield* a.workers.register("busy@b", Counter, { start: 0 }, { metadata: -1 })
       yield* eventuallyThat(whereis(b, "busy@b"), (ref) => ref !== undefined, "b knows it")
-      const told: Array<WatchEvent> = []
-      const goOn = yield* Deferred.make<void>()
+      const events: Array<WatchEvent> = []
+      const gate = yield* Deferred.make<void>()
       yield* Effect.forkScoped(Stream.runForEach(b.workers.watch("everything"), (event) => {
-        told.push(event)
-        return told.length === 1 ? Deferred.await(goOn) : Effect.void
+        events.push(event)
+        return events.length === 1 ? Deferred.await(gate) : Effect.void
       }))
-      yield* eventually(Effect.sync(() => told.length === 1), "the first element")
+      yield* eventually(Effect.sync(() => events.length === 1), "the first element")
       for (let i = 0; i < 100; i++) yield* b.workers.updateMetadata("busy@b", () => i)
       for (let i = 0; i < 5; i++) {
         yield* b.workers.register("fleeting@b", Counter, { start: 0 })
         yield* b.workers.unregister("fleeting@b")
       }
       yield* b.workers.register("new@b", Counter, { start: 0 })
-      yield* Deferred.succeed(goOn, undefined)
-      const after = Effect.map(briefly(told), (all) => all.slice(1).sort())
+      yield* Deferred.succeed(gate, undefined)
+      const after = Effect.map(describeAll(events), (all) => all.slice(1).sort())
       yield* eventuallyEqual(after, ["Registered new@b", "Updated busy@b"], "what the slow reader was told")
-      const update = told.find((event) => event._tag === "Updated")
+      const update = events.find((event) => event._tag === "Updated")
       yield* equal<unknown>(update?._tag === "Updated" ? update.entry.metadata : undefined, 99, "the latest")
       yield* equal<unknown>(update?._tag === "Updated" ? update.before.metadata : undefined, -1, "since what was told")
     }
@@ -230,43 +236,43 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(2, "[P1] [P44] a monitor on any node reports up, crash and end, with the reason", function* (nodes) {
     const [a] = nodes
-    const two = nodes.slice(0, 2)
-    const monitors = yield* monitorAll(two, "seen@b")
+    const twoNodes = nodes.slice(0, 2)
+    const monitors = yield* monitorAll(twoNodes, "seen@b")
     const expected = ["Down NotRegistered for good"]
-    const then = (...steps: ReadonlyArray<string>) =>
+    const expectNext = (...steps: ReadonlyArray<string>) =>
       Effect.suspend(() => {
         expected.push(...steps)
-        return allTold(monitors, [...expected])
+        return awaitReported(monitors, [...expected])
       })
-    yield* then()
+    yield* expectNext()
     yield* a.workers.register("seen@b", Counter, { start: 0 })
-    yield* then("Up b")
+    yield* expectNext("Up b")
     yield* fails(a.workers.client(Counter, "seen@b").Crash(), { reason: "Crashed" }, "a crash")
-    yield* then("Down Crashed", "Up b")
+    yield* expectNext("Down Crashed", "Up b")
     yield* a.workers.join("group", "seen@b")
     yield* a.workers.setMetadata("seen@b", 1)
     yield* a.workers.unregister("seen@b")
-    yield* then("Down Unregistered for good")
-    const late = yield* monitorAll(two, "seen@b")
-    yield* allTold(late, ["Down Unregistered for good"])
+    yield* expectNext("Down Unregistered for good")
+    const late = yield* monitorAll(twoNodes, "seen@b")
+    yield* awaitReported(late, ["Down Unregistered for good"])
     yield* a.workers.register("seen@b", Counter, { start: 0 })
-    yield* then("Up b")
+    yield* expectNext("Up b")
     yield* a.workers.client(Counter, "seen@b").StopNormally()
-    yield* then("Down Ended for good")
+    yield* expectNext("Down Ended for good")
     yield* a.workers.register("seen@b", Temporary, { start: 0 })
-    yield* then("Up b")
+    yield* expectNext("Up b")
     yield* fails(a.workers.client(Temporary, "seen@b").Crash(), { reason: "Crashed" }, "a crash")
-    yield* then("Down Crashed for good")
+    yield* expectNext("Down Crashed for good")
     yield* a.workers.register("seen@b", Counter, { start: 0 }, { lease: "3 seconds" })
-    yield* then("Up b", "Down LeaseExpired for good")
+    yield* expectNext("Up b", "Down LeaseExpired for good")
     yield* a.workers.register("seen@b", Limited, { start: 0 }, { restartLimit: { max: 0, within: "1 minute" } })
-    yield* then("Up b")
+    yield* expectNext("Up b")
     yield* fails(a.workers.client(Limited, "seen@b").Crash(), { reason: "Crashed" }, "a crash")
-    yield* then("Down GivenUp for good")
+    yield* expectNext("Down GivenUp for good")
   }, { needs: ["reliable"] }),
 
   define(2, "[P44] a monitor on any node reports moves", function* ([a, b]) {
-    // Settled doesn't redistribute: only the case moves its processes
+    // `Settled` doesn't rebalance, so only the case moves its processes.
     yield* a.settled.register("sent@b", Counter, { start: 0 })
     yield* eventuallyThat(b.settled.whereis("sent@b"), Option.isSome, "b knows it")
     const monitors = yield* Effect.forEach([a, b], ({ settled }) => collect(settled.monitor("sent@b")))
@@ -274,10 +280,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (const [by, from, to] of [[a, "b", "a"], [a, "a", "b"], [b, "b", "a"]] as const) {
       yield* by.handoff.move("conformance/Settled", "sent@b", to)
       expected.push(`Moved ${from} ${to} with state`)
-      yield* allTold(monitors, [...expected])
+      yield* awaitReported(monitors, [...expected])
     }
     yield* a.settled.unregister("sent@b")
-    yield* allTold(monitors, [...expected, "Down Unregistered for good"])
+    yield* awaitReported(monitors, [...expected, "Down Unregistered for good"])
   }, { needs: ["reliable"] }),
 
   define(
@@ -288,10 +294,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* seenBy([a, b], "lost@c", ref)
       const monitors = yield* monitorAll([a, b], "lost@c")
       yield* c.kill
-      for (const told of monitors) {
-        // the process may be stopped again on its next node: on a busy machine a node can lose its lease
+      for (const events of monitors) {
+        // Only the first events count, because on a busy machine the next node may lose its lease and stop the process
+        // again.
         const steps = Effect.sync(() =>
-          told.slice(0, 3).map(step).map((one) => one.replace(/^Up [ab]$/, "Up elsewhere"))
+          events.slice(0, 3).map(describeMonitorEvent).map((element) => element.replace(/^Up [ab]$/, "Up elsewhere"))
         )
         yield* eventuallyEqual(steps, ["Up c", "Down NodeLost", "Up elsewhere"], "what was told of the process")
       }
@@ -300,14 +307,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(2, "[P31] a monitor reports that an adopted name is gone when its node leaves", function* ([a, b]) {
-    // ended by the node's leave, not by the scope
+    // The scope stays open, so that only the node's leave ends the adopted process.
     const adopted = yield* Scope.provide(b.workers.adopt("by hand"), yield* Scope.make())
     yield* seenBy([a], "by hand", adopted)
-    const [told] = yield* monitorAll([a], "by hand")
+    const [events] = yield* monitorAll([a], "by hand")
     const seen = yield* collect(a.workers.watch("everything"))
     yield* b.stop
     yield* seenBy([a], "by hand", undefined)
-    yield* eventually(Effect.sync(() => told!.map(step).at(-1)?.endsWith("for good") ?? false), "a final end")
+    yield* eventually(
+      Effect.sync(() => events!.map(describeMonitorEvent).at(-1)?.endsWith("for good") ?? false),
+      "a final end"
+    )
     yield* eventually(Effect.sync(() => seen.at(-1)?._tag === "Unregistered"), "the watch tells it")
     yield* a.workers.register("by hand", Counter, { start: 0 })
   }),
@@ -317,8 +327,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* seenBy([a, b], "by hand", adopted)
     const monitors = yield* monitorAll([a, b], "by hand")
     yield* c.kill
-    for (const told of monitors) {
-      yield* eventuallyEqual(Effect.sync(() => told.map(step).at(-1)), "Down OwnerGone for good", "of the adopted one")
+    for (const events of monitors) {
+      yield* eventuallyEqual(
+        Effect.sync(() => events.map(describeMonitorEvent).at(-1)),
+        "Down OwnerGone for good",
+        "of the adopted one"
+      )
     }
   }, { needs: ["kill"] })
 ]

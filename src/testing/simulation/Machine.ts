@@ -1,6 +1,6 @@
 /**
- * A simulated machine: Effect's scheduler and clock for all code that runs on it. It can be suspended, lose everything at
- * once, and have a wrong clock.
+ * Simulates a machine by providing Effect's scheduler and clock to all code that runs on it. A machine can be suspended
+ * or killed, and its clock can jump or drift.
  */
 import { Clock, Context, Duration, Effect, Logger, Random, Scheduler } from "effect"
 import { seededRandom } from "../../protocol/rules/random.ts"
@@ -10,18 +10,21 @@ const standardScheduler = new Scheduler.MixedScheduler()
 
 type Task = () => void
 
-/** The true time, as machines use it. */
+/** The part of the simulation's timeline that a machine uses. */
 interface TrueTime {
   readonly nowMs: number
-  /** Runs a function at a time; returns a function that cancels it. */
+  /** Schedules `run` for the given time. Returns a function that cancels the timer. */
   at(atMs: number, run: () => void, cancelled: () => void): () => void
   after?(work: Promise<unknown>, run: () => void): void
 }
 
-/** The start of every simulation's wall clock, in ms: a constant, so that a seed has one history. @internal */
+/**
+ * The start of every simulation's wall clock, in ms. It is constant, so that a seed always has the same history.
+ * @internal
+ */
 export const EPOCH_MS = 1_800_000_000_000
 
-const NANOS = 1_000_000n
+const NANOS_PER_MS = 1_000_000n
 
 /** A simulated machine, with a scheduler and a clock of its own. */
 export class Machine {
@@ -34,14 +37,14 @@ export class Machine {
   /** The true time until which the processor is busy. */
   #busyUntilMs = 0
   #isDead = false
-  /** The difference of the wall clock to the true time, in ms. */
+  /** How far the wall clock is ahead of the true time, in ms. */
   #aheadMs = 0
-  /** The speed of both clocks relative to the true time, since `#since`. */
+  /** The speed of the wall clock and the monotonic clock relative to the true time, since `#rateChangedAt`. */
   #rate = 1
-  #since = { trueMs: 0, localMs: 0 }
-  /** The timers of this machine. */
-  #sleepers = 0
-  /** Log lines at level warning or above. */
+  #rateChangedAt = { trueMs: 0, localMs: 0 }
+  /** The number of this machine's pending timers. */
+  #pendingTimerCount = 0
+  /** The lines that were logged at the level `Warn` or above. */
   readonly warnings: Array<string> = []
 
   constructor(id: string, timeline: TrueTime, seed: number) {
@@ -72,7 +75,7 @@ export class Machine {
 
   /** The number of pending timers and tasks. It is 0 when everything on the machine has finished. */
   get pending(): number {
-    return this.#tasks.length + this.#sleepers
+    return this.#tasks.length + this.#pendingTimerCount
   }
 
   /** Suspends or resumes the machine, like SIGSTOP and SIGCONT: nothing runs, and timers that were due fire late. */
@@ -107,7 +110,7 @@ export class Machine {
   /** Sets the speed of the clocks relative to the true time. */
   drift(rate: number): void {
     const trueMs = this.#reachedMs
-    this.#since = { trueMs, localMs: this.#localMs() }
+    this.#rateChangedAt = { trueMs, localMs: this.#localMs() }
     this.#rate = rate
   }
 
@@ -131,11 +134,11 @@ export class Machine {
 
   /** Schedules a task after this many ms of the machine's own time. */
   later(millis: number, task: Task): () => void {
-    this.#sleepers++
+    this.#pendingTimerCount++
     return this.#timeline.at(this.#reachedMs + millis / this.#rate, () => {
-      this.#sleepers--
+      this.#pendingTimerCount--
       this.soon(task)
-    }, () => void this.#sleepers--)
+    }, () => void this.#pendingTimerCount--)
   }
 
   /** The services that fibers on this machine need. */
@@ -155,10 +158,13 @@ export class Machine {
   // ---- Effect's Clock and Scheduler
 
   #localMs(): number {
-    return this.#since.localMs + (this.#reachedMs - this.#since.trueMs) * this.#rate
+    return this.#rateChangedAt.localMs + (this.#reachedMs - this.#rateChangedAt.trueMs) * this.#rate
   }
 
-  /** WebCrypto that takes no virtual time: it works on other threads, and effect makes the ids of workflows by it. */
+  /**
+   * A WebCrypto that takes no virtual time. The real one works on other threads, which would make the history depend on
+   * their timing. Effect uses WebCrypto to compute the ids of workflows.
+   */
   readonly #crypto = {
     getRandomValues: (bytes: Uint8Array<ArrayBuffer>) => crypto.getRandomValues(bytes),
     randomUUID: () => crypto.randomUUID(),
@@ -192,8 +198,8 @@ export class Machine {
     return {
       currentTimeMillisUnsafe: wallMs,
       currentTimeMillis: Effect.sync(wallMs),
-      currentTimeNanosUnsafe: () => BigInt(wallMs()) * NANOS,
-      currentTimeNanos: Effect.sync(() => BigInt(wallMs()) * NANOS),
+      currentTimeNanosUnsafe: () => BigInt(wallMs()) * NANOS_PER_MS,
+      currentTimeNanos: Effect.sync(() => BigInt(wallMs()) * NANOS_PER_MS),
       monotonicTimeNanosUnsafe: monotonic,
       monotonicTimeNanos: Effect.sync(monotonic),
       sleep: (duration) => this.#sleep(Duration.toMillis(duration))

@@ -1,6 +1,6 @@
 /**
- * The script of a simulation: which faults and requests happen when. Plain data made from a seed, so that it can be
- * shortened and repeated.
+ * Defines the script of a simulation, which says when each fault and request happens. A script is plain data that is
+ * generated from a seed, so it can be shortened and replayed.
  */
 import type { StoreCondition, StoreScope } from "./StoreLinks.ts"
 import { FAIR, type World } from "./World.ts"
@@ -19,17 +19,17 @@ export type Fault =
   /** Cuts a link in one direction. */
   | { readonly _tag: "Cut"; readonly from: string; readonly to: string }
   | { readonly _tag: "Mend"; readonly from: string; readonly to: string }
-  /** The current connection between two nodes becomes silent in one direction. */
+  /** Makes the current connection between two nodes silently drop all frames in one direction. */
   | { readonly _tag: "Forget"; readonly from: string; readonly to: string }
-  /** Cuts every link between two of these sides. */
+  /** Partitions the network by cutting every link between nodes of different sides. */
   | { readonly _tag: "Part"; readonly sides: ReadonlyArray<ReadonlyArray<string>> }
   | { readonly _tag: "Heal" }
   | { readonly _tag: "Weather"; readonly weather: Weather }
-  /** Sets a wall clock. */
+  /** Moves a node's wall clock forward or back. */
   | { readonly _tag: "Jump"; readonly node: string; readonly byMs: number }
   /** Changes the speed of a node's clocks. */
   | { readonly _tag: "Drift"; readonly node: string; readonly rate: number }
-  /** Changes how stores behave; without a condition, it ends the one with this scope. */
+  /** Changes how stores behave. Without `condition`, the fault removes the condition with this scope. */
   | { readonly _tag: "Store"; readonly scope: StoreScope; readonly condition?: StoreCondition | undefined }
 
 /** The kinds of faults from which a storm chooses. */
@@ -82,9 +82,9 @@ export class Dice {
   }
 
   shuffled<A>(items: ReadonlyArray<A>): Array<A> {
-    const rest = [...items]
+    const remaining = [...items]
     const result: Array<A> = []
-    while (rest.length > 0) result.push(...rest.splice(this.below(rest.length), 1))
+    while (remaining.length > 0) result.push(...remaining.splice(this.below(remaining.length), 1))
     return result
   }
 }
@@ -92,11 +92,11 @@ export class Dice {
 /** The options of `storm`, which generates a random sequence of faults. */
 export interface StormOptions {
   readonly nodes: ReadonlyArray<string>
-  /** Faults begin and mostly end within this time. */
+  /** All faults begin within this time, and each lasts at most this long. */
   readonly forMs: number
-  /** Kinds of faults. Default: a random selection for each seed, so that some seeds have two kinds only. */
+  /** The kinds of faults. Default: a random selection of one to four kinds for each seed. */
   readonly kinds?: ReadonlyArray<FaultKind> | undefined
-  /** Number of faults. Default: 2 to 8. */
+  /** The number of faults. Default: 2 to 8. */
   readonly incidents?: number | undefined
 }
 
@@ -135,7 +135,7 @@ const incident = (
     }
     case "part": {
       const sides: Array<Array<string>> = dice.chance(0.7) ? [[], []] : [[], [], []]
-      for (const one of nodes) dice.pick(sides).push(one)
+      for (const id of nodes) dice.pick(sides).push(id)
       return [{ _tag: "Part", sides }, { _tag: "Heal" }]
     }
     case "weather":
@@ -170,7 +170,7 @@ const badWeather = (dice: Dice): Weather => ({
   reordering: dice.chance(0.4) ? dice.between(0, 0.1) : 0
 })
 
-/** Sorts steps by time; those with the same time keep their order. */
+/** Sorts steps by time. Steps with the same time keep their order. */
 export const inOrder = <Operation>(steps: Script<Operation>): Array<Step<Operation>> =>
   steps.map((step, index) => ({ step, index }))
     .sort((a, b) => a.step.atMs - b.step.atMs || a.index - b.index)
@@ -234,27 +234,27 @@ export const calm = <A, E>(world: World<A, E>): void => {
 }
 
 /**
- * Finds a shorter script that still fails, by leaving parts out, large ones first (delta debugging: Zeller, Hildebrandt,
- * "Simplifying and Isolating Failure-Inducing Input", 2002).
+ * Finds a shorter script that still fails, by removing parts of the script, the largest first. The method is delta
+ * debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002).
  */
 export const shrink = async <Operation>(
   script: Script<Operation>,
   fails: (shorter: Script<Operation>) => Promise<boolean>,
   maxRuns = 200
 ): Promise<Script<Operation>> => {
-  let best = script
+  let shortest = script
   let runs = 0
   for (
-    let size = Math.ceil(best.length / 2);
+    let size = Math.ceil(shortest.length / 2);
     size >= 1 && runs < maxRuns;
     size = size === 1 ? 0 : Math.ceil(size / 2)
   ) {
-    for (let from = 0; from < best.length && runs < maxRuns;) {
-      const shorter = [...best.slice(0, from), ...best.slice(from + size)]
+    for (let from = 0; from < shortest.length && runs < maxRuns;) {
+      const shorter = [...shortest.slice(0, from), ...shortest.slice(from + size)]
       runs++
-      if (await fails(shorter)) best = shorter
+      if (await fails(shorter)) shortest = shorter
       else from += size
     }
   }
-  return best
+  return shortest
 }

@@ -1,7 +1,7 @@
 /**
- * The way from nodes to simulated stores. A request travels, is executed at one instant, and its answer travels back.
- * Nothing recalls a request: it is executed even if its fiber was interrupted or its node was killed meanwhile, and a
- * later request can overtake it.
+ * Simulates the connections from nodes to stores. A request travels to the store, is executed in one instant, and its
+ * response travels back. A request can't be recalled: it is executed even if its fiber is interrupted or its node is
+ * killed meanwhile, and a later request can overtake it.
  */
 import { Effect, Exit } from "effect"
 import { seededRandom } from "../../protocol/rules/random.ts"
@@ -12,7 +12,7 @@ import type { Timeline } from "./Timeline.ts"
 /** Identifies a simulated store: the snapshot store, the name store, or the store of a strict backend. */
 export type StoreKind = "snapshots" | "names" | "strict"
 
-/** How a store behaves. `{}` is a healthy one. */
+/** Describes how a store behaves. `{}` is a healthy store. */
 export interface StoreCondition {
   /** The one-way latency of requests and responses. Default: 0.5 to 5 ms each. */
   readonly delay?: { readonly minMs: number; readonly maxMs: number } | undefined
@@ -67,7 +67,7 @@ export class StoreLinks {
   readonly #timeline: Timeline
   readonly #random: () => number
   #conditions: ReadonlyArray<StoreScope & { readonly condition: StoreCondition }> = []
-  /** For each capacity, the requests that wait, after the one being served. */
+  /** The queue of requests for each `capacity` option. The first request of a queue is being served. */
   readonly #queues = new WeakMap<object, Array<() => void>>()
 
   constructor(timeline: Timeline, seed: number) {
@@ -76,15 +76,15 @@ export class StoreLinks {
   }
 
   change(condition: StoreCondition | undefined, { node, store }: StoreScope): void {
-    const others = this.#conditions.filter((one) => one.node !== node || one.store !== store)
-    this.#conditions = condition === undefined ? others : [...others, { node, store, condition }]
+    const otherConditions = this.#conditions.filter((entry) => entry.node !== node || entry.store !== store)
+    this.#conditions = condition === undefined ? otherConditions : [...otherConditions, { node, store, condition }]
   }
 
   heal(): void {
     this.#conditions = []
   }
 
-  /** Sends a request from a machine. `execute` is synchronous; `failure` creates the store's error. */
+  /** Sends a request from a machine. `execute` must be synchronous, and `failure` creates the store's error. */
   send<A, E>(
     machine: Machine,
     request: StoreRequest,
@@ -93,39 +93,42 @@ export class StoreLinks {
   ): Effect.Effect<A, E> {
     return Effect.callback<A, E>((resume) => {
       this.#travel(request, (transfer) => {
-        const answer = (afterMs: number, exit: Exit.Exit<A, E>): void =>
+        const respond = (afterMs: number, exit: Exit.Exit<A, E>): void =>
           this.#after(afterMs + transfer(exit), () => machine.soon(() => resume(exit)))
         const { away, failures = 0, lostAnswers = 0, outliers } = this.#conditionOf(request)
         const extraMs = outliers !== undefined && this.#random() < outliers.share ? outliers.extraMs : 0
-        const backMs = away === "silent" ? SILENCE_MS : this.#delayOf(request) + extraMs
+        const returnTripMs = away === "silent" ? SILENCE_MS : this.#delayOf(request) + extraMs
         if (away !== undefined || this.#random() < failures) {
           this.#notify({ ...request, outcome: "notExecuted", result: undefined })
-          return answer(backMs, Exit.fail(failure(`the simulated store is ${away ?? "failing"}`)))
+          return respond(returnTripMs, Exit.fail(failure(`the simulated store is ${away ?? "failing"}`)))
         }
         const exit = Effect.runSyncExit(execute)
         const isLost = this.#random() < lostAnswers
         const result = Exit.isSuccess(exit) ? exit.value : undefined
         this.#notify({ ...request, outcome: isLost ? "answerLost" : "answered", result })
-        answer(backMs, isLost ? Exit.fail(failure("the connection to the simulated store broke")) : exit)
+        respond(returnTripMs, isLost ? Exit.fail(failure("the connection to the simulated store broke")) : exit)
       })
     })
   }
 
-  /** Takes a request to its store, and through the queue. `serve` must call `transfer`, which returns the time that the answer takes. */
-  #travel(request: StoreRequest, serve: (transfer: (answer: Exit.Exit<unknown, unknown>) => number) => void): void {
+  /**
+   * Carries a request to its store and through the store's queue. `serve` must call `transfer`, which returns the time
+   * that the transfer of the response takes.
+   */
+  #travel(request: StoreRequest, serve: (transfer: (response: Exit.Exit<unknown, unknown>) => number) => void): void {
     this.#after(this.#delayOf(request), () => {
       const { capacity } = this.#conditionOf(request)
       if (capacity === undefined || request.method === "keepAlive") return serve(() => 0)
       const { bytes = Infinity, requests = Infinity } = capacity
       const queue = this.#queues.get(capacity) ?? []
       this.#queues.set(capacity, queue)
-      const transfer = (answer: Exit.Exit<unknown, unknown>): number => {
-        const tookMs = Exit.isSuccess(answer) ? 1000 * weigh(answer.value) / bytes : 0
-        this.#after(tookMs, () => {
+      const transfer = (response: Exit.Exit<unknown, unknown>): number => {
+        const transferMs = Exit.isSuccess(response) ? 1000 * weigh(response.value) / bytes : 0
+        this.#after(transferMs, () => {
           queue.shift()
           queue[0]?.()
         })
-        return tookMs
+        return transferMs
       }
       const servingMs = 1000 * Math.max(1 / requests, weigh(request.args) / bytes)
       if (queue.push(() => this.#after(servingMs, () => serve(transfer))) === 1) queue[0]!()
@@ -141,7 +144,7 @@ export class StoreLinks {
   }
 
   #conditionOf({ node, store }: StoreRequest): StoreCondition {
-    return this.#conditions.findLast((one) => (one.node ?? node) === node && (one.store ?? store) === store)
+    return this.#conditions.findLast((entry) => (entry.node ?? node) === node && (entry.store ?? store) === store)
       ?.condition ?? {}
   }
 

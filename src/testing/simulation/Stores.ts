@@ -1,4 +1,4 @@
-/** The stores of a simulated world. They outlive its nodes, take simulated time, and fail as they are told to. */
+/** Simulates the stores of a world. The stores outlive the nodes, take simulated time, and fail on demand. */
 import { Context, Effect, Layer, Stream } from "effect"
 import * as NameStore from "../../NameStore.ts"
 import * as SnapshotStore from "../../SnapshotStore.ts"
@@ -16,7 +16,7 @@ import {
   withTransactions
 } from "../../model/rows/transactions.ts"
 
-/** The stores of a world, as one run of a node reaches them. */
+/** The stores of a world, as one run of a node accesses them. */
 export interface NodeStores {
   /** Provides `snapshots` and `names` to a backend. */
   readonly layer: Layer.Layer<SnapshotStore.SnapshotStore | NameStore.NameStore>
@@ -25,7 +25,9 @@ export interface NodeStores {
   /** The same store without conditional writes. */
   readonly unfencedSnapshots: SnapshotStore.SnapshotStore
   readonly names: NameStore.NameStore
-  /** A store for `Engine.layerOnStore`. Its leases expire by the simulation's time, regardless of the machines' clocks. */
+  /**
+   * A store for `Engine.layerOnStore`. Its leases expire by the simulation's time, regardless of the machines' clocks.
+   */
   readonly strict: SharedStore
 }
 
@@ -33,7 +35,7 @@ type StoreMethod<Args extends ReadonlyArray<unknown>, A, E> = (...args: Args) =>
 
 const NAME_STORE_ID = "simulated"
 
-/** An empty database with the stores of states and of names, as a table of its methods. */
+/** Creates an empty database with a snapshot store and a name store, and returns its methods by name. */
 const makeDatabase = () => {
   const [snapshots, names] = [SnapshotStore.makeMemory(), NameStore.makeMemory(NAME_STORE_ID)]
   const { fenced, get, put, remove } = snapshots
@@ -49,8 +51,9 @@ const makeDatabase = () => {
     const { name, record, sworm } = change
     const isRepeated = record !== undefined && (yield* items(sworm, name, { keys: [] })).id === change.id
     if (record === undefined || isRepeated) return yield* commit(change)
-    const [before] = yield* read(sworm, [name])
-    return (before?.revision ?? 0) === record.revision - 1 && (yield* commit(change)) && (yield* write([record]))[0]!
+    const [previousRecord] = yield* read(sworm, [name])
+    return (previousRecord?.revision ?? 0) === record.revision - 1 && (yield* commit(change)) &&
+      (yield* write([record]))[0]!
   })
   return {
     ...{ get, put, remove, "fenced.fence": fenced!.fence, "fenced.put": fenced!.put },
@@ -101,8 +104,8 @@ export class Stores {
   }
 
   /**
-   * Frees the history of the strict store, before a test measures the heap. All nodes must be idle. `skipped` revisions
-   * age the store.
+   * Frees the history of the strict store before a test measures the heap. All nodes must be idle. The store also skips
+   * `skipped` revisions, as if it were older.
    *
    * @internal
    */
@@ -111,19 +114,21 @@ export class Stores {
   }
 
   /**
-   * Gives the stores of states and names an asynchronous standby. Call this before any node starts. The returned function fails
-   * over to the standby, which lacks the confirmed writes of the last `lagMs`.
+   * Gives the snapshot store and the name store an asynchronous standby. Call this before any node starts. The returned
+   * function fails over to the standby, which lacks the confirmed writes of the last `lagMs`.
    */
   addStandby(): (lagMs: number) => void {
-    let executed: Array<{ readonly atMs: number; readonly request: StoreArrival }> = []
+    let executedRequests: Array<{ readonly atMs: number; readonly request: StoreArrival }> = []
     this.observe((request) => {
       if (request.store === "strict" || request.outcome === "notExecuted") return
-      executed.push({ atMs: this.#timeline.nowMs, request })
+      executedRequests.push({ atMs: this.#timeline.nowMs, request })
     })
     return (lagMs) => {
-      executed = executed.filter(({ atMs }) => atMs <= this.#timeline.nowMs - lagMs)
+      executedRequests = executedRequests.filter(({ atMs }) => atMs <= this.#timeline.nowMs - lagMs)
       this.#database = makeDatabase()
-      for (const { request } of executed) Effect.runSyncExit(executeOn(this.#database, request.method, request.args))
+      for (const { request } of executedRequests) {
+        Effect.runSyncExit(executeOn(this.#database, request.method, request.args))
+      }
     }
   }
 
@@ -153,7 +158,10 @@ export class Stores {
     }
   }
 
-  /** Returns the methods of the database as a machine calls them. A request reaches the database that serves when it arrives. */
+  /**
+   * Returns the methods of the database as a machine calls them. A request that is in flight during a failover reaches
+   * the new database.
+   */
   #databaseOf(machine: Machine, store: StoreKind) {
     const remote = this.#remote(machine, store, snapshotStoreError)
     return <Method extends keyof SimulatedDatabase>(method: Method) =>
@@ -197,7 +205,7 @@ export class Stores {
     const changes = remote("watch", (...args: Parameters<StrictStore["changes"]>) => {
       return Effect.succeed(store.changes(...args))
     })
-    const reached = (revision: number): Effect.Effect<void> =>
+    const awaitRevision = (revision: number): Effect.Effect<void> =>
       Effect.callback((resume) =>
         Effect.sync(store.onRevision(revision, () => machine.soon(() => resume(Effect.void))))
       )
@@ -208,10 +216,10 @@ export class Stores {
       revoke: remote("revoke", (lease) => Effect.succeed(store.revoke(lease))),
       txn: remote("txn", (transaction) => Effect.fromResult(store.txn(transaction))),
       range: remote("range", (keys, _options) => Effect.succeed(store.range(keys))),
-      // each batch is a request, so that a watch is as slow and as broken as the store
+      // Each batch counts as a request, so that a watch suffers the same delays and failures as other requests.
       watch: (keys, { from }) =>
         Stream.unfold(from, (next) =>
-          reached(next).pipe(
+          awaitRevision(next).pipe(
             Effect.andThen(changes(keys, next)),
             Effect.map((batch) => [batch, batch.revision + 1] as const)
           ))

@@ -1,4 +1,6 @@
-/** The content of the simulated `SharedStore`: keys, leases and the history of changes. Each operation takes no time. */
+/**
+ * Holds the content of the simulated `SharedStore`: keys, leases and the history of changes. Operations take no time.
+ */
 import { Result } from "effect"
 import type {
   Compare,
@@ -18,13 +20,13 @@ import type { Timeline } from "./Timeline.ts"
 
 const encoder = new TextEncoder()
 
-/** Orders text by the bytes of its UTF-8. Only surrogates have another order in UTF-16, so they are moved to the end. */
+/** Orders strings by their UTF-8 bytes. Only surrogates sort differently in UTF-16, so they are ranked last. */
 const compareKeys = (a: string, b: string): number => {
-  let at = 0
-  while (at < a.length && a[at] === b[at]) at++
+  let index = 0
+  while (index < a.length && a[index] === b[index]) index++
   const rank = (unit: number): number =>
     Number.isNaN(unit) ? -1 : unit >= 0xd800 && unit < 0xe000 ? unit + 0x10000 : unit
-  return rank(a.charCodeAt(at)) - rank(b.charCodeAt(at))
+  return rank(a.charCodeAt(index)) - rank(b.charCodeAt(index))
 }
 
 const isWithin = (key: string, { from, to }: Keys): boolean => compareKeys(key, from) >= 0 && compareKeys(key, to) < 0
@@ -36,24 +38,24 @@ export class StrictStore {
   readonly #timeline: Timeline
   readonly #keys = new Map<string, { readonly kv: KeyValue; readonly lease: string | undefined }>()
   readonly #leases = new Map<string, { readonly ttlSeconds: number; readonly cancelEnd: () => void }>()
-  #compacted = 0
+  #compactedRevision = 0
   /** Invariant: `#history[r - 1 - #compacted]` has the events of revision `r`. */
   readonly #history: Array<ReadonlyArray<WatchEvent>> = [[]]
   readonly #waiters = new Set<{ readonly revision: number; readonly wake: () => void }>()
-  #granted = 0
+  #lastLeaseId = 0
 
   constructor(timeline: Timeline) {
     this.#timeline = timeline
   }
 
   get #revision(): number {
-    return this.#compacted + this.#history.length
+    return this.#compactedRevision + this.#history.length
   }
 
   // ---- leases
 
   grant(ttlSeconds: number): Lease {
-    return this.#extend(`${++this.#granted}`, ttlSeconds)
+    return this.#extend(`${++this.#lastLeaseId}`, ttlSeconds)
   }
 
   keepAlive(id: string): Result.Result<Lease, StoreError> {
@@ -78,7 +80,7 @@ export class StrictStore {
   // ---- keys
 
   txn({ otherwise = [], then, when = [] }: Transaction): Result.Result<TransactionResult, StoreError> {
-    const succeeded = when.every((compare) => this.#holds(compare))
+    const succeeded = when.every((compare) => this.#isSatisfied(compare))
     const steps = succeeded ? then : otherwise
     for (const step of steps) {
       const lease = "put" in step ? step.options?.lease : undefined
@@ -90,27 +92,27 @@ export class StrictStore {
     return Result.succeed({ succeeded, revision: this.#revision, results })
   }
 
-  /** Returns all keys of the range at once, so that nobody asks for an earlier revision. */
+  /** Returns all keys of the range in one page, so that no caller needs to read at an earlier revision. */
   range(keys: Keys): RangeResult {
     const kvs = [...this.#keys.values()].map(({ kv }) => kv).filter(({ key }) => isWithin(key, keys))
     return { revision: this.#revision, kvs: kvs.sort((a, b) => compareKeys(a.key, b.key)), count: kvs.length }
   }
 
-  #holds(compare: Compare): boolean {
+  #isSatisfied(compare: Compare): boolean {
     const { createRevision = 0, modRevision = 0, value } = this.#keys.get(compare.key)?.kv ?? {}
     if ("createRevision" in compare) return createRevision === compare.createRevision
     if ("value" in compare) {
-      return value?.length === compare.value.length && value.every((byte, at) => byte === compare.value[at])
+      return value?.length === compare.value.length && value.every((byte, index) => byte === compare.value[index])
     }
     return compare.is === "<" ? modRevision < compare.modRevision : modRevision === compare.modRevision
   }
 
   #execute(step: Step, events: Array<WatchEvent>): StepResult {
-    const next = this.#revision + 1
+    const nextRevision = this.#revision + 1
     if ("put" in step) {
       const value = typeof step.value === "string" ? encoder.encode(step.value) : Uint8Array.from(step.value)
-      const createRevision = this.#keys.get(step.put)?.kv.createRevision ?? next
-      const kv = { key: step.put, value, createRevision, modRevision: next }
+      const createRevision = this.#keys.get(step.put)?.kv.createRevision ?? nextRevision
+      const kv = { key: step.put, value, createRevision, modRevision: nextRevision }
       this.#keys.set(step.put, { kv, lease: step.options?.lease })
       events.push({ type: "put", kv })
     } else if ("deleteRange" in step) {
@@ -119,10 +121,10 @@ export class StrictStore {
         if ("key" in range ? key === range.key : key.startsWith(range.prefix)) events.push(this.#delete(key))
       }
     }
-    const revision = events.length > 0 ? next : this.#revision
+    const revision = events.length > 0 ? nextRevision : this.#revision
     if (!("range" in step)) return { revision }
-    const found = this.#keys.get(step.range.key)
-    return { revision, kvs: found === undefined ? [] : [found.kv] }
+    const entry = this.#keys.get(step.range.key)
+    return { revision, kvs: entry === undefined ? [] : [entry.kv] }
   }
 
   #delete(key: string): WatchEvent {
@@ -142,7 +144,7 @@ export class StrictStore {
 
   // ---- watches
 
-  /** Calls `wake` once the store has this revision; returns a function that cancels it. */
+  /** Calls `wake` once the store has reached this revision. Returns a function that cancels the wait. */
   onRevision(revision: number, wake: () => void): () => void {
     const waiter = { revision, wake }
     if (revision <= this.#revision) wake()
@@ -150,14 +152,14 @@ export class StrictStore {
     return () => void this.#waiters.delete(waiter)
   }
 
-  /** Frees the history, which all watches must have read, and skips revisions. */
+  /** Frees the history, which all watches must already have read, and advances the revision by `skipped`. */
   compact(skipped: number): void {
-    this.#compacted += this.#history.splice(0).length + skipped
+    this.#compactedRevision += this.#history.splice(0).length + skipped
   }
 
-  /** Returns the changes of these keys from a revision on. */
+  /** Returns the changes of these keys, starting at the revision `from`. */
   changes(keys: Keys, from: number): WatchBatch {
-    const events = this.#history.slice(Math.max(0, from - 1 - this.#compacted)).flat()
+    const events = this.#history.slice(Math.max(0, from - 1 - this.#compactedRevision)).flat()
       .filter((event) => isWithin(event.type === "put" ? event.kv.key : event.key, keys))
     return { revision: this.#revision, events }
   }

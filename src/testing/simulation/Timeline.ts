@@ -1,27 +1,30 @@
-/** The true time of a simulation, with a queue of timers. It advances only when no code can run. */
+/** Keeps the true time of a simulation and its queue of timers. The time advances only when no code can run. */
 import { seededRandom } from "../../protocol/rules/random.ts"
 import type { Machine } from "./Machine.ts"
 
-interface Due {
+interface ScheduledTimer {
   readonly atMs: number
   readonly order: number
   run: (() => void) | undefined
 }
 
-const isBefore = (a: Due, b: Due): boolean => a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order)
+const isBefore = (a: ScheduledTimer, b: ScheduledTimer): boolean =>
+  a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order)
 
-/** early releases of Deno 2 have no global `setImmediate` */
+/** Schedules a macrotask. Early releases of Deno 2 have no global `setImmediate`. */
 const atNextTurn: (run: () => void) => unknown = "setImmediate" in globalThis
   ? globalThis.setImmediate
   : (run) => setTimeout(run, 0)
 
-/** Lets the program's own event loop run, so that promises of user code settle, with the microtasks that they cause. */
-const breathe = (): Promise<void> => new Promise((resolve) => void atNextTurn(resolve))
+/** Yields to the real event loop, so that the promises of user code settle and their microtasks run. */
+const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => void atNextTurn(resolve))
 
-/** Number of microtasks in a row that suffices for those of Effect and Sworm. */
+/** This many consecutive microtasks are enough for the promises of Effect and Sworm to settle. */
 const MICROTASKS = 4
-/** the program's event loop must run now and then in any case, since a test runner waits for it */
-const LOOP_EVERY = 1000
+/**
+ * The simulation yields to the real event loop at least once in this many rounds, because test runners depend on that.
+ */
+const ROUNDS_PER_YIELD = 1000
 
 /** Runs the tasks and timers of all machines, in an order that the seed decides. */
 export class Timeline {
@@ -29,24 +32,24 @@ export class Timeline {
   readonly machines: Array<Machine> = []
   readonly #random: () => number
   /** A binary heap with the earliest timer first. */
-  readonly #heap: Array<Due> = []
-  #order = 0
+  readonly #heap: Array<ScheduledTimer> = []
+  #nextOrder = 0
   readonly #hasPromises: boolean
-  #breaths = 0
-  readonly #awaited: Array<() => Promise<void>> = []
+  #roundCount = 0
+  readonly #externalWork: Array<() => Promise<void>> = []
 
   constructor(seed: number, hasPromises = true) {
     this.#random = seededRandom(seed)
     this.#hasPromises = hasPromises
   }
 
-  /** Runs a function at a time; returns a function that cancels it. */
+  /** Schedules `run` for the given time. Returns a function that cancels the timer. */
   at(atMs: number, run: () => void, cancelled: () => void = () => {}): () => void {
-    const due: Due = { atMs: Math.max(atMs, this.nowMs), order: this.#order++, run }
-    this.#push(due)
+    const timer: ScheduledTimer = { atMs: Math.max(atMs, this.nowMs), order: this.#nextOrder++, run }
+    this.#push(timer)
     return () => {
-      if (due.run === undefined) return
-      due.run = undefined
+      if (timer.run === undefined) return
+      timer.run = undefined
       cancelled()
     }
   }
@@ -57,21 +60,23 @@ export class Timeline {
    */
   after(work: Promise<unknown>, run: () => void): void {
     const settled = Promise.allSettled([work])
-    this.#awaited.push(() => settled.then(run))
+    this.#externalWork.push(() => settled.then(run))
   }
 
-  /** Advances the time up to a limit, or until a condition holds, which is checked between two instants. */
+  /**
+   * Advances the time until `untilMs`, or until `isDone` holds. The condition is checked before each step of the time.
+   */
   async pass(untilMs: number, isDone: () => boolean = () => false): Promise<void> {
     for (;;) {
-      await this.#settle()
-      const next = this.#next()
+      await this.#runUntilIdle()
+      const next = this.#nextTimer()
       if (isDone()) return
       if (next === undefined || next.atMs > untilMs) break
       this.nowMs = next.atMs
-      for (let due = this.#next(); due !== undefined && due.atMs <= this.nowMs; due = this.#next()) {
+      for (let timer = this.#nextTimer(); timer !== undefined && timer.atMs <= this.nowMs; timer = this.#nextTimer()) {
         this.#pop()
-        const { run } = due
-        due.run = undefined
+        const { run } = timer
+        timer.run = undefined
         run?.()
       }
     }
@@ -79,9 +84,9 @@ export class Timeline {
   }
 
   /** Runs all code that can run now, machine by machine in random order. */
-  async #settle(): Promise<void> {
+  async #runUntilIdle(): Promise<void> {
     for (;;) {
-      while (this.#awaited.length > 0) await this.#awaited.shift()!()
+      while (this.#externalWork.length > 0) await this.#externalWork.shift()!()
       const runnable = this.machines.filter((machine) => machine.isRunnable)
       if (runnable.length === 0) return
       while (runnable.length > 0) {
@@ -89,26 +94,26 @@ export class Timeline {
         const [machine] = runnable.splice(index, 1)
         machine!.turn()
       }
-      if (this.#hasPromises || ++this.#breaths % LOOP_EVERY === 0) await breathe()
+      if (this.#hasPromises || ++this.#roundCount % ROUNDS_PER_YIELD === 0) await yieldToEventLoop()
       else for (let i = 0; i < MICROTASKS; i++) await undefined
     }
   }
 
-  #next(): Due | undefined {
+  #nextTimer(): ScheduledTimer | undefined {
     while (this.#heap.length > 0 && this.#heap[0]!.run === undefined) this.#pop()
     return this.#heap[0]
   }
 
-  #push(due: Due): void {
+  #push(timer: ScheduledTimer): void {
     const heap = this.#heap
-    let index = heap.push(due) - 1
+    let index = heap.push(timer) - 1
     while (index > 0) {
       const parent = (index - 1) >>> 1
-      if (!isBefore(due, heap[parent]!)) break
+      if (!isBefore(timer, heap[parent]!)) break
       heap[index] = heap[parent]!
       index = parent
     }
-    heap[index] = due
+    heap[index] = timer
   }
 
   #pop(): void {

@@ -1,15 +1,15 @@
-/** Hash of a history: two runs with equal hashes have delivered the same frames at the same times. */
+/** Hashes the history of a simulation. Two runs with equal hashes have delivered the same frames at the same times. */
 import { hash32, mix32 } from "../../protocol/rules/hash.ts"
 import type { Delivery } from "../../VirtualNetwork.ts"
 
-const LINES = 400
+const MAX_LINES = 400
 
 /** Records the hash and the latest lines of a simulation's history. */
 export class Trace {
   #hash = 0
-  /** The last lines, to investigate a failure. */
+  /** The latest lines of the history, for investigating a failure. */
   readonly #lines: Array<string> = []
-  /** Whether to keep a line for each frame, too. */
+  /** Whether to record a line for each frame too, and to retain all lines. */
   isVerbose = false
 
   get hash(): string {
@@ -26,7 +26,7 @@ export class Trace {
     this.#append(`${atMs.toFixed(1)} ${text}`)
   }
 
-  /** Keeps a line that doesn't count for the hash, such as one whose text differs between runtimes. */
+  /** Records a line without hashing it, for example because its text differs between runtimes. */
   remark(atMs: number, text: string): void {
     this.#append(`${atMs.toFixed(1)} ${text}`)
   }
@@ -45,6 +45,6 @@ export class Trace {
 
   #append(line: string): void {
     this.#lines.push(line)
-    if (!this.isVerbose && this.#lines.length > LINES) this.#lines.shift()
+    if (!this.isVerbose && this.#lines.length > MAX_LINES) this.#lines.shift()
   }
 }

@@ -1,6 +1,6 @@
 /**
- * A simulated cluster in one program: nodes on machines and a network, controlled by one seed. It has the same history in
- * each run and on every runtime.
+ * Simulates a cluster in one program, with machines and a network that one seed controls. A seed produces the same
+ * history in each run and on every runtime.
  */
 import { Cause, Context, Effect, Exit, Layer, Scope } from "effect"
 import { mix32 } from "../../protocol/rules/hash.ts"
@@ -28,9 +28,9 @@ export interface WorldOptions<A, E> {
     machine: Machine,
     stores: NodeStores
   ) => Layer.Layer<A, E, VirtualNetwork.VirtualNetwork>
-  /** Initial behaviour of the network. Default: frames take 0.2 to 2 ms, and all arrive. */
+  /** The initial behaviour of the network. Default: frames take 0.2 to 2 ms, and all of them arrive. */
   readonly weather?: VirtualNetwork.Weather | undefined
-  /** As for `VirtualNetwork`: nodes detect silent connections, and relay through others. */
+  /** The time after which nodes detect a silent connection and relay through other nodes, as in `VirtualNetwork`. */
   readonly silenceTimeoutMs?: number | undefined
   /**
    * Whether code on the nodes waits for promises. `false` makes the simulation a third faster, if all code uses Effect
@@ -105,7 +105,7 @@ export class World<A, E = never> {
     return [...this.nodes.values()].filter((node) => !node.machine.isDead && node.leaving === undefined)
   }
 
-  /** Nodes whose layer is built. */
+  /** The running nodes whose layers have been built. */
   get ready(): ReadonlyArray<NodeRun<A>> {
     return this.running.filter((node) => node.services !== undefined)
   }
@@ -134,11 +134,11 @@ export class World<A, E = never> {
   }
 
   #retire(id: string): void {
-    const before = this.nodes.get(id)
-    if (before === undefined) return
-    before.machine.die()
+    const previousRun = this.nodes.get(id)
+    if (previousRun === undefined) return
+    previousRun.machine.die()
     const { machines } = this.timeline
-    machines.splice(machines.indexOf(before.machine), 1)
+    machines.splice(machines.indexOf(previousRun.machine), 1)
   }
 
   /** Kills a node, like SIGKILL. Other nodes see its connections break, if the network lets them. */
@@ -171,7 +171,7 @@ export class World<A, E = never> {
 
   // ---- code on nodes
 
-  /** Runs an effect on a node, with its services; returns `undefined` if the node has none. */
+  /** Runs an effect on a node, with the node's services. Returns `undefined` unless the node is in `ready`. */
   run<B, F>(id: string, effect: Effect.Effect<B, F, A>): Running<B, F> | undefined {
     const node = this.nodes.get(id)
     if (node?.services === undefined || node.machine.isDead || node.leaving !== undefined) return undefined
@@ -192,13 +192,13 @@ export class World<A, E = never> {
       endedMs: undefined,
       exit: undefined
     }
-    const noted = Effect.onExit(effect, (exit) =>
+    const recorded = Effect.onExit(effect, (exit) =>
       Effect.sync(() => {
         running.exit = exit
         running.endedMs = this.timeline.nowMs
       }))
     const context = Context.merge(node.machine.context, services) as Context.Context<A>
-    node.machine.soon(() => void Effect.runForkWith(context)(noted))
+    node.machine.soon(() => void Effect.runForkWith(context)(recorded))
     return running
   }
 }
