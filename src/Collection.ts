@@ -53,10 +53,10 @@ import {
   type EntryScan
 } from "./model/hosted/collections.ts"
 import { internalsOf } from "./model/hosted/ownCode.ts"
-import { type EntryKey, justAfter, MAX_PAGE_ENTRIES } from "./protocol/rules/collections.ts"
+import { type EntryKey, keyAfter, MAX_PAGE_ENTRIES } from "./protocol/rules/collections.ts"
 import { EntryCoder, UnfitEntry } from "./model/schemas/entryCoder.ts"
 import { versionedCodec } from "./model/schemas/versionedCodec.ts"
-import { refusalOf, reportOptions } from "./util/mistakes.ts"
+import { errorForMistakes, reportOptions } from "./util/mistakes.ts"
 import { mistakesIn } from "./util/optionMistakes.ts"
 import type { VersionList } from "./Versions.ts"
 import type * as Process from "./Process.ts"
@@ -145,7 +145,7 @@ const count = Effect.fnUntraced(function* (access: EntryAccess, name: string, ra
   for (let total = 0, { from } = range;; total += MAX_PAGE_ENTRIES) {
     const page = yield* access.list(name, { from, to: range.to, limit: MAX_PAGE_ENTRIES }, scan)
     if (page.length < MAX_PAGE_ENTRIES) return total + page.length
-    from = justAfter(page.at(-1)![0])
+    from = keyAfter(page.at(-1)![0])
   }
 })
 
@@ -161,7 +161,9 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
   options: CollectionOptions<Keys, S["Type"]> = {}
 ): RangedCollection<T["state"]["Type"], Keys extends "integer" ? number : string, S["Type"]> => {
   const what = `collection "${name}" of "${type.name}"`
-  const refusal = refusalOf(mistakesIn(what, { ...Known.collection, keys: { words: ["text", "integer"] } }, options))
+  const refusal = errorForMistakes(
+    mistakesIn(what, { ...Known.collection, keys: { words: ["text", "integer"] } }, options)
+  )
   if (refusal !== undefined) throw refusal
   if (!/^\P{Cc}{1,100}$/u.test(name)) {
     throw new InvalidInput({ what, detail: "name it by 1 to 100 printable characters" })
@@ -207,7 +209,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
   const removeRange = Effect.fnUntraced(function* (access: EntryAccess, given: ListOptions) {
     if (Object(given) !== given) return yield* access.refuse("removeRange takes options, such as { before: key }")
     // a misspelt bound would remove entries outside the range
-    const mistake = refusalOf(mistakesIn("removeRange", Known.list, given))
+    const mistake = errorForMistakes(mistakesIn("removeRange", Known.list, given))
     if (mistake !== undefined) return yield* access.refuse(mistake.message)
     const { limit, ...range } = coder.range(given)
     const found = yield* access.list(name, { ...range, limit: limit + 1 }, {})

@@ -23,7 +23,7 @@
  * @module
  */
 import { Context, type Duration, type Effect, type Stream } from "effect"
-import { ofBackend } from "./util/serviceKeys.ts"
+import { backendServiceKey } from "./util/serviceKeys.ts"
 import type { HandoffError, NotRegistered, ProcessRef, Unavailable } from "./SwormError.ts"
 
 /** Returned by `beginHandoff` when a process is about to move. */
@@ -167,7 +167,7 @@ export interface Handoff {
 }
 
 /** The key of the service: `yield* Handoff.Handoff`. */
-export const Handoff: Context.Service<Handoff, Handoff> = ofBackend<Handoff>("sworm/Handoff")
+export const Handoff: Context.Service<Handoff, Handoff> = backendServiceKey<Handoff>("sworm/Handoff")
 
 // ---- for modules that are built on Sworm
 

@@ -33,7 +33,7 @@ import { encodeIndexEntry, type IndexEntry, type IndexField, indexRange, whyNoKe
 import { hostedIndexes } from "./storage/indexes/indexing.ts"
 import { type IndexUnavailable, InvalidInput } from "./SwormError.ts"
 import * as Known from "./util/knownOptions.ts"
-import { refusalOf } from "./util/mistakes.ts"
+import { errorForMistakes } from "./util/mistakes.ts"
 import { mistakesIn } from "./util/optionMistakes.ts"
 import { rangeBehind } from "./storage/indexes/hostedIndex.ts"
 
@@ -120,7 +120,7 @@ export const find = <Service, Key extends IndexKey, const Prefix extends IndexKe
         "ask on a node that hosts its process type, and declare the index before the sworm's layer is built"
       return yield* new InvalidInput({ what, detail })
     }
-    yield* refusalOf(mistakesIn(what, Known.find, options)) ?? Effect.void
+    yield* errorForMistakes(mistakesIn(what, Known.find, options)) ?? Effect.void
     const { after, before, cursor, limit = Infinity, prefix = [], reverse: isReversed } = options
     const detail = whyNoKey(prefix) ?? whyNoKey([after ?? 0]) ?? whyNoKey([before ?? 0]) ?? whyNoPage(limit, cursor)
     if (detail !== undefined) return yield* new InvalidInput({ what, detail })

@@ -23,7 +23,7 @@
  */
 import { Context, Effect, type Stream } from "effect"
 import type { Status } from "./protocol/rules/members.ts"
-import { ofBackend } from "./util/serviceKeys.ts"
+import { backendServiceKey } from "./util/serviceKeys.ts"
 import { differencesOf } from "./util/differencesOf.ts"
 import type { InvalidInput, Unavailable } from "./SwormError.ts"
 
@@ -96,7 +96,7 @@ export interface Membership {
 }
 
 /** The key of the service: `yield* Membership.Membership`. */
-export const Membership: Context.Service<Membership, Membership> = ofBackend<Membership>("sworm/Membership")
+export const Membership: Context.Service<Membership, Membership> = backendServiceKey<Membership>("sworm/Membership")
 
 /**
  * Settings that differ between this node and others in the cluster: options, placements, schemas. A new node is

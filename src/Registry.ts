@@ -29,7 +29,7 @@
  */
 import { Context, type Duration, type Effect, type Exit, type Option, type Scope, type Stream } from "effect"
 import type { EndReason } from "./protocol/rules/claims.ts"
-import { ofBackend } from "./util/serviceKeys.ts"
+import { backendServiceKey } from "./util/serviceKeys.ts"
 import type { Answering } from "./model/hosted/hosted.ts"
 import type {
   InvalidInput,
@@ -423,4 +423,4 @@ export interface RegistryTables {
 }
 
 /** The key of the service: `yield* Registry.Registry`. */
-export const Registry: Context.Service<Registry, Registry> = ofBackend<Registry>("sworm/Registry")
+export const Registry: Context.Service<Registry, Registry> = backendServiceKey<Registry>("sworm/Registry")

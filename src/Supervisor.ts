@@ -39,7 +39,7 @@ import { Context, type Duration, type Effect, type Exit, type Option, type Scope
 import type { Link, SpecOptions } from "./protocol/rules/claims.ts"
 import type { Placement } from "./Placement.ts"
 import type { Restart } from "./Process.ts"
-import { ofBackend } from "./util/serviceKeys.ts"
+import { backendServiceKey } from "./util/serviceKeys.ts"
 import type { Hosted } from "./model/hosted/hosted.ts"
 import type { InvalidInput, NotRegistered, ProcessRef, RegisterError, Unavailable } from "./SwormError.ts"
 
@@ -292,4 +292,4 @@ export interface Supervisor {
 }
 
 /** The key of the service: `yield* Supervisor.Supervisor`. */
-export const Supervisor: Context.Service<Supervisor, Supervisor> = ofBackend<Supervisor>("sworm/Supervisor")
+export const Supervisor: Context.Service<Supervisor, Supervisor> = backendServiceKey<Supervisor>("sworm/Supervisor")

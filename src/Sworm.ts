@@ -10,7 +10,7 @@ import { Dispatch } from "./Dispatch.ts"
 import * as Placement from "./Placement.ts"
 import type * as Process from "./Process.ts"
 import { Registry } from "./Registry.ts"
-import { advising } from "./util/serviceKeys.ts"
+import { withAdvice } from "./util/serviceKeys.ts"
 import { makeClient } from "./messaging/calls/client.ts"
 import { warn } from "./util/log.ts"
 import { atLeast, check, type Rules } from "./util/numericOptions.ts"
@@ -31,7 +31,7 @@ import type { RpcsOf, SwormClient } from "./SwormClient.ts"
 import { explainingTestClock } from "./messaging/calls/testClock.ts"
 import { withClosingClock } from "./util/closingClock.ts"
 import * as Known from "./util/knownOptions.ts"
-import { refusalOf, reportMistake, warnOfMistake } from "./util/mistakes.ts"
+import { errorForMistakes, reportMistake, warnOfMistake } from "./util/mistakes.ts"
 import { mistakesIn } from "./util/optionMistakes.ts"
 import { plainCodec } from "./model/schemas/plainCodec.ts"
 import { declaredSworms } from "./model/hosted/collections.ts"
@@ -293,11 +293,11 @@ export const Service = <Self>() =>
   options: SwormOptions<Processes> & SwormSchemas<Key, Metadata>
 ): ServiceClass<Self, Id, Processes[number], Key["Type"], Metadata["Type"]> => {
   type Client = SwormClient<Processes[number], Key["Type"], Metadata["Type"]>
-  const tag = advising(Context.Service<Self, Client>()(id), NOT_PROVIDED)
+  const tag = withAdvice(Context.Service<Self, Client>()(id), NOT_PROVIDED)
   const { durable } = options
   const { key, metadata, names = durable === true ? "durable" : undefined, ...defaults } = options
   const report = (mistakes: ReadonlyArray<string>): void => {
-    const refusal = durable === undefined || durable === false ? undefined : refusalOf(mistakes)
+    const refusal = durable === undefined || durable === false ? undefined : errorForMistakes(mistakes)
     if (refusal !== undefined) throw refusal
     mistakes.forEach(reportMistake)
   }

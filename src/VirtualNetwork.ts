@@ -10,7 +10,7 @@ import * as Relaying from "./messaging/transport/relaying.ts"
 import { type Delivery, type Pace, SCHEME, VirtualLinks, type Weather } from "./messaging/transport/virtualLinks.ts"
 import { attach } from "./messaging/transport/virtualTransport.ts"
 import { Transport } from "./Transport.ts"
-import { always, atLeast, type Rules, usable } from "./util/numericOptions.ts"
+import { always, atLeast, type Rules, usableOptions } from "./util/numericOptions.ts"
 import * as Known from "./util/knownOptions.ts"
 import { reportOptions } from "./util/mistakes.ts"
 import { later } from "./util/alarms.ts"
@@ -94,7 +94,7 @@ const rules: Rules<NetworkOptions> = {
 export const make: (options?: NetworkOptions) => Effect.Effect<VirtualNetwork> = Effect.fnUntraced(
   function* (given = {}) {
     const options = yield* Effect.orDie(
-      usable("VirtualNetwork", reportOptions("VirtualNetwork", Known.network, given), rules)
+      usableOptions("VirtualNetwork", reportOptions("VirtualNetwork", Known.network, given), rules)
     )
     const links = new VirtualLinks(options, options.pace ?? (yield* ownPace))
     const maxFrameBytes = options.maxFrameBytes ?? 1024 * 1024

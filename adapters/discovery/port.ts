@@ -7,7 +7,7 @@ const portRule: Rule = {
   allowed: "a whole number from 1 to 65535",
   unit: "",
   accepts: (value) => Number.isInteger(value) && value >= 1 && value <= 65_535,
-  refuses: never
+  isFatal: never
 }
 
 /**

@@ -6,7 +6,7 @@
  */
 import { Clock, Context, Duration, Effect, Layer, Redacted, type Scope } from "effect"
 import { FetchHttpClient, HttpClient } from "effect/http"
-import { always, atLeast, interval, type Rules, time, unlessNaN, usable } from "../../src/util/numericOptions.ts"
+import { always, atLeast, interval, type Rules, time, unlessNaN, usableOptions } from "../../src/util/numericOptions.ts"
 import { fetchPastProxies, makeFetch, type TlsOptions } from "../internal/httpClient/fetch.ts"
 import { Endpoints } from "./endpoints.ts"
 import { EtcdClient } from "./EtcdClient.ts"
@@ -120,10 +120,10 @@ const failInvalid = (endpoint: string, detail: string): Effect.Effect<never, Etc
 
 const checkLimits = <Options extends Pick<EtcdOptions, "endpoints">>(
   options: Options,
-  rules: Parameters<typeof usable>[2]
+  rules: Parameters<typeof usableOptions>[2]
 ): Effect.Effect<Options, EtcdError> =>
   Effect.catchTag(
-    usable("the client of etcd", options, rules),
+    usableOptions("the client of etcd", options, rules),
     "InvalidInput",
     ({ message }) => failInvalid(options.endpoints.join(), message)
   )

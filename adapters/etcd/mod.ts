@@ -12,14 +12,14 @@ import * as Engine from "../../src/services/layers.ts"
 import type { Services } from "../../src/services/services.ts"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import type { Transport } from "../../src/Transport.ts"
-import { usable } from "../../src/util/numericOptions.ts"
+import { usableOptions } from "../../src/util/numericOptions.ts"
 import * as Client from "./client.ts"
 import { EtcdClient } from "./EtcdClient.ts"
 import type { EtcdError } from "./EtcdError.ts"
 import { type BackendOptions, clientOptions, type EtcdBackendOptions } from "./Options.ts"
 import { storeOf } from "./store.ts"
 import { versionCheck } from "./versions.ts"
-import { knownOf } from "../../src/util/optionMistakes.ts"
+import { pickKnownOptions } from "../../src/util/optionMistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
@@ -55,9 +55,11 @@ export const layer = (
   options: EtcdBackendOptions
 ): Layer.Layer<Services, InvalidInput | EtcdError, Node | Transport> =>
   Layer.unwrap(Effect.map(
-    usable("Etcd.layer", reportOptions("Etcd.layer", Known.etcd, options), storeRules),
+    usableOptions("Etcd.layer", reportOptions("Etcd.layer", Known.etcd, options), storeRules),
     (validOptions) =>
-      layerClient(knownOf(Known.backend, validOptions)).pipe(Layer.provide(Client.layer(clientOptions(validOptions))))
+      layerClient(pickKnownOptions(Known.backend, validOptions)).pipe(
+        Layer.provide(Client.layer(clientOptions(validOptions)))
+      )
   ))
 
 /**

@@ -6,7 +6,7 @@
  */
 import { Clock, Deferred, Effect, Metric, Option, Redacted, Semaphore, Stream } from "effect"
 import { steadyMs } from "../../src/util/clocks.ts"
-import { warn, withLeftOut } from "../../src/util/log.ts"
+import { warn, withSuppressedCount } from "../../src/util/log.ts"
 import { RateLimit } from "../../src/util/rateLimit.ts"
 import { backOffMs } from "../../src/util/backOff.ts"
 import type { Endpoints } from "./endpoints.ts"
@@ -168,7 +168,7 @@ export class Session {
     const suppressedLines = this.#suppressedLines.get(kind) ?? 0
     const isDue = this.#logLimit.take(kind)
     this.#suppressedLines.set(kind, isDue ? 0 : suppressedLines + 1)
-    return isDue ? warn(withLeftOut(text, suppressedLines)) : Effect.void
+    return isDue ? warn(withSuppressedCount(text, suppressedLines)) : Effect.void
   }
 
   /**

@@ -11,7 +11,7 @@ import type { Discovery } from "../../src/Discovery.ts"
 import type { Node } from "../../src/Node.ts"
 import { noticeRebuilding } from "../../src/util/rebuilding.ts"
 import type { Transport } from "../../src/Transport.ts"
-import { usable } from "../../src/util/numericOptions.ts"
+import { usableOptions } from "../../src/util/numericOptions.ts"
 import * as Engine from "../../src/services/layers.ts"
 import { makeBackend } from "./backend.ts"
 import { engineOptions, type GossipOptions, gossipRules } from "./Options.ts"
@@ -48,7 +48,7 @@ export const layer = (
   Layer.unwrap(Effect.gen(function* () {
     yield* noticeRebuilding("Gossip.layer()")
     reportOptions("Gossip.layer", Known.backend, options)
-    const validOptions = yield* Effect.orDie(usable("Gossip.layer", options, gossipRules))
+    const validOptions = yield* Effect.orDie(usableOptions("Gossip.layer", options, gossipRules))
     yield* warnOfStrictOptions(validOptions)
     return Engine.layer(makeBackend(validOptions), engineOptions(validOptions))
   }))

@@ -16,7 +16,7 @@ import { IsAnnounced } from "../../src/services/announcing.ts"
 import { IsOneProgram } from "../../src/node/parts.ts"
 import { IsOnlyNode } from "../../src/services/unmetOptions.ts"
 import * as Gossip from "../gossip/mod.ts"
-import { knownOf } from "../../src/util/optionMistakes.ts"
+import { pickKnownOptions } from "../../src/util/optionMistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
@@ -64,14 +64,14 @@ export const layerNode = (
 ): Layer.Layer<Services, InvalidInput, VirtualNetwork.VirtualNetwork> => {
   reportOptions("Memory.layerNode", Known.memory, options)
   const seeds = Discovery.seeds((options.seeds ?? []).map(VirtualNetwork.addressOf))
-  return Gossip.layer(knownOf(Known.backend, options)).pipe(
+  return Gossip.layer(pickKnownOptions(Known.backend, options)).pipe(
     Layer.provide([VirtualNetwork.layerTransport, Discovery.layer(seeds), NameStoreLayer]),
     Layer.provide([
       Layer.succeed(LocalMessages)(options.localMessages ?? "checked"),
       Layer.succeed(IsAnnounced)(false),
       Layer.succeed(IsOneProgram)(true)
     ]),
-    Layer.provideMerge(Node.layer(knownOf(Known.node, options)))
+    Layer.provideMerge(Node.layer(pickKnownOptions(Known.node, options)))
   )
 }
 

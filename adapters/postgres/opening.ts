@@ -2,7 +2,7 @@
 import { Effect, type Scope } from "effect"
 import { storeRules } from "../../src/membership/strict/options.ts"
 import { InvalidInput } from "../../src/SwormError.ts"
-import { interval, type Rules, usable } from "../../src/util/numericOptions.ts"
+import { interval, type Rules, usableOptions } from "../../src/util/numericOptions.ts"
 import type { NeededRights } from "../sql/rights.ts"
 import { attend } from "./maintenance.ts"
 import { checkServer } from "./checks.ts"
@@ -34,7 +34,7 @@ export const openPassiveStore = <R>(
   rightsOf: (tables: StoreTables) => NeededRights
 ): Effect.Effect<OpenedStore, InvalidInput | PostgresError, R> =>
   Effect.gen(function* () {
-    const checked = yield* usable("Postgres.layer", options, postgresRules)
+    const checked = yield* usableOptions("Postgres.layer", options, postgresRules)
     const { schema = "public", tablePrefix = "sworm_" } = checked
     if (!/^[a-z_][a-z0-9_]{0,29}$/.test(tablePrefix)) {
       const detail = `"${tablePrefix}" can't begin the names of tables: use up to 30 of a-z, 0-9 and _`

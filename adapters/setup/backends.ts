@@ -8,7 +8,7 @@ import { InvalidInput, type SnapshotStoreError, type TransportError } from "../.
 import { variable } from "../../src/util/environment.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { ProgramMemory } from "../../src/util/memory.ts"
-import { knownOf } from "../../src/util/optionMistakes.ts"
+import { pickKnownOptions } from "../../src/util/optionMistakes.ts"
 import { isInRealTime } from "../../src/util/scheduler.ts"
 import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
 import * as Etcd from "../etcd/mod.ts"
@@ -55,7 +55,7 @@ const withDefaults = <Options extends ClusterOptions>(choice: Choice, options: O
 })
 
 const transportOf = (options: ClusterOptions, discovery?: WebSocketTransport.WebSocketOptions["discovery"]) =>
-  WebSocketTransport.layer({ ...knownOf(Known.webSockets, options), discovery })
+  WebSocketTransport.layer({ ...pickKnownOptions(Known.webSockets, options), discovery })
 
 /** Measures the memory of a node without sockets. A test in virtual time must not depend on that. */
 const layerMemoryUse: Layer.Layer<never> = Layer.effect(
@@ -67,17 +67,17 @@ const layerMemoryUse: Layer.Layer<never> = Layer.effect(
 )
 
 const alone = (options: ClusterOptions, localMessages: "checked" | "encoded"): NodeLayer =>
-  Memory.layerNode({ ...knownOf(Known.memory, options), expect: undefined, localMessages }).pipe(
+  Memory.layerNode({ ...pickKnownOptions(Known.memory, options), expect: undefined, localMessages }).pipe(
     Layer.provide([VirtualNetwork.layer(), layerMemoryUse])
   )
 
 const onGossip = (options: ClusterOptions): NodeLayer =>
-  Layer.provideMerge(Gossip.layer(knownOf(Known.backend, options)), transportOf(options, discoveryOf(options)))
+  Layer.provideMerge(Gossip.layer(pickKnownOptions(Known.backend, options)), transportOf(options, discoveryOf(options)))
 
 const onEtcd = (options: ClusterOptions, sleepingNames = true): NodeLayer => {
   const { etcd = [], requestTimeout } = options
   const client = isTexts(etcd) ? { endpoints: etcd } : etcd
-  const backend: Etcd.BackendOptions = knownOf(Known.backend, options)
+  const backend: Etcd.BackendOptions = pickKnownOptions(Known.backend, options)
   return Etcd.layer({ ...backend, requestTimeout, ...client, sleepingNames }).pipe(
     Layer.catchTag(
       "EtcdError",
@@ -97,7 +97,11 @@ const besidePostgres = ({ backend }: Choice, options: SetupOptions): NodeLayer<S
     if (backend === "etcd") return onEtcd(options)
     if (backend === "gossip") return onGossip(options)
     const schema = options.schema ?? (yield* schemaOfBackend(database, ofStores))
-    const strict = Postgres.layerClient({ ...knownOf(Known.postgresOnClient, options), schema, sleepingNames: true })
+    const strict = Postgres.layerClient({
+      ...pickKnownOptions(Known.postgresOnClient, options),
+      schema,
+      sleepingNames: true
+    })
     return Layer.provideMerge(strict, transportOf(options))
   }))
 

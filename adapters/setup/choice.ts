@@ -3,7 +3,7 @@ import { Redacted } from "effect"
 import { InvalidInput } from "../../src/SwormError.ts"
 import { peersOfEnvironment } from "../../src/util/environment.ts"
 import * as Known from "../../src/util/knownOptions.ts"
-import { refusalOf } from "../../src/util/mistakes.ts"
+import { errorForMistakes } from "../../src/util/mistakes.ts"
 import { check } from "../../src/util/numericOptions.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
 import { gossipRules } from "../gossip/Options.ts"
@@ -39,7 +39,7 @@ export const isOnThisMachine = (text: string): boolean => {
 
 /** The backends' rules, with an error where their layers only warn. */
 const rules = Object.fromEntries(
-  Object.entries({ ...gossipRules, ...postgresRules }).map(([name, rule]) => [name, { ...rule, refuses: () => true }])
+  Object.entries({ ...gossipRules, ...postgresRules }).map(([name, rule]) => [name, { ...rule, isFatal: () => true }])
 )
 
 const wrongForm = ({ etcd, peers }: ClusterOptions): InvalidInput | undefined => {
@@ -55,7 +55,7 @@ const wrongForm = ({ etcd, peers }: ClusterOptions): InvalidInput | undefined =>
 }
 
 const mistakeIn = (given: ClusterOptions): InvalidInput | undefined =>
-  refusalOf(mistakesIn("Setup", Known.setup, given)) ?? check("Setup", { ...given }, rules).refused ??
+  errorForMistakes(mistakesIn("Setup", Known.setup, given)) ?? check("Setup", { ...given }, rules).fatalError ??
     wrongForm({ ...given })
 
 export const chooseWithoutDatabase = (options: ClusterOptions): Choice | InvalidInput =>

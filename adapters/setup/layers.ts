@@ -6,7 +6,7 @@ import { InvalidInput } from "../../src/SwormError.ts"
 import { variable } from "../../src/util/environment.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { info } from "../../src/util/log.ts"
-import { refusalOf, warnOfMistake } from "../../src/util/mistakes.ts"
+import { errorForMistakes, warnOfMistake } from "../../src/util/mistakes.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
 import { isInRealTime } from "../../src/util/scheduler.ts"
 import { listenToCommand } from "../internal/run/channel.ts"
@@ -119,7 +119,7 @@ export const layerStore = (
 ): Layer.Layer<SnapshotStore.SnapshotStore, SetupError> =>
   Layer.unwrap(
     Effect.gen(function* (): Effect.fn.Return<Layer.Layer<SnapshotStore.SnapshotStore, SetupError>, InvalidInput> {
-      const database = refusalOf(mistakesIn("Setup", Known.setup, options)) ?? databaseOf(options.database)
+      const database = errorForMistakes(mistakesIn("Setup", Known.setup, options)) ?? databaseOf(options.database)
       if (database instanceof InvalidInput) return yield* database
       if (database._tag === "Postgres") {
         return Layer.provide(

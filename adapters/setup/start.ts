@@ -6,7 +6,7 @@ import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
 import { CallError, InvalidInput, Unavailable } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/knownOptions.ts"
-import { refusalOf } from "../../src/util/mistakes.ts"
+import { errorForMistakes } from "../../src/util/mistakes.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
 import { type AbortOptions, type CallPromise, iterableOf, type PromiseOf, promising } from "../remote/promising.ts"
 import { layer, layerWithoutDatabase, type SetupError, type SetupServices } from "./layers.ts"
@@ -58,7 +58,7 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
   program: Layer.Layer<Provided, E, SetupServices | Store>,
   options: Options
 ): Promise<SetupNode<Provided, Store>> => {
-  const refusal = refusalOf(mistakesIn("Setup", Known.start, options))
+  const refusal = errorForMistakes(mistakesIn("Setup", Known.start, options))
   if (refusal !== undefined) throw refusal
   const { signals = false, ...setup } = { ...options }
   const scope = Scope.makeUnsafe()

@@ -12,7 +12,7 @@ import { openApi } from "./openapi.ts"
 import { addPlainRoutes } from "./plain.ts"
 import { overHttp, overWebSocket } from "./rpc.ts"
 import { type NameOptionsOf, serveCalls, type Served, served, type ServedOptions } from "./served.ts"
-import { knownOf } from "../../src/util/optionMistakes.ts"
+import { pickKnownOptions } from "../../src/util/optionMistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
@@ -83,7 +83,7 @@ export const layer = <
   options: LayerOptions & NoInfer<NameOptionsOf<T, C, Metadata>>
 ): Layer.Layer<never, never, Self | HttpRouter.HttpRouter> =>
   routes(
-    [served(sworm, exposed, knownOf(Known.served, options))],
+    [served(sworm, exposed, pickKnownOptions(Known.served, options))],
     false,
     reportOptions("Web.layer", Known.web, options)
   )

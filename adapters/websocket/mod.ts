@@ -12,7 +12,7 @@ import { type InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { Transport } from "../../src/Transport.ts"
 import { peersOfEnvironment, variable } from "../../src/util/environment.ts"
 import { info, warn } from "../../src/util/log.ts"
-import { always, atLeast, type Rules, timer, unlessNaN, usable } from "../../src/util/numericOptions.ts"
+import { always, atLeast, type Rules, timer, unlessNaN, usableOptions } from "../../src/util/numericOptions.ts"
 import * as Relaying from "../../src/messaging/transport/relaying.ts"
 import { ProgramMemory } from "../../src/util/memory.ts"
 import { listenToCommand } from "../internal/run/channel.ts"
@@ -121,7 +121,7 @@ const make = Effect.fnUntraced(function* (
   userOptions: WebSocketOptions
 ): Effect.fn.Return<Context.Context<Services>, TransportError | InvalidInput, Scope.Scope> {
   reportOptions("WebSocketTransport.layer", Known.webSockets, userOptions)
-  const options = yield* usable("WebSocketTransport.layer", userOptions, rules)
+  const options = yield* usableOptions("WebSocketTransport.layer", userOptions, rules)
   const node = yield* Node.make({ ...options, host: hostname().replace(/[^\x21-\x7e]/g, "").slice(0, 64) || "node" })
   const secrets = secretsOf(options.secret)
   if (secrets instanceof TransportError) return yield* secrets

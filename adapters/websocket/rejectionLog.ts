@@ -3,7 +3,7 @@
  * the other node.
  */
 import { type Context, Effect, Metric } from "effect"
-import { warn, withLeftOut } from "../../src/util/log.ts"
+import { warn, withSuppressedCount } from "../../src/util/log.ts"
 import { RateLimit } from "../../src/util/rateLimit.ts"
 
 const KIND_LOG_INTERVAL_MS = 5000
@@ -33,7 +33,7 @@ export class RejectionLog {
     const isDue = this.#isDue(kind, text)
     this.#suppressedLines[kind] = isDue ? 0 : suppressedLines + 1
     Effect.runForkWith(this.#context)(
-      isDue ? Effect.andThen(countRejection, warn(withLeftOut(text, suppressedLines))) : countRejection
+      isDue ? Effect.andThen(countRejection, warn(withSuppressedCount(text, suppressedLines))) : countRejection
     )
   }
 

@@ -3,7 +3,7 @@
  * metadata.
  */
 import { Effect, Exit, Random } from "effect"
-import { notPlain } from "../protocol/wire/plain.ts"
+import { whyNotPlain } from "../protocol/wire/plain.ts"
 import { weigh } from "../protocol/wire/weigh.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { NoAnswer } from "../messaging/requests/requests.ts"
@@ -171,7 +171,7 @@ export const replicatedUnlessLost = <A extends WritePosition>(
 
 /** Metadata is replicated to every node, so it must be plain data of limited size. */
 export const checkMetadata = (name: string, metadata: unknown, maxBytes: number): InvalidInput | undefined => {
-  const reason = notPlain(metadata)
+  const reason = whyNotPlain(metadata)
   const detail = reason ?? (weigh(metadata) <= maxBytes ? undefined : `it takes more than ${maxBytes} bytes`)
   return detail === undefined ? undefined : new InvalidInput({ what: `metadata of "${name}"`, detail })
 }

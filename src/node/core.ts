@@ -71,6 +71,6 @@ export class Core {
 
   /** Runs a step of this node's shutdown, which must end under a `TestClock`, too. */
   shuttingDown<A>(step: Effect.Effect<A>): Effect.Effect<A> {
-    return withClosingClock(step, { awaitsIo: () => this.parts.workload.store.open > 0 })
+    return withClosingClock(step, { awaitsIo: () => this.parts.workload.store.openRequests > 0 })
   }
 }

@@ -1,13 +1,13 @@
 /** Failures of linked processes: which of them the processes of this node have restarted for, and which are due. */
 import type { Claim, Link } from "../protocol/rules/claims.ts"
 import {
-  answerAll,
-  type AnsweredFailures,
-  answeredWith,
   extrasOf,
   type FailedAt,
+  failuresFromStamps,
+  type HandledFailures,
   isSameLink,
-  mustFollow,
+  mustRestartForLink,
+  recordHandledFailures,
   stampsOf
 } from "../protocol/rules/claimExtras.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -17,7 +17,7 @@ import type { CoreParts } from "./parts.ts"
 export class LinkedFailures {
   readonly #directory: CoreParts["directory"]
   readonly #names: Names
-  readonly #answers = new WeakMap<LocalProcess, AnsweredFailures>()
+  readonly #answers = new WeakMap<LocalProcess, HandledFailures>()
 
   constructor({ directory }: CoreParts, names: Names) {
     this.#directory = directory
@@ -26,19 +26,24 @@ export class LinkedFailures {
 
   /** Whether a process must restart because one that it depends on has failed. */
   isDue(process: LocalProcess, link: Link): boolean {
-    return mustFollow(process.name, link, this.#failedAt(process, link), this.#answers.get(process))
+    return mustRestartForLink(process.name, link, this.#failedAt(process, link), this.#answers.get(process))
   }
 
   /** Whether a process must end because one that it depends on was given up. */
   isOver(process: LocalProcess, link: Link): boolean {
-    return mustFollow(process.name, link, (other) => this.#givenUpAt(process.sworm, other), this.#answers.get(process))
+    return mustRestartForLink(
+      process.name,
+      link,
+      (other) => this.#givenUpAt(process.sworm, other),
+      this.#answers.get(process)
+    )
   }
 
   /** The link of a process that restarts. If it has failed itself, its dependents restart, too. */
   restarted(process: LocalProcess, link: Link, hasFailed: boolean): Link {
     const { name, sworm } = process
     const failed = hasFailed ? Math.max(this.#names.stampAfter(sworm, link.names), link.answered + 1) : undefined
-    const answers = answerAll(name, link, this.#failedAt(process, link), this.#answers.get(process), failed)
+    const answers = recordHandledFailures(name, link, this.#failedAt(process, link), this.#answers.get(process), failed)
     this.#answers.set(process, answers)
     return answers.link
   }
@@ -51,7 +56,7 @@ export class LinkedFailures {
 
   /** A process has arrived with what it had answered where it was. */
   arrive(process: LocalProcess, { extras }: Claim, stamps: ReadonlyArray<number>): void {
-    if (extras?.link !== undefined) this.#answers.set(process, answeredWith(extras.link, stamps))
+    if (extras?.link !== undefined) this.#answers.set(process, failuresFromStamps(extras.link, stamps))
   }
 
   /** A failure counts only within the link in which it happened: links can change. */

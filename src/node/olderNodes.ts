@@ -8,7 +8,7 @@ import { Effect } from "effect"
 import type { Members, ReleaseChecks, ReleaseVerdict } from "../membership/backend.ts"
 import { type SectionId, sectionId } from "../protocol/rules/ids.ts"
 import { isGone, type MemberRecord } from "../protocol/rules/members.ts"
-import { olderRelease, OLDEST_COMPATIBLE, SPOKEN } from "../protocol/rules/versions.ts"
+import { olderReleaseReason, OLDEST_COMPATIBLE, SUPPORTED_VERSIONS } from "../protocol/rules/versions.ts"
 import type { Transport } from "../Transport.ts"
 import { warn } from "../util/log.ts"
 import type { Port } from "../util/port.ts"
@@ -41,7 +41,7 @@ export class OlderNodes implements ReleaseChecks {
   }
 
   isCurrent(node: string): boolean {
-    return this.#parts.transport.versionWith?.(node) === SPOKEN.newest
+    return this.#parts.transport.versionWith?.(node) === SUPPORTED_VERSIONS.newest
   }
 
   verdictOn(member: MemberRecord): ReleaseVerdict | undefined {
@@ -83,7 +83,7 @@ export class OlderNodes implements ReleaseChecks {
 
   readonly #refuse = Effect.fnUntraced({ self: this }, function* (this: OlderNodes, run: MemberRecord) {
     const { members, requests } = this.#parts
-    yield* warn(olderRelease(run.id))
+    yield* warn(olderReleaseReason(run.id))
     const drain = requests.part.ask(run.id, Method.control, { command: "drain", deadlineMs: 0 }, ASK_MS)
     while (this.#isPresent(run)) {
       // a node that is outside itself leaves the older cluster alone

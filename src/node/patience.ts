@@ -5,7 +5,7 @@
 import { Deferred, Effect, Exit } from "effect"
 import { type Alarm, Alarms, later } from "../util/alarms.ts"
 import type { StoreName, StoreRequestKind } from "../util/storeQueue.ts"
-import { outlive, within } from "../util/timeLimit.ts"
+import { keepAlarmsRunning, within } from "../util/timeLimit.ts"
 import type { CoreParts } from "./parts.ts"
 import * as Plain from "../util/plain.ts"
 
@@ -101,7 +101,7 @@ export class Patience {
   }
 
   /** Keeps the limit after the node's scope has closed. */
-  readonly outlive: Effect.Effect<void> = Effect.suspend(() => outlive(this.#alarms))
+  readonly outlive: Effect.Effect<void> = Effect.suspend(() => keepAlarmsRunning(this.#alarms))
 
   /** Runs an operation, or fails with a string when it is late. */
   run<A, E>(operation: TimedOperation<A, E>): Effect.Effect<A, E | string> {
@@ -126,7 +126,7 @@ export class Patience {
     run.work = Plain.start(requester.context, begun(operation), this, this.#end<A, E>, run)
     if (run.work === undefined) return undefined
     run.blockedFrom = blocked.begin()
-    store.open++
+    store.openRequests++
     run.alarm = this.#alarms.in(limitMs, this.#checkerOf(run, sinceMs), sinceMs)
     return run
   }
@@ -137,7 +137,7 @@ export class Patience {
     const { nowMs, timings: { blocked }, workload: { store } } = this.#parts
     const hasLeft = alarm.isCancelled
     this.#alarms.cancel(alarm)
-    store.open--
+    store.openRequests--
     const blockedMs = blocked.end(run.blockedFrom)
     if (exit._tag === "Success") this.#answered(run.sinceMs, nowMs(), blockedMs, operation.isWrite ? "write" : "read")
     if (!hasLeft) requester.answer(exit)
@@ -195,7 +195,7 @@ export class Patience {
     const tookMs = atMs - sinceMs
     const { store } = this.#parts.workload
     // a busy node reads its answers late, which proves no overload of the store. Nor may it hide one that is proven
-    store.answered(store.isOverloaded ? tookMs : tookMs - blockedMs, atMs, this.#kinds[kind])
+    store.recordResponse(store.isOverloaded ? tookMs : tookMs - blockedMs, atMs, this.#kinds[kind])
     if (TIMES * tookMs > this.#limitAt(atMs) && !this.#hasStalledSince(sinceMs)) this.#slowest = { tookMs, atMs }
     // an answer that is nearly as slow keeps the limit up
     else if (2 * tookMs > this.#slowest.tookMs) this.#slowest.atMs = atMs

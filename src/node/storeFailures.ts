@@ -29,7 +29,10 @@ export class StoreFailures {
   report(store: StoreName, text: string, kind = ""): void {
     if (this.#queue.isLong && TIMED_OUT.test(text)) {
       this.#queue.overloadedMs = this.#nowMs()
-      return this.#warn(`${this.#queue.open} requests of this node wait: ${STORE_OVERLOADED}`, "overloaded store")
+      return this.#warn(
+        `${this.#queue.openRequests} requests of this node wait: ${STORE_OVERLOADED}`,
+        "overloaded store"
+      )
     }
     this.#last.set(store, { store, text, atMs: this.#nowMs() })
     this.#warn(

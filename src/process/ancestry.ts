@@ -3,7 +3,13 @@
  * does not account for may have changes that it lacks.
  */
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
-import { afterAll, afterCopy, type CopyHistory, type HolderState, isIn } from "../protocol/rules/snapshots.ts"
+import {
+  type HolderState,
+  includesState,
+  type InstanceHistory,
+  withMergedInstance,
+  withMergedStates
+} from "../protocol/rules/snapshots.ts"
 
 const NONE: ReadonlyArray<never> = []
 
@@ -19,23 +25,23 @@ export class Ancestry {
 
   /** Whether the state of this copy descends from the snapshot of another. */
   descendsFrom(snapshot: HolderState): boolean {
-    return isIn(this.#origin, snapshot)
+    return includesState(this.#origin, snapshot)
   }
 
   /** Records that the states of these claims were merged into this one. `isTaken`: this one descends from them. */
   comesAfter(claims: ReadonlyArray<ClaimId>, isTaken: boolean): void {
     const areSame = this.#origin === this.#after
-    this.#after = afterAll([...this.#after, ...claims], [])
-    if (isTaken) this.#origin = areSame ? this.#after : afterAll([...this.#origin, ...claims], [])
+    this.#after = withMergedStates([...this.#after, ...claims], [])
+    if (isTaken) this.#origin = areSame ? this.#after : withMergedStates([...this.#origin, ...claims], [])
   }
 
   /**
    * Like `comesAfter`, for a live copy. It need not descend from those that it has merged, whose states it may have dropped,
    * nor from what its node has stored after its own last snapshot.
    */
-  comesAfterCopy(holder: SectionId, claim: CopyHistory, isTaken: boolean): void {
-    this.comesAfter(afterCopy([], holder, claim), false)
+  comesAfterCopy(holder: SectionId, claim: InstanceHistory, isTaken: boolean): void {
+    this.comesAfter(withMergedInstance([], holder, claim), false)
     const epoch = claim.extras?.replicas?.epoch ?? 0
-    if (isTaken) this.comesAfter(afterCopy([], holder, { ...claim, epoch, merged: [] }), true)
+    if (isTaken) this.comesAfter(withMergedInstance([], holder, { ...claim, epoch, merged: [] }), true)
   }
 }

@@ -5,7 +5,7 @@
  */
 import { Effect, Exit, Fiber, Schedule } from "effect"
 import type { MovedCall } from "../protocol/rules/calls.ts"
-import { emptied } from "../protocol/rules/sends.ts"
+import { emptiedLedger } from "../protocol/rules/sends.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { Envelope } from "./envelope.ts"
 import type { OwnerOf } from "./owner.ts"
@@ -107,7 +107,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
     const process = this.#process
     if (process.image.parts.ledger === undefined) return
     process.owner.sends?.dropped(process)
-    process.image.changeLedger(this.forgetsSenders ? emptied : (ledger) => ({ ...ledger, pending: [] }))
+    process.image.changeLedger(this.forgetsSenders ? emptiedLedger : (ledger) => ({ ...ledger, pending: [] }))
     this.drain(false)
   }
 

@@ -449,10 +449,10 @@ export class ProcessHandlers {
   /** Calls `ended` when a handler has ended that waits for something. */
   #await(envelope: Envelope, fiber: HandlerFiber, ended: AfterHandler): void {
     const { workload } = this.#process
-    workload.pacer.suspended(envelope.message)
+    workload.pacer.onHandlerSuspended(envelope.message)
     fiber.addObserver((exit) => {
       if (!isInterrupted(exit)) {
-        workload.pacer.resumed(envelope.message)
+        workload.pacer.onResumedHandlerEnded(envelope.message)
         workload.resumed(this.#process, envelope.message.tag)
       }
       this.#answerLater(() => ended.call(this, envelope, exit))

@@ -15,7 +15,7 @@ import {
   KeyedAnswers,
   momentOf,
   type Origin,
-  type PlainAnswer,
+  type PlainResponse,
   REMEMBER_MS,
   scopedId
 } from "../protocol/rules/keyedAnswers.ts"
@@ -98,7 +98,7 @@ const handleFor = (
   const origin = caller === undefined && encoded === undefined ? undefined : { caller, fingerprint: encoded?.value }
   const repeated = (known: KeyedAnswers | undefined): KeyedResult | undefined => {
     const nowMs = process.nowMs()
-    if (origin !== undefined && known?.isOfOtherPayload(id, nowMs, origin) === true) {
+    if (origin !== undefined && known?.hasDifferentPayload(id, nowMs, origin) === true) {
       const error = new KeyReused({ name, reason: "Encoding", detail: OTHER_PAYLOAD, mayHaveRun: false })
       return refuse(process, envelope, error)
     }
@@ -172,7 +172,7 @@ const refuse = (process: Remembering, envelope: Envelope, error: CallError): Key
   return refuseInTurn(envelope, error)
 }
 
-const unsendable = (why: string): PlainAnswer => [
+const unsendable = (why: string): PlainResponse => [
   CALL_ERROR,
   `it was executed before, and its answer can't be sent: ${why}`
 ]
@@ -181,10 +181,10 @@ const remember = (
   process: Remembering,
   known: KeyedAnswers,
   id: string,
-  answer: PlainAnswer,
+  answer: PlainResponse,
   origin?: Origin
 ): void => {
-  const add = (response: PlainAnswer): void =>
+  const add = (response: PlainResponse): void =>
     known.add(id, response, momentOf(process), process.type.options.rememberKeysMs, origin)
   try {
     add(weigh(answer[1]) > process.owner.maxAnswerBytes ? TOO_LARGE : answer)
@@ -208,10 +208,10 @@ const overloaded = (
   return new Overloaded({ name, reason: "MailboxFull", detail, mayHaveRun: false })
 }
 
-const TOO_LARGE: PlainAnswer = [CALL_ERROR, "it was executed before, and its answer is too large to be remembered"]
+const TOO_LARGE: PlainResponse = [CALL_ERROR, "it was executed before, and its answer is too large to be remembered"]
 
 /** The answer to remember; `undefined` if the handler has crashed, was interrupted, or has passed on an undeclared `CallError`. */
-const plainAnswer = ({ error, success }: Message, exit: Exit.Exit<unknown, unknown>): PlainAnswer | undefined => {
+const plainAnswer = ({ error, success }: Message, exit: Exit.Exit<unknown, unknown>): PlainResponse | undefined => {
   if (exit._tag === "Success") {
     const encoded = success.encode(exit.value)
     // executed all the same
@@ -226,7 +226,7 @@ const plainAnswer = ({ error, success }: Message, exit: Exit.Exit<unknown, unkno
   return reason.error instanceof CallError ? undefined : unsendable(describe(encoded))
 }
 
-const read = (process: Remembering, message: Message, [kind, value]: PlainAnswer): Exit.Exit<unknown, unknown> => {
+const read = (process: Remembering, message: Message, [kind, value]: PlainResponse): Exit.Exit<unknown, unknown> => {
   if (kind === CALL_ERROR) return callError(process, value === HALF_DONE ? "OutcomeUnknown" : "Encoding", String(value))
   const decoded = (kind === SUCCESS ? message.success : message.error).decode(value)
   if (decoded._tag === "Failure") return callError(process, "Encoding", describe(decoded))

@@ -23,7 +23,7 @@ const rules: Rules<Process.TypeOptions> = {
 }
 const limitRules: Rules<Limit> = { max: atLeast(0), within: time() }
 const snapshotRules: Rules<Process.SnapshotOptions> = {
-  every: { ...time(), words: ["call"], instead: "10 ms" },
+  every: { ...time(), words: ["call"], fallbackText: "10 ms" },
   replicas: {
     ...atLeast(0, always),
     allowed: "a whole number of at least 0",
@@ -47,7 +47,7 @@ export const checkOptions = (
   const own = check(of, options, rules)
   const limit = check(of, restartLimit ?? {}, limitRules, "restartLimit.")
   const copies = check(of, typeof snapshot === "object" ? snapshot : {}, snapshotRules, "snapshot.")
-  if (copies.refused !== undefined) throw copies.refused
+  if (copies.fatalError !== undefined) throw copies.fatalError
   const unmet = typeof snapshot === "object" && snapshot.groupCommit === true && snapshot.every !== "call"
     ? [
       `Option snapshot.groupCommit of ${of} has no effect, since no call waits for a write. Give every: "call", or leave it out`

@@ -16,14 +16,14 @@ import {
   isExpiring,
   isPending,
   type ItemRange,
-  justAfter,
+  keyAfter,
   MAX_TURN_BYTES,
   MAX_TURN_WRITES,
   pendingItems,
   type PendingWrite,
   withWrite
 } from "../protocol/rules/collections.ts"
-import { isAmong, isBefore } from "../protocol/rules/rows.ts"
+import { isBefore, isCommitAmong } from "../protocol/rules/rows.ts"
 import { CallError, StoreUnavailable } from "../SwormError.ts"
 import { compareUtf8 } from "../util/compareUtf8.ts"
 import type { ProcessBasics } from "./basics.ts"
@@ -61,7 +61,7 @@ const contains = ({ from, to }: ItemRange, key: string): boolean =>
 
 /** The part of a range that a read passes before it finds its first key. */
 const partBefore = (range: ItemRange, first: string | undefined, isReversed: boolean): ItemRange =>
-  first === undefined ? range : isReversed ? { ...range, from: justAfter(first) } : { ...range, to: first }
+  first === undefined ? range : isReversed ? { ...range, from: keyAfter(first) } : { ...range, to: first }
 
 const covers = (outer: ItemRange, inner: ItemRange): boolean =>
   compareUtf8(outer.from, inner.from) <= 0 && compareUtf8(inner.to, outer.to) <= 0
@@ -317,7 +317,7 @@ export class ProcessEntries implements EntryAccess {
       // a store that has lost commits answers with an earlier one of this copy
       if (id === undefined || (head !== undefined && isBefore({ id }, head))) return OVERTAKEN
       const isWhole = (id === head?.id && hasSameGeneration(head.collections)) ||
-        (isAmong(cursor.included, { id }) && hasSameGeneration(this.generations))
+        (isCommitAmong(cursor.included, { id }) && hasSameGeneration(this.generations))
       return isWhole ? Exit.succeed(items) : OVERTAKEN
     })
   }

@@ -17,7 +17,7 @@ import { isPending } from "../protocol/rules/collections.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { type Order, withOrder } from "../protocol/rules/rows.ts"
 import type { Ledger } from "../protocol/rules/sends.ts"
-import { areAllIn, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
+import { includesAllStates, includesState, type SnapshotId } from "../protocol/rules/snapshots.ts"
 import { areSame } from "../protocol/wire/patches.ts"
 import { about, warn } from "../util/log.ts"
 import * as Plain from "../util/plain.ts"
@@ -263,8 +263,8 @@ export class ProcessSnapshots {
 
   /** Whether a state with the list `after` includes every change that this copy has acknowledged. Only `"eachCall"` tracks that. */
   isIncludedIn(after: ReadonlyArray<ClaimId>, holder: SectionId): boolean {
-    if (!this.isAtomic || !areAllIn(after, this.ancestry.after)) return false
-    return this.#changedAt === undefined || isIn(after, { ...this.#changedAt, holder })
+    if (!this.isAtomic || !includesAllStates(after, this.ancestry.after)) return false
+    return this.#changedAt === undefined || includesState(after, { ...this.#changedAt, holder })
   }
 
   /** Calls back when the first image is written; with `false` if the process stops before. */

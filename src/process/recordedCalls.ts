@@ -7,8 +7,8 @@ import {
   addSparse,
   type Latencies,
   makeLatencies,
-  sparse,
-  type SparseLatencies
+  type SparseLatencies,
+  toSparse
 } from "../util/latencies.ts"
 import { Signal } from "../util/signal.ts"
 
@@ -95,7 +95,7 @@ const empty = ({ message, sworm, type }: MessageKind): CountedMessage => ({
   parts: noParts()
 })
 
-const compact = (counted: CountedMessage): RecordedMessage => ({ ...counted, latencies: sparse(counted.latencies) })
+const compact = (counted: CountedMessage): RecordedMessage => ({ ...counted, latencies: toSparse(counted.latencies) })
 
 const keyOf = ({ message, sworm, type }: MessageKind): string => `${sworm}\n${type}\n${message}`
 
@@ -157,7 +157,7 @@ export class RecordedCalls {
   take(): Pick<RecordedMessage, "calls" | "errors" | "latencies"> {
     const { calls, errors, latencies } = this.#all
     if (calls > 0 || errors > 0) this.#all = nothing()
-    return { calls, errors, latencies: sparse(latencies) }
+    return { calls, errors, latencies: toSparse(latencies) }
   }
 
   /** The calls of the last minutes, and of the one that has begun; the messages that took most time first. */

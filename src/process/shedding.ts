@@ -28,7 +28,7 @@ export const shedsForStore = (process: StoringProcess, envelope: Envelope): bool
   const ahead = process.isFree || isRead(envelope) ? 0 : process.options.snapshot?.groupCommit ? 1 : process.waiting + 1
   // a handler waits for it, or the process may have started for it
   const hasBegun = chain.length > 0 || !process.handlers.hasBegunAny
-  const why = process.workload.store.refuses(leftMs, ahead + 1, hasBegun)
+  const why = process.workload.store.whyRejected(leftMs, ahead + 1, hasBegun)
   if (why === undefined) return false
   // its sleep and its wake would cost the store more
   if (process.status === "running") process.touch()
@@ -62,25 +62,27 @@ export class Shedding {
     // otherwise the queue of the node would move into the mailboxes, each of which is too short to notice that
     const isSpilled = envelope.chain.length === 0 && (admitted.size > 0 || (length > 0 && messages.size > 0)) &&
       messages.isOverloaded(leftMs)
-    if (!isSpilled && !this.#backlog.refuses(length, leftMs, false, nowMs)) return true
+    if (!isSpilled && !this.#backlog.shouldReject(length, leftMs, false, nowMs)) return true
     this.#refuse(envelope, length, isSpilled)
     return false
   }
 
   added(envelope: Envelope): void {
-    this.#backlog.added(tagOf(envelope))
+    this.#backlog.recordAdded(tagOf(envelope))
   }
 
   begins(envelope: Envelope): void {
-    this.#backlog.begins(tagOf(envelope), this.#nowMs)
+    this.#backlog.recordBegin(tagOf(envelope), this.#nowMs)
   }
 
   /** Called when a queued message has begun. */
   served(): void {
     const process = this.#process
     const [nowMs, { length }] = [process.nowMs(), process.queued]
-    if (!this.#backlog.served(1, length, nowMs)) return
-    const late = [...this.#backlog.late(process.queued, deadlineOf, tagOf, nowMs)].filter((one) => process.cancel(one))
+    if (!this.#backlog.recordServed(1, length, nowMs)) return
+    const late = [...this.#backlog.findLate(process.queued, deadlineOf, tagOf, nowMs)].filter((one) =>
+      process.cancel(one)
+    )
     for (const envelope of late) this.#refuse(envelope, length)
   }
 

@@ -4,7 +4,7 @@
  * node keeps too many tombstones alive, it is evicted early (R11).
  */
 import { Effect } from "effect"
-import { covers, type DeadSections, isSpent, isStillFailed, leftover } from "../protocol/rules/garbage.ts"
+import { covers, type DeadSections, isStillFailed, isTombstoneUnneeded, leftoverOf } from "../protocol/rules/garbage.ts"
 import { type Claim, type NameEntry, registrationsOf } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { VersionVector } from "../protocol/rules/deltas.ts"
@@ -13,7 +13,7 @@ import type { Core } from "../node/core.ts"
 import type { Aging } from "../node/names.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { keyOf } from "../util/keyOf.ts"
-import { inSlices, SLICE, withBreaks } from "../util/slices.ts"
+import { inSlices, SLICE_SIZE, withBreaks } from "../util/slices.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 
@@ -114,7 +114,7 @@ export class GarbageCollector {
     if (known !== undefined && this.#needs(section, known) === "takeover") return
     this.#waiting.delete(section)
     const search: SectionSearch = { after: 0, epoch: 0, isNeeded: false, changed: new Set() }
-    if (replica.sizeOf(section).keys > SLICE) return this.#searchInSlices(section, search)
+    if (replica.sizeOf(section).keys > SLICE_SIZE) return this.#searchInSlices(section, search)
     if (this.#arePreserved(section, replica.keysOf(section), search)) this.#end(section, search)
   }
 
@@ -152,10 +152,10 @@ export class GarbageCollector {
     const goOn = (): boolean => {
       // a change of members may change the answer for any name: the next step of the collector begins anew
       if (this.#searches.get(section) !== search || replica.version(section) !== version) return false
-      const written = replica.keysAfter(section, search.after, SLICE)
+      const written = replica.keysAfter(section, search.after, SLICE_SIZE)
       search.after = written.at(-1)?.version ?? search.after
       if (!this.#arePreserved(section, written.map(({ key }) => key), search)) return false
-      if (written.length === SLICE) return true
+      if (written.length === SLICE_SIZE) return true
       if (this.#arePreserved(section, [...search.changed], search)) this.#end(section, search)
       return false
     }
@@ -228,7 +228,7 @@ export class GarbageCollector {
       this.#orphaned.add(tombstone)
       this.#core.parts.listener.part.orphaned(sworm, name, tombstone, this.#isMine(name))
     }
-    const left = leftover(slot.entries, slot.view, section, entry, this.#deadSections)
+    const left = leftoverOf(slot.entries, slot.view, section, entry, this.#deadSections)
     if (left._tag === "Claim") {
       const { convergence, directory } = this.#core.parts
       // the superseding claim was erased when its durable name left memory: only the store knows the name now
@@ -339,7 +339,7 @@ export class GarbageCollector {
 
   #isSpent(slot: Slot): boolean {
     const tombstone = slot.entryOf(this.#core.parts.node.section)?.tombstone
-    return tombstone !== undefined && isSpent(slot.entries, slot.view, tombstone, this.#deadSections) &&
+    return tombstone !== undefined && isTombstoneUnneeded(slot.entries, slot.view, tombstone, this.#deadSections) &&
       !this.#hidesFailure(slot)
   }
 
@@ -372,7 +372,8 @@ export class GarbageCollector {
   /** Whether a stored entry could still need these tombstones. */
   #isNeeded({ entries, view }: Slot, registrations: ReadonlyArray<string>): boolean {
     const isNamed = view.claims.some(({ claim }) => registrations.some((id) => claim.registrations.includes(id)))
-    return isNamed || !isSpent(entries, view, { registrations, epoch: 0, reason: "Unregistered" }, this.#deadSections)
+    return isNamed ||
+      !isTombstoneUnneeded(entries, view, { registrations, epoch: 0, reason: "Unregistered" }, this.#deadSections)
   }
 
   /**

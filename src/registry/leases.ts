@@ -5,7 +5,7 @@
  */
 import { Effect, type Scope } from "effect"
 import type { Claim } from "../protocol/rules/claims.ts"
-import { areApart } from "../protocol/rules/lives.ts"
+import { areDifferentLives } from "../protocol/rules/lives.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { Ticker } from "../util/ticking.ts"
@@ -67,7 +67,9 @@ export class Leases {
     if (leaseMs === undefined) return this.#delete(key)
     const before = this.#leases.get(key)
     const { merged, registrations } = claim!
-    if (leaseMsOf(former) === undefined || areApart(former!.registrations, registrations)) this.prolong(sworm, name)
+    if (leaseMsOf(former) === undefined || areDifferentLives(former!.registrations, registrations)) {
+      this.prolong(sworm, name)
+    }
     // by value: a claim that is decoded again has a new array
     if (before?.leaseMs === leaseMs && areSameItems(before.merged, merged)) return
     const endsAtMs = this.#nowMs() + leaseMs

@@ -19,7 +19,7 @@ import { InvalidInput } from "../SwormError.ts"
 import { Transport } from "../Transport.ts"
 import { withoutSpan } from "../util/traceContext.ts"
 import { warn } from "../util/log.ts"
-import { usable } from "../util/numericOptions.ts"
+import { usableOptions } from "../util/numericOptions.ts"
 import { onScheduler } from "../util/scheduler.ts"
 import { announced } from "./announcing.ts"
 import { makeEngine } from "./engine.ts"
@@ -104,7 +104,7 @@ export const layer = <E, R>(
   options: EngineOptions = {}
 ): Layer.Layer<Services, E, Exclude<R, Scope.Scope> | Node | Transport> => {
   const layerEngine = Layer.effect(Engine)(announced(Effect.gen(function* () {
-    const checkedOptions = yield* Effect.orDie(usable("the backend", options, engineRules))
+    const checkedOptions = yield* Effect.orDie(usableOptions("the backend", options, engineRules))
     const engine = onScheduler(makeEngine(checkedOptions, makeBackend))
     const services = makeServices(yield* Effect.updateContext(engine, withoutSpan<Effect.Services<typeof engine>>))
     return (yield* Transport).isVisitor === true ? forVisitors(services) : services
@@ -122,7 +122,7 @@ export const layerOnStore = (
   Layer.unwrap(Effect.gen(function* () {
     const { cluster } = yield* Node
     const transport = yield* Transport
-    const options = yield* usable("the backend", givenOptions, storeRules)
+    const options = yield* usableOptions("the backend", givenOptions, storeRules)
     const resolved = resolveStoreOptions(options, cluster)
     const failInvalid = (what: string, detail: string) => Effect.fail(new InvalidInput({ what, detail }))
     if (transport.isVisitor === true) return yield* failInvalid("visitor", "a cluster takes visitors only on gossip")

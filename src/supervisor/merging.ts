@@ -6,7 +6,7 @@ import { Effect, Exit, Metric } from "effect"
 import { type Claim, compareClaims, type Held, union } from "../protocol/rules/claims.ts"
 import { applyChange, extrasOf, mergedExtras, withExtras } from "../protocol/rules/claimExtras.ts"
 import { type ClaimId, claimId, nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { afterCopy, isIn, type SnapshotId } from "../protocol/rules/snapshots.ts"
+import { includesState, type SnapshotId, withMergedInstance } from "../protocol/rules/snapshots.ts"
 import { hasLife, overlap } from "../protocol/rules/lives.ts"
 import { BadFrame } from "../protocol/wire/wire.ts"
 import { describe } from "../util/describe.ts"
@@ -174,7 +174,8 @@ export class Merging {
 
   /** Whether the process has merged a snapshot of the other copy's present epoch. */
   #hasSnapshotOf({ snapshots }: LocalProcess, { claim, section }: Held): boolean {
-    return snapshots !== undefined && isIn(snapshots.ancestry.after, { holder: section, epoch: claim.epoch, seq: 1 })
+    return snapshots !== undefined &&
+      includesState(snapshots.ancestry.after, { holder: section, epoch: claim.epoch, seq: 1 })
   }
 
   /** The decoding error of the superseded copy's state, if the merge needs that state. */
@@ -191,7 +192,7 @@ export class Merging {
 
   /** Whether the other copy has every change that this one has acknowledged. */
   #isBehind({ snapshots }: LocalProcess, { claim, section }: Held): boolean {
-    return snapshots?.isIncludedIn(afterCopy([], section, claim), this.#core.parts.node.section) === true
+    return snapshots?.isIncludedIn(withMergedInstance([], section, claim), this.#core.parts.node.section) === true
   }
 
   /**
@@ -247,4 +248,5 @@ const isKnown = (
   holder: SectionId,
   kept: SnapshotId | undefined
 ): boolean =>
-  snapshots !== undefined && kept !== undefined && isIn([...snapshots.ancestry.after, ...merged], { holder, ...kept })
+  snapshots !== undefined && kept !== undefined &&
+  includesState([...snapshots.ancestry.after, ...merged], { holder, ...kept })

@@ -12,8 +12,8 @@
 import { Effect } from "effect"
 import { mergedExtras } from "../protocol/rules/claimExtras.ts"
 import { type Claim, includesAll, union } from "../protocol/rules/claims.ts"
-import { type DurableName, isOverIn, isRival, type WriteOutcome } from "../protocol/rules/durableNames.ts"
-import { areApart } from "../protocol/rules/lives.ts"
+import { type DurableName, hasEndedIn, isRival, type WriteOutcome } from "../protocol/rules/durableNames.ts"
+import { areDifferentLives } from "../protocol/rules/lives.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -77,7 +77,7 @@ export class OutdatedCopies {
     const claim = this.#claimOf(sworm, name)
     if (claim === undefined) return
     if (outcome === "outdated") this.#note(sworm, name, stored, true)
-    else if (isOverIn(stored, claim.registrations)) this.endedElsewhere({ sworm, name })
+    else if (hasEndedIn(stored, claim.registrations)) this.endedElsewhere({ sworm, name })
   }
 
   endedElsewhere({ name, sworm }: NamedProcess): void {
@@ -211,7 +211,7 @@ export class OutdatedCopies {
     const { names, operations } = this.#core
     const claim = this.#claimOf(sworm, name)
     if (claim === undefined || operations.isUnderWay(sworm, name)) return
-    if (other !== undefined && areApart(claim.registrations, other.registrations)) {
+    if (other !== undefined && areDifferentLives(claim.registrations, other.registrations)) {
       return void this.#copies.delete(keyOf(sworm, name))
     }
     const process = this.#core.parts.processes.get(sworm, name)

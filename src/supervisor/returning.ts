@@ -7,9 +7,16 @@
  * all names that it knew, whatever `onReturn` says.
  */
 import { Effect } from "effect"
-import { asEnded, type Claim, type EndReason, type Held, registrationsOf, union } from "../protocol/rules/claims.ts"
+import {
+  asTombstoneEntries,
+  type Claim,
+  type EndReason,
+  type Held,
+  registrationsOf,
+  union
+} from "../protocol/rules/claims.ts"
 import { isLapse, lapsedIn, originOf, registrationId, type SectionId } from "../protocol/rules/ids.ts"
-import { areApart, hasLife } from "../protocol/rules/lives.ts"
+import { areDifferentLives, hasLife } from "../protocol/rules/lives.ts"
 import { parseKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
@@ -122,7 +129,7 @@ const knownOf = (core: Core, convergence: Convergence): ReadonlyArray<Known> => 
   const known: Array<Known> = []
   for (const { name, sworm, view } of directory.slots()) {
     const { claims, endReason: reason = "Unregistered", highestEpoch: epoch, tombed } = view
-    known.push({ sworm, name, epoch, top: claims[0], ended: asEnded(view, tombed), reason })
+    known.push({ sworm, name, epoch, top: claims[0], ended: asTombstoneEntries(view, tombed), reason })
     convergence.raiseFloor(epoch)
   }
   return known
@@ -165,7 +172,7 @@ const settle = (core: Core, finalStates: FinalStates, own: OwnNames, mode: Retur
       kept++
     } else if (mode === "register" && others.every((other) => isWaiting(other.claim, node.section))) {
       // a durable name may be asleep, or have ended. Its record tells that only by the old registrations
-      const isAlone = others.length === 0 || areApart(claim.registrations, registrationsOf(others))
+      const isAlone = others.length === 0 || areDifferentLives(claim.registrations, registrationsOf(others))
       const resumes = hasLife(claim) || (processes.hosted(sworm)?.names === "durable" && isAlone)
       write(core, finalStates, resumes ? resumed(core, one) : registeredAnew(core, one, registrationsOf(others)))
       kept++

@@ -26,11 +26,11 @@ import { doing } from "../process/tracing.ts"
 import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import type { Decision } from "../protocol/rules/decide.ts"
-import { isUnstored, LOST } from "../protocol/rules/durableNames.ts"
+import { isUnstored, LOST_REPLICAS } from "../protocol/rules/durableNames.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { hasLife, overlap } from "../protocol/rules/lives.ts"
-import { hasEndOf, isEmptyRow, isOfRegistration, type ProcessRow, withDetails } from "../protocol/rules/rows.ts"
-import { afterAll } from "../protocol/rules/snapshots.ts"
+import { hasEndOf, isEmptyRow, type ProcessRow, sharesRegistration, withDetails } from "../protocol/rules/rows.ts"
+import { withMergedStates } from "../protocol/rules/snapshots.ts"
 import { areSameTimers, type TimerList } from "../protocol/rules/timers.ts"
 import { startMillis } from "../registry/limits.ts"
 import { ofLastCopy, withTimersOf } from "../storage/commit/rowTimers.ts"
@@ -460,8 +460,8 @@ export class Takeovers {
 
 /** A life whose row is still empty has stored nothing, although its first claim lists a snapshot. So nothing is lost or to be merged. */
 const unlistedIfEmpty = (process: LocalProcess, claim: Claim, row: ProcessRow | undefined): Claim => {
-  if (row === undefined || !isEmptyRow(row) || !isOfRegistration(row, claim.registrations)) return claim
-  process.snapshots?.ancestry.comesAfter(afterAll([], [row]), true)
+  if (row === undefined || !isEmptyRow(row) || !sharesRegistration(row, claim.registrations)) return claim
+  process.snapshots?.ancestry.comesAfter(withMergedStates([], [row]), true)
   return withExtras(claim, { replicas: undefined })
 }
 
@@ -473,7 +473,7 @@ const startedAnew = (core: Core, process: LocalProcess, claim: Claim, recalled: 
   const lost = aliases.filter((alias) => authority?.isOthers(process.sworm, alias, process.name))
   for (const alias of lost) core.reports.emit({ _tag: "AliasLost", ref: process.ref, alias })
   // a process that wakes from its row lists now what its first commit would, unless another copy may have replaced that row
-  const isFromRow = hasSnapshotStore && replicas?.epoch === LOST.epoch && recalled?.isAheadOfStore === false &&
+  const isFromRow = hasSnapshotStore && replicas?.epoch === LOST_REPLICAS.epoch && recalled?.isAheadOfStore === false &&
     (authority !== undefined || isAlone())
   const after = process.snapshots?.ancestry.after
   return withExtras(claim, {
@@ -481,6 +481,6 @@ const startedAnew = (core: Core, process: LocalProcess, claim: Claim, recalled: 
     isDown: false,
     link: link === undefined ? undefined : core.linkedFailures.restarted(process, link, true),
     // without the snapshot option, replicas were written for this failover only
-    replicas: after && (isFromRow ? { ...LOST, epoch: claim.epoch, after } : replicas)
+    replicas: after && (isFromRow ? { ...LOST_REPLICAS, epoch: claim.epoch, after } : replicas)
   })
 }

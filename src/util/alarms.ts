@@ -84,7 +84,7 @@ export class Alarms {
   }
 
   /** Replaces the timer function after it has stopped working, so that the remaining callers still time out. */
-  outlive(after: After): void {
+  replaceTimer(after: After): void {
     this.#after = after
     this.#timerMs = Infinity
     this.#startTimer(this.#nowMs())

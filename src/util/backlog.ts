@@ -82,13 +82,13 @@ export class Backlog {
     return this
   }
 
-  added(kind: unknown): void {
+  recordAdded(kind: unknown): void {
     this.#surplusWeight += this.#weightOf(kind) - 1
   }
 
-  begins(kind: unknown, nowMs: () => number): void {
+  recordBegin(kind: unknown, nowMs: () => number): void {
     this.#surplusWeight -= this.#weightOf(kind) - 1
-    this.#costs?.begins(kind, nowMs())
+    this.#costs?.recordBegin(kind, nowMs())
   }
 
   #weightOf(kind: unknown): number {
@@ -99,7 +99,7 @@ export class Backlog {
    * Counts entries that have begun. `size` is the number of entries that still wait. Returns whether there is a new
    * estimate.
    */
-  served(count: number, size: number, nowMs: number): boolean {
+  recordServed(count: number, size: number, nowMs: number): boolean {
     this.#servedCount += count
     this.#lastServedMs = nowMs
     if (nowMs - this.#periodSinceMs < PERIOD_MS || this.#servedCount === 0) return false
@@ -121,7 +121,7 @@ export class Backlog {
    * Whether to reject a new call that would wait behind `size` entries. `isNested` means that a handler waits for the
    * call, and would lose its work.
    */
-  refuses(size: number, timeoutMs: number, isNested: boolean, nowMs: number): boolean {
+  shouldReject(size: number, timeoutMs: number, isNested: boolean, nowMs: number): boolean {
     const waitShare = this.isOverloaded(timeoutMs, nowMs) && !isNested ? WAIT_SHARE : 1
     return size > 0 && this.#detectOverload(size + this.#surplusWeight, timeoutMs * waitShare, timeoutMs, nowMs)
   }
@@ -130,7 +130,7 @@ export class Backlog {
    * Returns the waiting calls that can't finish in time. Many of them may have been admitted before there was an
    * estimate.
    */
-  late<A>(
+  findLate<A>(
     queue: Iterable<A>,
     deadlineOf: (entry: A) => Deadline | undefined,
     kindOf: (entry: A) => unknown,
@@ -143,7 +143,7 @@ export class Backlog {
       if (call !== undefined && this.#isLate(weightAhead, call, nowMs)) lateEntries.add(entry)
       else {
         weightAhead += this.#weightOf(kindOf(entry))
-        this.added(kindOf(entry))
+        this.recordAdded(kindOf(entry))
       }
     }
     return lateEntries

@@ -35,7 +35,7 @@ export const outcomes = <A, E>(
 }
 
 /** Turns an exception of `compute` into a failure. */
-export const caught = <A>(compute: () => Exit.Exit<A, unknown>): Exit.Exit<A, unknown> => {
+export const catchAsFailure = <A>(compute: () => Exit.Exit<A, unknown>): Exit.Exit<A, unknown> => {
   try {
     return compute()
   } catch (error) {

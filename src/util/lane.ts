@@ -35,15 +35,15 @@ export class WorkLane {
   add(job: Job): void {
     if (this.#jobs.length === 0) this.#backlog = this.#backlog.next(this.idleSinceMs = this.#nowMs())
     this.#jobs.push(job)
-    this.#backlog.added(job.kind)
+    this.#backlog.recordAdded(job.kind)
     this.#onAdded()
   }
 
   /** Returns the reason to reject a new call, or `undefined` if the call is admitted. */
-  refuses(timeoutMs: number, isNested: boolean): string | undefined {
+  whyRejected(timeoutMs: number, isNested: boolean): string | undefined {
     const { size } = this
     if (size === 0) return undefined
-    const isTooLong = size >= MAX_WAITING || this.#backlog.refuses(size, timeoutMs, isNested, this.#nowMs())
+    const isTooLong = size >= MAX_WAITING || this.#backlog.shouldReject(size, timeoutMs, isNested, this.#nowMs())
     return isTooLong ? this.#describeQueue() : undefined
   }
 
@@ -57,17 +57,17 @@ export class WorkLane {
   }
 
   /** Runs jobs while `mayContinue` allows it. */
-  work(mayContinue: () => boolean): void {
+  runJobs(mayContinue: () => boolean): void {
     let servedCount = 0
     while (this.size > 0 && mayContinue()) {
       const job = this.#jobs[this.#first++]!
-      this.#backlog.begins(job.kind, this.#nowMs)
+      this.#backlog.recordBegin(job.kind, this.#nowMs)
       if (job.run() !== false) servedCount++
     }
     this.idleSinceMs = this.#nowMs()
     // Jobs that have run are removed in batches.
     if (this.#first >= this.size) this.#replaceJobs(this.#jobs.slice(this.#first))
-    if (this.#backlog.served(servedCount, this.size, this.idleSinceMs)) this.#rejectLateCalls()
+    if (this.#backlog.recordServed(servedCount, this.size, this.idleSinceMs)) this.#rejectLateCalls()
   }
 
   #replaceJobs(jobs: Array<Job>): void {
@@ -77,7 +77,7 @@ export class WorkLane {
 
   #rejectLateCalls(): void {
     const jobs = this.#jobs.slice(this.#first)
-    const lateJobs = this.#backlog.late(jobs, ({ call }) => call, ({ kind }) => kind, this.idleSinceMs)
+    const lateJobs = this.#backlog.findLate(jobs, ({ call }) => call, ({ kind }) => kind, this.idleSinceMs)
     if (lateJobs.size === 0) return
     const reason = this.#describeQueue()
     this.#replaceJobs(jobs.filter((job) => !lateJobs.has(job)))

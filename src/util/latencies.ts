@@ -18,7 +18,7 @@ export const addLatency = (latencies: Latencies, ms: number, calls: number): voi
   latencies[bucket]! += calls
 }
 
-export const sparse = (latencies: Latencies): SparseLatencies => {
+export const toSparse = (latencies: Latencies): SparseLatencies => {
   const pairs: Array<number> = []
   for (let bucket = 0; bucket < BUCKETS; bucket++) if (latencies[bucket]! > 0) pairs.push(bucket, latencies[bucket]!)
   return pairs

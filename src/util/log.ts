@@ -129,7 +129,7 @@ interface SuppressedLines {
 }
 
 /** Appends the number of similar lines that were suppressed before this line. */
-export const withLeftOut = (text: string, count: number): string =>
+export const withSuppressedCount = (text: string, count: number): string =>
   count === 0 ? text : `${text} (and ${count} more like this, not logged)`
 
 /**
@@ -149,7 +149,7 @@ export const rareWarnings = (
     const log = Effect.suspend(() => {
       suppressedByKind.delete(kind)
       limit.take(kind)
-      return about(lines.subject, warn(withLeftOut(lines.text, lines.count - 1), lines.cause))
+      return about(lines.subject, warn(withSuppressedCount(lines.text, lines.count - 1), lines.cause))
     })
     fork(Effect.ensuring(Effect.sleep(inMs), log))
   }

@@ -20,7 +20,7 @@ export class MessageCosts {
   #meanMs = 0
 
   /** Records that a message begins. The cost of a message is the time until the next message begins. */
-  begins(kind: unknown, nowMs: number): void {
+  recordBegin(kind: unknown, nowMs: number): void {
     if (this.#currentCost !== undefined) {
       this.#currentCost.ms += nowMs - this.#sinceMs
       this.#currentCost.count++

@@ -54,7 +54,7 @@ export const reportOptions = <Options>(owner: string, shape: OptionShape, option
  * Returns the error that rejects the mistakes, if there are any. It is used instead of a warning where no released
  * program can have such mistakes.
  */
-export const refusalOf = (foundMistakes: ReadonlyArray<string>): InvalidInput | undefined =>
+export const errorForMistakes = (foundMistakes: ReadonlyArray<string>): InvalidInput | undefined =>
   foundMistakes.length === 0 ? undefined : new InvalidInput({ what: "options", detail: foundMistakes.join("; ") })
 
 /** Logs mistakes until the scope of a node closes. */

@@ -17,11 +17,11 @@ export interface Rule {
    * Whether the node must not start with an invalid value, because it would lose states or wait for ever. Otherwise an
    * invalid value gives a warning, and the default applies.
    */
-  readonly refuses: (value: number) => boolean
+  readonly isFatal: (value: number) => boolean
   /** Accepted words, such as `"existing"`. */
   readonly words?: ReadonlyArray<unknown>
   /** Describes, for the warning, what replaces an invalid value. By default that is the option's default. */
-  readonly instead?: string
+  readonly fallbackText?: string
 }
 
 /** The names of the options that can be numbers or durations. */
@@ -32,7 +32,7 @@ export type NumericKey<Options> = keyof {
 /** A rule for each option that can be a number or a duration. A new option without a rule is therefore a type error. */
 export type Rules<Options> = Readonly<Record<NumericKey<Options>, Rule>>
 
-type IsFatal = Rule["refuses"]
+type IsFatal = Rule["isFatal"]
 export const never: IsFatal = () => false
 export const always: IsFatal = () => true
 export const unlessNaN: IsFatal = (value) => !Number.isNaN(value)
@@ -42,7 +42,7 @@ export const atLeast = (minimum: number, isFatal: IsFatal = never): Rule => ({
   allowed: `a number of at least ${minimum}`,
   unit: "",
   accepts: (value) => value >= minimum,
-  refuses: isFatal
+  isFatal
 })
 
 /** The rule for a duration that may be 0 or infinite. */
@@ -50,7 +50,7 @@ export const time = (isFatal: IsFatal = never): Rule => ({
   allowed: 'a time of at least 0, like "5 seconds" or 5000',
   unit: " ms",
   accepts: (value) => value >= 0,
-  refuses: isFatal
+  isFatal
 })
 
 /** Runtimes treat a longer timeout as 1 ms. */
@@ -64,7 +64,7 @@ export const interval = (isFatal: IsFatal = never, maxMs: number = Infinity): Ru
   allowed: `a time above 0${maxMs === Infinity ? "" : " and below 25 days"}, like "5 seconds" or 5000`,
   unit: " ms",
   accepts: (value) => value > 0 && value <= maxMs,
-  refuses: isFatal
+  isFatal
 })
 
 export const timer = (isFatal: IsFatal = never): Rule => interval(isFatal, LONGEST_TIMER_MS)
@@ -84,7 +84,7 @@ interface CheckedOptions<Options> {
   /** The options without their invalid values. */
   readonly options: Options
   readonly warnings: ReadonlyArray<string>
-  readonly refused: InvalidInput | undefined
+  readonly fatalError: InvalidInput | undefined
 }
 
 /**
@@ -99,7 +99,7 @@ export const check = <Options extends object>(
 ): CheckedOptions<Options> => {
   const validOptions = { ...options } as Record<string, unknown>
   const warnings: Array<string> = []
-  let refused: InvalidInput | undefined
+  let fatalError: InvalidInput | undefined
   for (const [name, rule] of Object.entries(rules)) {
     const input = validOptions[name]
     if (input === undefined || input === null || rule.words?.includes(input) === true) continue
@@ -107,23 +107,23 @@ export const check = <Options extends object>(
     if (rule.accepts(value)) continue
     const detail = `${describeValue(input, value, rule)} is not allowed: give ${rule.allowed}`
     const what = `option ${parentPath}${name} of ${owner}`
-    if (rule.refuses(value)) refused ??= new InvalidInput({ what, detail })
-    else warnings.push(`Invalid ${what}: ${detail}. ${rule.instead ?? "Its default"} counts instead`)
+    if (rule.isFatal(value)) fatalError ??= new InvalidInput({ what, detail })
+    else warnings.push(`Invalid ${what}: ${detail}. ${rule.fallbackText ?? "Its default"} counts instead`)
     validOptions[name] = undefined
   }
-  return { options: validOptions as Options, warnings, refused }
+  return { options: validOptions as Options, warnings, fatalError }
 }
 
 /** Checks options and logs the warnings. Fails if an option would lose states, or make the node wait for ever. */
-export const usable = <Options extends object>(
+export const usableOptions = <Options extends object>(
   owner: string,
   options: Options,
   rules: Readonly<Record<string, Rule>>
 ): Effect.Effect<Options, InvalidInput> =>
   // Pending mistakes are logged first, since a misspelt option may be the reason why this layer is about to fail.
   Effect.flatMap(logMistakes, () => {
-    const { options: checked, refused, warnings } = check(owner, options, rules)
-    return refused === undefined
+    const { options: checked, fatalError, warnings } = check(owner, options, rules)
+    return fatalError === undefined
       ? Effect.as(Effect.forEach(warnings, warnOfMistake, { discard: true }), checked)
-      : Effect.fail(refused)
+      : Effect.fail(fatalError)
   })

@@ -55,7 +55,7 @@ export const mistakesIn = (
 }
 
 /** Picks the options that a shape lists, for a function that passes some of its own options on. */
-export const knownOf = <Options extends object>(shape: OptionShape, options: Options): Options =>
+export const pickKnownOptions = <Options extends object>(shape: OptionShape, options: Options): Options =>
   Object.fromEntries(
     Object.keys(shape).flatMap((name) => name in options ? [[name, options[name as keyof Options]]] : [])
   ) as Options

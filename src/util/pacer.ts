@@ -99,12 +99,12 @@ export class Pacer {
   }
 
   /** Whether new work of this node has to wait in a lane. */
-  holdsBack(lane: WorkLane): boolean {
+  mustQueue(lane: WorkLane): boolean {
     return this.#slowMs >= SLICE_MS || this.#isOverbooked || (this.#quickRuns < QUICK_RUNS && lane.size > 0)
   }
 
   /** Whether work has to wait in a lane even if it is quick. */
-  isTaken(lane: WorkLane): boolean {
+  mustQueueQuickWork(lane: WorkLane): boolean {
     return lane.size > 0 || this.#lastReadMs >= this.#sliceEndMs || this.#isOverbooked
   }
 
@@ -134,7 +134,7 @@ export class Pacer {
   }
 
   /** Books the estimated remaining time of a handler that waits for the first time. */
-  suspended(message: object): void {
+  onHandlerSuspended(message: object): void {
     const costMs = this.#resumeCosts.size === 0 ? 0 : this.#resumeCosts.get(message)?.meanMs ?? 0
     if (costMs === 0) return
     this.#bookedUntilMs = Math.max(this.#bookedUntilMs, this.#readClock()) + costMs
@@ -151,7 +151,7 @@ export class Pacer {
    * Updates the estimate when a handler ends after a wait. The time since the last reading of the clock in this turn is
    * attributed to the handler.
    */
-  resumed(message: object): void {
+  onResumedHandlerEnded(message: object): void {
     const sinceMs = this.#sliceEndMs === Infinity ? undefined : this.#lastReadMs
     const tookMs = this.#readClock() - (sinceMs ?? this.#lastReadMs)
     this.#openSlice()
@@ -205,7 +205,7 @@ export class Pacer {
       if (!this.#mayWork(lane)) continue
       const waitedMs = this.#readClock() - lane.idleSinceMs
       this.#sliceEndMs = this.#lastReadMs + Math.max(SLICE_MS, Math.min(MAX_SLICE_MS, waitedMs / 2))
-      lane.work(() => {
+      lane.runJobs(() => {
         if (this.#readClock() >= this.#sliceEndMs || !this.#mayWork(lane)) return false
         this.#slowMs = 0
         return true

@@ -2,7 +2,10 @@
 import { Context, type Effect, Effectable, Exit } from "effect"
 
 /** Makes a service key append `advice` to the error for a missing service. */
-export const advising = <I, S, K extends Context.Service<I, S>>(key: K & Context.Service<I, S>, advice: string): K => {
+export const withAdvice = <I, S, K extends Context.Service<I, S>>(
+  key: K & Context.Service<I, S>,
+  advice: string
+): K => {
   const lookup = Effectable.Prototype<Effect.Effect<S, never, I>>({
     label: "Service",
     evaluate: (fiber) =>
@@ -17,4 +20,5 @@ const BACKEND_ADVICE =
   "It is a part of the backend: provide Memory.layer, Gossip.layer(), Postgres.layer(…) or Etcd.layer(…)"
 
 /** Creates the key of a service that a backend provides. */
-export const ofBackend = <S>(key: string): Context.Service<S, S> => advising(Context.Service<S>(key), BACKEND_ADVICE)
+export const backendServiceKey = <S>(key: string): Context.Service<S, S> =>
+  withAdvice(Context.Service<S>(key), BACKEND_ADVICE)

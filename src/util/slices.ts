@@ -3,13 +3,13 @@ import { Effect, FiberSet } from "effect"
 import { onScheduler } from "./scheduler.ts"
 
 /** The number of items that are visited without a break, which takes about a ms. */
-export const SLICE = 500
+export const SLICE_SIZE = 500
 
 /** Returns a function that visits the next slice of the items, and returns whether more may follow. */
 const slicesOf = <A>(items: Iterable<A>, visit: (item: A) => void): () => boolean => {
   const iterator = items[Symbol.iterator]()
   return () => {
-    for (let count = 0; count < SLICE; count++) {
+    for (let count = 0; count < SLICE_SIZE; count++) {
       const next = iterator.next()
       if (next.done === true) return false
       visit(next.value)
@@ -34,7 +34,7 @@ export const mapInSlices = <A, B>(items: ReadonlyArray<A>, make: (item: A) => B)
   Effect.suspend(() => {
     const results: Array<B> = []
     const runSlice = (): boolean => {
-      const end = Math.min(results.length + SLICE, items.length)
+      const end = Math.min(results.length + SLICE_SIZE, items.length)
       while (results.length < end) results.push(make(items[results.length]!))
       return results.length < items.length
     }
@@ -61,7 +61,7 @@ export const forkInSlices = <A>(
  * Returns a function that visits all items, and that is meant to be called after each change that affects them. The
  * first slice is visited immediately, and the rest in the background.
  */
-export const reviewing = <A>(
+export const makeRescan = <A>(
   items: () => Iterable<A>,
   visit: (item: A) => void,
   fork: (effect: Effect.Effect<unknown>) => void

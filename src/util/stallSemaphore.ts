@@ -5,17 +5,17 @@
 import { Effect } from "effect"
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
-export interface PlacesParts {
+export interface StallSemaphoreParts {
   readonly nowMs: () => number
   readonly fork: (effect: Effect.Effect<unknown>) => void
 }
 
 type Release = () => void
 
-export class Places {
+export class StallSemaphore {
   readonly #permits: number
   readonly #stallMs: number
-  readonly #parts: PlacesParts
+  readonly #parts: StallSemaphoreParts
   readonly #heldPermits = new Set<Release>()
   readonly #waiters = new OrderedMap<(release: Release) => void, void>()
   /** When a permit was last taken or released. */
@@ -23,7 +23,7 @@ export class Places {
   #isAdmissionScheduled = false
   #isWatching = false
 
-  constructor(permits: number, stallMs: number, parts: PlacesParts) {
+  constructor(permits: number, stallMs: number, parts: StallSemaphoreParts) {
     this.#permits = permits
     this.#stallMs = stallMs
     this.#parts = parts

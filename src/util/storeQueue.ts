@@ -79,12 +79,12 @@ export type StoreRequestKind = `${StoreName} ${"read" | "write"}`
 
 export class StoreQueue {
   /** The number of requests that await a response. */
-  open = 0
+  openRequests = 0
   /**
    * The number of wakes and registrations under way. Most of their requests are yet to come, or are made by other
    * nodes.
    */
-  starting = 0
+  startsInProgress = 0
   /** When a call was last rejected, or a request was late because of the queue. */
   overloadedMs: number = -Infinity
   /**
@@ -120,7 +120,7 @@ export class StoreQueue {
     this.#onRejected = onRejected
   }
 
-  answered(tookMs: number, nowMs: number, kind: StoreRequestKind): void {
+  recordResponse(tookMs: number, nowMs: number, kind: StoreRequestKind): void {
     if (tookMs >= SLOW_MS) this.#measure(tookMs, nowMs)
     else if (nowMs - tookMs <= this.#lastSlowResponseMs) this.#requestsBehind--
     if (this.#sumMs > 0) this.#voteOf(kind).add(tookMs, this.#latencyMs, nowMs)
@@ -140,7 +140,7 @@ export class StoreQueue {
    */
   #hasDrained(nowMs: number): boolean {
     if (this.#requestsBehind > 0) return false
-    return nowMs >= this.#overloadedUntilMs || (this.starting === 0 && !this.#showsQueue(nowMs))
+    return nowMs >= this.#overloadedUntilMs || (this.startsInProgress === 0 && !this.#showsQueue(nowMs))
   }
 
   #showsQueue(nowMs: number): boolean {
@@ -153,10 +153,10 @@ export class StoreQueue {
   }
 
   /** Records the duration of a wake. It must be called while the wake still counts as `starting`. */
-  woke(tookMs: number): void {
-    const isLast = this.starting === 1
+  recordWake(tookMs: number): void {
+    const isLast = this.startsInProgress === 1
     this.#wakeMs = isLast ? 0 : tookMs
-    this.#peakStarts = isLast ? 0 : Math.max(this.#peakStarts, this.starting)
+    this.#peakStarts = isLast ? 0 : Math.max(this.#peakStarts, this.startsInProgress)
   }
 
   #measure(tookMs: number, nowMs: number): void {
@@ -173,7 +173,7 @@ export class StoreQueue {
     this.#sumOfSquares = this.#sumOfSquares * decay + tookMs ** 2
     this.#latencyMs = isFirst ? tookMs : Math.min(this.#latencyMs, tookMs)
     this.#lastSlowResponseMs = nowMs
-    this.#requestsBehind = this.open
+    this.#requestsBehind = this.openRequests
   }
 
   /** Whether slow responses keep arriving. While the store is quick, the getter doesn't read the clock. */
@@ -186,8 +186,8 @@ export class StoreQueue {
 
   /** Whether the store responds, but requests spend most of their time behind other requests. */
   get isLong(): boolean {
-    return this.isSlow && this.open > SPARE_REQUESTS &&
-      Math.max(this.#meanResponseMs, this.open * this.#paceMs) > 2 * this.#latencyMs
+    return this.isSlow && this.openRequests > SPARE_REQUESTS &&
+      Math.max(this.#meanResponseMs, this.openRequests * this.#paceMs) > 2 * this.#latencyMs
   }
 
   /** Whether calls were rejected recently. Background work for which nobody waits is then postponed. */
@@ -209,15 +209,15 @@ export class StoreQueue {
   }
 
   /** Returns the reason to reject a wake or a registration, or `undefined` if it is admitted. */
-  refusesStart(timeoutMs: number): string | undefined {
-    return this.refuses(timeoutMs, START_REQUESTS, false, this.starting)
+  whyStartRejected(timeoutMs: number): string | undefined {
+    return this.whyRejected(timeoutMs, START_REQUESTS, false, this.startsInProgress)
   }
 
   /**
    * Returns the reason to reject a call that needs `requestCount` consecutive requests, or `undefined` if the call is
    * admitted. `hasBegun` means that a rejection would waste work.
    */
-  refuses(timeoutMs: number, requestCount: number, hasBegun: boolean, upcomingRequests = 0): string | undefined {
+  whyRejected(timeoutMs: number, requestCount: number, hasBegun: boolean, upcomingRequests = 0): string | undefined {
     if (!this.isSlow) return undefined
     const nowMs = this.#nowMs()
     const limitMs = timeoutMs / requestCount
@@ -225,7 +225,7 @@ export class StoreQueue {
     const areWakesQueued = upcomingRequests > this.#peakStarts &&
       this.#wakeMs > Math.max(limitMs / 2, START_REQUESTS * this.#latencyMs)
     if (!areWakesQueued && !this.#showsQueue(nowMs)) return undefined
-    const size = this.open + (isOverloaded || areWakesQueued ? upcomingRequests : 0)
+    const size = this.openRequests + (isOverloaded || areWakesQueued ? upcomingRequests : 0)
     const waitMs = (size - SPARE_REQUESTS) * this.#paceMs
     const latencyMs = Math.min(this.#latencyMs, CALL_SHARE * limitMs)
     const isLate = waitMs - latencyMs > CALL_SHARE * (limitMs - latencyMs)

@@ -22,7 +22,8 @@ export interface Ticking {
 const IDLE_AFTER_MS = 10_000
 
 /** The interval for dropping old data: ten minutes, and up to a day when there has been no work for long. */
-export const tidyMs = (idleMs: number): number => Math.min(24 * 60 * 60_000, Math.max(10 * 60_000, idleMs / 4))
+export const cleanupIntervalMs = (idleMs: number): number =>
+  Math.min(24 * 60 * 60_000, Math.max(10 * 60_000, idleMs / 4))
 
 /**
  * A handle that can wake periodic work before the work is started. It serves parts that get work before they are

@@ -7,7 +7,7 @@ import { type Alarms, later } from "./alarms.ts"
  * instead. `watch` is called only if the effect has to wait, and returns a function that stops the watching. This takes
  * one fiber, where a race takes two.
  */
-export const watched = <A, E, L>(
+export const runWatched = <A, E, L>(
   effect: Effect.Effect<A, E>,
   watch: (abort: (fallback: Effect.Effect<A, L>) => void) => () => void
 ): Effect.Effect<A, E | L> =>
@@ -40,16 +40,16 @@ export const within = <A, E, L>(
   effect: Effect.Effect<A, E>,
   onTimeout: Effect.Effect<A, L>
 ): Effect.Effect<A, E | L> =>
-  watched(effect, (abort: (fallback: Effect.Effect<A, L>) => void) => {
+  runWatched(effect, (abort: (fallback: Effect.Effect<A, L>) => void) => {
     const alarm = alarms.in(limitMs, () => abort(onTimeout))
     return () => alarms.cancel(alarm)
   })
 
 /** Keeps alarms running after the scope of their timer has closed. */
-export const outlive = (alarms: Alarms): Effect.Effect<void> =>
+export const keepAlarmsRunning = (alarms: Alarms): Effect.Effect<void> =>
   Effect.map(
     Effect.context<never>(),
-    (context) => alarms.outlive((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
+    (context) => alarms.replaceTimer((millis, run) => void Effect.runForkWith(context)(later(millis, run)))
   )
 
 /**

@@ -21,7 +21,7 @@ import type { StoreOptions } from "../../src/membership/strict/options.ts"
 import { ProgramMemory, type ReadMemory } from "../../src/util/memory.ts"
 import type { App, ThingsClient } from "./support.ts"
 import * as Known from "../../src/util/knownOptions.ts"
-import { knownOf } from "../../src/util/optionMistakes.ts"
+import { pickKnownOptions } from "../../src/util/optionMistakes.ts"
 
 export type NodeSettings = Gossip.GossipOptions & Omit<Node.NodeOptions, "id">
 
@@ -91,7 +91,7 @@ export class TestCluster<Self, Client = ThingsClient> {
       const settings = settingsOf(id)
       const strict = options.strict?.(id)
       const backend = strict === undefined
-        ? Gossip.layer(knownOf(Known.backend, settings))
+        ? Gossip.layer(pickKnownOptions(Known.backend, settings))
         : Engine.layerOnStore(stores.strict, { shutdownTimeout: settings.shutdownTimeout, ...strict })
       const ofWorld = options.transactions === true ? layerOf(options.stores?.(stores, id) ?? stores) : Layer.empty
       return this.#appOf(id).layer.pipe(
@@ -99,7 +99,7 @@ export class TestCluster<Self, Client = ThingsClient> {
           backend.pipe(
             Layer.provide([VirtualNetwork.layerTransportOn(id), Discovery.layer(discovery(id)), store, memory(id)]),
             Layer.provide([namesOf(id), cooling, ofWorld]),
-            Layer.provideMerge(Node.layer({ ...knownOf(Known.node, settings), id: options.idOn?.(id) ?? id }))
+            Layer.provideMerge(Node.layer({ ...pickKnownOptions(Known.node, settings), id: options.idOn?.(id) ?? id }))
           )
         )
       )

@@ -4,7 +4,7 @@ import { Clock, Context, Effect, Layer } from "effect"
 import { Membership, Node, Process, Sworm } from "@sworm/sworm"
 import * as Etcd from "@sworm/sworm/etcd"
 import { VirtualNetwork } from "@sworm/sworm/testing"
-import { SPOKEN } from "../../src/protocol/rules/versions.ts"
+import { SUPPORTED_VERSIONS } from "../../src/protocol/rules/versions.ts"
 import { Transport } from "../../src/Transport.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { loggingTo } from "../setup/support.ts"
@@ -20,7 +20,7 @@ type Store = Effect.Success<typeof Etcd.EtcdMemory.make>
 /** Tells versions, as the transport over WebSockets does. */
 const layerVersions = Layer.effect(Transport)(Transport.useSync((transport) => ({
   ...transport,
-  versionWith: (node: string) => transport.peers().some(({ id }) => id === node) ? SPOKEN.newest : undefined
+  versionWith: (node: string) => transport.peers().some(({ id }) => id === node) ? SUPPORTED_VERSIONS.newest : undefined
 })))
 
 /** Copies a store as a snapshot does: its leases begin anew. */

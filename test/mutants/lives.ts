@@ -220,7 +220,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "reset-forgets-senders",
     what: "a process that is reset handles a repeated send again",
     rule: "lives",
-    edits: edit("src/process/ending.ts", "this.forgetsSenders ? emptied", "true ? emptied"),
+    edits: edit("src/process/ending.ts", "this.forgetsSenders ? emptiedLedger", "true ? emptiedLedger"),
     test: ["test/engine/storage/sends/repeated.test.ts", "not handled again after a reset"]
   },
   {

@@ -413,7 +413,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "moved-state-merged-again",
     what: "a process that continues an unfinished move merges the state that the source has kept",
     rule: "R6",
-    edits: edit("src/storage/snapshots/finalSnapshots.ts", "afterAll(past, ", "afterAll([], "),
+    edits: edit("src/storage/snapshots/finalSnapshots.ts", "withMergedStates(past, ", "withMergedStates([], "),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "its own successor"]
   },
   {

@@ -17,7 +17,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     id: "range-counts-twice",
     what: "count includes the last key of a page twice",
     rule: "collections",
-    edits: edit("src/Collection.ts", "justAfter(page.at(-1)![0])", "page.at(-1)![0]"),
+    edits: edit("src/Collection.ts", "keyAfter(page.at(-1)![0])", "page.at(-1)![0]"),
     test: ["test/engine/storage/data/reads.test.ts", "counted over several pages"]
   },
   {

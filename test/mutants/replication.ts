@@ -89,7 +89,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "      if (writer.size - startOffset > maxBytes && (count > 0 || !isFirst)) {",
       `        const { tombstone } = Object(typeof item === "number" ? undefined : item.value) as { tombstone?: unknown }
         if (!("isOwn" in section) && tombstone !== undefined) {
-          writer.setBack(size)
+          writer.truncate(size)
           to = version
           continue
         }
@@ -106,7 +106,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "      if (writer.size - startOffset > maxBytes && (count > 0 || !isFirst)) {",
       `        const { claim } = Object(typeof item === "number" ? { claim: item } : item.value) as { claim?: unknown }
         if (!("isOwn" in section) && claim !== undefined) {
-          writer.setBack(size)
+          writer.truncate(size)
           to = version
           continue
         }
@@ -379,7 +379,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R11, R12",
     edits: edit(
       "src/protocol/rules/replica.ts",
-      "delta.swept > Math.max(localVersion, section.begunAt)",
+      "delta.swept > Math.max(localVersion, section.sweptAtCreation)",
       "delta.swept > Infinity"
     ),
     test: ["test/protocol/replica.test.ts", "[R11] a copy that nobody waited for"]

@@ -163,7 +163,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-returns-again",
     what: "a send that has come back stays pending",
     rule: "sends: return",
-    edits: edit(outbox, "Rules.withoutRefused(ledger, send)", "ledger"),
+    edits: edit(outbox, "Rules.withoutReturned(ledger, send)", "ledger"),
     test: [sends, "leaves no change in place"]
   },
   {
@@ -214,7 +214,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     rule: "sends: fencing",
     edits: edit(
       "src/storage/sends/receiving.ts",
-      "if (unfit === undefined) process.image.changeLedger(Rules.touched)",
+      "if (unfit === undefined) process.image.changeLedger(Rules.touchedLedger)",
       ""
     ),
     test: [repeated, "of another type refuses"]
@@ -314,7 +314,11 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-full-as-death",
     what: "a send to a receiver with a full outbox counts as a death",
     rule: "sends: bounds",
-    edits: edit(receiving, "isOverloaded ? Rules.whenFull(waits().map(({ depth }) => depth)) : undefined", "undefined"),
+    edits: edit(
+      receiving,
+      "isOverloaded ? Rules.fullOutboxObstacle(waits().map(({ depth }) => depth)) : undefined",
+      "undefined"
+    ),
     test: [bounds, "wait for room"]
   },
   {

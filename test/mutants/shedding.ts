@@ -13,7 +13,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "store-sheds-no-wake",
     what: "an overloaded store is asked for every name that is called",
     rule: "pacing",
-    edits: edit("src/storage/names/waking.ts", "store.refusesStart(timeoutMs)", '""'),
+    edits: edit("src/storage/names/waking.ts", "store.whyStartRejected(timeoutMs)", '""'),
     test: ["test/engine/load/busyStore.long.test.ts", "new names"]
   },
   {
@@ -66,14 +66,18 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "overload-keeps-estimate",
     what: "the slow answers of an overload still count after its queue has drained",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "this.starting === 0 && ", "false && "),
+    edits: edit("src/util/storeQueue.ts", "this.startsInProgress === 0 && ", "false && "),
     test: ["test/engine/load/storeQueue.test.ts", "a store that batches"]
   },
   {
     id: "refusals-discard-estimate",
     what: "a queue that refusals have emptied counts as a recovery",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "this.starting === 0 && !this.#showsQueue(nowMs)", "this.starting === 0"),
+    edits: edit(
+      "src/util/storeQueue.ts",
+      "this.startsInProgress === 0 && !this.#showsQueue(nowMs)",
+      "this.startsInProgress === 0"
+    ),
     test: ["test/engine/load/storeQueue.test.ts", "times its capacity"]
   },
   {

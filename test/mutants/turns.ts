@@ -474,7 +474,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "replaced-row-counts-as-merged",
     what: "the changes of a row that was replaced without a merge count as merged",
     rule: "H23",
-    edits: edit("src/protocol/rules/snapshots.ts", " || !isIn(after, row)", ""),
+    edits: edit("src/protocol/rules/snapshots.ts", " || !includesState(after, row)", ""),
     test: ["test/protocol/snapshots.test.ts", "replaces a row"]
   },
   {

@@ -13,7 +13,7 @@ describe("CallTable", () => {
     assert.isUndefined(table.receive(caller, 1, "p", 100))
     const running = { _tag: "Running", process: "p", deadlineMs: 100, reply: undefined } as const
     assert.deepStrictEqual(table.receive(caller, 1, "p", 100), running)
-    table.answer(caller, 1, "done")
+    table.recordResponse(caller, 1, "done")
     const answered = { _tag: "Answered", process: "p", deadlineMs: 100, reply: "done" } as const
     assert.deepStrictEqual(table.receive(caller, 1, "p", 100), answered)
     assert.deepStrictEqual(table.receive(caller, 1, "p", 999), answered)
@@ -25,7 +25,7 @@ describe("CallTable", () => {
     assert.isUndefined(table.receive("7/a", 1, "p", 100))
     assert.isUndefined(table.receive("8/a", 1, "p", 100))
     assert.isUndefined(table.receive("7/b", 1, "p", 100))
-    table.answer("8/a", 1, "of 8/a")
+    table.recordResponse("8/a", 1, "of 8/a")
     assert.strictEqual(table.receive("7/a", 1, "p", 100)?._tag, "Running")
     assert.strictEqual(table.receive("8/a", 1, "p", 100)?._tag, "Answered")
     assert.strictEqual(table.size, 3)
@@ -34,15 +34,15 @@ describe("CallTable", () => {
   it("remembers that a call was answered with undefined", () => {
     const table = new CallTable()
     table.receive(caller, 1, "p", 100)
-    table.answer(caller, 1, undefined)
+    table.recordResponse(caller, 1, undefined)
     assert.strictEqual(table.receive(caller, 1, "p", 100)?._tag, "Answered")
   })
 
   it("ignores an answer to a call that it doesn't know", () => {
     const table = new CallTable()
-    table.answer(caller, 1, "stray")
+    table.recordResponse(caller, 1, "stray")
     table.receive(caller, 2, "p", 100)
-    table.answer(caller, 1, "stray")
+    table.recordResponse(caller, 1, "stray")
     assert.strictEqual(table.size, 1)
     assert.isUndefined(table.receive(caller, 1, "p", 100))
   })
@@ -62,8 +62,8 @@ describe("CallTable", () => {
     const table = new CallTable()
     for (const seq of [1, 2, 3, 4]) table.receive(caller, seq, "p", 100)
     table.receive("7/b", 1, "p", 100)
-    for (const seq of [1, 3, 4]) table.answer(caller, seq, seq)
-    table.answer("7/b", 1, 1)
+    for (const seq of [1, 3, 4]) table.recordResponse(caller, seq, seq)
+    table.recordResponse("7/b", 1, 1)
     table.settleBelow(caller, 4)
     table.settleBelow("1/nobody", 4)
     assert.strictEqual(table.size, 3)
@@ -76,7 +76,7 @@ describe("CallTable", () => {
     const table = new CallTable()
     table.receive(caller, 1, "p", 100)
     table.receive(caller, 2, "p", 100)
-    table.answer(caller, 1, "done")
+    table.recordResponse(caller, 1, "done")
     table.settleBelow(caller, 4)
     assert.deepStrictEqual(table.receive(caller, 1, "p", 100), { _tag: "Settled" }, "answered, and its answer dropped")
     assert.strictEqual(table.receive(caller, 2, "p", 100)?._tag, "Running", "what still runs is not answered yet")
@@ -128,8 +128,8 @@ describe("CallTable", () => {
     const table = new CallTable()
     table.receive(caller, 1, "p", 100)
     table.receive(caller, 2, "p", 200)
-    table.answer(caller, 1, "x")
-    table.answer(caller, 2, "y")
+    table.recordResponse(caller, 1, "x")
+    table.recordResponse(caller, 2, "y")
     table.expire(60_100)
     assert.strictEqual(table.size, 2)
     table.expire(60_101)
@@ -144,16 +144,16 @@ describe("CallTable", () => {
     for (const seq of [1, 2, 3]) source.receive(caller, seq, seq === 3 ? "other" : "p", 100 + seq)
     source.receive("7/b", 9, "p", 500)
     source.receive("7/b", 10, "p", 500)
-    for (const seq of [1, 2, 3]) source.answer(caller, seq, `reply ${seq}`)
-    source.answer("7/b", 9, ["b"])
-    const moved = source.extract("p")
+    for (const seq of [1, 2, 3]) source.recordResponse(caller, seq, `reply ${seq}`)
+    source.recordResponse("7/b", 9, ["b"])
+    const moved = source.movingWith("p")
     assert.deepStrictEqual(moved, [
       { caller, seq: 1, deadlineMs: 101, reply: "reply 1" },
       { caller, seq: 2, deadlineMs: 102, reply: "reply 2" },
       { caller: "7/b", seq: 9, deadlineMs: 500, reply: ["b"] }
     ])
     const target = new CallTable()
-    target.absorb("p", moved)
+    target.mergeMoved("p", moved)
     assert.deepStrictEqual(target.receive(caller, 2, "p", 102), {
       _tag: "Answered",
       process: "p",
@@ -162,18 +162,18 @@ describe("CallTable", () => {
     })
     assert.isUndefined(target.receive(caller, 3, "other", 103), "another process's answer stays where that is")
     assert.isUndefined(target.receive("7/b", 10, "p", 500), "a call that was never executed is executed")
-    assert.deepStrictEqual(target.extract("p"), moved)
-    assert.strictEqual(source.extract("p").length, 3, "the source still answers if the move fails")
+    assert.deepStrictEqual(target.movingWith("p"), moved)
+    assert.strictEqual(source.movingWith("p").length, 3, "the source still answers if the move fails")
   })
 
   it("[H21] takes in moved answers in any order, and drops those below a later floor", () => {
     const table = new CallTable()
     table.receive(caller, 5, "q", 1000)
-    table.absorb(
+    table.mergeMoved(
       "p",
       [3, 2, 7].map((seq) => ({ caller, seq, deadlineMs: 1000, reply: seq }))
     )
-    assert.deepStrictEqual(table.extract("p").map(({ seq }) => seq), [2, 3, 7])
+    assert.deepStrictEqual(table.movingWith("p").map(({ seq }) => seq), [2, 3, 7])
     table.settleBelow(caller, 4)
     assert.strictEqual(table.size, 2)
     for (const seq of [2, 3]) assert.strictEqual(table.receive(caller, seq, "p", 1000)?._tag, "Settled")
@@ -184,7 +184,7 @@ describe("CallTable", () => {
   it("[H21] drops a moved answer if its caller has settled that call here", () => {
     const table = new CallTable()
     table.settleBelow(caller, 3)
-    table.absorb("p", [
+    table.mergeMoved("p", [
       { caller, seq: 2, deadlineMs: 1000, reply: "old" },
       { caller, seq: 3, deadlineMs: 1000, reply: "new" },
       { caller: "8/a", seq: 2, deadlineMs: 1000, reply: "another's" }
@@ -197,7 +197,7 @@ describe("CallTable", () => {
 
   it("[H21] answers a refused call with the same refusal whenever it comes again", () => {
     const table = new CallTable()
-    table.refuse(caller, 2)
+    table.reject(caller, 2)
     for (const known of [table.find(caller, 2), table.receive(caller, 2, "p", 100)]) {
       assert.deepStrictEqual(
         known?._tag === "Answered" ? readReply(...known.reply as readonly [number, unknown]) : known,
@@ -239,7 +239,7 @@ describe("CallTable", () => {
           else assert.strictEqual(known._tag === "Answered", answered.has(seq))
         } else if (what === "answer" && executed.has(seq)) {
           answered.add(seq)
-          table.answer(caller, seq, seq)
+          table.recordResponse(caller, seq, seq)
         } else if (what === "settle") {
           floor = Math.max(floor, seq)
           table.settleBelow(caller, seq)
@@ -268,10 +268,10 @@ describe("CallTable", () => {
           else assert.isFalse(answers.has(key))
         } else if (what === "answer" && executed.has(key) && !answers.has(key)) {
           answers.set(key, step)
-          table.answer(from, seq, step)
+          table.recordResponse(from, seq, step)
         } else if (what === "move" && answers.size === executed.size) {
           // a frozen process has no call at hand
-          tables[1 - at]!.absorb("p", table.extract("p"))
+          tables[1 - at]!.mergeMoved("p", table.movingWith("p"))
           at = 1 - at
         }
       }
@@ -283,9 +283,9 @@ describe("CallTable", () => {
     const table = new CallTable()
     const call = (seq: number, process: string): void => {
       table.receive("1/a", seq, process, 60_000)
-      table.answer("1/a", seq, seq)
+      table.recordResponse("1/a", seq, seq)
     }
-    const answersOf = (process: string): ReadonlyArray<number> => table.extract(process).map(({ seq }) => seq)
+    const answersOf = (process: string): ReadonlyArray<number> => table.movingWith(process).map(({ seq }) => seq)
     call(1, "p")
     call(2, "q")
     assert.deepStrictEqual(answersOf("p"), [1])
@@ -306,7 +306,7 @@ describe("CallTable", () => {
     const table = new CallTable()
     for (let now = 0, seq = 1; now <= 11 * 60_000; now += 1000, seq++) {
       table.receive("1/a", seq, "p", now + 5000)
-      table.answer("1/a", seq, 1)
+      table.recordResponse("1/a", seq, 1)
       table.settleBelow("1/a", seq + 1)
       table.expire(now)
       assert.strictEqual(table.receive("1/a", seq, "p", now + 5000)?._tag, "Settled")

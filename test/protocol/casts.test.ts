@@ -35,7 +35,7 @@ const due = <A>(log: CastLog<A>, nowMs: number): Array<A> => {
 /** A log that has come so far with a sender. */
 const logAt = (last: number, series = 1): CastLog<number> => {
   const log = new CastLog<number>()
-  log.absorb([{ sender, series, last }], true, 0)
+  log.mergeProgress([{ sender, series, last }], true, 0)
   return log
 }
 
@@ -54,18 +54,18 @@ describe("CastNumbers", () => {
     const numbers = new CastNumbers()
     numbers.next("s", "one", 0)
     numbers.next("s", "one", 0)
-    numbers.takeBack("s", "one")
+    numbers.releaseLast("s", "one")
     assert.strictEqual(numbers.next("s", "one", 0).number, 2)
-    numbers.takeBack("s", "nobody")
+    numbers.releaseLast("s", "nobody")
   })
 
   it("numbers local casts only while remote ones may still be on their way", () => {
     const numbers = new CastNumbers()
-    assert.isUndefined(numbers.nextHere("s", "one", 0))
+    assert.isUndefined(numbers.nextLocal("s", "one", 0))
     numbers.next("s", "one", 0)
-    assert.strictEqual(numbers.nextHere("s", "one", MINUTE_MS - 1)?.number, 2)
+    assert.strictEqual(numbers.nextLocal("s", "one", MINUTE_MS - 1)?.number, 2)
     // a cast that stays on this node is not in flight, so it doesn't prolong the series
-    assert.isUndefined(numbers.nextHere("s", "one", MINUTE_MS))
+    assert.isUndefined(numbers.nextLocal("s", "one", MINUTE_MS))
   })
 
   it("starts a new series after a minute without casts", () => {
@@ -108,7 +108,7 @@ describe("CastNumbers", () => {
     const numbers = new CastNumbers()
     for (let i = 0; i <= 100_000; i++) numbers.next("s", String(i), 0)
     assert.strictEqual(numbers.size, 100_000)
-    assert.isUndefined(numbers.nextHere("s", "0", 0))
+    assert.isUndefined(numbers.nextLocal("s", "0", 0))
     assert.strictEqual(numbers.next("s", "1", 0).number, 2)
   })
 })
@@ -183,7 +183,7 @@ describe("CastLog", () => {
 
   it("[H22] starts with 1 for an unknown sender if it knows everything that was ever delivered", () => {
     const log = new CastLog<number>()
-    log.absorb([], true, 0)
+    log.mergeProgress([], true, 0)
     assert.deepStrictEqual(arrives(log, numbered(2, 1, 2), 2), [])
     assert.deepStrictEqual(arrives(log, numbered(1, 1, 1), 1), [1, 2])
   })
@@ -225,7 +225,7 @@ describe("CastLog", () => {
   it("waits longer while the missing cast may arrive with a move", () => {
     const log = logAt(1)
     arrives(log, numbered(3), 3, 0)
-    log.hold(400)
+    log.restartWaits(400)
     assert.deepStrictEqual(due(log, GAP_MS), [])
     assert.deepStrictEqual(due(log, 400 + GAP_MS), [3])
   })
@@ -263,12 +263,12 @@ describe("the progress that moves with a process", () => {
   it("[H22] keeps the higher number if two copies have both continued", () => {
     const log = logAt(3, 2)
     arrives(log, numbered(6, 2), 6)
-    log.absorb([{ sender, series: 2, last: 5 }, { sender: "7/b", series: 1, last: 9 }], false, 0)
+    log.mergeProgress([{ sender, series: 2, last: 5 }, { sender: "7/b", series: 1, last: 9 }], false, 0)
     assert.deepStrictEqual(due(log, 0), [6])
-    log.absorb([{ sender, series: 2, last: 4 }, { sender, series: 1, last: 70 }], false, 0)
+    log.mergeProgress([{ sender, series: 2, last: 4 }, { sender, series: 1, last: 70 }], false, 0)
     assert.deepStrictEqual(arrives(log, numbered(7, 2), 7), [7])
     assert.deepStrictEqual(arrives(log, numbered(9), 9, 0, "7/b"), [])
-    log.absorb([{ sender, series: 3, last: 1 }], false, 0)
+    log.mergeProgress([{ sender, series: 3, last: 1 }], false, 0)
     assert.deepStrictEqual(arrives(log, numbered(8, 2), 8), [])
   })
 })
@@ -357,7 +357,7 @@ class Moving {
   #prepare(): void {
     const { log, mailbox } = this.#holder
     this.#target = { log: new CastLog(), mailbox: [] }
-    this.#target.log.absorb(log.progress(mailbox.map((number) => [sender, numbered(number)] as const)), true, 0)
+    this.#target.log.mergeProgress(log.progress(mailbox.map((number) => [sender, numbered(number)] as const)), true, 0)
   }
 
   #commit(): void {

@@ -3,15 +3,15 @@ import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import type { Claim, Extras, Link, Timer } from "../../src/protocol/rules/claims.ts"
 import {
-  answerAll,
-  type AnsweredFailures,
-  answeredWith,
   applyChange,
   type Change,
   extrasOf,
-  mustFollow,
+  failuresFromStamps,
+  type HandledFailures,
+  mustRestartForLink,
   nextAt,
   NO_EXTRAS,
+  recordHandledFailures,
   stampsOf,
   withExtras
 } from "../../src/protocol/rules/claimExtras.ts"
@@ -209,12 +209,12 @@ describe("withExtras", () => {
   it("reads a claim without the field as one without extras", () => assert.strictEqual(extrasOf({}), NO_EXTRAS))
 })
 
-describe("mustFollow", () => {
+describe("mustRestartForLink", () => {
   const names = ["a", "b", "c"]
   /** Returns which of three processes must restart, if they failed at these timestamps. */
   const following = (strategy: Link["strategy"], ...stamps: ReadonlyArray<number | undefined>) =>
     names.filter((name, i) =>
-      mustFollow(name, link(names, stamps[i] ?? 0, strategy), (other) => stamps[names.indexOf(other)])
+      mustRestartForLink(name, link(names, stamps[i] ?? 0, strategy), (other) => stamps[names.indexOf(other)])
     )
 
   it("one_for_all: after a later failure of any member", () => {
@@ -233,58 +233,58 @@ describe("mustFollow", () => {
 
   it("ignores unknown members, and a link of one process", () => {
     assert.deepStrictEqual(following("one_for_all", undefined, undefined, undefined), [])
-    assert.isFalse(mustFollow("a", link(["a"], 0), () => 99))
-    assert.isFalse(mustFollow("a", link([], 0), () => 99))
+    assert.isFalse(mustRestartForLink("a", link(["a"], 0), () => 99))
+    assert.isFalse(mustRestartForLink("a", link([], 0), () => 99))
   })
 
   describe("when two fail at the same time, and the clock of one is ahead", () => {
     const failures = (b: number, c: number) => (name: string): number => name === "b" ? b : name === "c" ? c : 0
-    const first = answerAll("a", link(names, 10), failures(90, 0), undefined, undefined)
-    const both = answerAll("a", first.link, failures(90, 20), first, undefined)
+    const first = recordHandledFailures("a", link(names, 10), failures(90, 0), undefined, undefined)
+    const both = recordHandledFailures("a", first.link, failures(90, 20), first, undefined)
 
     it("restarts for each failure that it learns of, and once for both if it learns of them together", () => {
       assert.strictEqual(first.link.answered, 90)
-      assert.isFalse(mustFollow("a", first.link, failures(90, 0), first))
-      assert.isFalse(mustFollow("a", first.link, failures(90, 10), first), "that was before the link")
-      assert.isTrue(mustFollow("a", first.link, failures(90, 20), first))
+      assert.isFalse(mustRestartForLink("a", first.link, failures(90, 0), first))
+      assert.isFalse(mustRestartForLink("a", first.link, failures(90, 10), first), "that was before the link")
+      assert.isTrue(mustRestartForLink("a", first.link, failures(90, 20), first))
       assert.strictEqual(both.link.answered, 90)
-      assert.isFalse(mustFollow("a", both.link, failures(90, 20), both))
-      assert.deepStrictEqual(answerAll("a", link(names, 10), failures(90, 20), undefined, undefined), both)
+      assert.isFalse(mustRestartForLink("a", both.link, failures(90, 20), both))
+      assert.deepStrictEqual(recordHandledFailures("a", link(names, 10), failures(90, 20), undefined, undefined), both)
     })
 
     it("does so if it has failed itself", () => {
-      const own = answerAll("a", link(names, 10), failures(0, 0), undefined, 95)
+      const own = recordHandledFailures("a", link(names, 10), failures(0, 0), undefined, 95)
       assert.deepStrictEqual(own.link, { ...link(names, 95), failed: 95 })
-      assert.isTrue(mustFollow("a", own.link, failures(0, 20), own))
+      assert.isTrue(mustRestartForLink("a", own.link, failures(0, 20), own))
     })
 
     it("takes along what it has answered when it moves", () => {
       assert.deepStrictEqual(stampsOf(first.link, first), [90, 90, 10])
-      const moved = answeredWith(first.link, stampsOf(first.link, first)!)
-      assert.isFalse(mustFollow("a", first.link, failures(90, 0), moved))
-      assert.isTrue(mustFollow("a", first.link, failures(90, 20), moved))
+      const moved = failuresFromStamps(first.link, stampsOf(first.link, first)!)
+      assert.isFalse(mustRestartForLink("a", first.link, failures(90, 0), moved))
+      assert.isTrue(mustRestartForLink("a", first.link, failures(90, 20), moved))
       assert.isUndefined(stampsOf(first.link, undefined), "the claim says it")
     })
 
     it("goes by the latest failure where nothing else is known, as if the link has changed since", () => {
-      assert.isFalse(mustFollow("a", first.link, failures(90, 20)))
+      assert.isFalse(mustRestartForLink("a", first.link, failures(90, 20)))
       const changed = [{ ...first.link, answered: 91 }, { ...first.link, names: ["c", "b", "a"] }, {
         ...first.link,
         strategy: "rest_for_one" as const,
         names: ["b", "c", "a"]
       }]
-      for (const link of changed) assert.isFalse(mustFollow("a", link, failures(90, 20), first))
+      for (const link of changed) assert.isFalse(mustRestartForLink("a", link, failures(90, 20), first))
     })
   })
 
   it("follows no failure again under an older link, which arrives after an unlink", () => {
     const failedAt = (b: number) => (name: string): number => name === "b" ? b : 0
-    const followed = answerAll("a", link(names, 10), failedAt(90), undefined, undefined)
+    const followed = recordHandledFailures("a", link(names, 10), failedAt(90), undefined, undefined)
     const late = link(names, 50)
-    assert.isFalse(mustFollow("a", late, failedAt(90), followed))
-    assert.isTrue(mustFollow("a", late, failedAt(91), followed))
+    assert.isFalse(mustRestartForLink("a", late, failedAt(90), followed))
+    assert.isTrue(mustRestartForLink("a", late, failedAt(91), followed))
     assert.isFalse(
-      mustFollow("a", late, failedAt(90), answeredWith(late, stampsOf(late, followed)!)),
+      mustRestartForLink("a", late, failedAt(90), failuresFromStamps(late, stampsOf(late, followed)!)),
       "nor after a move"
     )
   })
@@ -293,7 +293,7 @@ describe("mustFollow", () => {
 
   interface Linked {
     link: Link
-    answers: AnsweredFailures | undefined
+    answers: HandledFailures | undefined
     restarts: number
     /** When it last restarted and failed, by a clock that no process has. */
     restartedAt: number
@@ -330,7 +330,7 @@ describe("mustFollow", () => {
       const failed = hasFailed
         ? Math.max(clock + self.aheadBy, self.link.answered + 1, ...[...self.known.values()].map((stamp) => stamp + 1))
         : undefined
-      self.answers = answerAll(name, self.link, (other) => self.known.get(other), self.answers, failed)
+      self.answers = recordHandledFailures(name, self.link, (other) => self.known.get(other), self.answers, failed)
       self.link = self.answers.link
       self.restartedAt = clock
       if (hasFailed) self.failedAt = clock
@@ -339,7 +339,7 @@ describe("mustFollow", () => {
     }
     const look = (name: string): void => {
       const { answers, known, link } = processes.get(name)!
-      if (mustFollow(name, link, (other) => known.get(other), answers)) restart(name, false)
+      if (mustRestartForLink(name, link, (other) => known.get(other), answers)) restart(name, false)
     }
     const deliver = (isLost: boolean): void => {
       const [to, from, failed] = messages.splice(Math.floor(random() * messages.length), 1)[0]!

@@ -3,10 +3,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Schema } from "effect"
 import {
-  asEnded,
+  asTombstoneEntries,
   type Claim,
   compareClaims,
-  hasOtherCopy,
+  hasOtherInstance,
   type Held,
   type NameEntry,
   type NameView,
@@ -113,7 +113,7 @@ it("[H8] claimId differs for equal epochs of different nodes and boots", () => {
   assert.strictEqual(new Set(ids).size, 3)
 })
 
-describe("hasOtherCopy", () => {
+describe("hasOtherInstance", () => {
   const source = "1/s"
   const coming = held(source, claim(5, [r1]))
   it.each([
@@ -129,7 +129,7 @@ describe("hasOtherCopy", () => {
     ["is true if another node has prepared a copy", [coming, held("1/a", prepared(4, [r1]))], true],
     ["is true if another node gave it to an unknown one", [coming, held("1/a", released(4, [r1], "1/b"))], true],
     ["is true if another node released it to nobody", [coming, held("1/a", released(4, [r1]))], true]
-  ])("%s", (_, claims, expected) => assert.strictEqual(hasOtherCopy({ claims }, [source, self]), expected))
+  ])("%s", (_, claims, expected) => assert.strictEqual(hasOtherInstance({ claims }, [source, self]), expected))
 })
 
 describe("viewOf", () => {
@@ -204,7 +204,7 @@ describe("viewOf", () => {
     const of = view({ "1/a": entry(claim(3, [r1, r2])), "1/b": entry(undefined, lapse) })
     assert.deepStrictEqual(sections(of), [])
     assert.deepStrictEqual([[...of.tombed].sort(), of.lapsed], [[r1, r2], [r1]])
-    assert.deepStrictEqual(asEnded(of, [r1, r2]), [lapseOf(r1), r2])
+    assert.deepStrictEqual(asTombstoneEntries(of, [r1, r2]), [lapseOf(r1), r2])
     const both = view({ "1/b": entry(undefined, lapse), "1/c": entry(undefined, tombstone(2, [r1])) })
     assert.deepStrictEqual([[...both.tombed].sort(), both.lapsed], [[r1, r2], []])
   })

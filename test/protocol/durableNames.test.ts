@@ -3,15 +3,15 @@ import { assert, describe, it } from "vitest"
 import type { Claim } from "../../src/protocol/rules/claims.ts"
 import { NO_EXTRAS } from "../../src/protocol/rules/claimExtras.ts"
 import {
-  combined,
+  applyWrite,
+  combineWrites,
   decodeDurableName,
   dueAt,
   type DurableName,
   encodeDurableName,
   END_RETENTION_MS,
   hasEndedByForce,
-  type NameWrite,
-  written
+  type NameWrite
 } from "../../src/protocol/rules/durableNames.ts"
 import { lapseOf } from "../../src/protocol/rules/ids.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
@@ -39,10 +39,11 @@ const ending = (holder: string, epoch: number, ...ended: ReadonlyArray<string>):
   ...{ holder, atMs: 0, claim: undefined, ended, endedEpoch: epoch }
 })
 const after = (...writes: ReadonlyArray<NameWrite>): DurableName =>
-  writes.reduce<DurableName | undefined>((before, write) => written(before, write)[0], undefined)!
+  writes.reduce<DurableName | undefined>((before, write) => applyWrite(before, write)[0], undefined)!
 
 it("the first of two registrations keeps the record, unless it has ended", () => {
-  const second = (...tombed: Array<string>) => written(after(running(A, 1, "1")), { ...running(B, 9, "2"), tombed })[1]
+  const second = (...tombed: Array<string>) =>
+    applyWrite(after(running(A, 1, "1")), { ...running(B, 9, "2"), tombed })[1]
   assert.deepStrictEqual([second(), second("1")], ["outdated", "written"])
 })
 
@@ -97,14 +98,14 @@ describe("a write of a durable name", () => {
     ["a failover after its expiry", [ending(A, 5, lapseOf("1"))], running(B, 6, "1"), "ended", undefined],
     ["its end by a node with an older view", [running(A, 5, "1")], ending(B, 3, "1"), "written", undefined]
   ])("%s", (_, before, write, outcome, epoch) => {
-    const [record, became] = written(before.length === 0 ? undefined : after(...before), write)
+    const [record, became] = applyWrite(before.length === 0 ? undefined : after(...before), write)
     assert.strictEqual(became, outcome)
     assert.strictEqual(record.claim?.epoch, epoch)
   })
 
   it("forgets ends after a week", () => {
     const ended = after(running(A, 5, "1"), ending(A, 5, "1"))
-    const later = written(ended, { ...running(B, 6, "2"), atMs: END_RETENTION_MS })
+    const later = applyWrite(ended, { ...running(B, 6, "2"), atMs: END_RETENTION_MS })
     assert.deepStrictEqual(later[0].ended, [])
   })
 
@@ -126,8 +127,8 @@ describe("a write of a durable name", () => {
       }
       const before = pick(2) === 0 ? undefined : after(running(B, 3 + pick(5), "1"))
       const writes = Array.from({ length: 1 + pick(4) }, write)
-      const alone = writes.reduce<DurableName | undefined>((record, one) => written(record, one)[0], before)!
-      const together = written(before, writes.reduce(combined))[0]
+      const alone = writes.reduce<DurableName | undefined>((record, one) => applyWrite(record, one)[0], before)!
+      const together = applyWrite(before, writes.reduce(combineWrites))[0]
       // a claim in between may have been written before its registration ended
       assert.deepStrictEqual(together.claim, alone.claim, `seed ${seed}`)
       assert.sameDeepMembers([...together.ended], [...alone.ended], `seed ${seed}`)

@@ -2,7 +2,7 @@
 // sections.
 import { assert, describe, it } from "@effect/vitest"
 import { type Claim, type NameEntry, type Tombstone, viewOf } from "../../src/protocol/rules/claims.ts"
-import { covers, type DeadSections, isSpent, leftover } from "../../src/protocol/rules/garbage.ts"
+import { covers, type DeadSections, isTombstoneUnneeded, leftoverOf } from "../../src/protocol/rules/garbage.ts"
 import type { SectionId } from "../../src/protocol/rules/ids.ts"
 import { Replica } from "../../src/protocol/rules/replica.ts"
 
@@ -85,7 +85,7 @@ describe("what is left of a dead section", () => {
   ]
   const leftOf = (mine: NameEntry, others: Told, discharged = false) => {
     const all: Told = [[dead, mine], ...others]
-    return leftover(all, viewOf(all), dead, mine, graveyard(discharged))._tag
+    return leftoverOf(all, viewOf(all), dead, mine, graveyard(discharged))._tag
   }
   it.each(cases)("%s", (_, mine, others, expected) => assert.strictEqual(leftOf(mine, others), expected))
 
@@ -109,7 +109,7 @@ describe("a tombstone", () => {
   ]
   it.each(cases)("%s", (_, others, expected) => {
     const all: Told = [[living, entry(undefined, mine)], ...others]
-    assert.strictEqual(isSpent(all, viewOf(all), mine, graveyard()), expected)
+    assert.strictEqual(isTombstoneUnneeded(all, viewOf(all), mine, graveyard()), expected)
   })
 })
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest"
 import type { Claim, Held } from "../../src/protocol/rules/claims.ts"
-import { type Account, accountOf, historyOf, type HolderChange } from "../../src/protocol/rules/history.ts"
+import { historyOf, type HistoryReport, type HolderChange, reportOf } from "../../src/protocol/rules/history.ts"
 import { sectionId } from "../../src/protocol/rules/ids.ts"
 import { testimony } from "../../src/messaging/requests/messages/reports.ts"
 
@@ -16,8 +16,8 @@ const change = (atMs: number, before: Held | undefined, after: Held | undefined,
   after,
   endReason
 })
-const seenOn = (section: string, ...changes: ReadonlyArray<HolderChange>): ReadonlyArray<Account> =>
-  changes.flatMap((one) => accountOf(one, section) ?? [])
+const seenOn = (section: string, ...changes: ReadonlyArray<HolderChange>): ReadonlyArray<HistoryReport> =>
+  changes.flatMap((one) => reportOf(one, section) ?? [])
 
 describe("the history of a name", () => {
   const [first, moved, again] = [held(A, 5, 10_000), held(B, 6, 10_000), held(B, 7, 30_000, 10_000)]

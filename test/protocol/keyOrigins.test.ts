@@ -26,7 +26,7 @@ describe("the origin of an answer", () => {
     const [second, , , ofFirst] = entriesOf(answers.encode())
     const read = KeyedAnswers.decode(joined([second!, ofFirst!], second!.byteLength + ofFirst!.byteLength), now)
     assert.deepStrictEqual(read.get("Pay\n2", 0, "2"), [0, "2"])
-    assert.isFalse(read.isOfOtherPayload("Pay\n2", 0, { caller: "2", fingerprint: "2" }))
+    assert.isFalse(read.hasDifferentPayload("Pay\n2", 0, { caller: "2", fingerprint: "2" }))
     assert.strictEqual(read.size, 1)
   })
 

@@ -1,7 +1,12 @@
 // The order of lives in the registry, the record and the row.
 import { assert, describe, it } from "@effect/vitest"
 import { type Claim, type NameEntry, viewOf } from "../../src/protocol/rules/claims.ts"
-import { type DurableName, END_RETENTION_MS, type NameWrite, written } from "../../src/protocol/rules/durableNames.ts"
+import {
+  applyWrite,
+  type DurableName,
+  END_RETENTION_MS,
+  type NameWrite
+} from "../../src/protocol/rules/durableNames.ts"
 import { areEnded } from "../../src/protocol/rules/lives.ts"
 import { endedRow, firstRow, hasEndOf, isErasedBy, isTombed, NO_HEAD } from "../../src/protocol/rules/rows.ts"
 
@@ -70,18 +75,18 @@ describe("a record", () => {
   ])(
     "of %j answers the claim %j with %s",
     (stored, claim, outcome) =>
-      assert.strictEqual(written(recordOf(stored), { ...write, claim: claimOf(claim) })[1], outcome)
+      assert.strictEqual(applyWrite(recordOf(stored), { ...write, claim: claimOf(claim) })[1], outcome)
   )
 
   it("keeps the epoch of a life through the late end of an earlier one", () => {
-    const [{ claim, epoch }] = written(recordOf("b #7@8"), { ...write, ended: idsOf("a #5"), endedEpoch: 90 })
+    const [{ claim, epoch }] = applyWrite(recordOf("b #7@8"), { ...write, ended: idsOf("a #5"), endedEpoch: 90 })
     assert.deepStrictEqual([claim, epoch], [claimOf("b #7@8"), 8])
   })
 
   it.each([[0, "ended"], [1, "written"]])(
     "that is missing answers a life that was stored at %i ms with %s",
     (livedMs, outcome) =>
-      assert.strictEqual(written(undefined, { ...write, claim: claimOf("a #5@5"), livedMs })[1], outcome)
+      assert.strictEqual(applyWrite(undefined, { ...write, claim: claimOf("a #5@5"), livedMs })[1], outcome)
   )
 })
 

@@ -33,7 +33,7 @@ it.each(Array.from({ length: 20 }, (_, seed) => seed + 1))(
         if (known === undefined) {
           assert.isFalse(executed.has(seq), `${seq} runs twice`)
           executed.add(seq)
-          table.answer(CALLER, seq, seq)
+          table.recordResponse(CALLER, seq, seq)
         }
         if (random() < 0.7) close(seq)
       })
@@ -48,13 +48,13 @@ it.each(Array.from({ length: 20 }, (_, seed) => seed + 1))(
         send(seq, name)
       } else if (dice < 0.25) {
         const target = new CallTable()
-        target.absorb(name, tables.get(name)!.extract(name))
+        target.mergeMoved(name, tables.get(name)!.movingWith(name))
         tables.set(name, target)
       } else if (dice < 0.4 && waiting !== undefined) {
         if (dice < 0.27) close(waiting[0])
         else send(...waiting)
       } else pick(dice < 0.8 ? frames.slice(-8) : frames)?.()
     }
-    assert.isBelow(tables.get("ada")!.extract("ada").length, executed.size / 3, "settled responses are dropped")
+    assert.isBelow(tables.get("ada")!.movingWith("ada").length, executed.size / 3, "settled responses are dropped")
   }
 )

@@ -76,7 +76,7 @@ class TestCluster {
         case "Send": {
           const { frame, to } = output
           if (!this.isConnected(id, to)) {
-            this.#perform(id, relays.refused(to, frame))
+            this.#perform(id, relays.sendFailed(to, frame))
             break
           }
           this.#frames.push(() => {
@@ -121,12 +121,12 @@ class TestCluster {
     const isCut = this.cuts.has(`${a} ${b}`) || isLost
     if (isUp && (isCut || !isWhole)) {
       this.#connections.delete(`${a} ${b}`)
-      if (!this.old.has(a)) this.#perform(a, this.at(a).relays.down(b, "cut", this.now))
+      if (!this.old.has(a)) this.#perform(a, this.at(a).relays.onDisconnected(b, "cut", this.now))
     }
     if (isUp || isCut || this.isConnected(b, a)) return
     for (const [one, other] of [[a, b], [b, a]] as const) this.#connections.set(`${one} ${other}`, this.now)
     for (const [one, other] of [[a, b], [b, a]] as const) {
-      if (!this.old.has(one)) this.#perform(one, this.at(one).relays.up(this.at(other).peer, this.now))
+      if (!this.old.has(one)) this.#perform(one, this.at(one).relays.onConnected(this.at(other).peer, this.now))
     }
   }
 
@@ -137,7 +137,7 @@ class TestCluster {
       for (const a of ids) for (const b of ids) if (a !== b) this.#connect(a, b)
       for (const a of ids) {
         if (this.old.has(a)) continue
-        for (const b of ids) this.at(a).relays.wants(b, this.now)
+        for (const b of ids) this.at(a).relays.requestRoute(b, this.now)
         this.#perform(a, this.at(a).relays.tick(this.now))
       }
       this.settle()

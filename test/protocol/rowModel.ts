@@ -187,7 +187,7 @@ function* stepsOf(rules: Rules, s: State): Steps {
 }
 
 const faultOf = ({ acknowledged, ended, row, unregistered }: State): string | undefined => {
-  if (row !== undefined && Rows.isOfRegistration(row, ended)) return "back after its end"
+  if (row !== undefined && Rows.sharesRegistration(row, ended)) return "back after its end"
   const isErased = (registration: string) => unregistered.includes(registration) && ended.includes(registration)
   return acknowledged.every(([registration, one]) => isErased(registration) || depositsIn(row).includes(one))
     ? undefined
@@ -228,7 +228,7 @@ export const explore = (setup: Setup, rules: Rules = Rows): { readonly states: n
     for (const [label, s] of stepsOf(rules, from)) {
       const [fault, key] = [faultOf(s), keyOf(s)]
       if (fault !== undefined) return { states: found.size, fault: `${fault}: ${history}${label}` }
-      if (!found.has(key) && s.copies.every((copy) => (copy?.over.misses ?? 0) <= MAX_MISSES)) {
+      if (!found.has(key) && s.copies.every((copy) => (copy?.over.rejectionCount ?? 0) <= MAX_MISSES)) {
         found.set(key, [`${history}${label}, `, s])
       }
     }

@@ -17,11 +17,11 @@ const ended = rowOf({ version: 9, id: "e.0", ended: ["q"] }, { type: "" })
 const earlier = rowOf({ id: "9/3/5/a.1" })
 
 describe("the condition of a commit", () => {
-  const over = (id: string, version: number, fence: Rows.Precondition["fence"] = "none", misses = 0) => ({
+  const over = (id: string, version: number, fence: Rows.Precondition["fence"] = "none", rejectionCount = 0) => ({
     id,
     version,
     fence,
-    misses
+    rejectionCount
   })
   it.each<[string, Found, Rows.Precondition | undefined, Rows.Precondition]>([
     ["no row", undefined, undefined, over("", 1)],
@@ -40,7 +40,7 @@ describe("the condition of a commit", () => {
 })
 
 describe("the verdict", () => {
-  const copy: Rows.CopyFacts = {
+  const copy: Rows.InstanceFacts = {
     epoch: 4,
     holder: "5/b",
     type: "T",
@@ -48,7 +48,7 @@ describe("the verdict", () => {
     included: [],
     resolution: "take"
   }
-  it.each<[string, Rows.RowVerdict, Found, Partial<Rows.CopyFacts>]>([
+  it.each<[string, Rows.RowVerdict, Found, Partial<Rows.InstanceFacts>]>([
     ["no row", "replace", undefined, {}],
     ["an unknown commit", "take", live, { included: [["w", 1, 1], ["w", 3, 4], ["v", 2, 2]] }],
     ["an unknown commit, for a type that merges", "merge", live, { resolution: "merge" }],
@@ -119,7 +119,7 @@ describe("orders", () => {
   )
 
   it("amend a row under a new id, which still names the commit of its image", () => {
-    const row = Rows.amended(Rows.amended(live, claim(1, ["r"]), [leave], "u"), claim(1, ["r"]), [], "v")
+    const row = Rows.amendedRow(Rows.amendedRow(live, claim(1, ["r"]), [leave], "u"), claim(1, ["r"]), [], "v")
     assert.deepStrictEqual(
       row,
       rowOf({ ...live.head, id: "w.2+v", details: { ...details, groups: [], claimVersion: 0 } })

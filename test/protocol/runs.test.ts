@@ -3,11 +3,11 @@ import { assert, describe, it } from "@effect/vitest"
 import {
   Contest,
   type ContestOutput,
-  isSameId,
+  isSameIdReason,
+  mustYield,
   type ReportedRun,
   type Run,
-  sameId,
-  yields
+  sameIdReason
 } from "../../src/protocol/rules/runs.ts"
 
 const member = (boot: number): Run => ({ boot, hasJoined: true })
@@ -24,8 +24,8 @@ describe("two boots with one node id that meet", () => {
     ["the later of two members stays", member(2), member(1), false]
   ]
   it.each(cases)("%s", (_, self, other, isOutside) => {
-    assert.strictEqual(yields(self, other), isOutside)
-    assert.strictEqual(yields(other, self), !isOutside, "one of them goes on")
+    assert.strictEqual(mustYield(self, other), isOutside)
+    assert.strictEqual(mustYield(other, self), !isOutside, "one of them goes on")
   })
 })
 
@@ -41,18 +41,18 @@ describe("a boot that learns of another with its id", () => {
   const ask: ContestOutput = { _tag: "Ask", address: "other:1" }
   const comeIn = (above?: number): ContestOutput => ({ _tag: "ComeIn", above })
   const joined: Step = (contest) => {
-    contest.joined()
+    contest.onJoined()
     return []
   }
-  const look: Step = (contest) => contest.looked()
-  const hear = (change?: Partial<ReportedRun>): Step => (contest) => contest.reported(told(change))
-  const refuse = (isHeard = false, atMs = 0): Step => (contest) => contest.refused(isHeard, atMs)
+  const look: Step = (contest) => contest.onDialRoundEnded()
+  const hear = (change?: Partial<ReportedRun>): Step => (contest) => contest.onReport(told(change))
+  const refuse = (isHeard = false, atMs = 0): Step => (contest) => contest.onRejected(isHeard, atMs)
   const connect: Step = (contest) => {
-    contest.connected()
+    contest.onConnected()
     return []
   }
-  const answer = (given: "Alive" | "Silent" | "Itself"): Step => (contest) => contest.answered(given)
-  const meet = (run: Run): Step => (contest) => contest.met(run)
+  const answer = (given: "Alive" | "Silent" | "Itself"): Step => (contest) => contest.onProbeResult(given)
+  const meet = (run: Run): Step => (contest) => contest.onRunFound(run)
 
   const cases: ReadonlyArray<readonly [string, ReadonlyArray<Step>, ReadonlyArray<ContestOutput>, isOutside: boolean]> =
     [
@@ -120,25 +120,25 @@ describe("a boot that learns of another with its id", () => {
 
   it("counts as displaced if it was a member, until it is one again", () => {
     const newcomer = new Contest(5)
-    newcomer.refused(false, 0)
+    newcomer.onRejected(false, 0)
     assert.isFalse(newcomer.isDisplaced)
     const contest = new Contest(5)
-    contest.joined()
-    contest.reported(told())
+    contest.onJoined()
+    contest.onReport(told())
     assert.isTrue(contest.isDisplaced)
-    contest.reported(told({ status: "left" }))
-    contest.renewed(10)
-    contest.joined()
+    contest.onReport(told({ status: "left" }))
+    contest.onRenewed(10)
+    contest.onJoined()
     assert.isFalse(contest.isDisplaced)
-    assert.deepStrictEqual(contest.reported(told()), [], "it is above that one now")
+    assert.deepStrictEqual(contest.onReport(told()), [], "it is above that one now")
   })
 })
 
 it("a refusal because of the same id is recognised by its text, also if that was cut", () => {
   const id = "x".repeat(128)
-  assert.isTrue(isSameId(sameId("a"), "a"))
-  assert.isTrue(isSameId(sameId(id).slice(0, 123), id))
-  for (const other of ["", "two nodes", sameId("b"), "the nodes belong to different clusters"]) {
-    assert.isFalse(isSameId(other, "a"), other)
+  assert.isTrue(isSameIdReason(sameIdReason("a"), "a"))
+  assert.isTrue(isSameIdReason(sameIdReason(id).slice(0, 123), id))
+  for (const other of ["", "two nodes", sameIdReason("b"), "the nodes belong to different clusters"]) {
+    assert.isFalse(isSameIdReason(other, "a"), other)
   }
 })

@@ -39,7 +39,7 @@ describe("a sender", () => {
     const ledger = sends(3).reduce(Rules.withSend, EMPTY_LEDGER)
     assert.deepStrictEqual(numbersOf(ledger), [1, 2, 3])
     assert.strictEqual(Rules.withoutSends(ledger, () => false), ledger)
-    for (const after of [Rules.withoutSends(ledger, () => true), Rules.emptied(ledger)]) {
+    for (const after of [Rules.withoutSends(ledger, () => true), Rules.emptiedLedger(ledger)]) {
       assert.deepStrictEqual([after.pending, after.lastNumber, Rules.isInUse(after)], [[], 3, false])
     }
   })
@@ -67,12 +67,12 @@ describe("a sender", () => {
     ["those for one process of an alias", [send(1), send(2, { pinned: "cy" })], 1],
     ["those for one type", [send(1), send(2), send(3, { type: "Shop" })], 2],
     ["nothing of nothing", [], 0]
-  ])("delivers together %s", (_, all, count) => assert.deepStrictEqual(Rules.nextDelivered(all), all.slice(0, count)))
+  ])("delivers together %s", (_, all, count) => assert.deepStrictEqual(Rules.nextBatch(all), all.slice(0, count)))
 
   it("removes a refused send with the earlier ones to that name, and no other", () => {
     const refused = send(4)
     const ledger = ledgerOf(send(1), send(2, { name: "cy" }), send(3, { sworm: "Other" }), refused, send(5))
-    assert.deepStrictEqual(numbersOf(Rules.withoutRefused(ledger, refused)), [2, 3, 5])
+    assert.deepStrictEqual(numbersOf(Rules.withoutReturned(ledger, refused)), [2, 3, 5])
   })
 
   it("pins the sends to an alias once", () => {
@@ -123,7 +123,7 @@ describe("a receiver", () => {
   })
 
   it("doubts the senders of a state that was dropped", () => {
-    const dropped = Rules.emptied(handled(EMPTY_LEDGER, 5))
+    const dropped = Rules.emptiedLedger(handled(EMPTY_LEDGER, 5))
     assert.isFalse(Rules.isNew(dropped, 1, 5, { continuity: 1, ticket: undefined }))
   })
 
@@ -134,7 +134,7 @@ describe("a receiver", () => {
     ["a row of full outboxes", [MAX_WAITING_OUTBOXES - 1], MAX_WAITING_OUTBOXES],
     ["a circle", [MAX_WAITING_OUTBOXES], "Refused"]
   ])("without room lets a send die, wait or come back, given %s", (_, depths, expected) => {
-    const obstacle = Rules.whenFull(depths)
+    const obstacle = Rules.fullOutboxObstacle(depths)
     assert.strictEqual(obstacle?._tag === "Full" ? obstacle.depth : obstacle?._tag, expected)
   })
 })

@@ -13,7 +13,7 @@ import {
   optionRules,
   type Setting
 } from "../../src/protocol/rules/settings.ts"
-import { decodeShape, encodeShape, type Shape, unreadable } from "../../src/protocol/rules/shapes.ts"
+import { decodeShape, encodeShape, type Shape, whyUnreadable } from "../../src/protocol/rules/shapes.ts"
 import { BadFrame } from "../../src/protocol/wire/wire.ts"
 import { plainCodec } from "../../src/model/schemas/plainCodec.ts"
 import { shapeOf } from "../../src/model/schemas/shapes.ts"
@@ -77,7 +77,7 @@ describe("[U9] two schemas", () => {
         assert.strictEqual(encoded._tag, "Success", writer.name)
         return encoded._tag === "Success" && reader.codec.decode(encoded.value)._tag === "Success"
       })
-      return (unreadable(reader.shape, writer.shape) === undefined) === isRead ? [] : [writer.name]
+      return (whyUnreadable(reader.shape, writer.shape) === undefined) === isRead ? [] : [writer.name]
     })
     assert.deepStrictEqual(wrong, untold[reader.name] ?? [])
   })
@@ -90,7 +90,7 @@ describe("[U9] two schemas", () => {
 
   it("are shown with the part that differs", () => {
     const why = (reader: string, writer: string): string | undefined =>
-      unreadable(shapeOf(schemas[reader]![0]), shapeOf(schemas[writer]![0]))
+      whyUnreadable(shapeOf(schemas[reader]![0]), shapeOf(schemas[writer]![0]))
     assert.strictEqual(why("a, b", "a"), `"b" is missing`)
     assert.strictEqual(why("a, b", "a, b?"), `"b" may be missing`)
     assert.strictEqual(why("a, b within", "a within"), `"x.b" is missing`)

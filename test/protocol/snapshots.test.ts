@@ -4,17 +4,17 @@ import { Schema } from "effect"
 import type { ClaimId, SectionId } from "../../src/protocol/rules/ids.ts"
 import { joinedBytes } from "../../src/protocol/wire/patchedBytes.ts"
 import {
-  afterAll,
-  afterReplacing,
   decodeSnapshot,
   encodeSnapshot,
   type HolderState,
-  isIn,
+  includesState,
   isNewer,
   lineages,
+  mergedStatesOverRow,
   type Snapshot,
   SnapshotTable,
-  storedFirst
+  storedFirst,
+  withMergedStates
 } from "../../src/protocol/rules/snapshots.ts"
 
 const A: SectionId = "1/a"
@@ -41,45 +41,45 @@ const Goner = Schema.Struct({ holder: Schema.Literals([A, B, "2/a", "1/a/b"]), e
 
 describe("the list of holders whose state has gone into another", () => {
   it("covers all of a holder that has stopped", () => {
-    const after = afterAll([], [gone(A, 5)])
-    assert.isTrue(isIn(after, gone(A, 5, 1000)))
-    assert.isTrue(isIn(after, gone(A, 4, 1)))
-    assert.isFalse(isIn(after, gone(A, 6, 1)))
-    assert.isFalse(isIn(after, gone(B, 5, 1)))
-    assert.isFalse(isIn(after, gone("2/a", 5, 1)), "another run of the same node")
+    const after = withMergedStates([], [gone(A, 5)])
+    assert.isTrue(includesState(after, gone(A, 5, 1000)))
+    assert.isTrue(includesState(after, gone(A, 4, 1)))
+    assert.isFalse(includesState(after, gone(A, 6, 1)))
+    assert.isFalse(includesState(after, gone(B, 5, 1)))
+    assert.isFalse(includesState(after, gone("2/a", 5, 1)), "another run of the same node")
   })
 
   it("covers a holder that may have continued only up to the snapshot that was found", () => {
-    const after = afterAll([], [gone(A, 5, 7)])
-    assert.isTrue(isIn(after, gone(A, 5, 7)))
-    assert.isTrue(isIn(after, gone(A, 4, 100)))
-    assert.isFalse(isIn(after, gone(A, 5, 8)))
-    assert.isFalse(isIn(after, gone(A, 5)))
+    const after = withMergedStates([], [gone(A, 5, 7)])
+    assert.isTrue(includesState(after, gone(A, 5, 7)))
+    assert.isTrue(includesState(after, gone(A, 4, 100)))
+    assert.isFalse(includesState(after, gone(A, 5, 8)))
+    assert.isFalse(includesState(after, gone(A, 5)))
   })
 
   it("covers nothing of a holder without a snapshot, and says so", () => {
-    const after = afterAll([], [gone(A, 5, 0)])
-    assert.isTrue(isIn(after, gone(A, 5, 0)))
-    assert.isFalse(isIn(after, gone(A, 5, 1)))
-    assert.isFalse(isIn(after, gone(A, 4, 1)), "what it had kept before that epoch")
-    const both = afterAll(after, [gone(A, 4, 7)])
-    assert.isTrue(isIn(both, gone(A, 5, 0)))
-    assert.isTrue(isIn(both, gone(A, 4, 7)))
-    assert.isFalse(isIn(both, gone(A, 4, 8)))
+    const after = withMergedStates([], [gone(A, 5, 0)])
+    assert.isTrue(includesState(after, gone(A, 5, 0)))
+    assert.isFalse(includesState(after, gone(A, 5, 1)))
+    assert.isFalse(includesState(after, gone(A, 4, 1)), "what it had kept before that epoch")
+    const both = withMergedStates(after, [gone(A, 4, 7)])
+    assert.isTrue(includesState(both, gone(A, 5, 0)))
+    assert.isTrue(includesState(both, gone(A, 4, 7)))
+    assert.isFalse(includesState(both, gone(A, 4, 8)))
   })
 
   it("doesn't grow with each move between the same nodes, and is bounded", () => {
     let after: ReadonlyArray<ClaimId> = []
-    for (let epoch = 1; epoch < 100; epoch++) after = afterAll(after, [gone(epoch % 2 === 0 ? A : B, epoch)])
+    for (let epoch = 1; epoch < 100; epoch++) after = withMergedStates(after, [gone(epoch % 2 === 0 ? A : B, epoch)])
     assert.lengthOf(after, 2)
-    for (let boot = 1; boot < 100; boot++) after = afterAll(after, [gone(`${boot}/c`, 100 + boot)])
+    for (let boot = 1; boot < 100; boot++) after = withMergedStates(after, [gone(`${boot}/c`, 100 + boot)])
     assert.lengthOf(after, 16)
-    assert.isTrue(isIn(after, gone("99/c", 199)))
+    assert.isTrue(includesState(after, gone("99/c", 199)))
   })
 
   it("ignores entries of another kind", () => {
     for (const id of ["", "/", "x/1/a", "1:x/1/a", ":/1/a", "1", "NaN/1/a"]) {
-      assert.isFalse(isIn([id], gone(A, 1, 1)), id)
+      assert.isFalse(includesState([id], gone(A, 1, 1)), id)
     }
   })
 
@@ -87,12 +87,12 @@ describe("the list of holders whose state has gone into another", () => {
     "covers more with each entry, in any order",
     [Schema.Array(Goner).check(Schema.isMaxLength(8)), Goner],
     ([noted, asked]) => {
-      const forth = afterAll([], noted)
-      const back = afterAll([], [...noted].reverse())
-      const expected = noted.some((one) => isIn(afterAll([], [one]), asked))
-      assert.strictEqual(isIn(forth, asked), expected)
-      assert.strictEqual(isIn(back, asked), expected)
-      assert.strictEqual(isIn(afterAll(forth, [asked]), asked), true)
+      const forth = withMergedStates([], noted)
+      const back = withMergedStates([], [...noted].reverse())
+      const expected = noted.some((one) => includesState(withMergedStates([], [one]), asked))
+      assert.strictEqual(includesState(forth, asked), expected)
+      assert.strictEqual(includesState(back, asked), expected)
+      assert.strictEqual(includesState(withMergedStates(forth, [asked]), asked), true)
     }
   )
 })
@@ -101,7 +101,7 @@ describe("the lineages among snapshots", () => {
   it("are the newest snapshots of holders whose state has gone into no other", () => {
     const old = snapshot({ seq: 1 })
     const own = snapshot({ seq: 2 })
-    const next = snapshot({ holder: B, epoch: 2, after: afterAll([], [gone(A, 1, 2)]) })
+    const next = snapshot({ holder: B, epoch: 2, after: withMergedStates([], [gone(A, 1, 2)]) })
     assert.deepStrictEqual(lineages([old, next, own]), [next])
     const later = snapshot({ seq: 3 })
     assert.deepStrictEqual(lineages([old, next, later]), [next, later])
@@ -110,8 +110,8 @@ describe("the lineages among snapshots", () => {
 
   it("begin with the one that contains a complete stored snapshot", () => {
     const stored = snapshot({ seq: 2 })
-    const outdated = snapshot({ holder: B, epoch: 5, after: afterAll([], [gone(A, 1, 1)]) })
-    const next = snapshot({ holder: "1/c", epoch: 2, after: afterAll([], [gone(A, 1, 2)]) })
+    const outdated = snapshot({ holder: B, epoch: 5, after: withMergedStates([], [gone(A, 1, 1)]) })
+    const next = snapshot({ holder: "1/c", epoch: 2, after: withMergedStates([], [gone(A, 1, 2)]) })
     for (const one of [stored, snapshot({ seq: 3 }), next]) {
       assert.deepStrictEqual(storedFirst([outdated, one], stored), [one, outdated])
     }
@@ -122,13 +122,13 @@ describe("the lineages among snapshots", () => {
 
   it.prop("cover every holder, in any order", [Schema.Array(Goner).check(Schema.isMaxLength(6))], ([all]) => {
     const found = all.map((one, at) =>
-      snapshot({ ...one, seq: at, after: afterAll([], all.filter(({ holder }) => holder !== one.holder)) })
+      snapshot({ ...one, seq: at, after: withMergedStates([], all.filter(({ holder }) => holder !== one.holder)) })
     )
     const left = lineages(found)
     assert.strictEqual(left.length > 0, found.length > 0)
     for (const one of found) {
       const covers = (other: Snapshot): boolean =>
-        isIn(other.after, one) || (other.holder === one.holder && !isNewer(one, other))
+        includesState(other.after, one) || (other.holder === one.holder && !isNewer(one, other))
       // through one that has itself gone into another
       const covered = left.some(covers) || found.some((middle) => middle !== one && covers(middle))
       assert.isTrue(covered)
@@ -260,14 +260,14 @@ describe("a snapshot in a frame", () => {
 })
 
 describe("a snapshot that replaces a row", () => {
-  const next = snapshot({ holder: B, epoch: 7, after: afterAll([], [gone(A, 5, 2)]) })
+  const next = snapshot({ holder: B, epoch: 7, after: withMergedStates([], [gone(A, 5, 2)]) })
 
   it("covers the later snapshots of the row's holder, below its own epoch", () => {
-    const after = afterReplacing(next, gone(A, 5, 2))
-    assert.deepStrictEqual([5, 6, 7].map((epoch) => isIn(after, gone(A, epoch, 3))), [true, true, false])
+    const after = mergedStatesOverRow(next, gone(A, 5, 2))
+    assert.deepStrictEqual([5, 6, 7].map((epoch) => includesState(after, gone(A, epoch, 3))), [true, true, false])
   })
 
   it("covers no more if it lacks the changes of that row", () => {
-    assert.deepStrictEqual(afterReplacing(next, gone(A, 5, 3)), next.after)
+    assert.deepStrictEqual(mergedStatesOverRow(next, gone(A, 5, 3)), next.after)
   })
 })

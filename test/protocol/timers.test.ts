@@ -14,7 +14,7 @@ describe("a timer that has fired", () => {
     ["repeated: it skips what it has missed", [at(10, 100)], at(10, 100), [310]],
     ["replaced: nothing changes", [at(20)], at(10), undefined],
     ["set again for the same time: one of both goes", List.withTimer([at(10)], at(10), () => true), at(10), [10]]
-  ])("%s", (_, timers, firing, left) => assert.deepStrictEqual(times(List.consumed(timers, firing, 250)), left))
+  ])("%s", (_, timers, firing, left) => assert.deepStrictEqual(times(List.consumeTimer(timers, firing, 250)), left))
 
   it("is cancelled by its id, also after another has replaced it", () => {
     assert.deepStrictEqual(List.withoutTimer(List.withTimer([at(10)], at(50), () => true), "t"), [])
@@ -36,7 +36,7 @@ describe("a timer of init, at 100 ms,", () => {
 describe("the timers of two copies", () => {
   const after = (before: List.TimerList, timers: List.TimerList) => ({
     timers,
-    ended: List.endedBy([], before, timers)
+    ended: List.withEndedTimers([], before, timers)
   })
   it.each([
     ["one has consumed it", [at(10)], [], []],

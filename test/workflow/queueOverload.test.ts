@@ -17,7 +17,7 @@ for (const worker of ["host", "client"]) {
 
     onTestFinished(() => void vi.restoreAllMocks())
     vi.spyOn(StoreQueue.prototype, "isSlow", "get").mockReturnValue(true)
-    const refuses = vi.spyOn(StoreQueue.prototype, "refuses").mockReturnValue("the store is overloaded")
+    const refuses = vi.spyOn(StoreQueue.prototype, "whyRejected").mockReturnValue("the store is overloaded")
     await cluster.pass(70_000)
     assert.isNotEmpty(refuses.mock.calls)
     vi.restoreAllMocks()

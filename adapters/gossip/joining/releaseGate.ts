@@ -4,7 +4,7 @@
  * waits for a second node.
  */
 import type { Members, ReleaseChecks } from "../../../src/membership/backend.ts"
-import { olderRelease } from "../../../src/protocol/rules/versions.ts"
+import { olderReleaseReason } from "../../../src/protocol/rules/versions.ts"
 import type { Transport } from "../../../src/Transport.ts"
 
 export interface ReleaseGate {
@@ -38,7 +38,7 @@ export const makeReleaseGate = (
     },
     outside: () => {
       const older = members().self().synced ? undefined : findOlder()
-      return older && olderRelease(older.id)
+      return older && olderReleaseReason(older.id)
     }
   }
 }

@@ -3,7 +3,7 @@
  * cluster while another run with its id is alive. This module drives the `Contest` state machine over a transport.
  */
 import { Effect, Latch, type Scope } from "effect"
-import { ALIVE_MS, Contest, type ContestOutput, type RunAnswer } from "../../../src/protocol/rules/runs.ts"
+import { ALIVE_MS, Contest, type ContestOutput, type RunProbeResult } from "../../../src/protocol/rules/runs.ts"
 import type { Update } from "../../../src/protocol/rules/members.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { info, warn } from "../../../src/util/log.ts"
@@ -93,13 +93,13 @@ export const make = Effect.fnUntraced(function* (
   const dialOtherRun = (address: string): Effect.Effect<void> =>
     transport.connect(address).pipe(
       Effect.matchEffect({
-        onSuccess: () => Effect.succeed<RunAnswer>("Silent"),
+        onSuccess: () => Effect.succeed<RunProbeResult>("Silent"),
         // Success means that some other node has the address. If the other run responds, the transport calls
         // `contested` instead.
-        onFailure: ({ reason }) => Effect.succeed<RunAnswer>(reason === "Self" ? "Itself" : "Silent")
+        onFailure: ({ reason }) => Effect.succeed<RunProbeResult>(reason === "Self" ? "Itself" : "Silent")
       }),
-      Effect.timeoutOrElse({ duration: ALIVE_MS, orElse: () => Effect.succeed<RunAnswer>("Silent") }),
-      Effect.map((result) => applyOutputs(contest.answered(result)))
+      Effect.timeoutOrElse({ duration: ALIVE_MS, orElse: () => Effect.succeed<RunProbeResult>("Silent") }),
+      Effect.map((result) => applyOutputs(contest.onProbeResult(result)))
     )
 
   const applyOutputs = (outputs: ReadonlyArray<ContestOutput>): void => {
@@ -125,14 +125,14 @@ export const make = Effect.fnUntraced(function* (
   transport.present?.({ boot, hasJoined: false })
   const unsubscribe = transport.subscribe({
     up: () => {
-      contest.connected()
+      contest.onConnected()
       // This node must disconnect soon, because members reject the other run while this run is connected.
       if (contest.isOutside) fork(Effect.andThen(Effect.sleep(STAY_CONNECTED_MS), Effect.sync(() => applyOutputs([]))))
     },
     down: () => {},
     unreachable: () => {},
     contested: (other) =>
-      applyOutputs(other === undefined ? contest.refused(isConnected(), nowMs()) : contest.met(other))
+      applyOutputs(other === undefined ? contest.onRejected(isConnected(), nowMs()) : contest.onRunFound(other))
   })
   yield* Effect.addFinalizer(() => Effect.sync(unsubscribe))
 
@@ -142,15 +142,15 @@ export const make = Effect.fnUntraced(function* (
     steppedOut: steppedOut.await,
     onOtherRun: (run) => {
       otherRunAddress = run.address
-      applyOutputs(contest.reported(run))
+      applyOutputs(contest.onReport(run))
     },
-    onDialRound: () => applyOutputs(contest.looked()),
+    onDialRound: () => applyOutputs(contest.onDialRoundEnded()),
     joined: (boot) => {
-      contest.joined()
+      contest.onJoined()
       transport.present?.({ boot, hasJoined: true })
     },
     renewed: (boot) => {
-      contest.renewed(boot)
+      contest.onRenewed(boot)
       transport.present?.({ boot, hasJoined: false })
     }
   }

@@ -7,7 +7,7 @@ import { Channel } from "../../../src/protocol/wire/wire.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { later } from "../../../src/util/alarms.ts"
 import { steadyMs } from "../../../src/util/clocks.ts"
-import { type Ticker, tidyMs } from "../../../src/util/ticking.ts"
+import { cleanupIntervalMs, type Ticker } from "../../../src/util/ticking.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 import type { Replication } from "./replication.ts"
 
@@ -41,7 +41,7 @@ export const runAntiEntropy = Effect.fnUntraced(function* (
       ownVersion = replication.replica.version(replication.replica.own)
     },
     isIdle: () => ownVersion === previousOwnVersion && isAlone(),
-    restMs: tidyMs
+    restMs: cleanupIntervalMs
   })
   const stopReceiving = transport.receive(Channel.sync, (from, body) => replication.receive(from, body))
   const unsubscribe = transport.subscribe({

@@ -71,20 +71,20 @@ const packDeltas = (
   { awaited, complete, deltas, floor }: SyncMessage & { readonly _tag: "Deltas" },
   lend: Transport["lend"]
 ): Uint8Array => {
-  writer.setBack(0)
-  writer.array(5)
-  writer.value(DELTAS_TAG)
-  writer.array(deltas.length)
+  writer.truncate(0)
+  writer.writeArrayHeader(5)
+  writer.writeValue(DELTAS_TAG)
+  writer.writeArrayHeader(deltas.length)
   // The writer gets only the small fields. The entries are inserted between them below, so that they are copied only
   // once.
   const insertions = deltas.map(({ entries, from, section, swept, to }) => {
     const { bytes, count } = entries instanceof PackedEntries ? entries : PackedEntries.of(entries)
-    writer.array(5)
-    for (const field of [section, from, to, swept]) writer.value(field)
-    writer.array(3 * count)
+    writer.writeArrayHeader(5)
+    for (const field of [section, from, to, swept]) writer.writeValue(field)
+    writer.writeArrayHeader(3 * count)
     return { at: writer.size, bytes }
   })
-  for (const field of [complete, floor, awaited]) writer.value(field)
+  for (const field of [complete, floor, awaited]) writer.writeValue(field)
   const size = insertions.reduce((sum, { bytes }) => sum + bytes.length, writer.size)
   const frame = lend?.(size) ?? allocate(size)
   const fields = writer.buffer

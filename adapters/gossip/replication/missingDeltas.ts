@@ -5,7 +5,7 @@
 import type { AnyDelta, VersionVector } from "../../../src/protocol/rules/deltas.ts"
 import type { SectionId } from "../../../src/protocol/rules/ids.ts"
 import type { Replica } from "../../../src/protocol/rules/replica.ts"
-import { shownTo } from "../../../src/protocol/rules/visitors.ts"
+import { deltasVisibleTo } from "../../../src/protocol/rules/visitors.ts"
 import type { PeerState } from "./peerKnowledge.ts"
 
 /** The time after which an unacknowledged part counts as lost. */
@@ -30,7 +30,7 @@ export const deltasFor = (
 ): ReadonlyArray<AnyDelta> =>
   visitor === undefined || typeof visitor.may === "string"
     ? replica.packedFor(peerVersions, maxBytes, onlySection, buried)
-    : shownTo(visitor, replica.deltasFor(peerVersions, maxBytes, onlySection, buried))
+    : deltasVisibleTo(visitor, replica.deltasFor(peerVersions, maxBytes, onlySection, buried))
 
 /**
  * Returns the next part for a peer, and records the part as sent. Returns `undefined` if everything that the peer lacks

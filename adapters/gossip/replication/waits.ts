@@ -91,7 +91,7 @@ export class ReplicationWaits {
 
   /** Moves the timeouts to the scheduler `after` when the node shuts down, so that pending waiters still end. */
   outlive(after: After): void {
-    this.#alarms.outlive(after)
+    this.#alarms.replaceTimer(after)
   }
 
   #makeQueue(target: WaitTarget): Queue {

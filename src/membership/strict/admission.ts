@@ -7,8 +7,8 @@ import { Effect } from "effect"
 import type { EngineEvents } from "../backend.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
-import { ALIVE_MS, isSameId } from "../../protocol/rules/runs.ts"
-import { olderRelease } from "../../protocol/rules/versions.ts"
+import { ALIVE_MS, isSameIdReason } from "../../protocol/rules/runs.ts"
+import { olderReleaseReason } from "../../protocol/rules/versions.ts"
 import type { Peer, Transport } from "../../Transport.ts"
 import { warn } from "../../util/log.ts"
 import { decodeMember, type Layout } from "./layout.ts"
@@ -52,7 +52,7 @@ export class Admission {
   get outside(): string | undefined {
     const { self } = this.#parts
     return this.#other === undefined
-      ? this.#older && olderRelease(this.#older)
+      ? this.#older && olderReleaseReason(this.#older)
       : `another node runs as "${nodeOf(self)}" at ${this.#other}, and only one of them can take part`
   }
 
@@ -132,7 +132,9 @@ export class Admission {
     const { self, transport } = this.#parts
     return transport.connect(address).pipe(
       Effect.as(false),
-      Effect.catch(({ detail, reason }) => Effect.succeed(reason === "Handshake" && isSameId(detail, nodeOf(self)))),
+      Effect.catch(({ detail, reason }) =>
+        Effect.succeed(reason === "Handshake" && isSameIdReason(detail, nodeOf(self)))
+      ),
       Effect.timeoutOrElse({ duration: ALIVE_MS, orElse: () => Effect.succeed(false) })
     )
   }

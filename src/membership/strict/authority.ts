@@ -23,7 +23,7 @@ import { whileAnswered } from "./whileAnswered.ts"
 import type { StoreSections } from "./sections.ts"
 import type { LeaseClock } from "./leaseClock.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { watched } from "../../util/timeLimit.ts"
+import { runWatched } from "../../util/timeLimit.ts"
 import type { Alarm } from "../../util/alarms.ts"
 
 const ACQUIRE_TIMEOUT_MS = 5000
@@ -81,7 +81,7 @@ export class StoreAuthority implements Authority {
 
   unlessAway<A, E>(operation: string, effect: Effect.Effect<A, E>): Effect.Effect<A, E | Unavailable> {
     const { deadlines, leaseClock, ttlSeconds } = this.#parts
-    return watched<A, E, Unavailable>(effect, (giveUp) => {
+    return runWatched<A, E, Unavailable>(effect, (giveUp) => {
       const next = (): Alarm => {
         if (leaseClock.holds()) return deadlines.in(Math.max(1, leaseClock.leftMs), () => alarm = next())
         const { renewals } = leaseClock
@@ -143,7 +143,7 @@ export class StoreAuthority implements Authority {
     // the name is free for others once the session has ended, so what `use` has read is outdated
     const over = Effect.failSync(() => unstarted(name, leaseLost(this.store)))
     return Effect.ensuring(
-      watched<A, E | Unowned, Unavailable>(owned, (giveUp) => this.#pending.onEnd(() => giveUp(over))),
+      runWatched<A, E | Unowned, Unavailable>(owned, (giveUp) => this.#pending.onEnd(() => giveUp(over))),
       Effect.sync(() => {
         this.#owned.delete(key)
         this.release(sworm, name)

@@ -56,7 +56,7 @@ export const storeRules: Rules<StoreOptions> = {
     unit: " ms",
     // rounded up to whole seconds
     accepts: (value) => value > 1000 && value < Infinity,
-    refuses: always
+    isFatal: always
   },
   maxKeptBytes: atLeast(1, always)
 }

@@ -41,7 +41,7 @@ import type { SharedStore, StoreError } from "./sharedStore.ts"
 import { repeatWhile } from "../../util/loops.ts"
 import { Eviction } from "./eviction.ts"
 import { afterForDeadlines, Alarms } from "../../util/alarms.ts"
-import { outlive } from "../../util/timeLimit.ts"
+import { keepAlarmsRunning } from "../../util/timeLimit.ts"
 
 /**
  * After this long a node doesn't wait for a revision any more, since the store decides in any case. The watch may be dead,
@@ -75,7 +75,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
     const nowMs = steadyMs(clock)
     // A registration has several time limits, which share one timer. Callers may still wait when the node has ended.
     const deadlines = new Alarms(nowMs, yield* afterForDeadlines)
-    yield* Effect.addFinalizer(() => outlive(deadlines))
+    yield* Effect.addFinalizer(() => keepAlarmsRunning(deadlines))
     const layout = new Layout(given.prefix)
     const leaseClock = new LeaseClock(nowMs, wallMs(clock))
     const replica = new Replica(section, (of, key, _before, after) => {

@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import type { Alarms } from "../../util/alarms.ts"
-import { watched } from "../../util/timeLimit.ts"
+import { runWatched } from "../../util/timeLimit.ts"
 
 /** Upper limit of the whole wait, as a multiple of the timeout. */
 const TIMES = 6
@@ -24,7 +24,7 @@ export const whileAnswered = <A, E, E2>(
     readonly orElse: (waitedMs: number) => E2
   }
 ): Effect.Effect<A, E | E2> =>
-  watched<A, E, E2>(effect, (giveUp) => {
+  runWatched<A, E, E2>(effect, (giveUp) => {
     let [parts, silent, before] = [0, 0, answered()]
     const look = (): void => {
       parts++

@@ -95,7 +95,7 @@ export class CastReceiver {
   arrive(process: LocalProcess, message: Numbered): void {
     const log = this.#log(process)
     const now = this.#parts.nowMs()
-    if (process.existing.arrival?.awaitsCommit(now)) log.hold(now)
+    if (process.existing.arrival?.awaitsCommit(now)) log.restartWaits(now)
     this.#handAll(process, log, log.receive(message.caller, message.cast, message, now), now, message.caller)
   }
 
@@ -104,7 +104,7 @@ export class CastReceiver {
     if (message.isHanded !== true) return this.arrive(process, message)
     const log = this.#log(process)
     const now = this.#parts.nowMs()
-    log.hold(now)
+    log.restartWaits(now)
     this.#handAll(process, log, log.adopt(message.caller, message.cast, message, now), now, message.caller)
   }
 
@@ -172,7 +172,7 @@ export class CastReceiver {
     for (const process of [...this.#gaps]) {
       const log = this.#logs.get(process)
       if (log !== undefined && process.existing.arrival?.awaitsCommit(now)) {
-        log.hold(now)
+        log.restartWaits(now)
         continue
       }
       this.#gaps.delete(process)
@@ -206,7 +206,7 @@ export class CastReceiver {
 
   /** Takes over the progress of another copy; `isAll` if this copy continues from its state. */
   absorb(process: LocalProcess, progress: ReadonlyArray<CastProgress>, isAll: boolean): void {
-    if (progress.length > 0 || isAll) this.#log(process).absorb(progress, isAll, this.#parts.nowMs())
+    if (progress.length > 0 || isAll) this.#log(process).mergeProgress(progress, isAll, this.#parts.nowMs())
   }
 
   /** Removes and returns casts that wait for an earlier one, for the next holder. */

@@ -65,7 +65,7 @@ export class CallDelivery {
   /** Calls that wait or run here, by caller and number. */
   readonly #running = new Map<SectionId, Map<number, RunningCall>>()
   readonly #unstored = new UnstoredAnswers(({ caller, reply, seq }, isAsked) => {
-    this.calls.answer(caller, seq, reply)
+    this.calls.recordResponse(caller, seq, reply)
     if (isAsked) this.reply(caller, seq, ...reply as Frame.EncodedResponse)
   })
 
@@ -204,7 +204,7 @@ export class CallDelivery {
     if (running?.process.cancel(running.envelope) === true) {
       this.#ran(caller, seq)
       // never executed: late copies of it must not be, either
-      this.calls.answer(caller, seq, GIVEN_UP)
+      this.calls.recordResponse(caller, seq, GIVEN_UP)
     }
     this.streams.cancel(caller, seq)
   }
@@ -214,7 +214,7 @@ export class CallDelivery {
    * are answered, and not executed.
    */
   readonly absorb = (process: string, answered: ReadonlyArray<MovedCall>, onceStored?: OnceStored): void => {
-    this.calls.absorb(process, answered)
+    this.calls.mergeMoved(process, answered)
     if (onceStored !== undefined && answered.length > 0) this.#unstored.hold(answered, onceStored)
     for (const { caller, reply, seq } of answered) {
       const running = this.#running.get(caller)?.get(seq)
@@ -235,7 +235,7 @@ export class CallDelivery {
   ): void {
     if (seq === undefined) return this.#parts.drops.add(sworm, name, tag, detail)
     const response = Frame.notRunResponse(reason, detail)
-    this.calls.answer(caller, seq, response)
+    this.calls.recordResponse(caller, seq, response)
     this.reply(caller, seq, ...response)
   }
 
@@ -243,7 +243,7 @@ export class CallDelivery {
     const repeats = this.#running.get(caller)?.get(seq)?.repeats ?? 0
     this.#ran(caller, seq)
     if (message.isStream && exit._tag === "Success") {
-      this.calls.answer(caller, seq, [Frame.STREAM, null])
+      this.calls.recordResponse(caller, seq, [Frame.STREAM, null])
       this.reply(caller, seq, Frame.STREAM, null)
       const encodeEnd = (end: CallExit) => this.#encode(process, message, caller, end)
       const stream = exit.value as Stream.Stream<unknown, unknown>
@@ -259,8 +259,8 @@ export class CallDelivery {
     if (kind === Frame.CALL_ERROR && wasShed(exit)) {
       // the answers of a process are part of its snapshots, which refusals would bloat
       this.calls.forget(caller, seq)
-      this.calls.refuse(caller, seq)
-    } else this.calls.answer(caller, seq, [kind, value])
+      this.calls.reject(caller, seq)
+    } else this.calls.recordResponse(caller, seq, [kind, value])
     const tooLarge = this.reply(caller, seq, kind, value)
     if (tooLarge !== undefined) this.#cannotAnswer(process, message, caller, tooLarge)
   }

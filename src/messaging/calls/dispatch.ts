@@ -20,8 +20,8 @@ import { isDone } from "../../util/done.ts"
 import { type CallObserver, makeObserving, OnStreamAdmitted, TracesLocalCalls } from "./observing.ts"
 import { ensured } from "./ensured.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
-import { begun, immediate } from "../../util/effectInternals.ts"
-import { ticking, tidyMs } from "../../util/ticking.ts"
+import { beginEagerly, immediate } from "../../util/effectInternals.ts"
+import { cleanupIntervalMs, ticking } from "../../util/ticking.ts"
 import { LocalMessages, sendingAs } from "./localMessages.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { LocalProcesses } from "../../process/localProcesses.ts"
@@ -153,7 +153,7 @@ export const make = Effect.fnUntraced(function* (
     },
     // without other nodes nothing can be in flight, except the calls that they have left
     isIdle: () => isAlone() && delivery.running === 0,
-    restMs: tidyMs
+    restMs: cleanupIntervalMs
   })
 
   const tracesHere = yield* TracesLocalCalls
@@ -226,7 +226,7 @@ export const make = Effect.fnUntraced(function* (
             ? sending("producer", { sworm, name }, message, cast)
             : cast()
           const { pacer } = workload
-          return here !== undefined && pacer.holdsBack(pacer.background)
+          return here !== undefined && pacer.mustQueue(pacer.background)
             ? Effect.andThen(pacer.wait(pacer.background), sent)
             : sent
         })
@@ -241,7 +241,7 @@ export const make = Effect.fnUntraced(function* (
   const beginEnsured = closing.watching(observing.of((callee: EnsuredCallee, message, input) => {
     const again = (to: Callee) => attempt(to, message, input)
     if (!isHere(callee.sworm, callee.name)) return ensured(callee, again, nowMs)
-    const first = begun(again(callee))
+    const first = beginEagerly(again(callee))
     if (isDone(first)) return first
     const sinceMs = nowMs()
     return Effect.catchIf(first, isUntaken, (error) => ensured(callee, again, nowMs, Exit.fail(error), sinceMs))

@@ -49,7 +49,7 @@ export class Inbox {
   /** Handles a message, now or in its turn. */
   take(caller: SectionId, frame: CallFrame): void {
     const { handle, pacer } = this.#parts
-    if (pacer.isTaken(pacer.messages)) this.#queue(caller, frame)
+    if (pacer.mustQueueQuickWork(pacer.messages)) this.#queue(caller, frame)
     else handle(caller, frame, 0, 0)
   }
 

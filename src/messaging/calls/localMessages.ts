@@ -12,7 +12,7 @@ import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { encodeExit, encodingError, readAnswer } from "./responses.ts"
 import { notRun, wasUntaken } from "../../process/untaken.ts"
-import { caught } from "../../util/done.ts"
+import { catchAsFailure } from "../../util/done.ts"
 import { asRepeatable } from "./repeatable.ts"
 
 /**
@@ -56,7 +56,7 @@ const encoding = (direct: MessageDispatch): MessageDispatch => {
     send: (payload: unknown) => Effect.Effect<A, E>
   ): Effect.Effect<A, E | CallError> =>
     Effect.suspend((): Effect.Effect<A, E | CallError> => {
-      const made = caught(() => Exit.succeed(message.make(input)))
+      const made = catchAsFailure(() => Exit.succeed(message.make(input)))
       // rejected in any case
       if (made._tag === "Failure") return send(input)
       const payload = arrive(message.payload, made.value)
@@ -96,7 +96,7 @@ const elements = (name: string, message: Message, stream: Replies): Replies =>
 const checking = (direct: MessageDispatch, { isHere, warn }: Checks): MessageDispatch => {
   const check = (message: Message, what: string, codec: PlainCodec, value: unknown): void => {
     if (!message.unchecked) return
-    const exit = caught(() => arrive(codec, value))
+    const exit = catchAsFailure(() => arrive(codec, value))
     const changed = exit._tag === "Success" ? difference(value, exit.value, codec.schema) : undefined
     if (exit._tag === "Success" && changed === undefined) return
     message.unchecked = 0
@@ -114,7 +114,7 @@ const checking = (direct: MessageDispatch, { isHere, warn }: Checks): MessageDis
   }
   const checkPayload = (message: Message, input: unknown): void => {
     message.unchecked = Math.max(0, (message.unchecked ?? 0) - 1)
-    const made = caught(() => Exit.succeed(message.make(input)))
+    const made = catchAsFailure(() => Exit.succeed(message.make(input)))
     if (made._tag === "Success") check(message, "payload", message.payload, made.value)
   }
   return {

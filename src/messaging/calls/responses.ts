@@ -55,7 +55,7 @@ const subclasses = new Map<string | undefined, typeof CallError>([
 export const readAnswer = (
   name: string,
   message: Message,
-  answer: Frame.ReceivedAnswer
+  answer: Frame.ReceivedResponse
 ): Exit.Exit<unknown, unknown> => {
   if (answer.kind === Frame.CALL_ERROR) {
     const [reason, detail, code, , mayHaveRun] = answer.value as [CallFailure, string, string?, true?, boolean?]

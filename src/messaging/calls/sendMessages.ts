@@ -7,7 +7,7 @@ import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import type { Receipt, SendAddress, SendBatch, SendId } from "../../protocol/rules/sends.ts"
 import { delivery, receipt, refusal } from "../../protocol/wire/sends.ts"
-import { caught } from "../../util/done.ts"
+import { catchAsFailure } from "../../util/done.ts"
 import { count, fields, flag, mapped, maybe, text, type ValueOf, type WireFormat } from "../../protocol/wire/formats.ts"
 
 /** Asks a sender whether it is done with its sends to a name, up to this one. */
@@ -28,7 +28,7 @@ export interface LedgerMessage<Payload, Reply> extends Message {
 
 const plainCodecOf = <A>({ decode, encode }: WireFormat<A>): PlainCodec => ({
   encode: (value) => Exit.succeed(encode(value as A)),
-  decode: (data) => caught(() => Exit.succeed(decode(data))),
+  decode: (data) => catchAsFailure(() => Exit.succeed(decode(data))),
   schema: Schema.Unknown.ast
 })
 

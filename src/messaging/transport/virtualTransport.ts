@@ -1,7 +1,7 @@
 /** The transport of one node on a virtual network. It dials as one on sockets does. */
 import { Effect, type Scope } from "effect"
 import type { Node } from "../../Node.ts"
-import { type Run, sameId } from "../../protocol/rules/runs.ts"
+import { type Run, sameIdReason } from "../../protocol/rules/runs.ts"
 import { TransportError, type TransportFailure } from "../../SwormError.ts"
 import type { Peer, Transport } from "../../Transport.ts"
 import { SCHEME, type Station, type VirtualFrame, type VirtualLinks } from "./virtualLinks.ts"
@@ -112,6 +112,6 @@ const connect = (links: VirtualLinks, station: Station, address: string): Effect
       return yield* Effect.delay(fail("Timeout", "no answer"), DIAL_TIMEOUT_MS)
     }
     const contested = links.open(station, there)
-    if (contested !== undefined) return yield* fail("Handshake", sameId(contested))
+    if (contested !== undefined) return yield* fail("Handshake", sameIdReason(contested))
     return there.peer
   })

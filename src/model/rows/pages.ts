@@ -2,7 +2,7 @@
  * A store truncates its response after the value that reaches `MAX_REQUEST_BYTES`, so a query may need several
  * requests.
  */
-import { justAfter } from "../../protocol/rules/collections.ts"
+import { keyAfter } from "../../protocol/rules/collections.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import type { ItemQuery, RangeEntry } from "./transactions.ts"
 
@@ -22,6 +22,6 @@ export const queryAfter = (query: ItemQuery, page: ReadonlyArray<RangeEntry>): I
     const keys = query.keys.filter((key) => compareUtf8(key, lastKey) > 0)
     return keys.length === 0 ? undefined : { keys }
   }
-  const bound = query.isReversed === true ? { to: lastKey } : { from: justAfter(lastKey) }
+  const bound = query.isReversed === true ? { to: lastKey } : { from: keyAfter(lastKey) }
   return page.length === query.limit ? undefined : { ...query, ...bound, limit: query.limit - page.length }
 }

@@ -7,7 +7,7 @@ import {
   commitId,
   commitOf,
   type CommitRange,
-  isAmong,
+  isCommitAmong,
   type Order,
   type Precondition,
   type RowHead,
@@ -127,7 +127,7 @@ export class RowCursor {
   }
 
   includes(head: RowHead): boolean {
-    return head.id === this.#lastId || isAmong(this.included, head)
+    return head.id === this.#lastId || isCommitAmong(this.included, head)
   }
 
   isWriterOf({ head }: { readonly head: RowHead }): boolean {

@@ -6,7 +6,7 @@ import {
   encodeKey,
   endOfPrefix,
   type EntryKey,
-  justAfter,
+  keyAfter,
   MAX_KEY_BYTES,
   MAX_PAGE_ENTRIES,
   MAX_VALUE_BYTES
@@ -70,7 +70,7 @@ export class EntryCoder {
       throw new UnfitEntry(`the limit of a page is from 1 to ${MAX_PAGE_ENTRIES}, not ${limit}`)
     }
     const start = prefix === undefined ? "" : this.key(prefix)
-    const from = [start, ...after === undefined ? [] : [justAfter(this.key(after))]].sort(compareUtf8).at(-1)!
+    const from = [start, ...after === undefined ? [] : [keyAfter(this.key(after))]].sort(compareUtf8).at(-1)!
     const to = [endOfPrefix(start) ?? "~", ...before === undefined ? [] : [this.key(before)]].sort(compareUtf8)[0]!
     return { from, to, limit, isReversed: reverse }
   }

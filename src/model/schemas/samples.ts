@@ -1,7 +1,7 @@
 /** Sample values of schemas, as plain data. */
 import { Exit, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
-import { caught } from "../../util/done.ts"
+import { catchAsFailure } from "../../util/done.ts"
 
 /** The maximum number of samples for each schema node. */
 const MAX_SAMPLES = 24
@@ -18,7 +18,7 @@ const SAMPLE_STRINGS = ["text", "2020-01-01T00:00:00.000Z", "http://localhost/",
 
 /** Decodes plain data synchronously. Returns a failure if the schema needs services or throws. */
 export const readBy = (ast: AST, data: unknown): Exit.Exit<unknown, unknown> =>
-  caught(() => Schema.decodeUnknownExit(Schema.make<Schema.Codec<unknown>>(ast))(data))
+  catchAsFailure(() => Schema.decodeUnknownExit(Schema.make<Schema.Codec<unknown>>(ast))(data))
 
 /** Returns plain data that both schemas accept. */
 export const dataOfBoth = (first: AST, other: AST, budget: Work, recursion = 0): ReadonlyArray<unknown> =>

@@ -196,7 +196,7 @@ export class Directory {
     return {
       ...names.needed(this.waiters, this.watches.watched(sworm), this.#listener?.isAwaited(sworm)),
       onStored: changes.hasSubscribers || orders.has(sworm) ? onStored : undefined,
-      count: (arrived) => {
+      onStoredCount: (arrived) => {
         this.#lastName = undefined
         names.arrived(section, arrived)
       }

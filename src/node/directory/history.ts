@@ -1,11 +1,11 @@
 /** Recent changes of names, and events of this node's processes, kept in memory to explain what happened to a process. */
 import type { Held } from "../../protocol/rules/claims.ts"
 import {
-  type Account,
-  accountOf,
-  accountOfNote,
+  type HistoryReport,
   type HolderChange,
-  type NotedHolder
+  type NotedHolder,
+  reportOf,
+  reportOfNote
 } from "../../protocol/rules/history.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { stampMillis } from "../../protocol/rules/stamp.ts"
@@ -77,18 +77,18 @@ export class History {
   }
 
   /** Returns the changes of a name, oldest first; `own` is this node's section. */
-  of(sworm: string, name: string, own: SectionId): ReadonlyArray<Account> {
+  of(sworm: string, name: string, own: SectionId): ReadonlyArray<HistoryReport> {
     const ordered = [...this.#changes.slice(this.#next), ...this.#changes.slice(0, this.#next)]
     const events = this.#events.of(sworm, name)
     const restores = this.#restores.of(sworm, name)
     const changes = ordered.filter((change) => change.name === name && change.sworm === sworm).flatMap((change) =>
-      accountOf(change, own, {
+      reportOf(change, own, {
         isRestored: restores.some(({ epoch }) => epoch === change.after?.claim.epoch),
         hasCrashed: events.some(({ epoch, what }) => epoch === change.before?.claim.epoch && what.startsWith("crashed"))
       }) ?? []
     )
     const notes = [...events, ...this.#timers.of(sworm, name)].sort((a, b) => a.id - b.id)
     // by epoch, since only the latest are sent
-    return [...changes, ...notes.map((note, at) => accountOfNote(note, own, at))].sort((a, b) => a.epoch - b.epoch)
+    return [...changes, ...notes.map((note, at) => reportOfNote(note, own, at))].sort((a, b) => a.epoch - b.epoch)
   }
 }

@@ -5,7 +5,7 @@
 import { SortedKeys } from "../../model/rows/sortedKeys.ts"
 import type { StoredQuery } from "../../Registry.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
-import { SLICE } from "../../util/slices.ts"
+import { SLICE_SIZE } from "../../util/slices.ts"
 
 /**
  * Reads the names of a sworm or a group in any order, with breaks. It may omit the names that `NameOrders` is told of meanwhile.
@@ -48,7 +48,7 @@ export class NameOrders {
     const order = this.#sworms.get(sworm)?.get(group) ??
       { names: new SortedKeys(), unread: this.#read(sworm, group)[Symbol.iterator](), isUsed: true }
     order.isUsed = true
-    for (let count = 0; count < SLICE && order.unread !== undefined; count++) {
+    for (let count = 0; count < SLICE_SIZE && order.unread !== undefined; count++) {
       const next = order.unread.next()
       if (next.done === true) order.unread = undefined
       else if (next.value !== undefined) order.names.add(next.value)

@@ -7,7 +7,7 @@ import { Context } from "effect"
 import type { ColdKey, ColdName } from "../../protocol/table/coldNames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import { SLICE } from "../../util/slices.ts"
+import { SLICE_SIZE } from "../../util/slices.ts"
 import { ChangedNames } from "./changedNames.ts"
 import { Slot } from "./nameEntries.ts"
 import { RecentHolders, RestingHolder } from "./recentHolders.ts"
@@ -159,9 +159,9 @@ export class RestingNames {
   *keys(): Generator<ColdKey> {
     const cold = this.#options.cold()
     for (const section of [...cold.sections()]) {
-      for (let keys = cold.coldKeys(section, 0, SLICE); keys.length > 0;) {
+      for (let keys = cold.coldKeys(section, 0, SLICE_SIZE); keys.length > 0;) {
         yield* keys
-        keys = cold.coldKeys(section, keys.at(-1)!.version, SLICE)
+        keys = cold.coldKeys(section, keys.at(-1)!.version, SLICE_SIZE)
       }
     }
   }

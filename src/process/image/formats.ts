@@ -30,7 +30,7 @@ import {
 import { orUndefined } from "../../util/orUndefined.ts"
 import { ownTimers } from "../../protocol/wire/suspicion.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
-import { caught } from "../../util/done.ts"
+import { catchAsFailure } from "../../util/done.ts"
 import { joined } from "../../protocol/wire/joined.ts"
 import { textOf } from "../../protocol/wire/failures.ts"
 import { describe } from "../../util/describe.ts"
@@ -182,7 +182,7 @@ export const packImage = (encoded: unknown, attachments: Attachments): PackedSta
   withAttachments(pack(encoded), attachedBytes(attachments))
 
 export const unpackImage = (type: HostedType, packed: Uint8Array, now: Moment): Exit.Exit<Image, unknown> =>
-  caught(() => {
+  catchAsFailure(() => {
     const { answers, state } = unpack(packed)
     return decodeImage(type, state, decodeAttachments(type, answers, now))
   })

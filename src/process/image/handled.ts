@@ -21,7 +21,7 @@ interface Handling {
 /** The parts of a node that keep the tables of its processes. */
 export interface HandledTables<P> {
   readonly dispatch: {
-    readonly calls: Pick<CallTable, "extract" | "hasCallers" | "settleBelow">
+    readonly calls: Pick<CallTable, "movingWith" | "hasCallers" | "settleBelow">
     readonly casts: {
       progress(process: P): ReadonlyArray<CastProgress>
       absorb(process: P, progress: ReadonlyArray<CastProgress>, isAll: boolean): void
@@ -60,7 +60,9 @@ export const encodeHandled = <P>(
   process: P | undefined,
   { answered = NONE, floors, isForLoss = false }: HandledTableOptions
 ): ReadonlyArray<unknown> => {
-  const calls: ReadonlyArray<MovedCall> = dispatch.calls.hasCallers ? dispatch.calls.extract(keyOf(sworm, name)) : NONE
+  const calls: ReadonlyArray<MovedCall> = dispatch.calls.hasCallers
+    ? dispatch.calls.movingWith(keyOf(sworm, name))
+    : NONE
   const casts = process === undefined ? NONE : dispatch.casts.progress(process)
   if (calls.length + answered.length + casts.length + floors.length === 0) return EMPTY_TABLE
   return [(isForLoss ? callsForLoss : movedCalls)(calls.concat(answered), nowMs()), movedCasts(casts), floors]

@@ -6,7 +6,7 @@
  */
 import type { KeyedAnswers } from "../../protocol/rules/keyedAnswers.ts"
 import type { Ledger } from "../../protocol/rules/sends.ts"
-import { madeExact, type TimerList, withoutWake } from "../../protocol/rules/timers.ts"
+import { type TimerList, withNextTicks, withoutWake } from "../../protocol/rules/timers.ts"
 import type { UnknownFields } from "../../model/schemas/unknownFields.ts"
 import type { PendingWrite } from "../../protocol/rules/collections.ts"
 
@@ -59,5 +59,5 @@ export const NO_AGENDA: Agenda = { timers: [], ended: [], isStopping: false }
 /** Returns the agenda for the timers of a claim or a record, in which the time of a repeated timer may only give its phase. */
 export const agendaOfClaim = (timers: TimerList, wallMs: number): Agenda => ({
   ...NO_AGENDA,
-  timers: madeExact(withoutWake(timers), wallMs)
+  timers: withNextTicks(withoutWake(timers), wallMs)
 })

@@ -1,6 +1,6 @@
 /** Encoded states as bytes (MessagePack), as snapshots store them, with the answers that belong to them. */
 import { msgpack } from "../../protocol/wire/codec.ts"
-import type { AnswerBlock } from "../../protocol/rules/keyedAnswers.ts"
+import type { ResponseBlock } from "../../protocol/rules/keyedAnswers.ts"
 import { areSame, diff, type Patch, type SplitPatch } from "../../protocol/wire/patches.ts"
 import { asArray, asBytes, optional } from "../../protocol/wire/reading.ts"
 import { joined } from "../../protocol/wire/joined.ts"
@@ -20,7 +20,7 @@ const BYTES_HEADER = 5
 /** The encoded attachments of a state: `recent`, followed by `blocks`. */
 export interface AttachedBytes {
   readonly recent: ReadonlyArray<Uint8Array>
-  readonly blocks: ReadonlyArray<AnswerBlock>
+  readonly blocks: ReadonlyArray<ResponseBlock>
   /** The size of all. */
   readonly bytes: number
 }
@@ -35,7 +35,7 @@ export class StateWithAnswers {
   /** The latest answers. */
   readonly recent: Uint8Array
   /** The last parts, which are the same objects in each state until they are dropped. */
-  readonly blocks: ReadonlyArray<AnswerBlock>
+  readonly blocks: ReadonlyArray<ResponseBlock>
   readonly byteLength: number
 
   /** `state`: as `pack` returns it, in an array of one. */
@@ -125,7 +125,7 @@ export const diffOf = (before: PackedState, after: PackedState, maxBytes: number
 }
 
 /** Number of blocks at the end that both have. */
-const commonBlocks = (a: ReadonlyArray<AnswerBlock>, b: ReadonlyArray<AnswerBlock>): number => {
+const commonBlocks = (a: ReadonlyArray<ResponseBlock>, b: ReadonlyArray<ResponseBlock>): number => {
   if (a === b) return a.length
   let common = 0
   while (common < a.length && common < b.length && a.at(-1 - common) === b.at(-1 - common)) common++

@@ -68,7 +68,7 @@ export class TimerQueue {
 
   readonly #ring = (armed: Armed): void => {
     const { background } = this.#pacer
-    if (!this.#pacer.holdsBack(background)) return this.#fire(armed)
+    if (!this.#pacer.mustQueue(background)) return this.#fire(armed)
     background.add({ run: () => this.#of.get(armed.process)?.get(armed.id) === armed && this.#fire(armed) })
   }
 

@@ -166,7 +166,7 @@ export abstract class Timetable<P extends TimedProcess<P>> {
     if (List.areSameTimers(timers, image.timers)) return
     image.setAgenda({
       timers,
-      ended: this.isMerged ? List.endedBy(image.parts.agenda?.ended ?? [], image.timers, timers) : []
+      ended: this.isMerged ? List.withEndedTimers(image.parts.agenda?.ended ?? [], image.timers, timers) : []
     })
   }
 
@@ -284,7 +284,7 @@ export abstract class Timetable<P extends TimedProcess<P>> {
 
   #consumedBy({ firing, firingSinceMs }: Envelope): List.TimerList | undefined {
     return firing &&
-      List.consumed(this.process.image.timers, firing, firingSinceMs ?? this.process.wallMs(), nextRunMs)
+      List.consumeTimer(this.process.image.timers, firing, firingSinceMs ?? this.process.wallMs(), nextRunMs)
   }
 
   /** Called when the handler of a timer has crashed the process; returns whether that counts towards its restart limit. */

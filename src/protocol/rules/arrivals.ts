@@ -2,7 +2,7 @@
  * Merges entries in their encoded form. A name that nothing on this node depends on goes straight to cold storage, so
  * no object is allocated for it.
  */
-import { type ColdNames, PREFETCHED } from "../table/coldNames.ts"
+import { type ColdNames, PREFETCH_BATCH } from "../table/coldNames.ts"
 import { nameKey } from "../wire/entries.ts"
 import type { SectionId } from "./ids.ts"
 import type { DecodedEntry, PackedEntries } from "../wire/packedEntries.ts"
@@ -21,7 +21,7 @@ export interface Arrivals {
   /** Called for each name that was stored. */
   readonly onStored: ((name: string, epoch: number) => void) | undefined
   /** Called with the number of names that were stored. */
-  readonly count: (names: number) => void
+  readonly onStoredCount: (names: number) => void
 }
 
 /** Returns the callbacks for a sworm's claims from a section; `undefined` if `OnChange` has to report all of them. */
@@ -31,7 +31,7 @@ export interface MergeTarget {
   readonly cold: ColdNames
   readonly arrivals: ArrivalsOf | undefined
   /** Stores an entry as an object, and reports it. */
-  readonly change: (id: SectionId, section: Section, entry: DecodedEntry) => void
+  readonly applyEntry: (id: SectionId, section: Section, entry: DecodedEntry) => void
 }
 
 /**
@@ -56,28 +56,28 @@ export const mergePacked = (
   while (index < count && entries.versionAt(index) <= section.version) index++
   for (; index < count && changeCount < maxChanges; index++) {
     if (arrivals !== undefined && index >= prefetchedTo) {
-      prefetchedTo = Math.min(count, index + PREFETCHED)
+      prefetchedTo = Math.min(count, index + PREFETCH_BATCH)
       cold.prefetch(entries, index, prefetchedTo)
     }
     const claim = entries.claimAt(index)
     if (claim !== undefined && claim.shape.sworm !== sworm) {
-      if (storedCount > 0) arrivals?.count(storedCount)
+      if (storedCount > 0) arrivals?.onStoredCount(storedCount)
       storedCount = 0
       sworm = claim.shape.sworm
       arrivals = target.arrivals?.(id, sworm)
     }
     const mayGoCold = claim !== undefined && arrivals !== undefined && !isNeeded(section, arrivals, bytes, claim)
-    const place = mayGoCold ? cold.take(id, entries, index, claim) : undefined
+    const place = mayGoCold ? cold.addEncoded(id, entries, index, claim) : undefined
     if (claim === undefined || place === undefined) {
       changeCount++
-      target.change(id, section, entries.entryAt(index))
+      target.applyEntry(id, section, entries.entryAt(index))
       continue
     }
-    section.stored(claim.version, place)
+    section.addCold(claim.version, place)
     storedCount++
     arrivals?.onStored?.(nameText(bytes, claim.nameFrom, claim.nameTo), claim.epoch)
   }
-  if (storedCount > 0) arrivals?.count(storedCount)
+  if (storedCount > 0) arrivals?.onStoredCount(storedCount)
   return index === count
 }
 

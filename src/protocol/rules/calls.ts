@@ -15,7 +15,7 @@
  *    call 8, watermark 8  ------------------->  drops the response of 7
  * ```
  */
-import { refusal, SUCCESS } from "../wire/callFrames.ts"
+import { overloadResponse, SUCCESS } from "../wire/callFrames.ts"
 import { asArray, asCount } from "../wire/reading.ts"
 import type { SectionId } from "./ids.ts"
 import { RefusedCalls } from "./refusedCalls.ts"
@@ -45,7 +45,7 @@ interface CallerRecord {
   /**
    * The watermarks of individual processes that are above `floor`. The responses that they settle are dropped lazily.
    */
-  readonly open: Map<string, { readonly calls: OpenCalls; readonly deadlineMs: number }>
+  readonly processWatermarks: Map<string, { readonly calls: OpenCalls; readonly deadlineMs: number }>
   /** The time since which this record has contained nothing but the caller's low watermark. */
   emptySinceMs: number | undefined
 }
@@ -75,15 +75,15 @@ export interface MovedCall {
  */
 const WATERMARK = 0
 
-const isSettled = ({ floor, open }: CallerRecord, process: string, seq: number): boolean =>
-  seq < floor || (open.size > 0 && isSettledBy(open.get(process)?.calls ?? [], seq))
+const isSettled = ({ floor, processWatermarks }: CallerRecord, process: string, seq: number): boolean =>
+  seq < floor || (processWatermarks.size > 0 && isSettledBy(processWatermarks.get(process)?.calls ?? [], seq))
 
 /** All rejected calls share this record. */
 const REJECTED: CallRecord = {
   _tag: "Answered",
   process: "",
   deadlineMs: 0,
-  reply: refusal("it was overloaded")
+  reply: overloadResponse("it was overloaded")
 }
 
 /** The calls that this node has received from other nodes, with their responses. */
@@ -102,7 +102,7 @@ export class CallTable {
   #callerRecord(id: SectionId): CallerRecord {
     let caller = this.#callers.get(id)
     if (caller === undefined) {
-      caller = { calls: new Map(), floor: 0, lastMoved: 0, open: new Map(), emptySinceMs: undefined }
+      caller = { calls: new Map(), floor: 0, lastMoved: 0, processWatermarks: new Map(), emptySinceMs: undefined }
       this.#callers.set(id, caller)
     }
     return caller
@@ -151,7 +151,7 @@ export class CallTable {
   }
 
   /** Records an unknown call as rejected, so that a late duplicate of the call is never executed. */
-  refuse(caller: SectionId, seq: number): void {
+  reject(caller: SectionId, seq: number): void {
     this.#rejectedCalls.add(caller, seq)
   }
 
@@ -190,7 +190,7 @@ export class CallTable {
    * Records the response, for retries of the call. The caller doesn't retry a call below its watermark, so the record
    * of such a call is dropped instead.
    */
-  answer(caller: SectionId, seq: number, reply: unknown): void {
+  recordResponse(caller: SectionId, seq: number, reply: unknown): void {
     const record = this.#callers.get(caller)
     const call = record?.calls.get(seq)
     if (record === undefined || call === undefined) return
@@ -226,9 +226,9 @@ export class CallTable {
    * would.
    */
   settleExcept(caller: SectionId, process: string, calls: OpenCalls, deadlineMs: number): void {
-    const { open } = this.#callerRecord(caller)
-    const before = open.get(process) ?? { calls: [], deadlineMs }
-    open.set(process, {
+    const { processWatermarks } = this.#callerRecord(caller)
+    const before = processWatermarks.get(process) ?? { calls: [], deadlineMs }
+    processWatermarks.set(process, {
       calls: mergedOpenCalls(calls, before.calls),
       deadlineMs: Math.max(deadlineMs, before.deadlineMs)
     })
@@ -255,10 +255,12 @@ export class CallTable {
         const isExpired = deadlineMs + LATE_MS < nowMs || (_tag === "Answered" && isSettled(caller, process, seq))
         if (isExpired) this.#drop(caller, id, seq)
       }
-      for (const [process, { calls, deadlineMs }] of caller.open) {
-        if (deadlineMs + LATE_MS < nowMs || (calls.at(-1) ?? 0) <= caller.floor) caller.open.delete(process)
+      for (const [process, { calls, deadlineMs }] of caller.processWatermarks) {
+        if (deadlineMs + LATE_MS < nowMs || (calls.at(-1) ?? 0) <= caller.floor) {
+          caller.processWatermarks.delete(process)
+        }
       }
-      if (caller.calls.size + caller.open.size > 0) caller.emptySinceMs = undefined
+      if (caller.calls.size + caller.processWatermarks.size > 0) caller.emptySinceMs = undefined
       else if (nowMs - (caller.emptySinceMs ??= nowMs) > FORGET_CALLER_MS) this.#callers.delete(id)
     }
   }
@@ -268,7 +270,7 @@ export class CallTable {
   }
 
   /** Returns the responses and watermarks that must move with a process. */
-  extract(process: string): Array<MovedCall> {
+  movingWith(process: string): Array<MovedCall> {
     if (this.#callers.size === 0) return []
     const movedCalls: Array<MovedCall> = []
     for (const [caller, seqs] of this.#getOrBuildIndex().get(process) ?? []) {
@@ -281,7 +283,7 @@ export class CallTable {
       }
     }
     for (const [caller, record] of this.#callers) {
-      const open = record.open.get(process)
+      const open = record.processWatermarks.get(process)
       if (open !== undefined) {
         movedCalls.push({ caller, seq: WATERMARK, deadlineMs: open.deadlineMs, reply: [SUCCESS, open.calls] })
       }
@@ -290,7 +292,7 @@ export class CallTable {
   }
 
   /** Merges the responses that have come with a process. */
-  absorb(process: string, movedCalls: ReadonlyArray<MovedCall>): void {
+  mergeMoved(process: string, movedCalls: ReadonlyArray<MovedCall>): void {
     const changedCallers = new Set<CallerRecord>()
     for (const { caller: id, deadlineMs, reply, seq } of movedCalls) {
       const caller = this.#callerRecord(id)

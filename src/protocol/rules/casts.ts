@@ -83,13 +83,13 @@ export class CastNumbers {
   }
 
   /** Returns the number of the next cast to a process of this node; `undefined` if no other cast to it is in flight. */
-  nextHere(sworm: string, name: string, nowMs: number): CastNumber | undefined {
+  nextLocal(sworm: string, name: string, nowMs: number): CastNumber | undefined {
     const counter = this.#activeCounter(sworm, name, nowMs)
     return counter === undefined ? undefined : { series: counter.series, number: ++counter.last, first: counter.first }
   }
 
   /** Releases the last number for reuse, because its cast was not sent. */
-  takeBack(sworm: string, name: string): void {
+  releaseLast(sworm: string, name: string): void {
     const counter = this.#counters.get(sworm)?.get(name)
     if (counter !== undefined) counter.last--
   }
@@ -269,7 +269,7 @@ export class CastLog<A> {
   }
 
   /** Restarts the wait of all early casts, because the missing casts may still arrive with a handoff. */
-  hold(nowMs: number): void {
+  restartWaits(nowMs: number): void {
     if (this.#earlyCount === 0) return
     for (const { early } of this.#senders?.values() ?? []) for (const item of early) item.sinceMs = nowMs
   }
@@ -318,7 +318,7 @@ export class CastLog<A> {
    * Merges the progress that another node has recorded. `isComplete` says that the process has moved here from that
    * node, so no sender is missing.
    */
-  absorb(progress: ReadonlyArray<CastProgress>, isComplete: boolean, nowMs: number): void {
+  mergeProgress(progress: ReadonlyArray<CastProgress>, isComplete: boolean, nowMs: number): void {
     this.#isComplete ||= isComplete
     this.#usedMs = nowMs
     for (const { last, sender, series } of progress) {

@@ -46,7 +46,7 @@ export const endOfPrefix = (prefix: string): string | undefined => {
 }
 
 /** Returns the lowest string that sorts after `key`. */
-export const justAfter = (key: string): string => `${key}\0`
+export const keyAfter = (key: string): string => `${key}\0`
 
 // ---- writes that are not committed
 

@@ -62,7 +62,7 @@ export const packedCut =
       const { size } = writer
       const version = writeItem(cold, item, writer)
       if (writer.size - startOffset > maxBytes && (count > 0 || !isFirst)) {
-        writer.setBack(size)
+        writer.truncate(size)
         return { entries: new PackedEntries(writer.since(startOffset), count), to, left: 0 }
       }
       to = version
@@ -75,8 +75,8 @@ export const packedCut =
 /** Writes an entry, and returns its version. */
 const writeItem = (cold: ColdNames, item: StoredEntry | number, writer: EntryWriter): number => {
   if (typeof item === "number") return cold.write(item, writer)
-  if (item.sworm === undefined) writer.entry(item.name, item.version, item.value)
-  else writer.name(item.sworm, item.name, item.version, item.value)
+  if (item.sworm === undefined) writer.writeEntry(item.name, item.version, item.value)
+  else writer.writeName(item.sworm, item.name, item.version, item.value)
   return item.version
 }
 
@@ -85,7 +85,7 @@ const writeItem = (cold: ColdNames, item: StoredEntry | number, writer: EntryWri
  * its section does, but nothing within it is skipped, so each delta is contiguous. Sections that the peer has dropped
  * are left out.
  */
-export const lacking = <Entries>(
+export const missingDeltas = <Entries>(
   sections: Iterable<readonly [SectionId, Section]>,
   peerVersions: VersionVector,
   buried: VersionVector | undefined,

@@ -5,12 +5,12 @@
  * registrations. The expiry of a lease wins only up to its epoch.
  */
 import { extrasOf, nextAt, withExtras } from "./claimExtras.ts"
-import { madeExact, wakeAt, withMissedTicks } from "./timers.ts"
+import { wakeAt, withMissedTicks, withNextTicks } from "./timers.ts"
 import { type Claim, type Replicas, union } from "./claims.ts"
 import { msgpack } from "../wire/codec.ts"
 import { decodeClaim, encodeClaim } from "../wire/entries.ts"
 import { isLapse, lapsedIn, type RegistrationId, type SectionId } from "./ids.ts"
-import { areApart, areEnded, hasLife, lifeIn, overlap } from "./lives.ts"
+import { areDifferentLives, areEnded, hasLife, lifeIn, overlap } from "./lives.ts"
 import { asArray, asCount, asMillis, asText, fail } from "../wire/reading.ts"
 
 /** A registration that has ended permanently. */
@@ -98,10 +98,10 @@ export const endedOf = (record: DurableName | undefined): ReadonlyArray<Registra
  * Whether a record proves that these registrations have lost the name permanently. A life has its record from beginning
  * to end, unless the record was restored from a backup that is older than the life.
  */
-export const isOverIn = (record: DurableName | undefined, registrations: ReadonlyArray<RegistrationId>): boolean => {
+export const hasEndedIn = (record: DurableName | undefined, registrations: ReadonlyArray<RegistrationId>): boolean => {
   if (record === undefined) return false
   if (areEnded(registrations, endedOf(record))) return true
-  return areApart(record.claim?.registrations ?? [], registrations) && record.epoch >= lifeIn(registrations)
+  return areDifferentLives(record.claim?.registrations ?? [], registrations) && record.epoch >= lifeIn(registrations)
 }
 
 /** Returns an end that covers all registrations in a record. */
@@ -120,14 +120,14 @@ export const isRival = (record: Claim | undefined, claim: Claim): record is Clai
   record !== undefined && isUnstored(claim) && !hasLife(claim) && !overlap(claim.registrations, record.registrations)
 
 /** Returns the registrations that a tombstone lists, without the prefix that marks a lapse. */
-export const endedIn = (listedEnds: ReadonlyArray<string>): ReadonlyArray<RegistrationId> =>
+export const withoutLapseMarks = (listedEnds: ReadonlyArray<string>): ReadonlyArray<RegistrationId> =>
   listedEnds.map((id) => isLapse(id) ? lapsedIn(id) : id)
 
 /**
  * A placeholder for the replicas of a lost cluster. It shows that snapshots once existed, so a missing snapshot means
  * that the state is lost, not that the process is new.
  */
-export const LOST: Replicas = { epoch: 0, seq: 0, nodes: [], after: [] }
+export const LOST_REPLICAS: Replicas = { epoch: 0, seq: 0, nodes: [], after: [] }
 
 /**
  * Returns the claim in its stored form, without the replica nodes, which are gone by the time that the record is
@@ -138,7 +138,7 @@ export const claimToStore = (claim: Claim, wallMs = 0, dueMs = Infinity): Claim 
   const isEarlier = dueMs < (dueAt(claim, wallMs) ?? Infinity)
   if (replicas === undefined && !isEarlier) return claim
   return withExtras(claim, {
-    replicas: replicas === undefined ? undefined : LOST,
+    replicas: replicas === undefined ? undefined : LOST_REPLICAS,
     timers: isEarlier ? [...timers, wakeAt(dueMs)] : timers
   })
 }
@@ -159,11 +159,11 @@ export const claimToWake = (claim: Claim, dueMs: number | undefined, wallMs: num
   const { timers } = extrasOf(claim)
   return dueMs === undefined || timers.length === 0
     ? claim
-    : withExtras(claim, { timers: madeExact(withMissedTicks(timers, dueMs, wallMs), wallMs) })
+    : withExtras(claim, { timers: withNextTicks(withMissedTicks(timers, dueMs, wallMs), wallMs) })
 }
 
 /** Combines a write with a later one of the same node that has not been sent yet. */
-export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
+export const combineWrites = (before: NameWrite, after: NameWrite): NameWrite => {
   const ended = union(before.ended, after.ended)
   const claim = after.claim ?? before.claim
   const { preservesMark, livedMs, tombed } = after.claim === undefined ? before : after
@@ -175,7 +175,7 @@ export const combined = (before: NameWrite, after: NameWrite): NameWrite => {
     renewedMs: after.renewedMs ?? before.renewedMs,
     erased: after.erased ?? before.erased,
     dropsSenders: after.dropsSenders ?? before.dropsSenders,
-    claim: claim === undefined || areEnded(claim.registrations, endedIn(ended)) ? undefined : claim,
+    claim: claim === undefined || areEnded(claim.registrations, withoutLapseMarks(ended)) ? undefined : claim,
     ended,
     endedEpoch: Math.max(before.endedEpoch, after.endedEpoch)
   }
@@ -189,7 +189,7 @@ const mayBeForgotten = ({ atMs, claim, livedMs = atMs }: NameWrite): boolean =>
   hasLife(claim) && atMs - livedMs >= END_RETENTION_MS
 
 /** Returns the record after a write, and the outcome of the write. */
-export const written = (
+export const applyWrite = (
   before: DurableName | undefined,
   write: NameWrite
 ): readonly [after: DurableName, outcome: WriteOutcome] => {
@@ -202,7 +202,9 @@ export const written = (
     ? before.claim.registrations
     : []
   const addedEnds = [
-    ...new Set(endedIn(listedEnds.filter((id) => !isLapse(id) || !continuedRegistrations.includes(lapsedIn(id)))))
+    ...new Set(
+      withoutLapseMarks(listedEnds.filter((id) => !isLapse(id) || !continuedRegistrations.includes(lapsedIn(id))))
+    )
   ]
   const recentEnds = (before?.ended ?? []).filter((end) => atMs - end.atMs < END_RETENTION_MS)
   const isNew = (id: RegistrationId): boolean => !recentEnds.some(({ registration }) => registration === id)
@@ -228,7 +230,7 @@ export const written = (
     ...renewalField
   }
   if (claim === undefined) return [base, "written"]
-  if (isOverIn({ ...base, epoch: before?.epoch ?? 0 }, claim.registrations)) return [base, "ended"]
+  if (hasEndedIn({ ...base, epoch: before?.epoch ?? 0 }, claim.registrations)) return [base, "ended"]
   const isLater = before === undefined || claim.epoch > before.epoch ||
     (claim.epoch === before.epoch && holder === before.holder)
   const losesToRival = tombed !== undefined && isRival(survivingClaim, claim) &&

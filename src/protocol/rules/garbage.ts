@@ -2,7 +2,15 @@
  * Garbage collection of tombstones and of dead nodes' sections (PROTOCOL R9 and R10), as far as one node's own replica
  * decides it. This module is pure, and its caller checks what all other nodes have.
  */
-import { asEnded, includesAll, type NameEntry, type NameView, supersedes, type Tombstone, union } from "./claims.ts"
+import {
+  asTombstoneEntries,
+  includesAll,
+  type NameEntry,
+  type NameView,
+  supersedes,
+  type Tombstone,
+  union
+} from "./claims.ts"
 import type { SectionId } from "./ids.ts"
 
 export interface DeadSections {
@@ -39,7 +47,7 @@ export type Leftover =
 const NOTHING: Leftover = { _tag: "Nothing" }
 
 /** Returns what is still needed of one name in a dead section (R9). */
-export const leftover = (
+export const leftoverOf = (
   entries: Entries,
   view: NameView,
   deadSection: SectionId,
@@ -55,7 +63,10 @@ export const leftover = (
     if (!isSuperseded) return { _tag: "Claim" }
   }
   if (deadSections.isDischarged(deadSection)) return NOTHING
-  const registrations = union(tombstone?.registrations ?? [], isCovered ? asEnded(view, claim.registrations) : [])
+  const registrations = union(
+    tombstone?.registrations ?? [],
+    isCovered ? asTombstoneEntries(view, claim.registrations) : []
+  )
   const epoch = Math.max(tombstone?.epoch ?? 0, isCovered ? claim.epoch : 0)
   const living = livingTombstones(entries, deadSections)
   if (includesAll(living.registrations, registrations) && epoch <= living.epoch) return NOTHING
@@ -87,7 +98,12 @@ export const isStillFailed = ({ claims: [top], endedEpoch, endReason = "GivenUp"
     : top.claim.epoch === epoch && top.claim.extras?.isDown === true
 
 /** Whether no entry stored here needs this node's own tombstone any more (R10). */
-export const isSpent = (entries: Entries, view: NameView, tombstone: Tombstone, { isGone }: DeadSections): boolean => {
+export const isTombstoneUnneeded = (
+  entries: Entries,
+  view: NameView,
+  tombstone: Tombstone,
+  { isGone }: DeadSections
+): boolean => {
   for (const [section, entry] of entries) if (entry.tombstone !== undefined && isGone(section)) return false
   return !covers(entries, view, tombstone)
 }

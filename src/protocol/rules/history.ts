@@ -44,7 +44,7 @@ export interface ProcessNote {
 const RANK = { holder: 0, witness: 1, late: 2 } as const
 
 /** A node's report of a change, as it is sent to others. */
-export interface Account {
+export interface HistoryReport {
   /** Epoch and section of the claim that began or ended. They identify the change on all nodes. */
   readonly epoch: number
   readonly section: SectionId
@@ -64,7 +64,7 @@ export interface Happened {
  * partition.
  */
 const LATE_MS = 1000
-export const MAX_HAPPENED = 100
+export const MAX_HISTORY_ENTRIES = 100
 
 const END_DESCRIPTIONS: Readonly<Record<string, string>> = {
   Unregistered: "its name was freed by a request",
@@ -116,11 +116,11 @@ const describeSuccession = (change: HolderChange, circumstances: Circumstances |
  * Describes a change for other nodes, or returns `undefined` if there is nothing to report. `ownSection` is the
  * observer's section.
  */
-export const accountOf = (
+export const reportOf = (
   change: HolderChange,
   ownSection: SectionId,
   circumstances: Circumstances = {}
-): Account | undefined => {
+): HistoryReport | undefined => {
   const { after, atMs, before } = change
   const held = after ?? before
   if (held === undefined) return undefined
@@ -147,11 +147,11 @@ export const accountOf = (
  * Describes a note for other nodes. Those nodes store one report per epoch and section, so the note's position `at` is
  * appended to the section.
  */
-export const accountOfNote = (
+export const reportOfNote = (
   { atMs, count, epoch, what }: ProcessNote,
   ownSection: SectionId,
   at: number
-): Account => ({
+): HistoryReport => ({
   epoch,
   section: `${ownSection}#${at}`,
   isEnd: false,
@@ -160,18 +160,19 @@ export const accountOfNote = (
   what: count === 1 ? what : `${what} (${count} times)`
 })
 
-const isBetter = (a: Account, b: Account): boolean => a.rank < b.rank || (a.rank === b.rank && a.atMs < b.atMs)
+const isBetter = (a: HistoryReport, b: HistoryReport): boolean =>
+  a.rank < b.rank || (a.rank === b.rank && a.atMs < b.atMs)
 
 /** Orders by epoch, since the clocks of nodes may differ. */
-const compare = (a: Account, b: Account): number =>
+const compare = (a: HistoryReport, b: HistoryReport): number =>
   a.epoch - b.epoch || Number(a.isEnd) - Number(b.isEnd) || a.atMs - b.atMs
 
 /**
  * Returns the latest changes, oldest first, each as reported by the node that knows most. `claim` is the name's current
  * claim.
  */
-export const historyOf = (accounts: Iterable<Account>, claim: Claim | undefined): ReadonlyArray<Happened> => {
-  const best = new Map<string, Account>()
+export const historyOf = (accounts: Iterable<HistoryReport>, claim: Claim | undefined): ReadonlyArray<Happened> => {
+  const best = new Map<string, HistoryReport>()
   for (const account of accounts) {
     const key = `${account.isEnd}/${account.epoch}/${account.section}`
     const bestSoFar = best.get(key)
@@ -183,5 +184,5 @@ export const historyOf = (accounts: Iterable<Account>, claim: Claim | undefined)
   if (registeredMs < (history[0]?.atMs ?? Infinity) - LATE_MS) {
     history.unshift({ atMs: registeredMs, what: "registered" })
   }
-  return history.slice(-MAX_HAPPENED)
+  return history.slice(-MAX_HISTORY_ENTRIES)
 }

@@ -50,7 +50,7 @@ export const momentOf = (clocks: { nowMs(): number; wallMs(): number }): Moment 
 })
 
 /** A response in the form in which frames carry it. */
-export type PlainAnswer = readonly [kind: number, value: unknown]
+export type PlainResponse = readonly [kind: number, value: unknown]
 
 /**
  * The caller of a message, and the fingerprint of its payload. Each field is set only if the message's declaration uses
@@ -79,19 +79,19 @@ interface RememberedResponse {
 
 const scopedIdOf = ({ id, origin }: RememberedResponse): string => scopedId(id, origin?.caller)
 
-const responseIn = ({ encoded }: RememberedResponse): PlainAnswer => {
+const responseIn = ({ encoded }: RememberedResponse): PlainResponse => {
   const [, , kind, value] = asArray(msgpack.decodePart(encoded, 0)[0], 4)
   return [asCount(kind), value]
 }
 
 /** An immutable block of encoded responses. */
-export interface AnswerBlock {
+export interface ResponseBlock {
   readonly bytes: Uint8Array
   /** When the newest response in the block expires. */
   readonly untilMs: number
 }
 
-const encodeEntries = (id: string, [kind, value]: PlainAnswer, sinceMs: number, origin?: Origin): Uint8Array => {
+const encodeEntries = (id: string, [kind, value]: PlainResponse, sinceMs: number, origin?: Origin): Uint8Array => {
   const response = new Uint8Array(msgpack.encode([id, sinceMs, kind, value]))
   if (origin === undefined) return response
   const { caller = null, fingerprint = null } = origin
@@ -110,7 +110,7 @@ export class KeyedAnswers {
   /** For each id, the latest response that has a caller. The map is allocated on first use. */
   #latestOfAnyCaller: Map<string, RememberedResponse> | undefined
   /** The encoded responses that are older than `#recent`, newest first. */
-  #blocks: ReadonlyArray<AnswerBlock> = []
+  #blocks: ReadonlyArray<ResponseBlock> = []
   /** The responses that are not in a block yet, oldest first. */
   #recent: Array<RememberedResponse> = []
   #recentBytes = 0
@@ -127,18 +127,18 @@ export class KeyedAnswers {
     return this.#blockBytes + this.#recentBytes
   }
 
-  get(id: string, nowMs: number, caller?: string): PlainAnswer | undefined {
+  get(id: string, nowMs: number, caller?: string): PlainResponse | undefined {
     const remembered = this.#find(id, nowMs, caller)
     return remembered && responseIn(remembered)
   }
 
   /** All responses, with the tags of their messages. */
-  get all(): ReadonlyArray<readonly [tag: string, answer: PlainAnswer]> {
+  get all(): ReadonlyArray<readonly [tag: string, answer: PlainResponse]> {
     return Array.from(this.#responses.values(), (response) => [response.id.split("\n", 1)[0]!, responseIn(response)])
   }
 
   /** Whether the response that `get` returns is known to belong to a different payload. */
-  isOfOtherPayload(id: string, nowMs: number, { caller, fingerprint }: Origin): boolean {
+  hasDifferentPayload(id: string, nowMs: number, { caller, fingerprint }: Origin): boolean {
     const firstFingerprint = this.#find(id, nowMs, caller)?.origin?.fingerprint
     return firstFingerprint !== undefined && fingerprint !== undefined && firstFingerprint !== fingerprint
   }
@@ -155,7 +155,7 @@ export class KeyedAnswers {
   }
 
   /** Throws if the value can't be encoded. */
-  add(id: string, response: PlainAnswer, { nowMs, wallMs }: Moment, rememberMs = REMEMBER_MS, origin?: Origin): void {
+  add(id: string, response: PlainResponse, { nowMs, wallMs }: Moment, rememberMs = REMEMBER_MS, origin?: Origin): void {
     this.expire(nowMs)
     this.#append({ id, origin, untilMs: nowMs + rememberMs, encoded: encodeEntries(id, response, wallMs, origin) })
   }
@@ -181,7 +181,7 @@ export class KeyedAnswers {
   }
 
   /** The encoded responses that are older than `recent`, newest first. */
-  get blocks(): ReadonlyArray<AnswerBlock> {
+  get blocks(): ReadonlyArray<ResponseBlock> {
     return this.#blocks
   }
 

@@ -35,7 +35,7 @@ export const hasLife = (holder: { readonly registrations: Registrations } | unde
 export const overlap = (a: Registrations, b: Registrations): boolean => a.some((id) => b.includes(id))
 
 /** Whether two instances must not be merged: they have different registrations, and at least one is a life. */
-export const areApart = (a: Registrations, b: Registrations): boolean =>
+export const areDifferentLives = (a: Registrations, b: Registrations): boolean =>
   (a.some(isLife) || b.some(isLife)) && !overlap(a, b)
 
 /** Whether `later` is a life that has begun after the life `earlier`. */

@@ -59,7 +59,7 @@ interface DirectConnection {
 /** A search for a relay. */
 interface Search {
   session: number
-  helpers: Array<string> | undefined
+  candidates: Array<string> | undefined
   via: string | undefined
   nextAtMs: number
 }
@@ -110,16 +110,16 @@ export class Relays {
 
   // ---- connections
 
-  up(peer: RelayPeer, now: number): Array<RelayOutput> {
+  onConnected(peer: RelayPeer, now: number): Array<RelayOutput> {
     const { id } = peer
     const isRelayed = this.#relayedConnections.get(id)?.peer.boot === peer.boot
-    if (isRelayed && this.#self < id && this.#trials.isEarly(id, now)) {
+    if (isRelayed && this.#self < id && this.#trials.isTooEarlyForTrial(id, now)) {
       this.#outputs.push({
         _tag: "Disconnect",
         id,
         detail: "the last direct connections were lost early: too soon to try another"
       })
-    } else if (isRelayed && (this.#self > id || this.#trials.isDoubtful(id, now))) {
+    } else if (isRelayed && (this.#self > id || this.#trials.isUnreliable(id, now))) {
       this.#onTrial.set(id, new Trial(peer, now))
     } else {
       this.#useDirect(peer, now)
@@ -144,17 +144,17 @@ export class Relays {
 
   /** Whether to look for a relay although there is a direct connection. */
   #needsFallback(id: string, now: number): boolean {
-    return this.#self < id && this.#trials.isDoubtful(id, now)
+    return this.#self < id && this.#trials.isUnreliable(id, now)
   }
 
-  down(id: string, detail: string, now: number): Array<RelayOutput> {
+  onDisconnected(id: string, detail: string, now: number): Array<RelayOutput> {
     this.#recordLoss(id, detail, now)
     return this.#takeOutputs()
   }
 
   #recordLoss(id: string, detail: string, now: number): void {
     const lost = this.#directConnections.get(id) ?? this.#onTrial.get(id)
-    if (lost !== undefined) this.#trials.lost(lost.peer, now - lost.sinceMs, now)
+    if (lost !== undefined) this.#trials.recordLoss(lost.peer, now - lost.sinceMs, now)
     this.#onTrial.delete(id)
     this.#removeDirect(id, detail, now)
   }
@@ -176,7 +176,7 @@ export class Relays {
   }
 
   /** Handles a failed dial. `refused` means that no program listens at the address. */
-  unreachable(id: string, refused: boolean, now: number): Array<RelayOutput> {
+  onDialFailed(id: string, refused: boolean, now: number): Array<RelayOutput> {
     if (this.#relayedConnections.has(id)) return []
     this.#outputs.push({ _tag: "Unreachable", id, refused })
     this.#searchIfUnreachable(id, now, 0)
@@ -186,7 +186,7 @@ export class Relays {
   // ---- the node that looks for a relay
 
   /** Schedules a search for a relay, because a message is waiting for a node without a connection. */
-  wants(id: string, now: number): void {
+  requestRoute(id: string, now: number): void {
     this.#searchIfUnreachable(id, now, DIRECT_WAIT_MS)
   }
 
@@ -199,7 +199,7 @@ export class Relays {
     if (now < (this.#failedSearches.get(id)?.untilMs ?? 0)) return
     const search = this.#searches.get(id)
     if (search === undefined) {
-      this.#searches.set(id, { session: 0, helpers: undefined, via: undefined, nextAtMs: now + delayMs })
+      this.#searches.set(id, { session: 0, candidates: undefined, via: undefined, nextAtMs: now + delayMs })
     } else if (search.via === undefined) search.nextAtMs = Math.min(search.nextAtMs, now + delayMs)
   }
 
@@ -213,13 +213,13 @@ export class Relays {
     for (const [id, { untilMs }] of this.#failedSearches) {
       if (now > untilMs + SEARCH_RESET_MS) this.#failedSearches.delete(id)
     }
-    this.#trials.clean(now)
+    this.#trials.dropExpired(now)
     return this.#takeOutputs()
   }
 
   #runTrial(trial: Trial, now: number): void {
     const { peer, sinceMs } = trial
-    if (trial.isAnswered && this.#trials.hasPassed(peer.id, now - sinceMs, now)) return this.#useDirect(peer, sinceMs)
+    if (trial.hasResponded && this.#trials.hasPassed(peer.id, now - sinceMs, now)) return this.#useDirect(peer, sinceMs)
     if (!trial.startTest(now)) return
     const body = new Uint8Array(Math.min(TEST_FRAME_BYTES, this.#limits.maxFrameBytes / 2))
     this.#send(peer.id, { _tag: "Try", isAnswer: false, body })
@@ -229,8 +229,8 @@ export class Relays {
   #tryNextRelay(id: string, search: Search, now: number): void {
     const isBeside = this.#directConnections.has(id)
     if (isBeside && !this.#needsFallback(id, now)) return void this.#searches.delete(id)
-    search.helpers ??= this.#candidateRelays(id, (relay) => !isBeside || !this.#trials.isDoubtful(relay, now))
-    const via = search.helpers.shift()
+    search.candidates ??= this.#candidateRelays(id, (relay) => !isBeside || !this.#trials.isUnreliable(relay, now))
+    const via = search.candidates.shift()
     if (via === undefined) {
       this.#searches.delete(id)
       const asked = (this.#failedSearches.get(id)?.asked ?? 0) + RELAYS_PER_SEARCH
@@ -276,7 +276,7 @@ export class Relays {
   }
 
   /** Notifies the original sender of a frame that could not be forwarded because the queue is full. */
-  refused(to: string, frame: unknown): Array<RelayOutput> {
+  sendFailed(to: string, frame: unknown): Array<RelayOutput> {
     const decoded = relayFrame.decode(frame)
     if (decoded?._tag === "From") this.#sendLost(decoded.id, to, decoded.session)
     return this.#takeOutputs()
@@ -350,7 +350,7 @@ export class Relays {
     const direct = this.#directConnections.get(id) ?? this.#onTrial.get(id)
     const isEarlierBoot = (direct?.peer ?? this.#relayedConnections.get(id)?.peer ?? from).boot > from.boot
     const isFresh = direct !== undefined && now - direct.sinceMs < NEW_CONNECTION_MS
-    if (isEarlierBoot || (isBeside ? this.#trials.isDoubtful(via, now) : isFresh)) {
+    if (isEarlierBoot || (isBeside ? this.#trials.isUnreliable(via, now) : isFresh)) {
       return this.#sendRelayed(via, id, session, { _tag: "Close" })
     }
     // If both nodes search for a relay concurrently, the relay of the node with the lower id wins.

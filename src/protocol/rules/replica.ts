@@ -27,7 +27,7 @@
 import { type ArrivalsOf, mergePacked, type MergeTarget } from "./arrivals.ts"
 import type { NameEntry } from "./claims.ts"
 import { type ColdHolder, type ColdKey, type ColdName, ColdNames } from "../table/coldNames.ts"
-import { type AnyDelta, decodedCut, type Delta, lacking, packedCut, type VersionVector } from "./deltas.ts"
+import { type AnyDelta, decodedCut, type Delta, missingDeltas, packedCut, type VersionVector } from "./deltas.ts"
 import { nameKey, parseKey } from "../wire/entries.ts"
 import { EntryWriter } from "../wire/entryWriter.ts"
 import { hash32, mix32 } from "./hash.ts"
@@ -80,7 +80,7 @@ export class Replica {
     const hashKey = options.hashKey ?? [hash32(own), 0]
     this.#cold = new ColdNames(hashKey)
     this.#seed = hashKey[0] ^ hashKey[1]
-    this.#mergeTarget = { cold: this.#cold, arrivals: options.arrivals, change: this.#applyEntry.bind(this) }
+    this.#mergeTarget = { cold: this.#cold, arrivals: options.arrivals, applyEntry: this.#applyEntry.bind(this) }
     this.#sections.set(own, new Section(0, this.#seed))
   }
 
@@ -97,7 +97,7 @@ export class Replica {
     if (section === undefined || entry?.value === undefined) return false
     const place = this.#cold.add(id, sworm, name, entry.version, entry.value as NameEntry)
     if (place === undefined) return false
-    section.cooled(key, entry.version, place)
+    section.markCold(key, entry.version, place)
     return true
   }
 
@@ -110,7 +110,7 @@ export class Replica {
     if (place === undefined) return undefined
     const found = this.#cold.read(place)
     this.#cold.remove(place)
-    this.#sectionIncludingDiscarded(found.section)?.thawed(nameKey(sworm, name), found)
+    this.#sectionIncludingDiscarded(found.section)?.restoreFromCold(nameKey(sworm, name), found)
     return found
   }
 
@@ -170,7 +170,7 @@ export class Replica {
   /** Reclaims some memory of names that have left cold storage; called until it returns `false`. */
   compactCold(): boolean {
     return this.#cold.compact((section, version, place) =>
-      this.#sectionIncludingDiscarded(section)!.moved(version, place)
+      this.#sectionIncludingDiscarded(section)!.updatePlace(version, place)
     )
   }
 
@@ -247,7 +247,7 @@ export class Replica {
     const version = section.version + 1
     const place = this.#cold.add(this.own, sworm, name, version, entry)
     if (place === undefined) return undefined
-    section.stored(version, place)
+    section.addCold(version, place)
     this.#digestHash = undefined
     return version
   }
@@ -341,7 +341,7 @@ export class Replica {
     onlySection?: SectionId,
     buried?: VersionVector
   ): Array<Delta> {
-    return lacking(this.#selectSections(onlySection), peerVersions, buried, maxBytes, decodedCut(this.#cold))
+    return missingDeltas(this.#selectSections(onlySection), peerVersions, buried, maxBytes, decodedCut(this.#cold))
   }
 
   /** Like `deltasFor`, but encoded: the bytes are valid until the next call. */
@@ -351,8 +351,8 @@ export class Replica {
     onlySection?: SectionId,
     buried?: VersionVector
   ): Array<Delta<PackedEntries>> {
-    this.#writer.setBack(0)
-    return lacking(
+    this.#writer.truncate(0)
+    return missingDeltas(
       this.#selectSections(onlySection),
       peerVersions,
       buried,
@@ -381,7 +381,7 @@ export class Replica {
     if (this.#sectionsToDiscard.has(delta.section)) this.#discardSome(delta.section, Infinity)
     let section = this.#sections.get(delta.section)
     const localVersion = section?.version ?? 0
-    if (section !== undefined && delta.swept > Math.max(localVersion, section.begunAt)) {
+    if (section !== undefined && delta.swept > Math.max(localVersion, section.sweptAtCreation)) {
       // This copy has missed erasures whose marks are gone, so it may contain erased keys, and must receive the whole
       // section again.
       this.#discard(delta.section, section)

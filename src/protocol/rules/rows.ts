@@ -76,7 +76,7 @@ export const commitOf = ({ id }: Pick<RowHead, "id">): CommitRange => {
   return [id.slice(0, dotAt), seq, seq]
 }
 
-export const isAmong = (ranges: ReadonlyArray<CommitRange>, head: Pick<RowHead, "id">): boolean => {
+export const isCommitAmong = (ranges: ReadonlyArray<CommitRange>, head: Pick<RowHead, "id">): boolean => {
   const [writer, seq] = commitOf(head)
   return ranges.some(([rangeWriter, first, last]) => rangeWriter === writer && first <= seq && seq <= last)
 }
@@ -84,7 +84,7 @@ export const isAmong = (ranges: ReadonlyArray<CommitRange>, head: Pick<RowHead, 
 /** Whether both commits come from the same writer, and `a` precedes `b`. */
 export const isBefore = (a: Pick<RowHead, "id">, b: Pick<RowHead, "id">): boolean => {
   const [writer, seq] = commitOf(b)
-  return isAmong([[writer, 0, seq - 1]], a)
+  return isCommitAmong([[writer, 0, seq - 1]], a)
 }
 
 /** The condition of the next commit. */
@@ -96,14 +96,14 @@ export interface Precondition {
   /** `"due"` means that the row must first be fenced at `version`, and then read again. */
   readonly fence: "none" | "due" | "set"
   /** The number of consecutive commits that were rejected although the row was unchanged. */
-  readonly misses: number
+  readonly rejectionCount: number
 }
 
 export const preconditionAfter = ({ id, version }: Pick<RowHead, "id" | "version">): Precondition => ({
   id,
   version: version + 1,
   fence: "none",
-  misses: 0
+  rejectionCount: 0
 })
 
 /**
@@ -131,15 +131,18 @@ export const preconditionOf = (row: ProcessRow | undefined, before?: Preconditio
   }
   // A fence has rejected the commit, and a store doesn't report the fence's version, so the version is guessed. After a
   // network partition, epochs begin at the wall-clock time.
-  const { misses, version } = before
-  const guessedVersion = Math.max(version + 16 ** Math.min(misses + 1, 8), misses === 0 ? 0 : Math.floor(wallMs))
-  return { id: head.id, version: guessedVersion, fence: "due", misses: misses + 1 }
+  const { rejectionCount, version } = before
+  const guessedVersion = Math.max(
+    version + 16 ** Math.min(rejectionCount + 1, 8),
+    rejectionCount === 0 ? 0 : Math.floor(wallMs)
+  )
+  return { id: head.id, version: guessedVersion, fence: "due", rejectionCount: rejectionCount + 1 }
 }
 
 // ---- after a refusal
 
 /** The facts about an instance of a process that are compared with a row. */
-export interface CopyFacts extends Pick<Snapshot, "epoch" | "holder" | "type"> {
+export interface InstanceFacts extends Pick<Snapshot, "epoch" | "holder" | "type"> {
   readonly registrations: ReadonlyArray<RegistrationId>
   /** The commits that the instance's image includes. */
   readonly included: ReadonlyArray<CommitRange>
@@ -151,18 +154,18 @@ export interface CopyFacts extends Pick<Snapshot, "epoch" | "holder" | "type"> {
  * What an instance does after a rejected commit. `"yield"` means that another instance has priority, and `"end"` that
  * this instance's registration has ended.
  */
-export type RowVerdict = CopyFacts["resolution"] | "yield" | "end"
+export type RowVerdict = InstanceFacts["resolution"] | "yield" | "end"
 
 /** Decides what an instance does after its commit was rejected, given the row that it has read since. */
-export const verdictOn = (row: ProcessRow | undefined, instance: CopyFacts): RowVerdict => {
+export const verdictOn = (row: ProcessRow | undefined, instance: InstanceFacts): RowVerdict => {
   if (row === undefined) return "replace"
   if (hasEndOf(row.head, instance.registrations)) return "end"
-  if (isAmong(instance.included, row.head) || (isEmptyRow(row) && row.head.version > 0)) return "replace"
+  if (isCommitAmong(instance.included, row.head) || (isEmptyRow(row) && row.head.version > 0)) return "replace"
   if (row.epoch > instance.epoch || (row.epoch === instance.epoch && row.holder !== instance.holder)) return "yield"
   return row.type === instance.type ? instance.resolution : "replace"
 }
 
-export const isOfRegistration = ({ head }: ProcessRow, registrations: ReadonlyArray<RegistrationId>): boolean =>
+export const sharesRegistration = ({ head }: ProcessRow, registrations: ReadonlyArray<RegistrationId>): boolean =>
   overlap(head.registrations, registrations)
 
 // ---- orders
@@ -204,7 +207,7 @@ export const claimAfter = (row: ProcessRow, claim: Claim, orders: ReadonlyArray<
   const { details, registrations } = row.head
   const mergedClaim = { ...claim, registrations: union(claim.registrations, registrations) }
   if (details === undefined) return mergedClaim
-  if (isOfRegistration(row, claim.registrations)) return withDetails(mergedClaim, details, orders)
+  if (sharesRegistration(row, claim.registrations)) return withDetails(mergedClaim, details, orders)
   const [groups, aliases] = [union(claim.groups, details.groups), union(extrasOf(claim).aliases, details.aliases)]
   return withDetails(mergedClaim, { ...details, groups, aliases }, orders)
 }
@@ -218,7 +221,7 @@ export const amendmentId = (head: RowHead, uniqueSuffix: string): string => {
 }
 
 /** Applies the orders of an outdated instance to the row of another instance. */
-export const amended = (
+export const amendedRow = (
   row: ProcessRow,
   claim: Claim,
   orders: ReadonlyArray<Order>,
@@ -255,10 +258,10 @@ export interface RowEnd {
  */
 export const isErasedBy = (row: ProcessRow | undefined, { epoch, registrations }: RowEnd): boolean => {
   if (row !== undefined && hasLife(row.head)) {
-    return isOfRegistration(row, registrations) || isLaterLife(registrations, row.head.registrations)
+    return sharesRegistration(row, registrations) || isLaterLife(registrations, row.head.registrations)
   }
   if (row === undefined || (isEmptyRow(row) && row.head.garbage.length > 0)) return true
-  if (isOfRegistration(row, registrations)) return true
+  if (sharesRegistration(row, registrations)) return true
   const isKnown = registrations.length > 0 && areEnded(registrations, row.head.ended)
   return isEmptyRow(row) ? registrations.length > 0 && !isKnown : !isKnown && row.epoch <= epoch
 }

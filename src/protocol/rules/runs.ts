@@ -17,7 +17,7 @@ export interface Run {
 export type ReportedRun = Pick<MemberRecord, "address" | "boot" | "status">
 
 /** The result of probing a run at its address. `Itself` means that this node has responded at that address. */
-export type RunAnswer = "Alive" | "Silent" | "Itself"
+export type RunProbeResult = "Alive" | "Silent" | "Itself"
 
 export type ContestOutput =
   /** Send nothing to members any more, since another run has the id, and look for that run every second. */
@@ -28,7 +28,7 @@ export type ContestOutput =
   | { readonly _tag: "ComeIn"; readonly above: number | undefined }
 
 /** Whether `self` stays outside while `other`, a run with the same id, is alive. */
-export const yields = (self: Run, other: Run): boolean => {
+export const mustYield = (self: Run, other: Run): boolean => {
   if (self.hasJoined !== other.hasJoined) return other.hasJoined
   // Members accept the later boot. If neither run has joined, the run that started first continues.
   return self.hasJoined ? self.boot < other.boot : self.boot > other.boot
@@ -38,13 +38,13 @@ export const yields = (self: Run, other: Run): boolean => {
  * Returns the reason why a node rejects a second run of an id. Released nodes compare and log this string, so it must
  * not change.
  */
-export const sameId = (id: string): string => `two nodes run as "${id}": give each an id of its own, or none`
+export const sameIdReason = (id: string): string => `two nodes run as "${id}": give each an id of its own, or none`
 
 const SAME_ID_PREFIX = 'two nodes run as "'
 
 /** Whether a peer has rejected this node because another run has its id. Long reasons arrive truncated. */
-export const isSameId = (reason: string, id: string): boolean =>
-  reason.startsWith(SAME_ID_PREFIX) && sameId(id).startsWith(reason)
+export const isSameIdReason = (reason: string, id: string): boolean =>
+  reason.startsWith(SAME_ID_PREFIX) && sameIdReason(id).startsWith(reason)
 
 /** A run is alive if it responds within this time. */
 export const ALIVE_MS = 2000
@@ -92,19 +92,19 @@ export class Contest {
   }
 
   /** Records that this run has joined or formed a cluster. */
-  joined(): void {
+  onJoined(): void {
     this.#hasJoined = true
     this.#isDisplaced = false
   }
 
   /** Records that this run continues under another boot. */
-  renewed(boot: number): void {
+  onRenewed(boot: number): void {
     this.#boot = boot
   }
 
   /** Handles a dial that has reached another run of this id. */
-  met(other: Run): ReadonlyArray<ContestOutput> {
-    if (!yields({ boot: this.#boot, hasJoined: this.#hasJoined }, other)) return []
+  onRunFound(other: Run): ReadonlyArray<ContestOutput> {
+    if (!mustYield({ boot: this.#boot, hasJoined: this.#hasJoined }, other)) return []
     this.#highestOtherBoot = Math.max(this.#highestOtherBoot, other.boot)
     return this.#noteOtherRun()
   }
@@ -113,19 +113,19 @@ export class Contest {
    * Handles a rejection by a peer that is connected to another run. While some members accept this run (`isAccepted`),
    * their reports decide instead, because a run that is outside also connects to members briefly, to look for this run.
    */
-  refused(isAccepted: boolean, nowMs: number): ReadonlyArray<ContestOutput> {
+  onRejected(isAccepted: boolean, nowMs: number): ReadonlyArray<ContestOutput> {
     if (!this.#hasJoined) return this.#noteOtherRun()
     this.#rejectedSinceMs = isAccepted ? undefined : this.#rejectedSinceMs ?? nowMs
     return nowMs - (this.#rejectedSinceMs ?? nowMs) < MAX_REJECTED_MS ? [] : this.#noteOtherRun()
   }
 
   /** Records that a member has accepted a connection. */
-  connected(): void {
+  onConnected(): void {
     this.#rejectedSinceMs = undefined
   }
 
   /** Handles a member's report about another run. */
-  reported({ address, boot, status }: ReportedRun): ReadonlyArray<ContestOutput> {
+  onReport({ address, boot, status }: ReportedRun): ReadonlyArray<ContestOutput> {
     if (boot <= this.#boot || boot < this.#highestOtherBoot) return []
     this.#highestOtherBoot = boot
     if (isGone(status)) return this.#comeIn()
@@ -137,7 +137,7 @@ export class Contest {
   }
 
   /** Handles the result of probing the other run. */
-  answered(result: RunAnswer): ReadonlyArray<ContestOutput> {
+  onProbeResult(result: RunProbeResult): ReadonlyArray<ContestOutput> {
     if (!this.#isContacting) return []
     this.#isContacting = false
     // If both runs advertise the same address, a displaced run can't tell which run has responded. It then waits until
@@ -147,7 +147,7 @@ export class Contest {
   }
 
   /** Handles the end of a round in which every known address was dialled. */
-  looked(): ReadonlyArray<ContestOutput> {
+  onDialRoundEnded(): ReadonlyArray<ContestOutput> {
     if (!this.#isOutside || this.#isContacting || ++this.#quietRounds < QUIET_ROUNDS) return []
     return this.#comeIn()
   }

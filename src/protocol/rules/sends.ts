@@ -125,7 +125,7 @@ export const isInUse = (ledger: Ledger | undefined): boolean =>
  * Makes a harmless change to a ledger, which forces a commit. The turn's response then proves that the store still
  * accepts this instance.
  */
-export const touched = (ledger: Ledger): Ledger => ({ ...ledger, lastNumber: ledger.lastNumber + 1 })
+export const touchedLedger = (ledger: Ledger): Ledger => ({ ...ledger, lastNumber: ledger.lastNumber + 1 })
 
 // ---- the sender
 
@@ -137,7 +137,8 @@ export const sentMs = ({ number }: SendId): number => Math.floor(number / NUMBER
 
 export const isSameSend = (a: SendId, b: SendId): boolean => a.number === b.number && a.series === b.series
 
-export const isTo = (send: SendAddress, to: SendAddress): boolean => send.name === to.name && send.sworm === to.sworm
+export const isAddressedTo = (send: SendAddress, to: SendAddress): boolean =>
+  send.name === to.name && send.sworm === to.sworm
 
 export const bytesOfSend = ({ payload, start }: Pick<StoredSend, "payload" | "start">): number =>
   payload.byteLength + (start?.args.byteLength ?? 0)
@@ -163,9 +164,12 @@ export const withoutSends = (ledger: Ledger, isFinished: (send: StoredSend) => b
   ledger.pending.some(isFinished) ? { ...ledger, pending: ledger.pending.filter((send) => !isFinished(send)) } : ledger
 
 /** Removes a returned send, and the earlier sends to the same name, which already have their receipts. */
-export const withoutRefused = (ledger: Ledger, rejectedSend: StoredSend): Ledger => {
+export const withoutReturned = (ledger: Ledger, rejectedSend: StoredSend): Ledger => {
   const at = ledger.pending.findIndex((send) => isSameSend(send, rejectedSend))
-  return { ...ledger, pending: ledger.pending.filter((send, index) => index > at || !isTo(send, rejectedSend)) }
+  return {
+    ...ledger,
+    pending: ledger.pending.filter((send, index) => index > at || !isAddressedTo(send, rejectedSend))
+  }
 }
 
 /** Records the rejections of pending sends. Returns the same ledger if all rejections are already recorded. */
@@ -180,14 +184,16 @@ export const withRefusals = (ledger: Ledger, refusalOf: (send: StoredSend) => Re
 
 export const withPin = (ledger: Ledger, alias: SendAddress, pinned: string): Ledger => ({
   ...ledger,
-  pending: ledger.pending.map((send) => send.pinned === undefined && isTo(send, alias) ? { ...send, pinned } : send)
+  pending: ledger.pending.map((send) =>
+    send.pinned === undefined && isAddressedTo(send, alias) ? { ...send, pinned } : send
+  )
 })
 
 /**
  * Selects the next delivery from the sends to one name: the first send, and the following sends that fit into the same
  * batch.
  */
-export const nextDelivered = (sends: ReadonlyArray<StoredSend>): ReadonlyArray<StoredSend> => {
+export const nextBatch = (sends: ReadonlyArray<StoredSend>): ReadonlyArray<StoredSend> => {
   const [first] = sends
   let bytes = 0
   const end = sends.findIndex((send, at) => {
@@ -201,7 +207,7 @@ export const nextDelivered = (sends: ReadonlyArray<StoredSend>): ReadonlyArray<S
 /** Whether a sender will never deliver the sends up to `number` again, provided that this is its latest ledger. */
 export const isDoneWith = ({ pending }: Ledger, to: SendAddress, { series, number }: SendId): boolean =>
   !pending.some((send) =>
-    send.series === series && send.number <= number && isTo(send, to) && send.refusal === undefined
+    send.series === series && send.number <= number && isAddressedTo(send, to) && send.refusal === undefined
   )
 
 // ---- the receiver
@@ -256,7 +262,7 @@ export const withoutRecords = (ledger: Ledger, isDone: (record: KnownSender) => 
  * even fit into an empty outbox. `depths` has, for each pending send of the receiver, the number of full outboxes that
  * the send waits for. Any of those sends may make room.
  */
-export const whenFull = (depths: ReadonlyArray<number>): SendObstacle | undefined => {
+export const fullOutboxObstacle = (depths: ReadonlyArray<number>): SendObstacle | undefined => {
   if (depths.length === 0) return undefined
   const depth = Math.min(...depths)
   if (depth < MAX_WAITING_OUTBOXES) return { _tag: "Full", depth: depth + 1 }
@@ -288,7 +294,7 @@ export const mayWaitFor = (wait: SendWait | undefined, instanceId: string): bool
   wait === undefined || wait.ends.includes(instanceId) || wait.ends.length >= MAX_WAITING_ENDS
 
 /** Returns the ledger that remains when a state is dropped: no pending sends, and no records of senders. */
-export const emptied = (ledger: Ledger): Ledger => withoutRecords({ ...ledger, pending: [] }, () => true)
+export const emptiedLedger = (ledger: Ledger): Ledger => withoutRecords({ ...ledger, pending: [] }, () => true)
 
 // ---- between them
 

@@ -4,7 +4,7 @@
  */
 import { hash64 } from "./hash.ts"
 import { asArray, asText, asTexts } from "../wire/reading.ts"
-import { decodeShape, encodeShape, hashOf, type Shape, showShape, unreadable } from "./shapes.ts"
+import { decodeShape, encodeShape, hashOf, type Shape, showShape, whyUnreadable } from "./shapes.ts"
 
 /** The consequence of a difference. */
 export interface DifferenceRule {
@@ -211,8 +211,8 @@ const shapeDifference = (
 ): SettingDifference | undefined => {
   if (hashOf(mine) === hashOf(theirs)) return undefined
   const [here, there] = [showShape(mine, theirs), showShape(theirs, mine)]
-  const unreadableHere = unreadable(mine, theirs)
-  const reason = unreadableHere ?? unreadable(theirs, mine)
+  const unreadableHere = whyUnreadable(mine, theirs)
+  const reason = unreadableHere ?? whyUnreadable(theirs, mine)
   if (reason === undefined) {
     return {
       option,

@@ -134,16 +134,16 @@ export const hashOf = (shape: Shape): number =>
 // ---- reading
 
 /** Returns why `reader` can't decode every value of `written`; `undefined` if it can, as far as the shapes show. */
-export const unreadable = (reader: Shape, written: Shape, path = ""): string | undefined => {
+export const whyUnreadable = (reader: Shape, written: Shape, path = ""): string | undefined => {
   const at = path === "" ? "" : ` ("${path}")`
   const describeMismatch = (): string => `it has ${textOfKind(written)} where ${textOfKind(reader)} is read${at}`
   if (reader.is === "cut" || written.is === "cut") return undefined
   if (isPlain(reader, "unknown") || isPlain(written, "never")) return undefined
-  if (written.is === "union") return first(written.of, (alternative) => unreadable(reader, alternative, path))
+  if (written.is === "union") return first(written.of, (alternative) => whyUnreadable(reader, alternative, path))
   if (reader.is === "union") {
     const reasons = reader.of.map((alternative) => ({
       one: alternative,
-      reason: unreadable(alternative, written, path)
+      reason: whyUnreadable(alternative, written, path)
     }))
     if (reasons.some(({ reason }) => reason === undefined)) return undefined
     // If no alternative fits, the most helpful reason comes from the alternative of the same kind.
@@ -157,7 +157,7 @@ export const unreadable = (reader: Shape, written: Shape, path = ""): string | u
       if ((written.is !== "plain" && written.is !== "only") || written.type !== reader.type) return describeMismatch()
       return written.is === "only" ? undefined : whyRulesUnmet(reader.rules, written.rules, at)
     case "stream":
-      return written.is === "stream" ? unreadable(reader.of, written.of, path) : describeMismatch()
+      return written.is === "stream" ? whyUnreadable(reader.of, written.of, path) : describeMismatch()
     default:
       if (written.is !== reader.is) return describeMismatch()
       return whyRulesUnmet(reader.rules, written.rules, at) ?? whyFieldsUnreadable(reader, written, path)
@@ -175,7 +175,7 @@ const whyFieldsUnreadable = (reader: Composite, written: Composite, path: string
       return isOptional ? undefined : `"${pathOf(name)}" is missing`
     }
     if (!isOptional && field?.isOptional !== false) return `"${pathOf(name)}" may be missing`
-    return unreadable(shape, field?.shape ?? written.rest!, pathOf(name))
+    return whyUnreadable(shape, field?.shape ?? written.rest!, pathOf(name))
   }) ?? whyRestUnreadable(reader, written, pathOf)
 }
 
@@ -188,8 +188,8 @@ const whyRestUnreadable = (
   const extraFields = written.fields.filter(({ name }) => !known.has(name))
   const { rest } = reader
   if (rest !== undefined) {
-    return first(extraFields, ({ name, shape }) => unreadable(rest, shape, pathOf(name))) ??
-      (written.rest === undefined ? undefined : unreadable(rest, written.rest, pathOf("*")))
+    return first(extraFields, ({ name, shape }) => whyUnreadable(rest, shape, pathOf(name))) ??
+      (written.rest === undefined ? undefined : whyUnreadable(rest, written.rest, pathOf("*")))
   }
   // An object ignores extra fields, but an array has a fixed length.
   if (reader.is === "object" || (extraFields.length === 0 && written.rest === undefined)) return undefined

@@ -104,7 +104,7 @@ export const withoutTimer = (timers: TimerList, id: string): TimerList =>
  * Removes a one-time timer, or advances a repeated timer. Returns `undefined` if the timer was cancelled or replaced
  * since it fired.
  */
-export const consumed = (
+export const consumeTimer = (
   timers: TimerList,
   firing: Timer,
   wallMs: number,
@@ -122,7 +122,7 @@ export const consumed = (
 }
 
 /** Gives each repeated timer of a claim the time of its next tick. */
-export const madeExact = (timers: TimerList, wallMs: number): TimerList =>
+export const withNextTicks = (timers: TimerList, wallMs: number): TimerList =>
   timers.map((timer) =>
     timer.everyMs === undefined ? timer : { ...timer, atMs: nextAt(timer.atMs, timer.everyMs, wallMs) }
   )
@@ -152,13 +152,17 @@ const keyOf = (timer: Timer): string =>
     : `${timer.everyMs === undefined ? timer.atMs : `${timer.atMs % timer.everyMs}/${timer.everyMs}`} ${ownId(timer)}`
 
 /** Extends a list of ended timers by the timers that a change has consumed, cancelled or replaced. */
-export const endedBy = (ended: ReadonlyArray<string>, before: TimerList, after: TimerList): ReadonlyArray<string> => {
+export const withEndedTimers = (
+  ended: ReadonlyArray<string>,
+  before: TimerList,
+  after: TimerList
+): ReadonlyArray<string> => {
   const remainingKeys = new Set(after.map(keyOf))
   return [...new Set([...ended, ...before.map(keyOf)])].filter((key) => !remainingKeys.has(key)).slice(-MAX_ENDED)
 }
 
 /** The timers of an instance, and the keys of the timers that the instance has ended. */
-export interface TimersOfCopy {
+export interface InstanceTimers {
   readonly timers: TimerList
   readonly ended: ReadonlyArray<string>
 }
@@ -167,7 +171,7 @@ export interface TimersOfCopy {
  * Merges the timers of two instances. A timer that either instance has ended stays ended, and a repeated timer
  * continues from its later tick. If two different timers have the same id, the timer in `mine` wins.
  */
-export const mergedTimers = (mine: TimersOfCopy, theirs: TimersOfCopy): TimersOfCopy => {
+export const mergedTimers = (mine: InstanceTimers, theirs: InstanceTimers): InstanceTimers => {
   const ended = new Set([...theirs.ended, ...mine.ended])
   const byId = new Map<string, Timer>()
   for (const timer of [...mine.timers, ...theirs.timers].filter((timer) => !ended.has(keyOf(timer)))) {
@@ -183,7 +187,7 @@ export const mergedTimers = (mine: TimersOfCopy, theirs: TimersOfCopy): TimersOf
  * Returns the timers of one instance that a merge has dropped, because the result lists them neither as set nor as
  * ended. A repeated timer that continues with another phase doesn't count as dropped.
  */
-export const droppedBy = (result: TimersOfCopy, timers: TimerList): TimerList =>
+export const droppedByMerge = (result: InstanceTimers, timers: TimerList): TimerList =>
   withoutBusy(withoutWake(timers)).filter((timer) =>
     !result.ended.includes(keyOf(timer)) && !result.timers.some((remaining) => isSameSetting(remaining, timer))
   )

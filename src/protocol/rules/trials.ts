@@ -27,7 +27,7 @@ const RECORD_TTL_MS = 2 * RELIABLE_AFTER_MS
 interface LossRecord {
   readonly boot: number
   /** Losses soon after connecting, in a row: their number, the longest lifetime, and the time of the last one. */
-  lost: number
+  lossCount: number
   longestMs: number
   lostAtMs: number
   pauseMs: number
@@ -40,7 +40,7 @@ export class Trial {
   readonly sinceMs: number
   #testSentAtMs = -Infinity
   #isTestPending = false
-  isAnswered = false
+  hasResponded = false
 
   constructor(peer: RelayPeer, sinceMs: number) {
     this.peer = peer
@@ -52,13 +52,13 @@ export class Trial {
     if (this.#isTestPending || now < this.#testSentAtMs + TEST_INTERVAL_MS) return false
     this.#testSentAtMs = now
     this.#isTestPending = true
-    this.isAnswered = false
+    this.hasResponded = false
     return true
   }
 
   endTest(): void {
     this.#isTestPending = false
-    this.isAnswered = true
+    this.hasResponded = true
   }
 }
 
@@ -69,31 +69,31 @@ export class Trials {
     let record = this.#records.get(id)
     // A restarted node begins with a clean record.
     if (record?.boot !== boot) {
-      record = { boot, lost: 0, longestMs: 0, lostAtMs: -Infinity, pauseMs: PAUSE_MS, dialAtMs: now + PAUSE_MS }
+      record = { boot, lossCount: 0, longestMs: 0, lostAtMs: -Infinity, pauseMs: PAUSE_MS, dialAtMs: now + PAUSE_MS }
       this.#records.set(id, record)
     }
     return record
   }
 
   /** Records the end of a connection of this age. */
-  lost(peer: RelayPeer, ageMs: number, now: number): void {
+  recordLoss(peer: RelayPeer, ageMs: number, now: number): void {
     if (ageMs > RELIABLE_AFTER_MS) return void this.#records.delete(peer.id)
     const record = this.#recordOf(peer, now)
-    record.lost++
+    record.lossCount++
     record.longestMs = Math.max(record.longestMs, ageMs)
     record.lostAtMs = now
   }
 
   /** Whether more consecutive connections to a node were lost early than are tolerated. */
-  isDoubtful(id: string, now: number): boolean {
+  isUnreliable(id: string, now: number): boolean {
     const record = this.#records.get(id)
-    return record !== undefined && record.lost > TOLERATED_LOSSES && now - record.lostAtMs < RECORD_TTL_MS
+    return record !== undefined && record.lossCount > TOLERATED_LOSSES && now - record.lostAtMs < RECORD_TTL_MS
   }
 
   /** Whether it is too early for another trial. */
-  isEarly(id: string, now: number): boolean {
+  isTooEarlyForTrial(id: string, now: number): boolean {
     const record = this.#records.get(id)
-    return this.isDoubtful(id, now) && now - record!.lostAtMs < record!.pauseMs / 2
+    return this.isUnreliable(id, now) && now - record!.lostAtMs < record!.pauseMs / 2
   }
 
   /**
@@ -102,9 +102,9 @@ export class Trials {
    */
   hasPassed(id: string, ageMs: number, now: number): boolean {
     const record = this.#records.get(id)
-    if (record === undefined || !this.isDoubtful(id, now)) return true
+    if (record === undefined || !this.isUnreliable(id, now)) return true
     if (ageMs < Math.min(RELIABLE_AFTER_MS, Math.max(MIN_TRIAL_MS, TRIAL_AGE_FACTOR * record.longestMs))) return false
-    record.lost = TOLERATED_LOSSES
+    record.lossCount = TOLERATED_LOSSES
     return true
   }
 
@@ -118,7 +118,7 @@ export class Trials {
   }
 
   /** Drops old records. */
-  clean(now: number): void {
+  dropExpired(now: number): void {
     for (const [id, { dialAtMs, lostAtMs }] of this.#records) {
       if (now > Math.max(dialAtMs, lostAtMs) + RECORD_TTL_MS) this.#records.delete(id)
     }

@@ -8,7 +8,7 @@ export interface Versions {
 }
 
 /** All versions have the same messages, and only identify the release: version 3 is 0.3.0, and version 4 is 0.4.0. */
-export const SPOKEN: Versions = { oldest: 1, newest: 4 }
+export const SUPPORTED_VERSIONS: Versions = { oldest: 1, newest: 4 }
 
 /** The version of the last release. Older nodes may still connect, so that `node/olderNodes.ts` can reject them. */
 export const OLDEST_COMPATIBLE = 3
@@ -19,7 +19,7 @@ const LAST_RELEASE = "0.3.0"
 const OLDER_RELEASE_PHRASE = "runs a release before"
 
 /** Returns the message that says why a node of an older release is rejected, and what to do. */
-export const olderRelease = (node: string): string =>
+export const olderReleaseReason = (node: string): string =>
   `"${node}" ${OLDER_RELEASE_PHRASE} ${LAST_RELEASE}, which can't be in one cluster with this one. ` +
   `Upgrade all nodes to ${LAST_RELEASE} first, or stop all older nodes once`
 

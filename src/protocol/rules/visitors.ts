@@ -26,7 +26,7 @@ const rightIn = ({ may }: Visitor, sworm: unknown): Right | undefined =>
 export const mayFind = (visitor: Visitor, sworm: unknown): boolean => rightIn(visitor, sworm) !== undefined
 
 /** Removes the entries of sworms that a visitor has no right to look up. */
-export const shownTo = (visitor: Visitor | undefined, deltas: Array<Delta>): Array<Delta> => {
+export const deltasVisibleTo = (visitor: Visitor | undefined, deltas: Array<Delta>): Array<Delta> => {
   if (visitor === undefined || typeof visitor.may === "string") return deltas
   const isShown = ([key]: Delta["entries"][number]): boolean =>
     mayFind(visitor, (parseKey(key) ?? parseUndecodableKey(key))?.sworm)
@@ -38,7 +38,7 @@ export const shownTo = (visitor: Visitor | undefined, deltas: Array<Delta>): Arr
  * other frames belong to a call or cast that was accepted. A cast that names another sender was forwarded, which only
  * members do.
  */
-export const refusesCall = (visitor: Visitor, frame: ReadonlyArray<unknown>): string | undefined => {
+export const whyCallForbidden = (visitor: Visitor, frame: ReadonlyArray<unknown>): string | undefined => {
   const sworm = frame[0] === CALL ? frame[3] : frame[0] === CAST ? frame[2] : undefined
   if (sworm === undefined) return undefined
   if (rightIn(visitor, sworm) !== "call") return `it is a visitor, which may not call processes of "${String(sworm)}"`

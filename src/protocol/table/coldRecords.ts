@@ -19,7 +19,7 @@ export const NAME_AT = 7
 /** Flags of a record, its first byte. The two highest bits say how many bytes at its end are padding. */
 export const REMOVED = 1
 /** This flag means that metadata and groups follow the args. */
-export const RICH = 2
+export const HAS_METADATA = 2
 export const PADDING_SHIFT = 6
 
 export interface LogChunk {
@@ -45,7 +45,7 @@ export const nameEnd = (bytes: Uint8Array, from: number): number =>
 export const dataEnd = (bytes: Uint8Array, from: number): number =>
   from + lengthAt(bytes, from) - (bytes[from]! >>> PADDING_SHIFT)
 
-export const isRich = (bytes: Uint8Array, from: number): boolean => (bytes[from]! & RICH) !== 0
+export const hasMetadata = (bytes: Uint8Array, from: number): boolean => (bytes[from]! & HAS_METADATA) !== 0
 
 export const isMostlyGaps = (chunk: LogChunk | undefined): boolean =>
   chunk !== undefined && 2 * chunk.deadBytes > chunk.end
@@ -57,7 +57,7 @@ export function* placesIn(chunkIndex: number, chunk: LogChunk): Generator<number
 }
 
 /** Copies bytes, and returns their end in the target. Short ranges are copied in a loop, which is faster than `set`. */
-export const copy = (source: Uint8Array, start: number, end: number, target: Uint8Array, at: number): number => {
+export const copyBytes = (source: Uint8Array, start: number, end: number, target: Uint8Array, at: number): number => {
   if (end - start > 64) {
     target.set(source.subarray(start, end), at)
     return at + end - start

@@ -14,7 +14,7 @@ export class Section {
    * The version up to which deletion marks had already been dropped when this copy of the section was created. This
    * copy never had the keys of those marks.
    */
-  readonly begunAt: number
+  readonly sweptAtCreation: number
   version = 0
   swept = 0
   readonly entries: SectionEntries
@@ -26,9 +26,9 @@ export class Section {
   /** Number of names in cold storage. */
   coldSize = 0
 
-  constructor(begunAt: number, seed: number) {
+  constructor(sweptAtCreation: number, seed: number) {
     this.entries = new SectionEntries(seed)
-    this.begunAt = begunAt
+    this.sweptAtCreation = sweptAtCreation
   }
 
   /** Stores a value; returns the previous one. */
@@ -46,27 +46,27 @@ export class Section {
   }
 
   /** Records a name that went straight to cold storage. */
-  stored(version: number, place: number): void {
+  addCold(version: number, place: number): void {
     this.version = version
     this.#log.push(version, place)
     this.coldSize++
   }
 
   /** Records that an entry went to cold storage. */
-  cooled(key: string, version: number, place: number): void {
+  markCold(key: string, version: number, place: number): void {
     this.entries.delete(key)
     this.#log.replace(version, place)
     this.coldSize++
   }
 
   /** Restores an entry from cold storage. */
-  thawed(key: string, { entry: value, version }: ColdName): void {
+  restoreFromCold(key: string, { entry: value, version }: ColdName): void {
     this.#log.replace(version, this.entries.set(key, version, value).entry)
     this.coldSize--
   }
 
   /** Records a new place of a name in cold storage. */
-  moved(version: number, place: number): void {
+  updatePlace(version: number, place: number): void {
     this.#log.replace(version, place)
   }
 

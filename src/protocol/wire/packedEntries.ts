@@ -40,7 +40,7 @@ export class PackedEntries {
   /** Encodes a list of decoded entries. */
   static of(entries: ReadonlyArray<DecodedEntry>): PackedEntries {
     const writer = new EntryWriter(1024)
-    for (const [key, version, value] of entries) writer.entry(key, version, value)
+    for (const [key, version, value] of entries) writer.writeEntry(key, version, value)
     return new PackedEntries(writer.since(0), entries.length)
   }
 

@@ -5,7 +5,7 @@ const MAX_DEPTH = 32
 /**
  * Returns why a value is not plain data; `undefined` if it is. A value that refers to itself exceeds the depth limit.
  */
-export const notPlain = (value: unknown, depth = 0): string | undefined => {
+export const whyNotPlain = (value: unknown, depth = 0): string | undefined => {
   if (depth > MAX_DEPTH) return `it is nested more than ${MAX_DEPTH} deep`
   switch (typeof value) {
     case "string":
@@ -24,7 +24,7 @@ export const notPlain = (value: unknown, depth = 0): string | undefined => {
     return "it has an instance of a class in it: encode it first"
   }
   for (const item of Array.isArray(value) ? value : Object.values(value)) {
-    const reason = notPlain(item, depth + 1)
+    const reason = whyNotPlain(item, depth + 1)
     if (reason !== undefined) return reason
   }
   return undefined

@@ -5,7 +5,7 @@ import type { SnapshotStoreError } from "../../SwormError.ts"
 import type { Hosted, HostedType } from "../../model/hosted/hosted.ts"
 import { collectionsOf } from "../../model/hosted/collections.ts"
 import { unpackState } from "../../process/image/packedState.ts"
-import { decodeKey, encodeKey, type EntryKey, justAfter } from "../../protocol/rules/collections.ts"
+import { decodeKey, encodeKey, type EntryKey, keyAfter } from "../../protocol/rules/collections.ts"
 import { type LogValue, partKeysOf } from "../../protocol/rules/logs.ts"
 import { payloadFingerprint } from "../../protocol/rules/payloadFingerprint.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
@@ -83,7 +83,7 @@ const entryLines = (
   if (codec === undefined) {
     return Stream.succeed<ExportLine>({ name, collection, unreadable: "this program doesn't declare it" })
   }
-  const firstKey = after === undefined ? "" : justAfter(encodeKey(after))
+  const firstKey = after === undefined ? "" : keyAfter(encodeKey(after))
   return Stream.map(scanEntries(store, sworm, { name, row }, collection, firstKey), ([key, bytes]): ExportLine => {
     const { shown, unreadable } = orUndefined(() => mask(codec, msgpack.decode(bytes))) ??
       { shown: undefined, unreadable: "it is damaged" }

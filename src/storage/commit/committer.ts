@@ -115,7 +115,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     if (claim === undefined || taken.isVoid() || !this.#mayCommit(process)) return failed
     const snapshot = this.#snapshotOf(process, claim, taken)
     const replicas = replication.replicasOf(process)
-    // `afterReplacing` keeps unacknowledged turns out of merges only for the row's holder, so other copies write the row first
+    // `mergedStatesOverRow` keeps unacknowledged turns out of merges only for the row's holder, so other copies write the row first
     const { isAtomic, row } = process.snapshots!
     const isMerged = isAtomic && rows?.isFenced === true && process.type.implementation?.resolveConflict !== undefined
     const isRowFirst = isMerged && (row.base === undefined || !row.isWriterOf(row.base))

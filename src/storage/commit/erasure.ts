@@ -11,11 +11,11 @@ import type { DurableParts } from "../names/parts.ts"
 import type { Core } from "../../node/core.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { union } from "../../protocol/rules/claims.ts"
-import { endedIn } from "../../protocol/rules/durableNames.ts"
+import { withoutLapseMarks } from "../../protocol/rules/durableNames.ts"
 import { areEnded, overlap } from "../../protocol/rules/lives.ts"
 import { sectionOfClaim } from "../../protocol/rules/ids.ts"
 import { isErasedBy, type RowEnd } from "../../protocol/rules/rows.ts"
-import { afterAll } from "../../protocol/rules/snapshots.ts"
+import { withMergedStates } from "../../protocol/rules/snapshots.ts"
 import { isClusterWhole, isStranger } from "../snapshots/formerHolders.ts"
 import { erase, itemsOf } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
@@ -58,7 +58,14 @@ export class Erasure {
   /** Must be called before the tombstone is written, while this node still lists the process. */
   begin(sworm: string, name: string, { epoch, registrations: named }: RowEnd): void {
     const { names, parts: { nowMs, processes } } = this.#core
-    const pending = { sworm, name, epoch, registrations: endedIn(named), isFinal: false, untilMs: nowMs() + GIVE_UP_MS }
+    const pending = {
+      sworm,
+      name,
+      epoch,
+      registrations: withoutLapseMarks(named),
+      isFinal: false,
+      untilMs: nowMs() + GIVE_UP_MS
+    }
     // the tombstone of a lost node may meet the process of a later registration, whose row must stay
     const isOwn = overlap(pending.registrations, names.entry(sworm, name)?.claim?.registrations ?? [])
     const snapshots = isOwn ? processes.get(sworm, name)?.snapshots : undefined
@@ -115,7 +122,8 @@ export class Erasure {
     if (!isErasedBy(row, pending) || directory.view(sworm, name).claims.some(({ claim }) => claim.epoch > epoch)) return
     const base = rows.baseOf(pending, row)
     const mayRun = !isClusterWhole(members) || base.head.ended.length > 0 ||
-      (row !== undefined && afterAll(row.after, [row]).some((claim) => isStranger(members, sectionOfClaim(claim))))
+      (row !== undefined &&
+        withMergedStates(row.after, [row]).some((claim) => isStranger(members, sectionOfClaim(claim))))
     if (mayRun && processes.hosted(sworm)?.names === "durable") {
       return yield* erase(this.#core, rows, pending, pending, base)
     }

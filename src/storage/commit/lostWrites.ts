@@ -9,7 +9,7 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { isExpiring, NO_GENERATIONS } from "../../protocol/rules/collections.ts"
 import { overlap } from "../../protocol/rules/lives.ts"
-import { commitId, firstRow, isOfRegistration, type ProcessRow } from "../../protocol/rules/rows.ts"
+import { commitId, firstRow, type ProcessRow, sharesRegistration } from "../../protocol/rules/rows.ts"
 import { directoryKey } from "../snapshots/housekeeping.ts"
 import { commitEmpty } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
@@ -48,7 +48,7 @@ export const noteSetback = (
   version: number
 ): void => {
   const claim = core.names.claimOf(process)
-  if (claim === undefined || !isBehind(row, version) || !isOfRegistration(row, claim.registrations)) return
+  if (claim === undefined || !isBehind(row, version) || !sharesRegistration(row, claim.registrations)) return
   if (!isOfThisStore(sharing, process)) return
   warn(core, process)
   const cursor = process.snapshots!.row

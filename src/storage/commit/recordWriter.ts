@@ -11,7 +11,7 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import { type CommitOutcome, dueMsOf, END_MS, FAILED, STORED, SUPERSEDED, type Taken } from "../../process/storage.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { dueAt, isUnstored, LOST } from "../../protocol/rules/durableNames.ts"
+import { dueAt, isUnstored, LOST_REPLICAS } from "../../protocol/rules/durableNames.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
 import { isInUse } from "../../protocol/rules/sends.ts"
 import { areSameTimers, type TimerList } from "../../protocol/rules/timers.ts"
@@ -71,7 +71,7 @@ export class RecordWriter {
   /** Returns the record as it is to be after the commit; `undefined` if it has to be read first. */
   lend(process: LocalProcess, claim: Claim, taken: Taken): LentRecord | undefined {
     noteDue(process, taken)
-    return this.#parts.durable.lend(process, claim, { timers: timersOf(claim, taken), replicas: LOST })
+    return this.#parts.durable.lend(process, claim, { timers: timersOf(claim, taken), replicas: LOST_REPLICAS })
   }
 
   /** Brings the claim up to a record that was written with the row. */

@@ -7,8 +7,8 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import type { ProcessSnapshots } from "../../process/processSnapshots.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { areEnded } from "../../protocol/rules/lives.ts"
-import { type CopyFacts, isOfRegistration, type ProcessRow } from "../../protocol/rules/rows.ts"
-import { isIn } from "../../protocol/rules/snapshots.ts"
+import { type InstanceFacts, type ProcessRow, sharesRegistration } from "../../protocol/rules/rows.ts"
+import { includesState } from "../../protocol/rules/snapshots.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { areSame } from "../../protocol/wire/patches.ts"
 import { isLeft } from "../snapshots/formerHolders.ts"
@@ -31,7 +31,7 @@ export const resolutionOf = (
   process: LocalProcess,
   claim: Claim,
   row: ProcessRow
-): CopyFacts["resolution"] => {
+): InstanceFacts["resolution"] => {
   const { hosted, name, sworm, type } = process
   const snapshots = process.snapshots!
   const { ancestry, isAtomic, row: cursor } = snapshots
@@ -40,7 +40,7 @@ export const resolutionOf = (
   const view = directory.view(sworm, name)
   const hasEnded = row.head.version === 0
     ? row.epoch <= view.endedEpoch
-    : !isOfRegistration(row, claim.registrations) && areEnded(row.head.registrations, view.tombed)
+    : !sharesRegistration(row, claim.registrations) && areEnded(row.head.registrations, view.tombed)
   // equal bytes say nothing about entries, which another copy may have written or cleared
   const isRepeated = cursor.base?.state !== undefined && areSame(cursor.base.state, row.state) &&
     row.head.collections.size + collectionsOf(type.declared).size === 0
@@ -54,7 +54,7 @@ export const resolutionOf = (
   // a store that isn't shared keeps what this node wrote long ago
   const mayBeOld = cursor.hasMovedHere && !sharing.isShared(sworm) &&
     !(isAtomic && isMerging && hosted.names === "durable")
-  const isAccounted = isIn([...ancestry.after, ...claim.merged], row) || isStartOf(snapshots, row)
+  const isAccounted = includesState([...ancestry.after, ...claim.merged], row) || isStartOf(snapshots, row)
   // a living copy brings its state by conflict resolution
   const isOrphan = isLeft(view, row.holder, members.isGone(row.holder) || row.holder === node.section)
   return isOrphan && !isAccounted && !mayBeOld ? "merge" : "replace"

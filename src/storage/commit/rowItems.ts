@@ -7,7 +7,7 @@ import { bytesOf, type PackedState, packReferring } from "../../process/image/pa
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import type { Taken } from "../../process/storage.ts"
-import type { AnswerBlock } from "../../protocol/rules/keyedAnswers.ts"
+import type { ResponseBlock } from "../../protocol/rules/keyedAnswers.ts"
 import { fullParts, logsIn, partKey, partKeysOf, storedPartsOf } from "../../protocol/rules/logs.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
 import { queryAfter } from "../../model/rows/pages.ts"
@@ -38,9 +38,9 @@ const NO_ENTRIES = { collections: NO_GENERATIONS, writes: NONE }
 const NO_LOGS = { logs: NONE, keys: NONE, writes: NONE }
 
 /** The slots of blocks that have been on their way to the store. */
-const refs = new WeakMap<AnswerBlock, BlockRef>()
+const refs = new WeakMap<ResponseBlock, BlockRef>()
 
-const blocksOf = (state: PackedState): ReadonlyArray<AnswerBlock> => state instanceof Uint8Array ? NONE : state.blocks
+const blocksOf = (state: PackedState): ReadonlyArray<ResponseBlock> => state instanceof Uint8Array ? NONE : state.blocks
 
 const answersOf = (rows: RowStore, process: NamedProcess, base: RowBase, state: PackedState) => {
   if (state instanceof Uint8Array || state.blocks.length === 0) {

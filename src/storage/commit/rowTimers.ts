@@ -6,7 +6,7 @@ import { agendaIn } from "../../process/image/formats.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { withExtras } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { isOfRegistration, type ProcessRow } from "../../protocol/rules/rows.ts"
+import { type ProcessRow, sharesRegistration } from "../../protocol/rules/rows.ts"
 import { earliestMs, type TimerList } from "../../protocol/rules/timers.ts"
 import type { Lives } from "../names/lives.ts"
 
@@ -28,6 +28,6 @@ export const ofLastCopy = <Row extends ProcessRow>(row?: Row, record?: { readonl
 
 /** Gives a claim the timers of its row. Those of `init` are in the claim alone until a turn changes a timer. */
 export const withTimersOf = (row: ProcessRow | undefined, claim: Claim): Claim => {
-  const agenda = row !== undefined && isOfRegistration(row, claim.registrations) ? agendaIn(row.state) : undefined
+  const agenda = row !== undefined && sharesRegistration(row, claim.registrations) ? agendaIn(row.state) : undefined
   return agenda === undefined ? claim : withExtras(claim, { timers: agenda.timers })
 }

@@ -11,26 +11,26 @@ import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type Taken } from "../../process/storage.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { areApart, areEnded, hasLife } from "../../protocol/rules/lives.ts"
+import { areDifferentLives, areEnded, hasLife } from "../../protocol/rules/lives.ts"
 import {
   aboveEpoch,
-  amended,
+  amendedRow,
   claimAfter,
   type ClaimDetails,
   detailsOf,
   fenceAgainst,
   isAmendment,
-  isAmong,
+  isCommitAmong,
   isEmptyRow,
-  isOfRegistration,
   NO_HEAD,
   type Order,
   preconditionAfter,
   type ProcessRow,
   type RowVerdict,
+  sharesRegistration,
   verdictOn
 } from "../../protocol/rules/rows.ts"
-import { afterReplacing, type Snapshot } from "../../protocol/rules/snapshots.ts"
+import { mergedStatesOverRow, type Snapshot } from "../../protocol/rules/snapshots.ts"
 import { endedOf } from "../../protocol/rules/durableNames.ts"
 import { nameKey } from "../../protocol/wire/entries.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
@@ -127,7 +127,7 @@ export class RowWriter {
     const indexed = indexEntriesOf(process, process.type, state)
     const { registrations } = claim
     const head = { ...base.head, id: cursor.nextId(rows), registrations, details, collections, indexed }
-    const after = afterReplacing(snapshot, process.type.implementation?.resolveConflict && base.snapshot)
+    const after = mergedStatesOverRow(snapshot, process.type.implementation?.resolveConflict && base.snapshot)
     const change = { snapshot: { ...snapshot, after, state }, head, items, parts, unused, record: lent?.record }
     const sent: SentRow = { attempt, base, change, owned, orders }
     return Plain.andThen(rows.commit(process, base, change), this, this.#answered, sent)
@@ -307,15 +307,15 @@ export class RowWriter {
       included,
       resolution
     })
-    const isOwn = isOfRegistration(row, registrations) || row.continuity === claim.continuity ||
-      isAmong(included, row.head)
+    const isOwn = sharesRegistration(row, registrations) || row.continuity === claim.continuity ||
+      isCommitAmong(included, row.head)
     if (isOwn || verdict === "end" || verdict === "yield" || !durable.storesNamesOf(sworm)) return verdict
     // of two registrations, the record knows which one has the name
     const recorded = yield* records.confirm(process)
     if (recorded !== STORED) return recorded === SUPERSEDED ? "yield" : undefined
     if (hasLife(claim)) return "replace"
     const record = yield* Effect.orElseSucceed(durable.read(sworm, name), () => undefined)
-    return record && (isOfRegistration(row, endedOf(record)) ? "replace" : verdict)
+    return record && (sharesRegistration(row, endedOf(record)) ? "replace" : verdict)
   })
 
   /** Applies the orders of an outdated copy to the row, so that they don't wait until that copy goes first. */
@@ -330,8 +330,8 @@ export class RowWriter {
     const { orders } = cursor
     let row: ProcessRow | undefined = first
     for (let refusals = 0; refusals < MAX_REFUSALS; refusals++, row = yield* rows.read(process)) {
-      if (row?.head.details === undefined || areApart(row.head.registrations, claim.registrations)) return
-      const snapshot = amended(row, claim, orders, rows.newId())
+      if (row?.head.details === undefined || areDifferentLives(row.head.registrations, claim.registrations)) return
+      const snapshot = amendedRow(row, claim, orders, rows.newId())
       const change = { snapshot, head: snapshot.head, items: [], parts: [], unused: [] }
       if ((yield* rows.commit(process, rows.baseOf(process, row), change)) !== undefined) return cursor.settle(orders)
     }
@@ -340,7 +340,7 @@ export class RowWriter {
   /** Takes the orders that another copy has committed, from a row whose image this one doesn't need. */
   #adopt({ name, snapshots, sworm }: LocalProcess, claim: Claim, row: ProcessRow): void {
     const { names, parts } = this.#parts.core
-    if (!isOfRegistration(row, claim.registrations)) return
+    if (!sharesRegistration(row, claim.registrations)) return
     const { extras, groups, metadata } = claimAfter(row, claim, snapshots!.row.orders)
     snapshots!.row.otherChangedMs = parts.nowMs()
     names.apply(sworm, name, { _tag: "Change", change: { _tag: "Restore", groups, extras } })

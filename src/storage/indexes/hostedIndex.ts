@@ -9,7 +9,7 @@
 import { Effect, Equal, Exit, Latch, Option, Semaphore, Stream } from "effect"
 import { sectionOf } from "../../membership/views.ts"
 import type { Core } from "../../node/core.ts"
-import { endOfPrefix, type ItemRange, justAfter } from "../../protocol/rules/collections.ts"
+import { endOfPrefix, type ItemRange, keyAfter } from "../../protocol/rules/collections.ts"
 import { decodeIndexEntry, type IndexEntry, invalidFrom } from "../../protocol/rules/indexes.ts"
 import { INDEXES_KEY } from "../../protocol/wire/entries.ts"
 import { IndexUnavailable } from "../../SwormError.ts"
@@ -43,7 +43,7 @@ interface IndexScan extends ItemRange {
 
 /** The part of a range that a query has yet to read once it has returned an entry. That entry may be outside the range. */
 export const rangeBehind = ({ from, to }: ItemRange, entry: string, isReversed = false): ItemRange => {
-  const [, bound] = [from, isReversed ? entry : justAfter(entry), to].sort(compareUtf8)
+  const [, bound] = [from, isReversed ? entry : keyAfter(entry), to].sort(compareUtf8)
   return compareUtf8(from, to) >= 0 ? { from, to } : isReversed ? { from, to: bound! } : { from: bound!, to }
 }
 

@@ -10,7 +10,7 @@
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { type DurableName, written } from "../../protocol/rules/durableNames.ts"
+import { applyWrite, type DurableName } from "../../protocol/rules/durableNames.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import { inGroups } from "../../util/slices.ts"
 import type { DurableNames } from "./durableNames.ts"
@@ -62,7 +62,7 @@ const audit = (core: Core, durable: DurableNames, process: LocalProcess, isUsed:
     onSuccess: (record) => {
       const claim = core.names.entry(sworm, name)?.claim
       if (record === undefined || claim?.mode !== "live") return
-      const [, outcome] = written(record, { holder: node.section, atMs: wallMs(), claim, ended: [], endedEpoch: 0 })
+      const [, outcome] = applyWrite(record, { holder: node.section, atMs: wallMs(), claim, ended: [], endedEpoch: 0 })
       const mustLearn = outcome === "ended" || (outcome === "outdated" && (isUsed || isAbandoned(core, record)))
       if (mustLearn) durable.claimed(sworm, name, claim)
     }

@@ -15,7 +15,7 @@ import { storeKey } from "../../protocol/wire/wire.ts"
 import type { Core } from "../../node/core.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { Alarms, later } from "../../util/alarms.ts"
-import { outlive, within } from "../../util/timeLimit.ts"
+import { keepAlarmsRunning, within } from "../../util/timeLimit.ts"
 import { NameReader } from "./nameReader.ts"
 import { type LentRecord, NameWriter, type NameWriterParts, recordOf } from "./nameWriter.ts"
 import { RecentRecords } from "./recentRecords.ts"
@@ -273,7 +273,7 @@ export class DurableNames {
       ? Effect.void
       : Effect.timeoutOrElse(this.#writer.close, { duration: SETTLE_MS, orElse: () => Effect.void })
   ).pipe(
-    Effect.andThen(() => outlive(this.#deadlines)),
+    Effect.andThen(() => keepAlarmsRunning(this.#deadlines)),
     Effect.andThen(() => this.#access?.patience.outlive ?? Effect.void)
   )
 
@@ -307,7 +307,7 @@ export class DurableNames {
       const toStore = claim && this.#writeOf(sworm, name, claim).claim
       const write = { ended, endedEpoch, claim: toStore, holder: node.section, atMs: wallMs() }
       if (known?.claim?.extras?.hasSends === true) this.#reportForced(sworm, name, known.epoch)
-      return recordOf({ sworm, name, write }, Rules.written(known, write)[0], stored, false)
+      return recordOf({ sworm, name, write }, Rules.applyWrite(known, write)[0], stored, false)
     }
     return { known, after }
   })

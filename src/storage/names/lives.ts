@@ -17,7 +17,7 @@ import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { hasImage } from "../../process/unusedOptions.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { endedOf, isOverIn } from "../../protocol/rules/durableNames.ts"
+import { endedOf, hasEndedIn } from "../../protocol/rules/durableNames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { areEnded, hasLife, withLife, withoutLives } from "../../protocol/rules/lives.ts"
 import { commitId, firstRow, type ProcessRow } from "../../protocol/rules/rows.ts"
@@ -182,7 +182,7 @@ export class Lives {
   endOver(process: LocalProcess, claim: Claim, base: RowBase): CommittedEnd {
     return Effect.flatMap(this.#draft(process), (draft): CommittedEnd => {
       const { known } = draft
-      if (isOverIn(known, claim.registrations)) return commitEnd(this.#core, this.#rows!, process, base, claim)
+      if (hasEndedIn(known, claim.registrations)) return commitEnd(this.#core, this.#rows!, process, base, claim)
       if ((known?.epoch ?? 0) > claim.epoch) return Exit.succeed("outdated")
       return commitEnd(this.#core, this.#rows!, process, base, claim, endIn(draft, claim))
     })
@@ -191,7 +191,7 @@ export class Lives {
   /** Ends the life of a claim over whichever row it has. `isForced`: also if it may have sends. */
   end(process: NamedProcess, claim: Claim, isForced: boolean): Effect.Effect<EndOfLife, Unstored> {
     const record = Effect.flatMap(this.#draft(process), (draft): Effect.Effect<WrittenName, EndOfLife> => {
-      if (isOverIn(draft.known, claim.registrations)) return Exit.fail("over")
+      if (hasEndedIn(draft.known, claim.registrations)) return Exit.fail("over")
       const isBound = draft.known?.claim?.extras?.hasSends === true && !isForced
       return isBound ? Exit.fail("bound") : Exit.succeed(endIn(draft, claim))
     })

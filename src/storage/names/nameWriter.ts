@@ -98,7 +98,7 @@ export class NameWriter {
     const key = keyOf(sworm, name)
     const before = this.#waiting.get(key)
     if (before === undefined) this.#waiting.set(key, { sworm, name, write, outcomes: [Deferred.makeUnsafe()] })
-    else before.write = Rules.combined(before.write, write)
+    else before.write = Rules.combineWrites(before.write, write)
     this.#begin()
   }
 
@@ -133,8 +133,8 @@ export class NameWriter {
     const stored = recent.take(sworm, name)?.stored
     const known = stored && access.decode(stored)
     if (known === undefined || known === "undecodable" || Rules.isRival(known.claim, own.claim!)) return undefined
-    const write = { ...pending === undefined ? own : Rules.combined(pending.write, own), claim: final }
-    const [after, outcome] = Rules.written(known, write)
+    const write = { ...pending === undefined ? own : Rules.combineWrites(pending.write, own), claim: final }
+    const [after, outcome] = Rules.applyWrite(known, write)
     if (outcome !== "written" || after.forcedEndMs !== known.forcedEndMs) return undefined
     const record = recordOf({ sworm, name, write }, after, stored, false)
     this.#waiting.delete(key)
@@ -165,7 +165,7 @@ export class NameWriter {
       const later = this.#waiting.get(key)
       if (later === undefined) this.#waiting.set(key, earlier)
       else {
-        later.write = Rules.combined(earlier.write, later.write)
+        later.write = Rules.combineWrites(earlier.write, later.write)
         later.isReported = earlier.isReported
         later.outcomes = [later.outcomes[0]!, ...earlier.outcomes]
       }
@@ -229,7 +229,7 @@ export class NameWriter {
           else unsure.add(pending)
           return []
         }
-        const [after, outcome] = Rules.written(known, pending.write)
+        const [after, outcome] = Rules.applyWrite(known, pending.write)
         const isForced = after.forcedEndMs !== undefined && after.forcedEndMs !== known?.forcedEndMs &&
           pending.write.dropsSenders !== true
         if (isForced && !isRead) {

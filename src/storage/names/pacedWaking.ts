@@ -7,7 +7,7 @@ import type { Core } from "../../node/core.ts"
 import { whyNameHasNoHost } from "../../node/placement/missingTypes.ts"
 import type { WakeOutcome } from "../../Registry.ts"
 import { Alarms, later } from "../../util/alarms.ts"
-import { Places } from "../../util/stallSemaphore.ts"
+import { StallSemaphore } from "../../util/stallSemaphore.ts"
 import { within } from "../../util/timeLimit.ts"
 import { UNREADABLE_RECORD } from "./storeAccess.ts"
 import type { Waking } from "./waking.ts"
@@ -26,13 +26,13 @@ const failed = (why: string, isLasting = false): Exit.Exit<WakeOutcome> =>
 export class PacedWaking {
   readonly #core: Core
   readonly #waking: Waking
-  readonly #places: Places
+  readonly #places: StallSemaphore
   readonly #alarms: Alarms
 
   constructor(core: Core, waking: Waking) {
     this.#core = core
     this.#waking = waking
-    this.#places = new Places(PLACES, STALL_MS, core.parts)
+    this.#places = new StallSemaphore(PLACES, STALL_MS, core.parts)
     this.#alarms = new Alarms(core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
   }
 

@@ -4,8 +4,8 @@
  */
 import { Effect } from "effect"
 import { union } from "../../protocol/rules/claims.ts"
-import { claimToWake, isOverIn } from "../../protocol/rules/durableNames.ts"
-import { areApart } from "../../protocol/rules/lives.ts"
+import { claimToWake, hasEndedIn } from "../../protocol/rules/durableNames.ts"
+import { areDifferentLives } from "../../protocol/rules/lives.ts"
 import type { Core } from "../../node/core.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
 import type { DurableNames } from "./durableNames.ts"
@@ -25,9 +25,9 @@ export const replaceStale = (core: Core, durable: DurableNames, slot: Slot): Eff
     const { claims, highestEpoch } = directory.view(sworm, name)
     if (record === undefined || claims.length === 0) return false
     const known = union(...claims.map(({ claim }) => claim.registrations))
-    const hasEnded = isOverIn(record, known)
+    const hasEnded = hasEndedIn(record, known)
     if (!hasEnded && (record.claim === undefined || record.epoch <= highestEpoch)) return false
-    if (record.claim === undefined || areApart(known, record.claim.registrations)) {
+    if (record.claim === undefined || areDifferentLives(known, record.claim.registrations)) {
       core.names.apply(sworm, name, { _tag: "End", registrations: known, epoch: highestEpoch, reason: "Unregistered" })
       return true
     }

@@ -3,7 +3,7 @@
  * don't host the sworm ask one that does.
  */
 import { Effect, Exit, Schedule } from "effect"
-import { asEnded } from "../../protocol/rules/claims.ts"
+import { asTombstoneEntries } from "../../protocol/rules/claims.ts"
 import { nodeOf, type RegistrationId, type SectionId } from "../../protocol/rules/ids.ts"
 import { nameKey } from "../../protocol/wire/wire.ts"
 import { CHANGE_TIMEOUT_MS, tryAsk } from "../../node/attempts.ts"
@@ -13,7 +13,7 @@ import { Unavailable } from "../../SwormError.ts"
 import { inGroups } from "../../util/slices.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { areEnded } from "../../protocol/rules/lives.ts"
-import { isOfRegistration } from "../../protocol/rules/rows.ts"
+import { sharesRegistration } from "../../protocol/rules/rows.ts"
 import { isClusterWhole } from "../snapshots/formerHolders.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import { erase } from "../snapshots/rowEnds.ts"
@@ -92,7 +92,7 @@ export class StoredEnds {
       yield* Effect.yieldNow
       if (authority !== undefined && !(yield* this.#isAccepted(sworm, name, epoch))) return undefined
       const view = directory.view(sworm, name)
-      const ended: ReadonlyArray<EndedName> = [[name, asEnded(view, view.tombed)]]
+      const ended: ReadonlyArray<EndedName> = [[name, asTombstoneEntries(view, view.tombed)]]
       // the erasure that follows fences other copies, and needs no read for it
       yield* this.#durable.storesNamesOf(sworm)
         ? this.#writeRecords(sworm, ended)
@@ -142,7 +142,7 @@ export class StoredEnds {
           record?.claim === undefined ? orMissing(rows.read({ sworm, name })) : Effect.undefined
         ),
         Effect.flatMap((row) =>
-          row !== undefined && isOfRegistration(row, registrations) && areEnded(row.head.registrations, registrations)
+          row !== undefined && sharesRegistration(row, registrations) && areEnded(row.head.registrations, registrations)
             ? erase(this.#core, rows, { sworm, name }, { registrations: row.head.registrations, epoch: 0 })
             : Effect.undefined
         ),

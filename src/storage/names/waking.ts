@@ -189,11 +189,11 @@ export class Waking {
       return Effect.flatMap(outcomeOf(before), unlessOld)
     }
     const { nowMs, workload: { store } } = this.#core.parts
-    const trouble = timeoutMs && store.refusesStart(timeoutMs)
+    const trouble = timeoutMs && store.whyStartRejected(timeoutMs)
     if (trouble) return Exit.succeed({ trouble, isRefused: true })
     const result = Deferred.makeUnsafe<Woken>()
     this.#underWay.set(key, result)
-    store.starting++
+    store.startsInProgress++
     const sinceMs = nowMs()
     const look = Effect.matchEffect(this.#readAndCache(sworm, name, false), {
       onFailure: troubled,
@@ -202,8 +202,8 @@ export class Waking {
     // a caller that gives up does not stop it for the others
     this.#core.parts.fork(Effect.onExit(look, (exit) => {
       this.#underWay.delete(key)
-      if (Exit.isSuccess(exit) && exit.value === "coming") store.woke(nowMs() - sinceMs)
-      store.starting--
+      if (Exit.isSuccess(exit) && exit.value === "coming") store.recordWake(nowMs() - sinceMs)
+      store.startsInProgress--
       return Deferred.done(result, exit)
     }))
     return outcomeOf(result)

@@ -128,7 +128,7 @@ export class SendLane {
 
   #deliver(attempts: Attempts): LaneStep {
     const outbox = this.#outbox
-    const sends = Rules.nextDelivered(this.#sends)
+    const sends = Rules.nextBatch(this.#sends)
     const [first] = sends
     if (first === undefined || !Rules.isSameSend(first, attempts.send)) return proceed
     const { copy, process: { name, sworm } } = outbox

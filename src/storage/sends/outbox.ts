@@ -102,7 +102,7 @@ export class Outbox {
 
   deliverableTo(to: Rules.SendAddress): ReadonlyArray<Rules.StoredSend> {
     const stored = this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.#stored : []
-    return stored.filter((send) => Rules.isTo(send, to) && !this.#handled.has(this.#idOf(send)))
+    return stored.filter((send) => Rules.isAddressedTo(send, to) && !this.#handled.has(this.#idOf(send)))
   }
 
   /** Makes a fenced write that begins after this moment; `true` proves that this is the latest copy. */
@@ -203,7 +203,7 @@ export class Outbox {
     this.applyReceipts()
     const ledger = this.process.image.parts.ledger ?? Rules.EMPTY_LEDGER
     if (!Rules.isDoneWith(ledger, query.to, query)) return false
-    if (!this.#hasMade(ledger, query)) this.process.image.changeLedger(Rules.touched)
+    if (!this.#hasMade(ledger, query)) this.process.image.changeLedger(Rules.touchedLedger)
     return true
   }
 
@@ -235,7 +235,7 @@ export class Outbox {
     const before = onRefund === undefined ? undefined : stateBytesOf(process)
     this.#returning.add(turn)
     return new TurnSteps(process, turn).run(() => {
-      process.image.changeLedger((ledger) => Rules.withoutRefused(ledger, send))
+      process.image.changeLedger((ledger) => Rules.withoutReturned(ledger, send))
       const handled = withIndexCheck(process, returned!(decoded.value, process.self))
       const span = decodeSpan(send.span)
       return span === undefined ? handled : Effect.withParentSpan(handled, span)

@@ -11,17 +11,17 @@ import { InvalidInput } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import * as Known from "../../util/knownOptions.ts"
 import { reportOptions } from "../../util/mistakes.ts"
-import { caught } from "../../util/done.ts"
+import { catchAsFailure } from "../../util/done.ts"
 
 export const toBytes = (codec: PlainCodec, value: unknown): Exit.Exit<Uint8Array, unknown> => {
   const encoded = codec.encode(value)
   if (encoded._tag === "Failure") return Exit.failCause(encoded.cause)
-  return caught(() => Exit.succeed(new Uint8Array(msgpack.encode(encoded.value))))
+  return catchAsFailure(() => Exit.succeed(new Uint8Array(msgpack.encode(encoded.value))))
 }
 
 export const fromBytes = (codec: PlainCodec, bytes: Uint8Array): Exit.Exit<unknown, unknown> =>
   // the decoded value may share its bytes with them, and a handler may change it
-  caught(() => codec.decode(msgpack.decode(new Uint8Array(bytes))))
+  catchAsFailure(() => codec.decode(msgpack.decode(new Uint8Array(bytes))))
 
 export const invalidSend = (detail: string): InvalidInput => new InvalidInput({ what: "send", detail })
 
@@ -89,7 +89,7 @@ export const decodeReturned = (
   if (payload._tag === "Failure") return payload
   const error = errorBytes === undefined ? undefined : fromBytes(message.error, errorBytes)
   if (error?._tag === "Failure") return error
-  return caught(() => {
+  return catchAsFailure(() => {
     const returned = { sworm, type, name: receiver!.keyOf(name), tag, payload: payload.value, reason, detail, isEnding }
     return Exit.succeed(error === undefined ? returned : { ...returned, error: error.value })
   })

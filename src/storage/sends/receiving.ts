@@ -44,7 +44,7 @@ const obstacleOf = (
   const isOtherType = process.type.name !== type
   if (isOtherType || process.image.isStopping) {
     // an outdated copy must not send it back: a later process of this name may have handled it
-    if (unfit === undefined) process.image.changeLedger(Rules.touched)
+    if (unfit === undefined) process.image.changeLedger(Rules.touchedLedger)
     const detail = `it is a "${process.type.name}", not a "${type}"`
     return isOtherType
       ? { _tag: "Refused", refusal: { reason: "NotRegistered", detail } }
@@ -104,7 +104,7 @@ const handleOne = (
   const traced = span === undefined ? handle : () => inOwnSpan(process, message, { parent: span }, handle)
   const countDeath = (): boolean => deaths.add({ series, number }) || (isLastTry && send === sends[0])
   return steps.run(traced, (exit, isOverloaded) => {
-    const full = isOverloaded ? Rules.whenFull(waits().map(({ depth }) => depth)) : undefined
+    const full = isOverloaded ? Rules.fullOutboxObstacle(waits().map(({ depth }) => depth)) : undefined
     const obstacle = exit._tag === "Success" ? undefined : full ?? failureOf(process.name, message, exit, countDeath)
     if (obstacle?._tag === "Died") {
       const text =

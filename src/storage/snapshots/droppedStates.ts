@@ -4,7 +4,7 @@ import type { Core } from "../../node/core.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import { droppedBy, ownId, type TimerList } from "../../protocol/rules/timers.ts"
+import { droppedByMerge, ownId, type TimerList } from "../../protocol/rules/timers.ts"
 
 type Copy = Pick<Side, "section" | "continuity">
 
@@ -42,7 +42,7 @@ export const reportDropped = (
   if (dropped !== undefined && isAllStored(core, process, merged, dropped)) return
   const result = merged.agenda ?? { timers: [], ended: [] }
   for (const { agenda, section } of [mine, theirs]) {
-    reportTimers(core, process, merged.epoch, section, droppedBy(result, agenda?.timers ?? []))
+    reportTimers(core, process, merged.epoch, section, droppedByMerge(result, agenda?.timers ?? []))
   }
   if (dropped !== undefined && process.type.hasState && !Object.is(mine.state, theirs.state)) {
     report(core, process, merged, dropped)
@@ -51,7 +51,7 @@ export const reportDropped = (
 
 /** Reports the timers in the claim of another copy that this copy's claim lacks, where no merged image has them. */
 export const reportClaimedTimers = (core: Core, process: Merged, mine: Claim, { claim, section }: Held): void => {
-  const dropped = droppedBy({ timers: extrasOf(mine).timers, ended: [] }, extrasOf(claim).timers)
+  const dropped = droppedByMerge({ timers: extrasOf(mine).timers, ended: [] }, extrasOf(claim).timers)
   reportTimers(core, process, mine.epoch, section, dropped)
 }
 

@@ -10,7 +10,7 @@ import type { ProcessSnapshots } from "../../process/processSnapshots.ts"
 import type { CallTable } from "../../protocol/rules/calls.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
-import { afterAll, afterCopy, FINAL_SEQ, type Snapshot } from "../../protocol/rules/snapshots.ts"
+import { FINAL_SEQ, type Snapshot, withMergedInstance, withMergedStates } from "../../protocol/rules/snapshots.ts"
 
 /** Returns the lowest unsettled request of each caller of a process, since earlier answers need not be kept. */
 export const floorsFor = (core: Core, { snapshots }: LocalProcess): Floors =>
@@ -38,7 +38,7 @@ export const finalSnapshot = (
     seq: FINAL_SEQ[kind],
     holder,
     // A retained state includes all earlier states of this node.
-    after: kind === "retained" ? afterAll(after, [{ holder: node.section, epoch, seq: Infinity }]) : after,
+    after: kind === "retained" ? withMergedStates(after, [{ holder: node.section, epoch, seq: Infinity }]) : after,
     takenMs: wallMs(),
     continuity,
     isComplete: kind === "entrusted" || process.isAtomic,
@@ -62,14 +62,14 @@ export const snapshotOfMove = (
     held[0]!
   const past = held.flatMap(({ claim, section }) =>
     claim.mode === "prepared"
-      ? afterAll([], [{ holder: section, epoch: claim.epoch, seq: 0 }])
-      : afterCopy([], section, claim)
+      ? withMergedStates([], [{ holder: section, epoch: claim.epoch, seq: 0 }])
+      : withMergedInstance([], section, claim)
   )
   return {
     epoch,
     seq: FINAL_SEQ.retained,
     holder,
-    after: afterAll(past, [{ holder, epoch, seq: Infinity }]),
+    after: withMergedStates(past, [{ holder, epoch, seq: Infinity }]),
     takenMs: parts.wallMs(),
     continuity: claim.continuity,
     // An `"eachCall"` process acknowledges nothing before its claim lists a snapshot.

@@ -5,12 +5,12 @@ import { Effect } from "effect"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
-import { isIn, isNewer, type Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
+import { includesState, isNewer, type Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
 import { PatchedBytes } from "../../protocol/wire/patchedBytes.ts"
 import { checkPatch, checkSplitPatch } from "../../protocol/wire/patches.ts"
 import type { Core } from "../../node/core.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import { reviewing } from "../../util/slices.ts"
+import { makeRescan } from "../../util/slices.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { PatchedSnapshot, ReplicaReply } from "../../messaging/requests/messages/images.ts"
 import { isLeft } from "./formerHolders.ts"
@@ -38,7 +38,7 @@ export class HeldReplicas {
     this.#core = core
     this.#takeIn = takeIn
     this.table = table
-    this.look = reviewing(() => this.table.names(), (name) => this.#lookAtName(...name), core.parts.fork)
+    this.look = makeRescan(() => this.table.names(), (name) => this.#lookAtName(...name), core.parts.fork)
     const { requests } = core.parts
     requests.answer(
       Method.keep,
@@ -122,7 +122,7 @@ export class HeldReplicas {
     }
     return held.holder === section
       ? !isNewer(held, listed) && !listed.nodes.includes(node.section)
-      : isIn(listed.after, held)
+      : includesState(listed.after, held)
   }
 
   /** Whether the live copy may lack this snapshot, and nobody else will merge it. */

@@ -5,7 +5,7 @@
  */
 import { Clock, Context, Effect } from "effect"
 import { Node } from "../../Node.ts"
-import { olderRelease } from "../../protocol/rules/versions.ts"
+import { olderReleaseReason } from "../../protocol/rules/versions.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { InvalidInput } from "../../SwormError.ts"
 import { info } from "../../util/log.ts"
@@ -72,5 +72,5 @@ export const twoBackends = (own: string, other: string, node: string): string =>
 const refusal = (own: string, { backend, node }: Mark.StoreMark): InvalidInput =>
   new InvalidInput({
     what: "backend",
-    detail: backend === undefined ? olderRelease(node) : twoBackends(own, backend, node)
+    detail: backend === undefined ? olderReleaseReason(node) : twoBackends(own, backend, node)
   })

@@ -6,7 +6,7 @@ import { Deferred, Effect, Exit } from "effect"
 import { type Held, registrationsOf, type Spec, union } from "../../protocol/rules/claims.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { ClaimId, SectionId } from "../../protocol/rules/ids.ts"
-import { afterAll, finalClaimOf, lineages, type Snapshot, storedFirst } from "../../protocol/rules/snapshots.ts"
+import { finalClaimOf, lineages, type Snapshot, storedFirst, withMergedStates } from "../../protocol/rules/snapshots.ts"
 import type { HostedType } from "../../model/hosted/hosted.ts"
 import { mergeImages, type Side } from "../../process/image/merge.ts"
 import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
@@ -34,11 +34,11 @@ import type { RowBase } from "../../model/rows/rowCursor.ts"
 import {
   type ClaimDetails,
   isEmptyRow,
-  isOfRegistration,
   isTombed,
   type ProcessRow,
   type RowEnd,
-  type RowHead
+  type RowHead,
+  sharesRegistration
 } from "../../protocol/rules/rows.ts"
 import { nameKey } from "../../protocol/wire/entries.ts"
 import { isClusterWhole } from "./formerHolders.ts"
@@ -117,7 +117,7 @@ const ofLife = (found: Snapshots, row: ProcessRow | undefined, held: ReadonlyArr
   const registrations = registrationsOf(held)
   const life = lifeIn(registrations)
   if (life === 0) return found
-  const own = row !== undefined && isOfRegistration(row, registrations) ? row : undefined
+  const own = row !== undefined && sharesRegistration(row, registrations) ? row : undefined
   return own !== undefined && isEmptyRow(own) ? [] : found.filter((one) => one === own || one.epoch >= life)
 }
 
@@ -195,7 +195,7 @@ export class Recall {
     const ahead = this.ahead.take(sworm, name)
     // a process without a stored state would show its first state without a commit
     const hasState = (row: LoadedRow | undefined): boolean =>
-      row !== undefined && !isEmptyRow(row) && held.some(({ claim }) => isOfRegistration(row, claim.registrations))
+      row !== undefined && !isEmptyRow(row) && held.some(({ claim }) => sharesRegistration(row, claim.registrations))
     const load = !isCached || anyway || ahead === undefined
       ? undefined
       : Effect.flatMap(ahead, (row) => hasState(row) ? Exit.succeed(row) : this.#rows!.load(slot))
@@ -246,7 +246,9 @@ export class Recall {
   /** The claim of the row's writer may have orders that came while the store was away. */
   #newerDetails({ name, sworm, view: { claims: [top] } }: Slot, row: ProcessRow): ClaimDetails | undefined {
     const { details } = row.head
-    if (details === undefined || top === undefined || !isOfRegistration(row, top.claim.registrations)) return undefined
+    if (details === undefined || top === undefined || !sharesRegistration(row, top.claim.registrations)) {
+      return undefined
+    }
     const isAsNew = top.section === row.holder && top.claim.epoch === row.epoch && details.claimVersion > 0 &&
       this.#core.parts.sections.replica.versionOf(top.section, nameKey(sworm, name)) >= details.claimVersion
     return isAsNew ? undefined : details
@@ -311,7 +313,7 @@ export class Recall {
       if (found === undefined || isEmptyRow(found)) return Effect.succeed(afresh)
       // its removal has failed, and a failover would take it for the state of this registration once the tombstone is gone
       const isOver = storedEnd !== undefined &&
-        (found.head.version === 0 ? found.epoch <= storedEnd.epoch : isOfRegistration(found, storedEnd.registrations))
+        (found.head.version === 0 ? found.epoch <= storedEnd.epoch : sharesRegistration(found, storedEnd.registrations))
       if (isOver || isTombed(found, this.#core.parts.directory.view(sworm, name))) {
         const end = { registrations: found.head.registrations, epoch: found.epoch }
         const erased = erase(this.#core, rows, process, end, afresh.base)
@@ -390,7 +392,7 @@ export class Recall {
     }
     const [newest] = usable
     if (newest === undefined) return undefined
-    const after = afterAll(newest.after, accountedBy(usable, held))
+    const after = withMergedStates(newest.after, accountedBy(usable, held))
     if (undecodable !== undefined && (!anyway || merged === undefined)) {
       return { ...undecodable, found: { after, epoch: newest.epoch } }
     }

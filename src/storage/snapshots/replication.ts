@@ -10,7 +10,7 @@ import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
-import { reviewing } from "../../util/slices.ts"
+import { makeRescan } from "../../util/slices.ts"
 import type { Host } from "../../node/placement/hosts.ts"
 import { sendingOf, SnapshotSender, type SnapshotSending } from "./sending.ts"
 import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type Taken } from "../../process/storage.ts"
@@ -56,7 +56,7 @@ export class SnapshotReplication {
     this.#sender = new SnapshotSender(core.parts.requests)
     const { fork, processes } = core.parts
     const withSnapshots = () => processes.hasSnapshots ? processes.all() : []
-    this.look = reviewing(withSnapshots, (process) => this.#lookAt(process), fork)
+    this.look = makeRescan(withSnapshots, (process) => this.#lookAt(process), fork)
   }
 
   /** Sends a snapshot to these replicas. */

@@ -5,7 +5,13 @@
 import { Effect } from "effect"
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { afterAll, type HolderState, isIn, lineages, type Snapshot } from "../../protocol/rules/snapshots.ts"
+import {
+  type HolderState,
+  includesState,
+  lineages,
+  type Snapshot,
+  withMergedStates
+} from "../../protocol/rules/snapshots.ts"
 import { replaces } from "../../process/image/merge.ts"
 import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -18,7 +24,13 @@ import { Method } from "../../messaging/requests/table.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
 import { isLeft } from "./formerHolders.ts"
 import type { FinalStates } from "./finalStates.ts"
-import { claimAfter, isAmong, isEmptyRow, isOfRegistration, type ProcessRow } from "../../protocol/rules/rows.ts"
+import {
+  claimAfter,
+  isCommitAmong,
+  isEmptyRow,
+  type ProcessRow,
+  sharesRegistration
+} from "../../protocol/rules/rows.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
 import type { StoreSharing } from "./storeSharing.ts"
 
@@ -26,8 +38,8 @@ const NOTHING: ReadonlyArray<never> = []
 
 /** Whether a row of the process has changes that this copy lacks. In less clear cases its next commit decides. */
 const lacks = ({ snapshots, type }: LocalProcess, claim: Claim, row: ProcessRow): boolean =>
-  row.type === type.name && (isOfRegistration(row, claim.registrations) || row.continuity === claim.continuity) &&
-  snapshots!.row.hasOrigin && !snapshots!.row.isReset && !isAmong(snapshots!.row.included, row.head)
+  row.type === type.name && (sharesRegistration(row, claim.registrations) || row.continuity === claim.continuity) &&
+  snapshots!.row.hasOrigin && !snapshots!.row.isReset && !isCommitAmong(snapshots!.row.included, row.head)
 
 export class SnapshotMerger {
   readonly #core: Core
@@ -64,7 +76,7 @@ export class SnapshotMerger {
     const after = [...process.snapshots.ancestry.after, ...top.claim.merged]
     return view.claims.filter(({ claim, section }) =>
       section !== node.section && claim.mode === "live" && claim.extras?.replicas !== undefined &&
-      members.isGone(section) && !isIn(after, { holder: section, epoch: claim.epoch, seq: 0 })
+      members.isGone(section) && !includesState(after, { holder: section, epoch: claim.epoch, seq: 0 })
     )
   }
 
@@ -76,7 +88,9 @@ export class SnapshotMerger {
     const claim = this.#core.names.entry(sworm, name)?.claim
     if (slot === undefined || process?.snapshots === undefined || claim?.mode !== "live") return Effect.succeed(false)
     if (!process.isMovable) return Effect.succeed(false)
-    if (isIn([...process.snapshots.ancestry.after, ...claim.merged], unmergedStates)) return Effect.succeed(true)
+    if (includesState([...process.snapshots.ancestry.after, ...claim.merged], unmergedStates)) {
+      return Effect.succeed(true)
+    }
     const merged = this.#core.operations.run(sworm, name, () => this.merge(slot, []))
     return merged === undefined ? Effect.succeed(false) : Effect.as(merged, true)
   }
@@ -96,15 +110,17 @@ export class SnapshotMerger {
       // duplicates on living nodes are merged by conflict resolution
       const others = lineages(found).filter((one) =>
         one.holder !== node.section && one.type === process.type.name && one.epoch > slot.view.endedEpoch &&
-        isLeft(slot.view, one.holder, one.holder === unable || members.isGone(one.holder)) && !isIn(after, one)
+        isLeft(slot.view, one.holder, one.holder === unable || members.isGone(one.holder)) && !includesState(after, one)
       )
-      const ahead = others.filter((other) => snapshots.isIncludedIn(afterAll(other.after, [other]), node.section))
+      const ahead = others.filter((other) =>
+        snapshots.isIncludedIn(withMergedStates(other.after, [other]), node.section)
+      )
       const isCached = this.#sharing.isCached(process)
       const undecodable = isCached && stored !== undefined && lacks(process, claim, stored)
         ? this.#take(process, claim, stored)
         : this.#mergeInto(process, claim, isCached ? [] : others, ahead)
       if (undecodable !== undefined) return undecodable
-      snapshots.ancestry.comesAfter(afterAll([], accountedBy(others, unmergedStates)), false)
+      snapshots.ancestry.comesAfter(withMergedStates([], accountedBy(others, unmergedStates)), false)
       if (!snapshots.isAtomic) {
         for (const held of unmergedStates) reportClaimedTimers(this.#core, process, claim, held)
       }
@@ -120,9 +136,9 @@ export class SnapshotMerger {
     const merge = () =>
       this.#whileFrozen(process, load, (row, claim) => {
         if (claim.epoch !== epoch || row?.holder !== refusing.holder || row.epoch !== refusing.epoch) return undefined
-        if (isEmptyRow(row) || isAmong(snapshots.row.included, row.head)) return undefined
+        if (isEmptyRow(row) || isCommitAmong(snapshots.row.included, row.head)) return undefined
         if (resolution === "take") return this.#take(process, claim, row)
-        const after = afterAll(row.after, [row])
+        const after = withMergedStates(row.after, [row])
         const isBehind = snapshots.isIncludedIn(after, this.#core.parts.node.section)
         const undecodable = this.#mergeInto(process, claim, [row], isBehind ? [row] : [])
         if (undecodable === undefined) snapshots.ancestry.comesAfter(after, false)
@@ -152,7 +168,7 @@ export class SnapshotMerger {
     const claimed = parts.directory.entryAt(parts.node.section, sworm, name)?.claim?.extras?.timers ?? []
     mergeInto(this.#core, process, claim, side, { isBehind: true, isTaken: true, claimed })
     applyHandled(parts, sworm, name, process, handled, { isAll: false, isUnstored: true })
-    ancestry.comesAfter(afterAll(row.after, [row]), true)
+    ancestry.comesAfter(withMergedStates(row.after, [row]), true)
     cursor.advance(this.#rows!.baseOf(process, row))
     cursor.otherChangedMs = parts.nowMs()
     process.existing.ending?.annul()

@@ -4,7 +4,7 @@ import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { SnapshotStoreError } from "../../SwormError.ts"
 import type { HostedType } from "../../model/hosted/hosted.ts"
 import { unpackState } from "../../process/image/packedState.ts"
-import { endOfPrefix, entryPrefix, isExpiring, justAfter } from "../../protocol/rules/collections.ts"
+import { endOfPrefix, entryPrefix, isExpiring, keyAfter } from "../../protocol/rules/collections.ts"
 import { isEmptyRow, type ProcessRow } from "../../protocol/rules/rows.ts"
 import { decodeRow } from "../../protocol/wire/rows.ts"
 import { isFullPage } from "../../model/rows/pages.ts"
@@ -30,7 +30,7 @@ export interface ScannedRow {
 
 /** Where the page after this one begins, if there may be one. */
 export const nextFrom = (page: ReadonlyArray<RangeEntry>, limit: number): Option.Option<string> =>
-  page.length < limit && !isFullPage(page) ? Option.none() : Option.some(justAfter(page.at(-1)![0]))
+  page.length < limit && !isFullPage(page) ? Option.none() : Option.some(keyAfter(page.at(-1)![0]))
 
 const scan = (store: SnapshotStore, sworm: string, prefix: string): StoreScan<RangeEntry> => {
   const transactions = transactionsOf(store)

@@ -11,7 +11,7 @@
  */
 import { refersTo } from "../../process/image/packedState.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
-import type { AnswerBlock } from "../../protocol/rules/keyedAnswers.ts"
+import type { ResponseBlock } from "../../protocol/rules/keyedAnswers.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { asArray, asBytes, asCount, asText } from "../../protocol/wire/reading.ts"
 import { keyOf } from "../../util/keyOf.ts"
@@ -27,7 +27,7 @@ export const blockKey = ({ name, sworm }: NamedProcess, [slot]: BlockRef): strin
 /** `id` is unique in the cluster. */
 export const newBlockRef = (id: string): BlockRef => [(hash32(id) >>> 12) * 2 ** 32 + (hash32(`slot ${id}`) >>> 0), ""]
 
-export const encodeBlock = ([, id]: BlockRef, { bytes }: AnswerBlock): Uint8Array =>
+export const encodeBlock = ([, id]: BlockRef, { bytes }: ResponseBlock): Uint8Array =>
   new Uint8Array(msgpack.encode([id, bytes]))
 
 /** Returns `undefined` if the block is gone. Earlier releases use slots again, under other ids. */

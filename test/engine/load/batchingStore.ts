@@ -54,8 +54,8 @@ export class BatchingStore {
       this.#batches.delete(batch)
       for (const arrivalMs of batch.arrivals) {
         const tookMs = this.#nowMs - arrivalMs
-        this.#queue.open--
-        this.#queue.answered(tookMs, this.#nowMs, "snapshots write")
+        this.#queue.openRequests--
+        this.#queue.recordResponse(tookMs, this.#nowMs, "snapshots write")
         counts[tookMs > CALL_TIMEOUT_MS ? "late" : "inTime"]++
       }
     }
@@ -63,8 +63,8 @@ export class BatchingStore {
 
   #admit(calls: number, counts: Counts): void {
     for (let n = 0; n < calls; n++) {
-      if (this.#queue.refuses(CALL_TIMEOUT_MS, 1, false) === undefined) {
-        this.#queue.open++
+      if (this.#queue.whyRejected(CALL_TIMEOUT_MS, 1, false) === undefined) {
+        this.#queue.openRequests++
         this.#waiting.push(this.#nowMs)
       } else counts.rejected++
     }

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
 import { type Suspect, SuspectLine } from "../../../src/supervisor/suspectLine.ts"
 import { Backlog } from "../../../src/util/backlog.ts"
-import { Places } from "../../../src/util/stallSemaphore.ts"
+import { StallSemaphore } from "../../../src/util/stallSemaphore.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 it.each([
@@ -28,13 +28,13 @@ it.each([
 describe("a growing backlog that serves a call in 10 ms", () => {
   const after = (ms: number): Backlog => {
     const backlog = new Backlog(0)
-    for (let now = 10; now <= ms; now += 10) backlog.served(1, now, now)
+    for (let now = 10; now <= ms; now += 10) backlog.recordServed(1, now, now)
     return backlog
   }
 
   it.each([[300, 600, false], [1100, 600, true], [1100, 400, false]])(
     "after %i ms, refuses behind %i calls: %s",
-    (ms, size, is) => assert.strictEqual(after(ms).refuses(size, 5000, false, ms), is)
+    (ms, size, is) => assert.strictEqual(after(ms).shouldReject(size, 5000, false, ms), is)
   )
 
   it.each([
@@ -45,8 +45,8 @@ describe("a growing backlog that serves a call in 10 ms", () => {
     ["a much later call", 200, 5000, false, 9000, false]
   ])("judges %s after a refusal", (_, size, timeoutMs, isNested, nowMs, isRefused) => {
     const backlog = after(1100)
-    backlog.refuses(600, 5000, false, 1100)
-    assert.strictEqual(backlog.refuses(size, timeoutMs, isNested, nowMs), isRefused)
+    backlog.shouldReject(600, 5000, false, 1100)
+    assert.strictEqual(backlog.shouldReject(size, timeoutMs, isNested, nowMs), isRefused)
   })
 })
 
@@ -57,7 +57,7 @@ itVirtual(
       const clock = yield* Clock.Clock
       const sinceMs = clock.currentTimeMillisUnsafe()
       const nowMs = (): number => clock.currentTimeMillisUnsafe() - sinceMs
-      const places = new Places(1, 1000, { nowMs, fork: Effect.runForkWith(yield* Effect.context<never>()) })
+      const places = new StallSemaphore(1, 1000, { nowMs, fork: Effect.runForkWith(yield* Effect.context<never>()) })
       const hold = (ms: number) =>
         Effect.flatMap(places.take, (free) => Effect.as(Effect.delay(Effect.sync(free), ms), nowMs()))
       const fibers = yield* Effect.forEach(

@@ -11,10 +11,10 @@ const start = () => {
   const queue = new StoreQueue(() => nowMs, () => {})
   /** Lets a request be answered every 100 ms; returns whether the last of the calls between them is refused. */
   const refusesAfter = (seconds: number, open: number, tookMs: number): boolean => {
-    queue.open = open
+    queue.openRequests = open
     return Array.from({ length: 10 * seconds }, () => {
-      queue.answered(tookMs, nowMs += 100, "snapshots write")
-      return queue.refuses(5000, 1, false) !== undefined
+      queue.recordResponse(tookMs, nowMs += 100, "snapshots write")
+      return queue.whyRejected(5000, 1, false) !== undefined
     }).at(-1)!
   }
   const overload = (): void =>
@@ -32,32 +32,32 @@ describe("the queue of a store", () => {
   it.each([0, 3])("admits a burst after two slow commits, with %i quick ones behind each", (behind) => {
     const { pass, queue } = start()
     for (const tookMs of [150, 1900]) {
-      queue.open = behind
-      queue.answered(tookMs, pass(tookMs), "snapshots write")
-      for (let left = behind; left > 0; left--) queue.answered(20, pass(1), "snapshots write")
+      queue.openRequests = behind
+      queue.recordResponse(tookMs, pass(tookMs), "snapshots write")
+      for (let left = behind; left > 0; left--) queue.recordResponse(20, pass(1), "snapshots write")
     }
-    queue.open = 100
-    assert.deepStrictEqual([queue.refuses(5000, 1, false), queue.refusesStart(5000)], [undefined, undefined])
+    queue.openRequests = 100
+    assert.deepStrictEqual([queue.whyRejected(5000, 1, false), queue.whyStartRejected(5000)], [undefined, undefined])
   })
 
   it("doesn't take the jitter of a distant store for a queue", () => {
     const { queue, refusesAfter } = start()
     for (const tookMs of [100, 240]) refusesAfter(1, 6, tookMs)
-    assert.isUndefined(queue.refuses(5000, 18, false))
+    assert.isUndefined(queue.whyRejected(5000, 18, false))
   })
 
   it("doesn't take the latency of one store for a queue because the other store is quicker", () => {
     const { pass, queue } = start()
-    queue.open = 30
+    queue.openRequests = 30
     const answer = (count: number, tookMs: number, kind: StoreRequestKind): void => {
-      for (let n = 0; n < count; n++) queue.answered(tookMs, pass(10), kind)
+      for (let n = 0; n < count; n++) queue.recordResponse(tookMs, pass(10), kind)
     }
     answer(10, 200, "snapshots read")
     answer(10, 5, "names read")
     answer(10, 200, "snapshots read")
     pass(1400)
     answer(4, 1700, "snapshots read")
-    assert.isUndefined(queue.refusesStart(5000))
+    assert.isUndefined(queue.whyStartRejected(5000))
   })
 
   it.each([[300, true], [600, false]])(
@@ -65,11 +65,11 @@ describe("the queue of a store", () => {
     (tookMs, isRefused) => {
       const { queue, refusesAfter } = start()
       refusesAfter(2, 10, tookMs)
-      queue.starting = 50
-      queue.woke(3000)
-      assert.isUndefined(queue.refusesStart(20_000))
-      queue.starting++
-      assert.strictEqual(queue.refusesStart(20_000) !== undefined, isRefused)
+      queue.startsInProgress = 50
+      queue.recordWake(3000)
+      assert.isUndefined(queue.whyStartRejected(20_000))
+      queue.startsInProgress++
+      assert.strictEqual(queue.whyStartRejected(20_000) !== undefined, isRefused)
     }
   )
 
@@ -77,8 +77,8 @@ describe("the queue of a store", () => {
     const { overload, queue, refusesAfter } = start()
     overload()
     assert.isTrue(refusesAfter(1, 12, 3000))
-    assert.isUndefined(queue.refuses(5000, 1, true))
-    assert.isUndefined(queue.refuses(60_000, 1, false))
+    assert.isUndefined(queue.whyRejected(5000, 1, true))
+    assert.isUndefined(queue.whyRejected(60_000, 1, false))
   })
 
   it("admits calls again if the store stays slow, but is in time", () => {
@@ -95,7 +95,7 @@ describe("the queue of a store", () => {
     const patience = new Patience({ fork: () => {}, nowMs: () => nowMs, timings, workload }, "snapshots", 2000)
     const request = Effect.runPromise(patience.run({ begin: () => answer.await }))
     // another request waits behind it
-    workload.store.open++
+    workload.store.openRequests++
     nowMs = 1000
     answer.openUnsafe()
     await request
@@ -106,7 +106,7 @@ describe("the queue of a store", () => {
     const { overload, pass, queue } = start()
     overload()
     pass(9000)
-    assert.deepStrictEqual([queue.refuses(5000, 1, false), queue.isLong], [undefined, false])
+    assert.deepStrictEqual([queue.whyRejected(5000, 1, false), queue.isLong], [undefined, false])
   })
 })
 

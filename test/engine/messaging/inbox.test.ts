@@ -77,14 +77,14 @@ describe("messages from other nodes", () => {
     const { again, call, due, handled, lane, nowMs, turn } = makeNode(() => 1)
     for (const seq of upTo(3000)) call(seq)
     // a burst is left alone until it has outlasted the timeout
-    assert.isUndefined(lane.refuses(1000, false))
+    assert.isUndefined(lane.whyRejected(1000, false))
     while (nowMs() < 1050) turn()
-    assert.match(lane.refuses(1000, false)!, /^19\d\d messages .* for about 19\d\d ms$/)
-    assert.isUndefined(lane.refuses(5000, false))
+    assert.match(lane.whyRejected(1000, false)!, /^19\d\d messages .* for about 19\d\d ms$/)
+    assert.isUndefined(lane.whyRejected(5000, false))
     assert.isTrue(again(1999))
     assert.isFalse(again(handled.at(-1)!))
     while (due.length > 0) turn()
-    assert.isUndefined(lane.refuses(1, false))
+    assert.isUndefined(lane.whyRejected(1, false))
     assert.isFalse(again(1999))
     assert.lengthOf(handled, 3000)
   })
@@ -152,7 +152,7 @@ describe("messages from other nodes", () => {
     for (let cameMs = 0; now < 20_000;) {
       // 5,000 a second, in time or as soon as this node looks
       for (; cameMs <= now; cameMs += 0.2) {
-        if (pacer.messages.refuses(5000, false) === undefined) {
+        if (pacer.messages.whyRejected(5000, false) === undefined) {
           inbox.take("5/a", [CALL, cameMs, 0, "", "", "", "", null, 5000])
         }
       }
@@ -170,7 +170,7 @@ describe("messages from other nodes", () => {
       for (const seq of upTo(500)) call(seq)
       while (due.length > 0) {
         turn()
-        assert.isUndefined(lane.refuses(5000, false))
+        assert.isUndefined(lane.whyRejected(5000, false))
       }
       assert.deepStrictEqual(refused, [])
     }

@@ -1,11 +1,11 @@
 /** When calls are sent again, and when a refusal proves that they were not executed (PROTOCOL H21). */
 import { assert, describe, it } from "@effect/vitest"
-import { readReply, refusal, type Reply } from "../../../src/protocol/wire/callFrames.ts"
+import { overloadResponse, readReply, type Reply } from "../../../src/protocol/wire/callFrames.ts"
 import { PendingCalls } from "../../../src/messaging/calls/pendingCalls.ts"
 
 const NOT_HERE: Reply = { _tag: "NotHere" }
 const ANSWER: Reply = { _tag: "Answer", kind: 0, value: 1 }
-const REFUSED_FOR_ALL = readReply(...refusal(""))
+const REFUSED_FOR_ALL = readReply(...overloadResponse(""))
 
 /** Sets up a call to node b. `look` lets time pass as on a node without stalls. */
 const calling = () => {

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Registry } from "@sworm/sworm"
 import { Effect } from "effect"
-import { SLICE } from "../../../src/util/slices.ts"
+import { SLICE_SIZE } from "../../../src/util/slices.ts"
 import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
@@ -119,22 +119,22 @@ describe("the tombstone of a name", () => {
 describe("the section of a dead node with many names", () => {
   it("[R9] [H4] is dropped only once others have all of them", async () => {
     const stage = new Stage()
-    const last = `${2 * SLICE}@a`
+    const last = `${2 * SLICE_SIZE}@a`
     const init = ({ name }: { readonly name: string }) =>
       name === last && stage.count(`init ${name}`) > 0 ? stage.pass("door") : Effect.void
     const cluster = new TestCluster(thingsOf(stage, { init }), { seed: 9, settings: { tombAge: "2 seconds" } })
     await cluster.form("a", "b", "c")
-    const names = Array.from({ length: 2 * SLICE + 10 }, (_, i) => ({ name: `${i}@a`, args: { start: i } }))
+    const names = Array.from({ length: 2 * SLICE_SIZE + 10 }, (_, i) => ({ name: `${i}@a`, args: { start: i } }))
     await cluster.get("b", (things) => things.registerAll(Thing, names))
-    await cluster.get("b", (things) => things.unregisterAll(names.slice(0, SLICE).map(({ name }) => name)))
+    await cluster.get("b", (things) => things.unregisterAll(names.slice(0, SLICE_SIZE).map(({ name }) => name)))
     cluster.world.crash("a")
     const gone = (): number => Math.max(...["b", "c"].map((id) => tables(cluster, id).goneSections))
     const isRunning = (count: number) => (): boolean => cluster.running("b", "c").length === count
-    await cluster.until("all begin elsewhere", () => isRunning(SLICE + 10)() && stage.count("at door") === 1)
+    await cluster.until("all begin elsewhere", () => isRunning(SLICE_SIZE + 10)() && stage.count("at door") === 1)
     await cluster.always("the section is kept for the last one", () => gone() === 1, 5000)
     await Effect.runPromise(stage.open("door"))
     await cluster.until("the section is dropped", () => gone() === 0)
-    await cluster.always("nothing is lost by that", isRunning(SLICE + 10), 5000)
-    assert.lengthOf(cluster.names("c"), SLICE + 10)
+    await cluster.always("nothing is lost by that", isRunning(SLICE_SIZE + 10), 5000)
+    assert.lengthOf(cluster.names("c"), SLICE_SIZE + 10)
   }, TIMEOUT_MS)
 })

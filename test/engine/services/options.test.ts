@@ -168,7 +168,7 @@ describe("rules", () => {
         assert.deepStrictEqual(check("it", { limit }, { limit: rule }), {
           options: { limit },
           warnings: [],
-          refused: undefined
+          fatalError: undefined
         })
       }
       for (const limit of bad) {

@@ -57,7 +57,7 @@ describe("alarms", () => {
     const { add, after, alarms, rung, runTo, timers } = make()
     add(10, "first")
     timers.length = 0
-    alarms.outlive(after)
+    alarms.replaceTimer(after)
     runTo(10)
     assert.deepStrictEqual(rung, ["first"])
   })

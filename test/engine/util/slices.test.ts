@@ -1,13 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
-import { inSlices, reviewing, SLICE } from "../../../src/util/slices.ts"
+import { inSlices, makeRescan, SLICE_SIZE } from "../../../src/util/slices.ts"
 
 const numbers = (count: number): Array<number> => Array.from({ length: count }, (_, i) => i)
 
 describe("slices", () => {
   it.effect("sees each item once and in order, and lets others have their turn in between", () =>
     Effect.gen(function* () {
-      const items = numbers(5 * SLICE + 1)
+      const items = numbers(5 * SLICE_SIZE + 1)
       const seen: Array<number> = []
       const turns = new Set<number>()
       const others = yield* Effect.forkChild(
@@ -22,28 +22,28 @@ describe("slices", () => {
   it.effect("takes no break for a single slice", () =>
     Effect.sync(() => {
       const seen: Array<number> = []
-      Effect.runSync(inSlices(numbers(SLICE - 1), (item) => seen.push(item)))
-      assert.lengthOf(seen, SLICE - 1)
+      Effect.runSync(inSlices(numbers(SLICE_SIZE - 1), (item) => seen.push(item)))
+      assert.lengthOf(seen, SLICE_SIZE - 1)
     }))
 
   it("reviews all items again after a change in the middle, however many changes there were", () => {
     const background: Array<Effect.Effect<unknown>> = []
     const seen = new Map<number, number>()
     let generation = 1
-    const review = reviewing(
-      () => numbers(3 * SLICE),
+    const review = makeRescan(
+      () => numbers(3 * SLICE_SIZE),
       (item) => seen.set(item, generation),
       (effect) => background.push(effect)
     )
     review()
-    assert.strictEqual(seen.size, SLICE)
+    assert.strictEqual(seen.size, SLICE_SIZE)
     generation = 2
     review()
     review()
     assert.lengthOf(background, 1)
     return Effect.runPromise(background[0]!).then(() => {
       assert.isTrue([...seen.values()].every((at) => at === 2))
-      assert.strictEqual(seen.size, 3 * SLICE)
+      assert.strictEqual(seen.size, 3 * SLICE_SIZE)
       review()
       assert.lengthOf(background, 2)
     })

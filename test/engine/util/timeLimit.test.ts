@@ -4,7 +4,7 @@ import { Clock, Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
 import { afterInScope, Alarms } from "../../../src/util/alarms.ts"
 import { steadyMs } from "../../../src/util/clocks.ts"
-import { outlive, within } from "../../../src/util/timeLimit.ts"
+import { keepAlarmsRunning, within } from "../../../src/util/timeLimit.ts"
 
 const LATE = Effect.succeed("late")
 
@@ -38,7 +38,7 @@ describe("a time limit", () => {
       yield* begin(1)
       yield* TestClock.adjust(1)
       yield* Scope.close(scope, Exit.void)
-      yield* outlive(alarms)
+      yield* keepAlarmsRunning(alarms)
       const slow = yield* begin(2000)
       yield* TestClock.adjust(2000)
       assert.strictEqual(yield* Fiber.join(slow), "late")

@@ -1,5 +1,5 @@
 /** The data of requests for the page and the command. Its fields are explained here, or at the types that these show. */
-import { type Account, MAX_HAPPENED } from "../../../protocol/rules/history.ts"
+import { type HistoryReport, MAX_HISTORY_ENTRIES } from "../../../protocol/rules/history.ts"
 import { asArray, asMillis } from "../../../protocol/wire/reading.ts"
 import type { Parts } from "../../../process/recordedCalls.ts"
 import type { Child } from "../../../Supervisor.ts"
@@ -92,7 +92,8 @@ const STATUSES: ReadonlyArray<Child["status"]> = ["starting", "moving", "running
 const status = maybe(format("status", (u) => STATUSES.find((known) => known === u)))
 
 const account = fields({ epoch: count, section: text, isEnd: flag, rank: count, atMs: millis, what: text })
-const latest = (accounts: ReadonlyArray<Account>): ReadonlyArray<Account> => accounts.slice(-MAX_HAPPENED)
+const latest = (accounts: ReadonlyArray<HistoryReport>): ReadonlyArray<HistoryReport> =>
+  accounts.slice(-MAX_HISTORY_ENTRIES)
 
 export const testimony = fields({
   waiting: count,

@@ -1,7 +1,7 @@
 // Lists of a sworm whose new names go straight to cold storage, as on a node that has millions.
 import { assert, it } from "@effect/vitest"
 import { Stream } from "effect"
-import { SLICE } from "../../../../src/util/slices.ts"
+import { SLICE_SIZE } from "../../../../src/util/slices.ts"
 import { Stage, Thing, type ThingsClient, thingsOf, TIMEOUT_MS } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
 
@@ -14,7 +14,7 @@ it("a list has the names that this node or another has registered since the last
   const cluster = new TestCluster(thingsOf(new Stage()), { coolFrom: 0 })
   await cluster.form("a", "b")
   const names: Array<string> = []
-  for (const more of [Array.from({ length: SLICE + 1 }, (_, at) => `${at}@a`), ["new@a", "new@b"]]) {
+  for (const more of [Array.from({ length: SLICE_SIZE + 1 }, (_, at) => `${at}@a`), ["new@a", "new@b"]]) {
     names.push(...more)
     await cluster.get("a", registerAll(more))
     await cluster.pass(1000)

@@ -9,7 +9,7 @@ import { Replica } from "../../../../src/protocol/rules/replica.ts"
 import { nameKey } from "../../../../src/protocol/wire/wire.ts"
 import type { RegistryChange, StoredQuery } from "../../../../src/Registry.ts"
 import { Port } from "../../../../src/util/port.ts"
-import { SLICE } from "../../../../src/util/slices.ts"
+import { SLICE_SIZE } from "../../../../src/util/slices.ts"
 import { Topic } from "../../../../src/util/topic.ts"
 
 const SECTION = "1/a"
@@ -67,14 +67,14 @@ describe("the order of names", () => {
         else model.set(name, groups)
         replica.write(nameKey("Rooms", name), groups && entryOf(groups))
       }
-      const names = numbered(4 * SLICE)
+      const names = numbered(4 * SLICE_SIZE)
       for (const name of names) write(name, random() < 0.6 ? ["open"] : [])
       replica.write(nameKey("Halls", "of another sworm"), entryOf(["open"]))
       while (directory.cool());
-      assert.isAbove(replica.coldSize, 3 * SLICE)
+      assert.isAbove(replica.coldSize, 3 * SLICE_SIZE)
 
       const change = (): void => {
-        for (let step = 0; step < SLICE; step++) {
+        for (let step = 0; step < SLICE_SIZE; step++) {
           const [name, choice] = [names[Math.floor(random() * names.length)]!, random()]
           // A look at a slot takes the name out of cold storage without changing it.
           if (choice < 0.7) directory.slot("Rooms", name)
@@ -101,7 +101,7 @@ describe("the order of names", () => {
       for (const name of numbered(count)) yield (read++, name)
     })
     let breaks = 0
-    const listed = [...pageOf(orders, { limit: 50 }, () => assert.strictEqual(read, ++breaks * SLICE))]
+    const listed = [...pageOf(orders, { limit: 50 }, () => assert.strictEqual(read, ++breaks * SLICE_SIZE))]
     while (listed.length < count) listed.push(...pageOf(orders, { limit: 50, after: listed.at(-1) }))
     assert.deepStrictEqual(listed, numbered(count).sort())
     assert.strictEqual(read, count)

@@ -6,7 +6,7 @@ import type { Hosted } from "../../../../src/model/hosted/hosted.ts"
 import { minorityOf } from "../../../../src/handoff/stopping.ts"
 import { Quorum, type QuorumParts } from "../../../../src/node/placement/quorum.ts"
 import type { FinalStates } from "../../../../src/storage/snapshots/finalStates.ts"
-import { SLICE } from "../../../../src/util/slices.ts"
+import { SLICE_SIZE } from "../../../../src/util/slices.ts"
 
 describe("a large minority", () => {
   it.effect("has no quorum again until each of its processes has begun to close", () =>
@@ -23,7 +23,7 @@ describe("a large minority", () => {
           held.push(quorum.holds(hosted))
           return Effect.andThen(Effect.yieldNow, Effect.sync(() => void closed.push(name)))
         })
-      for (let i = 0; i < 3 * SLICE; i++) {
+      for (let i = 0; i < 3 * SLICE_SIZE; i++) {
         const name = `thing-${i}`
         processes.set(name, { sworm: "Things", name, hosted, status: "running" })
       }
@@ -49,7 +49,7 @@ describe("a large minority", () => {
       const hasBroken = Effect.repeat(Effect.yieldNow, { until: () => held.length > 0 })
       const isBack = Effect.andThen(hasBroken, Effect.sync(() => void hosts.push({ id: "a" })))
       yield* Effect.all([minorityOf(core, finalStates).stopMinority, isBack], { concurrency: "unbounded" })
-      assert.lengthOf(closed, 3 * SLICE)
+      assert.lengthOf(closed, 3 * SLICE_SIZE)
       assert.lengthOf(held.filter(Boolean), 0)
       assert.isTrue(quorum.holds(hosted))
     }))

@@ -4,7 +4,7 @@ import { Clock, Cron, DateTime, Effect, Layer, Option, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { encodeSchedule, nextInSchedule, nextRunMs } from "../../../../src/process/timers/cron.ts"
-import { consumed, endedBy, mergedTimers, withTimerOfInit } from "../../../../src/protocol/rules/timers.ts"
+import { consumeTimer, mergedTimers, withEndedTimers, withTimerOfInit } from "../../../../src/protocol/rules/timers.ts"
 import { steer } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
 
@@ -156,8 +156,8 @@ describe("a cron timer", () => {
   })
 
   it("stays cancelled in a merge with a copy that has run it, unless that has set it anew", () => {
-    const cancelled = { timers: [], ended: endedBy([], [first], []) }
-    same(mergedTimers(cancelled, { timers: consumed([first], first, MINUTE_MS, nextRunMs)!, ended: [] }).timers, [])
+    const cancelled = { timers: [], ended: withEndedTimers([], [first], []) }
+    same(mergedTimers(cancelled, { timers: consumeTimer([first], first, MINUTE_MS, nextRunMs)!, ended: [] }).timers, [])
     assert.lengthOf(mergedTimers(cancelled, { timers: [timerOf(EACH_MINUTE, 1)], ended: [] }).timers, 1)
   })
 
