@@ -135,12 +135,13 @@ export const withSuppressedCount = (text: string, count: number): string =>
 /**
  * Creates a rate-limited `warn`: at most one warning of each kind in `everyMs`. When that time is over, the last line
  * that was suppressed is logged with the number of the others. `fork` runs an effect until its owner ends, which also
- * logs that line.
+ * logs that line. `logNow` writes the lines that are not suppressed.
  */
 export const rareWarnings = (
   nowMs: () => number,
   fork: (effect: Effect.Effect<void>) => void,
-  everyMs: number = WARN_EVERY_MS
+  everyMs: number = WARN_EVERY_MS,
+  logNow: (line: Effect.Effect<void>) => void = fork
 ): (kind: string, text: string, cause?: Cause.Cause<unknown>, subject?: LogSubject) => void => {
   const limit = new RateLimit(everyMs, nowMs)
   const suppressedByKind = new Map<string, SuppressedLines>()
@@ -154,7 +155,7 @@ export const rareWarnings = (
     fork(Effect.ensuring(Effect.sleep(inMs), log))
   }
   return (kind, text, cause, subject) => {
-    if (!suppressedByKind.has(kind) && limit.take(kind)) return fork(about(subject, warn(text, cause)))
+    if (!suppressedByKind.has(kind) && limit.take(kind)) return logNow(about(subject, warn(text, cause)))
     const countedKind = suppressedByKind.has(kind) || suppressedByKind.size < MAX_SUPPRESSED_KINDS ? kind : ""
     const lines = suppressedByKind.get(countedKind)
     if (lines === undefined) logLater(countedKind, { count: 1, text, cause, subject }, limit.dueInMs(kind))
