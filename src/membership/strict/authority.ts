@@ -174,8 +174,8 @@ export class StoreAuthority implements Authority {
     return this.#moving.store(nameKey(sworm, name), epoch, state, answers)
   }
 
-  forget(sworm: string, name: string): void {
-    this.#moving.forget(nameKey(sworm, name))
+  forget(sworm: string, name: string, isStillNeeded = false): void {
+    this.#moving.forget(nameKey(sworm, name), isStillNeeded)
   }
 
   #acquire(sworm: string, name: string, epoch: number): Effect.Effect<OwnedName, Unowned> {

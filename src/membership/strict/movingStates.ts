@@ -79,11 +79,12 @@ export class MovingStates {
     })
   }
 
-  forget(moved: string): void {
+  forget(moved: string, isStillNeeded: boolean): void {
     const { commits, layout } = this.#parts
     const stored = this.#storedStates.get(moved)
     if (stored === undefined) return
     this.#storedStates.delete(moved)
+    if (isStillNeeded) return
     commits.add({ requests: [], when: [stored.condition], writes: deletingMoveState(layout, moved) })
   }
 
