@@ -148,7 +148,10 @@ export class Changes {
       const change = { _tag: "Metadata", metadata } as const
       const version = core.names.attempt(sworm, at.name, { _tag: "Change", change })
       if (version === undefined) return AGAIN
-      yield* this.#commit(sworm, at.name, change)
+      // A retry would apply the update twice if the change has been stored after all.
+      if (!(yield* this.#commit(sworm, at.name, change))) {
+        return yield* new Unavailable({ operation, detail: "its process has closed before the change was stored" })
+      }
       return { section: node.section, version, metadata }
     })
     const why = () => this.#lookups.whyNoHolder(sworm, name)
@@ -165,14 +168,25 @@ export class Changes {
     return Effect.withFiber((fiber) => this.refuseOwn(sworm, name, operation) ?? gateOf(fiber, operation) ?? Exit.void)
   }
 
-  /** Waits for a limited time until the store has the change: in the row, and in the name's record, from which `stored` lists. */
-  #commit(sworm: string, name: string, order: Order): Effect.Effect<void> {
+  /**
+   * Waits for a limited time until the store has the change: in the row, and in the name's record, from which `stored` lists.
+   * Returns `false` if the process has closed without storing the change.
+   */
+  #commit(sworm: string, name: string, order: Order): Effect.Effect<boolean> {
     const { nowMs, processes } = this.#core.parts
-    const inRow = processes.get(sworm, name)?.snapshots?.commitOrder(order) ?? Exit.void
-    if (!this.#durable.storesNamesOf(sworm)) return inRow
+    const process = processes.get(sworm, name)
+    const inRow = process?.snapshots?.commitOrder(order) ?? Exit.void
+    // The next instance takes its groups, aliases and metadata from the row, which a closed instance no longer writes.
+    const mayBeStored = (): boolean =>
+      process?.status !== "closed" || endsName(process.lifecycle.stopReason) ||
+      process.snapshots?.row.orders.includes(order) !== true
+    if (!this.#durable.storesNamesOf(sworm)) return Effect.mapEager(inRow, mayBeStored)
     const untilMs = nowMs() + ORDER_MS
     const inRecord = this.#durable.settled(sworm, name, "store")
-    return Effect.andThen(inRow, () => Effect.ignore(Effect.timeout(inRecord, untilMs - nowMs())))
+    return Effect.map(
+      Effect.andThen(inRow, () => Effect.ignore(Effect.timeout(inRecord, untilMs - nowMs()))),
+      mayBeStored
+    )
   }
 
   /** Locates the holder; `AGAIN` while the name moves. */
@@ -207,9 +221,11 @@ export class Changes {
       // the name has left this node since it was located
       if (version === undefined) return again
       if (change._tag === "Renew") this.#leases.renew(sworm, name)
-      const committed = isOrder(change) && change._tag !== "Renew" ? this.#commit(sworm, name, change) : Exit.void
+      const committed = isOrder(change) && change._tag !== "Renew"
+        ? this.#commit(sworm, name, change)
+        : Exit.succeed(true)
       return Effect.map(
-        Effect.flatMapEager(committed, () => this.#core.accepted(version)),
+        Effect.flatMapEager(committed, (is) => is ? this.#core.accepted(version) : Exit.succeed(false)),
         (is) => is ? version : AGAIN
       )
     })
