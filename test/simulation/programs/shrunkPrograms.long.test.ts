@@ -1636,3 +1636,265 @@ holds("the handler of one overdue timer replaces another overdue timer", {
   ],
   clients: [{ node: 0, atMs: 0, body: [{ kind: "follow", target: "p" }] }]
 })
+
+holds("a waiting cast fills the mailbox", {
+  seed: 502743,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["s"],
+  options: { mailboxCapacity: 0, idleTimeout: 30 },
+  hooks: [
+    { place: "acquire", times: 2, body: [{ kind: "join", target: "s", key: 0 }] },
+    {
+      place: "run",
+      times: 2,
+      body: [
+        { kind: "resource", body: [{ kind: "sleep", ms: 11000 }] },
+        {
+          kind: "ensuring",
+          body: [{ kind: "wait" }],
+          also: [{ kind: "publish", key: 0, body: [] }]
+        }
+      ]
+    }
+  ],
+  clients: [{ node: 1, atMs: 9500, body: [{ kind: "call", target: "s", body: [] }] }]
+})
+
+holds("the handler of a send unregisters the sender from a race", {
+  seed: 502916,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["r", "s"],
+  options: {},
+  hooks: [],
+  clients: [
+    {
+      node: 0,
+      atMs: 1200,
+      body: [
+        {
+          kind: "call",
+          target: "r",
+          body: [
+            {
+              kind: "send",
+              target: "s",
+              variant: "start",
+              body: [
+                {
+                  kind: "race",
+                  body: [{ kind: "unregister", target: "r" }],
+                  also: [{ kind: "unregister", target: "r" }]
+                }
+              ],
+              also: []
+            }
+          ]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a change that outlives its node is logged", {
+  seed: 502973,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 100,
+  names: ["t", "u"],
+  options: { idleTimeout: 30, ensure: true },
+  hooks: [
+    {
+      place: "init",
+      times: 1,
+      body: [
+        { kind: "join", target: "t", key: 0 },
+        { kind: "every", key: 0, ms: 35010, body: [{ kind: "relay", body: [] }] }
+      ]
+    },
+    {
+      place: "run",
+      times: 2,
+      body: [
+        {
+          kind: "fork",
+          variant: "detached",
+          body: [
+            { kind: "call", target: "self", body: [{ kind: "join", target: "self", key: 1 }] },
+            { kind: "mark" }
+          ]
+        }
+      ]
+    },
+    {
+      place: "stop",
+      times: 2,
+      body: [
+        {
+          kind: "publish",
+          key: 1,
+          body: [
+            {
+              kind: "fault",
+              target: "self",
+              fault: { kind: "restartAll", forMs: 15000, isLocal: true }
+            },
+            { kind: "setMetadata", target: "self" }
+          ]
+        }
+      ]
+    }
+  ],
+  clients: [
+    { node: 0, atMs: 0, body: [{ kind: "call", target: "u", body: [] }] },
+    {
+      node: 0,
+      atMs: 0,
+      body: [{ kind: "timeout", ms: 20, body: [{ kind: "call", target: "t", body: [] }] }]
+    },
+    {
+      node: 0,
+      atMs: 20,
+      body: [{ kind: "inspect", target: "u" }, { kind: "join", target: "u", key: 0 }]
+    }
+  ]
+})
+
+holds("a call to another sworm times out after a restart", {
+  seed: 502975,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["p", "q", "r"],
+  options: {},
+  hooks: [
+    {
+      place: "init",
+      times: 1,
+      body: [
+        {
+          kind: "after",
+          key: 1,
+          ms: 0,
+          body: [
+            {
+              kind: "relay",
+              body: [
+                {
+                  kind: "fault",
+                  target: "p",
+                  ms: 3,
+                  fault: { kind: "restartAll", forMs: 40000, isLocal: true }
+                },
+                { kind: "sleep", ms: 22000 }
+              ]
+            }
+          ]
+        }
+      ]
+    }
+  ],
+  clients: []
+})
+
+holds("the stored state of a move outlasts a target that stalls before it serves", {
+  seed: 503287,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["t", "u"],
+  options: {},
+  hooks: [
+    {
+      place: "stop",
+      times: 4,
+      body: [
+        { kind: "fault", target: "self", fault: { kind: "stall", forMs: 40000, isSecond: true } },
+        { kind: "sleep", ms: 100 }
+      ]
+    }
+  ],
+  clients: [
+    {
+      node: 0,
+      atMs: 300,
+      body: [
+        {
+          kind: "call",
+          target: "t",
+          body: [
+            {
+              kind: "race",
+              body: [
+                {
+                  kind: "every",
+                  key: 1,
+                  ms: 110,
+                  body: [
+                    {
+                      kind: "call",
+                      target: "u",
+                      body: [
+                        {
+                          kind: "fault",
+                          target: "self",
+                          fault: { kind: "restartNode", forMs: 40000 }
+                        },
+                        { kind: "die", count: 2 }
+                      ]
+                    }
+                  ]
+                },
+                { kind: "relay", body: [] }
+              ],
+              also: [{ kind: "mark" }]
+            }
+          ]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a join fails if its restarting process closes before the change is stored", {
+  seed: 503869,
+  backend: "gossip",
+  durable: true,
+  nodes: 3,
+  storeMs: 100,
+  names: ["s", "t", "u"],
+  options: { restart: "permanent", placement: "keepMajority" },
+  hooks: [
+    {
+      place: "run",
+      times: 2,
+      body: [
+        {
+          kind: "ensuring",
+          body: [{ kind: "leave", target: "self", key: 1 }, { kind: "stop" }],
+          also: [{ kind: "call", target: "self", body: [{ kind: "unalias", target: "self", key: 0 }] }]
+        }
+      ]
+    },
+    { place: "stop", times: 4, body: [{ kind: "join", target: "self", key: 0 }] }
+  ],
+  clients: [
+    {
+      node: 2,
+      atMs: 1500,
+      body: [
+        { kind: "fault", target: "s", fault: { kind: "partition", forMs: 3000 } },
+        { kind: "fault", target: "u", fault: { kind: "restartAll", forMs: 15000 } }
+      ]
+    },
+    { node: 1, atMs: 1500, body: [{ kind: "link", key: 0 }] }
+  ]
+})

@@ -23,13 +23,6 @@ const HELD_BACK_WARNING: Allowance<Step> = {
   }
 }
 
-const OUTLIVED_NODE: Allowance<Step> = {
-  id: "brutal shutdown",
-  cites: ["guarantees", 'With "brutal", Sworm neither waits nor warns.'],
-  applies: ({ run, startMs }, { faults, program }) =>
-    run.place === "run" && T.closeMsOf(program) === 0 && faults.uptimeOf(run).leavingMs <= startMs
-}
-
 /** Checks each change by itself. */
 const changesWhere = (text: string, isWrong: (change: Step, facts: Facts) => boolean): Rule["check"] => (facts) =>
   facts.steps(...CHANGES).filter((change) => isWrong(change, facts)).map((at) => ({ at, text }))
@@ -151,7 +144,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
       change.isLoose && isLost(change, facts) &&
       !facts.isReported(change.run.name, change.startMs, LOOSE_WARNING)
   ),
-  unless: [KILLED_NODE, HELD_BACK_WARNING, OUTLIVED_NODE]
+  unless: [KILLED_NODE, HELD_BACK_WARNING]
 }, {
   id: "rollback-kept",
   cites: ["guarantees", "A handler that is interrupted commits nothing."],

@@ -8,6 +8,7 @@ import { type Allowance, each, type Quotation, type Rule } from "./rule.ts"
 import { extended, intersect, is, isComplete, isStart, lengthOf, overlap, ROUGH, STOPPING } from "./terms.ts"
 import {
   holdsMailbox,
+  holdsUpSendOfTarget,
   isBackingOff,
   longestIdleMs,
   needlessWaitMs,
@@ -101,6 +102,9 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
           run.name === request.target && run.place !== "client" && run.id < request.end &&
           run.endMs >= request.startMs - T.promptMs(facts.program)
         ) ||
+        facts.runs.some(({ cause, id, name, place }) =>
+          place === "cast" && name === request.target && cause!.id < request.end && id > request.id
+        ) ||
         facts.allSteps.some((other) =>
           other !== request && other.target === request.target && is(other, ...REQUESTS) && overlap(other, request)
         ))
@@ -179,12 +183,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
     "deletion would wait for its caller",
     ["Unavailable"],
     ["guarantees", "is being handled by the handler that calls unregister, or is queued behind that handler"],
-    (step, facts) =>
-      is(step, "unregister") && isTurn(step.run) &&
-      facts.steps("send").some(({ id, run, runs, target }) =>
-        id < step.end && run.name === step.target && target === step.run.name &&
-        !runs.some((turn) => turn.endMs + T.promptMs(facts.program) < step.startMs && facts.fates.ofTurn(turn))
-      )
+    holdsUpSendOfTarget
   ),
   cause(
     "commit or shutdown waits for the user's code",

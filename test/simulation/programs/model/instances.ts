@@ -4,7 +4,7 @@ import * as P from "../program.ts"
 import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { type Allowance, each, type Rule } from "./rule.ts"
-import { extended, is, since } from "./terms.ts"
+import { extended, is, lengthOf, since } from "./terms.ts"
 
 /** Whether a graceful stop is the only fault, and it leaves no node that could take the processes. */
 const stopsCleanly = ({ history: { faults }, program }: Facts): boolean =>
@@ -106,7 +106,7 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   check: each(
     ["relay"],
     (call, facts) =>
-      call.outcome === "error" && call.endMs < call.startMs + T.CALL_TIMEOUT_MS &&
+      call.outcome === "error" && lengthOf(call) < T.CALL_TIMEOUT_MS - T.ROUNDING_MS &&
       commitsErrorOfShutdown(call, facts) &&
       "its turn has committed with the error of a sworm that has closed first"
   ),

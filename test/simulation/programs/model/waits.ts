@@ -111,14 +111,23 @@ export const unregistersOwnSender = (step: Step, facts: Facts): boolean =>
   is(step, "unregister") && step.target === step.run.name &&
   facts.steps("send").some(({ id, run, target }) => id < step.end && [run.name, target].includes(step.target))
 
+/** Whether a handler unregisters a process whose send that handler is handling, or keeps waiting. */
+export const holdsUpSendOfTarget = (step: Step, facts: Facts): boolean =>
+  is(step, "unregister") && isTurn(step.run) &&
+  facts.steps("send").some(({ id, run, runs, target }) =>
+    id < step.end && run.name === step.target && target === step.run.name &&
+    !runs.some((turn) => turn.endMs + T.promptMs(facts.program) < step.startMs && facts.fates.ofTurn(turn))
+  )
+
 export const UNDETECTED_CYCLE: Allowance<Step> = {
-  id: "own process unregistered from another fiber",
+  id: "cycle closed by another fiber",
   cites: ["sends", "Sworm detects these cycles only if the handler calls unregister on its own fiber."],
   applies: (step, facts) => {
     const isForked = step.run.steps.some((outer) =>
       is(outer, "timeout", "race", "both", "fork") && outer.id < step.id && (is(outer, "fork") || step.end < outer.end)
     )
-    return unregistersOwnSender(step, facts) && (step.run.place === "stream" || (holdsMailbox(step.run) && isForked))
+    const closesCycle = unregistersOwnSender(step, facts) || holdsUpSendOfTarget(step, facts)
+    return closesCycle && (step.run.place === "stream" || (holdsMailbox(step.run) && isForked))
   }
 }
 
