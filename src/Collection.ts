@@ -183,9 +183,9 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
       Effect.suspend(() =>
         entries.declared.get(name) === declared
           ? use(entries)
-          : entries.refuse(`"${name}" was declared for another process type`)
+          : entries.reject(`"${name}" was declared for another process type`)
       ),
-      (error) => error instanceof UnfitEntry ? entries.refuse(`in "${name}", ${error.message}`) : Effect.die(error)
+      (error) => error instanceof UnfitEntry ? entries.reject(`in "${name}", ${error.message}`) : Effect.die(error)
     )
   }
   const getAll = (self: object, keys: ReadonlyArray<EntryKey>) =>
@@ -207,10 +207,10 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     return { entries, next }
   })
   const removeRange = Effect.fnUntraced(function* (access: EntryAccess, given: ListOptions) {
-    if (Object(given) !== given) return yield* access.refuse("removeRange takes options, such as { before: key }")
+    if (Object(given) !== given) return yield* access.reject("removeRange takes options, such as { before: key }")
     // a misspelt bound would remove entries outside the range
     const mistake = errorForMistakes(mistakesIn("removeRange", Known.list, given))
-    if (mistake !== undefined) return yield* access.refuse(mistake.message)
+    if (mistake !== undefined) return yield* access.reject(mistake.message)
     const { limit, ...range } = coder.range(given)
     const found = yield* access.list(name, { ...range, limit: limit + 1 }, {})
     for (const [key] of found.slice(0, limit)) yield* access.write(name, key)

@@ -30,7 +30,7 @@
 import { Context, type Duration, type Effect, type Exit, type Option, type Scope, type Stream } from "effect"
 import type { EndReason } from "./protocol/rules/claims.ts"
 import { backendServiceKey } from "./util/serviceKeys.ts"
-import type { Answering } from "./model/hosted/hosted.ts"
+import type { AdoptedHandlers } from "./model/hosted/hosted.ts"
 import type {
   InvalidInput,
   NameTaken,
@@ -287,7 +287,7 @@ export interface Registry {
     name: string,
     options?: AdoptOptions & ReplaceOptions,
     /** Created by the sworm's client from the arguments of its `adopt`. */
-    answering?: Answering
+    answering?: AdoptedHandlers
   ) => Effect.Effect<ProcessRef, RegisterError, Scope.Scope>
   /**
    * Stops and deletes a process, including its stored state, and frees its name and aliases. If you pass an alias, only

@@ -7,7 +7,7 @@ import { asLine } from "../../src/protocol/wire/text.ts"
 import { ownId } from "../../src/protocol/rules/timers.ts"
 import type { Conditions } from "../../src/services/inspection/conditions.ts"
 import type { Details } from "../../src/services/inspection/details.ts"
-import type { SeenSends } from "../../src/services/inspection/pendingSends.ts"
+import type { SendsSummary } from "../../src/services/inspection/pendingSends.ts"
 import type { Explanation } from "../../src/Supervisor.ts"
 import type { ObservedEvent } from "../observe/events.ts"
 import type { MembersResponse, NamesResponse, StoredResponse, SwormsResponse } from "../observe/responses.ts"
@@ -155,7 +155,7 @@ export const find = Command.make(
 const isoOf = (ms: number): string => new Date(ms).toISOString()
 
 const sendRows = (
-  { firstSenders, isEnding, oldest, pending, senders }: SeenSends
+  { firstSenders, isEnding, oldest, pending, senders }: SendsSummary
 ): ReadonlyArray<readonly [string, string]> => {
   const more = (label: string, left: number) => left === 0 ? [] : [[label, `and ${left} more`] as const]
   return [

@@ -13,7 +13,7 @@ const seconds = Metric.counter("sworm_handled_call_seconds", {
 })
 
 /** Creates an effect that raises the metrics to the totals since the node started. */
-export const makeTimesMetrics = ({ timesInAll }: Pick<Inside, "timesInAll">) => {
+export const makeTimesMetrics = ({ totalTimes }: Pick<Inside, "totalTimes">) => {
   const published = new Map<string, number>()
   const raiseTo = (counter: Metric.Counter<number>, labels: Readonly<Record<string, string>>, value: number) => {
     const key = `${counter.id}${JSON.stringify(labels)}`
@@ -22,7 +22,7 @@ export const makeTimesMetrics = ({ timesInAll }: Pick<Inside, "timesInAll">) => 
     return Metric.update(Metric.withAttributes(counter, labels), Math.max(0, increase))
   }
   return Effect.suspend(() => {
-    const raised = timesInAll().flatMap(({ calls, message = "", parts, sworm, type }) => {
+    const raised = totalTimes().flatMap(({ calls, message = "", parts, sworm, type }) => {
       const labels = { sworm, type, message }
       return [
         raiseTo(count, labels, calls),

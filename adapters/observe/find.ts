@@ -23,7 +23,7 @@ export const find = Layer.effectDiscard(Effect.gen(function* () {
     "/find",
     withQuery(Query, ({ limit = 100, sworm, text = "" }) => {
       if (inside === undefined) return Effect.succeed(refuse("this backend does not support searching", 501))
-      const limits = { found: Math.min(Math.max(1, limit), MAX_FOUND), looked: MAX_LOOKED }
+      const limits = { maxResults: Math.min(Math.max(1, limit), MAX_FOUND), maxExamined: MAX_LOOKED }
       return Effect.map(inside.find(text, sworm, limits), ({ names, ...found }) => {
         const response: FindResponse = {
           ...found,

@@ -87,7 +87,7 @@ const search = (inside: Inside | undefined) =>
       Effect.sync(() => {
         if (inside === undefined) return refuse("this backend does not support searching", 501)
         const found = Math.min(Math.max(1, limit), MAX_FOUND)
-        const { entries, next } = inside.search(sworm, text, from, { found, looked: MAX_LOOKED })
+        const { entries, next } = inside.search(sworm, text, from, { maxResults: found, maxExamined: MAX_LOOKED })
         const response: NamesResponse = { names: entries.map(entryOf), next }
         return json(response)
       })

@@ -24,7 +24,7 @@ import type {
 } from "./exposed.ts"
 import { type ConnectOptions, makeLink } from "./link.ts"
 import type { SendMessage } from "./sending.ts"
-import { shared } from "../../src/model/schemas/structuralSharing.ts"
+import { shareUnchanged } from "../../src/model/schemas/structuralSharing.ts"
 
 /** The errors that can end a remote client's subscription to a view. */
 export type FollowFailure<W extends AnyView> =
@@ -112,7 +112,7 @@ export const valuesOf = (
         everyMs: everyMsOf(options),
         onValue: (value) => Effect.asVoid(Queue.offer(queue, value))
       })),
-    (value) => Effect.map(decode(name, value), (decoded) => last = shared(last, decoded))
+    (value) => Effect.map(decode(name, value), (decoded) => last = shareUnchanged(last, decoded))
   )
 }
 

@@ -4,7 +4,7 @@ import type { Rpc } from "effect/rpc"
 // by name, since esbuild keeps all of a module that is imported through an index
 import { fromInput, merge } from "effect/http/Headers"
 import { CurrentHeaders } from "effect/rpc/RpcClient"
-import { explained, unfitPayload } from "../../src/model/schemas/misfits.ts"
+import { describeInvalidPayload, withReadableErrors } from "../../src/model/schemas/misfits.ts"
 import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
 import { CallError, KeyReused, Overloaded, Repeatable } from "../../src/SwormError.ts"
 import { clientMiddlewareOf, type OutgoingRequest, type SendRequest } from "../../src/util/effectInternals.ts"
@@ -37,7 +37,10 @@ const misfit = (name: string, detail: string, mayHaveRun = false): CallError =>
 /** Converts values by a schema. One that doesn't fit is a `CallError` that names its field. */
 export const conversionOf = (direction: "encode" | "decode", schema: Schema.Top, what: string): Conversion => {
   const codec = plainSchema(schema) as unknown as Schema.Codec<unknown>
-  const convert = explained({ encode: Schema.encodeUnknownExit(codec), decode: Schema.decodeUnknownExit(codec) }, what)
+  const convert = withReadableErrors({
+    encode: Schema.encodeUnknownExit(codec),
+    decode: Schema.decodeUnknownExit(codec)
+  }, what)
   return (name, value) => {
     const exit = direction === "encode" ? convert.encode(value) : convert.decode(value)
     return exit._tag === "Success"
@@ -145,7 +148,7 @@ export const makeSender = (
       // a payload whose fields are all optional may be left out
       payload = rpc.payloadSchema.make((input === undefined && "fields" in rpc.payloadSchema ? {} : input) as never)
     } catch (error) {
-      return Effect.fail(misfit(name, unfitPayload({ tag }, input, error)))
+      return Effect.fail(misfit(name, describeInvalidPayload({ tag }, input, error)))
     }
     // Middleware may send the request several times, or fail with the error of another call.
     let unrefused = 0

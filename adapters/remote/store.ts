@@ -2,7 +2,7 @@
 import { Cause, Effect, type Fiber } from "effect"
 import type { ViewSource } from "./clients.ts"
 import { CONNECTING, type ViewSnapshot, type ViewStore } from "./viewState.ts"
-import { shared } from "../../src/model/schemas/structuralSharing.ts"
+import { shareUnchanged } from "../../src/model/schemas/structuralSharing.ts"
 
 type AnySnapshot = ViewSnapshot<unknown, unknown>
 
@@ -58,7 +58,7 @@ const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number
         onValue: (encoded) =>
           Effect.map(decode(name, encoded), (value) => {
             hadValue = true
-            show(shared(snapshot.value, value), undefined, "live")
+            show(shareUnchanged(snapshot.value, value), undefined, "live")
           }),
         onBreak: (error) => show(snapshot.value, error, hadValue ? "reconnecting" : "connecting")
       })

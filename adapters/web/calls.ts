@@ -8,7 +8,7 @@ import { isExceededFrame } from "../../src/protocol/wire/callFrames.ts"
 import type { CallOptions } from "../../src/Dispatch.ts"
 import type { PlainConversion } from "../../src/model/hosted/hosted.ts"
 import type * as Process from "../../src/Process.ts"
-import { explained } from "../../src/model/schemas/misfits.ts"
+import { withReadableErrors } from "../../src/model/schemas/misfits.ts"
 import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
 import { CallError, KeyReused } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
@@ -62,7 +62,7 @@ const NO_PROCESS = "no process has this name"
 
 const codecOf = (schema: Schema.Top, what: string): PlainConversion => {
   const codec = plainSchema(schema) as unknown as Schema.Codec<unknown>
-  return explained({ encode: Schema.encodeUnknownExit(codec), decode: Schema.decodeUnknownExit(codec) }, what)
+  return withReadableErrors({ encode: Schema.encodeUnknownExit(codec), decode: Schema.decodeUnknownExit(codec) }, what)
 }
 
 /** Returns the handler of each exposed message. They fail with encoded errors. */

@@ -4,7 +4,7 @@
  * moved, and it survives a handler that dies.
  */
 import { Effect, Exit } from "effect"
-import type { Answering, Hosted, HostedType, PlainCodec } from "../model/hosted/hosted.ts"
+import type { AdoptedHandlers, Hosted, HostedType, PlainCodec } from "../model/hosted/hosted.ts"
 import * as Placement from "../Placement.ts"
 import { describe } from "../util/describe.ts"
 import { about, warn } from "../util/log.ts"
@@ -15,7 +15,7 @@ import { LocalProcess, type ProcessOwner } from "./localProcess.ts"
 /** Replaces the codecs of args and state, which an adopted object doesn't have even if its type declares them. */
 const unused = (codec: PlainCodec): PlainCodec => ({ ...codec, encode: Exit.succeed, decode: Exit.succeed })
 
-const typeOf = ({ context, handlers, type }: Answering): HostedType => ({
+const typeOf = ({ context, handlers, type }: AdoptedHandlers): HostedType => ({
   ...type,
   args: unused(type.args),
   state: unused(type.state),
@@ -64,7 +64,7 @@ export class AdoptedProcess extends LocalProcess {
     owner: Owner,
     sworm: string,
     name: string,
-    answering: Answering
+    answering: AdoptedHandlers
   ) {
     const type = typeOf(answering)
     super(ownerOf(owner), hostedOf(sworm, type), type, name, { type: type.name, args: {}, restart: "temporary" }, 0)

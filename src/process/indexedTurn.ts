@@ -3,7 +3,7 @@
  * keeps working: only the queries of that index fail.
  */
 import { Effect, Exit, Ref } from "effect"
-import { type DeclaredIndex, indexesOf, keyIn, whyUnindexable } from "../model/hosted/indexes.ts"
+import { type DeclaredIndex, indexesOf, indexKeyOf, whyUnindexable } from "../model/hosted/indexes.ts"
 import { CallError } from "../SwormError.ts"
 import { CurrentWriter, type Writer } from "./processImage.ts"
 import type { ProcessBasics } from "./basics.ts"
@@ -13,7 +13,8 @@ export const refuseIfUnindexable = (process: ProcessBasics, writer: Writer | und
   const wasInvalid = (index: DeclaredIndex): boolean => {
     // The changes of a handler that waits for a nested call count as new, too.
     const before = writer === image.history.turns[0] ? writer?.checkpoint : image.stored ?? writer?.checkpoint
-    return before !== undefined && typeof keyIn(index, (image.decode(before.packed) ?? before.image).state) === "string"
+    return before !== undefined &&
+      typeof indexKeyOf(index, (image.decode(before.packed) ?? before.image).state) === "string"
   }
   const why = whyUnindexable(type, Ref.getUnsafe(state), wasInvalid)
   if (why === undefined) return

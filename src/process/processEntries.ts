@@ -178,14 +178,14 @@ export class ProcessEntries implements EntryAccess {
   write(collection: string, key?: string, value?: Uint8Array): Effect.Effect<void> {
     return this.#withView(({ access, turn }) => {
       if (turn === undefined) {
-        return this.refuse(`only a handler that may change the state, or Process.commit, can write to "${collection}"`)
+        return this.reject(`only a handler that may change the state, or Process.commit, can write to "${collection}"`)
       }
       if (!access.isShared) return this.#unavailable(NOT_SHARED)
       turn.image.write(turn, collection, () => this.append(collection, key, value))
       const [{ bytes = 0, count = 0 } = {}, before] = [turn.image.parts.lastWrite, turn.checkpoint.image.lastWrite]
       return count - (before?.count ?? 0) <= MAX_TURN_WRITES && bytes - (before?.bytes ?? 0) <= MAX_TURN_BYTES
         ? Exit.void
-        : this.refuse(
+        : this.reject(
           `one turn may make ${MAX_TURN_WRITES} writes, of ${MAX_TURN_BYTES} bytes together: spread them over several`
         )
     })
@@ -227,13 +227,13 @@ export class ProcessEntries implements EntryAccess {
     const { memory } = this.#process.snapshots!.items!
     // a decoded value can take many times its bytes, so the memory is measured along the way
     return Effect.forEach(found, (one, at) => {
-      if (memory.isFull(left)) return this.refuse(NO_MEMORY)
+      if (memory.isFull(left)) return this.reject(NO_MEMORY)
       left -= sizeOf(one)
       return Exit.succeed(decode(one, at))
     })
   }
 
-  refuse(detail: string): Effect.Effect<never> {
+  reject(detail: string): Effect.Effect<never> {
     const { name, sworm } = this.#process
     // a cast or a timer has no caller that would get the error
     this.#process.warn(`"${name}" of "${sworm}" can't use a collection: ${detail}`, `collection ${sworm}`)
@@ -283,7 +283,7 @@ export class ProcessEntries implements EntryAccess {
       const { snapshots } = this.#process
       const access = snapshots?.items
       if (access === undefined) {
-        return this.refuse("it was declared after the layer of its sworm was built")
+        return this.reject("it was declared after the layer of its sworm was built")
       }
       const current = fiber.getRef(CurrentWriter)
       if (current?.isVoid === true) return Effect.interrupt
@@ -332,7 +332,7 @@ export class ProcessEntries implements EntryAccess {
         const [found, rest] = [{ id, items: before?.items.concat(items) ?? items }, queryAfter(query, items)]
         if (rest === undefined) return Exit.succeed(found)
         return access.memory.isFull(bytesIn(found.items))
-          ? this.refuse(NO_MEMORY)
+          ? this.reject(NO_MEMORY)
           : this.#readPages(access, rest, found)
       }
     })

@@ -8,7 +8,7 @@
  */
 import { Duration, Effect, Exit, Fiber, Latch, Scope } from "effect"
 import type { AdoptOptions, ReplaceOptions } from "../Registry.ts"
-import type { Answering } from "../model/hosted/hosted.ts"
+import type { AdoptedHandlers } from "../model/hosted/hosted.ts"
 import { type AGAIN, again, retrying } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import type { Adopted } from "../node/launcher.ts"
@@ -53,7 +53,7 @@ export const adopt = (
   sworm: string,
   name: string,
   { lease, metadata, ...options }: AdoptOptions & ReplaceOptions,
-  answering: Answering | undefined
+  answering: AdoptedHandlers | undefined
 ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope> =>
   Effect.uninterruptibleMask(Effect.fnUntraced(function* (interruptible) {
     const leaseMs = lease === undefined ? undefined : Duration.toMillis(Duration.fromInputUnsafe(lease))
@@ -91,7 +91,7 @@ class Adoption implements Adopted {
   /** The claim that it had when it lost its name. */
   #before: Claim | undefined
 
-  constructor(parts: AdoptingParts, registration: Registration, options: ReplaceOptions, answering?: Answering) {
+  constructor(parts: AdoptingParts, registration: Registration, options: ReplaceOptions, answering?: AdoptedHandlers) {
     const { name, sworm } = this.#registration = registration
     const { directory, stamps, wallMs } = parts.core.parts
     // later than the known holder, even if that one's clock is ahead

@@ -71,7 +71,7 @@ const logEnd = (id: string, membership: Membership): Effect.Effect<void> =>
  * Creates the engine with `make`, and logs the node's lifecycle. The finalizer is added before the engine is created,
  * so that it runs after the node has left the cluster.
  */
-export const announced = <E, R>(
+export const withLifecycleLog = <E, R>(
   make: Effect.Effect<Engine, E, R>
 ): Effect.Effect<Engine, E, R | Node | Scope.Scope> =>
   Effect.gen(function* () {

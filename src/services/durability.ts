@@ -5,7 +5,7 @@ import { hasImage } from "../process/unusedOptions.ts"
 import type { SnapshotStore } from "../SnapshotStore.ts"
 import { isInMemory } from "../util/storesInMemory.ts"
 
-export const SQL = "Sql.layerSqlite({ file }) or Sql.layer() of @sworm/sworm/sql"
+export const SQL_STORE_EXAMPLE = "Sql.layerSqlite({ file }) or Sql.layer() of @sworm/sworm/sql"
 const SETUP_EXAMPLE = 'Setup.layer({ database: "app.db" }) of @sworm/sworm/setup'
 const PROVIDE_STORE_ADVICE = "Provide the store to the backend, as in backend.pipe(Layer.provide(store))"
 const DECLARE_DURABLE_ADVICE = "Declare the sworm with durable: true, or with durable: false if that is meant"
@@ -20,7 +20,7 @@ export interface NodeSetup {
   readonly isOnlyNode: boolean
 }
 
-export const isLasting = (store: object | undefined): boolean => store !== undefined && !isInMemory(store)
+export const isPersistent = (store: object | undefined): boolean => store !== undefined && !isInMemory(store)
 
 export const takesSnapshots = (type: HostedType): boolean => type.options.snapshot !== undefined && hasImage(type)
 
@@ -34,7 +34,7 @@ export const whyNotDurable = ({ snapshots }: NodeSetup, isStoreMisplaced: boolea
     : "the store of its backend has no conditional writes"
   const remedy = isStoreMisplaced
     ? PROVIDE_STORE_ADVICE
-    : `Use ${SETUP_EXAMPLE} as the backend, with ":memory:" in tests; or give the backend ${SQL}`
+    : `Use ${SETUP_EXAMPLE} as the backend, with ":memory:" in tests; or give the backend ${SQL_STORE_EXAMPLE}`
   return `it has durable: true, but ${problem}. ${remedy}`
 }
 
@@ -50,7 +50,7 @@ export const whatIsLost = (
   if (durable === false) return undefined
   const allTypes = [...types.values()]
   const withSnapshots = allTypes.filter(takesSnapshots)
-  const areNamesPersistent = isStrict || isLasting(names)
+  const areNamesPersistent = isStrict || isPersistent(names)
   const wantsStore = namesOption === "durable" || withSnapshots.length > 0
   if (isStoreMisplaced && wantsStore) {
     return `The store that is provided to "${id}" is not used, so a restart loses its states. ${PROVIDE_STORE_ADVICE}`
@@ -59,20 +59,20 @@ export const whatIsLost = (
     return `Memory.layer has no store, so a restart loses the names and states of "${id}". Use ${SETUP_EXAMPLE} in its place, ` +
       "or declare the sworm with durable: false if that is meant"
   }
-  if (namesOption === "durable" && isLasting(snapshots) && !areNamesPersistent) {
+  if (namesOption === "durable" && isPersistent(snapshots) && !areNamesPersistent) {
     return `Option names: "durable" of sworm "${id}" is not met: this node's store keeps only states, so the names are ` +
-      `in memory, and gone after a restart. Provide a store that keeps both: ${SQL}`
+      `in memory, and gone after a restart. Provide a store that keeps both: ${SQL_STORE_EXAMPLE}`
   }
-  if (namesOption === "durable" && !isLasting(snapshots) && areNamesPersistent && withSnapshots.length > 0) {
+  if (namesOption === "durable" && !isPersistent(snapshots) && areNamesPersistent && withSnapshots.length > 0) {
     return `The names of "${id}" are durable, but no store keeps the snapshots of ${
       quotedNames(withSnapshots)
     }: after the loss ` +
-      `of all nodes, these processes start from their args. Provide a store to the backend, such as ${SQL}`
+      `of all nodes, these processes start from their args. Provide a store to the backend, such as ${SQL_STORE_EXAMPLE}`
   }
   const withoutSnapshots = allTypes.filter((type) => type.hasState && !takesSnapshots(type))
   const looksDurable = namesOption === "durable"
     ? areNamesPersistent
-    : isLasting(snapshots) && withSnapshots.length === 0
+    : isPersistent(snapshots) && withSnapshots.length === 0
   if (looksDurable && withoutSnapshots.length > 0) {
     return `The store does not keep the states of ${
       quotedNames(withoutSnapshots)

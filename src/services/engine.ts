@@ -46,8 +46,8 @@ import { makeSupervision } from "../supervisor/parts.ts"
 import { Transport } from "../Transport.ts"
 import { repairFiberResources } from "../util/denoInternals.ts"
 import { warn } from "../util/log.ts"
-import { Comparing } from "./settingsCheck.ts"
-import { listenersOf, onClusterChange, type RoomParts } from "./listeners.ts"
+import { SettingsCheck } from "./settingsCheck.ts"
+import { listenersOf, type ModuleParts, onClusterChange } from "./listeners.ts"
 import { Readiness } from "./readiness.ts"
 import { IsOnlyNode, UnmetOptions } from "./unmetOptions.ts"
 import { watchMistakes } from "../util/mistakes.ts"
@@ -58,7 +58,7 @@ import type { EraseRow } from "../storage/names/dueNames.ts"
 import { Indexing } from "../storage/indexes/indexing.ts"
 
 /** The parts that the services use. */
-export interface EngineParts extends RoomParts {
+export interface EngineParts extends ModuleParts {
   readonly recorder: Recorder
   readonly witnesses: Witnesses
   readonly readiness: Readiness
@@ -109,7 +109,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   const { changed, isVisitor } = core.parts
   const sends = new StoredSends({ core, ...durable, ...registration, isFenced: rows?.isFenced === true })
   const eraseRow: EraseRow = (...end) => erasure?.resume(...end) ?? Effect.void
-  const modules: RoomParts = {
+  const modules: ModuleParts = {
     core,
     ...durable,
     ...snapshots,
@@ -121,8 +121,8 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     indexing: new Indexing(core, { ...durable, ...snapshots }),
     erasure,
     committer: new Committer({ core, sends, ...durable, ...snapshots, ...supervision }),
-    comparing: new Comparing(core, maxFrameBytes, !isVisitor && (yield* ComparesSettings)),
-    unmet: new UnmetOptions(core, {
+    settingsCheck: new SettingsCheck(core, maxFrameBytes, !isVisitor && (yield* ComparesSettings)),
+    unmetOptions: new UnmetOptions(core, {
       snapshots: snapshotStore,
       names: nameStore,
       isOneProgram: core.parts.isOneProgram,
@@ -146,7 +146,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
  * Starts the background tasks. Their order matters, because timers that are due at the same time fire in this order.
  */
 const startBackgroundTasks = Effect.fnUntraced(function* (
-  { core, ends, leases, redistribution, residency }: RoomParts
+  { core, ends, leases, redistribution, residency }: ModuleParts
 ): Effect.fn.Return<void, never, Scope.Scope> {
   const { isAlone, memory, options } = core.parts
   yield* residency.drive(isAlone)

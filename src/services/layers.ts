@@ -21,7 +21,7 @@ import { withoutSpan } from "../util/traceContext.ts"
 import { warn } from "../util/log.ts"
 import { usableOptions } from "../util/numericOptions.ts"
 import { onScheduler } from "../util/scheduler.ts"
-import { announced } from "./announcing.ts"
+import { withLifecycleLog } from "./announcing.ts"
 import { makeEngine } from "./engine.ts"
 import { makeServices, type Services } from "./services.ts"
 import { forVisitors } from "./visiting.ts"
@@ -103,7 +103,7 @@ export const layer = <E, R>(
   makeBackend: (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>,
   options: EngineOptions = {}
 ): Layer.Layer<Services, E, Exclude<R, Scope.Scope> | Node | Transport> => {
-  const layerEngine = Layer.effect(Engine)(announced(Effect.gen(function* () {
+  const layerEngine = Layer.effect(Engine)(withLifecycleLog(Effect.gen(function* () {
     const checkedOptions = yield* Effect.orDie(usableOptions("the backend", options, engineRules))
     const engine = onScheduler(makeEngine(checkedOptions, makeBackend))
     const services = makeServices(yield* Effect.updateContext(engine, withoutSpan<Effect.Services<typeof engine>>))

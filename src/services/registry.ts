@@ -12,7 +12,7 @@ import type { Core } from "../node/core.ts"
 import { entryOf } from "../node/directory/nameEntries.ts"
 import { countPresent, presentMembers, presentNames, presentRefs } from "../node/directory/presentNames.ts"
 import type { MonitoredProcess } from "../node/directory/watches.ts"
-import { askAsleep, cannotWait, readAsleep } from "./inspection/sleepingNames.ts"
+import { cannotWait, readAsleep, requestAsleep } from "./inspection/sleepingNames.ts"
 import { Method } from "../messaging/requests/table.ts"
 import { gated, gatedAll } from "../registry/changes.ts"
 
@@ -119,7 +119,7 @@ const monitor = (engine: EngineParts, sworm: string, name: string): Stream.Strea
         Effect.fnUntraced(function* (isRetry) {
           if (isRetry) yield* Effect.timeoutOption(directory.changed(sworm, name), MONITOR_RETRY_MS)
           if (isRetry && directory.isClaimed(sworm, name)) return [[], Option.none()]
-          const summary = yield* askAsleep(engine, sworm, name)
+          const summary = yield* requestAsleep(engine, sworm, name)
           const eventsToEmit = summary === undefined ? [event] : isRetry ? [] : [stoppedEvent]
           if (summary === undefined) return [eventsToEmit, Option.none()]
           // If the store has an alias that the claim in memory lacks, either the store or the claim is out of date.

@@ -32,10 +32,10 @@ export const makeServices = (parts: EngineParts): Engine => ({
 // ---- Membership
 
 const membershipOf = (engine: EngineParts): Membership & ComparedMembership & InspectedMembership => {
-  const { comparing, core, leave } = engine
+  const { settingsCheck, core, leave } = engine
   const { closingSworms, members, processes } = core.parts
   return {
-    [differences]: () => comparing.differences,
+    [differences]: () => settingsCheck.differences,
     [inside]: insideOf(engine),
     self: Effect.sync(() => publicMember(members.self())),
     members: Effect.sync(() => members.everyone().map(publicMember).sort((a, b) => a.id < b.id ? -1 : 1)),
@@ -73,7 +73,7 @@ const countReplicatedWrites = ({ replica }: Sections): number => {
 }
 
 const awaitSynced = Effect.fnUntraced(function* ({ core: { parts, warming }, readiness }: EngineParts) {
-  if (yield* warming.whileArriving(() => countReplicatedWrites(parts.sections))) return yield* readiness.awaited
+  if (yield* warming.whileArriving(() => countReplicatedWrites(parts.sections))) return yield* readiness.awaitReady
   const exclusionReason = parts.members.outside?.()
   const detail = `not synced within ${AWAIT_SYNCED_MS} ms${exclusionReason === undefined ? "" : `: ${exclusionReason}`}`
   return yield* new Unavailable({ operation: "join the cluster", detail })

@@ -54,12 +54,12 @@ interface OwnSettings extends Settings {
 
 interface SettingsResponse {
   /** The ids of the sworms that both nodes hosted at the time of the request, joined by newlines. */
-  readonly shared: string
+  readonly sharedSworms: string
   /** Missing if the node's release doesn't support the request, or if its response can't be decoded. */
-  readonly theirs: Settings | undefined
+  readonly settings: Settings | undefined
 }
 
-export class Comparing {
+export class SettingsCheck {
   readonly #core: Core
   readonly #maxFrameBytes: number
   readonly #isEnabled: boolean
@@ -89,7 +89,7 @@ export class Comparing {
   }
 
   /** Schedules a round of comparisons after the members or hosts have changed. */
-  look(): void {
+  scheduleRound(): void {
     this.#needsRound = true
     if (!this.#isEnabled || this.#isComparing) return
     this.#isComparing = true
@@ -132,16 +132,16 @@ export class Comparing {
     const sharedSworms = sworms.map(({ id }) => id).filter((id) => directory.offer(id, section) !== undefined).join(
       "\n"
     )
-    if (this.#responses.get(section)?.shared === sharedSworms) return Effect.succeed(true)
+    if (this.#responses.get(section)?.sharedSworms === sharedSworms) return Effect.succeed(true)
     const knownSettings = new Map(this.#settingsByFingerprint).set(print, this.#ownSettings())
     return Effect.match(requests.ask(member.id, Method.settings, [...knownSettings.keys()], TIMEOUT_MS), {
       onFailure: ({ reason }: NoAnswer) => {
         if (reason === "Unreachable" || reason === "TooMuch") return false
-        this.#responses.set(section, { shared: sharedSworms, theirs: undefined })
+        this.#responses.set(section, { sharedSworms, settings: undefined })
         return true
       },
       onSuccess: (reply) => {
-        this.#responses.set(section, { shared: sharedSworms, theirs: this.#settingsIn(reply, knownSettings) })
+        this.#responses.set(section, { sharedSworms, settings: this.#settingsIn(reply, knownSettings) })
         return true
       }
     })
@@ -156,9 +156,9 @@ export class Comparing {
     knownSettings: ReadonlyMap<string, Settings>
   ): Settings | undefined {
     if (knownSettings.has(print) || settings === undefined) return knownSettings.get(print)
-    const theirs = { print, settings }
-    this.#settingsByFingerprint.set(print, theirs)
-    return theirs
+    const peerSettings = { print, settings }
+    this.#settingsByFingerprint.set(print, peerSettings)
+    return peerSettings
   }
 
   /**
@@ -237,9 +237,9 @@ export class Comparing {
     return Effect.all(lines, { discard: true })
   }
 
-  #differencesTo(theirs: Settings): ReadonlyArray<Differing> {
+  #differencesTo(peerSettings: Settings): ReadonlyArray<Differing> {
     const { compared, settings } = this.#ownSettings()
-    return getOrInsert(compared, theirs, () => compare(settings, theirs.settings))
+    return getOrInsert(compared, peerSettings, () => compare(settings, peerSettings.settings))
   }
 
   /** Groups nodes by setting and by both values. */
@@ -249,8 +249,8 @@ export class Comparing {
       const { print } = this.#ownSettings()
       const section = sectionOf(member)
       const response = this.#responses.get(section)
-      if (response === undefined || response.theirs?.print === print) continue
-      for (const difference of this.#differencesTo(response.theirs ?? this.#publishedSettings(section))) {
+      if (response === undefined || response.settings?.print === print) continue
+      for (const difference of this.#differencesTo(response.settings ?? this.#publishedSettings(section))) {
         const { here, of, option, there } = difference
         const key = JSON.stringify([option, of, here, there])
         differences.set(key, { ...difference, nodes: [...differences.get(key)?.nodes ?? [], member.id] })

@@ -37,7 +37,10 @@ export const supervisorOf = (engine: EngineParts): Supervisor => {
       }),
     terminate: (sworm, name) => Effect.andThen(gated("unregister"), unregistering.unregister(sworm, name)),
     which: (sworm, node) =>
-      Effect.flatMap(warming.known(() => which(core, sworm, node)), (children) => witnesses.correct(sworm, children)),
+      Effect.flatMap(
+        warming.known(() => which(core, sworm, node)),
+        (children) => witnesses.withReportedStatuses(sworm, children)
+      ),
     countChildren: (sworm) => warming.known(() => countsByNode(directory, directory.loads(sworm))),
     link: (sworm, options) => link(engine, sworm, reportOptions("link", Known.link, options)),
     unlink: (sworm, name) => changes.change(sworm, name, { _tag: "Link", link: undefined }),
@@ -56,8 +59,8 @@ export const supervisorOf = (engine: EngineParts): Supervisor => {
 const CONCURRENTLY = { concurrency: "unbounded" } as const
 
 const host = Effect.fnUntraced(function* (engine: EngineParts, hosted: Hosted) {
-  const { core: { parts }, indexing, lives, names, readiness, rows, sends, sharing, sweeper, unmet } = engine
-  yield* unmet.require(hosted)
+  const { core: { parts }, indexing, lives, names, readiness, rows, sends, sharing, sweeper, unmetOptions } = engine
+  yield* unmetOptions.require(hosted)
   yield* sends.check(hosted)
   const detail = whyCollectionsAreRefused(hosted, rows?.transactions !== undefined)
   if (detail !== undefined) yield* Effect.die(new InvalidInput({ what: `sworm "${hosted.id}"`, detail }))
@@ -72,8 +75,8 @@ const host = Effect.fnUntraced(function* (engine: EngineParts, hosted: Hosted) {
   const { maxChildren, placement, types } = hosted
   const markedTypes = hosted.names === "durable" ? [...types.keys()].map(markedType) : []
   const offer: Offer = { types: [...types.keys(), ...markedTypes], placement: placement.name, maxChildren }
-  readiness.hosts(parts.sections.write(swormKey(hosted.id), offer))
-  yield* unmet.check(hosted)
+  readiness.noteHosting(parts.sections.write(swormKey(hosted.id), offer))
+  yield* unmetOptions.check(hosted)
 })
 
 const unhost = ({ core: { parts }, names, redistribution }: EngineParts, sworm: string): Effect.Effect<unknown> => {

@@ -10,7 +10,7 @@ import { SnapshotStore } from "../SnapshotStore.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { warn } from "../util/log.ts"
 import { warnOfMistake } from "../util/mistakes.ts"
-import { type NodeSetup, SQL, takesSnapshots, whatIsLost, whyNotDurable } from "./durability.ts"
+import { type NodeSetup, SQL_STORE_EXAMPLE, takesSnapshots, whatIsLost, whyNotDurable } from "./durability.ts"
 
 const GRACE_PERIOD_MS = 60_000
 
@@ -23,7 +23,7 @@ export const IsOnlyNode: Context.Reference<boolean> = Context.Reference("sworm/I
 interface ClusterNeed {
   readonly hosted: Hosted
   /** Returns the warning while the need is not met. */
-  readonly lack: () => string | undefined
+  readonly warning: () => string | undefined
   sinceMs?: number | undefined
 }
 
@@ -57,12 +57,17 @@ export class UnmetOptions {
    */
   check(hosted: Hosted): Effect.Effect<void> {
     for (const type of [...hosted.types.values()].filter(takesSnapshots)) {
-      if (this.#needsReplicas(type)) this.#needs.add({ hosted, lack: () => this.#missingReplicasWarning(hosted, type) })
+      if (this.#needsReplicas(type)) {
+        this.#needs.add({
+          hosted,
+          warning: () => this.#missingReplicasWarning(hosted, type)
+        })
+      }
     }
     if (hosted.names === "durable" && this.#core.parts.authority === undefined) {
-      this.#needs.add({ hosted, lack: () => this.#undurableHostWarning(hosted) })
+      this.#needs.add({ hosted, warning: () => this.#undurableHostWarning(hosted) })
     }
-    this.look()
+    this.checkNeeds()
     const { authority } = this.#core.parts
     return Effect.flatMap(this.#isStoreMisplaced, (isStoreMisplaced) => {
       const text = hosted.names === "memory" && authority !== undefined
@@ -90,7 +95,7 @@ export class UnmetOptions {
     const problem =
       `Snapshots of "${name}" of "${id}" have ${otherHostCount} of ${replicas} replicas, since too few nodes host it`
     return otherHostCount === 0 && this.#setup.snapshots === undefined
-      ? `${problem}: the loss of this node loses their states. Start more nodes, or provide a store, such as ${SQL}`
+      ? `${problem}: the loss of this node loses their states. Start more nodes, or provide a store, such as ${SQL_STORE_EXAMPLE}`
       : `${problem}. Run ${replicas + 1} such nodes, or lower snapshot.replicas`
   }
 
@@ -104,12 +109,12 @@ export class UnmetOptions {
   }
 
   /** Warns about needs that have been unmet for `GRACE_PERIOD_MS`, and schedules a check for the next such need. */
-  look(): void {
+  checkNeeds(): void {
     const { fork, nowMs, processes } = this.#core.parts
     let nextMs = Infinity
     for (const need of this.#needs) {
       const isHosted = processes.hosted(need.hosted.id) === need.hosted
-      const text = isHosted ? need.lack() : undefined
+      const text = isHosted ? need.warning() : undefined
       need.sinceMs = text === undefined ? undefined : need.sinceMs ?? nowMs()
       const remainingMs = (need.sinceMs ?? Infinity) + GRACE_PERIOD_MS - nowMs()
       if (!isHosted || remainingMs <= 0) this.#needs.delete(need)
@@ -120,7 +125,7 @@ export class UnmetOptions {
     this.#isCheckScheduled = true
     fork(Effect.map(Effect.sleep(nextMs), () => {
       this.#isCheckScheduled = false
-      this.look()
+      this.checkNeeds()
     }))
   }
 }

@@ -49,7 +49,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "row-timers-record-overdue",
     what: "the record of a postponed timer stays overdue",
     rule: "timers",
-    edits: edit("src/storage/commit/rowTimers.ts", "recordedMs < dueMs", "false"),
+    edits: edit("src/storage/commit/rowTimers.ts", "recordedTimerMs < dueMs", "false"),
     test: ["test/engine/storage/lives/timers.long.test.ts", "change the record only"]
   },
   {

@@ -9,7 +9,7 @@ export const unmetMutants: ReadonlyArray<Mutant> = [
     id: "names-in-memory-silent",
     what: "durable names are kept in memory beside a lasting store of states, without a warning",
     rule: "reports",
-    edits: edit("src/services/durability.ts", "isLasting(names)", "names !== undefined"),
+    edits: edit("src/services/durability.ts", "isPersistent(names)", "names !== undefined"),
     test: [tests, "warn if only one of names and states outlasts the nodes"]
   },
   {

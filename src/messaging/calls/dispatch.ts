@@ -28,7 +28,7 @@ import type { LocalProcesses } from "../../process/localProcesses.ts"
 import { rareWarnings } from "../../util/log.ts"
 import { NO_CHAIN } from "../../process/envelope.ts"
 import { borrowSpan, isTraced, sending } from "../../process/tracing.ts"
-import { unfitPayload } from "../../model/schemas/misfits.ts"
+import { describeInvalidPayload } from "../../model/schemas/misfits.ts"
 import { CallReceiver } from "./receiver.ts"
 import { makeRefuse } from "../transport/refusing.ts"
 import type { Workload } from "../../process/workload.ts"
@@ -274,4 +274,4 @@ export const make = Effect.fnUntraced(function* (
 
 /** The error of a payload that its schema does not accept. */
 const unfit = (name: string, message: Message, input: unknown, error: unknown): CallError =>
-  notRun(name, "Encoding", unfitPayload(message, input, error))
+  notRun(name, "Encoding", describeInvalidPayload(message, input, error))

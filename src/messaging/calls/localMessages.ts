@@ -7,7 +7,7 @@ import { Context, Effect, Exit, Stream } from "effect"
 import type { Dispatch } from "../../Dispatch.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { CallError } from "../../SwormError.ts"
-import { difference } from "../../model/schemas/arrivals.ts"
+import { describeDifference } from "../../model/schemas/arrivals.ts"
 import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { encodeExit, encodingError, readAnswer } from "./responses.ts"
@@ -97,7 +97,7 @@ const checking = (direct: MessageDispatch, { isHere, warn }: Checks): MessageDis
   const check = (message: Message, what: string, codec: PlainCodec, value: unknown): void => {
     if (!message.unchecked) return
     const exit = catchAsFailure(() => arrive(codec, value))
-    const changed = exit._tag === "Success" ? difference(value, exit.value, codec.schema) : undefined
+    const changed = exit._tag === "Success" ? describeDifference(value, exit.value, codec.schema) : undefined
     if (exit._tag === "Success" && changed === undefined) return
     message.unchecked = 0
     const found = changed === undefined ? `refused: ${describe(exit)}` : `changed: in its ${what}, ${changed}`

@@ -38,7 +38,7 @@ export interface EntryAccess {
     sizeOf: (entry: A) => number,
     decode: (entry: A, index: number) => B
   ): Effect.Effect<Array<B>>
-  refuse(detail: string): Effect.Effect<never>
+  reject(detail: string): Effect.Effect<never>
 }
 
 export type CollectingInternals = SelfInternals & { readonly entries: EntryAccess }

@@ -161,7 +161,7 @@ export interface Hosted {
 }
 
 /** The message handlers of an adopted process, with the services that the handlers need. */
-export interface Answering {
+export interface AdoptedHandlers {
   readonly type: HostedType
   readonly handlers: ErasedImplementation["handlers"]
   readonly context: Context.Context<never>

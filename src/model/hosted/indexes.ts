@@ -20,7 +20,10 @@ export const indexesOf = ({ declared }: HostedType): ReadonlyArray<DeclaredIndex
  * Returns the index key of a state, `undefined` if the state is not indexed, or a string that says why the key is
  * invalid.
  */
-export const keyIn = ({ keyOf }: DeclaredIndex, state: unknown): ReadonlyArray<IndexField> | undefined | string => {
+export const indexKeyOf = (
+  { keyOf }: DeclaredIndex,
+  state: unknown
+): ReadonlyArray<IndexField> | undefined | string => {
   try {
     const key = keyOf(state as never)
     return key === undefined ? undefined : whyNoKey(key) ?? key as ReadonlyArray<IndexField>
@@ -36,7 +39,7 @@ export const whyUnindexable = (
   isExempt: (index: DeclaredIndex) => boolean = () => false
 ): string | undefined => {
   for (const index of indexesOf(type)) {
-    const key = keyIn(index, state)
+    const key = indexKeyOf(index, state)
     if (typeof key === "string" && !isExempt(index)) return `in the index "${index.name}", ${key}`
   }
   return undefined

@@ -76,7 +76,7 @@ export class RowCursor {
   /** The fence to write after the next rejected commit, if an outdated instance has won the last race. Otherwise 0. */
   fence = 0
   /** The due time of the earliest timer, as this instance last wrote it to the name's record. */
-  recordedMs = Infinity
+  recordedTimerMs = Infinity
   /** The time that the store took for this instance's last commit. */
   storeMs = 0
   #version = 0
@@ -139,7 +139,7 @@ export class RowCursor {
     return this.#responseCount < this.#lastSeq
   }
 
-  answered(): void {
+  recordResponse(): void {
     this.#responseCount++
   }
 
@@ -180,7 +180,7 @@ export class RowCursor {
     return this.orders = this.orders.reduce(withOrder, loserOrders)
   }
 
-  settle(storedOrders: ReadonlyArray<Order>): void {
+  removeStoredOrders(storedOrders: ReadonlyArray<Order>): void {
     if (storedOrders.length > 0) this.orders = this.orders.filter((order) => !storedOrders.includes(order))
   }
 

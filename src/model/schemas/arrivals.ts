@@ -7,7 +7,7 @@ import { type Path, showPath } from "./misfits.ts"
  * Describes the first difference between two values. Ignores fields that `schema` doesn't declare, missing fields that
  * were `undefined`, and values that `schema` declares as `void`.
  */
-export const difference = (sent: unknown, arrived: unknown, schema: AST): string | undefined =>
+export const describeDifference = (sent: unknown, arrived: unknown, schema: AST): string | undefined =>
   differenceAt(sent, arrived, [SchemaAST.toType(schema)], [])
 
 const differenceAt = (

@@ -3,7 +3,7 @@ import { SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
 
 /** Returns the original node if nothing changes, because Effect caches parsers by the identity of nodes. */
-export const changed = <A extends AST>(node: A, changes: Partial<A>): AST =>
+export const withChanges = <A extends AST>(node: A, changes: Partial<A>): AST =>
   Object.entries(changes).every(([key, value]) => node[key as keyof A] === value)
     ? node
     : construct({ ...node, ...changes })

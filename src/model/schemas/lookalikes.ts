@@ -5,12 +5,12 @@
  */
 import { Effect, Exit, Formatter, Function, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
-import { difference, kindOf } from "./arrivals.ts"
+import { describeDifference, kindOf } from "./arrivals.ts"
 import type { HostedType, PlainCodec } from "../hosted/hosted.ts"
 import { warn } from "../../util/log.ts"
-import { spares } from "./unionMembers.ts"
-import { isExact } from "./plainSchema.ts"
-import { dataOfBoth, readBy, type Work } from "./samples.ts"
+import { preservesValuesOf } from "./unionMembers.ts"
+import { isStrictVariant } from "./plainSchema.ts"
+import { commonSamples, decodeWith, type SampleBudget } from "./samples.ts"
 
 /** The maximum number of unions that one warning lists. */
 const MAX_REPORTED = 5
@@ -44,7 +44,7 @@ const warningOf = Function.memoize(({ args, messages, name, state }: HostedType)
 export const lookalikes = (schema: AST): ReadonlyArray<string> => {
   const findings = new Set<string>()
   const visited = new Set<AST>()
-  const budget = { left: MAX_SAMPLED_NODES }
+  const budget = { remaining: MAX_SAMPLED_NODES }
   const visit = (ast: AST, path: string): void => {
     visited.add(ast)
     if (ast.encoding !== undefined) return visit(ast.encoding.at(-1)!.to, path)
@@ -70,15 +70,15 @@ export const lookalikes = (schema: AST): ReadonlyArray<string> => {
 const fieldPath = (path: string, name: string): string => path === "" ? name : `${path}.${name}`
 
 /** Returns one example for each member whose values another member accepts. */
-const examplesOf = (union: SchemaAST.Union, budget: Work): ReadonlyArray<string> => {
+const examplesOf = (union: SchemaAST.Union, budget: SampleBudget): ReadonlyArray<string> => {
   const members = membersOf(union)
   return members.flatMap((member, index) => {
-    if (isExact(member)) return []
-    const earlierMembers = members.slice(0, index).filter((first) => !spares(first, member))
+    if (isStrictVariant(member)) return []
+    const earlierMembers = members.slice(0, index).filter((first) => !preservesValuesOf(first, member))
     const rivals = earlierMembers.length === 0 ? [] : [...earlierMembers, member]
-    const samples = rivals.flatMap((first) => dataOfBoth(first, member, budget))
+    const samples = rivals.flatMap((first) => commonSamples(first, member, budget))
     for (const sample of samples) {
-      const example = describeRoundTrip(union, readBy(member, sample))
+      const example = describeRoundTrip(union, decodeWith(member, sample))
       if (example !== undefined) return [example]
     }
     return []
@@ -90,9 +90,9 @@ const membersOf = (union: SchemaAST.Union): ReadonlyArray<AST> =>
 
 const describeRoundTrip = (union: AST, sent: Exit.Exit<unknown, unknown>): string | undefined => {
   if (Exit.isFailure(sent)) return undefined
-  const written = readBy(SchemaAST.flip(union), sent.value)
-  const arrived = Exit.isSuccess(written) ? readBy(union, written.value) : written
-  if (Exit.isFailure(arrived) || difference(sent.value, arrived.value, union) === undefined) {
+  const written = decodeWith(SchemaAST.flip(union), sent.value)
+  const arrived = Exit.isSuccess(written) ? decodeWith(union, written.value) : written
+  if (Exit.isFailure(arrived) || describeDifference(sent.value, arrived.value, union) === undefined) {
     return undefined
   }
   return `${formatValue(sent.value)} arrives as ${formatValue(arrived.value)}`

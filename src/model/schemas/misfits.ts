@@ -22,11 +22,11 @@ const formatSchemaError = (error: unknown, value: unknown): string | undefined =
 }
 
 /** Formats an error that the constructor of a message's payload has thrown. */
-export const unfitPayload = ({ tag }: Pick<Message, "tag">, input: unknown, error: unknown): string =>
+export const describeInvalidPayload = ({ tag }: Pick<Message, "tag">, input: unknown, error: unknown): string =>
   `payload of "${tag}": ${formatSchemaError(error, input) ?? String(error)}`
 
 /** Wraps a codec so that its schema errors become strings that begin with `prefix`. */
-export const explained = ({ decode, encode }: PlainConversion, prefix: string): PlainConversion => {
+export const withReadableErrors = ({ decode, encode }: PlainConversion, prefix: string): PlainConversion => {
   const explain = (exit: Exit.Exit<unknown, unknown>, value: unknown): Exit.Exit<unknown, unknown> => {
     const text = formatSchemaError(errorOf(exit), value)
     return text === undefined ? exit : Exit.fail(prefix + text)

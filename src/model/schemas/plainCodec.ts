@@ -2,9 +2,9 @@
 import { Schema, SchemaAST } from "effect"
 import * as SchemaJITCompiler from "effect/schema/SchemaJITCompiler"
 import type { PlainCodec } from "../hosted/hosted.ts"
-import { explained } from "./misfits.ts"
+import { withReadableErrors } from "./misfits.ts"
 import { plainSchema } from "./plainSchema.ts"
-import { checked, isOpen } from "./unchecked.ts"
+import { containsAny, rejectingUnsendable } from "./unchecked.ts"
 
 /**
  * Lets Effect compile a schema to JavaScript at its first use, which is several times as fast as interpreting it. Where
@@ -26,10 +26,12 @@ export const plainCodec = (schema: Schema.Top, errorPrefix = ""): PlainCodec =>
 /** Like `plainCodec`, for a schema that encodes to JSON-shaped data already. */
 export const codecOf = (plain: Schema.Top, errorPrefix = ""): PlainCodec => {
   const codec = compiled(plain) as unknown as Schema.Codec<unknown>
-  const baseConversion = explained(
+  const baseConversion = withReadableErrors(
     { encode: Schema.encodeUnknownExit(codec), decode: Schema.decodeUnknownExit(codec) },
     errorPrefix
   )
-  const conversion = isOpen(SchemaAST.toEncoded(codec.ast)) ? checked(baseConversion, errorPrefix) : baseConversion
+  const conversion = containsAny(SchemaAST.toEncoded(codec.ast))
+    ? rejectingUnsendable(baseConversion, errorPrefix)
+    : baseConversion
   return { ...conversion, schema: codec.ast }
 }

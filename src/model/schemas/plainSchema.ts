@@ -8,8 +8,8 @@
  */
 import { Function, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
-import { changed } from "./changed.ts"
-import { LEFT_OUT, spares } from "./unionMembers.ts"
+import { withChanges } from "./changed.ts"
+import { OMIT_UNDEFINED, preservesValuesOf } from "./unionMembers.ts"
 
 export const plainSchema = <S extends Schema.Constraint>(schema: S): Schema.toCodecJson<S> =>
   Schema.make(arrange(Schema.toCodecJson(schema).ast))
@@ -31,26 +31,26 @@ const arrange = Function.memoize((ast: AST): AST => {
       const types = SchemaAST.isOptional(ast) && ast.types.some(acceptsNull)
         ? mapOrReuse(ast.types, omitUndefined)
         : ast.types
-      return changed(ast, { encoding, types: mapOrReuse(arrangeMembers(types), arrange) })
+      return withChanges(ast, { encoding, types: mapOrReuse(arrangeMembers(types), arrange) })
     }
     case "Objects":
-      return changed(ast, {
+      return withChanges(ast, {
         encoding,
         propertySignatures: mapOrReuse(ast.propertySignatures, arrangeField),
         indexSignatures: mapOrReuse(ast.indexSignatures, arrangeIndex)
       })
     case "Arrays":
-      return changed(ast, {
+      return withChanges(ast, {
         encoding,
         elements: mapOrReuse(ast.elements, arrange),
         rest: mapOrReuse(ast.rest, arrange)
       })
     case "Declaration":
-      return changed(ast, { encoding, typeParameters: mapOrReuse(ast.typeParameters, arrange) })
+      return withChanges(ast, { encoding, typeParameters: mapOrReuse(ast.typeParameters, arrange) })
     case "Suspend":
-      return changed(ast, { encoding, thunk: () => arrange(ast.thunk()) })
+      return withChanges(ast, { encoding, thunk: () => arrange(ast.thunk()) })
     default:
-      return changed(ast, { encoding })
+      return withChanges(ast, { encoding })
   }
 })
 
@@ -79,10 +79,10 @@ const acceptsNull = (type: AST): boolean => {
 
 const omitUndefined = (type: AST): AST => {
   if (type._tag === "Undefined" && type.encoding) {
-    return changed(type, { encoding: [new SchemaAST.Link(type.encoding[0].to, LEFT_OUT)] })
+    return withChanges(type, { encoding: [new SchemaAST.Link(type.encoding[0].to, OMIT_UNDEFINED)] })
   }
   return type._tag === "Union" && !type.encoding
-    ? changed(type, { types: mapOrReuse(type.types, omitUndefined) })
+    ? withChanges(type, { types: mapOrReuse(type.types, omitUndefined) })
     : type
 }
 
@@ -94,7 +94,9 @@ const arrangeMembers = (types: ReadonlyArray<AST>): ReadonlyArray<AST> => {
 
 /** Whether no member accepts and alters the values of a later member. */
 const isSafeOrder = (types: ReadonlyArray<AST>): boolean =>
-  types.every((type, index) => types.every((first, firstIndex) => firstIndex >= index || spares(first, type)))
+  types.every((type, index) =>
+    types.every((first, firstIndex) => firstIndex >= index || preservesValuesOf(first, type))
+  )
 
 /**
  * Sorts the members of a union, so that each member precedes those that would lose some of its data. Two members that
@@ -105,7 +107,9 @@ const sortMembers = (types: ReadonlyArray<AST>): ReadonlyArray<AST> => {
   const remaining = [...types]
   while (remaining.length > 0) {
     const next = remaining.findIndex((type, index) =>
-      !remaining.some((other, otherIndex) => !spares(type, other) && (otherIndex < index || spares(other, type)))
+      !remaining.some((other, otherIndex) =>
+        !preservesValuesOf(type, other) && (otherIndex < index || preservesValuesOf(other, type))
+      )
     )
     // The constraints form a cycle, so no order is correct.
     if (next < 0) return types
@@ -121,7 +125,9 @@ const sortMembers = (types: ReadonlyArray<AST>): ReadonlyArray<AST> => {
 const withStrictVariantsFirst = (types: ReadonlyArray<AST>): ReadonlyArray<AST> => {
   const structs = types.filter((type) => fieldNamesOf(type) !== undefined)
   const others = types.filter((type) => !structs.includes(type))
-  if (structs.length < 2 || !others.every((other) => structs.every((first) => spares(first, other)))) return types
+  if (structs.length < 2 || !others.every((other) => structs.every((first) => preservesValuesOf(first, other)))) {
+    return types
+  }
   const names = new Set(structs.flatMap((type) => fieldNamesOf(type) ?? []))
   return [...new Set([...structs.map((type) => strictVariantOf(type, names)), ...types])]
 }
@@ -144,11 +150,11 @@ const strictVariantOf = (type: AST, names: ReadonlySet<PropertyKey>): AST => {
   )
   const forbidFields = (ast: AST): AST => {
     if (ast._tag === "Objects" && !ast.encoding) {
-      return changed(ast, { propertySignatures: [...ast.propertySignatures, ...forbiddenFields] })
+      return withChanges(ast, { propertySignatures: [...ast.propertySignatures, ...forbiddenFields] })
     }
     const lastLink = ast.encoding!.at(-1)!
     const strictLink = new SchemaAST.Link(forbidFields(lastLink.to), lastLink.transformation)
-    return changed(ast, { encoding: mapOrReuse(ast.encoding!, (link) => link === lastLink ? strictLink : link) })
+    return withChanges(ast, { encoding: mapOrReuse(ast.encoding!, (link) => link === lastLink ? strictLink : link) })
   }
   return forbiddenFields.length === 0 ? type : forbidFields(type)
 }
@@ -157,7 +163,7 @@ const strictVariantOf = (type: AST, names: ReadonlySet<PropertyKey>): AST => {
 const NEVER = new SchemaAST.Never(undefined, undefined, undefined, new SchemaAST.Context(true, false))
 
 /** Whether a member of a union is one of the strict variants that `withStrictVariantsFirst` has added. */
-export const isExact = (type: AST): boolean =>
+export const isStrictVariant = (type: AST): boolean =>
   type.encoding
-    ? isExact(type.encoding.at(-1)!.to)
+    ? isStrictVariant(type.encoding.at(-1)!.to)
     : type._tag === "Objects" && type.propertySignatures.some((field) => field.type === NEVER)

@@ -9,23 +9,23 @@ const MAX_SAMPLES = 24
 const MAX_RECURSION = 2
 
 /** The number of schema nodes that may still be sampled. Large schemas are therefore sampled only in part. */
-export interface Work {
-  left: number
+export interface SampleBudget {
+  remaining: number
 }
 
 /** Strings that some schemas decode as something else. */
 const SAMPLE_STRINGS = ["text", "2020-01-01T00:00:00.000Z", "http://localhost/", "YQ==", "5", "Europe/Paris", ""]
 
 /** Decodes plain data synchronously. Returns a failure if the schema needs services or throws. */
-export const readBy = (ast: AST, data: unknown): Exit.Exit<unknown, unknown> =>
+export const decodeWith = (ast: AST, data: unknown): Exit.Exit<unknown, unknown> =>
   catchAsFailure(() => Schema.decodeUnknownExit(Schema.make<Schema.Codec<unknown>>(ast))(data))
 
 /** Returns plain data that both schemas accept. */
-export const dataOfBoth = (first: AST, other: AST, budget: Work, recursion = 0): ReadonlyArray<unknown> =>
-  recursion > MAX_RECURSION || budget.left-- <= 0
+export const commonSamples = (first: AST, other: AST, budget: SampleBudget, recursion = 0): ReadonlyArray<unknown> =>
+  recursion > MAX_RECURSION || budget.remaining-- <= 0
     ? []
     : candidateSamples(encodedFormOf(first), encodedFormOf(other), budget, recursion)
-      .filter((data) => Exit.isSuccess(readBy(first, data)) && Exit.isSuccess(readBy(other, data)))
+      .filter((data) => Exit.isSuccess(decodeWith(first, data)) && Exit.isSuccess(decodeWith(other, data)))
       .slice(0, MAX_SAMPLES)
 
 /**
@@ -40,12 +40,12 @@ const encodedFormOf = (ast: AST): AST => {
     : encodedFormOf(form)
 }
 
-const candidateSamples = (first: AST, other: AST, budget: Work, recursion: number): ReadonlyArray<unknown> => {
-  const sampleChildren: SampleChildren = (a, b) => dataOfBoth(a, b, budget, recursion)
+const candidateSamples = (first: AST, other: AST, budget: SampleBudget, recursion: number): ReadonlyArray<unknown> => {
+  const sampleChildren: SampleChildren = (a, b) => commonSamples(a, b, budget, recursion)
   if (other._tag === "Suspend") {
-    return dataOfBoth(first._tag === "Suspend" ? first.thunk() : first, other.thunk(), budget, recursion + 1)
+    return commonSamples(first._tag === "Suspend" ? first.thunk() : first, other.thunk(), budget, recursion + 1)
   }
-  if (first._tag === "Suspend") return dataOfBoth(first.thunk(), other, budget, recursion + 1)
+  if (first._tag === "Suspend") return commonSamples(first.thunk(), other, budget, recursion + 1)
   if (other._tag === "Union") return other.types.flatMap((type) => sampleChildren(first === other ? type : first, type))
   if (first._tag === "Union") return first.types.flatMap((type) => sampleChildren(type, other))
   switch (other._tag) {

@@ -6,7 +6,7 @@ type PlainObject = Record<string, unknown>
 const isObject = (value: unknown): value is object => typeof value === "object" && value !== null
 
 /** Returns `before` if both are equal; otherwise `after`, whose unchanged parts are replaced by those of `before`. */
-export const shared = (before: unknown, after: unknown): unknown => {
+export const shareUnchanged = (before: unknown, after: unknown): unknown => {
   if (before === after || !isObject(before) || !isObject(after)) return after
   return Object.getPrototypeOf(before) === Object.getPrototypeOf(after) && shareParts(before, after) ? before : after
 }
@@ -18,7 +18,7 @@ export const shared = (before: unknown, after: unknown): unknown => {
 const shareParts = (before: object, after: object): boolean => {
   if (Array.isArray(after)) return shareElements(before as Array<unknown>, after)
   if (after instanceof Map) {
-    for (const [key, value] of after) after.set(key, shared((before as typeof after).get(key), value))
+    for (const [key, value] of after) after.set(key, shareUnchanged((before as typeof after).get(key), value))
     return areSame([...before as typeof after].flat(), [...after].flat())
   }
   if (after instanceof Set) return shareElements([...before as typeof after], [...after])
@@ -36,7 +36,9 @@ const fieldsOf = (value: object): ReadonlyArray<string> =>
 
 const shareFields = (before: PlainObject, after: PlainObject): boolean => {
   const [oldKeys, newKeys] = [fieldsOf(before), fieldsOf(after)]
-  for (const key of newKeys) if (Object.hasOwn(before, key)) Reflect.set(after, key, shared(before[key], after[key]))
+  for (const key of newKeys) {
+    if (Object.hasOwn(before, key)) Reflect.set(after, key, shareUnchanged(before[key], after[key]))
+  }
   return oldKeys.length === newKeys.length &&
     newKeys.every((key, index) => key === oldKeys[index] && Object.is(before[key], after[key]))
 }
@@ -52,7 +54,7 @@ const shareElements = (before: ReadonlyArray<unknown>, after: Array<unknown>): b
     const movedElement = hash === Hash.hash(before[index])
       ? undefined
       : (byHash ??= new Map(before.map((oldElement) => [Hash.hash(oldElement), oldElement]))).get(hash)
-    Reflect.set(after, index, shared(movedElement ?? before[index], element))
+    Reflect.set(after, index, shareUnchanged(movedElement ?? before[index], element))
   }
   return areSame(before, after)
 }

@@ -8,10 +8,11 @@ import type { PlainConversion } from "../hosted/hosted.ts"
 import { type Path, showPath } from "./misfits.ts"
 
 /** Whether a schema contains `Schema.Any`, so that its encoded values are unconstrained. */
-export const isOpen = (ast: SchemaAST.AST, seen: Set<SchemaAST.AST> = new Set()): boolean => {
+export const containsAny = (ast: SchemaAST.AST, seen: Set<SchemaAST.AST> = new Set()): boolean => {
   if (seen.has(ast)) return false
   seen.add(ast)
-  const someContainsAny = (parts: ReadonlyArray<SchemaAST.AST>): boolean => parts.some((part) => isOpen(part, seen))
+  const someContainsAny = (parts: ReadonlyArray<SchemaAST.AST>): boolean =>
+    parts.some((part) => containsAny(part, seen))
   switch (ast._tag) {
     case "Any":
       return true
@@ -22,13 +23,13 @@ export const isOpen = (ast: SchemaAST.AST, seen: Set<SchemaAST.AST> = new Set())
     case "Union":
       return someContainsAny(ast.types)
     case "Suspend":
-      return isOpen(ast.thunk(), seen)
+      return containsAny(ast.thunk(), seen)
     default:
       return false
   }
 }
 
-export const checked = ({ decode, encode }: PlainConversion, errorPrefix: string): PlainConversion => ({
+export const rejectingUnsendable = ({ decode, encode }: PlainConversion, errorPrefix: string): PlainConversion => ({
   decode,
   encode: (value) => {
     const exit = encode(value)

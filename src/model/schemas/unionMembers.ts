@@ -9,7 +9,8 @@ import type { AST } from "effect/SchemaAST"
 const MAX_DEPTH = 4
 
 /** Encodes `undefined` by omitting the field. */
-export const LEFT_OUT: SchemaTransformation.Transformation<undefined, null> = new SchemaTransformation.Transformation(
+export const OMIT_UNDEFINED: SchemaTransformation.Transformation<undefined, null> = new SchemaTransformation
+  .Transformation(
   SchemaGetter.transform((): undefined => undefined),
   SchemaGetter.transformOptional((): Option.Option<null> => Option.none())
 )
@@ -19,11 +20,11 @@ export const LEFT_OUT: SchemaTransformation.Transformation<undefined, null> = ne
  * is the case if `first` rejects those values, or encodes and decodes them as `other` does. Both schemas must come from
  * `Schema.toCodecJson`.
  */
-export const spares = (first: AST, other: AST): boolean => {
-  if (first === other || other.encoding?.[0].transformation === LEFT_OUT) return true
+export const preservesValuesOf = (first: AST, other: AST): boolean => {
+  if (first === other || other.encoding?.[0].transformation === OMIT_UNDEFINED) return true
   if (isScalar(first) && isScalar(other)) return true
-  if (other._tag === "Union" && !other.encoding) return other.types.every((type) => spares(first, type))
-  if (first._tag === "Union" && !first.encoding) return first.types.every((type) => spares(type, other))
+  if (other._tag === "Union" && !other.encoding) return other.types.every((type) => preservesValuesOf(first, type))
+  if (first._tag === "Union" && !first.encoding) return first.types.every((type) => preservesValuesOf(type, other))
   return isDisjoint(first, other) || encodesAlike(first, other)
 }
 
@@ -58,13 +59,15 @@ const SCALARS: ReadonlySet<string> = new Set([
 ])
 
 const preservesEach = (first: ReadonlyArray<AST>, other: ReadonlyArray<AST>): boolean =>
-  first.length === other.length && first.every((type, index) => spares(type, other[index]!))
+  first.length === other.length && first.every((type, index) => preservesValuesOf(type, other[index]!))
 
 /** Whether `first` preserves every field of `other`, and adds no field to the values of `other`. */
 const preservesFields = (first: SchemaAST.Objects, other: SchemaAST.Objects): boolean => {
   if (first.indexSignatures.length > 0 || other.indexSignatures.length > 0) return false
   const [firstFields, otherFields] = [fieldsOf(first), fieldsOf(other)]
-  return [...otherFields].every(([name, type]) => firstFields.has(name) && spares(firstFields.get(name)!, type)) &&
+  return [...otherFields].every(([name, type]) =>
+    firstFields.has(name) && preservesValuesOf(firstFields.get(name)!, type)
+  ) &&
     [...firstFields].every(([name, type]) => otherFields.has(name) || (SchemaAST.isOptional(type) && !type.encoding))
 }
 

@@ -14,17 +14,17 @@ export interface UnknownFields {
   readonly structs: ReadonlyArray<Struct>
   readonly fields: Fields
   /** The unknown fields of nested structs, by the name of the declared field that contains them. */
-  readonly within: ReadonlyMap<string, UnknownFields>
+  readonly nested: ReadonlyMap<string, UnknownFields>
 }
 
 /** A struct or record in its encoded form. */
 interface Struct {
   readonly types: ReadonlyMap<string, AST>
   /** The possible structs of each field. The map is computed lazily, because a struct may contain itself. */
-  within: ReadonlyMap<string, ReadonlyArray<Struct>> | undefined
+  nested: ReadonlyMap<string, ReadonlyArray<Struct>> | undefined
   /** The required and literal fields, which distinguish this struct from the other members of its union. */
-  readonly marks: ReadonlyArray<SchemaAST.PropertySignature>
-  readonly records: ReadonlyArray<{ readonly takes: (key: string) => boolean; readonly type: AST }>
+  readonly discriminators: ReadonlyArray<SchemaAST.PropertySignature>
+  readonly records: ReadonlyArray<{ readonly acceptsKey: (key: string) => boolean; readonly type: AST }>
 }
 
 /** Collects the fields of an encoded value that `type`, the schema of the encoded side, doesn't declare. */
@@ -42,7 +42,7 @@ const hasOnlyDeclaredFields = (candidates: ReadonlyArray<Struct>, value: unknown
   const struct = structs[0]!
   const record = struct.records[0]
   if (record !== undefined) {
-    const isRecord = struct.types.size === 0 && struct.records.length === 1 && record.takes === acceptsAnyKey
+    const isRecord = struct.types.size === 0 && struct.records.length === 1 && record.acceptsKey === acceptsAnyKey
     if (!isRecord) return false
     const nestedStructs = structsOf(record.type)
     if (nestedStructs.length > 0) {
@@ -50,7 +50,7 @@ const hasOnlyDeclaredFields = (candidates: ReadonlyArray<Struct>, value: unknown
     }
     return true
   }
-  const declared = struct.within ??= structsByField(struct)
+  const declared = struct.nested ??= structsByField(struct)
   for (const key in fields) {
     const nestedStructs = declared.get(key)
     if (
@@ -65,17 +65,17 @@ const collect = (candidates: ReadonlyArray<Struct>, value: unknown): UnknownFiel
   const structs = matchingStructs(candidates, value)
   if (structs.length === 0) return undefined
   let fields: Array<[string, unknown]> | undefined
-  let within: Map<string, UnknownFields> | undefined
+  let nested: Map<string, UnknownFields> | undefined
   for (const key of Object.keys(value)) {
     const field = value[key]
     if (!isDeclared(structs, key)) (fields ??= []).push([key, field])
     else if (isFields(field)) {
       const nestedFields = collect(structsAt(structs, key), field)
-      if (nestedFields !== undefined) (within ??= new Map()).set(key, nestedFields)
+      if (nestedFields !== undefined) (nested ??= new Map()).set(key, nestedFields)
     }
   }
-  if (fields === undefined && within === undefined) return undefined
-  return { structs, fields: Object.fromEntries(fields ?? []), within: within ?? new Map() }
+  if (fields === undefined && nested === undefined) return undefined
+  return { structs, fields: Object.fromEntries(fields ?? []), nested: nested ?? new Map() }
 }
 
 /** Adds the unknown fields to an encoded value. Fields that the value already has are not overwritten. */
@@ -85,10 +85,10 @@ export const withUnknownFields = (type: AST, value: unknown, unknownFields: Unkn
 const restore = (
   candidates: ReadonlyArray<Struct>,
   value: unknown,
-  { fields, structs, within }: UnknownFields
+  { fields, structs, nested }: UnknownFields
 ): unknown => {
   if (!isFields(value) || !areSameItems(matchingStructs(candidates, value), structs)) return value
-  const restoredFields = [...within].filter(([key]) => Object.hasOwn(value, key)).map((
+  const restoredFields = [...nested].filter(([key]) => Object.hasOwn(value, key)).map((
     [key, unknownFields]
   ) => [key, restore(structsAt(structs, key), value[key], unknownFields)])
   // Declared fields come first, so that the same value always gets the same encoding.
@@ -102,9 +102,9 @@ export const mergeUnknownFields = (
 ): UnknownFields | undefined => {
   if (mine === undefined || theirs === undefined) return mine ?? theirs
   if (!areSameItems(mine.structs, theirs.structs)) return mine
-  const within = new Map(theirs.within)
-  for (const [key, unknownFields] of mine.within) within.set(key, mergeUnknownFields(unknownFields, within.get(key))!)
-  return { ...mine, fields: { ...mine.fields, ...without(theirs.fields, mine.fields) }, within }
+  const nested = new Map(theirs.nested)
+  for (const [key, unknownFields] of mine.nested) nested.set(key, mergeUnknownFields(unknownFields, nested.get(key))!)
+  return { ...mine, fields: { ...mine.fields, ...without(theirs.fields, mine.fields) }, nested }
 }
 
 const without = (fields: Fields, others: Fields): Fields =>
@@ -155,9 +155,11 @@ const membersOf = (type: AST, ancestors: ReadonlyArray<AST> = []): ReadonlyArray
 
 const structOf = Function.memoize((type: SchemaAST.Objects): Struct => ({
   types: new Map(type.propertySignatures.map((field) => [String(field.name), field.type])),
-  within: undefined,
-  marks: type.propertySignatures.filter((field) => !SchemaAST.isOptional(field.type) || isDiscriminator(field.type)),
-  records: type.indexSignatures.map(({ parameter, type }) => ({ takes: keyTestOf(parameter), type }))
+  nested: undefined,
+  discriminators: type.propertySignatures.filter((field) =>
+    !SchemaAST.isOptional(field.type) || isDiscriminator(field.type)
+  ),
+  records: type.indexSignatures.map(({ parameter, type }) => ({ acceptsKey: keyTestOf(parameter), type }))
 }))
 
 const structsByField = ({ types }: Struct): ReadonlyMap<string, ReadonlyArray<Struct>> =>
@@ -181,20 +183,20 @@ const mayMatch = (type: AST, value: unknown): boolean =>
     : type._tag !== "Literal" || type.literal === value
 
 const matchingStructs = (structs: ReadonlyArray<Struct>, value: Fields): ReadonlyArray<Struct> =>
-  structs.length === 1 ? structs : structs.filter(({ marks }) =>
-    marks.every(({ name, type }) => {
+  structs.length === 1 ? structs : structs.filter(({ discriminators }) =>
+    discriminators.every(({ name, type }) => {
       const field = value[String(name)]
       return field === undefined ? SchemaAST.isOptional(type) : mayMatch(type, field)
     })
   )
 
 const isDeclared = (structs: ReadonlyArray<Struct>, key: string): boolean =>
-  structs.some(({ records, types }) => types.has(key) || records.some(({ takes }) => takes(key)))
+  structs.some(({ records, types }) => types.has(key) || records.some(({ acceptsKey }) => acceptsKey(key)))
 
 const fieldsAt = (structs: ReadonlyArray<Struct>, key: string): ReadonlyArray<AST> =>
   structs.flatMap(({ records, types }) => {
     const type = types.get(key)
-    return type === undefined ? records.filter(({ takes }) => takes(key)).map(({ type }) => type) : [type]
+    return type === undefined ? records.filter(({ acceptsKey }) => acceptsKey(key)).map(({ type }) => type) : [type]
   })
 
 const structsAt = (structs: ReadonlyArray<Struct>, key: string): ReadonlyArray<Struct> => {

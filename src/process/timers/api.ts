@@ -2,7 +2,7 @@
 import { Cron, DateTime, Duration, Effect, Formatter, Option } from "effect"
 import type { Message } from "../../model/hosted/hosted.ts"
 import type { BusyTimers } from "../../model/hosted/ownCode.ts"
-import { unfitPayload } from "../../model/schemas/misfits.ts"
+import { describeInvalidPayload } from "../../model/schemas/misfits.ts"
 import type { TimerEntry, TimerOptions, Timers, TimerSchedule } from "../../Process.ts"
 import { SHORTEST_PERIOD_MS } from "../../protocol/rules/claimExtras.ts"
 import type { Timer } from "../../protocol/rules/claims.ts"
@@ -153,7 +153,7 @@ const payloadOf = (message: Message, input: unknown): unknown => {
   try {
     return message.make(input)
   } catch (error) {
-    throw new InvalidInput({ what: "timer", detail: unfitPayload(message, input, error) })
+    throw new InvalidInput({ what: "timer", detail: describeInvalidPayload(message, input, error) })
   }
 }
 

@@ -25,7 +25,7 @@ import { applyFrame, type ViewFrame } from "../../model/schemas/viewFrame.ts"
 import { LatestValue, type ViewPull } from "./latestValue.ts"
 import { codecOf } from "./viewCodecs.ts"
 import { MIN_EVERY_MS, viewMessage } from "./viewMessages.ts"
-import { shared } from "../../model/schemas/structuralSharing.ts"
+import { shareUnchanged } from "../../model/schemas/structuralSharing.ts"
 import { later } from "../../util/alarms.ts"
 
 /** How many followers one node may have. */
@@ -267,7 +267,7 @@ class FollowedView {
     const decoded = codecOf(this.view).decode(value)
     const before = this.#decoded?.exit
     const exit = decoded._tag === "Success"
-      ? Exit.succeed(shared(before?._tag === "Success" ? before.value : undefined, decoded.value))
+      ? Exit.succeed(shareUnchanged(before?._tag === "Success" ? before.value : undefined, decoded.value))
       : Exit.fail(new CallError({ name: this.callee.name, reason: "Encoding", detail: describe(decoded) }))
     this.#decoded = { from: value, exit }
     return exit

@@ -4,7 +4,7 @@ import type { PlainCodec } from "../../model/hosted/hosted.ts"
 import type { StateView } from "../../Process.ts"
 import { textOf } from "../../protocol/wire/failures.ts"
 import { plainCodec } from "../../model/schemas/plainCodec.ts"
-import { isOpen } from "../../model/schemas/unchecked.ts"
+import { containsAny } from "../../model/schemas/unchecked.ts"
 
 export interface ViewCodec extends PlainCodec {
   /** Whether all encoded values are JSON: `Schema.Any` lets other plain data through. */
@@ -13,7 +13,7 @@ export interface ViewCodec extends PlainCodec {
 
 export const codecOf: (view: StateView) => ViewCodec = Function.memoize((view) => {
   const codec = plainCodec(view.schema, prefix(view))
-  return { ...codec, isJson: !isOpen(SchemaAST.toEncoded(codec.schema)) }
+  return { ...codec, isJson: !containsAny(SchemaAST.toEncoded(codec.schema)) }
 })
 
 /** Encodes what a view shows of a state. */

@@ -69,11 +69,11 @@ class CachedRecord {
   }
 
   /** The position up to which the record is cached. The next request asks for everything after this position. */
-  get known(): Pick<SentRecord, "section" | "slot" | "version"> {
+  get position(): Pick<SentRecord, "section" | "slot" | "version"> {
     return { section: this.#section, slot: this.#lastSlot, version: this.#eventsVersion }
   }
 
-  take({ events, points, section, slot: theirSlot, version }: SentRecord, slot: number): void {
+  applyUpdate({ events, points, section, slot: theirSlot, version }: SentRecord, slot: number): void {
     if (section !== this.#section) {
       this.#section = section
       const slotsAhead = theirSlot - slot
@@ -97,7 +97,7 @@ class CachedRecord {
   }
 
   /** Marks a node that is no longer a member. The node's points stay until they are an hour old. */
-  gone(slot: number): void {
+  markGone(slot: number): void {
     this.isSilent = true
     if ((this.#points[0]?.slot ?? slot) < slot - MAX_POINTS) {
       this.#points = this.#points.filter((point) => point.slot >= slot - MAX_POINTS)
@@ -142,9 +142,9 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
   const fetchUpdate = ({ id }: MemberRecord, withNodes: boolean): Effect.Effect<void> => {
     const record = cachedRecords.get(id) ?? new CachedRecord(id)
     cachedRecords.set(id, record)
-    return Effect.match(requests.ask(id, Method.record, { ...record.known, withNodes }, REQUEST_TIMEOUT_MS), {
+    return Effect.match(requests.ask(id, Method.record, { ...record.position, withNodes }, REQUEST_TIMEOUT_MS), {
       onFailure: () => void (record.isSilent = true),
-      onSuccess: (update) => record.take(update, recorder.slot)
+      onSuccess: (update) => record.applyUpdate(update, recorder.slot)
     })
   }
   const ownRecord = (): NodeRecord => ({
@@ -167,7 +167,7 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
     })
     return Effect.map(fetchUpdates, () => {
       const aliveIds = new Set(otherMembers.map(({ id }) => id))
-      for (const record of cachedRecords.values()) if (!aliveIds.has(record.node)) record.gone(recorder.slot)
+      for (const record of cachedRecords.values()) if (!aliveIds.has(record.node)) record.markGone(recorder.slot)
       for (const { isSilent, node } of cachedRecords.values()) {
         if (isSilent && cachedRecords.size > MAX_NODES) cachedRecords.delete(node)
       }

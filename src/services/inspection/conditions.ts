@@ -22,7 +22,7 @@ const MAX_BUSIEST = 5
 /** A response lists this many of the slowest messages, and of the slowest processes. */
 const MAX_SLOWEST = 5
 
-export type Busy = SentCondition["busiest"][number]
+export type BusyProcess = SentCondition["busiest"][number]
 
 export interface Condition extends Omit<SentCondition, "times"> {
   readonly node: string
@@ -50,7 +50,7 @@ const ownCondition = Effect.fnUntraced(
   function* (engine: InspectedParts, withProblems: boolean): Effect.fn.Return<OwnCondition> {
     const { parts } = engine.core
     let [count, waiting] = [0, 0]
-    let busiest: Array<Busy> = []
+    let busiest: Array<BusyProcess> = []
     for (const { id: sworm } of parts.processes.sworms()) {
       for (const { name, queued: { length } } of parts.processes.of(sworm)) {
         count++

@@ -2,12 +2,12 @@
 import { Effect } from "effect"
 import { Method } from "../../messaging/requests/table.ts"
 import type { InspectedParts } from "./parts.ts"
-import { known } from "./explain.ts"
+import { localExplanation } from "./explain.ts"
 import { inspectAt, type Inspection, type WaitingMessage } from "./inspecting.ts"
-import { type SeenSends, sendsOf } from "./pendingSends.ts"
+import { sendsOf, type SendsSummary } from "./pendingSends.ts"
 import { findAsleep, readAsleep, summaryOf } from "./sleepingNames.ts"
 
-export interface SeenTimer {
+export interface TimerSummary {
   readonly id: string
   readonly message: string
   readonly atMs: number
@@ -19,7 +19,7 @@ export interface Details {
   readonly aliases: ReadonlyArray<string>
   readonly groups: ReadonlyArray<string>
   readonly metadata: unknown
-  readonly timers: ReadonlyArray<SeenTimer>
+  readonly timers: ReadonlyArray<TimerSummary>
   /** The number of messages in the mailbox. Missing if the process's node doesn't respond. */
   readonly waiting: number | undefined
   /** The first messages in the mailbox. Missing if the process's node runs an earlier release. */
@@ -27,7 +27,7 @@ export interface Details {
   /** The names of the type's views, which `/view` shows. Missing if the process's node runs an earlier release. */
   readonly views: ReadonlyArray<string> | undefined
   /** The pending sends and the senders of the process. Missing if it has neither, or if its node doesn't respond. */
-  readonly sends: SeenSends | undefined
+  readonly sends: SendsSummary | undefined
 }
 
 /** Returns the details of a process, or `undefined` if no process has the name. */
@@ -36,7 +36,7 @@ export type DetailsOf = (sworm: string, name: string) => Effect.Effect<Details |
 const MAX_MESSAGES = 50
 
 const inspect = (engine: InspectedParts, sworm: string, name: string): Inspection => {
-  const { home, pendingMove, why } = known(engine, sworm, name)
+  const { home, pendingMove, why } = localExplanation(engine, sworm, name)
   const process = engine.core.parts.processes.answering(sworm, name)
   const queued = process?.queued ?? []
   return {
@@ -67,7 +67,7 @@ export const makeDetails = (engine: InspectedParts): DetailsOf => {
     const inspection = ref.node === node.id
       ? inspect(engine, sworm, slot.name)
       : yield* inspectAt(core, ref.node, sworm, slot.name)
-    const waiting = inspection?.waiting ?? (yield* witnesses.waiting(sworm, slot.name, ref.node))
+    const waiting = inspection?.waiting ?? (yield* witnesses.mailboxLength(sworm, slot.name, ref.node))
     const { mailbox, sends, views } = inspection ?? {}
     // Only the node that holds a durable process knows its current timers, so the claim is requested from that node.
     const holderSummary = waiting !== undefined && directory.isStored(sworm) &&

@@ -39,16 +39,19 @@ export const explain = Effect.fnUntraced(
     // A name that the registry lacks has no holder and no history, but its process may be asleep in the store.
     if (slot === undefined) {
       const storedEntry = (yield* storedEntryOf(engine, sworm, name)) ?? (yield* findAsleep(engine, sworm, name))
-      const explanation = { ...known(engine, sworm, storedEntry?.name ?? name), history: [] }
+      const explanation = { ...localExplanation(engine, sworm, storedEntry?.name ?? name), history: [] }
       if (storedEntry === undefined) return explanation
       // Every readable record has a type, so a missing type means that the record is unreadable.
       const why = storedEntry.type === undefined ? UNREADABLE_RECORD : whyTypeIsMissing(hosts, sworm, storedEntry.type)
       return { ...explanation, status: why === undefined ? "passive" : "waiting", why: why ?? ASLEEP }
     }
     const holder = directory.ref(sworm, name)?.node
-    const reports = [witnesses.ask(sworm, slot.name, holder), remoteExplanation(engine, sworm, slot.name)] as const
+    const reports = [
+      witnesses.collectReports(sworm, slot.name, holder),
+      remoteExplanation(engine, sworm, slot.name)
+    ] as const
     const [{ accounts, holdUp, status }, reason] = yield* Effect.all(reports, { concurrency: "unbounded" })
-    const explanation = { ...known(engine, sworm, name), ...reason }
+    const explanation = { ...localExplanation(engine, sworm, name), ...reason }
     const isPassive = explanation.status === "running" && explanation.holder?.node === holder && status === "passive"
     return {
       ...explanation,
@@ -74,7 +77,7 @@ const remoteExplanation = (
   const host = processes.hosted(sworm) === undefined
     ? holder ?? core.hosts.candidates(sworm)[0]?.id
     : holder === undefined
-    ? known(engine, sworm, name).home
+    ? localExplanation(engine, sworm, name).home
     : undefined
   if (host === undefined || host === node.id) return Effect.succeed({})
   return Effect.map(
@@ -105,7 +108,7 @@ const storedEntryOf = (
   )
 
 /** Explains a name from this node's own data, without any request. */
-export const known = (
+export const localExplanation = (
   { core, redistribution, takeovers }: InspectedParts,
   sworm: string,
   name: string

@@ -17,10 +17,10 @@ export interface FoundNames {
 /** Matches are counted only up to this number, because each counted match requires reading an entry. */
 const MAX_COUNTED = 1000
 
-/** The maximum numbers of names that a search returns (`found`) and examines (`looked`). */
+/** The maximum numbers of names that a search returns and examines. */
 export interface FindLimits {
-  readonly found: number
-  readonly looked: number
+  readonly maxResults: number
+  readonly maxExamined: number
 }
 
 interface Match {
@@ -41,7 +41,7 @@ class BestMatches {
     this.#limit = limit
   }
 
-  wants(match: Match): boolean {
+  accepts(match: Match): boolean {
     return this.#worstMatch === undefined || compare(match, this.#worstMatch) < 0
   }
 
@@ -77,7 +77,7 @@ class NameSearch {
 
   add(slot: Slot, rank: number): void {
     const match = { slot, rank }
-    const isWanted = this.#bestMatches.wants(match)
+    const isWanted = this.#bestMatches.accepts(match)
     if (!isWanted && this.matches === MAX_COUNTED) return
     if (slot.top === undefined || this.#directory.isGone(slot.top.section)) return
     this.matches = Math.min(this.matches + 1, MAX_COUNTED)
@@ -94,7 +94,7 @@ export const findNames = (
   directory: Directory,
   text: string,
   sworm: string | undefined,
-  { found: maxResults, looked: maxExamined }: FindLimits
+  { maxExamined, maxResults }: FindLimits
 ): Effect.Effect<FoundNames> =>
   Effect.suspend(() => {
     const search = new NameSearch(directory, text, maxResults)

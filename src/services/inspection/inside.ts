@@ -25,7 +25,7 @@ import { findMessage } from "./messages.ts"
 import type { InspectedParts } from "./parts.ts"
 import { type SendTotals, sendTotals } from "./pendingSends.ts"
 import { type Obstacle, obstaclesOf } from "./problems.ts"
-import { makeRestart, type RestartByHand } from "./restarting.ts"
+import { makeRestart, type RestartProcess } from "./restarting.ts"
 import { makeStateReading, type StateReading } from "./storedStates.ts"
 import { type FindView, makeFindView } from "./viewing.ts"
 import { statusOf } from "./witnesses.ts"
@@ -33,7 +33,7 @@ import { statusOf } from "./witnesses.ts"
 /**
  * The totals of the processes with one type and status. Processes are aggregated, because a node may have a million.
  */
-export interface SeenProcesses {
+export interface ProcessTotals {
   readonly sworm: string
   readonly type: string
   readonly status: Child["status"]
@@ -75,7 +75,7 @@ export interface Inside extends ConditionRequests {
   /** Returns the number of names on each node. */
   readonly loads: () => Readonly<Record<string, number>>
   /** Returns the totals of this node's processes, by type and status. */
-  readonly processes: () => ReadonlyArray<SeenProcesses>
+  readonly processes: () => ReadonlyArray<ProcessTotals>
   /** Returns the totals of the pending sends of this node's processes. */
   readonly sends: () => ReadonlyArray<SendTotals>
   /** Returns the memory use as a fraction of the limit. At 1, the node accepts no more processes. */
@@ -85,13 +85,13 @@ export interface Inside extends ConditionRequests {
   /** Returns the recent call times of this node. */
   readonly times: () => NodeTimes
   /** Returns the total call times of each message since the node has started. */
-  readonly timesInAll: () => ReadonlyArray<Sum>
+  readonly totalTimes: () => ReadonlyArray<Sum>
   readonly details: DetailsOf
   readonly view: FindView
   readonly states: StateReading
   readonly correct: Correct
   /** Restarts a process on any node, as if it had crashed. */
-  readonly restart: RestartByHand
+  readonly restart: RestartProcess
   /** Sets or removes the listener for calls that this node makes. */
   readonly observeCalls: (observer: CallObserver | undefined) => void
   /**
@@ -99,10 +99,10 @@ export interface Inside extends ConditionRequests {
    */
   readonly message: (sworm: string, name: string, tag: string) => Effect.Effect<Message, string>
   /**
-   * Returns one page of the names that contain `text`, starting at the offset `from`. A page has at most `limits.found`
-   * names, and examines at most `limits.looked`.
+   * Returns one page of the names that contain `text`, starting at the offset `from`. A page has at most `maxResults`
+   * names, and examines at most `maxExamined`.
    */
-  readonly search: (sworm: string, text: string, from: number, limits: { found: number; looked: number }) => Page
+  readonly search: (sworm: string, text: string, from: number, limits: FindLimits) => Page
   /** Finds names of one sworm or of all, the best matches first. */
   readonly find: (text: string, sworm: string | undefined, limits: FindLimits) => Effect.Effect<FoundNames>
 }
@@ -157,9 +157,9 @@ export const insideOf = (engine: InspectedParts): Inside => {
       return Object.fromEntries(countsByNode(directory, counts))
     },
     processes: () => {
-      const totals: Array<SeenProcesses> = []
+      const totals: Array<ProcessTotals> = []
       for (const { id: sworm } of processes.sworms()) {
-        const byType = new Map<string, Map<string, SeenProcesses>>()
+        const byType = new Map<string, Map<string, ProcessTotals>>()
         for (const process of processes.of(sworm)) {
           const { queued, type: { name: type } } = process
           const status = statusOf(process)
@@ -177,16 +177,16 @@ export const insideOf = (engine: InspectedParts): Inside => {
       return totals
     },
     times: () => nodeTimesOf(timings.recent),
-    timesInAll: () => timings.totals,
+    totalTimes: () => timings.totals,
     observeCalls: (observer) => dispatch.observe(observer),
     message: (sworm, name, tag) => findMessage(engine, sworm, name, tag),
     view: makeFindView(core),
     find: (text, sworm, limits) => findNames(directory, text, sworm, limits),
-    search: (sworm, text, from, { found, looked: maxExamined }) => {
+    search: (sworm, text, from, { maxExamined, maxResults }) => {
       const entries: Array<Entry> = []
       let offset = from
       for (const slot of directory.slots(sworm, from)) {
-        if (entries.length === found || offset === from + maxExamined) return { entries, next: offset }
+        if (entries.length === maxResults || offset === from + maxExamined) return { entries, next: offset }
         offset++
         const { top } = slot
         if (slot.name.includes(text) && top !== undefined && !directory.isGone(top.section)) {

@@ -13,10 +13,10 @@ const MAX_LISTED = 50
 /** A send that has been pending for this long needs an operator's attention. */
 const OVERDUE_MS = 10_000
 
-export type SeenSends = NonNullable<Inspection["sends"]>
+export type SendsSummary = NonNullable<Inspection["sends"]>
 
 /** A pending send, with the address of its receiver. */
-export type SeenSend = SeenSends["oldest"][number]
+export type SendSummary = SendsSummary["oldest"][number]
 
 /** The pending sends of this node's processes of one sworm. */
 export interface SendTotals {
@@ -33,7 +33,7 @@ const ageOf = (process: LocalProcess, send: StoredSend): number =>
  * Summarizes the pending sends of a process. Only the first send to each receiver is attempted, so only that send can
  * have a reason for failing.
  */
-const summarize = ({ pending, process, why }: SendsOfProcess): ReadonlyArray<SeenSend> => {
+const summarize = ({ pending, process, why }: SendsOfProcess): ReadonlyArray<SendSummary> => {
   const receivers = new Set<string>()
   return pending.map((send) => {
     const { name, sworm, tag } = send
@@ -45,7 +45,7 @@ const summarize = ({ pending, process, why }: SendsOfProcess): ReadonlyArray<See
 }
 
 /** Summarizes the sends and senders of a process. Returns `undefined` if the process has neither. */
-export const sendsOf = (sends: StoredSends, process: LocalProcess): SeenSends | undefined => {
+export const sendsOf = (sends: StoredSends, process: LocalProcess): SendsSummary | undefined => {
   const processSends = sends.of(process)
   if (processSends === undefined) return undefined
   // A sender that was deleted and registered again has several records, so duplicates are removed.
@@ -76,7 +76,7 @@ export const sendTotals = (sends: StoredSends): ReadonlyArray<SendTotals> => {
 }
 
 /** Counts this node's sends that have been pending for at least `OVERDUE_MS`, and describes the oldest. */
-export const longSends = (sends: StoredSends): { readonly count: number; readonly text: string } | undefined => {
+export const overdueSends = (sends: StoredSends): { readonly count: number; readonly text: string } | undefined => {
   let count = 0
   let oldest: { readonly of: SendsOfProcess; readonly ageMs: number } | undefined
   for (const sender of sends.all) {

@@ -7,7 +7,7 @@ import { storeTrouble } from "../../supervisor/unreadable.ts"
 import { lastWarnings, type Warning } from "../../util/log.ts"
 import { MAX_WARNINGS } from "../../messaging/requests/messages/reports.ts"
 import type { InspectedParts } from "./parts.ts"
-import { longSends } from "./pendingSends.ts"
+import { overdueSends } from "./pendingSends.ts"
 import { currentMistakes } from "../../util/mistakes.ts"
 import { foldWarnings } from "./foldedWarnings.ts"
 import { awaitedMembers } from "./forgetting.ts"
@@ -139,7 +139,7 @@ export const obstaclesOf = (
     const text = `Idle names stay in memory, since the dead node "${deadMember.id}" may return`
     obstacles.set("dead member", { kind: "dead member", count: awaitedMembers(core).length, text })
   }
-  const overdue = longSends(sends)
+  const overdue = overdueSends(sends)
   if (overdue !== undefined) obstacles.set("pending send", { kind: "pending send", ...overdue })
   return [...obstacles.values(), ...reports.obstacles]
 }

@@ -15,9 +15,9 @@ const REQUEST_TIMEOUT_MS = 5000
 const PASSIVE = "it is passive, so there is nothing to restart: its next message starts it, and runs its init"
 const BUSY = "it is not running just now: try again in a moment"
 
-export type RestartByHand = (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
+export type RestartProcess = (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
 
-export const makeRestart = (engine: InspectedParts): RestartByHand => {
+export const makeRestart = (engine: InspectedParts): RestartProcess => {
   const { directory, node, processes, requests } = engine.core.parts
   const restartLocally = (sworm: string, name: string): boolean => {
     const process = processes.get(sworm, name)

@@ -40,8 +40,8 @@ export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durab
 }, Effect.catch(Effect.succeed))
 
 /** Like `requestAsleep`, but returns `undefined` both if the name doesn't exist and if the read fails. */
-export const findAsleep = (...args: Parameters<typeof askAsleep>): Effect.Effect<ClaimSummary | undefined> =>
-  Effect.map(askAsleep(...args), (result) => typeof result === "object" ? result : undefined)
+export const findAsleep = (...args: Parameters<typeof requestAsleep>): Effect.Effect<ClaimSummary | undefined> =>
+  Effect.map(requestAsleep(...args), (result) => typeof result === "object" ? result : undefined)
 
 /** Whether the current fiber runs under `Effect.runSync`, and therefore can't wait. */
 export const cannotWait: Effect.Effect<boolean> = Effect.withFiber(({ cache: { scheduler } }) =>
@@ -51,7 +51,7 @@ export const cannotWait: Effect.Effect<boolean> = Effect.withFiber(({ cache: { s
 /**
  * Runs `readAsleep` on a node that can read the claim. A caller that can't wait (`Effect.runSync`) gets `undefined`.
  */
-export const askAsleep: ReadAsleep = (engine, sworm, name) =>
+export const requestAsleep: ReadAsleep = (engine, sworm, name) =>
   Effect.flatMap(cannotWait, (isSync) => {
     const { core: { parts: { directory, node, requests } }, durable } = engine
     const host = directory.ref(sworm, name)?.node ??

@@ -36,15 +36,15 @@ const EMPTY_REPORT: ProcessReport = { waiting: 0, status: undefined, accounts: [
 
 export interface Witnesses {
   /** Requests the length of a process's mailbox. Returns `undefined` if the process's node doesn't respond. */
-  readonly waiting: (sworm: string, name: string, node: string) => Effect.Effect<number | undefined>
+  readonly mailboxLength: (sworm: string, name: string, node: string) => Effect.Effect<number | undefined>
   /** Combines the reports of several nodes about a process. `status` and `holdUp` come from the holder's report. */
-  readonly ask: (
+  readonly collectReports: (
     sworm: string,
     name: string,
     holder: string | undefined
   ) => Effect.Effect<Omit<ProcessReport, "waiting">>
   /** Replaces the statuses from the registry with those that the processes' own nodes report. */
-  readonly correct: (sworm: string, children: ReadonlyArray<Child>) => Effect.Effect<ReadonlyArray<Child>>
+  readonly withReportedStatuses: (sworm: string, children: ReadonlyArray<Child>) => Effect.Effect<ReadonlyArray<Child>>
 }
 
 export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
@@ -99,12 +99,12 @@ export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
   )
 
   return {
-    waiting: Effect.fnUntraced(function* (sworm, name, nodeId) {
+    mailboxLength: Effect.fnUntraced(function* (sworm, name, nodeId) {
       if (nodeId === node.id) return reportOn(sworm, name).waiting
       const isPresent = (yield* reachableMembers).some(({ id }) => id === nodeId)
       return isPresent ? yield* requestOr(nodeId, Method.mailbox, { sworm, name }, undefined) : undefined
     }),
-    ask: Effect.fnUntraced(function* (sworm, name, holder) {
+    collectReports: Effect.fnUntraced(function* (sworm, name, holder) {
       const queriedMembers = (yield* reachableMembers).toSorted((a, b) =>
         Number(b.id === holder) - Number(a.id === holder) || a.boot - b.boot
       )
@@ -118,7 +118,7 @@ export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
       const accounts = [ownReport, ...responses].flatMap(({ accounts }) => accounts)
       return { status: holderReport?.status, holdUp: holderReport?.holdUp, accounts }
     }),
-    correct: Effect.fnUntraced(function* (sworm, children) {
+    withReportedStatuses: Effect.fnUntraced(function* (sworm, children) {
       const nodes = new Set(children.map(({ ref }) => ref.node))
       const holders = (yield* reachableMembers).filter(({ id }) => nodes.has(id))
       if (holders.length === 0) return children

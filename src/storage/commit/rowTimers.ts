@@ -18,8 +18,8 @@ export const storesTimersInRow = (lives: Lives, process: LocalProcess): boolean 
  * search for due names would read it. The first test uses the timers before, from which another copy may have written the record.
  */
 export const movesRecord = (process: LocalProcess, before: TimerList, after: TimerList): boolean => {
-  const [dueMs, { recordedMs }] = [earliestMs(after), process.snapshots!.row]
-  return dueMs < earliestMs(before) || (recordedMs <= process.wallMs() && recordedMs < dueMs)
+  const [dueMs, { recordedTimerMs }] = [earliestMs(after), process.snapshots!.row]
+  return dueMs < earliestMs(before) || (recordedTimerMs <= process.wallMs() && recordedTimerMs < dueMs)
 }
 
 /** Returns the row unless a later copy has written the record. A type that has lost its snapshot option leaves its row behind. */

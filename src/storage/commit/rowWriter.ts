@@ -136,11 +136,11 @@ export class RowWriter {
   #answered(committed: Committed | undefined, sent: SentRow): RowStep {
     const { attempt, change, orders } = sent
     const cursor = attempt.process.snapshots!.row
-    cursor.answered()
+    cursor.recordResponse()
     if (committed === undefined) return this.#refused(attempt)
     cursor.fence = 0
     cursor.mayHaveEnded = false
-    cursor.settle(orders)
+    cursor.removeStoredOrders(orders)
     // An instance that has been rolled back meanwhile lacks this row.
     if (cursor.includes(change.head)) this.#advance(committed, sent)
     this.#noteTime(attempt)
@@ -333,7 +333,9 @@ export class RowWriter {
       if (row?.head.details === undefined || areDifferentLives(row.head.registrations, claim.registrations)) return
       const snapshot = amendedRow(row, claim, orders, rows.newId())
       const change = { snapshot, head: snapshot.head, items: [], parts: [], unused: [] }
-      if ((yield* rows.commit(process, rows.baseOf(process, row), change)) !== undefined) return cursor.settle(orders)
+      if ((yield* rows.commit(process, rows.baseOf(process, row), change)) !== undefined) {
+        return cursor.removeStoredOrders(orders)
+      }
     }
   })
 

@@ -8,7 +8,7 @@
  */
 import { Effect, Result } from "effect"
 import type { HostedType } from "../../model/hosted/hosted.ts"
-import { type DeclaredIndex, keyIn } from "../../model/hosted/indexes.ts"
+import { type DeclaredIndex, indexKeyOf } from "../../model/hosted/indexes.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import type { ItemWrite } from "../../model/rows/transactions.ts"
 import { endOfPrefix } from "../../protocol/rules/collections.ts"
@@ -53,7 +53,7 @@ export const removeOrphans = Effect.fnUntraced(function* (
 /** Returns the entry that a row should have, if any, or why that can't be known. */
 const entryOf = (index: BuiltIndex, name: string, row: ProcessRow): Result.Result<string | undefined, string> =>
   isEmptyRow(row) ? Result.succeed(undefined) : Result.flatMap(stateIn(row, index.type), (state) => {
-    const key = keyIn(index.declared, state)
+    const key = indexKeyOf(index.declared, state)
     return typeof key === "string" ? Result.fail(key) : Result.succeed(key && encodeIndexEntry(index.prefix, key, name))
   })
 

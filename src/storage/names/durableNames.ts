@@ -161,7 +161,7 @@ export class DurableNames {
     if (claim?.mode !== "live" || !this.storesNamesOf(sworm)) return
     this.#changed()
     const cursor = this.#core.parts.processes.get(sworm, name)?.snapshots?.row
-    if (cursor !== undefined) cursor.recordedMs = earliestMs(extrasOf(claim).timers)
+    if (cursor !== undefined) cursor.recordedTimerMs = earliestMs(extrasOf(claim).timers)
     if (this.#written.delete(claim)) return
     if (this.#following?.name === name && this.#following.sworm === sworm) return
     this.#writer!.put(sworm, name, this.#writeOf(sworm, name, claim, renewedMs))

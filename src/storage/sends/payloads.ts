@@ -6,7 +6,7 @@ import type { SendArguments } from "../../process/owner.ts"
 import { bytesOfSend, MAX_SEND_BYTES, type Refusal, type StoredSend } from "../../protocol/rules/sends.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { nestingOf } from "../../protocol/wire/nesting.ts"
-import { unfitPayload } from "../../model/schemas/misfits.ts"
+import { describeInvalidPayload } from "../../model/schemas/misfits.ts"
 import { InvalidInput } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import * as Known from "../../util/knownOptions.ts"
@@ -46,7 +46,7 @@ const payloadOf = (message: Message, input: unknown): unknown => {
   try {
     return message.make(input)
   } catch (error) {
-    throw invalidSend(unfitPayload(message, input, error))
+    throw invalidSend(describeInvalidPayload(message, input, error))
   }
 }
 

@@ -1,6 +1,6 @@
 /** The entries of a row in the indexes of its type (`protocol/rules/indexes.ts`). */
 import type { HostedType } from "../../model/hosted/hosted.ts"
-import { indexesOf, keyIn } from "../../model/hosted/indexes.ts"
+import { indexesOf, indexKeyOf } from "../../model/hosted/indexes.ts"
 import type { ItemWrite } from "../../model/rows/transactions.ts"
 import { encodeIndexEntry, indexPrefix } from "../../protocol/rules/indexes.ts"
 import { NO_HEAD, type RowHead } from "../../protocol/rules/rows.ts"
@@ -16,7 +16,7 @@ export const indexEntriesOf = (
   if (indexesOf(type).length === 0) return NO_HEAD.indexed
   const decoded = stateIn({ state, type: type.name }, type)
   return indexesOf(type).flatMap((index) => {
-    const key = decoded._tag === "Success" ? keyIn(index, decoded.success) : decoded.failure
+    const key = decoded._tag === "Success" ? indexKeyOf(index, decoded.success) : decoded.failure
     const prefix = indexPrefix(sworm, type.name, index.name)
     return key === undefined ? [] : encodeIndexEntry(prefix, typeof key === "string" ? "invalid" : key, name)
   })

@@ -5,7 +5,7 @@ import { callFails, check, equal, eventuallyEqual, fails, forkNow, show } from "
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Journal, journals } from "./journals.ts"
-import { groupWithJournals, PATIENCE_MS } from "./journalStage.ts"
+import { FAILOVER_TIMEOUT_MS, groupWithJournals } from "./journalStage.ts"
 import { countOf, group, Probe, probes } from "./probes.ts"
 
 const GROUP = "absent members"
@@ -39,7 +39,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* callFails(earlyResults[1]!.exit, "Timeout", "the call to the waiting member")
 
     const publishFiber = yield* forkNow(client.publish(Probe, "all", "Add", { by: 1 }))
-    const multicallFiber = yield* forkNow(client.multicall(Probe, "all", "Where", undefined, { timeout: PATIENCE_MS }))
+    const multicallFiber = yield* forkNow(
+      client.multicall(Probe, "all", "Where", undefined, { timeout: FAILOVER_TIMEOUT_MS })
+    )
     yield* eventuallyEqual(countOf(stage, client, "running@a"), 1, "the running member has the message first")
     yield* stage.host(c, Pinned)
     yield* equal(yield* Fiber.join(publishFiber), 2, "the number of recipients")
@@ -55,7 +57,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.register(a, "running")
       yield* stage.on(a).join("all", "running")
       yield* stage.failLists
-      const results = yield* stage.on(a).multicall(Journal, "all", "Read", undefined, { timeout: PATIENCE_MS })
+      const results = yield* stage.on(a).multicall(Journal, "all", "Read", undefined, { timeout: FAILOVER_TIMEOUT_MS })
       yield* check(results[0]?.exit._tag === "Success", `the running member is called: ${show(results)}`)
       // A backend with all names in its registry can list them without the store.
       if (!stage.sleepingNames && results.length === 1) return

@@ -52,7 +52,7 @@ export interface TestCluster {
   /** The running nodes. */
   readonly nodes: () => ReadonlyArray<TestNode>
   /** Retries an idempotent call that gets no response in time, if the network is unreliable. */
-  readonly repeat: <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
+  readonly retry: <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
 }
 
 interface RunningTestNode {
@@ -69,7 +69,7 @@ const makeCluster = (harness: Harness): Effect.Effect<TestCluster, never, Scope.
   Effect.gen(function* () {
     const running = new Map<string, RunningTestNode>()
     const reliable = harness.missing?.reliable === undefined
-    const repeat: TestCluster["repeat"] = (effect) =>
+    const retry: TestCluster["retry"] = (effect) =>
       reliable ? effect : Effect.retry(effect, { while: isUnanswered, times: 15 })
 
     yield* Effect.addFinalizer(() =>
@@ -106,7 +106,7 @@ const makeCluster = (harness: Harness): Effect.Effect<TestCluster, never, Scope.
           const client = workers.client(Counter, name, { timeout: "1 second" })
           const retryingMethods = Object.entries(client).map(([tag, method]) =>
             [tag, (payload: never) =>
-              repeat((method as (payload: never) => Effect.Effect<unknown, unknown>)(payload))] as const
+              retry((method as (payload: never) => Effect.Effect<unknown, unknown>)(payload))] as const
           )
           return Object.fromEntries(retryingMethods) as unknown as CounterClient
         }
@@ -143,7 +143,7 @@ const makeCluster = (harness: Harness): Effect.Effect<TestCluster, never, Scope.
         return started.node
       })
 
-    return { reliable, start, nodes, repeat }
+    return { reliable, start, nodes, retry }
   })
 
 /** Returns the ids of the members that a node sees as alive and synced. */
@@ -224,7 +224,7 @@ export const whereis = (node: TestNode, name: string): Effect.Effect<ProcessRef 
   Effect.map(node.workers.whereis(name), Option.getOrUndefined)
 
 /** Waits until every node sees this holder. */
-export const seenBy = (
+export const awaitSeenBy = (
   nodes: ReadonlyArray<TestNode>,
   name: string,
   ref: ProcessRef | undefined
@@ -259,7 +259,7 @@ export const numbered = (count: number, nameOf = (i: number): string => `p${i}`)
   Array.from({ length: count }, (_, i) => nameOf(i))
 
 /** Asserts that a process runs on the given node, as a precondition of a case. */
-export const isOn = (ref: ProcessRef, node: TestNode): Effect.Effect<void, unknown> =>
+export const assertRunsOn = (ref: ProcessRef, node: TestNode): Effect.Effect<void, unknown> =>
   ref.node === node.id
     ? Effect.void
     : failure(`"${ref.name}" runs on "${ref.node}": placement wants it on "${node.id}"`)
@@ -268,7 +268,7 @@ export const isOn = (ref: ProcessRef, node: TestNode): Effect.Effect<void, unkno
  * Asserts that exactly one attempt to register a name has succeeded, and that all other attempts have failed with
  * `NameTaken` and the winner's ref. Returns that ref.
  */
-export const oneWinner = (
+export const assertOneWinner = (
   name: string,
   exits: ReadonlyArray<Exit.Exit<ProcessRef, unknown>>
 ): Effect.Effect<ProcessRef, unknown> =>

@@ -10,25 +10,25 @@ const define = group("daemons")
 
 /** Records the effects that are running now, and all that have started, each as `index@node`. */
 class Runs {
-  readonly now = new Set<string>()
-  readonly begun: Array<string> = []
+  readonly active = new Set<string>()
+  readonly started: Array<string> = []
 
   /** Wraps `work`, so that its start and its end are recorded. */
   readonly body = (index: number, node: string, work: Effect.Effect<unknown, string> = Effect.never) =>
     Effect.acquireUseRelease(
       Effect.sync(() => {
-        this.begun.push(`${index}@${node}`)
-        this.now.add(`${index}@${node}`)
+        this.started.push(`${index}@${node}`)
+        this.active.add(`${index}@${node}`)
       }),
       () => work,
-      () => Effect.sync(() => void this.now.delete(`${index}@${node}`))
+      () => Effect.sync(() => void this.active.delete(`${index}@${node}`))
     )
 
   /**
    * Lists the effects that run on these nodes. The filter is needed because the effects of a killed node keep running.
    */
   readonly on = (nodes: ReadonlyArray<TestNode>) =>
-    Effect.sync(() => [...this.now].filter((run) => nodes.some(({ id }) => run.endsWith(`@${id}`))).sort())
+    Effect.sync(() => [...this.active].filter((run) => nodes.some(({ id }) => run.endsWith(`@${id}`))).sort())
 }
 
 const registeredOn = (node: TestNode, sworm: string) =>
@@ -54,7 +54,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       }
       const holder = remainingNodes.find(({ id }) => run!.endsWith(id))!
       yield* holder.stop
-      yield* check(!runs.now.has(run!), "it ended where its node has stopped")
+      yield* check(!runs.active.has(run!), "it ended where its node has stopped")
       remainingNodes = remainingNodes.filter((node) => node !== holder)
     }
   }),
@@ -83,7 +83,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     )
     for (const node of [a, b]) yield* stage.run(node, singleton(runs, node, work))
     yield* eventually(Effect.sync(() => startCount === 7), "it was begun seven times")
-    yield* equal(runs.now.size, 1, "it runs")
+    yield* equal(runs.active.size, 1, "it runs")
   }),
 
   define(
@@ -146,6 +146,6 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* b.stop
     yield* equal(yield* runs.on([a, b, c]), ["0@a", "0@c"], "those left")
     yield* eventuallyThat(a.registry.whereis("daemons/each", "b"), Option.isNone, "its name is free")
-    yield* equal(runs.begun.length, 3, "begun in all")
+    yield* equal(runs.started.length, 3, "begun in all")
   })
 ]

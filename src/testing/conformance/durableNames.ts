@@ -4,7 +4,7 @@ import { check, equal, eventuallyEqual, fails } from "./check.ts"
 import type { CaseBody } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Journal, journals } from "./journals.ts"
-import { groupWithJournals, type JournalStage, PATIENCE_MS } from "./journalStage.ts"
+import { FAILOVER_TIMEOUT_MS, groupWithJournals, type JournalStage } from "./journalStage.ts"
 
 const define = groupWithJournals("durable names", journals("Durable", { names: "durable" }), { needsStores: true })
 
@@ -24,7 +24,7 @@ const survivesRestart = (how: "kill" | "stop"): CaseBody<JournalStage> =>
     yield* equal(yield* stage.read(x, "called@a"), lines, "the state, by its name")
     yield* equal(yield* stage.read(y, "alias of aliased@b"), lines, "the state, by its alias")
     const results = yield* stage.on(y).multicall(Journal, "group of member@b", "Read", undefined, {
-      timeout: PATIENCE_MS
+      timeout: FAILOVER_TIMEOUT_MS
     })
     yield* equal(results.map(({ ref }) => ref.name), ["member@b"], "the members of its group")
     if (stage.cluster.reliable) yield* equal(results[0]!.exit, Exit.succeed(lines), "the state, by its group")
@@ -63,7 +63,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* running.reached
       }
       const [x, y] = yield* stage.restart("kill")
-      for (const line of ["running", "waiting"]) yield* stage.diary.until("acquired", `${line}@a`, 2)
+      for (const line of ["running", "waiting"]) yield* stage.diary.awaitCount("acquired", `${line}@a`, 2)
       for (const line of ["running", "waiting"]) {
         yield* stage.awaitLines(x, `${line}@a`, [line])
         // If the timer fired twice, its second line would come before the line of this later timer.
@@ -114,8 +114,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const args = { title: "another" }
       yield* fails(stage.on(x).register("registered@a", Journal, args), { _tag: "NameTaken" }, "register")
       yield* stage.on(y).whereisOrRegister("found@b", Journal, args)
-      const ensured = stage.on(y).ensure(Journal, "ensured@a", args, { timeout: PATIENCE_MS })
-      yield* check((yield* stage.cluster.repeat(ensured.Read())).length === 1, "ensure finds the state")
+      const ensured = stage.on(y).ensure(Journal, "ensured@a", args, { timeout: FAILOVER_TIMEOUT_MS })
+      yield* check((yield* stage.cluster.retry(ensured.Read())).length === 1, "ensure finds the state")
       for (const name of names) {
         yield* equal(yield* stage.call(x, name, (journal) => journal.Title()), name, "its args")
         yield* equal(yield* stage.read(y, name), ["first"], "its state")

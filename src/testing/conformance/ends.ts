@@ -7,7 +7,7 @@ import * as Placement from "../../Placement.ts"
 import type { RegisterOptions } from "../../SwormClient.ts"
 import { equal, eventually } from "./check.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { ask, crash, group, Probe, probes, type ProbesClient } from "./probes.ts"
+import { crash, group, Probe, probes, type ProbesClient, withRetries } from "./probes.ts"
 
 const define = group("ends")
 
@@ -69,12 +69,16 @@ export const cases: ReadonlyArray<ConformanceCase> = [
             const name = `${how} ${i}`
             yield* onA.register(name, Probe, { start: 1 }, options)
             yield* begin(onA, onB, name)
-            yield* stage.diary.until("stopping", name, 1)
+            yield* stage.diary.awaitCount("stopping", name, 1)
             if (i > 2) yield* registerNext(nextClient, name)
             const timeout = stage.cluster.reliable ? "20 seconds" : "3 seconds"
             const nextProcess = nextClient.ensure(Probe, name, { start: 2 }, { timeout })
-            yield* equal(yield* ask(stage, nextProcess.Get()), 2, `the state of the next "${name}"`)
-            yield* equal(stage.diary.mostOpen(name), 1, `copies of "${name}" open at once: ${stage.diary.of(name)}`)
+            yield* equal(yield* withRetries(stage, nextProcess.Get()), 2, `the state of the next "${name}"`)
+            yield* equal(
+              stage.diary.maxOpenInstances(name),
+              1,
+              `copies of "${name}" open at once: ${stage.diary.of(name)}`
+            )
           }), { concurrency: "unbounded", discard: true })
       }
     )

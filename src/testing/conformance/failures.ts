@@ -1,7 +1,7 @@
 /** Cases about nodes that die, and whose processes continue on other nodes. */
 import { Effect, Fiber } from "effect"
 import { callFails, check, equal, eventuallyEqual, eventuallyThat, fails, forkNow } from "./check.ts"
-import { childrenOf, group, memberNames, names, numbered, seenBy, type TestNode, whereis } from "./cluster.ts"
+import { awaitSeenBy, childrenOf, group, memberNames, names, numbered, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Temporary } from "./sworms.ts"
 
@@ -76,7 +76,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "[D2] all processes run on the last of three nodes when the other two are killed at once",
     function* ([a, b, c]) {
       const before = yield* populate(c, 30, "bc")
-      for (const { name, epoch } of before) yield* seenBy([a], name, { sworm: "", name, epoch, node: name.at(-1)! })
+      for (const { name, epoch } of before) {
+        yield* awaitSeenBy([a], name, { sworm: "", name, epoch, node: name.at(-1)! })
+      }
       yield* b.kill
       yield* c.kill
       yield* awaitRecovery([a], before)
@@ -140,7 +142,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (let i = 0; i < 30; i++) yield* equal(yield* b.counter(`after${i}`).Get(), i, `after${i}`)
     yield* fails(b.workers.register("held@c", Counter, { start: 2 }), { _tag: "NameTaken" }, "the dead node's name")
     yield* a.workers.unregister("held@c")
-    yield* seenBy([a, b], "held@c", undefined)
+    yield* awaitSeenBy([a, b], "held@c", undefined)
     const secondRef = yield* b.workers.register("held@c", Counter, { start: 3 })
     yield* check(secondRef.epoch > firstRef.epoch, "a higher epoch")
   }, { needs }),
@@ -162,9 +164,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(3, "a name that a killed node had adopted is free", function* ([a, b, c]) {
     const ref = yield* c.workers.adopt("by hand")
-    yield* seenBy([a, b], "by hand", ref)
+    yield* awaitSeenBy([a, b], "by hand", ref)
     yield* c.kill
-    yield* seenBy([a, b], "by hand", undefined)
+    yield* awaitSeenBy([a, b], "by hand", undefined)
     yield* a.workers.register("by hand", Counter, { start: 0 })
   }, { needs }),
 

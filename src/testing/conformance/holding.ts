@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { equal, eventuallySucceeds, eventuallyThat } from "./check.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { ask, crash, group, Probe, probes } from "./probes.ts"
+import { crash, group, Probe, probes, withRetries } from "./probes.ts"
 
 const define = group("holding")
 
@@ -19,15 +19,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const name = "one@a,b,c"
       const probe = onC.client(Probe, name, { timeout: "20 seconds" })
       yield* onA.register(name, Probe, { start: 1 })
-      yield* ask(stage, probe.Add({ by: 1 }))
+      yield* withRetries(stage, probe.Add({ by: 1 }))
       yield* eventuallySucceeds(a.handoff.move(sworm.key, name, "b"), "it moves")
-      yield* equal(yield* ask(stage, probe.Where()), "b", "where it is")
-      yield* equal(yield* ask(stage, probe.Get()), 2, "its state after the move")
+      yield* equal(yield* withRetries(stage, probe.Where()), "b", "where it is")
+      yield* equal(yield* withRetries(stage, probe.Get()), 2, "its state after the move")
       yield* crash(onC, name)
-      yield* equal(yield* ask(stage, probe.Get()), 1, "its state after a crash")
+      yield* equal(yield* withRetries(stage, probe.Get()), 1, "its state after a crash")
       yield* b.stop
-      yield* eventuallyThat(ask(stage, probe.Where()), (node) => node !== "b", "it has left b")
-      yield* equal(stage.diary.mostOpen(name), 1, `open at once: ${stage.diary.of(name)}`)
+      yield* eventuallyThat(withRetries(stage, probe.Where()), (node) => node !== "b", "it has left b")
+      yield* equal(stage.diary.maxOpenInstances(name), 1, `open at once: ${stage.diary.of(name)}`)
     }
   ),
 
@@ -41,9 +41,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const probe = onC.client(Probe, name, { timeout: "20 seconds" })
       yield* onA.register(name, Probe, { start: 7 })
       yield* eventuallySucceeds(a.handoff.move(sworm.key, name, "b"), "it moves")
-      yield* equal(yield* ask(stage, probe.Get()), 7, "its state")
-      yield* equal(yield* ask(stage, probe.Where()), "a", "where it is")
-      yield* equal(stage.diary.mostOpen(name), 1, `open at once: ${stage.diary.of(name)}`)
+      yield* equal(yield* withRetries(stage, probe.Get()), 7, "its state")
+      yield* equal(yield* withRetries(stage, probe.Where()), "a", "where it is")
+      yield* equal(stage.diary.maxOpenInstances(name), 1, `open at once: ${stage.diary.of(name)}`)
     }
   )
 ]

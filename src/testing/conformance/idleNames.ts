@@ -3,7 +3,7 @@ import { Effect, Exit, Option, Stream } from "effect"
 import { equal, eventually, eventuallyEqual, fails } from "./check.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Journal, journals, Text } from "./journals.ts"
-import { groupWithJournals, PATIENCE_MS } from "./journalStage.ts"
+import { FAILOVER_TIMEOUT_MS, groupWithJournals } from "./journalStage.ts"
 
 const Idle = journals("IdleJournals", { names: "durable", idleTimeout: "50 millis" })
 /**
@@ -30,7 +30,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.awaitIdle("idle@b")
       yield* equal(yield* stage.write(b, "alias", "first"), 1, "the answer to a repeated key")
       yield* stage.awaitIdle("idle@b")
-      const shown = yield* Stream.runHead(stage.on(a).follow(Text, "idle@b", { timeout: PATIENCE_MS }))
+      const shown = yield* Stream.runHead(stage.on(a).follow(Text, "idle@b", { timeout: FAILOVER_TIMEOUT_MS }))
       yield* equal(shown, Option.some(["first", "second"]), "what a follower sees")
     }
   ),
@@ -59,7 +59,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(yield* stage.on(b).publish(Journal, "all", "Note", { line: "published" }), 2, "members reached")
       yield* eventuallyEqual(Effect.sync(() => handledCount), 4, "the published message is handled")
       yield* awaitAllIdle
-      const results = yield* stage.on(a).multicall(Journal, "all", "Read", undefined, { timeout: PATIENCE_MS })
+      const results = yield* stage.on(a).multicall(Journal, "all", "Read", undefined, { timeout: FAILOVER_TIMEOUT_MS })
       yield* equal(
         results.map(({ exit, ref }) => [ref.name, exit]),
         names.map((name) => [name, Exit.succeed(["cast 1", "cast 2", "published"])]),

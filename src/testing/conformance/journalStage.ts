@@ -13,7 +13,7 @@ const journalClient = (client: JournalsClient, name: string, timeout: number) =>
   client.client(Journal, name, { timeout })
 
 /** A call timeout that is longer than the leases of all harnesses, so that a single call outlasts a failover. */
-export const PATIENCE_MS = 40_000
+export const FAILOVER_TIMEOUT_MS = 40_000
 /** The timeout of each attempt of a call on an unreliable network. */
 const ATTEMPT_MS = 1000
 
@@ -91,8 +91,10 @@ export class JournalStage {
 
   /** Makes an idempotent call to a journal, with retries if the network is unreliable. */
   call<A, E>(node: TestNode, name: string, call: (journal: JournalClient) => Effect.Effect<A, E>): Effect.Effect<A, E> {
-    const { reliable, repeat } = this.cluster
-    return repeat(Effect.suspend(() => call(journalClient(this.on(node), name, reliable ? PATIENCE_MS : ATTEMPT_MS))))
+    const { reliable, retry } = this.cluster
+    return retry(
+      Effect.suspend(() => call(journalClient(this.on(node), name, reliable ? FAILOVER_TIMEOUT_MS : ATTEMPT_MS)))
+    )
   }
 
   write(node: TestNode, name: string, line: string): Effect.Effect<number, unknown> {

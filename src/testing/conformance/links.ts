@@ -4,9 +4,9 @@ import { check, equal, eventuallyEqual, eventuallyThat, fails } from "./check.ts
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
+  awaitFoundOn,
   countOf,
   crash,
-  foundOn,
   group,
   holderOf,
   namesOf,
@@ -35,7 +35,7 @@ const registerLinked = (
     }
     yield* client.link({ strategy, names })
     // The link is part of each process's claim, so the case waits until all nodes have seen the claims.
-    for (const name of names) yield* foundOn(clients, name, nodeOf(name))
+    for (const name of names) yield* awaitFoundOn(clients, name, nodeOf(name))
     for (const name of names) yield* equal(yield* countOf(stage, client, name), 5, `"${name}" at first`)
   })
 
@@ -50,7 +50,7 @@ const clientAt = (clients: ReadonlyArray<ProbesClient>, name: string): ProbesCli
  */
 const awaitStartCounts = (stage: Stage, client: ProbesClient, startCounts: Readonly<Record<string, number>>) =>
   Effect.gen(function* () {
-    for (const [name, count] of Object.entries(startCounts)) yield* stage.diary.until("serves", name, count)
+    for (const [name, count] of Object.entries(startCounts)) yield* stage.diary.awaitCount("serves", name, count)
     for (const [name, count] of Object.entries(startCounts)) {
       yield* equal(stage.diary.count("acquired", name), count, `starts of "${name}"`)
       yield* equal(yield* countOf(stage, client, name), count > 1 ? 0 : 5, `the state of "${name}"`)
@@ -70,12 +70,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* registerLinked(stage, clients, "one_for_all", names)
       for (const [round, name] of [...names, "one@a"].entries()) {
         yield* crash(clientAt(clients, name), name)
-        for (const other of names) yield* stage.diary.until("serves", other, round + 2)
+        for (const other of names) yield* stage.diary.awaitCount("serves", other, round + 2)
       }
       // If a restart caused further restarts, the numbers of starts would be higher.
       for (const name of names) {
         yield* equal(stage.diary.count("acquired", name), 5, `starts of "${name}"`)
-        yield* foundOn(clients, name, nodeOf(name))
+        yield* awaitFoundOn(clients, name, nodeOf(name))
         yield* equal(yield* countOf(stage, clients[0], name), 0, `the state of "${name}"`)
       }
     }
@@ -95,7 +95,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       // Node a must know about the restart, so that it counts the next failure as a later one.
       yield* eventuallyThat(epochOf(clients[0], "third@c"), (epoch) => epoch > before, "a knows of it")
       yield* crash(clients[0], "first@a")
-      yield* stage.diary.until("serves", "first@a", 2)
+      yield* stage.diary.awaitCount("serves", "first@a", 2)
       yield* awaitStartCounts(stage, clients[0], { "first@a": 2, "second@b": 3, "third@c": 4 })
     }
   ),
@@ -108,7 +108,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* registerLinked(stage, clients, "rest_for_one", ["before@a", "lost@c,b", "after@b"])
       yield* registerLinked(stage, clients, "one_for_all", ["all1@a", "all2@c,a"])
       yield* c.kill
-      yield* foundOn([clients[0], clients[1]], "lost@c,b", "b")
+      yield* awaitFoundOn([clients[0], clients[1]], "lost@c,b", "b")
       yield* awaitStartCounts(stage, clients[0], { "before@a": 1, "lost@c,b": 2, "after@b": 2 })
       yield* awaitStartCounts(stage, clients[0], { "all1@a": 2, "all2@c,a": 2 })
     },
@@ -119,15 +119,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const clients = yield* stage.hostAll([a, b], Linked)
     yield* registerLinked(stage, clients, "one_for_all", ["stays@a", "moves@b,a"])
     yield* b.stop
-    yield* foundOn([clients[0]], "moves@b,a", "a")
-    yield* stage.diary.until("serves", "moves@b,a", 2)
+    yield* awaitFoundOn([clients[0]], "moves@b,a", "a")
+    yield* stage.diary.awaitCount("serves", "moves@b,a", 2)
     for (const name of ["stays@a", "moves@b,a"]) {
       yield* equal(yield* clients[0].client(Probe, name).Get(), 5, `the state of "${name}"`)
     }
     yield* equal(stage.diary.count("acquired", "stays@a"), 1, "starts of the one that stays")
     // The processes are still linked after the move.
     yield* crash(clients[0], "stays@a")
-    yield* stage.diary.until("serves", "moves@b,a", 3)
+    yield* stage.diary.awaitCount("serves", "moves@b,a", 3)
   }, { needs: ["reliable"] }),
 
   define(2, "restarts because of a link don't count against the restart limit", function* ([a, b], stage) {
@@ -138,14 +138,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* onA.link({ strategy: "rest_for_one", names: ["leader@a", "follower@b"] })
     for (let i = 1; i <= 4; i++) {
       yield* crash(onA, "leader@a")
-      yield* stage.diary.until("serves", "leader@a", i + 1)
-      yield* stage.diary.until("serves", "follower@b", i + 1)
+      yield* stage.diary.awaitCount("serves", "leader@a", i + 1)
+      yield* stage.diary.awaitCount("serves", "follower@b", i + 1)
     }
     // The follower's own limit of one restart is still unused.
     yield* crash(onB, "follower@b")
-    yield* stage.diary.until("serves", "follower@b", 6)
+    yield* stage.diary.awaitCount("serves", "follower@b", 6)
     yield* crash(onB, "follower@b")
-    yield* foundOn(clients, "follower@b", undefined)
+    yield* awaitFoundOn(clients, "follower@b", undefined)
     yield* equal(yield* countOf(stage, onB, "leader@a"), 0, "the leader goes on")
     yield* equal(stage.diary.count("acquired", "leader@a"), 5, "starts of the leader")
   }),
@@ -163,14 +163,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* eventuallyEqual(namesIn(client.givenUp), ["one@a", "two@b"], "given up")
       yield* eventuallyEqual(namesOf(client), ["other@b"], "those that run")
     }
-    yield* stage.diary.until("released", "two@b", 1)
+    yield* stage.diary.awaitCount("released", "two@b", 1)
     yield* onB.reset("two@b")
-    yield* foundOn(clients, "two@b", "b")
+    yield* awaitFoundOn(clients, "two@b", "b")
     for (const client of clients) {
       yield* eventuallyEqual(namesIn(client.givenUp), ["one@a"], "given up still")
     }
     yield* onB.reset("one@a")
-    yield* foundOn(clients, "one@a", "a")
+    yield* awaitFoundOn(clients, "one@a", "a")
     yield* equal(yield* countOf(stage, onB, "one@a"), 1, "its state")
   }),
 
@@ -191,13 +191,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* fails(onA.unlink("nobody"), { _tag: "NotRegistered" }, "unlink of nobody")
       yield* onA.unlink("two@b")
       yield* crash(onB, "two@b")
-      yield* stage.diary.until("serves", "two@b", 2)
+      yield* stage.diary.awaitCount("serves", "two@b", 2)
       // A new link replaces the earlier link.
       yield* onA.link({ strategy: "rest_for_one", names: ["three@b", "one@a"] })
       yield* crash(onB, "three@b")
-      yield* stage.diary.until("serves", "one@a", 2)
+      yield* stage.diary.awaitCount("serves", "one@a", 2)
       yield* crash(onA, "one@a")
-      yield* stage.diary.until("serves", "one@a", 3)
+      yield* stage.diary.awaitCount("serves", "one@a", 3)
       yield* equal(stage.diary.count("acquired", "three@b"), 2, "starts of the one before")
       yield* equal(stage.diary.count("acquired", "two@b"), 2, "starts of the one that was freed")
       yield* check((yield* holderOf(onA, "two@b")) === "b", "it runs on")

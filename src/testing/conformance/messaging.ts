@@ -15,7 +15,7 @@ import {
   forkNow,
   show
 } from "./check.ts"
-import { memberNames, namesIn, numbered, seenBy, type TestNode, whereis } from "./cluster.ts"
+import { awaitSeenBy, memberNames, namesIn, numbered, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { groupHosting } from "./hosting.ts"
 import { Loop, Member, Sources, sourcesLayer, Straight } from "./sources.ts"
@@ -69,7 +69,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         }
       }
       yield* check(
-        (yield* cluster.repeat(on(b, Sources).client(Loop, "x@a", longTimeout).Visits())) > 8,
+        (yield* cluster.retry(on(b, Sources).client(Loop, "x@a", longTimeout).Visits())) > 8,
         "they were visited"
       )
     },
@@ -113,9 +113,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           "each counted once"
         )
         yield* a.workers.unregister(name)
-        yield* equal(yield* cluster.repeat(clients[1]!.Get()), 100, "what ended is started again, from its args")
-        yield* cluster.repeat(clients[0]!.StopNormally())
-        yield* seenBy([a, b], name, undefined)
+        yield* equal(yield* cluster.retry(clients[1]!.Get()), 100, "what ended is started again, from its args")
+        yield* cluster.retry(clients[0]!.StopNormally())
+        yield* awaitSeenBy([a, b], name, undefined)
         yield* equal(yield* clients[0]!.Get(), 100, "and after it has stopped itself")
       }
       yield* fails(
@@ -282,7 +282,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const data of [null, 0, "", [], {}, nested, { deep: { deeper: { deepest: [[[]]] } } }]) {
         for (const node of [a, b]) {
           const client = on(node, Sources).client(Member, "echo@b", longTimeout)
-          const response = yield* cluster.repeat(client.Data({ data, bytes }))
+          const response = yield* cluster.retry(client.Data({ data, bytes }))
           yield* equal<unknown>(response.data, data, `the data, from ${node.id}`)
           const isSame = response.bytes.length === bytes.length && response.bytes.every((byte, i) => byte === bytes[i])
           yield* check(isSame, `the bytes, from ${node.id}`)

@@ -1,7 +1,7 @@
 /** Cases about metadata, values of a sworm, leases, and schemas for keys and metadata. */
 import { Clock, Effect, Exit, Option, Ref, Scope, Stream } from "effect"
 import { check, equal, eventually, eventuallyEqual, eventuallyThat, fails, show } from "./check.ts"
-import { group, metadataOf, seenBy, type TestNode, whereis } from "./cluster.ts"
+import { awaitSeenBy, group, metadataOf, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { groupHosting } from "./hosting.ts"
 import { Room, Rooms, roomsLayer } from "./rooms.ts"
@@ -122,7 +122,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* Scope.provide(b.workers.adopt("by hand", { lease }), scope)
       for (const home of ["a", "b"]) yield* a.workers.register(`left@${home}`, Counter, { start: 0 }, { lease })
       for (const name of ["left@a", "left@b", "by hand"]) {
-        yield* seenBy([a, b], name, undefined)
+        yield* awaitSeenBy([a, b], name, undefined)
         yield* fails(a.workers.renew(name), { _tag: "NotRegistered", name }, "what has ended is not renewed")
       }
       yield* a.workers.register("left@a", Counter, { start: 0 })
@@ -149,13 +149,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const reorderedKey = { door: 'blue "one"', floor: 2 }
       const ref = yield* onA.register(key, Room, {})
       yield* fails(onB.register(reorderedKey, Room, {}), { _tag: "NameTaken", ref }, "the same key, in another order")
-      yield* equal(yield* cluster.repeat(onB.client(Room, reorderedKey).Enter({ who: "ann" })), 1, "a call")
+      yield* equal(yield* cluster.retry(onB.client(Room, reorderedKey).Enter({ who: "ann" })), 1, "a call")
       for (const rooms of [onA, onB]) {
         yield* eventuallyEqual(rooms.whereis(reorderedKey), Option.some(ref), "whereis")
         yield* equal(yield* rooms.keyOf(ref), key, "the key of the ref")
         yield* equal(yield* rooms.whereis({ ...key, floor: 3 }), Option.none(), "another key")
       }
-      yield* equal(yield* cluster.repeat(onA.client(Room, key).Name()), ref.name, "the name that the process sees")
+      yield* equal(yield* cluster.retry(onA.client(Room, key).Name()), ref.name, "the name that the process sees")
       yield* fails(onA.register({ ...key, floor: 0.5 }, Room, {}), { _tag: "InvalidInput" }, "a key that does not fit")
       yield* fails(onA.keyOf({ name: "no key" }), { _tag: "InvalidInput" }, "a name that stands for no key")
       yield* onB.alias({ floor: 0, door: "front" }, key)

@@ -2,14 +2,14 @@
 import { Effect, Fiber, Option, Random, Stream } from "effect"
 import { check, collect, equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
 import {
+  assertRunsOn,
+  awaitSeenBy,
   childrenOf,
   group,
-  isOn,
   memberNames,
   names,
   namesIn,
   numbered,
-  seenBy,
   type TestCluster,
   type TestNode,
   whereis
@@ -76,7 +76,7 @@ const awaitShare = (node: TestNode, count: number) =>
 interface Load {
   /** Stops the load. Returns the acknowledged increments of each counter, and the total with an unknown outcome. */
   readonly stop: Effect.Effect<
-    { readonly acknowledged: ReadonlyMap<string, number>; readonly doubtful: number },
+    { readonly acknowledged: ReadonlyMap<string, number>; readonly unknownOutcomes: number },
     unknown
   >
   readonly acknowledged: () => number
@@ -86,7 +86,7 @@ interface Load {
 const load = (cluster: TestCluster, nodes: ReadonlyArray<TestNode>, counterNames: ReadonlyArray<string>) =>
   Effect.gen(function* () {
     const acknowledged = new Map<string, number>(counterNames.map((name) => [name, 0]))
-    let doubtful = 0
+    let unknownOutcomes = 0
     let isStopping = false
     let total = 0
     const worker = Effect.fnUntraced(function* (node: TestNode) {
@@ -100,7 +100,7 @@ const load = (cluster: TestCluster, nodes: ReadonlyArray<TestNode>, counterNames
         } else if (cluster.reliable) {
           return yield* Effect.failCause(exit.cause)
         } else {
-          doubtful++
+          unknownOutcomes++
         }
         yield* Effect.yieldNow
       }
@@ -110,14 +110,14 @@ const load = (cluster: TestCluster, nodes: ReadonlyArray<TestNode>, counterNames
     )
     const stop: Load["stop"] = Effect.suspend(() => {
       isStopping = true
-      return Effect.map(Fiber.join(fiber), () => ({ acknowledged, doubtful }))
+      return Effect.map(Fiber.join(fiber), () => ({ acknowledged, unknownOutcomes }))
     })
     return { stop, acknowledged: () => total } satisfies Load
   })
 
 /** Compares the counters with the acknowledged increments. No increment may be lost or executed twice. */
 const assertIncrementsMatch = Effect.fnUntraced(function* (cluster: TestCluster, node: TestNode, load: Load) {
-  const { acknowledged, doubtful } = yield* load.stop
+  const { acknowledged, unknownOutcomes } = yield* load.stop
   let sum = 0
   let acknowledgedTotal = 0
   for (const [name, count] of acknowledged) {
@@ -128,8 +128,8 @@ const assertIncrementsMatch = Effect.fnUntraced(function* (cluster: TestCluster,
     else yield* check(actual >= count, `"${name}" has ${actual} increments, ${count} were acknowledged`)
   }
   yield* check(
-    sum <= acknowledgedTotal + doubtful,
-    `${sum} increments counted, ${acknowledgedTotal} acknowledged and ${doubtful} in doubt`
+    sum <= acknowledgedTotal + unknownOutcomes,
+    `${sum} increments counted, ${acknowledgedTotal} acknowledged and ${unknownOutcomes} in doubt`
   )
   yield* check(acknowledgedTotal > 100, `there was load: ${acknowledgedTotal} increments`)
 })
@@ -202,7 +202,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const c = yield* cluster.start("c")
       yield* eventuallyThat(whereis(a, "active@c"), (ref) => ref?.node === "c", "an active one has moved")
       for (const node of [a, b, c]) yield* eventuallyEqual(node.settled.registered, [...refs].sort(byName), node.id)
-      yield* isOn(yield* a.settled.register("new@c", Counter, { start: 1 }), c)
+      yield* assertRunsOn(yield* a.settled.register("new@c", Counter, { start: 1 }), c)
     }
   ),
 
@@ -237,7 +237,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "a move of an unknown name, or to an unknown node, fails and changes nothing", function* ([a, b]) {
     yield* fails(a.handoff.move("conformance/Workers", "nobody", "b"), { _tag: "NotRegistered" }, "an unknown name")
     const ref = yield* a.workers.register("stays@a", Counter, { start: 4 })
-    yield* seenBy([b], "stays@a", ref)
+    yield* awaitSeenBy([b], "stays@a", ref)
     for (const node of [a, b]) {
       yield* fails(node.handoff.move("conformance/Workers", "stays@a", "nowhere"), { _tag: "HandoffError" }, node.id)
       yield* equal(yield* node.counter("stays@a").Get(), 4, "it goes on")
@@ -264,7 +264,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(2, "messages that wait while a process moves are answered in order on its new node", function* ([a, b]) {
     yield* a.workers.register("waited@a", Journal, {})
-    yield* seenBy([b], "waited@a", yield* whereis(a, "waited@a"))
+    yield* awaitSeenBy([b], "waited@a", yield* whereis(a, "waited@a"))
     const clients = [a, b].map(({ workers }) => workers.client(Journal, "waited@a", { timeout: "20 seconds" }))
     const pause = yield* forkNow(clients[0]!.Pause({ millis: 150 }))
     const move = yield* forkNow(a.handoff.move("conformance/Workers", "waited@a", "b"))

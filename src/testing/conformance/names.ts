@@ -2,7 +2,7 @@
 import { Effect, Exit, Option } from "effect"
 import type { ProcessRef } from "../../SwormError.ts"
 import { callFails, check, equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
-import { childrenOf, group, isOn, metadataOf, names, seenBy, type TestNode, whereis } from "./cluster.ts"
+import { assertRunsOn, awaitSeenBy, childrenOf, group, metadataOf, names, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Echo, Sleeper, Temporary } from "./sworms.ts"
 
@@ -19,7 +19,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const sampleMetadata = { role: "printer", floors: [1, 2] }
       const ref = yield* nodes[0].workers.register("known@b", Counter, { start: 1 }, { metadata: sampleMetadata })
       yield* nodes[0].workers.register("other@b", Counter, { start: 1 })
-      yield* seenBy(nodes, "known@b", ref)
+      yield* awaitSeenBy(nodes, "known@b", ref)
       for (const node of nodes) {
         const entry = { ref, type: "Counter", metadata: sampleMetadata, groups: [], names: ["known@b"] }
         yield* equal<unknown>(Option.getOrUndefined(yield* node.workers.entry("known@b")), entry, "the entry")
@@ -88,10 +88,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal(yield* node.counter("y").Get(), 5, "a call by one that stays")
       }
       const next = yield* b.workers.register("x", Counter, { start: 6 })
-      yield* seenBy(nodes, "x", next)
+      yield* awaitSeenBy(nodes, "x", next)
       yield* a.workers.unregister("main@b")
       for (const name of ["main@b", "y", "z"]) {
-        yield* seenBy(nodes, name, undefined)
+        yield* awaitSeenBy(nodes, name, undefined)
         yield* callFails(c.counter(name).Get(), "NotRegistered", `a call of "${name}"`)
       }
       for (const node of nodes) yield* equal(yield* node.workers.keys(ref), [], "the names of what is gone")
@@ -110,7 +110,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* a.workers.alias(`c-${home}`, crashing)
       yield* Effect.ignore(a.workers.client(Counter, `s-${home}`).StopNormally())
       yield* Effect.ignore(a.workers.client(Temporary, `c-${home}`).Crash())
-      for (const name of [stopping, crashing, `s-${home}`, `c-${home}`]) yield* seenBy([a, b], name, undefined)
+      for (const name of [stopping, crashing, `s-${home}`, `c-${home}`]) yield* awaitSeenBy([a, b], name, undefined)
       for (const node of [a, b]) yield* eventuallyEqual(names(node), [], `names on ${node.id}`)
     }
   }, { needs: ["reliable"] }),
@@ -129,7 +129,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* Effect.ignore(a.workers.client(Counter, "alias").Crash())
       for (const node of [a, b]) yield* eventually(isIntact(node, first), `it is back on ${node.id} with all it had`)
       const second = (yield* whereis(a, "alias"))!
-      yield* cluster.repeat(a.handoff.move("conformance/Workers", "main@b", "a"))
+      yield* cluster.retry(a.handoff.move("conformance/Workers", "main@b", "a"))
       for (const node of [a, b]) yield* eventually(isIntact(node, second), `it has moved, seen by ${node.id}`)
       yield* equal(yield* b.counter("alias").Get(), 5, "a call by its alias")
     },
@@ -261,7 +261,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const ref of found) {
         yield* check(ref.name === name && ref.node === home.id && ref.epoch === found[0]!.epoch, show(ref))
       }
-      yield* isOn(found[0]!, home)
+      yield* assertRunsOn(found[0]!, home)
     }
   })
 ]

@@ -5,9 +5,8 @@ import { check, equal, eventuallyEqual, eventuallySucceeds, eventuallyThat, fail
 import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
-  ask,
+  awaitFoundOn,
   countOf,
-  foundOn,
   group,
   holderOf,
   namesOf,
@@ -15,7 +14,8 @@ import {
   Probe,
   probe,
   probes,
-  type ProbesClient
+  type ProbesClient,
+  withRetries
 } from "./probes.ts"
 
 const define = group("placements")
@@ -31,7 +31,7 @@ const registerInTurn = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArr
   Effect.forEach(names, (name, i) =>
     Effect.gen(function* () {
       const { node } = yield* register(clients[i % clients.length]!, name)
-      yield* foundOn(clients, name, node)
+      yield* awaitFoundOn(clients, name, node)
       return node
     }))
 
@@ -99,18 +99,18 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const [onA, onB] = clients
       yield* onA.register("pinned-c", Probe, { start: 6 }, { metadata: "kept" })
       yield* register(onA, "free")
-      yield* foundOn(clients, "pinned-c", "c")
+      yield* awaitFoundOn(clients, "pinned-c", "c")
       yield* fails(register(onB, "pinned-d"), { _tag: "Unavailable" }, "one that is pinned to nobody")
       yield* c.stop
       for (const client of [onA, onB]) {
-        yield* foundOn([client], "pinned-c", undefined)
+        yield* awaitFoundOn([client], "pinned-c", undefined)
         const { home, status, why } = yield* client.explain("pinned-c")
         yield* equal([status, home], ["waiting", undefined], `what is told of it: ${why}`)
         yield* check(why.includes("accepts none"), why)
       }
       const restartedNode = yield* stage.cluster.start("c")
       const onC = yield* stage.host(restartedNode, Pinned)
-      yield* foundOn([onA, onB, onC], "pinned-c", "c")
+      yield* awaitFoundOn([onA, onB, onC], "pinned-c", "c")
       yield* equal(yield* countOf(stage, onA, "pinned-c"), 6, "its state")
       yield* equal(Option.getOrUndefined(yield* onA.entry("pinned-c"))?.metadata, "kept", "its metadata")
     }
@@ -180,7 +180,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (const name of ["p@a", "p@b", "p@c"]) {
       yield* register(clients[0], name)
       for (const client of clients) {
-        yield* equal(yield* ask(stage, probe(stage, client, name).Where()), name.slice(2), `where "${name}" answers`)
+        yield* equal(
+          yield* withRetries(stage, probe(stage, client, name).Where()),
+          name.slice(2),
+          `where "${name}" answers`
+        )
       }
     }
   }),
@@ -190,7 +194,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const [onA] = clients
     const names = ["one@a", "two@b,a", "three@c,b"]
     const before = yield* Effect.forEach(names, (name) => register(onA, name))
-    for (const { name, node } of before) yield* foundOn(clients, name, node)
+    for (const { name, node } of before) yield* awaitFoundOn(clients, name, node)
     const plan = (change: Parameters<typeof onA.plan>[0]) => Effect.map(onA.plan(change), Option.getOrThrow)
     yield* equal((yield* plan({})).moves, [], "without a change")
     const planWithoutNodes = yield* plan({ without: ["b", "c"] })

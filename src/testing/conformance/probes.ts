@@ -76,12 +76,12 @@ export const probes = (id: string, options: ProbeOptions = {}): ProbeSworm =>
 
 // ---- recorded events
 
-export type Happening = "acquired" | "serves" | "heard" | "stopping" | "stopped" | "released"
+export type ProbeEvent = "acquired" | "serves" | "heard" | "stopping" | "stopped" | "released"
 
 export interface DiaryLine {
   readonly name: string
   readonly node: string
-  readonly what: Happening
+  readonly what: ProbeEvent
   readonly detail: string
 }
 
@@ -89,7 +89,7 @@ export interface DiaryLine {
 export class Diary {
   readonly lines: Array<DiaryLine> = []
 
-  note(node: string, name: string, what: Happening, detail = ""): Effect.Effect<void> {
+  note(node: string, name: string, what: ProbeEvent, detail = ""): Effect.Effect<void> {
     return Effect.sync(() => void this.lines.push({ node, name, what, detail }))
   }
 
@@ -98,16 +98,16 @@ export class Diary {
     return this.lines.filter((line) => line.name === name).map(({ node, what }) => `${what}@${node}`)
   }
 
-  count(what: Happening, name?: string): number {
+  count(what: ProbeEvent, name?: string): number {
     return this.lines.filter((line) => line.what === what && (name === undefined || line.name === name)).length
   }
 
-  details(what: Happening, name: string): ReadonlyArray<string> {
+  details(what: ProbeEvent, name: string): ReadonlyArray<string> {
     return this.lines.filter((line) => line.what === what && line.name === name).map(({ detail }) => detail)
   }
 
   /** Returns the highest number of instances of a process that have held a resource at the same time. */
-  mostOpen(name: string): number {
+  maxOpenInstances(name: string): number {
     let [openCount, maxOpen] = [0, 0]
     for (const line of this.lines) {
       if (line.name !== name) continue
@@ -118,7 +118,7 @@ export class Diary {
   }
 
   /** Waits until an event has happened to a process at least `times` times. */
-  until(what: Happening, name: string, times: number): Effect.Effect<void, unknown> {
+  awaitCount(what: ProbeEvent, name: string, times: number): Effect.Effect<void, unknown> {
     return Effect.catch(
       eventually(Effect.sync(() => this.count(what, name) >= times), `"${name}": ${what}, ${times} times`),
       ({ message }) => failure(`${message}; so far: ${this.of(name).join(" ")}`)
@@ -127,7 +127,7 @@ export class Diary {
 }
 
 /** Additional behaviour of a case's processes. */
-export interface Acts {
+export interface ProbeBehaviour {
   readonly init?: (name: string, node: string) => Effect.Effect<unknown, unknown, Probes>
   readonly run?: (self: ProbeSelf) => Effect.Effect<unknown, unknown>
   readonly stop?: (name: string, node: string) => Effect.Effect<void>
@@ -144,7 +144,7 @@ export interface Acts {
 
 const SAMPLE_DATE = new Date(1_000_000)
 
-const handlersOf = (node: string, diary: Diary, behaviour: Acts) => ({
+const handlersOf = (node: string, diary: Diary, behaviour: ProbeBehaviour) => ({
   Add: ({ by }: { readonly by: number }, { state }: ProbeSelf) =>
     Ref.modify(state, (s) => [s.count + by, { ...s, count: s.count + by }]),
   Get: (_: void, { state }: ProbeSelf) => Effect.map(Ref.get(state), ({ count }) => count),
@@ -180,7 +180,7 @@ const handlersOf = (node: string, diary: Diary, behaviour: Acts) => ({
     )
 })
 
-const implementation = (sworm: ProbeSworm, node: string, diary: Diary, behaviour: Acts) => {
+const implementation = (sworm: ProbeSworm, node: string, diary: Diary, behaviour: ProbeBehaviour) => {
   const acquire = ({ handoff, name }: Process.AcquireContext<unknown, ProbeState>) =>
     Effect.acquireRelease(
       diary.note(node, name, "acquired", handoff === undefined ? "" : `handoff ${handoff.count}`),
@@ -214,12 +214,12 @@ export interface Stage {
   readonly cluster: TestCluster
   readonly diary: Diary
   /** Hosts a sworm on a node, until the node stops. */
-  readonly host: (node: TestNode, sworm: ProbeSworm, behaviour?: Acts) => Effect.Effect<ProbesClient>
+  readonly host: (node: TestNode, sworm: ProbeSworm, behaviour?: ProbeBehaviour) => Effect.Effect<ProbesClient>
   /** Hosts a sworm on all these nodes, and waits until each knows all hosts. */
   readonly hostAll: <const N extends ReadonlyArray<TestNode>>(
     nodes: N,
     sworm: ProbeSworm,
-    behaviour?: Acts
+    behaviour?: ProbeBehaviour
   ) => Effect.Effect<{ readonly [I in keyof N]: ProbesClient }, unknown>
   /** Creates a client of a sworm on a node that doesn't host the sworm. */
   readonly use: (node: TestNode, sworm: ProbeSworm) => Effect.Effect<ProbesClient>
@@ -231,7 +231,7 @@ export interface Stage {
 }
 
 /** Waits until every client's node knows this many hosts. */
-export const knowHosts = (clients: ReadonlyArray<ProbesClient>, count: number): Effect.Effect<void, unknown> =>
+export const awaitHostCount = (clients: ReadonlyArray<ProbesClient>, count: number): Effect.Effect<void, unknown> =>
   Effect.forEach(clients, (client) =>
     eventuallyThat(
       client.explain("whatever"),
@@ -264,7 +264,7 @@ const makeStage = (started: ReadonlyMap<string, StartedNode>, cluster: TestClust
     hostAll: (nodes, sworm, behaviour) =>
       Effect.gen(function* () {
         const clients = yield* Effect.forEach(nodes, (node) => host(node, sworm, behaviour))
-        yield* knowHosts(clients, nodes.length)
+        yield* awaitHostCount(clients, nodes.length)
         return clients as never
       }),
     use: (node, sworm) => Effect.map(build(node, sworm.layerClient), Context.get(sworm)),
@@ -305,7 +305,7 @@ export const holderOf = (client: ProbesClient, name: string): Effect.Effect<stri
   Effect.map(client.whereis(name), (ref) => ref._tag === "Some" ? ref.value.node : undefined)
 
 /** Waits until every client finds the name on `node`, or doesn't find the name if `node` is `undefined`. */
-export const foundOn = (
+export const awaitFoundOn = (
   clients: ReadonlyArray<ProbesClient>,
   name: string,
   node: string | undefined
@@ -318,8 +318,8 @@ export const foundOn = (
     ), { discard: true })
 
 /** Retries an idempotent call whose response was lost. */
-export const ask = <A, E, R>(stage: Stage, effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-  stage.cluster.repeat(effect)
+export const withRetries = <A, E, R>(stage: Stage, effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  stage.cluster.retry(effect)
 
 /** Returns a client of one probe. On an unreliable network, its calls time out early enough to be retried. */
 export const probe = (stage: Stage, client: ProbesClient, name: string) =>
@@ -327,4 +327,4 @@ export const probe = (stage: Stage, client: ProbesClient, name: string) =>
 
 /** Reads the count of a probe through a client. */
 export const countOf = (stage: Stage, client: ProbesClient, name: string): Effect.Effect<number, unknown> =>
-  ask(stage, probe(stage, client, name).Get())
+  withRetries(stage, probe(stage, client, name).Get())

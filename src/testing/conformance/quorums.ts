@@ -4,7 +4,7 @@ import * as Placement from "../../Placement.ts"
 import { callFails, check, equal, eventually, eventuallyEqual, eventuallySucceeds, fails } from "./check.ts"
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { countOf, foundOn, group, namesOf, preferred, Probe, probes, type ProbesClient } from "./probes.ts"
+import { awaitFoundOn, countOf, group, namesOf, preferred, Probe, probes, type ProbesClient } from "./probes.ts"
 
 const define = group("quorums")
 
@@ -36,7 +36,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const onC = yield* stage.host(c, Three)
       const register = onC.register("one@a", Probe, { start: 5 })
       yield* eventuallySucceeds(register, "it starts")
-      yield* foundOn([...clients, onC], "one@a", "a")
+      yield* awaitFoundOn([...clients, onC], "one@a", "a")
       yield* equal(yield* countOf(stage, clients[1], "one@a"), 5, "its state")
     }
   ),
@@ -56,7 +56,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* awaitNames(clients, names)
       yield* c.stop
       yield* awaitNames([onA, onB], [])
-      for (const name of names) yield* stage.diary.until("released", name, 1)
+      for (const name of names) yield* stage.diary.awaitCount("released", name, 1)
       for (const client of [onA, onB]) {
         yield* equal((yield* client.which()).length, 0, "processes")
         for (const name of names) {
@@ -77,7 +77,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const all = [onA, onB, restartedClient]
       yield* awaitNames(all, names)
       for (const [i, name] of names.entries()) {
-        yield* foundOn(all, name, name.includes("@c") ? "c" : name.at(-1))
+        yield* awaitFoundOn(all, name, name.includes("@c") ? "c" : name.at(-1))
         yield* equal(yield* countOf(stage, onB, name), i, `the state of "${name}"`)
         yield* equal(Option.getOrThrow(yield* onB.entry(name)).metadata, { i }, `the metadata of "${name}"`)
       }
@@ -93,7 +93,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* awaitNames([onB], names)
     yield* c.kill
     yield* awaitNames([onA, onB], [])
-    for (const name of ["one@a", "two@b"]) yield* stage.diary.until("released", name, 1)
+    for (const name of ["one@a", "two@b"]) yield* stage.diary.awaitCount("released", name, 1)
     const d = yield* stage.cluster.start("d")
     const onD = yield* stage.host(d, Three)
     yield* awaitNames([onA, onB, onD], names)
@@ -110,7 +110,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.host(c, Two)
       yield* clients[0].register("two@c,b", Probe, { start: 4 })
       yield* c.stop
-      yield* foundOn(clients, "two@c,b", "b")
+      yield* awaitFoundOn(clients, "two@c,b", "b")
       yield* equal(stage.diary.count("acquired", "one@a"), 1, "starts of the other")
     },
     // Lost frames can make a node seem dead for a moment, which would cost the quorum.
@@ -126,7 +126,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(candidates.map(({ node }) => node), ["a", "b"], "the candidates")
     }
     const ref = yield* onA.register("told@b", Probe, { start: 0 })
-    yield* foundOn(clients, "told@b", "b")
+    yield* awaitFoundOn(clients, "told@b", "b")
     const explanations = yield* Effect.forEach(clients, (client) => client.explain("told@b"))
     for (const { aliveSince, candidates, history, holder, home, pendingMove, placement, status, why } of explanations) {
       yield* equal([holder, home, status, pendingMove], [ref, "b", "running", undefined] as const, "where it is")
@@ -144,7 +144,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* equal(explanations[0]!.registrar, explanations[1]!.registrar, "the registrar, asked from both")
     yield* check(["a", "b"].includes(explanations[0]!.registrar!), "the registrar")
     const moved = yield* b.handoff.move("conformance/SettledProbes", "told@b", "a")
-    yield* foundOn(clients, "told@b", "a")
+    yield* awaitFoundOn(clients, "told@b", "a")
     for (const client of clients) {
       const { aliveSince, history, holder, home, pendingMove, status, why } = yield* client.explain("told@b")
       yield* equal([holder, home, status], [moved, "b", "running"] as const, "after a move")
@@ -154,7 +154,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* check(pendingMove === undefined || pendingMove === "b", "where it would go")
     }
     yield* onB.unregister("told@b")
-    yield* foundOn(clients, "told@b", undefined)
+    yield* awaitFoundOn(clients, "told@b", undefined)
     for (const client of clients) {
       const { history, status } = yield* client.explain("told@b")
       yield* equal(status, "not registered", "once it has ended")

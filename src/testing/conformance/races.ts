@@ -2,7 +2,7 @@
 import { Array as Arr, Effect, Exit } from "effect"
 import type { ProcessRef } from "../../SwormError.ts"
 import { equal, eventuallyEqual } from "./check.ts"
-import { type CaseBody, childrenOf, group, names, numbered, oneWinner, type TestNode } from "./cluster.ts"
+import { assertOneWinner, type CaseBody, childrenOf, group, names, numbered, type TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter } from "./sworms.ts"
 
@@ -40,7 +40,7 @@ const raceCase = (count: number, racers: number): CaseBody =>
     const outcomes = yield* race(nodes, all, racers)
     for (const [name, exits] of outcomes) {
       yield* equal(exits.length, racers, `answers for "${name}"`)
-      yield* oneWinner(name, exits)
+      yield* assertOneWinner(name, exits)
     }
     const sorted = [...all].sort()
     for (const node of cluster.nodes()) {

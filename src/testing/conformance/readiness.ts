@@ -35,7 +35,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal(room.node, "a", "the only node that knows rooms")
         const closet = yield* rooms.register({ floor, door: "closet" }, Closet, {})
         yield* check(closet.node === "a" || closet.node === "b", `a closet on ${closet.node}`)
-        yield* equal(yield* cluster.repeat(on(c, Rooms).client(Room, { floor, door: "room" }).Where()), "a", "a call")
+        yield* equal(yield* cluster.retry(on(c, Rooms).client(Room, { floor, door: "room" }).Where()), "a", "a call")
       }
       for (const node of nodes) {
         yield* eventuallyEqual(holders(node, "Room"), ["a"], `rooms, as ${node.id} knows them`)
@@ -70,7 +70,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const where = Effect.map(on(node, Rooms).whereis(key), (ref) => Option.getOrUndefined(ref)?.node)
         yield* eventuallyEqual(where, "d", `where it runs, as ${node.id} knows it`)
       }
-      yield* equal(yield* cluster.repeat(on(c, Rooms).client(Room, key).Where()), "d", "a call")
+      yield* equal(yield* cluster.retry(on(c, Rooms).client(Room, key).Where()), "d", "a call")
     }
   ),
 

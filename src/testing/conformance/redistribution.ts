@@ -4,7 +4,7 @@ import * as Placement from "../../Placement.ts"
 import { check, equal, eventuallyThat, fails } from "./check.ts"
 import { numbered, type TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { foundOn, group, knowHosts, Probe, probes, type ProbesClient, type Stage } from "./probes.ts"
+import { awaitFoundOn, awaitHostCount, group, Probe, probes, type ProbesClient, type Stage } from "./probes.ts"
 
 const define = group("redistribution")
 
@@ -23,11 +23,11 @@ const Marker = probes("Marker")
  */
 const awaitRebalancing = Effect.fnUntraced(function* (stage: Stage, nodes: ReadonlyArray<TestNode>, joined: TestNode) {
   const clients = yield* Effect.forEach(nodes, (node) => stage.host(node, Marker))
-  yield* knowHosts(clients, nodes.length)
+  yield* awaitHostCount(clients, nodes.length)
   const names = nodes.map(({ id }) => `marker@${joined.id},${id}`)
   for (const [i, name] of names.entries()) yield* register(clients[i]!, name)
   yield* stage.host(joined, Marker)
-  for (const name of names) yield* foundOn(clients, name, joined.id)
+  for (const name of names) yield* awaitFoundOn(clients, name, joined.id)
 })
 
 const awaitCordonSeen = (nodes: ReadonlyArray<TestNode>, node: string, cordoned: boolean) =>
@@ -49,7 +49,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const clients = yield* stage.hostAll([a, b], sworm)
         for (const [i, name] of numbered(12, (i) => `p${i}@c,${"ab"[i % 2]}`).entries()) {
           const { epoch, node } = yield* register(clients[i % 2]!, name)
-          yield* foundOn(clients, name, node)
+          yield* awaitFoundOn(clients, name, node)
           placed.push([clients[0], name, node, epoch])
         }
       }
@@ -76,7 +76,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const c = yield* stage.cluster.start("c")
       const onC = yield* stage.host(c, Active)
       for (const { epoch, name, node } of before) {
-        yield* foundOn([...clients, onC], name, name.startsWith("goes") ? "c" : node)
+        yield* awaitFoundOn([...clients, onC], name, name.startsWith("goes") ? "c" : node)
         const currentEpoch = Option.getOrThrow(yield* onC.whereis(name)).epoch
         yield* check(name.startsWith("goes") ? currentEpoch > epoch : currentEpoch === epoch, `the epoch of "${name}"`)
       }
@@ -91,10 +91,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const names = numbered(12, (i) => `p${i}@${"abc"[i % 3]},a`)
       for (const name of names) {
         const { node } = yield* register(onC, name)
-        yield* foundOn([onA, onB], name, node)
+        yield* awaitFoundOn([onA, onB], name, node)
       }
       yield* c.kill
-      for (const name of names) yield* foundOn([onA, onB], name, name.includes("@c") ? "a" : name.split(/[@,]/)[1])
+      for (const name of names) yield* awaitFoundOn([onA, onB], name, name.includes("@c") ? "a" : name.split(/[@,]/)[1])
     },
     { needs: ["kill"] }
   ),
@@ -102,7 +102,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "[P84] an adopted name isn't moved to a node that joins", function* ([a, b], stage) {
     const clients = yield* stage.hostAll([a, b], Active)
     const ref = yield* clients[0].adopt("by hand@c,b")
-    yield* foundOn(clients, "by hand@c,b", "a")
+    yield* awaitFoundOn(clients, "by hand@c,b", "a")
     const { status, why } = yield* clients[1].explain("by hand@c,b")
     yield* equal(status, "adopted", why)
     const c = yield* stage.cluster.start("c")
@@ -123,15 +123,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b, c], stage) {
       const [onA] = yield* stage.hostAll([a, b], Active)
       const onC = yield* stage.use(c, Active)
-      yield* knowHosts([onC], 2)
+      yield* awaitHostCount([onC], 2)
       const names = numbered(12, (i) => `p${i}@c,${"ab"[i % 2]}`)
       for (const [i, name] of names.entries()) {
         yield* equal((yield* register([onA, onC][i % 2]!, name)).node, "ab"[i % 2], `where "${name}" runs`)
       }
       yield* b.stop
-      for (const name of names) yield* foundOn([onC], name, "a")
+      for (const name of names) yield* awaitFoundOn([onC], name, "a")
       yield* a.stop
-      for (const name of names) yield* foundOn([onC], name, undefined)
+      for (const name of names) yield* awaitFoundOn([onC], name, undefined)
       yield* equal((yield* onC.which("c")).length, 0, "processes of c")
       yield* fails(register(onC, "new"), { _tag: "Unavailable" }, "a registration, with no host left")
     }
@@ -150,11 +150,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const names = numbered(8, (i) => `p${i}@c,${"ab"[i % 2]}`)
       for (const [i, name] of names.entries()) yield* register(clients[i % 3]!, name)
       for (const name of ["kept@c,a", ...names]) {
-        yield* foundOn(clients, name, name.startsWith("kept") ? "c" : name.split(",")[1])
+        yield* awaitFoundOn(clients, name, name.startsWith("kept") ? "c" : name.split(",")[1])
       }
       yield* b.handoff.uncordon("c")
       yield* awaitCordonSeen(nodes, "c", false)
-      for (const name of ["kept@c,a", ...names]) yield* foundOn(clients, name, "c")
+      for (const name of ["kept@c,a", ...names]) yield* awaitFoundOn(clients, name, "c")
       yield* equal(
         Option.getOrThrow(yield* clients[2].whereis("kept@c,a")).epoch,
         existingRef.epoch,
@@ -172,6 +172,6 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* awaitCordonSeen(nodes, "b", true)
     const last = Option.getOrThrow(yield* Stream.runLast(a.handoff.drain({ node: "c" })))
     yield* equal([last.node, last.moved, last.left, last.isFinal], ["c", 12, 0, true], "node, moved, left, final")
-    for (const name of names) yield* foundOn(clients, name, "a")
+    for (const name of names) yield* awaitFoundOn(clients, name, "a")
   })
 ]

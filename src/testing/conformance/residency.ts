@@ -3,7 +3,7 @@ import { Deferred, Effect, Fiber } from "effect"
 import { check, equal, eventuallyEqual, eventuallyThat, forkNow } from "./check.ts"
 import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { ask, countOf, crash, foundOn, group, Probe, probe, probes, type ProbesClient } from "./probes.ts"
+import { awaitFoundOn, countOf, crash, group, Probe, probe, probes, type ProbesClient, withRetries } from "./probes.ts"
 
 const define = group("residency")
 
@@ -30,8 +30,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* home.client(Probe, name).Add({ by: 10 })
         for (let round = 1; round <= 3; round++) {
           yield* awaitPassive(home, ref.node, name)
-          yield* stage.diary.until("released", name, round)
-          for (const client of clients) yield* foundOn([client], name, ref.node)
+          yield* stage.diary.awaitCount("released", name, round)
+          for (const client of clients) yield* awaitFoundOn([client], name, ref.node)
           // The rounds alternate between waking the process from its own node and from another node.
           const other = clients[(i + round) % 2]!
           yield* equal(yield* countOf(stage, other, name), 11, "its state")
@@ -81,7 +81,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const release = () => Deferred.await(gate)
     const [client] = yield* stage.hostAll([a], Idle, { release })
     yield* client.register("slow", Probe, { start: 4 }, { shutdownTimeout: "infinite" })
-    yield* stage.diary.until("stopped", "slow", 1)
+    yield* stage.diary.awaitCount("stopped", "slow", 1)
     const call = yield* forkNow(client.client(Probe, "slow", { timeout: "30 seconds" }).Get())
     yield* equal(stage.diary.count("acquired", "slow"), 1, "starts before the release")
     yield* Deferred.succeed(gate, undefined)
@@ -96,9 +96,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* onC.client(Probe, "moved@c,b").Add({ by: 20 })
     yield* awaitPassive(onC, "c", "moved@c,b")
     yield* c.stop
-    yield* foundOn([onA, onB], "moved@c,b", "b")
+    yield* awaitFoundOn([onA, onB], "moved@c,b", "b")
     yield* equal(yield* countOf(stage, onA, "moved@c,b"), 21, "its state")
-    yield* equal(yield* ask(stage, probe(stage, onA, "moved@c,b").Where()), "b", "where it is")
+    yield* equal(yield* withRetries(stage, probe(stage, onA, "moved@c,b").Where()), "b", "where it is")
     yield* awaitPassive(onB, "b", "moved@c,b")
   }, { needs: ["reliable"] }),
 
@@ -107,9 +107,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* onA.register("lost@c,b", Probe, { start: 1 })
     yield* onC.client(Probe, "lost@c,b").Add({ by: 20 })
     yield* awaitPassive(onC, "c", "lost@c,b")
-    yield* foundOn([onA, onB], "lost@c,b", "c")
+    yield* awaitFoundOn([onA, onB], "lost@c,b", "c")
     yield* c.kill
-    yield* foundOn([onA, onB], "lost@c,b", "b")
+    yield* awaitFoundOn([onA, onB], "lost@c,b", "b")
     yield* equal(yield* countOf(stage, onA, "lost@c,b"), 1, "its state")
   }, { needs: ["kill"] }),
 
@@ -147,7 +147,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(yield* onB.client(Probe, "p0@b").Get(), 7, "the state of one that is woken")
       yield* eventuallyEqual(passive, ["p1@b", "p2@b", "p3@b"], "another makes room for it")
       for (const name of names) {
-        yield* foundOn([onA, onB], name, "b")
+        yield* awaitFoundOn([onA, onB], name, "b")
       }
       yield* equal((yield* onA.registered).length, 6, "names")
     }

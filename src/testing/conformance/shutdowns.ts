@@ -3,7 +3,7 @@ import { Deferred, Effect, Fiber, Option } from "effect"
 import { check, equal, eventuallyThat, forkNow } from "./check.ts"
 import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { foundOn, group, Probe, probe, probes } from "./probes.ts"
+import { awaitFoundOn, group, Probe, probe, probes } from "./probes.ts"
 
 const define = group("shutdowns")
 
@@ -53,7 +53,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const name of ["slow@a", "fast@a"]) yield* onA.register(name, Probe, { start: 8 })
       const move = (name: string) => a.handoff.move("conformance/PatientStop", name, "b")
       const slow = yield* forkNow(move("slow@a"))
-      yield* stage.diary.until("stopping", "slow@a", 1)
+      yield* stage.diary.awaitCount("stopping", "slow@a", 1)
       const call = yield* forkNow(onB.client(Probe, "slow@a", { timeout: "30 seconds" }).Where())
       // Another process must be able to move while the slow one is still stopping.
       yield* move("fast@a")
@@ -79,14 +79,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const [onA] = yield* stage.hostAll([a, b], Leaving, { stop })
       for (const name of ["slow@b,a", "fast@b,a"]) yield* onA.register(name, Probe, { start: 8 })
       const stopping = yield* forkNow(b.stop)
-      yield* stage.diary.until("stopping", "slow@b,a", 1)
-      yield* stage.diary.until("serves", "fast@b,a", 2)
+      yield* stage.diary.awaitCount("stopping", "slow@b,a", 1)
+      yield* stage.diary.awaitCount("serves", "fast@b,a", 2)
       const before = stage.diary.of("slow@b,a")
       yield* check(!before.includes("serves@a") || before.includes("released@b"), `the slow one: ${before.join(" ")}`)
       yield* Deferred.succeed(gate, undefined)
       yield* Fiber.join(stopping)
-      yield* foundOn([onA], "slow@b,a", "a")
-      yield* stage.diary.until("serves", "slow@b,a", 2)
+      yield* awaitFoundOn([onA], "slow@b,a", "a")
+      yield* stage.diary.awaitCount("serves", "slow@b,a", 2)
       const order = stage.diary.of("slow@b,a")
       yield* check(order.indexOf("released@b") < order.indexOf("serves@a"), `the order: ${order.join(" ")}`)
     },

@@ -3,7 +3,7 @@ import { Deferred, Effect, Fiber } from "effect"
 import { check, equal, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
 import { childrenOf, group, names, numbered, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { foundOn, group as groupWithProbes, holderOf, Probe, probes } from "./probes.ts"
+import { awaitFoundOn, group as groupWithProbes, holderOf, Probe, probes } from "./probes.ts"
 import { Counter, Hasty, Starter } from "./sworms.ts"
 
 const define = group("starts")
@@ -50,7 +50,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const init = (name: string) => name === "slow@b" ? Deferred.await(gate) : Effect.void
       const [onA, onB] = yield* stage.hostAll([a, b, c], Starting, { init })
       const slowRegistration = yield* forkNow(onA.register("slow@b", Probe, { start: 0 }))
-      yield* stage.diary.until("acquired", "slow@b", 1)
+      yield* stage.diary.awaitCount("acquired", "slow@b", 1)
       const quickNames = ["a", "b", "c"].flatMap((home) => numbered(20, (i) => `quick-${i}@${home}`))
       yield* Effect.forEach(quickNames, (name) => onA.register(name, Probe, { start: 0 }), {
         concurrency: "unbounded",
@@ -60,7 +60,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(slowRegistration.pollUnsafe(), undefined, "the slow registration, after 60 others")
       yield* Deferred.succeed(gate, undefined)
       yield* Fiber.join(slowRegistration)
-      yield* foundOn([onA, onB], "slow@b", "b")
+      yield* awaitFoundOn([onA, onB], "slow@b", "b")
     }
   ),
 

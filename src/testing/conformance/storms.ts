@@ -4,12 +4,12 @@ import { seededRandom } from "../../protocol/rules/random.ts"
 import { callFails, check, equal, eventually, eventuallyEqual, fails, forkNow, show } from "./check.ts"
 import {
   aliveIds,
+  assertOneWinner,
   childrenOf,
   group,
   memberNames,
   names,
   numbered,
-  oneWinner,
   type TestCluster,
   type TestNode,
   whereis
@@ -172,7 +172,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         ({ workers }) => Effect.exit(workers.register(name, Counter, { start: 0 })),
         { concurrency: "unbounded" }
       ), { concurrency: "unbounded" })
-    for (const [i, exits] of all.entries()) yield* oneWinner(raced[i]!, exits)
+    for (const [i, exits] of all.entries()) yield* assertOneWinner(raced[i]!, exits)
     for (const node of nodes) yield* eventuallyEqual(names(node), [...raced].sort(), `names on ${node.id}`)
   }),
 

@@ -6,7 +6,7 @@ import { Deferred, Effect, Fiber, Option, Schedule } from "effect"
 import { callFails, check, collect, equal, eventuallyEqual, eventuallyThat, fails, forkNow } from "./check.ts"
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { countOf, crash, foundOn, group, namesOf, Probe, probe, probes } from "./probes.ts"
+import { awaitFoundOn, countOf, crash, group, namesOf, Probe, probe, probes } from "./probes.ts"
 
 const define = group("supervision")
 
@@ -28,15 +28,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const strict = { restartLimit: { max: 0, within: "1 minute" } } as const
     yield* onA.register("strict@b", Probe, { start: 0 }, strict)
     yield* crash(onB, "strict@b")
-    yield* foundOn([onA, onB], "strict@b", undefined)
+    yield* awaitFoundOn([onA, onB], "strict@b", undefined)
     const lenient = { restartLimit: { max: 6, within: "1 minute" } } as const
     yield* onA.register("lenient@b", Probe, { start: 0 }, lenient)
     for (let i = 1; i <= 6; i++) {
       yield* crash(onB, "lenient@b")
-      yield* stage.diary.until("serves", "lenient@b", i + 1)
+      yield* stage.diary.awaitCount("serves", "lenient@b", i + 1)
     }
     yield* crash(onB, "lenient@b")
-    yield* foundOn([onA, onB], "lenient@b", undefined)
+    yield* awaitFoundOn([onA, onB], "lenient@b", undefined)
   }),
 
   define(1, "[P108] the mailbox capacity of a registration overrides the process type's", function* ([a], stage) {
@@ -61,10 +61,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* onA.register("patient@b", Probe, { start: 0 })
       for (let i = 1; i <= 2; i++) {
         yield* crash(onB, "patient@b")
-        yield* stage.diary.until("serves", "patient@b", i + 1)
+        yield* stage.diary.awaitCount("serves", "patient@b", i + 1)
       }
       yield* crash(onB, "patient@b")
-      yield* foundOn([onA, onB], "patient@b", undefined)
+      yield* awaitFoundOn([onA, onB], "patient@b", undefined)
       yield* eventuallyThat(events, (all) => all.some(({ _tag }) => _tag === "GivenUp"), "a GivenUp event")
       yield* equal(stage.diary.count("acquired", "patient@b"), 3, "starts")
     }
@@ -90,7 +90,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         )
       }
       yield* onA.unregister("waiting@b")
-      yield* foundOn([onA, onB], "waiting@b", undefined)
+      yield* awaitFoundOn([onA, onB], "waiting@b", undefined)
       yield* equal(stage.diary.count("acquired", "waiting@b"), 1, "starts")
     }
   ),
@@ -110,7 +110,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* onA.register("parent@b", Probe, { start: 1 })
       for (let i = 1; i <= 3; i++) {
         yield* crash(onB, "parent@b")
-        yield* stage.diary.until("serves", "parent@b", i + 1)
+        yield* stage.diary.awaitCount("serves", "parent@b", i + 1)
         yield* equal(yield* probe(stage, onA, "child@a").Get(), 4, "the child's state")
       }
       yield* eventuallyEqual(namesIn(onA.members("family")), ["parent@b"], "the group")
@@ -153,8 +153,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* clients[0].terminate("p1@b")
       yield* clients[1].terminate("p0@a")
       for (const client of clients) yield* eventuallyEqual(namesOf(client), ["p2@a", "p3@b", "p4@b"], "those left")
-      yield* stage.diary.until("released", "p1@b", 1)
-      yield* stage.diary.until("released", "p0@a", 1)
+      yield* stage.diary.awaitCount("released", "p1@b", 1)
+      yield* stage.diary.awaitCount("released", "p0@a", 1)
       yield* fails(clients[0].terminate("p0@a"), { _tag: "NotRegistered" }, "once more")
     }
   ),
@@ -199,7 +199,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal((yield* onA.explain("three@b")).status, "waiting", "its status meanwhile")
       yield* fails(onA.register("three@b", Probe, { start: 0 }), { _tag: "NameTaken" }, "its name meanwhile")
       yield* onA.unregister("one@a")
-      yield* foundOn([onA], "three@b", "a")
+      yield* awaitFoundOn([onA], "three@b", "a")
       yield* equal(yield* probe(stage, onA, "three@b").Get(), 3, "its state")
     },
     { needs: ["kill"] }
@@ -214,7 +214,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const { epoch } = yield* onA.register("given@b", Probe, { start: 7 }, { metadata: { team: "red" } })
       yield* onA.join("reds", "given@b")
       yield* crash(onB, "given@b")
-      yield* stage.diary.until("serves", "given@b", 2)
+      yield* stage.diary.awaitCount("serves", "given@b", 2)
       yield* crash(onB, "given@b")
       for (const client of all) {
         yield* eventuallyEqual(
@@ -240,7 +240,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(yield* countOf(stage, onC, "given@b"), 7, "its state")
       // `reset` has also reset the restart limit, so this crash causes a restart.
       yield* crash(onB, "given@b")
-      yield* stage.diary.until("serves", "given@b", 4)
+      yield* stage.diary.awaitCount("serves", "given@b", 4)
       yield* fails(onA.reset("given@b"), { _tag: "NotRegistered" }, "what was not given up")
     }
   ),

@@ -2,7 +2,7 @@
 import { Clock, Effect } from "effect"
 import { check, equal, eventually, eventuallyEqual, eventuallyThat, failure } from "./check.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { countOf, crash, foundOn, group, Probe, probes, type ProbesClient, type Stage } from "./probes.ts"
+import { awaitFoundOn, countOf, crash, group, Probe, probes, type ProbesClient, type Stage } from "./probes.ts"
 
 const define = group("timers")
 
@@ -94,7 +94,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const error = yield* Effect.flip(full.After({ id: "one more", millis: 10, what: "one more" }))
       yield* equal(error.reason, "Crashed", "one more")
       yield* check(error.detail.includes("64"), `why: ${error.detail}`)
-      yield* stage.diary.until("serves", name, 2)
+      yield* stage.diary.awaitCount("serves", name, 2)
       // The timers have survived the crash, so one has to be cancelled to make room.
       yield* full.Cancel({ id: "7" })
       yield* full.After({ id: "instead", millis: 10, what: "instead" })
@@ -112,7 +112,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* crashing.After({ id: "later", millis: 300, what: "later" })
       yield* awaitReceived(stage, name, "every")
       yield* crash(clients[i]!, name)
-      yield* stage.diary.until("serves", name, 2)
+      yield* stage.diary.awaitCount("serves", name, 2)
       const before = receivedBy(stage, name).length
       yield* awaitReceived(stage, name, "every", before + 2)
       yield* awaitReceived(stage, name, "later")
@@ -154,7 +154,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       )
     }
     yield* c.kill
-    yield* foundOn([onA, onB], "lost@c,b", "b")
+    yield* awaitFoundOn([onA, onB], "lost@c,b", "b")
     yield* eventually(
       Effect.sync(() => stage.diary.lines.some((line) => line.node === "b" && line.detail === "every")),
       "the repeated timer fires on b"
@@ -169,7 +169,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const sleeping = clients[i]!.client(Probe, name)
       yield* sleeping.Add({ by: 3 })
       yield* sleeping.After({ id: "wake", millis: 3000, what: "wake" })
-      yield* stage.diary.until("released", name, 1)
+      yield* stage.diary.awaitCount("released", name, 1)
       yield* awaitReceived(stage, name, "wake")
       yield* check(stage.diary.count("acquired", name) >= 2, "it was started again")
       yield* equal(yield* countOf(stage, clients[0], name), 3, "its state")
@@ -186,9 +186,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* ending.Every({ id: "every", millis: 15, what: "every" })
       yield* awaitReceived(stage, "ending@b", "every")
       yield* onA.unregister("ending@b")
-      yield* foundOn([onA, onB], "ending@b", undefined)
+      yield* awaitFoundOn([onA, onB], "ending@b", undefined)
       yield* register(onA, "ending@b")
-      yield* foundOn([onB], "ending@b", "b")
+      yield* awaitFoundOn([onB], "ending@b", "b")
       yield* ending.After({ id: "last", millis: 100, what: "last" })
       yield* awaitReceived(stage, "ending@b", "last")
       yield* eventuallyEqual(ending.Heard(), ["last"], "what the new one has heard")

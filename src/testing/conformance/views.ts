@@ -4,7 +4,7 @@ import { check, eventuallyEqual, fails, show } from "./check.ts"
 import type { TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { journals, Text } from "./journals.ts"
-import { groupWithJournals, type JournalStage, PATIENCE_MS } from "./journalStage.ts"
+import { FAILOVER_TIMEOUT_MS, groupWithJournals, type JournalStage } from "./journalStage.ts"
 
 const define = groupWithJournals("views", journals("Followed"))
 
@@ -16,7 +16,7 @@ interface Follower {
 const follow = (stage: JournalStage, node: TestNode, name: string): Effect.Effect<Follower, never, Scope.Scope> =>
   Effect.gen(function* () {
     const seen: Array<ReadonlyArray<string>> = []
-    const values = stage.on(node).follow(Text, name, { timeout: PATIENCE_MS })
+    const values = stage.on(node).follow(Text, name, { timeout: FAILOVER_TIMEOUT_MS })
     const fiber = yield* Effect.forkScoped(Stream.runForEach(values, (lines) => Effect.sync(() => seen.push(lines))))
     return { seen, fiber }
   })
@@ -72,7 +72,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.write(a, "ending@b", "last")
       yield* stage.on(a).unregister("ending@b")
       for (const { fiber } of followers) {
-        yield* fails(Effect.timeout(Fiber.join(fiber), PATIENCE_MS), { reason: "Stopped" }, "the end of a follower")
+        yield* fails(
+          Effect.timeout(Fiber.join(fiber), FAILOVER_TIMEOUT_MS),
+          { reason: "Stopped" },
+          "the end of a follower"
+        )
       }
       if (stage.cluster.reliable) yield* awaitAllSee(followers, ["last"])
       yield* fails(Fiber.join((yield* follow(stage, a, "ending@b")).fiber), { reason: "NotRegistered" }, "a later one")

@@ -2,7 +2,7 @@
 import { Deferred, Effect, Option, Scope, Stream } from "effect"
 import type { MonitorEvent, WatchEvent } from "../../Registry.ts"
 import { equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
-import { group, names, seenBy, type TestNode, whereis } from "./cluster.ts"
+import { awaitSeenBy, group, names, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Limited, Temporary } from "./sworms.ts"
 
@@ -64,7 +64,7 @@ const monitorAll = (nodes: ReadonlyArray<TestNode>, name: string) =>
  */
 const replay = (
   events: ReadonlyArray<WatchEvent>
-): { readonly names: ReadonlyArray<string>; readonly wrong: string } => {
+): { readonly names: ReadonlyArray<string>; readonly contradictions: string } => {
   const present = new Set<string>()
   let contradictions = ""
   for (const event of events) {
@@ -78,7 +78,7 @@ const replay = (
       contradictions += `${describeWatchEvent(event)}; `
     }
   }
-  return { names: [...present].sort(), wrong: contradictions }
+  return { names: [...present].sort(), contradictions }
 }
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -88,7 +88,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* (nodes) {
       const [a, b, c] = nodes
       const first = yield* a.workers.register("first@a", Counter, { start: 0 })
-      yield* seenBy(nodes, "first@a", first)
+      yield* awaitSeenBy(nodes, "first@a", first)
       const watches = yield* Effect.forEach(nodes, ({ workers }) => collect(workers.watch("everything")))
       const expected = ["Present first@a"]
       const events = Effect.fnUntraced(function* (event: string) {
@@ -202,7 +202,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (const [node, events] of watches) {
       const agrees = Effect.map(names(node), (knownNames) => show(replay(events).names) === show(knownNames))
       yield* eventually(agrees, `a watch on ${node.id} leads to what is there`)
-      yield* equal(replay(events).wrong, "", "what it told that can't be")
+      yield* equal(replay(events).contradictions, "", "what it told that can't be")
     }
   }),
 
@@ -291,7 +291,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "[P31] [P44] a monitor reports that the node was lost, and that the process runs again",
     function* ([a, b, c]) {
       const ref = yield* a.workers.register("lost@c", Counter, { start: 0 })
-      yield* seenBy([a, b], "lost@c", ref)
+      yield* awaitSeenBy([a, b], "lost@c", ref)
       const monitors = yield* monitorAll([a, b], "lost@c")
       yield* c.kill
       for (const events of monitors) {
@@ -309,11 +309,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "[P31] a monitor reports that an adopted name is gone when its node leaves", function* ([a, b]) {
     // The scope stays open, so that only the node's leave ends the adopted process.
     const adopted = yield* Scope.provide(b.workers.adopt("by hand"), yield* Scope.make())
-    yield* seenBy([a], "by hand", adopted)
+    yield* awaitSeenBy([a], "by hand", adopted)
     const [events] = yield* monitorAll([a], "by hand")
     const seen = yield* collect(a.workers.watch("everything"))
     yield* b.stop
-    yield* seenBy([a], "by hand", undefined)
+    yield* awaitSeenBy([a], "by hand", undefined)
     yield* eventually(
       Effect.sync(() => events!.map(describeMonitorEvent).at(-1)?.endsWith("for good") ?? false),
       "a final end"
@@ -324,7 +324,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(3, "a monitor reports that an adopted name is gone for good when its node is killed", function* ([a, b, c]) {
     const adopted = yield* Scope.provide(c.workers.adopt("by hand"), yield* Scope.make())
-    yield* seenBy([a, b], "by hand", adopted)
+    yield* awaitSeenBy([a, b], "by hand", adopted)
     const monitors = yield* monitorAll([a, b], "by hand")
     yield* c.kill
     for (const events of monitors) {

@@ -1,9 +1,9 @@
 /** The stored sends of a process that are pending, and the senders that it remembers. */
-import type { SeenSend, SeenSends } from "../../../../src/services/inspection/pendingSends.ts"
+import type { SendsSummary, SendSummary } from "../../../../src/services/inspection/pendingSends.ts"
 import { countOf, formatMs } from "./format.ts"
 import { ProcessLink } from "./parts.tsx"
 
-const PendingSend = ({ ageMs, message, name, sworm, why }: SeenSend) => (
+const PendingSend = ({ ageMs, message, name, sworm, why }: SendSummary) => (
   <li>
     <strong>{message}</strong> to <ProcessLink sworm={sworm} name={name} />{" "}
     <span class="hint">in {sworm}, for {formatMs(ageMs)}</span>
@@ -13,7 +13,7 @@ const PendingSend = ({ ageMs, message, name, sworm, why }: SeenSend) => (
 
 const More = ({ count }: { readonly count: number }) => count === 0 ? null : <li class="hint">and {count} more</li>
 
-export const Sends = ({ firstSenders, oldest, pending, senders }: SeenSends) => (
+export const Sends = ({ firstSenders, oldest, pending, senders }: SendsSummary) => (
   <div class="columns sends">
     {pending === 0 ? null : (
       <div>

@@ -1,7 +1,7 @@
 // The unchanged parts of a view stay the same objects, and no change is lost by that.
 import { Option, Schema } from "effect"
 import { assert, it } from "vitest"
-import { shared } from "../../../../src/model/schemas/structuralSharing.ts"
+import { shareUnchanged } from "../../../../src/model/schemas/structuralSharing.ts"
 import { diceOf } from "../../../linearizability/support.ts"
 
 class Row extends Schema.Class<Row>("Row")({ n: Schema.Int }) {}
@@ -30,7 +30,7 @@ it.each(Object.entries<(n: number) => unknown>({
   "an option": (n) => Option.some({ n })
 }))("%s is kept unless it has changed", (_, make) => {
   const [before, after] = [{ same: make(1), other: make(1) }, { same: make(1), other: make(2) }]
-  const result = shared(before, after) as typeof after
+  const result = shareUnchanged(before, after) as typeof after
   assert.strictEqual(result.same, before.same)
   assert.notStrictEqual(result.other, before.other)
   assert.deepStrictEqual(JSON.stringify(result.other), JSON.stringify(make(2)))
@@ -43,7 +43,7 @@ it.each(Object.entries<(n: number) => unknown>({
   "a URL in an option": (n) => Option.some(new URL(`http://here/${n}`)),
   "the order of keys in an option": (n) => Option.some(n === 1 ? { a: 1, b: 1 } : { b: 1, a: 1 })
 }))("a change of %s is shown", (_, make) => {
-  assert.strictEqual(JSON.stringify(shared(make(1), make(2))), JSON.stringify(make(2)))
+  assert.strictEqual(JSON.stringify(shareUnchanged(make(1), make(2))), JSON.stringify(make(2)))
 })
 
 const partsOf = (value: unknown): Array<unknown> =>
@@ -65,17 +65,19 @@ const forLists = (check: (before: Array<{ id: number }>, after: Array<{ id: numb
 
 it("the result equals the new value, with the order of its keys", () =>
   forLists((before, after, seed) =>
-    assert.strictEqual(JSON.stringify(after), JSON.stringify(shared(before, after)), seed)
+    assert.strictEqual(JSON.stringify(after), JSON.stringify(shareUnchanged(before, after)), seed)
   ))
 
 it("the earlier value is never changed", () =>
   forLists((before, after, seed) => {
     const parts = partsOf(before)
-    shared(before, after)
+    shareUnchanged(before, after)
     assert.isTrue(partsOf(before).every((part, at) => part === parts[at]), seed)
   }))
 
 it("rows that have moved are kept", () =>
   forLists((before, after, seed) => {
-    for (const row of shared(before, after) as typeof after) assert.strictEqual(before.includes(row), row.id >= 2, seed)
+    for (const row of shareUnchanged(before, after) as typeof after) {
+      assert.strictEqual(before.includes(row), row.id >= 2, seed)
+    }
   }))
