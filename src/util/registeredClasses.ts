@@ -1,6 +1,6 @@
 /**
- * Identifies classes by registered symbols. A server that bundles Sworm once for each route has several copies of each class, and
- * `instanceof` has to recognize the instances of all of them.
+ * Identifies classes by registered symbols. A server that bundles Sworm once for each route has several copies of each
+ * class, and `instanceof` has to recognize the instances of all of them.
  */
 import { Predicate } from "effect"
 
@@ -13,7 +13,9 @@ export const registerClass = (constructor: { readonly prototype: object }, name:
   Object.defineProperty(constructor.prototype, symbol, { value: true })
 }
 
-/** Implements `instanceof`. A class that isn't registered, such as a program's subclass, matches only its own instances. */
+/**
+ * Implements `instanceof`. A class that isn't registered, such as a program's subclass, matches only its own instances.
+ */
 export const isInstanceOf = (constructor: object, value: unknown): boolean => {
   const symbol = symbols.get(constructor)
   return symbol === undefined

@@ -88,8 +88,8 @@ export class StoreQueue {
   /** When a call was last rejected, or a request was late because of the queue. */
   overloadedMs: number = -Infinity
   /**
-   * How long the last wake took. Most of that time passes in queues that `open` doesn't count, such as that of a strict
-   * backend.
+   * How long the last wake took. Most of that time passes in queues that `openRequests` doesn't count, such as that of
+   * a strict backend.
    */
   #wakeMs = 0
   /**
@@ -136,7 +136,7 @@ export class StoreQueue {
 
   /**
    * Whether the queue has drained. The test is stricter during an overload, because rejections may have emptied the
-   * queue, and `open` misses most requests of starts.
+   * queue, and `openRequests` misses most requests of starts.
    */
   #hasDrained(nowMs: number): boolean {
     if (this.#requestsBehind > 0) return false
@@ -152,7 +152,7 @@ export class StoreQueue {
     return this.#votes.get(kind)!
   }
 
-  /** Records the duration of a wake. It must be called while the wake still counts as `starting`. */
+  /** Records the duration of a wake. It must be called while the wake is still counted in `startsInProgress`. */
   recordWake(tookMs: number): void {
     const isLast = this.startsInProgress === 1
     this.#wakeMs = isLast ? 0 : tookMs
