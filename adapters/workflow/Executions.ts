@@ -1,4 +1,4 @@
-/** Lists executions, and shows their steps. Payloads and results are not shown: `poll` gives a result. */
+/** Lists executions, and shows their steps. Payloads and results are not shown; use `poll` to get a result. */
 import { Context, Effect, Option, Stream } from "effect"
 import type { Workflow } from "effect/workflow"
 import { SwormError } from "../../mod.ts"
@@ -63,7 +63,9 @@ export interface ExecutionDetails {
 
 /** Lists the executions of workflows, and describes their steps. */
 export interface Executions {
-  /** Lists the executions of a workflow, sorted by id, without waking them. Filtering reads the names of all executions. */
+  /**
+   * Lists the executions of a workflow, sorted by id, without waking them. Filtering reads the names of all executions.
+   */
   readonly list: (
     workflow: Workflow.Any | string,
     query?: ExecutionQuery
@@ -86,6 +88,7 @@ export const Executions: Context.Service<Executions, Executions> = Context.Servi
 
 const tagOf = (workflow: Workflow.Any | string): string => typeof workflow === "string" ? workflow : workflow._tag
 
+/** Converts the metadata of an execution's name to an entry of a list. */
 export const executionEntryOf = (id: string, listed: ListedExecution | undefined): ExecutionEntry => ({
   id,
   status: listed?.status ?? "NotStarted",
@@ -95,6 +98,7 @@ export const executionEntryOf = (id: string, listed: ListedExecution | undefined
   ...listed?.key === undefined ? {} : { key: listed.key }
 })
 
+/** Creates the `Executions` service from this node's clients of the workflow sworms. */
 export const makeExecutions = (clients: Clients): Executions => ({
   list: (workflow, { after, status } = {}) => {
     if (status !== undefined && !statuses.includes(status)) {

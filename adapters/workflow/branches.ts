@@ -1,26 +1,32 @@
 /**
- * Schedules the concurrent branches of a pass.
+ * Schedules the concurrent branches of a pass, which is one run of a workflow's body.
  *
- * - Results are handed out one at a time, in the order of the journal. So a race has the same winner in every replay.
- * - A branch that lacks a result waits in memory while any step is under way. Effect would suspend it, and a suspended branch
- *   goes on only by a replay, which cuts off the activities of the others.
- * - A branch that is cut off still gets the results that it is owed (`owedResults.ts`). All others wait meanwhile.
- * - When no step is under way, the pass is at rest, and its owner decides what becomes of the waiting branches.
+ * - Results are delivered one at a time, in the order of the journal, so a race has the same winner in every replay.
+ * - A branch whose result is missing waits in memory while any step is running. Effect would suspend the branch, but a
+ *   suspended branch continues only through a replay, which interrupts the activities of the other branches.
+ * - An interrupted branch still receives the results of its successful activities (see `owedResults.ts`). All other
+ *   branches wait until then.
+ * - When no step is running, the pass is idle, and `Pass` decides what happens to the waiting branches.
  */
 import { Clock, Context, Duration, Effect, Fiber, Scheduler } from "effect"
 import { WebCrypto } from "effect/crypto"
 import { AWAITS_RESULT, type BranchFiber, FiberTree } from "./fibers.ts"
 import { OwedResults } from "./owedResults.ts"
 
-/** Results that are handed out before other work gets a turn. */
-const SLICE = 200
-/** Turns of the event loop for which a busy branch may delay an interruption or a timeout. It may never pause. */
+/** The maximum number of results that are delivered before the scheduler yields to other work. */
+const MAX_RESULTS_PER_SLICE = 200
+/**
+ * A busy branch may never pause, so it can delay an interruption or a timeout by at most this many event loop turns.
+ */
 const MAX_BUSY_TURNS = 1000
 
-/** `"missed"`: the branch is to suspend. `"again"`: it is to look at the source of its result, and wait on. */
+/**
+ * The outcome of a wait for a result. With `"missed"`, the branch must suspend. With `"again"`, the branch must check
+ * that the result's source still exists, and continue to wait.
+ */
 export type Awaited = "stored" | "missed" | "again"
 
-/** Work under way. It doesn't count while code within it waits for a result. */
+/** A step that has started. The step doesn't count as working while code inside it waits for a result. */
 interface RunningStep {
   outer: RunningStep | undefined
   fiber?: BranchFiber | undefined
@@ -31,44 +37,50 @@ interface RunningStep {
 
 interface WaitingBranch {
   readonly fiber?: BranchFiber
-  readonly resume: (awaited: Awaited) => void
+  readonly resume: (outcome: Awaited) => void
 }
 
 const CurrentStep = Context.Reference<RunningStep | undefined>("sworm/workflow/CurrentStep", {
   defaultValue: () => undefined
 })
 
+/** Whether a fiber is running inside a step. */
 export const isInStep = (fiber: BranchFiber): boolean => fiber.getRef(CurrentStep) !== undefined
 
+/** The functions of the pass that `Branches` calls. */
 export interface BranchesParts {
-  /** The position of a result in the journal. */
+  /** Returns the position of a result in the journal, or `undefined` if the result is not stored. */
   readonly indexOf: (key: string) => number | undefined
-  readonly onRest: (trouble: string | undefined) => void
-  /** Runs a sleep outside steps, which may be a timeout. */
+  /** Called when branches wait and no step is running. `lossReason` is set if an awaited result will never arrive. */
+  readonly onRest: (lossReason: string | undefined) => void
+  /** Runs a sleep that is outside of any step. Such a sleep may be the timer of `Effect.timeout`. */
   readonly sleep: (fiber: BranchFiber, ms: number, timer: Effect.Effect<void>) => Effect.Effect<void>
 }
 
+/** Delivers stored results to the branches of one pass, and detects when the pass is idle. */
 export class Branches {
   readonly fibers: FiberTree = new FiberTree()
   readonly owed: OwedResults = new OwedResults(this.fibers, () => this.#advanceSoon())
   readonly #parts: BranchesParts
-  readonly #waiting = new Map<string, Set<WaitingBranch>>()
+  readonly #waitersByKey = new Map<string, Set<WaitingBranch>>()
   /** The waiting branches whose results will never come, each with the reason. */
-  readonly #troubles = new Map<WaitingBranch, string>()
-  /** Branches whose results are stored; the earliest is the last, once it is sorted. */
-  #ready: Array<readonly [index: number, waiter: WaitingBranch]> = []
-  readonly #working = new Set<RunningStep>()
+  readonly #lossReasons = new Map<WaitingBranch, string>()
+  /** The branches whose results are stored. If `#isSorted` is true, the branch with the earliest result is last. */
+  #readyBranches: Array<readonly [index: number, waiter: WaitingBranch]> = []
+  readonly #workingSteps = new Set<RunningStep>()
   #context: Context.Context<never> = Context.empty()
   #isSorted = true
-  #queued = 0
-  /** Short waits of branches that are on their way to a step, or to the end of a race. */
-  #holds = 0
-  /** Whether a fiber has yielded, and whether anything else has happened, since the last look. */
+  #barrierCount = 0
+  /**
+   * The number of branches in a short wait before a step or the end of a race. No result is delivered while any waits.
+   */
+  #holdCount = 0
+  /** These two flags record whether a fiber has yielded, or anything else has happened, since `#advance` last ran. */
   #hasYielded = false
   #hasChanged = false
   #isAdvancing = false
-  /** Sleeps that are over, and wait for owed results. */
-  #overdue = 0
+  /** The number of sleeps whose timers have fired, but which still wait for owed results. */
+  #overdueSleepCount = 0
   #busyTurns = 0
 
   constructor(parts: BranchesParts) {
@@ -76,25 +88,28 @@ export class Branches {
   }
 
   get awaitedKeys(): Iterable<string> {
-    return this.#waiting.keys()
+    return this.#waitersByKey.keys()
   }
 
   get awaitedCount(): number {
-    return this.#waiting.size
+    return this.#waitersByKey.size
   }
 
-  /** Runs the body of the workflow. Its fibers pause between two steps when they yield, and when effect hashes an id. */
+  /**
+   * Runs the body of the workflow with services that detect when a fiber pauses between two steps. A fiber does so when
+   * it yields, and when Effect hashes an id.
+   */
   watch<A, E, R>(body: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     return WebCrypto.WebCrypto.use((crypto) =>
       Effect.contextWith((context: Context.Context<never>) => {
         const scheduler = Context.get(context, Scheduler.Scheduler)
         this.#context = Context.make(Scheduler.Scheduler, scheduler)
         const digest: SubtleCrypto["digest"] = (...args) => {
-          const hashed = crypto.subtle.digest(...args)
-          if (Fiber.getCurrent()?.getRef(CurrentStep) !== undefined) return hashed
-          this.#holds++
-          hashed.then(this.#release, this.#release)
-          return hashed
+          const digestPromise = crypto.subtle.digest(...args)
+          if (Fiber.getCurrent()?.getRef(CurrentStep) !== undefined) return digestPromise
+          this.#holdCount++
+          digestPromise.then(this.#releaseHold, this.#releaseHold)
+          return digestPromise
         }
         const clock = Context.get(context, Clock.Clock)
         const sleep = (duration: Duration.Duration) =>
@@ -104,12 +119,12 @@ export class Branches {
               : this.#parts.sleep(fiber, Duration.toMillis(duration), clock.sleep(duration))
           )
         return body.pipe(
-          // Effect has supervisors since 4.1.2. Without one, no interruption is postponed
+          // Effect has had supervisors since 4.1.2. Without a supervisor, no interruption is postponed.
           "withSupervisor" in Effect ? Effect.withSupervisor(this.fibers.supervisor) : (same) => same,
-          Effect.provideService(Clock.Clock, replacing(clock, "sleep", sleep)),
+          Effect.provideService(Clock.Clock, withMember(clock, "sleep", sleep)),
           Effect.provideService(
             WebCrypto.WebCrypto,
-            replacing(crypto, "subtle", replacing(crypto.subtle, "digest", digest))
+            withMember(crypto, "subtle", withMember(crypto.subtle, "digest", digest))
           ),
           Effect.provideService(Scheduler.Scheduler, {
             executionMode: scheduler.executionMode,
@@ -126,114 +141,130 @@ export class Branches {
     )
   }
 
-  /** Ends a sleep of the body after the results that are owed, so that a timeout loses against an activity that has ended. */
+  /**
+   * Delays the end of a sleep until the owed results are delivered, so that a timeout loses against an activity that
+   * has already finished.
+   */
   readonly behindOwed: Effect.Effect<void> = Effect.withFiber((fiber) => {
     const waits = this.owed.waitsOf(fiber)
     if (waits.length === 0) return Effect.void
     return Effect.acquireUseRelease(
-      Effect.sync(() => this.#overdue++),
+      Effect.sync(() => this.#overdueSleepCount++),
       () => Effect.andThen(Effect.all(waits), this.behind(0)),
-      () => Effect.sync(() => this.#overdue--)
+      () => Effect.sync(() => this.#overdueSleepCount--)
     )
   })
 
-  /** Keeps all results back during a short effect. */
+  /** Runs a short effect, and delivers no results until the effect has ended. */
   hold<A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
-    return Effect.acquireUseRelease(Effect.sync(() => this.#holds++), () => effect, () => Effect.sync(this.#release))
+    return Effect.acquireUseRelease(
+      Effect.sync(() => this.#holdCount++),
+      () => effect,
+      () => Effect.sync(this.#releaseHold)
+    )
   }
 
-  readonly #release = (): void => {
-    this.#holds--
+  readonly #releaseHold = (): void => {
+    this.#holdCount--
     this.#hasYielded = true
     this.#advanceSoon()
   }
 
-  /** Runs work, once, during which the pass is not at rest. `key`: the result that it stores, and then asks for. */
+  /**
+   * Runs `work` as a step, during which the pass is not idle. The returned effect must run only once. `key` identifies
+   * the result that the step stores and then waits for.
+   */
   step<A, E, R>(work: Effect.Effect<A, E, R>, key?: string): Effect.Effect<A, E, R> {
     const step: RunningStep = { outer: undefined, key, waiters: 0, isOver: false }
     const begin = (context: Context.Context<R>): Context.Context<R> => {
       step.fiber = Fiber.getCurrent()
       step.outer = Context.get(context, CurrentStep)
-      return Context.add(context, CurrentStep, this.#update(step))
+      return Context.add(context, CurrentStep, this.#updateWorkingSteps(step))
     }
-    const gated = Effect.andThen(this.owed.untilDelivered, work)
-    return Effect.onExit(Effect.updateContext(gated, begin), () => {
+    const gatedWork = Effect.andThen(this.owed.untilDelivered, work)
+    return Effect.onExit(Effect.updateContext(gatedWork, begin), () => {
       step.isOver = true
-      this.#update(step)
+      this.#updateWorkingSteps(step)
       this.#advanceSoon()
       return Effect.void
     })
   }
 
-  #update(step: RunningStep): RunningStep {
-    if (step.isOver || step.waiters > 0) this.#working.delete(step)
-    else this.#working.add(step)
+  #updateWorkingSteps(step: RunningStep): RunningStep {
+    if (step.isOver || step.waiters > 0) this.#workingSteps.delete(step)
+    else this.#workingSteps.add(step)
     return step
   }
 
-  /** Waits for a result, and for its turn. */
-  wait(key: string, trouble?: string): Effect.Effect<Awaited> {
+  /** Waits until a result is stored and all earlier results have been delivered. */
+  wait(key: string, lossReason?: string): Effect.Effect<Awaited> {
     return Effect.withFiber((fiber) =>
       Effect.callback<Awaited>((done) => {
-        const within = fiber.getRef(CurrentStep)
-        const count = (by: number): void => {
-          for (let step = within; step !== undefined; step = this.#update(step).outer) step.waiters += by
+        const enclosingStep = fiber.getRef(CurrentStep)
+        const countWaiter = (delta: number): void => {
+          for (let step = enclosingStep; step !== undefined; step = this.#updateWorkingSteps(step).outer) {
+            step.waiters += delta
+          }
         }
         let isWaiting = true
-        const leave = (): void => {
-          if (isWaiting) count(-1)
+        const stopWaiting = (): void => {
+          if (isWaiting) countWaiter(-1)
           isWaiting = false
-          this.#troubles.delete(waiter)
-          const others = this.#waiting.get(key)
-          if (others?.delete(waiter) === true && others.size === 0) this.#waiting.delete(key)
+          this.#lossReasons.delete(waiter)
+          const others = this.#waitersByKey.get(key)
+          if (others?.delete(waiter) === true && others.size === 0) this.#waitersByKey.delete(key)
         }
-        const resume = (awaited: Awaited): void => {
-          leave()
-          done(Effect.succeed(awaited))
+        const resume = (outcome: Awaited): void => {
+          stopWaiting()
+          done(Effect.succeed(outcome))
         }
         const waiter: WaitingBranch = { fiber, resume }
-        if (trouble !== undefined) this.#troubles.set(waiter, trouble)
-        count(1)
-        this.#waiting.set(key, (this.#waiting.get(key) ?? new Set<WaitingBranch>()).add(waiter))
+        if (lossReason !== undefined) this.#lossReasons.set(waiter, lossReason)
+        countWaiter(1)
+        this.#waitersByKey.set(key, (this.#waitersByKey.get(key) ?? new Set<WaitingBranch>()).add(waiter))
         this.see([key])
-        return Effect.sync(leave)
+        return Effect.sync(stopWaiting)
       }, { blockedOn: AWAITS_RESULT })
     )
   }
 
-  /** Waits until the first results of the journal are handed out to the branches that ask for them. */
+  /** Waits until the first `count` results of the journal have been delivered to the branches that wait for them. */
   behind(count: number): Effect.Effect<void> {
     return Effect.callback((done) => {
-      // between two results, in the order of the calls
-      const index = count - 1 / (2 + this.#queued++)
+      // The fractional index lies between two results, and orders such waits by the time of their calls.
+      const index = count - 1 / (2 + this.#barrierCount++)
       this.#isSorted = false
-      this.#ready.push([index, { resume: () => done(Effect.void) }])
+      this.#readyBranches.push([index, { resume: () => done(Effect.void) }])
       this.#advanceSoon()
     })
   }
 
-  /** Called with keys that may have been stored. */
+  /** Queues the branches that wait for any of these keys, if the key's result is now stored. */
   see(keys: ReadonlyArray<string>): void {
     for (const key of keys) {
-      const [index, waiters] = [this.#parts.indexOf(key), this.#waiting.get(key)]
+      const [index, waiters] = [this.#parts.indexOf(key), this.#waitersByKey.get(key)]
       if (index === undefined || waiters === undefined) continue
-      this.#waiting.delete(key)
-      this.#isSorted &&= index < (this.#ready.at(-1)?.[0] ?? Infinity)
-      for (const waiter of [...waiters].reverse()) this.#ready.push([index, waiter])
+      this.#waitersByKey.delete(key)
+      this.#isSorted &&= index < (this.#readyBranches.at(-1)?.[0] ?? Infinity)
+      for (const waiter of [...waiters].reverse()) this.#readyBranches.push([index, waiter])
     }
     this.#advanceSoon()
   }
 
-  /** Resumes the branches that lack their results; with `isAll`, those that wait for their turn, too. */
-  resume(awaited: Awaited, isAll = false): void {
-    const ready = isAll ? this.#ready.splice(0).map(([, waiter]) => waiter) : []
-    const lacking = [...this.#waiting.values()].flatMap((waiters) => [...waiters])
-    for (const waiter of [...ready, ...lacking]) waiter.resume(awaited)
+  /**
+   * Resumes the branches whose results are missing. With `includesReady`, also resumes those whose results are queued.
+   */
+  resume(outcome: Awaited, includesReady = false): void {
+    const ready = includesReady ? this.#readyBranches.splice(0).map(([, waiter]) => waiter) : []
+    const withoutResult = [...this.#waitersByKey.values()].flatMap((waiters) => [...waiters])
+    for (const waiter of [...ready, ...withoutResult]) waiter.resume(outcome)
   }
 
   #advanceSoon(): void {
     this.#hasChanged = true
-    if (this.#isAdvancing || (this.#ready.length + this.#waiting.size === 0 && !this.owed.isPostponing)) return
+    if (this.#isAdvancing || (this.#readyBranches.length + this.#waitersByKey.size === 0 && !this.owed.isPostponing)) {
+      return
+    }
     this.#isAdvancing = true
     const advance = Effect.map(Effect.yieldNow, () => this.#isAdvancing = this.#advance())
     Effect.runForkWith(this.#context)(
@@ -241,22 +272,27 @@ export class Branches {
     )
   }
 
-  /** Acts after a turn of the event loop in which no branch has moved. Returns whether to look again. */
+  /**
+   * Delivers results or reports an idle pass, once no branch has progressed for a turn of the event loop. Returns
+   * whether it must run again.
+   */
   #advance(): boolean {
-    if (this.#holds > 0) return false
-    const hasMoved = this.#hasYielded || (this.#hasChanged && this.#ready.length === 0)
+    if (this.#holdCount > 0) return false
+    const hasProgressed = this.#hasYielded || (this.#hasChanged && this.#readyBranches.length === 0)
     this.#hasYielded = this.#hasChanged = false
-    this.#busyTurns = hasMoved && (this.owed.isPostponing || this.#overdue > 0) ? this.#busyTurns + 1 : 0
-    if (hasMoved && this.#busyTurns < MAX_BUSY_TURNS) return true
-    if (this.owed.isPostponing) return this.#hasChanged = this.#handOutUrgent() || this.owed.deliver()
-    if (this.#ready.length > 0) return this.#handOut(this.#firstUnasked(this.#working))
-    if (this.#working.size > 0 || this.#waiting.size === 0) return false
-    this.#parts.onRest(this.#troubles.values().next().value)
+    this.#busyTurns = hasProgressed && (this.owed.isPostponing || this.#overdueSleepCount > 0) ? this.#busyTurns + 1 : 0
+    if (hasProgressed && this.#busyTurns < MAX_BUSY_TURNS) return true
+    if (this.owed.isPostponing) return this.#hasChanged = this.#deliverUrgentResults() || this.owed.deliver()
+    if (this.#readyBranches.length > 0) return this.#deliverResults(this.#firstUnawaitedIndex(this.#workingSteps))
+    if (this.#workingSteps.size > 0 || this.#waitersByKey.size === 0) return false
+    this.#parts.onRest(this.#lossReasons.values().next().value)
     return this.#hasChanged
   }
 
-  /** The earliest result that is stored, while its step has yet to end. Later ones must not overtake it. */
-  #firstUnasked(steps: Iterable<RunningStep>): number {
+  /**
+   * Returns the index of the earliest stored result whose step is still running. Later results must not overtake it.
+   */
+  #firstUnawaitedIndex(steps: Iterable<RunningStep>): number {
     let first = Infinity
     for (const { key } of steps) {
       if (key !== undefined) first = Math.min(first, this.#parts.indexOf(key) ?? first)
@@ -264,29 +300,38 @@ export class Branches {
     return first
   }
 
-  /** Hands out the results for which interruptions wait. Returns whether there were any. */
-  #handOutUrgent(): boolean {
-    const upTo = this.#firstUnasked([...this.#working].filter(({ fiber }) => this.owed.isUrgent(fiber)))
-    const urgent = new Set(this.#ready.filter(([index, { fiber }]) => index <= upTo && this.owed.isUrgent(fiber)))
-    this.#ready = this.#ready.filter((one) => !urgent.has(one))
+  /** Delivers the results for which postponed interruptions wait. Returns whether there were any such results. */
+  #deliverUrgentResults(): boolean {
+    const maxIndex = this.#firstUnawaitedIndex([...this.#workingSteps].filter(({ fiber }) => this.owed.isUrgent(fiber)))
+    const urgent = new Set(
+      this.#readyBranches.filter(([index, { fiber }]) => index <= maxIndex && this.owed.isUrgent(fiber))
+    )
+    this.#readyBranches = this.#readyBranches.filter((branch) => !urgent.has(branch))
     for (const [, waiter] of [...urgent].sort(([a], [b]) => a - b)) waiter.resume("stored")
     return urgent.size > 0
   }
 
-  #handOut(upTo: number): boolean {
+  #deliverResults(maxIndex: number): boolean {
     this.#hasChanged = true
-    for (let left = SLICE; left > 0 && this.#holds === 0 && !this.#hasYielded && !this.owed.isPostponing; left--) {
-      if (!this.#isSorted) this.#ready.sort(([a], [b]) => b - a)
+    for (
+      let remaining = MAX_RESULTS_PER_SLICE;
+      remaining > 0 && this.#holdCount === 0 && !this.#hasYielded && !this.owed.isPostponing;
+      remaining--
+    ) {
+      if (!this.#isSorted) this.#readyBranches.sort(([a], [b]) => b - a)
       this.#isSorted = true
-      if ((this.#ready.at(-1)?.[0] ?? 0) > upTo) return left < SLICE
-      this.#ready.pop()?.[1].resume("stored")
+      if ((this.#readyBranches.at(-1)?.[0] ?? 0) > maxIndex) return remaining < MAX_RESULTS_PER_SLICE
+      this.#readyBranches.pop()?.[1].resume("stored")
     }
     return true
   }
 }
 
-/** An object with one member replaced. Methods of the runtime's objects need their own receiver. */
-const replacing = <A extends object>(target: A, name: keyof A, value: unknown): A =>
+/**
+ * Returns a proxy of `target` with one member replaced. Methods are bound, since native methods reject a proxy as
+ * `this`.
+ */
+const withMember = <A extends object>(target: A, name: keyof A, value: unknown): A =>
   new Proxy(target, {
     get: (_, key) => {
       const member: unknown = key === name ? value : Reflect.get(target, key)

@@ -1,31 +1,36 @@
-/** The durable clocks of an execution. Its state has only the next few, since each write contains all of that. */
+/**
+ * The durable clocks of an execution. The state holds only the next few clocks, since every write stores the whole
+ * state.
+ */
 import { begunKey, begunOf, stepOf } from "./entries.ts"
 import type { ExecutionState } from "./execution.ts"
 
+/** Durable clocks, each with the key of its result and the time at which it fires. */
 export type Clocks = ExecutionState["clocks"]
 
+/** The number of upcoming clocks that the state holds. */
 export const NEXT_CLOCKS = 8
 
 type EntryTexts = Iterable<readonly [key: string, text: string, notes?: unknown]>
 
-/** The clocks that these entries set. */
+/** Returns the clocks that these journal entries schedule. */
 export const clocksIn = (entries: EntryTexts): Clocks =>
   Array.from(entries).flatMap(([mark, text]) => {
     const key = begunOf(mark)
     return key !== undefined && stepOf(key).kind === "clock" ? [{ key, atMs: Number(text) }] : []
   })
 
-/** Sorts clocks by their times. Of two with one key, the earlier counts. */
+/** Sorts clocks by time. If two clocks have the same key, only the earlier clock remains. */
 export const inOrder = (clocks: Clocks): Clocks => {
   const seen = new Set<string>()
   return clocks.toSorted((a, b) => a.atMs - b.atMs).filter(({ key }) => !seen.has(key) && seen.add(key))
 }
 
-/** The clocks that a journal has set, in the order of their times, so that a ring doesn't search the whole journal. */
+/** The clocks of a journal, sorted by time, so that finding the due clocks doesn't search the whole journal. */
 export class ClockQueue {
   readonly #clocks: Array<Clocks[number]> = []
   /** Invariant: all clocks before this position have a stored result. */
-  #first = 0
+  #firstPendingIndex = 0
   readonly #hasStoredResult: (key: string) => boolean
 
   constructor(hasStoredResult: (key: string) => boolean) {
@@ -33,7 +38,7 @@ export class ClockQueue {
   }
 
   add(clock: Clocks[number]): void {
-    let [low, high] = [this.#first, this.#clocks.length]
+    let [low, high] = [this.#firstPendingIndex, this.#clocks.length]
     while (low < high) {
       const middle = (low + high) >>> 1
       if (this.#clocks[middle]!.atMs <= clock.atMs) low = middle + 1
@@ -42,22 +47,30 @@ export class ClockQueue {
     this.#clocks.splice(low, 0, clock)
   }
 
-  /** Returns the clocks that are due, and the next `count` others. `hasRung` covers the results that may not be stored yet. */
-  next(nowMs: number, count: number, hasRung: (key: string) => boolean): Clocks {
+  /**
+   * Returns the due clocks and the next `count` later clocks. `hasFired` also covers results that may not be stored
+   * yet.
+   */
+  next(nowMs: number, count: number, hasFired: (key: string) => boolean): Clocks {
     const next: Array<Clocks[number]> = []
-    for (let at = this.#first, later = 0; at < this.#clocks.length && later < count; at++) {
-      const clock = this.#clocks[at]!
+    for (
+      let index = this.#firstPendingIndex, laterCount = 0;
+      index < this.#clocks.length && laterCount < count;
+      index++
+    ) {
+      const clock = this.#clocks[index]!
       if (this.#hasStoredResult(clock.key)) {
-        if (at === this.#first) this.#first++
-      } else if (!hasRung(clock.key)) {
+        if (index === this.#firstPendingIndex) this.#firstPendingIndex++
+      } else if (!hasFired(clock.key)) {
         next.push(clock)
-        if (clock.atMs > nowMs) later++
+        if (clock.atMs > nowMs) laterCount++
       }
     }
     return next
   }
 }
 
+/** Returns the journal entry that marks a clock as scheduled. */
 export const markOf = (
   { atMs, key }: Clocks[number]
 ): readonly [key: string, text: string] => [begunKey(key), `${atMs}`]

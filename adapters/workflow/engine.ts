@@ -1,4 +1,7 @@
-/** The functions of a `WorkflowEngine`: those for callers send messages to executions, and `register` hosts a workflow's sworm. */
+/**
+ * Implements `WorkflowEngine`. `register` hosts a workflow's sworm, and the functions for callers send messages to
+ * executions.
+ */
 import { Context, Effect, Layer, Ref, Scope, Semaphore } from "effect"
 import { type Workflow, WorkflowEngine } from "effect/workflow"
 import { Log, type Placement, Process, type Sworm, SwormError } from "../../mod.ts"
@@ -30,8 +33,8 @@ export interface HostSettings {
 
 type EngineService = WorkflowEngine.WorkflowEngine["Service"]
 
-/** Time for the end of a removed child to be stored, before its parents look for it. */
-const REMOVED_MS = 2000
+/** The delay before the parents of a removed child check for it, which leaves time for the removal to be stored. */
+const REMOVAL_DELAY_MS = 2000
 
 const readResult = (workflow: Workflow.Any, text: string): Effect.Effect<AnyResult> =>
   Effect.catch(codecsOf(workflow).result.read(text), (why) => refuse(`result of "${workflow._tag}"`, why))
@@ -64,16 +67,18 @@ const slotsOf = ({ _tag, annotations }: Workflow.Any): Effect.Effect<Semaphore.S
   return Effect.die(new SwormError.InvalidInput({ what, detail: `${limit}: give a whole number above 0` }))
 }
 
-/** Sends a signal to another execution, unless an earlier pass has. */
-const once = (pass: Pass, target: string, signal: Effect.Effect<boolean>): Effect.Effect<boolean> => {
+/** Sends a signal to another execution, unless an earlier pass has already sent the signal. */
+const signalOnce = (pass: Pass, target: string, signal: Effect.Effect<boolean>): Effect.Effect<boolean> => {
   const { branches, journal, timeouts } = pass
   const key = signalledKey(target)
-  const marked = Effect.tap(signal, (isStored) => isStored ? journal.record(key, "null") : Effect.void)
-  const send = branches.step(Effect.andThen(beforeNewStep(pass), marked))
+  const signalAndMark = Effect.tap(signal, (isStored) => isStored ? journal.record(key, "null") : Effect.void)
+  const send = branches.step(Effect.andThen(beforeNewStep(pass), signalAndMark))
   return timeouts.step(key, journal.get(key) === undefined ? send : Effect.succeed(true))
 }
 
-/** The secrets of the deferred that is being completed: effect passes its exit on without the schema. */
+/**
+ * The secret paths of the deferred that is being completed. Effect passes the exit to the engine without its schema.
+ */
 const DeferredSecrets = Context.Reference<SecretPaths>("sworm/workflow/DeferredSecrets", {
   defaultValue: () => [["value"], ["error"]]
 })
@@ -86,11 +91,11 @@ const makeDeferredDone = (messenger: Messenger): WorkflowEngine.Encoded["deferre
     const [pass, secrets] = [yield* currentPass, yield* DeferredSecrets]
     if (pass?.self.name === id && pass.registered.workflow._tag === workflow) {
       pass.branches.owed.owe(yield* Effect.fiber)
-      // the end of a race may decide one around it
+      // The end of this race may also decide an enclosing race.
       return void (yield* pass.branches.hold(pass.journal.record(key, text, { secrets })))
     }
     const signal = messenger.signal({ workflow, id }, key, text, secrets)
-    if (!(yield* pass === undefined ? signal : once(pass, `${workflow}/${id}/${deferredName}`, signal))) {
+    if (!(yield* pass === undefined ? signal : signalOnce(pass, `${workflow}/${id}/${deferredName}`, signal))) {
       yield* refuse(what, `has no room: ${JOURNAL_FULL}`)
     }
   })
@@ -101,16 +106,19 @@ const makeRegister = (
   messenger: Messenger,
   { finishMs, retentionMs, placement }: HostSettings
 ): WorkflowEngine.Encoded["register"] => {
-  const hosted = new Set<string>()
+  const hostedTags = new Set<string>()
   const jobs = jobsOn(backend)
   jobs.finishMs = finishMs
   return Effect.fnUntraced(function* (workflow, body) {
     const tag = workflow._tag
-    if (hosted.has(tag)) {
+    if (hostedTags.has(tag)) {
       const detail = "this node has it already. Provide its layer once, or give the other workflow another name"
       return yield* Effect.die(new SwormError.InvalidInput({ what: `workflow "${tag}"`, detail }))
     }
-    yield* Effect.acquireRelease(Effect.sync(() => hosted.add(tag)), () => Effect.sync(() => hosted.delete(tag)))
+    yield* Effect.acquireRelease(
+      Effect.sync(() => hostedTags.add(tag)),
+      () => Effect.sync(() => hostedTags.delete(tag))
+    )
     const registered: RegisteredWorkflow = {
       workflow,
       body,
@@ -123,7 +131,7 @@ const makeRegister = (
     const scope = yield* Effect.scope
     const sworm = swormOf(tag, placement)
     const executions = sworm.toLayer(Execution, () => Effect.sync(() => new ResidentExecution(retentionMs)), {
-      // the mark is part of the name's first record then, which saves a write
+      // Marking the process as busy in `init` puts the mark into the name's first record, which saves a write.
       init: (context) =>
         Effect.as(context.handoff === undefined ? Process.markBusy(context, true) : Effect.void, NOT_STARTED),
       run: (self) => new RunningExecution({ ...parts, messenger, registered }, self).run,
@@ -136,23 +144,23 @@ const makeRegister = (
       stop: (reason, { state }) => {
         const { parents } = Ref.getUnsafe(state)
         if (reason !== "Unregistered" || parents.length === 0) return Effect.void
-        const tell = Effect.forEach(parents, (parent) => messenger.check(parent), { concurrency: 16 })
-        return Effect.asVoid(Effect.forkIn(Effect.delay(tell, REMOVED_MS), scope))
+        const notifyParents = Effect.forEach(parents, (parent) => messenger.check(parent), { concurrency: 16 })
+        return Effect.asVoid(Effect.forkIn(Effect.delay(notifyParents, REMOVAL_DELAY_MS), scope))
       },
       handlers
     })
     const services = Context.merge(backend, yield* Effect.context<Scope.Scope>())
     yield* Effect.provideContext(Layer.build(Layer.provide(sworm.layer, executions)), services)
-    // runs before the sworm's own finalizer moves the executions away
+    // This finalizer runs before the sworm's own finalizer, which moves the executions to other nodes.
     const finish = Effect.all([registered.activities.finish(tag, finishMs), jobs.finishOf(tag)], { concurrency: 2 })
     yield* Effect.addFinalizer(() => finishing(backend, finish))
   })
 }
 
-const notRun: WorkflowEngine.Encoded["register"] = ({ _tag }) =>
+const warnOfClientOnly: WorkflowEngine.Encoded["register"] = ({ _tag }) =>
   Effect.logWarning(`The workflow "${_tag}" doesn't run on this node, which has layerClient. Use layer to run it here`)
 
-/** Creates an engine; without `settings` one that runs no workflow. */
+/** Creates an engine. Without `settings`, the engine is only a client, and runs no workflows. */
 export const makeEngine = Effect.fnUntraced(function* (
   clients: Clients,
   settings: HostSettings | undefined
@@ -162,9 +170,9 @@ export const makeEngine = Effect.fnUntraced(function* (
   const messenger = new Messenger(clients, insisting)
   const poke = (interrupt: Interrupt) => ({ _tag: workflow }: Workflow.Any, id: string) =>
     messenger.poke({ workflow, id }, interrupt)
-  const made = WorkflowEngine.makeUnsafe({
+  const baseEngine = WorkflowEngine.makeUnsafe({
     register: settings === undefined
-      ? notRun
+      ? warnOfClientOnly
       : makeRegister(backend, { clients, insisting, engine: () => engine }, messenger, settings),
     execute: makeExecute(messenger) as WorkflowEngine.Encoded["execute"],
     awaitComplete: ({ _tag: workflow }, id) => messenger.awaitEnd({ workflow, id }),
@@ -182,15 +190,22 @@ export const makeEngine = Effect.fnUntraced(function* (
     scheduleClock: (_, { clock }) => scheduleClock(clock)
   })
   const engine: EngineService = {
-    ...made,
-    activityExecute: (activity, attempt) => settling(made.activityExecute(activity, attempt)),
-    deferredResult: (deferred) => entering(settling(made.deferredResult(deferred))),
+    ...baseEngine,
+    activityExecute: (activity, attempt) => settling(baseEngine.activityExecute(activity, attempt)),
+    deferredResult: (deferred) => entering(settling(baseEngine.deferredResult(deferred))),
     deferredDone: (deferred, options) =>
-      Effect.provideService(settling(made.deferredDone(deferred, options)), DeferredSecrets, secretsOfResult(deferred)),
-    // drops effect's finalizer that interrupts a child: it misses those in races, and hits those of compensations
+      Effect.provideService(
+        settling(baseEngine.deferredDone(deferred, options)),
+        DeferredSecrets,
+        secretsOfResult(deferred)
+      ),
+    // The unused scope discards Effect's finalizer that interrupts a child. That finalizer misses the children in
+    // races, and wrongly interrupts the children of compensations.
     execute: (workflow, options) =>
       entering(
-        Effect.suspend(() => Effect.provideService(made.execute(workflow, options), Scope.Scope, Scope.makeUnsafe()))
+        Effect.suspend(() =>
+          Effect.provideService(baseEngine.execute(workflow, options), Scope.Scope, Scope.makeUnsafe())
+        )
       )
   }
   return engine

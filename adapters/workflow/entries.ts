@@ -1,22 +1,23 @@
-/** The entries of a journal: a line with a key, a time and notes, and then a value as JSON. A stored format. */
+/** The stored format of journal entries: a line with a key, a time and notes, followed by a value as JSON. */
 import type { SecretPaths } from "./secrets.ts"
 
-/** What only timelines need. Earlier releases ignore these, and write none. */
+/** The details of an entry that only timelines need. Earlier releases neither read nor write them. */
 export interface EntryNotes {
   readonly secrets?: SecretPaths | undefined
   readonly startMs?: number | undefined
   readonly isCompensation?: boolean | undefined
 }
 
+/** A decoded entry. `text` is its value as JSON. */
 export interface JournalEntry extends EntryNotes {
   readonly key: string
   readonly atMs: number
   readonly text: string
 }
 
-/** Limit of a value in bytes, so that each fits into a frame and into a turn. */
+/** The maximum size of a value, which ensures that every value fits into a frame and into a turn. */
 export const MAX_VALUE_BYTES = 512 * 1024
-/** Limits of a journal, which a running execution has in memory. */
+/** `MAX_ENTRIES` and `MAX_SIZE` limit a journal, since a running execution holds its whole journal in memory. */
 export const MAX_ENTRIES = 100_000
 export const MAX_SIZE = 64 * 1024 * 1024
 
@@ -28,18 +29,20 @@ export const PAYLOAD_KEY = "p"
 export const activityKey = (name: string, attempt: number): string => `a/${attempt}/${name}`
 export const deferredKey = (name: string): string => `d/${name}`
 export const childKey = (workflow: string, id: string): string => `c/${workflow}/${id}`
-/** A child that is not awaited. The entry keeps a replay from starting it again after it has expired. */
+/** Returns the key of a child that is not awaited. The entry prevents a replay from starting an expired child again. */
 export const discardedKey = (workflow: string, id: string): string => `s/${workflow}/${id}`
 
 /**
- * The mark of a clock, a job or a child that has begun, so that a replay only waits for its result. The value of a clock's mark
- * is its time; that of a child's, as of a discarded child, is the child if an interrupt reaches it, or else `null`.
+ * Returns the key of the mark that a clock, job or child has started, so that a replay only waits for the result. The
+ * value of a clock's mark is its time. The value of a child's mark, like that of a discarded child's entry, is the
+ * child if interrupts propagate to it, and `null` otherwise.
  */
 export const begunKey = (key: string): string => `b/${key}`
 
+/** Inverts `begunKey`. Returns `undefined` for any other key. */
 export const begunOf = (key: string): string | undefined => key.startsWith("b/") ? key.slice(2) : undefined
 
-/** The children that an interrupt reaches, by the marks among these entries. */
+/** Returns the children to which an interrupt propagates, according to the marks among these entries. */
 export const markedChildren = (
   entries: Iterable<readonly [key: string, text: string]>
 ): ReadonlyArray<{ readonly workflow: string; readonly id: string }> =>
@@ -47,21 +50,22 @@ export const markedChildren = (
     key.startsWith("s/") || key.startsWith("b/c/") ? JSON.parse(text) ?? [] : []
   )
 
-/** The mark of a signal to another execution. */
+/** Returns the key of the mark that a signal has been sent to another execution. */
 export const signalledKey = (target: string): string => `m/${target}`
 
-/** The mark of a call of a step that a timeout has cut off (`timeouts.ts`). */
+/** Returns the key of the mark that a timeout has interrupted a call of a step (see `timeouts.ts`). */
 export const cutOffKey = (call: string): string => `m//${call}`
 
-/** The mark that revokes that of `cutOffKey`. */
+/** Returns the key of the mark that revokes the mark with `timedOutKey`, so that the call is retried. */
 export const retriedKey = (call: string): string => `m//r/${call}`
 
-/** The name of a sleep that follows a step. */
+/** Returns the name of a sleep that follows the step with this key. */
 export const pauseKey = (key: string): string => `z/${key}`
 
-/** Whether an entry is no step. */
+/** Whether an entry is only a mark, rather than the result of a step. */
 export const isMark = (key: string): boolean => key.startsWith("b/") || key.startsWith("m/")
 
+/** Whether an entry is a result that arrives from outside the pass: that of a deferred or a child. */
 export const isReceived = (key: string): boolean => key.startsWith("d/") || key.startsWith("c/")
 
 export const deferredOf = (key: string): string | undefined => key.startsWith("d/") ? key.slice(2) : undefined
@@ -94,13 +98,13 @@ export const decodeEntry = (entry: string): JournalEntry => {
   }
 }
 
-/** The beginning of the names of the steps by which `Activity.retry` reads the time, and pauses. */
+/** The name prefix of the steps with which `Activity.retry` reads the time and pauses. */
 export const RETRY = "Activity.retry/"
 
-/** The beginning of the names of effect's durable clocks, both as deferreds and as activities. */
+/** The name prefix of Effect's durable clocks, which are either deferreds or activities. */
 export const CLOCK = "DurableClock/"
 
-/** The beginning of the names of the deferreds in which races store their winners. */
+/** The name prefix of the deferreds in which races store their winners. */
 export const RACE = "raceAll/"
 
 export interface StepName {
@@ -116,7 +120,7 @@ export const stepOf = (key: string): StepName => {
   return attempt === undefined ? { kind: "deferred", name } : { kind: "activity", name, attempt: Number(attempt) }
 }
 
-/** Names a step in a sentence. */
+/** Describes the value with this key, for use in an error message. */
 export const wordsFor = (key: string): string => {
   const { kind, name } = stepOf(key)
   return key === PAYLOAD_KEY ? "the payload" : `the result of the ${kind} "${name}"`

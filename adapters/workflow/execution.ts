@@ -1,6 +1,6 @@
 /**
- * The process of an execution: its state and its messages. Each workflow has a sworm of its own, so its executions are placed only
- * on nodes that have it. Values are JSON texts, since the process type is the same for all workflows.
+ * Defines the state and the messages of an execution's process. Each workflow has its own sworm, so its executions are
+ * placed only on nodes that run the workflow. Values are JSON strings, since all workflows share this process type.
  */
 import { Schema } from "effect"
 import { Rpc } from "effect/rpc"
@@ -24,7 +24,7 @@ export type ExecutionStatus = typeof statuses[number]
 export const hasEnded = (status: ExecutionStatus): boolean =>
   status === "Succeeded" || status === "Failed" || status === "Interrupted"
 
-const Texts = Schema.Array(Schema.String)
+const Strings = Schema.Array(Schema.String)
 const StatusSchema = Schema.Literals(statuses)
 
 const Parent = Schema.Struct({ workflow: Schema.String, id: Schema.String })
@@ -32,10 +32,10 @@ export type Parent = typeof Parent.Type
 
 const Span = Schema.Struct({ traceId: Schema.String, spanId: Schema.String, sampled: Schema.Boolean })
 
-/** The places of the secrets in the value beside this field. Earlier releases leave it out. */
+/** The paths of the secrets in the value that accompanies this field. Earlier releases omit the field. */
 const secrets = Schema.optionalKey(SecretPaths)
 
-/** `result` is empty while it runs. */
+/** The status and result of an execution. `result` is empty while the execution is running. */
 const ExecutionOutcome = Schema.Struct({ status: StatusSchema, result: HiddenText, secrets })
 export type ExecutionOutcome = typeof ExecutionOutcome.Type
 
@@ -44,34 +44,47 @@ export type Interrupt = typeof Interrupt.Type
 
 const ExecutionState = Schema.Struct({
   ...ExecutionOutcome.fields,
-  /** Why it is stuck; after its end, its defect or its failed compensation. */
+  /** Why the execution is stuck. For a finished execution, this describes its defect or failed compensation. */
   reason: Schema.String,
-  /** The attempt at which it is stuck, as an entry. The journal must not have that, since a resume repeats it. */
+  /**
+   * The encoded entry of the attempt at which the execution is stuck. It is not in the journal, since a resume retries
+   * it.
+   */
   stuckAt: Schema.optionalKey(HiddenText),
-  /** The payload, and the results of steps (`entries.ts`). Of two entries with one key, the first counts. */
+  /**
+   * The payload and the results of steps (see `entries.ts`). If two entries have the same key, the first entry counts.
+   */
   journal: JournalLog,
-  /** Length of all entries. */
+  /** The total length of all journal entries. */
   size: Schema.Int,
-  /** Number of entries that only mark the beginning of a step. */
+  /** The number of entries that are only marks, rather than results. */
   marks: Schema.optionalKey(Schema.Int),
-  /** Number of results of deferreds and children. They can come during a step, so they don't show that it has passed. */
+  /**
+   * The number of results of deferreds and children. They can arrive during a step, so they don't prove that the step
+   * has ended.
+   */
   received: Schema.optionalKey(Schema.Int),
-  /** The durable clocks that ring next, which share one timer. The journal has all. */
+  /** The durable clocks that fire next, which share one timer. The journal contains all clocks. */
   clocks: Schema.Array(Schema.Struct({ key: Schema.String, atMs: Schema.Number })),
-  /** The first keys for which a suspended execution waits. */
-  missed: Texts,
-  /** Executions that have yet to be told the result. */
+  /** The keys of the results for which a suspended execution waits, up to `MAX_MISSED` of them. */
+  missed: Strings,
+  /** The parent executions that have not yet received the result. */
   parents: Schema.Array(Parent),
   interrupt: Interrupt,
-  /** Whether it was running when it was interrupted, so that an activity may have been under way. */
+  /** Whether the execution was running when it was interrupted, in which case an activity may have been in progress. */
   wasRunning: Schema.Boolean,
-  /** How long the body had run when it failed. Set before the first step of a compensation. */
+  /** How long the body had run when it failed. This field is set before the first step of a compensation. */
   failedAfterMs: Schema.optionalKey(Schema.Number),
-  /** Number of resumes and interrupts, so that one during a pass is not lost. */
+  /**
+   * The number of resumes and interrupts so far. A pass compares this count to notice those that arrive while it runs.
+   */
   pokes: Schema.Int,
-  /** Set by a poke: if a child or a job is lost, the execution gets stuck (`check`), or begins it again (`retry`). */
+  /**
+   * What the last `Poke` has requested if a child or a job is lost: to get stuck (`check`), or to start it again
+   * (`retry`).
+   */
   review: Schema.optionalKey(Schema.Literals(["no", "check", "retry"])),
-  /** Number of changes. */
+  /** The number of changes to this state. */
   revision: Schema.Int,
   span: Schema.NullOr(Span),
   isExpired: Schema.Boolean
@@ -95,7 +108,7 @@ export const NOT_STARTED: ExecutionState = {
   isExpired: false
 }
 
-/** The metadata of an execution's name, from which lists are made without waking it. */
+/** The metadata of an execution's name, which lets `list` show the execution without waking it. */
 export const ListedExecution = Schema.Struct({
   status: StatusSchema,
   startedMs: Schema.Number,
@@ -120,7 +133,7 @@ const Details = Schema.Struct({
   pending: Schema.Array(Schema.Struct({ ...stepFields, untilMs: Schema.optionalKey(Schema.Number) }))
 })
 
-/** The journal can't be read now: the message has changed nothing. */
+/** The error of a message that has changed nothing, because the journal can't be read at the moment. */
 const Unreadable = Schema.TaggedStruct("Unreadable", { message: Schema.String })
 
 export const Execution = Process.make("Execution", {
@@ -130,19 +143,19 @@ export const Execution = Process.make("Execution", {
       payload: { payload: Schema.String, secrets, parent: Schema.NullOr(Parent), span: Schema.NullOr(Span) },
       success: ExecutionOutcome
     }),
-    // answers `false` if the journal is full
+    // `Signal` returns `false` if the journal is full.
     Rpc.make("Signal", {
       payload: { key: Schema.String, text: Schema.String, secrets },
       success: Schema.Boolean,
       error: Unreadable
     }),
-    // a check doesn't resume an execution that is stuck
+    // `Poke` resumes or interrupts an execution. With `isCheck`, it doesn't resume a stuck execution.
     Rpc.make("Poke", { payload: { interrupt: Interrupt, isCheck: Schema.optionalKey(Schema.Boolean) } }),
     Rpc.make("Ring"),
     Rpc.make("Expire"),
     Rpc.make("Poll", { success: ExecutionOutcome }).annotate(Process.Reads, true),
     Rpc.make("Await", { success: ExecutionOutcome }).annotate(Process.Reads, true),
-    // the children that an interrupt has to reach past this execution, since it has ended
+    // `Orphans` returns the children of a finished execution, which can't propagate an interrupt to them itself.
     Rpc.make("Orphans", { success: Schema.Array(Parent), error: Unreadable }).annotate(Process.Reads, true),
     Rpc.make("Describe", { payload: { from: Schema.Int }, success: Details, error: Unreadable })
       .annotate(Process.Reads, true),
@@ -156,7 +169,7 @@ export const Execution = Process.make("Execution", {
   idleTimeout: "5 seconds"
 })
 
-/** Asks an execution to look whether its children and jobs still exist. */
+/** The payload of a `Poke` that makes an execution check whether its children and jobs still exist. */
 export const CHECK = { interrupt: "no", isCheck: true } as const
 
 export const Entries = Log.of(Execution, "journal")

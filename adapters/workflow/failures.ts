@@ -1,12 +1,15 @@
-/** What has gone wrong in a pass, in words for the log and for lists. Errors that a workflow declares are its results, and stay out. */
+/**
+ * Describes the failures of a pass for logs and lists. Errors that a workflow declares are results, and are not
+ * included.
+ */
 import { Cause, Exit, Predicate } from "effect"
 import { type JournalEntry, type StepName, stepOf } from "./entries.ts"
 import type { AnyExit } from "./values.ts"
 
-/** The defect of a replay that gets past the failure of an earlier pass (`undoing.ts`). */
+/** The defect of a replay that gets past the point at which an earlier pass has failed (see `undoing.ts`). */
 export const ALREADY_UNDONE = "it had failed, and can't go on, since its compensations have begun"
 
-/** Names an error without its fields, which may be private. */
+/** Describes an error by its name and message, without its other fields, which may be private. */
 export const nameError = (error: unknown): string => {
   if (!Predicate.isObjectKeyword(error)) return String(error)
   const { _tag, message, name } = error as Readonly<Record<string, unknown>>
@@ -16,66 +19,81 @@ export const nameError = (error: unknown): string => {
 export const defectsOf = (exit: AnyExit): ReadonlyArray<unknown> =>
   exit._tag === "Success" ? [] : exit.cause.reasons.filter(Cause.isDieReason).map(({ defect }) => defect)
 
-/** The place where a defect was thrown, as the end of a sentence. */
+/** Returns the top stack frame of a defect as a suffix for a message, or an empty string if there is no stack. */
 export const placeOf = (defect: unknown): string => {
   const frame = defect instanceof Error ? /^\s+(at .*)$/m.exec(defect.stack ?? "")?.[1] : undefined
   return frame === undefined ? "" : `, ${frame}`
 }
 
-const withDefect = (words: string, defects: ReadonlyArray<unknown>): string =>
-  defects.length === 0 ? words : `${words}: ${nameError(defects[0])}`
+const withDefect = (message: string, defects: ReadonlyArray<unknown>): string =>
+  defects.length === 0 ? message : `${message}: ${nameError(defects[0])}`
 
 interface FailedStep extends StepName {
   readonly defects: ReadonlyArray<unknown>
   readonly isCompensation: boolean
 }
 
+/** Collects the failures of one pass, in order to explain its outcome. */
 export class PassFailures {
   /** The steps whose latest attempt has failed. */
-  readonly #steps = new Map<string, FailedStep>()
-  /** How the body has ended, before its finalizers. */
+  readonly #failedSteps = new Map<string, FailedStep>()
+  /** The exit of the workflow's body, before its finalizers have run. */
   body: AnyExit = Exit.void
-  /** The attempt whose failure or result can't be stored, and its error in words. */
+  /** The attempt whose failure or result can't be stored, with a description of its error. */
   stuckAt: { readonly entry: JournalEntry; readonly words?: string | undefined } | undefined
 
   seeStep(key: string, exit: AnyExit, isCompensation: boolean): void {
-    if (exit._tag === "Success" && this.#steps.size === 0) return
+    if (exit._tag === "Success" && this.#failedSteps.size === 0) return
     const step = stepOf(key)
     const id = `${step.kind}/${step.name}`
-    if (exit._tag === "Success") this.#steps.delete(id)
-    else this.#steps.set(id, { ...step, defects: defectsOf(exit), isCompensation })
+    if (exit._tag === "Success") this.#failedSteps.delete(id)
+    else this.#failedSteps.set(id, { ...step, defects: defectsOf(exit), isCompensation })
   }
 
-  /** The reason of an execution with this result; empty if there is none. Compensations come first, since they leave work to do. */
+  /**
+   * Returns the `reason` of an execution with this result, or an empty string. Failed compensations come first, since
+   * they leave work for an operator.
+   */
   reasonFor(result: AnyExit): string {
-    return [...this.#ofFinalizers(result), ...defectsOf(this.body).slice(0, 1).map((one) => this.#ofBody(one))].join(
+    return [
+      ...this.#describeFinalizerFailures(result),
+      ...defectsOf(this.body).slice(0, 1).map((defect) => this.#describeBodyDefect(defect))
+    ].join(
       "; "
     )
   }
 
-  /** Defects are compared by their words, since effect decodes that of a deferred anew. */
+  /**
+   * Finds the step that has caused a defect. Defects are compared as strings, since Effect decodes a deferred's defect
+   * again.
+   */
   #sourceOf(defect: unknown): FailedStep | undefined {
-    return [...this.#steps.values()].find(({ defects }) => defects.map(nameError).includes(nameError(defect)))
+    return [...this.#failedSteps.values()].find(({ defects }) => defects.map(nameError).includes(nameError(defect)))
   }
 
-  #ofBody(defect: unknown): string {
+  #describeBodyDefect(defect: unknown): string {
     const step = this.#sourceOf(defect)
     return `${step === undefined ? "it" : `its ${step.kind} "${step.name}"`} has died: ${nameError(defect)}`
   }
 
-  /** A compensation can't declare an error, so programs often ignore that of its activity. It counts all the same. */
-  #ofFinalizers(result: AnyExit): ReadonlyArray<string> {
-    const what = this.body._tag === "Success" ? "finalizer" : "compensation"
-    const failed = [...this.#steps.values()].filter(({ isCompensation }) => isCompensation)
-    const named = [...defectsOf(this.body), ...failed.flatMap(({ defects }) => defects)].map(nameError)
-    const others = defectsOf(result).filter((defect) => !named.includes(nameError(defect)))
+  /**
+   * Describes the failed finalizers. A compensation can't declare errors, so programs often ignore the error of its
+   * activity. Such an error is still reported.
+   */
+  #describeFinalizerFailures(result: AnyExit): ReadonlyArray<string> {
+    const kind = this.body._tag === "Success" ? "finalizer" : "compensation"
+    const failed = [...this.#failedSteps.values()].filter(({ isCompensation }) => isCompensation)
+    const reportedDefects = [...defectsOf(this.body), ...failed.flatMap(({ defects }) => defects)].map(nameError)
+    const others = defectsOf(result).filter((defect) => !reportedDefects.includes(nameError(defect)))
     return [
-      ...failed.map(({ defects, name }) => withDefect(`its ${what} "${name}" has failed`, defects)),
-      ...others.length === 0 ? [] : [withDefect(`a ${what} has died`, others)]
+      ...failed.map(({ defects, name }) => withDefect(`its ${kind} "${name}" has failed`, defects)),
+      ...others.length === 0 ? [] : [withDefect(`a ${kind} has died`, others)]
     ]
   }
 
-  /** Where the body has thrown. An activity logs its own place, since its stored defect has no stack. */
+  /**
+   * Where the body has thrown its defect. An activity logs that location itself, since a stored defect has no stack.
+   */
   get place(): string {
     const [defect] = defectsOf(this.body)
     return this.#sourceOf(defect) === undefined ? placeOf(defect) : ""

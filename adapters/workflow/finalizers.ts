@@ -1,10 +1,11 @@
 /**
- * Finds out whether a pass waits within a finalizer of the user, such as `Effect.ensuring` or the permit of a semaphore. A suspension
- * runs those finalizers, so such a pass must not be parked.
+ * Detects whether a pass is waiting inside a region with a user's finalizer, such as `Effect.ensuring` or the permit of
+ * a semaphore. A suspension runs those finalizers, so such a pass must not be parked.
  *
- * Effect has no public way to list the finalizers of a fiber, so this reads its stack. Every finalizer on it counts as the user's,
- * except for those that are known to release nothing of the user's. If a release of Effect has unknown finalizers of its own, passes
- * are replayed instead of parked. If its fibers have no such stack, only the finalizers of the body's scope are found.
+ * Effect has no public way to list the finalizers of a fiber, so this module reads the fiber's stack. Every finalizer
+ * on the stack counts as the user's, unless it is known to be Effect's own bookkeeping. If a release of Effect adds
+ * finalizers of its own, passes are replayed instead of parked. If its fibers have no such stack, only the finalizers
+ * of the body's scope are found.
  */
 import { Context, Effect, type Fiber, Scope } from "effect"
 
@@ -14,12 +15,12 @@ interface StackFrame {
 
 type StackedFiber = Fiber.Fiber<unknown, unknown> & { readonly _stack?: ReadonlyArray<StackFrame> }
 
-/** The finalizers of a fiber, the outermost first. */
+/** Returns the finalizers of a fiber, outermost first. */
 const finalizersOf = (fiber: StackedFiber): ReadonlyArray<StackFrame> =>
   fiber._stack
     ?.filter(({ onExit }) => typeof onExit === "function") ?? []
 
-/** Each finalizer is a new closure, so only its source identifies the function that has made it. */
+/** Each finalizer is a new closure, so only its source code identifies the function that has created it. */
 const sourceOf = ({ onExit }: StackFrame): string => String(onExit)
 
 /** Collects the finalizers with which Effect restores services, ends spans, and cancels the losers of a race. */
@@ -34,23 +35,25 @@ const probeBookkeeping = (): ReadonlySet<string> => {
   return sources
 }
 
-let bookkeeping: ReadonlySet<string> | undefined
+let bookkeepingSources: ReadonlySet<string> | undefined
 
-const mayRelease = (frame: StackFrame): boolean => !(bookkeeping ??= probeBookkeeping()).has(sourceOf(frame))
+const mayRelease = (frame: StackFrame): boolean => !(bookkeepingSources ??= probeBookkeeping()).has(sourceOf(frame))
 
 export class UserFinalizers {
-  /** The finalizer with which Effect wraps each step. No code of the user runs on that fiber until the step has ended. */
+  /** The finalizers with which Effect wraps steps. No user code runs on a step's fiber until the step has ended. */
   readonly #stepWrappers = new WeakSet<StackFrame>()
-  /** The fibers that run no code of the user: the parent of the body, and those that a step forks, as for a stored race. */
+  /**
+   * The fibers that run no user code: the parent of the body, and the fibers that a step forks, as a stored race does.
+   */
   readonly #engineFibers = new WeakSet<StackedFiber>()
   /** The engine's own finalizer around the body. */
   #bodyWrapper: StackFrame | undefined
   #bodyScope: Scope.Scope | undefined
-  /** The waiting fibers whose stacks have yet to be examined, and those that have a finalizer of the user. */
-  readonly #unexamined = new Set<StackedFiber>()
-  readonly #within = new Set<StackedFiber>()
+  /** The waiting fibers whose stacks have not been examined yet. */
+  readonly #unexaminedFibers = new Set<StackedFiber>()
+  readonly #fibersWithFinalizers = new Set<StackedFiber>()
 
-  /** Called on the fiber of the body, before any code of the user. */
+  /** Called on the fiber of the body, before any user code runs. */
   enterBody(fiber: StackedFiber, parent: StackedFiber | undefined): void {
     if (parent !== undefined) this.#engineFibers.add(parent)
     this.#bodyWrapper = finalizersOf(fiber).at(-1)
@@ -68,22 +71,25 @@ export class UserFinalizers {
   }
 
   noteWaiting(fiber: StackedFiber): void {
-    if (!this.#engineFibers.has(fiber)) this.#unexamined.add(fiber)
+    if (!this.#engineFibers.has(fiber)) this.#unexaminedFibers.add(fiber)
   }
 
   noteResumed(fiber: StackedFiber): void {
-    this.#unexamined.delete(fiber)
-    this.#within.delete(fiber)
+    this.#unexaminedFibers.delete(fiber)
+    this.#fibersWithFinalizers.delete(fiber)
   }
 
-  /** Whether a suspension would run a finalizer of the user. Each wait is examined once, so that a result costs the same in any pass. */
+  /**
+   * Whether a suspension would run a user's finalizer. Each wait is examined only once, so the cost of a result doesn't
+   * grow with the size of the pass.
+   */
   get isAroundWait(): boolean {
-    for (const fiber of this.#unexamined) if (this.#hasAny(fiber)) this.#within.add(fiber)
-    this.#unexamined.clear()
-    return this.#within.size > 0 || this.#bodyScope?.state._tag === "Open"
+    for (const fiber of this.#unexaminedFibers) if (this.#hasUserFinalizer(fiber)) this.#fibersWithFinalizers.add(fiber)
+    this.#unexaminedFibers.clear()
+    return this.#fibersWithFinalizers.size > 0 || this.#bodyScope?.state._tag === "Open"
   }
 
-  #hasAny(fiber: StackedFiber): boolean {
+  #hasUserFinalizer(fiber: StackedFiber): boolean {
     const outermost = finalizersOf(fiber).find((frame) => frame !== this.#bodyWrapper && mayRelease(frame))
     return outermost !== undefined && !this.#stepWrappers.has(outermost)
   }

@@ -1,4 +1,7 @@
-/** The handlers of an execution. They only change its state; `running.ts` acts on that once it is stored. */
+/**
+ * The message handlers of an execution. They only change the state, and `running.ts` acts on a change once it is
+ * stored.
+ */
 import { Deferred, Effect, Ref } from "effect"
 import type { Process } from "../../mod.ts"
 import { clocksIn } from "./clocks.ts"
@@ -18,25 +21,28 @@ import {
   shownState
 } from "./turns.ts"
 
-/** How long `Await` waits before it answers that the execution still runs. */
+/** How long `Await` waits before it responds that the execution is still running. */
 export const AWAIT_MS = 30_000
-/** Steps in one answer to `Describe`. */
-const MAX_DESCRIBED = 1000
-/** Delay of clocks while the journal can't be read. */
-const RING_AGAIN_MS = 5000
+/** The maximum number of steps in one response to `Describe`. */
+const MAX_DESCRIBED_STEPS = 1000
+/** The delay before due clocks are retried if the journal can't be read. */
+const CLOCK_RETRY_MS = 5000
 
 const unreadable = ({ message }: Error) => ({ _tag: "Unreadable", message }) as const
 
-/** The activities that run and the keys for which an execution waits, each with its time if it is a clock. */
+/**
+ * Returns the keys of the running activities and the awaited results. The key of a clock maps to the time at which it
+ * fires.
+ */
 const pendingOf = (
   { held }: ExecutionSelf,
   { clocks, missed }: ExecutionState,
   entries: ReadonlyArray<JournalEntry>
 ): ReadonlyMap<string, number | undefined> => {
   const texts = new Map(entries.map(({ key, text }) => [key, text]))
-  const begun = missed.length < MAX_MISSED ? [] : entries.flatMap(({ key }) => begunOf(key) ?? [])
+  const begunKeys = missed.length < MAX_MISSED ? [] : entries.flatMap(({ key }) => begunOf(key) ?? [])
   const activities = [...held.running.keys()].filter((key) => stepOf(key).kind !== "child")
-  const keys = [...activities, ...held.awaited(), ...missed, ...begun.filter((key) => !texts.has(key))]
+  const keys = [...activities, ...held.awaited(), ...missed, ...begunKeys.filter((key) => !texts.has(key))]
   const times = new Map([...clocksIn(texts), ...clocks].map(({ atMs, key }) => [key, atMs]))
   return new Map(keys.map((key) => [key, times.get(key)]))
 }
@@ -54,12 +60,12 @@ export const handlers: ExecutionHandlers = {
     const { isExpired, parents, status } = Ref.getUnsafe(self.state)
     const isKnown = parent === null ||
       parents.some(({ id, workflow }) => id === parent.id && workflow === parent.workflow)
-    const joined = { parents: isKnown ? parents : [...parents, parent] }
-    // `execute` asks again, and finds the name free
+    const withParent = { parents: isKnown ? parents : [...parents, parent] }
+    // An expired execution doesn't start. `execute` retries until the execution has been removed and its name is free.
     if (status === "NotStarted" && !isExpired) {
-      yield* Effect.orDie(append(self, [[PAYLOAD_KEY, payload, { secrets }]], { ...RUNNING, ...joined, span }))
+      yield* Effect.orDie(append(self, [[PAYLOAD_KEY, payload, { secrets }]], { ...RUNNING, ...withParent, span }))
       yield* self.held.changed.open
-    } else if (!isKnown && !hasEnded(status) && !isExpired) yield* change(self, joined)
+    } else if (!isKnown && !hasEnded(status) && !isExpired) yield* change(self, withParent)
     return outcomeOf(shownState(self))
   }),
 
@@ -67,7 +73,7 @@ export const handlers: ExecutionHandlers = {
     const state = Ref.getUnsafe(self.state)
     if (hasEnded(state.status) || state.isExpired) return true
     if ((yield* Effect.mapError(keysInTurn(self), unreadable))(key)) return true
-    // the result of a child has nowhere else to go
+    // The result of a child is accepted even by a full journal, since the result would otherwise be lost.
     if (!hasRoom(state) && stepOf(key).kind !== "child") return false
     yield* Effect.mapError(append(self, [[key, text, { secrets }]]), unreadable)
     yield* self.held.changed.open
@@ -78,12 +84,12 @@ export const handlers: ExecutionHandlers = {
     const state = shownState(self)
     if (state.status === "NotStarted" || hasEnded(state.status) || (isCheck && state.status === "Stuck")) return
     const review = interrupt !== "no" ? state.review ?? "no" : isCheck ? "check" : "retry"
-    const stronger = interrupt === "no" || state.interrupt === "unsafe" ? state.interrupt : interrupt
+    const strongerInterrupt = interrupt === "no" || state.interrupt === "unsafe" ? state.interrupt : interrupt
     const wasRunning = state.status === "Running" && (state.interrupt === "no" || state.wasRunning)
     yield* change(self, {
       ...RUNNING,
       pokes: state.pokes + 1,
-      interrupt: stronger,
+      interrupt: strongerInterrupt,
       wasRunning,
       review,
       ...state.stuckAt ? { stuckAt: "" } : {}
@@ -92,7 +98,7 @@ export const handlers: ExecutionHandlers = {
   }),
 
   Ring: Effect.fnUntraced(function* (_, self) {
-    yield* Effect.catch(append(self, []), () => self.timers.after("Ring", RING_AGAIN_MS))
+    yield* Effect.catch(append(self, []), () => self.timers.after("Ring", CLOCK_RETRY_MS))
     yield* self.held.changed.open
   }),
 
@@ -106,37 +112,38 @@ export const handlers: ExecutionHandlers = {
 
   Await: (_, self) => {
     const state = shownState(self)
-    const now = Effect.succeed(outcomeOf(state))
-    if (state.status !== "Running") return now
-    return Effect.timeoutOrElse(Deferred.await(self.held.settled), { duration: AWAIT_MS, orElse: () => now })
+    const currentOutcome = Effect.succeed(outcomeOf(state))
+    if (state.status !== "Running") return currentOutcome
+    return Effect.timeoutOrElse(Deferred.await(self.held.settled), { duration: AWAIT_MS, orElse: () => currentOutcome })
   },
 
   Orphans: Effect.fnUntraced(function* (_, self) {
     const { status } = Ref.getUnsafe(self.state)
     if (status !== "Succeeded" && status !== "Failed") return []
     const entries = (yield* Effect.mapError(Entries.read(self), unreadable)).map(decodeEntry)
-    // a quick child has only its result. After a failure, it may be that of a compensation
-    const quick = status === "Failed" ? [] : entries.flatMap(({ key }) => {
+    // A child that has finished quickly has a result but no mark. After a failure, such a child may belong to a
+    // compensation, and must not be interrupted.
+    const unmarkedChildren = status === "Failed" ? [] : entries.flatMap(({ key }) => {
       const [, workflow, id] = /^c\/(.*)\/(.*)$/s.exec(key) ?? []
       return workflow === undefined ? [] : [{ workflow, id: id! }]
     })
-    return [...markedChildren(entries.map(({ key, text }) => [key, text])), ...quick]
+    return [...markedChildren(entries.map(({ key, text }) => [key, text])), ...unmarkedChildren]
   }),
 
   Describe: Effect.fnUntraced(function* ({ from }, self) {
     const state = shownState(self)
     const entries = (yield* Effect.mapError(Entries.read(self), unreadable)).map(decodeEntry)
-    const all = entries.filter(({ key }) => key !== PAYLOAD_KEY && !isMark(key))
-    const steps = all.slice(from, from + MAX_DESCRIBED).map((entry) => ({
+    const stepEntries = entries.filter(({ key }) => key !== PAYLOAD_KEY && !isMark(key))
+    const steps = stepEntries.slice(from, from + MAX_DESCRIBED_STEPS).map((entry) => ({
       ...stepOf(entry.key),
       outcome: outcomeOfEntry(entry),
       atMs: entry.atMs
     }))
-    const pending = [...pendingOf(self, state, entries)].slice(0, MAX_DESCRIBED).map(([key, untilMs]) => {
+    const pending = [...pendingOf(self, state, entries)].slice(0, MAX_DESCRIBED_STEPS).map(([key, untilMs]) => {
       const { kind, name } = stepOf(key)
       return untilMs === undefined ? { kind, name } : { kind, name, untilMs }
     })
-    return { status: state.status, reason: state.reason, count: all.length, steps, pending }
+    return { status: state.status, reason: state.reason, count: stepEntries.length, steps, pending }
   }),
 
   Timeline: Effect.fnUntraced(function* (query, self) {

@@ -1,6 +1,7 @@
 /**
- * What `sworm export` and `sworm state get` hide of executions and jobs. Their values are stored as JSON texts without a schema,
- * so any part may have been `Redacted`. `src/model/schemas/masking.ts` reads these annotations.
+ * Marks the parts of executions and jobs that `sworm export` and `sworm state get` hide. Their values are stored as
+ * JSON strings without a schema, so any part may have been `Redacted`. `src/model/schemas/masking.ts` reads these
+ * annotations.
  */
 import { Schema } from "effect"
 import { Log } from "../../mod.ts"
@@ -8,7 +9,7 @@ import { decodeEntry, encodeEntry, isMark } from "./entries.ts"
 
 export const HiddenText: Schema.String = Schema.String.annotate({ "sworm/hidden": true })
 
-/** An entry keeps its step and its time. A mark has no value of the program. */
+/** Replaces an entry's value, and retains its key and time. A mark contains no user data, so it stays unchanged. */
 const maskEntry = (stored: string, placeholder: string): string => {
   const { atMs, key } = decodeEntry(stored)
   return isMark(key) ? stored : encodeEntry({ key, atMs, text: placeholder })

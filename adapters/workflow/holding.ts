@@ -1,10 +1,10 @@
-/** Keeps a workflow from suspending while one of its branches stores something. */
+/** Prevents a workflow from suspending while one of its branches is storing something. */
 import { Effect, Option } from "effect"
 import { Workflow, WorkflowEngine } from "effect/workflow"
 
 /**
- * Makes branches that suspend wait for this effect, as for an activity. They would interrupt it otherwise, and a clock or an item
- * of a queue would begin only with the next pass.
+ * Makes suspending branches wait for `effect`, as they wait for an activity. Otherwise they would interrupt the effect,
+ * and a clock or a queue item would start only in the next pass.
  */
 export const holdingSuspension = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   Effect.flatMap(

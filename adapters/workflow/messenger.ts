@@ -1,4 +1,4 @@
-/** Sends the messages of callers to executions, each until it is answered. */
+/** Sends the messages of callers to executions, and retries each message until it gets a response. */
 import { Clock, Context, Effect, Option, Semaphore, Stream, Tracer } from "effect"
 import type { Workflow, WorkflowEngine } from "effect/workflow"
 import { ShowsKey } from "./annotations.ts"
@@ -19,13 +19,19 @@ import { codecsOf } from "./values.ts"
 
 export type ExecuteOptions = Parameters<WorkflowEngine.Encoded["execute"]>[1]
 
-/** Further starts wait before their timeouts begin: otherwise a burst would time out together, and return together. */
+/**
+ * Further starts wait before their timeouts begin. Otherwise, a burst of starts would time out and be retried all
+ * together.
+ */
 const CONCURRENT_STARTS = 200
-/** Further signals to one execution wait on this node: thousands of children that end together would overload their parent. */
+/**
+ * Further signals to one execution wait on this node, since thousands of children that end together would overload
+ * their parent.
+ */
 const CONCURRENT_SIGNALS = 16
-/** Limit of a key in lists, which every node keeps with the name. */
-const MAX_SHOWN_KEY = 200
-const EXPIRED_MS = 100
+/** The maximum length of an idempotency key in lists. Every node stores the key with the execution's name. */
+const MAX_SHOWN_KEY_LENGTH = 200
+const EXPIRED_RETRY_MS = 100
 
 const spanOfCaller = Effect.map(
   Effect.serviceOption(Tracer.ParentSpan),
@@ -34,123 +40,142 @@ const spanOfCaller = Effect.map(
 
 const shownKeyOf = (workflow: Workflow.Any, payload: object): { readonly key?: string } =>
   Context.get(workflow.annotations, ShowsKey)
-    ? { key: (workflow as Workflow.AnyWithProps).idempotencyKey(payload).slice(0, MAX_SHOWN_KEY).toWellFormed() }
+    ? { key: (workflow as Workflow.AnyWithProps).idempotencyKey(payload).slice(0, MAX_SHOWN_KEY_LENGTH).toWellFormed() }
     : {}
 
 export class Messenger {
   readonly #clients: Clients
-  readonly #insisting: Insisting
-  /** By workflow, since one that no node runs must not hold up the others. */
-  readonly #starts = new Map<string, Semaphore.Semaphore>()
-  /** The executions to which signals are under way or wait, with the number of those signals. */
-  readonly #signals = new Map<string, { readonly line: Semaphore.Semaphore; count: number }>()
+  readonly #retrier: Insisting
+  /** Each workflow has its own semaphore, since a workflow that no node runs must not block the others. */
+  readonly #startSemaphores = new Map<string, Semaphore.Semaphore>()
+  /** The semaphore of each execution that has running or waiting signals, with the number of those signals. */
+  readonly #signalSemaphores = new Map<string, { readonly line: Semaphore.Semaphore; count: number }>()
 
-  constructor(clients: Clients, insisting: Insisting) {
+  constructor(clients: Clients, retrier: Insisting) {
     this.#clients = clients
-    this.#insisting = insisting
+    this.#retrier = retrier
   }
 
   #send<A>(
-    what: string,
+    operation: string,
     { id, workflow }: Parent,
     message: (sworm: WorkflowClient) => Effect.Effect<A, Trouble>
   ): Effect.Effect<A> {
     const call = Effect.flatMap(this.#clients(workflow), message)
-    return this.#insisting.call(() => `${what} of the execution "${id}" of "${workflow}"`, call)
+    return this.#retrier.call(() => `${operation} of the execution "${id}" of "${workflow}"`, call)
   }
 
   /** Starts an execution unless it exists. */
   readonly start = Effect.fnUntraced({ self: this }, function* (
     this: Messenger,
     workflow: Workflow.Any,
-    { executionId: id, payload: given }: ExecuteOptions,
+    { executionId: id, payload: decodedPayload }: ExecuteOptions,
     parent: Parent | null
   ): Effect.fn.Return<ExecutionOutcome> {
     const tag = workflow._tag
     const payload = yield* Effect.catch(
-      codecsOf(workflow).payload.write(given),
+      codecsOf(workflow).payload.write(decodedPayload),
       (why) => refuse(`payload of "${tag}"`, why)
     )
     const start = { payload, secrets: secretsOfPayload(workflow.payloadSchema), parent, span: yield* spanOfCaller }
     const startedMs = yield* Clock.currentTimeMillis
-    const metadata = { status: "Running", startedMs, sinceMs: startedMs, ...shownKeyOf(workflow, given) } as const
-    const line = this.#starts.get(tag) ?? Semaphore.makeUnsafe(CONCURRENT_STARTS)
-    this.#starts.set(tag, line)
+    const metadata = {
+      status: "Running",
+      startedMs,
+      sinceMs: startedMs,
+      ...shownKeyOf(workflow, decodedPayload)
+    } as const
+    const semaphore = this.#startSemaphores.get(tag) ?? Semaphore.makeUnsafe(CONCURRENT_STARTS)
+    this.#startSemaphores.set(tag, semaphore)
     const send = () =>
       this.#send("start", { workflow: tag, id }, (sworm) => sworm.ensure(Execution, id, {}, { metadata }).Start(start))
     while (true) {
-      const outcome = yield* line.withPermits(1)(Effect.suspend(send))
+      const outcome = yield* semaphore.withPermits(1)(Effect.suspend(send))
       if (outcome.status !== "NotStarted") return outcome
-      // an execution that has expired is being removed
-      yield* Effect.sleep(EXPIRED_MS)
+      // An expired execution with this id is still being removed.
+      yield* Effect.sleep(EXPIRED_RETRY_MS)
     }
   })
 
-  /** Waits until an execution has suspended or ended, or was removed. */
-  settled(at: Parent, last: ExecutionOutcome): Effect.Effect<ExecutionOutcome> {
-    if (last.status !== "Running") return Effect.succeed(last)
-    const ask = (sworm: WorkflowClient) =>
-      orAbsent(sworm.client(Execution, at.id, { timeout: 2 * AWAIT_MS }).Await(), NOT_STARTED)
-    return Effect.flatMap(this.#send("result", at, ask), (outcome) => this.settled(at, outcome))
+  /** Waits until an execution has suspended, has ended or has been removed. */
+  settled(execution: Parent, lastOutcome: ExecutionOutcome): Effect.Effect<ExecutionOutcome> {
+    if (lastOutcome.status !== "Running") return Effect.succeed(lastOutcome)
+    const awaitOutcome = (sworm: WorkflowClient) =>
+      orAbsent(sworm.client(Execution, execution.id, { timeout: 2 * AWAIT_MS }).Await(), NOT_STARTED)
+    return Effect.flatMap(this.#send("result", execution, awaitOutcome), (outcome) => this.settled(execution, outcome))
   }
 
-  poll(at: Parent): Effect.Effect<ExecutionOutcome> {
-    return this.#send("poll", at, (sworm) => orAbsent(sworm.client(Execution, at.id).Poll(), NOT_STARTED))
+  poll(execution: Parent): Effect.Effect<ExecutionOutcome> {
+    return this.#send("poll", execution, (sworm) => orAbsent(sworm.client(Execution, execution.id).Poll(), NOT_STARTED))
   }
 
-  /** Whether an execution was started, and not removed. Doesn't wake it. */
-  exists(at: Parent): Effect.Effect<boolean> {
+  /** Checks whether an execution has been started and not removed, without waking a started execution. */
+  exists(execution: Parent): Effect.Effect<boolean> {
     return Effect.flatMap(
-      this.#send("search", at, (sworm) => Stream.runHead(sworm.stored({ prefix: at.id }))),
+      this.#send("search", execution, (sworm) => Stream.runHead(sworm.stored({ prefix: execution.id }))),
       (found) => {
-        if (Option.isNone(found) || found.value.name !== at.id) return Effect.succeed(false)
-        // a signal has created the name, before its start or after its removal
+        if (Option.isNone(found) || found.value.name !== execution.id) return Effect.succeed(false)
+        // A signal may have created the name before the execution's start or after its removal.
         const isStarted = (found.value.metadata?.status ?? "NotStarted") !== "NotStarted"
-        return isStarted ? Effect.succeed(true) : Effect.map(this.poll(at), ({ status }) => status !== "NotStarted")
+        return isStarted
+          ? Effect.succeed(true)
+          : Effect.map(this.poll(execution), ({ status }) => status !== "NotStarted")
       }
     )
   }
 
-  poke(at: Parent, interrupt: Interrupt): Effect.Effect<void> {
-    const what = interrupt === "no" ? "resumption" : "interrupt"
-    return this.#send(what, at, (sworm) => orAbsent(sworm.client(Execution, at.id).Poke({ interrupt }), undefined))
-  }
-
-  /** The children of an execution that has ended. */
-  orphans(at: Parent): Effect.Effect<ReadonlyArray<Parent>> {
-    return this.#send("interrupt", at, (sworm) => orAbsent(sworm.client(Execution, at.id).Orphans(), []))
-  }
-
-  /** Has an execution look whether its children and jobs still exist. */
-  check(at: Parent): Effect.Effect<void> {
-    return this.#send("check", at, (sworm) => orAbsent(sworm.client(Execution, at.id).Poke(CHECK), undefined))
-  }
-
-  /** Returns `false` if the journal is full. */
-  signal(at: Parent, key: string, text: string, secrets: SecretPaths): Effect.Effect<boolean> {
+  /** Resumes an execution if `interrupt` is `"no"`, and interrupts the execution otherwise. */
+  poke(execution: Parent, interrupt: Interrupt): Effect.Effect<void> {
+    const operation = interrupt === "no" ? "resumption" : "interrupt"
     return this.#send(
-      "signal",
-      at,
-      (sworm) => this.paceSignal(at, sworm.ensure(Execution, at.id, {}).Signal({ key, text, secrets }))
+      operation,
+      execution,
+      (sworm) => orAbsent(sworm.client(Execution, execution.id).Poke({ interrupt }), undefined)
     )
   }
 
-  /** Runs one attempt of a signal, once this node has few enough under way to that execution. */
+  /** Returns the children of a finished execution. */
+  orphans(execution: Parent): Effect.Effect<ReadonlyArray<Parent>> {
+    return this.#send("interrupt", execution, (sworm) => orAbsent(sworm.client(Execution, execution.id).Orphans(), []))
+  }
+
+  /** Makes an execution check whether its children and jobs still exist. */
+  check(execution: Parent): Effect.Effect<void> {
+    return this.#send(
+      "check",
+      execution,
+      (sworm) => orAbsent(sworm.client(Execution, execution.id).Poke(CHECK), undefined)
+    )
+  }
+
+  /** Stores a result in an execution's journal. Returns `false` if the journal is full. */
+  signal(execution: Parent, key: string, text: string, secrets: SecretPaths): Effect.Effect<boolean> {
+    return this.#send(
+      "signal",
+      execution,
+      (sworm) => this.paceSignal(execution, sworm.ensure(Execution, execution.id, {}).Signal({ key, text, secrets }))
+    )
+  }
+
+  /**
+   * Runs one attempt of a signal, as soon as this node has fewer than `CONCURRENT_SIGNALS` in flight to that execution.
+   */
   paceSignal<A, E>({ id, workflow }: Parent, signal: Effect.Effect<A, E>): Effect.Effect<A, E> {
     const execution = `${workflow}/${id}`
     return Effect.acquireUseRelease(
       Effect.sync(() => {
-        const signals = this.#signals.get(execution) ?? { line: Semaphore.makeUnsafe(CONCURRENT_SIGNALS), count: 0 }
-        this.#signals.set(execution, signals)
+        const signals = this.#signalSemaphores.get(execution) ??
+          { line: Semaphore.makeUnsafe(CONCURRENT_SIGNALS), count: 0 }
+        this.#signalSemaphores.set(execution, signals)
         signals.count++
         return signals
       }),
       ({ line }) => line.withPermit(signal),
-      (signals) => Effect.sync(() => void (--signals.count === 0 && this.#signals.delete(execution)))
+      (signals) => Effect.sync(() => void (--signals.count === 0 && this.#signalSemaphores.delete(execution)))
     )
   }
 
-  /** Effect asks again by its schedule, so this may fail to notice the end. */
+  /** Waits for an execution to end. The wait may miss the end, since Effect also polls the execution on a schedule. */
   awaitEnd({ id, workflow }: Parent): Effect.Effect<void> {
     return Effect.flatMap(
       this.#clients(workflow),

@@ -84,14 +84,14 @@ export type WorkflowServices = WorkflowEngine.WorkflowEngine | Executions
 /** The services that `layerQueues` and `layerQueuesClient` provide. */
 export type QueueServices = PersistedQueue.PersistedQueueFactory | PersistedQueue.PersistedQueueStore
 
-/** A caller that waits asks again after 30 seconds at most, and must still find the result. */
+/** A waiting caller polls again after at most 30 seconds, and must still find the result then. */
 const MIN_RETENTION_MS = 60_000
 
-const millisOf = (what: string, given: Duration.Input, leastMs: number): Effect.Effect<number> => {
-  const millis = Option.match(Duration.fromInput(given), { onNone: () => NaN, onSome: Duration.toMillis })
-  if (millis >= leastMs && !Number.isNaN(given)) return Effect.succeed(millis)
-  const detail = `${String(given)}: give a duration of at least ${leastMs / 1000} seconds, such as "5 minutes"`
-  return Effect.die(new SwormError.InvalidInput({ what, detail }))
+const millisOf = (option: string, duration: Duration.Input, minMs: number): Effect.Effect<number> => {
+  const millis = Option.match(Duration.fromInput(duration), { onNone: () => NaN, onSome: Duration.toMillis })
+  if (millis >= minMs && !Number.isNaN(duration)) return Effect.succeed(millis)
+  const detail = `${String(duration)}: give a duration of at least ${minMs / 1000} seconds, such as "5 minutes"`
+  return Effect.die(new SwormError.InvalidInput({ what: option, detail }))
 }
 
 const engineWith = (
@@ -137,13 +137,13 @@ const makeFactory = Effect.gen(function* () {
 })
 
 const queuesWith = (
-  sworm: (insisting: Insisting) => Layer.Layer<QueueSworm, never, Sworm.Backend>
+  sworm: (retrier: Insisting) => Layer.Layer<QueueSworm, never, Sworm.Backend>
 ): Layer.Layer<QueueServices, never, Sworm.Backend> =>
   Layer.unwrap(
-    Effect.map(Insisting.make, (insisting) =>
+    Effect.map(Insisting.make, (retrier) =>
       Layer.effect(PersistedQueue.PersistedQueueFactory)(makeFactory).pipe(
-        Layer.provideMerge(Layer.effect(PersistedQueue.PersistedQueueStore)(makeQueueStore(insisting))),
-        Layer.provide(sworm(insisting))
+        Layer.provideMerge(Layer.effect(PersistedQueue.PersistedQueueStore)(makeQueueStore(retrier))),
+        Layer.provide(sworm(retrier))
       ))
   )
 
@@ -151,10 +151,10 @@ const queuesWith = (
  * Provides the queues for `DurableQueue` and `PersistedQueue`, kept in the backend's store. This node hosts a share of
  * the queued items.
  */
-export const layerQueues: Layer.Layer<QueueServices, never, Sworm.Backend> = queuesWith((insisting) =>
+export const layerQueues: Layer.Layer<QueueServices, never, Sworm.Backend> = queuesWith((retrier) =>
   Layer.unwrap(Effect.map(
     Effect.context<Sworm.Backend>(),
-    (backend) => Layer.provide(Queues.layer, layerItems(insisting, new Messenger(makeClients(backend), insisting)))
+    (backend) => Layer.provide(Queues.layer, layerItems(retrier, new Messenger(makeClients(backend), retrier)))
   ))
 )
 

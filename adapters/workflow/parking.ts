@@ -11,9 +11,14 @@ export const MinParkedSize: Context.Reference<number> = Context.Reference("sworm
   defaultValue: (): number => 100
 })
 
-/** The time in memory grows with the cost of a replay, so replays take a constant share of the time between two results. */
+/**
+ * The time in memory grows with the cost of a replay, so replays take a constant share of the time between two results.
+ */
 const PARKED_MS_PER_ENTRY = 100
-/** This limit is below the time until the first check of a parent, so a parent without results leaves memory. */
+/**
+ * This limit is shorter than the time until a parent first checks its children, so a parent that gets no results leaves
+ * memory.
+ */
 const MAX_PARKED_MS = 5 * 60_000
 /** This interval is below the `idleTimeout` of an execution. */
 const KEEP_AWAKE_MS = 3000
@@ -23,7 +28,9 @@ export interface ParkedPass {
   readonly entries: number
   /** The number of entries plus the number of awaited results, which estimates the cost of a replay. */
   readonly size: number
-  /** The keys that were stored since then. The branches get these results when the pass continues. */
+  /**
+   * The keys that have been stored since the pass was parked. The branches get these results when the pass continues.
+   */
   readonly unseen: Array<string>
 }
 

@@ -1,8 +1,10 @@
 /**
- * A pass: the body of a workflow, run from its beginning until it suspends or ends. Steps that the journal has return their stored
- * results (`steps.ts`). A large pass is parked where it would suspend, and continues with the next result (`parking.ts`).
+ * A pass is one run of a workflow's body, from its beginning until it suspends or ends. Steps that are already in the
+ * journal return their stored results (see `steps.ts`). A large pass is parked instead of suspended, and continues with
+ * the next result (see `parking.ts`).
  *
- * A pass is abandoned when its process moves or ends, or when it is stuck. That starts no compensation, and leaves no result.
+ * A pass is abandoned when its process moves or ends, or when the execution is stuck. An abandoned pass runs no
+ * compensations, and stores no result.
  */
 import { Cause, Clock, Context, Deferred, Effect, Exit, Fiber, Latch, Ref, type Semaphore, Tracer } from "effect"
 import { Workflow, WorkflowEngine } from "effect/workflow"
@@ -27,18 +29,18 @@ export interface RegisteredWorkflow {
   readonly body: Parameters<WorkflowEngine.Encoded["register"]>[1]
   readonly engine: WorkflowEngine.WorkflowEngine["Service"]
   readonly activities: RunningActivities
-  /** `undefined` without `ActivityConcurrency`. */
+  /** Limits the concurrent activities. It is `undefined` if the workflow has no `ActivityConcurrency` annotation. */
   readonly slots: Semaphore.Semaphore | undefined
   readonly minParkedSize: number
   readonly interruptChildren: (pass: Pass) => Effect.Effect<void>
 }
 
-/** A child or a job, from which a result is to come. */
+/** A child or a job whose result the pass expects. */
 export interface ResultSource {
-  /** Returns why the result will never come, if so. */
+  /** Returns the reason why the result will never arrive, or `undefined` if the source still exists. */
   readonly whyLost: Effect.Effect<string | undefined>
   readonly begin: Effect.Effect<unknown>
-  /** The number of pokes when it was last known to exist. */
+  /** The value of the state's `pokes` when the source was last known to exist. */
   pokes: number
 }
 
@@ -47,13 +49,13 @@ export interface PassOutcome extends ExecutionOutcome {
   readonly stuckAt?: string
 }
 
-/** Limit of a reason, which every node keeps with the name. */
-const MAX_REASON = 500
+/** The maximum length of a reason. Every node stores the reason with the execution's name. */
+const MAX_REASON_LENGTH = 500
 
-const shortened = (why: string): string => why.slice(0, MAX_REASON).toWellFormed()
+const truncateReason = (why: string): string => why.slice(0, MAX_REASON_LENGTH).toWellFormed()
 
 export const stuckBy = (why: string, result?: string): PassOutcome => {
-  const reason = shortened(why)
+  const reason = truncateReason(why)
   return { status: "Stuck", reason, result: result ?? stuckResult(reason) }
 }
 
@@ -63,7 +65,8 @@ export const whySuspended = ({ cause = Cause.empty }: Workflow.Suspended, { stuc
 const outcomeWith = ({ failures, missed, registered }: Pass, result: AnyResult, text: string): PassOutcome => {
   if (result._tag === "Suspended") {
     if (result.failed === true) return stuckBy(whySuspended(result, failures), text)
-    // effect drops `failed` in a race and in `DurableDeferred.into`, although nothing may be left to wake the execution
+    // Effect drops `failed` in a race and in `DurableDeferred.into`, even if nothing is left that could wake the
+    // execution.
     if (failures.stuckAt !== undefined && missed.size === 0) return stuckBy(whySuspended(result, failures))
     return { status: "Suspended", result: text, reason: "" }
   }
@@ -73,7 +76,7 @@ const outcomeWith = ({ failures, missed, registered }: Pass, result: AnyResult, 
     status,
     result: text,
     secrets: secretsOfResult(registered.workflow),
-    reason: shortened(failures.reasonFor(exit))
+    reason: truncateReason(failures.reasonFor(exit))
   }
 }
 
@@ -84,27 +87,32 @@ export class Pass implements CallingPass {
   readonly instance: Instance
   readonly branches: Branches
   readonly failures: PassFailures = new PassFailures()
-  /** The keys for which branches have suspended, and the instance of each branch: a race has one of its own. */
+  /**
+   * Maps each key for which a branch has suspended to the `WorkflowInstance` of that branch. A race has its own
+   * instance.
+   */
   readonly missed: Map<string, Instance> = new Map()
-  /** The instance of each activity that runs, and that of its branch. */
+  /** Maps the `WorkflowInstance` of each running activity to the instance of the activity's branch. */
   readonly inner: Map<Instance, Instance> = new Map()
   readonly sources: Map<string, ResultSource> = new Map()
-  /** The children that it has asked for and that an interrupt reaches, by the keys of their results. */
+  /** The children that this pass has requested and to which an interrupt propagates, by the keys of their results. */
   readonly children: Map<string, Parent> = new Map()
   readonly timeouts: Timeouts
-  /** How often it has suspended its waiting branches. */
+  /** The number of times that this pass has suspended its waiting branches. */
   suspensions = 0
   startMs = 0
-  /** The number of pokes at its beginning. After a further poke, a replay follows unless the execution ends. */
+  /**
+   * The number of resumes and interrupts when the pass started. A later one causes a replay, unless the execution ends.
+   */
   readonly initialPokes: number
   readonly #interrupted = Latch.makeUnsafe(false)
-  /** The instance of a suspended branch whose result has come, while others go on. */
-  #overtaken: Instance | undefined
-  #pokes: number
-  /** The number of entries that it replays. */
-  readonly #replayed: number
-  readonly #observed = new WeakSet<object>()
-  /** Whether a branch has failed since the fiber of the body has last asked for a result. */
+  /** The instance of a suspended branch whose result has arrived while other branches are still running. */
+  #overtakenBranch: Instance | undefined
+  #handledPokes: number
+  /** The number of journal entries that this pass replays. */
+  readonly #replayedEntryCount: number
+  readonly #observedFibers = new WeakSet<object>()
+  /** Whether a branch has failed since the body's fiber last requested a result. */
   #hasFailedBranch = false
   #parked: ParkedPass | undefined
   #hasExpired = false
@@ -113,15 +121,21 @@ export class Pass implements CallingPass {
   readonly #abandoned = Deferred.makeUnsafe<never>()
   #isAbandoned = false
   #isFinalizing = false
-  /** Whether it was cut short for a replay. An interrupt waits for that, since branches may have missed their results. */
+  /**
+   * Whether the pass was ended early for a replay. An interrupt waits for the replay, since branches may have missed
+   * their results.
+   */
   #awaitsReplay = false
   #fiber: Fiber.Fiber<unknown, unknown> | undefined
-  /** The fiber of the body, until that has ended or is interrupted. */
-  #body: Fiber.Fiber<unknown, unknown> | undefined
+  /** The fiber of the body, until the body has ended or is interrupted. */
+  #bodyFiber: Fiber.Fiber<unknown, unknown> | undefined
   #context: Context.Context<never> = Context.empty()
-  /** Whether an unsafe interrupt was there from the beginning: the body replays then, to collect its compensations. */
+  /**
+   * Whether an unsafe interrupt was already stored when the pass started. The body then replays to collect its
+   * compensations.
+   */
   readonly #isReplayOfInterrupt: boolean
-  /** Whether it takes over from a lost pass, and has yet to store the result of an activity. */
+  /** Whether this pass replaces a lost pass, and has not yet stored the result of an activity. */
   #isRecovering: boolean
   #isPastReplay = false
 
@@ -132,13 +146,13 @@ export class Pass implements CallingPass {
     this.registered = registered
     this.instance = WorkflowEngine.WorkflowInstance.initial(registered.workflow, self.name)
     this.#isReplayOfInterrupt = journal.state.interrupt === "unsafe"
-    this.#pokes = this.initialPokes = journal.state.pokes
-    this.#replayed = journal.known.texts.size
+    this.#handledPokes = this.initialPokes = journal.state.pokes
+    this.#replayedEntryCount = journal.known.texts.size
     this.branches = new Branches({
       indexOf: (key) => journal.known.indexes.get(key),
-      onRest: (trouble) => {
-        if (trouble !== undefined && !this.isStopping) this.#getStuck(trouble)
-        // effect can't suspend a finalizer
+      onRest: (lossReason) => {
+        if (lossReason !== undefined && !this.isStopping) this.#getStuck(lossReason)
+        // Effect can't suspend a finalizer.
         else if (!this.isCompensating) this.#suspendBranches()
       },
       sleep: (fiber, ms, timer) => this.timeouts.sleep(fiber, ms, timer)
@@ -159,60 +173,66 @@ export class Pass implements CallingPass {
     return this.#isAbandoned
   }
 
-  /** Whether only the finalizers of the workflow are left. Nothing holds back their activities. */
+  /**
+   * Whether the body has ended, so that only the workflow's finalizers are left. An interrupt doesn't stop their
+   * activities.
+   */
   get isFinalizing(): boolean {
     return this.#isFinalizing
   }
 
-  /** Whether its finalizers run because the workflow ends. */
+  /** Whether the finalizers are running because the workflow is ending, rather than suspending. */
   get isCompensating(): boolean {
     return this.#isFinalizing && !this.instance.suspended && !this.isOver
   }
 
-  /** Whether its finalizers run because the body has failed, or was interrupted. */
+  /** Whether the finalizers are running because the body has failed or was interrupted. */
   get isUndoing(): boolean {
     return this.isCompensating && this.failures.body._tag === "Failure"
   }
 
-  /** Waits for an interrupt that concerns the calling code. */
+  /** Waits for an interrupt that applies to the calling code. No interrupt applies to finalizers. */
   get untilStopping(): Effect.Effect<void> {
     return this.isStopping ? Effect.void : this.#isFinalizing ? Effect.never : this.#interrupted.await
   }
 
-  /** Whether an interrupt is pending: the body only replays then, to collect its compensations. */
+  /** Whether an interrupt is pending. The body then only replays, in order to collect its compensations. */
   get isStopping(): boolean {
     return this.journal.state.interrupt !== "no" && !this.#isFinalizing
   }
 
   /**
-   * Whether an activity runs in spite of the interrupt. The lost pass may have begun it, and only a stored result gets its
-   * compensation.
+   * Whether activities run despite the interrupt. The lost pass may have started an activity, and an activity is
+   * compensated only if its result is stored.
    */
   get repeatsLostActivities(): boolean {
     const { interrupt, wasRunning } = this.journal.state
     return this.#isRecovering && wasRunning && interrupt === "safe"
   }
 
-  /** Whether a branch has got a result that came during this pass. No earlier pass can have begun the steps that follow it. */
+  /**
+   * Whether a branch has received a result that arrived during this pass. No earlier pass can have started the steps
+   * after that result.
+   */
   get isPastReplay(): boolean {
     return this.#isPastReplay
   }
 
-  /** Whether its body has suspended or ended. */
+  /** Whether the body has suspended or ended. */
   get isOver(): boolean {
     return this.#fiber?.pollUnsafe() !== undefined
   }
 
-  /** Waits for the end of the pass, also where interruptions don't reach. */
+  /** Waits until the pass is abandoned, and then interrupts the caller, even inside an uninterruptible region. */
   get untilAbandoned(): Effect.Effect<never> {
     return Deferred.await(this.#abandoned)
   }
 
-  /** Interrupts the body, and doesn't wait for it: its finalizers may wait for a process that is frozen. */
+  /** Interrupts the body without waiting for it, since its finalizers may wait for a frozen process. */
   abandon(): void {
     this.#isAbandoned = true
     this.#parked = undefined
-    // before the interruption, which would start the compensations otherwise
+    // These flags must be set before the interruption, which would otherwise start the compensations.
     for (const instance of [this.instance, ...this.inner.keys()]) instance.abandoned = true
     this.branches.owed.close()
     this.#fiber?.interruptUnsafe()
@@ -236,17 +256,18 @@ export class Pass implements CallingPass {
   }
 
   /**
-   * Effect fails a race of which one branch has failed and the others suspend. So these wait in memory then, or end with the body.
+   * Suspends the waiting branches, unless a branch has failed. Effect fails a race in which one branch has failed and
+   * the others suspend, so in that case the branches wait in memory, or end with the body.
    */
   #suspendBranches(): void {
-    const body = this.#body
+    const body = this.#bodyFiber
     if (!this.#hasFailedBranch || body === undefined) {
       if (body !== undefined && this.#park(body)) return
       this.suspensions++
       return this.branches.resume("missed")
     }
     if (!this.isStopping) return
-    this.#body = undefined
+    this.#bodyFiber = undefined
     this.instance.suspended = true
     body.interruptUnsafe()
   }
@@ -278,51 +299,57 @@ export class Pass implements CallingPass {
   }
 
   isBody(fiber: Fiber.Fiber<unknown, unknown>): boolean {
-    return fiber === this.#body
+    return fiber === this.#bodyFiber
   }
 
-  /** Watches a branch for its failure. */
+  /** Sets `#hasFailedBranch` if the branch on this fiber fails. */
   observe(fiber: Fiber.Fiber<unknown, unknown>): void {
-    if (fiber === this.#body) this.#hasFailedBranch = false
-    else if (!this.#observed.has(fiber)) {
-      this.#observed.add(fiber)
+    if (fiber === this.#bodyFiber) this.#hasFailedBranch = false
+    else if (!this.#observedFibers.has(fiber)) {
+      this.#observedFibers.add(fiber)
       fiber.addObserver((exit) => {
         this.#hasFailedBranch ||= exit._tag === "Failure" && !Cause.hasInterruptsOnly(exit.cause)
       })
     }
   }
 
-  /** Lets the other branches replay first: one of them may have cut this one off. */
+  /** Waits until the other branches have replayed, since one of them may have interrupted the calling branch. */
   get untilReplayed(): Effect.Effect<void> {
-    return this.#replayed <= 1 ? Effect.void : this.branches.behind(this.#replayed)
+    return this.#replayedEntryCount <= 1 ? Effect.void : this.branches.behind(this.#replayedEntryCount)
   }
 
-  /** Whether the calling code runs on the fiber of the body, and so in no race. */
+  /** Whether the calling code runs on the body's fiber, and is therefore not part of a race. */
   get isOnBody(): boolean {
-    return Fiber.getCurrent() === this.#body && !this.#hasFailedBranch
+    return Fiber.getCurrent() === this.#bodyFiber && !this.#hasFailedBranch
   }
 
-  /** Waits for a result and for its turn. Returns `false` if the branch is to suspend. */
+  /**
+   * Waits until a result is stored and all earlier results have been delivered. Returns `false` if the branch must
+   * suspend.
+   */
   awaitResult(key: string): Effect.Effect<boolean> {
     return Effect.withFiber((fiber) => {
       if (this.#isAbandoned) return Effect.interrupt
       this.observe(fiber)
-      // the fiber of the body is in no race
-      if (fiber === this.#body && this.journal.get(key) !== undefined) return Effect.succeed(true)
+      // The body's fiber is not part of a race, so the order of its results doesn't matter.
+      if (fiber === this.#bodyFiber && this.journal.get(key) !== undefined) return Effect.succeed(true)
       const wait = (why: string | undefined) => this.#isAbandoned ? Effect.interrupt : this.branches.wait(key, why)
-      return Effect.flatMap(Effect.flatMap(this.#review(key), wait), (awaited) => {
-        if (awaited === "again") return this.awaitResult(key)
-        this.#isPastReplay ||= (this.journal.known.indexes.get(key) ?? -1) >= this.#replayed
-        if (awaited === "missed") {
+      return Effect.flatMap(Effect.flatMap(this.#checkSource(key), wait), (outcome) => {
+        if (outcome === "again") return this.awaitResult(key)
+        this.#isPastReplay ||= (this.journal.known.indexes.get(key) ?? -1) >= this.#replayedEntryCount
+        if (outcome === "missed") {
           this.missed.set(key, Context.getUnsafe(fiber.context, WorkflowEngine.WorkflowInstance))
         }
-        return Effect.succeed(awaited === "stored")
+        return Effect.succeed(outcome === "stored")
       })
     })
   }
 
-  /** Looks after each poke whether the source of a result still exists. Returns why not, or begins it again after a `resume`. */
-  readonly #review = Effect.fnUntraced(
+  /**
+   * Checks after each `Poke` whether the source of a result still exists. If the source is lost, starts it again after
+   * a `resume`, and otherwise returns the reason.
+   */
+  readonly #checkSource = Effect.fnUntraced(
     { self: this },
     function* (this: Pass, key: string): Effect.fn.Return<string | undefined> {
       const { branches, journal } = this
@@ -332,7 +359,7 @@ export class Pass implements CallingPass {
       let why: string | undefined
       while (source !== undefined && source.pokes !== journal.state.pokes && isDue()) {
         source.pokes = journal.state.pokes
-        // the result is stored before its source ends
+        // A source stores its result before it ends, so this commit reveals a result that has just arrived.
         why = yield* branches.step(
           Effect.tap(source.whyLost, (why) => why === undefined ? Effect.void : journal.commit())
         )
@@ -344,43 +371,43 @@ export class Pass implements CallingPass {
     }
   )
 
-  /** Called when more is known to be stored. */
+  /** Reacts to a commit. `keys` are the keys of the newly stored entries. */
   see(keys: ReadonlyArray<string>): void {
     const parked = this.#parked
     if (parked !== undefined) return keys.forEach((key) => parked.unseen.push(key))
     this.#isRecovering &&= !keys.some((key) => stepOf(key).kind === "activity")
     this.branches.see(keys)
-    if (this.#pokes !== this.journal.state.pokes) {
-      this.#pokes = this.journal.state.pokes
+    if (this.#handledPokes !== this.journal.state.pokes) {
+      this.#handledPokes = this.journal.state.pokes
       this.branches.resume("again")
     }
     const isInterrupted = this.isStopping || (this.isCompensating && this.journal.state.interrupt !== "no")
     if (isInterrupted && !this.#isAbandoned && this.#interrupted.openUnsafe()) {
-      // at once, although an activity may delay the end of the body
+      // The children are interrupted immediately, since an activity may delay the end of the body.
       Effect.runForkWith(Context.add(this.#context, CurrentPass, this))(this.registered.interruptChildren(this))
     }
-    const body = this.#body
+    const body = this.#bodyFiber
     if (body === undefined) return
     if (this.journal.state.interrupt === "unsafe" && !this.#isReplayOfInterrupt) {
-      this.#body = undefined
+      this.#bodyFiber = undefined
       return body.interruptUnsafe()
     }
     for (const key of keys) {
       const [branch, name] = [this.missed.get(key), deferredOf(key)]
-      if (name === undefined || this.instance.awaitedDeferreds.has(name)) this.#overtaken ??= branch
+      if (name === undefined || this.instance.awaitedDeferreds.has(name)) this.#overtakenBranch ??= branch
     }
     this.replayIfOvertaken()
   }
 
   /**
-   * Ends the pass for a branch that has suspended in a race with code that is no step, such as `Effect.sleep`. Activities outside
-   * that race finish first.
+   * Ends the pass for a replay if a suspended branch has received its result while it races code that is not a step,
+   * such as `Effect.sleep`. Activities outside that race finish first.
    */
   replayIfOvertaken(): void {
-    const [body, race] = [this.#body, this.#overtaken]
+    const [body, race] = [this.#bodyFiber, this.#overtakenBranch]
     if (body === undefined || race === undefined) return
     if ([...this.inner.values()].some((branch) => branch !== race || race === this.instance)) return
-    this.#body = undefined
+    this.#bodyFiber = undefined
     this.#awaitsReplay = this.instance.suspended = true
     this.branches.owed.close()
     body.interruptUnsafe()
@@ -389,13 +416,13 @@ export class Pass implements CallingPass {
   readonly #start: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
     const { span } = this.journal.state
     this.#context = yield* Effect.context<never>()
-    const provided = this.branches.watch(this.#outcomeOfBody()).pipe(
+    const runBody = this.branches.watch(this.#outcomeOfBody()).pipe(
       Effect.flatMap((outcome) => this.#isAbandoned ? Effect.void : Deferred.succeed(this.#outcome, outcome)),
       Effect.provideService(WorkflowEngine.WorkflowInstance, this.instance),
       Effect.provideService(WorkflowEngine.WorkflowEngine, this.registered.engine),
       Effect.provideService(CurrentPass, this)
     )
-    const traced = span === null ? provided : Effect.withParentSpan(provided, Tracer.externalSpan(span))
+    const traced = span === null ? runBody : Effect.withParentSpan(runBody, Tracer.externalSpan(span))
     this.#fiber = yield* Effect.forkDetach(traced)
     this.#fiber.addObserver((exit) => exit._tag === "Failure" && this.#getStuck("a finalizer has interrupted itself"))
   })
@@ -419,26 +446,26 @@ export class Pass implements CallingPass {
     return Effect.gen({ self: this }, function* () {
       const read = payloads.read(this.journal.get(PAYLOAD_KEY)!)
       const payload = yield* Effect.catch(read, (why) => this.stuck(`the payload ${why}`))
-      const watched = Effect.withFiber((fiber) => {
-        this.#body = fiber
-        const entered = Effect.suspend(() => {
+      const watchedBody = Effect.withFiber((fiber) => {
+        this.#bodyFiber = fiber
+        const enterBody = Effect.suspend(() => {
           const { fibers } = this.branches
           fibers.finalizers.enterBody(fiber, fibers.parentOf(fiber))
           return body(payload, this.self.name)
         })
         return Effect.onExit(
-          entered,
+          enterBody,
           (exit) =>
             this.isStopping && !this.#isAbandoned
               ? Effect.andThen(this.registered.interruptChildren(this), () => this.#honourInterrupt(exit))
               : this.#honourInterrupt(exit)
         )
       })
-      const exit = yield* Effect.exit(Workflow.intoResult(watched))
+      const exit = yield* Effect.exit(Workflow.intoResult(watchedBody))
       if (exit._tag === "Failure" && !Cause.hasInterruptsOnly(exit.cause)) {
         return stuckBy(`it has died, and CaptureDefects is off: ${nameError(Cause.squash(exit.cause))}`)
       }
-      // a body that interrupts itself has run its compensations
+      // A body that has interrupted itself has already run its compensations, so the execution is complete.
       const result = exit._tag === "Success" ? exit.value : new Workflow.Complete({ exit })
       return yield* Effect.match(results.write(result), {
         onFailure: (why) => stuckBy(`the result of the workflow ${why}`),
@@ -447,27 +474,32 @@ export class Pass implements CallingPass {
     })
   }
 
-  /** Fails a body that succeeds or suspends although an earlier pass has begun its compensations. */
-  #failIfUndone(exit: AnyExit): Effect.Effect<void> {
-    const goesOn = exit._tag === "Success" || (this.instance.suspended && Cause.hasInterruptsOnly(exit.cause))
-    if (!goesOn || this.journal.state.failedAfterMs === undefined) return Effect.void
+  /** Fails a body that succeeds or suspends although an earlier pass has started its compensations. */
+  #failIfCompensated(exit: AnyExit): Effect.Effect<void> {
+    const succeedsOrSuspends = exit._tag === "Success" ||
+      (this.instance.suspended && Cause.hasInterruptsOnly(exit.cause))
+    if (!succeedsOrSuspends || this.journal.state.failedAfterMs === undefined) return Effect.void
     this.instance.suspended = false
     this.failures.body = Exit.die(ALREADY_UNDONE)
     return Effect.die(ALREADY_UNDONE)
   }
 
-  /** A safe interrupt takes effect where the body would suspend, an unsafe one wherever it ends. */
+  /**
+   * Applies a pending interrupt. A safe interrupt takes effect where the body would suspend, and an unsafe one however
+   * the body ends.
+   */
   #honourInterrupt(exit: AnyExit): Effect.Effect<void> {
     const { instance, journal, self } = this
-    this.#body = undefined
+    this.#bodyFiber = undefined
     this.#isFinalizing = true
     this.failures.body = exit
-    const halts = instance.suspended ||
+    const wouldSuspend = instance.suspended ||
       (exit._tag === "Failure" && Context.get(instance.workflow.annotations, Workflow.SuspendOnFailure))
     const { interrupt } = journal.state
     if (this.#isAbandoned || this.#awaitsReplay) return Effect.void
-    if (interrupt === "no" || (interrupt === "safe" && !halts)) return this.#failIfUndone(exit)
-    // stored before the first compensation: after a crash, a replay may get further, and must not succeed then
+    if (interrupt === "no" || (interrupt === "safe" && !wouldSuspend)) return this.#failIfCompensated(exit)
+    // The interrupt is stored as unsafe before the first compensation. After a crash, a replay may get further than
+    // this pass, and must not succeed.
     const makeFinal = Effect.suspend(() =>
       Ref.getUnsafe(self.state).interrupt === "unsafe" ? Effect.void : change(self, { interrupt: "unsafe" })
     )

@@ -1,6 +1,7 @@
 /**
- * The process of an item of a persisted queue. Its name is the id, so a repeated offer finds it. An item that is ready stays in
- * memory, and says so in its metadata: that is how workers find it (`queueStore.ts`). The item alone decides who gets it.
+ * The process of an item in a persisted queue. Its name contains the item's id, so a repeated offer finds the same
+ * process. A ready item stays in memory and shows its status in its metadata, which is how workers find it (see
+ * `queueStore.ts`). Only the item decides which worker gets it.
  */
 import { Clock, Effect, Latch, type Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
@@ -11,12 +12,15 @@ import type { Insisting } from "./retry.ts"
 import { DURABLE_QUEUE, executionOf } from "./runningJobs.ts"
 import { about, warn } from "./warn.ts"
 
-/** How long an item belongs to a worker that gives no sign of life. */
+/** How long an item remains assigned to a worker that doesn't renew its lease. */
 export const LEASE_MS = 30_000
-/** Limit of the items in memory on one node. */
+/** The maximum number of items in memory on one node. */
 const MAX_ITEMS = 100_000
-/** Limit of the length of their elements together. Each is in memory several times: as a text, encoded, and on replicas. */
-const MAX_BACKLOG = 128 * 2 ** 20
+/**
+ * The maximum total length of a node's elements. Each element is in memory several times: as a string, encoded, and on
+ * replicas.
+ */
+const MAX_BACKLOG_LENGTH = 128 * 2 ** 20
 
 export const BACKLOG_ADVICE = "Add workers or nodes, or offer less"
 
@@ -35,7 +39,7 @@ class ItemBacklog {
 
 const ItemStatus = Schema.Literals(["New", "Delayed", "Ready", "Taken", "Done", "Failed"])
 
-/** `round` counts the changes of the status, so that workers notice an item that is ready again. */
+/** The metadata of an item. `round` counts the status changes, so that workers notice when an item is ready again. */
 const ItemListed = Schema.Struct({ status: ItemStatus, round: Schema.Int, sinceMs: Schema.Number })
 export type ItemListed = typeof ItemListed.Type
 
@@ -43,9 +47,9 @@ const ItemState = Schema.Struct({
   ...ItemListed.fields,
   element: HiddenText,
   attempts: Schema.Int,
-  /** Identifies the take of its worker. */
+  /** Identifies the `Take` with which the current worker has acquired the item. */
   token: Schema.String,
-  /** The round that the metadata are known to have. */
+  /** The latest `round` that is known to be in the metadata. */
   listedRound: Schema.Int
 })
 type ItemState = typeof ItemState.Type
@@ -84,12 +88,12 @@ export const Queues: Sworm.ServiceClass<QueueSworm, "workflow-queues", typeof It
 
 type ItemSelf = Process.Self<ItemState, typeof Item.protocol[number], unknown, Latch.Latch>
 
-const NEW: ItemState = { status: "New", round: 0, sinceMs: 0, element: "", attempts: 0, token: "", listedRound: 0 }
+const NEW_ITEM: ItemState = { status: "New", round: 0, sinceMs: 0, element: "", attempts: 0, token: "", listedRound: 0 }
 
 const isOver = ({ status }: ItemState): boolean => status === "Done" || status === "Failed"
 
-/** Changes the status. The item stays busy until its metadata have followed. */
-const become = Effect.fnUntraced(function* (self: ItemSelf, changes: Partial<ItemState>, dueInMs?: number) {
+/** Changes an item's status. The item is marked as busy until its metadata shows the new status. */
+const changeStatus = Effect.fnUntraced(function* (self: ItemSelf, changes: Partial<ItemState>, dueInMs?: number) {
   const sinceMs = yield* Clock.currentTimeMillis
   yield* Ref.update(self.state, (state) => ({ ...state, token: "", ...changes, round: state.round + 1, sinceMs }))
   yield* dueInMs === undefined ? self.timers.cancel("Due") : self.timers.after("Due", dueInMs)
@@ -98,58 +102,64 @@ const become = Effect.fnUntraced(function* (self: ItemSelf, changes: Partial<Ite
 })
 
 const readyIn = (self: ItemSelf, delayMs: number, changes: Partial<ItemState> = {}): Effect.Effect<void> =>
-  delayMs > 0 ? become(self, { ...changes, status: "Delayed" }, delayMs) : become(self, { ...changes, status: "Ready" })
+  delayMs > 0
+    ? changeStatus(self, { ...changes, status: "Delayed" }, delayMs)
+    : changeStatus(self, { ...changes, status: "Ready" })
 
-/** Keeps the metadata up to date, and tells the execution of a job that is given up. */
-const list = (insisting: Insisting, messenger: Messenger, backlog: ItemBacklog) =>
+/**
+ * Creates an item's `run`, which updates the metadata, and notifies the waiting execution if a job has failed
+ * permanently.
+ */
+const makeItemRun = (retrier: Insisting, messenger: Messenger, backlog: ItemBacklog) =>
   Effect.fnUntraced(function* (self: ItemSelf) {
     const queues = yield* Queues
-    const what = (): string => `item "${self.name}" of a queue`
+    const describeItem = (): string => `item "${self.name}" of a queue`
     while (true) {
       yield* self.held.await
       yield* self.held.close
-      const { element, listedRound, round, sinceMs, status } = yield* insisting.within(
-        what,
+      const { element, listedRound, round, sinceMs, status } = yield* retrier.within(
+        describeItem,
         Process.commit(self, Ref.get(self.state))
       )
       backlog.set(self, element.length)
       if (Option.getOrUndefined(yield* queues.entry(self.name))?.metadata?.round !== round) {
-        yield* insisting.within(what, queues.updateMetadata(self.name, () => ({ status, round, sinceMs })))
+        yield* retrier.within(describeItem, queues.updateMetadata(self.name, () => ({ status, round, sinceMs })))
       }
-      // the next turn of an item that is ready or taken comes soon
+      // An item that is ready or taken stays busy, since its next turn comes soon.
       if (listedRound === round || status === "Ready" || status === "Taken") continue
       const isLostJob = status === "Failed" && self.name.startsWith(`"${DURABLE_QUEUE}`)
       const execution = isLostJob ? executionOf(JSON.parse(element)) : undefined
       if (execution !== undefined) yield* messenger.check(execution)
-      const rest = Effect.suspend(() => {
+      const markIdle = Effect.suspend(() => {
         const state = Ref.getUnsafe(self.state)
         if (state.round !== round) return Effect.void
         return Effect.andThen(Ref.set(self.state, { ...state, listedRound: round }), Process.markBusy(self, false))
       })
-      yield* insisting.within(what, Process.commit(self, rest))
+      yield* retrier.within(describeItem, Process.commit(self, markIdle))
     }
   })
 
 export const layerItems = (
-  insisting: Insisting,
+  retrier: Insisting,
   messenger: Messenger,
   backlog: ItemBacklog = new ItemBacklog()
 ): Layer.Layer<Sworm.Implemented<QueueSworm, "Item">> =>
   Queues.toLayer(Item, ({ handoff }) => Latch.make(handoff !== undefined), {
-    // the timer ends an item whose offer never arrives
-    init: ({ handoff, timers }) => Effect.as(handoff === undefined ? timers.after("Due", LEASE_MS) : Effect.void, NEW),
-    run: list(insisting, messenger, backlog),
+    // The timer deletes an item whose offer never arrives.
+    init: ({ handoff, timers }) =>
+      Effect.as(handoff === undefined ? timers.after("Due", LEASE_MS) : Effect.void, NEW_ITEM),
+    run: makeItemRun(retrier, messenger, backlog),
     stop: (_, self) => Effect.sync(() => backlog.set(self, 0)),
-    // workers run the program's code, and the item counts their attempts
+    // Items are never quarantined, since only workers run user code, and the item counts their attempts itself.
     quarantine: { attempt: () => undefined },
     handlers: {
       Offer: ({ delayMs, element, isRenewable }, self) => {
         const state = Ref.getUnsafe(self.state)
-        const isTaken = state.status === "New" || (isRenewable && isOver(state))
-        if (!isTaken) return Effect.void
-        if (backlog.total + element.length > MAX_BACKLOG) {
+        const acceptsOffer = state.status === "New" || (isRenewable && isOver(state))
+        if (!acceptsOffer) return Effect.void
+        if (backlog.total + element.length > MAX_BACKLOG_LENGTH) {
           const message = `The queues are full: ${
-            MAX_BACKLOG / 2 ** 20
+            MAX_BACKLOG_LENGTH / 2 ** 20
           } MiB of items wait on "${self.node}". ${BACKLOG_ADVICE}`
           return Effect.fail({ _tag: "Full", message } as const)
         }
@@ -161,7 +171,7 @@ export const layerItems = (
         if (status === "Taken" && holder === token) return { element, attempts }
         if (status !== "Ready") return null
         if (attempts < maxAttempts) {
-          yield* become(self, { status: "Taken", token, attempts: attempts + 1 }, LEASE_MS)
+          yield* changeStatus(self, { status: "Taken", token, attempts: attempts + 1 }, LEASE_MS)
           return { element, attempts: attempts + 1 }
         }
         yield* about(
@@ -170,7 +180,7 @@ export const layerItems = (
             `The item "${self.name}" of a queue is given up: its last worker was lost in attempt ${attempts}`
           )
         )
-        yield* become(self, { status: "Failed" })
+        yield* changeStatus(self, { status: "Failed" })
         return null
       }),
       Renew: ({ token }, self) =>
@@ -179,7 +189,7 @@ export const layerItems = (
         const state = Ref.getUnsafe(self.state)
         if (state.token !== token) return Effect.void
         if (as === "Done" || as === "Failed") {
-          return become(self, { status: as, ...as === "Done" ? { element: "" } : {} })
+          return changeStatus(self, { status: as, ...as === "Done" ? { element: "" } : {} })
         }
         return readyIn(self, delayMs, { attempts: as === "Released" ? state.attempts - 1 : state.attempts })
       },

@@ -1,6 +1,6 @@
 /**
- * A `PersistedQueueStore` whose items are durable processes (`queueItem.ts`). A node with workers watches the names of their queue,
- * and asks the items that are ready, the oldest first. A worker renews its lease while it works.
+ * A `PersistedQueueStore` whose items are durable processes (see `queueItem.ts`). A node with workers watches the names
+ * of their queue, and requests the ready items, oldest first. A worker renews its lease while it works.
  */
 import { Cause, Clock, Duration, Effect, type Exit, Latch, Option, Random, type Scope, Stream } from "effect"
 import { PersistedQueue } from "effect/persistence"
@@ -15,9 +15,11 @@ import { currentPass } from "./steps.ts"
 import { beforeNewStep } from "./undoing.ts"
 import { about, warn } from "./warn.ts"
 
-/** How often a watch begins anew, which brings back items that a worker has asked in vain. */
+/**
+ * The interval at which a watch restarts. A restart rediscovers the items that a worker has requested without success.
+ */
 const REWATCH_MS = 60_000
-/** The pause of a worker after an item that doesn't answer. */
+/** How long a worker pauses after an item has failed to respond. */
 const PAUSE_MS = 100
 
 type QueueStoreService = PersistedQueue.PersistedQueueStore["Service"]
@@ -36,7 +38,7 @@ const queueError = (error: Trouble): PersistedQueue.PersistedQueueError =>
 /** The items of a queue that are ready, as far as this node knows. */
 class ReadyItems {
   readonly #names = new Set<string>()
-  readonly #any = Latch.makeUnsafe(false)
+  readonly #hasItems = Latch.makeUnsafe(false)
 
   see(event: Registry.WatchEvent<ItemListed | undefined>): void {
     if (event._tag === "Unregistered") return void this.#names.delete(event.before.ref.name)
@@ -51,24 +53,24 @@ class ReadyItems {
 
   add(name: string): void {
     this.#names.add(name)
-    this.#any.openUnsafe()
+    this.#hasItems.openUnsafe()
   }
 
   readonly next: Effect.Effect<string> = Effect.suspend(() => {
     const [name] = this.#names
     if (name !== undefined) return Effect.as(Effect.succeed(this.#names.delete(name)), name)
-    this.#any.closeUnsafe()
-    return Effect.andThen(this.#any.await, this.next)
+    this.#hasItems.closeUnsafe()
+    return Effect.andThen(this.#hasItems.await, this.next)
   })
 }
 
-/** Returns what becomes of an item whose worker has ended like this. */
+/** Decides what happens to an item whose worker has ended with `exit`. */
 const settlementOf = Effect.fnUntraced(
   function* (name: string, exit: Exit.Exit<unknown, unknown>, attempts: number, options: TakeOptions) {
     if (exit._tag === "Success") return { as: "Done", delayMs: 0 } as const
     if (Cause.hasInterruptsOnly(exit.cause)) return { as: "Released", delayMs: 0 } as const
     const isUnreadable = PersistedQueue.isDeadLetterCause(exit.cause)
-    // during a deploy, another worker may be able to read a job
+    // An unreadable job is retried, since another worker may be able to read it during a deploy.
     const isLast = (isUnreadable && !options.name.startsWith(DURABLE_QUEUE)) || attempts >= options.maxAttempts
     const delayMs = isLast ? Infinity : Duration.toMillis(yield* options.retryDelay(attempts))
     const why = isUnreadable ? "it doesn't fit the schema of this worker" : messageOf(Cause.squash(exit.cause))
@@ -78,23 +80,29 @@ const settlementOf = Effect.fnUntraced(
   }
 )
 
-/** An overload refuses calls, but no casts. Without this, the lease of a living worker would end, and its job would run again. */
-const castIfRefused = <A, E>(call: Effect.Effect<A, E>, cast: Effect.Effect<unknown, unknown>): Effect.Effect<A, E> =>
+/**
+ * Sends `cast` if `call` is rejected, since an overloaded node rejects calls but accepts casts. Otherwise, the lease of
+ * a live worker would expire, and its job would run again.
+ */
+const castIfOverloaded = <A, E>(
+  call: Effect.Effect<A, E>,
+  cast: Effect.Effect<unknown, unknown>
+): Effect.Effect<A, E> =>
   Effect.tapError(call, (error) => error instanceof SwormError.Overloaded ? Effect.ignore(cast) : Effect.void)
 
 const makeTake = (
   queues: QueuesClient,
-  insisting: Insisting,
+  retrier: Insisting,
   scope: Scope.Scope,
   node: string | undefined
 ): QueueStoreService["take"] => {
-  const watched = new Map<string, ReadyItems>()
+  const readyByQueue = new Map<string, ReadyItems>()
   const readyOf = (queue: string): Effect.Effect<ReadyItems> =>
     Effect.suspend(() => {
-      const known = watched.get(queue)
-      if (known !== undefined) return Effect.succeed(known)
+      const existing = readyByQueue.get(queue)
+      if (existing !== undefined) return Effect.succeed(existing)
       const ready = new ReadyItems()
-      watched.set(queue, ready)
+      readyByQueue.set(queue, ready)
       const watch = Stream.runForEach(queues.watch({ prefix: prefixOf(queue) }), (event) =>
         Effect.sync(() => ready.see(event)))
       const forever = Effect.forever(Effect.timeoutOption(watch, REWATCH_MS))
@@ -109,7 +117,7 @@ const makeTake = (
         const item = queues.client(Item, name)
         const taken = yield* Effect.option(orAbsent(item.Take({ token, maxAttempts: options.maxAttempts }), null))
         if (taken._tag === "None") {
-          // the token gets the item also if only the answer was lost
+          // Only the response may have been lost. A retry with the same token then gets the item.
           ready.add(name)
           yield* restore(Effect.sleep(PAUSE_MS))
         }
@@ -119,15 +127,15 @@ const makeTake = (
         yield* Effect.addFinalizer((exit) =>
           Effect.flatMap(about(subject, settlementOf(name, exit, attempts, options)), (settlement) => {
             const payload = { token, ...settlement }
-            const settle = insisting.call(
+            const settle = retrier.call(
               () => `item "${name}"`,
-              orAbsent(castIfRefused(item.Settle(payload), queues.cast(Item, name, "Settle", payload)), undefined)
+              orAbsent(castIfOverloaded(item.Settle(payload), queues.cast(Item, name, "Settle", payload)), undefined)
             )
-            // after that the lease has ended, and the item is ready again
+            // After `LEASE_MS`, the lease has expired and the item is ready again, so further retries are pointless.
             return Effect.ignoreCause(Effect.timeout(Effect.interruptible(settle), LEASE_MS))
           })
         )
-        const renewal = castIfRefused(item.Renew({ token }), queues.cast(Item, name, "Renew", { token }))
+        const renewal = castIfOverloaded(item.Renew({ token }), queues.cast(Item, name, "Renew", { token }))
         const renew = Effect.forever(Effect.delay(Effect.ignore(renewal), LEASE_MS / 3))
         yield* Effect.forkScoped(Effect.interruptible(renew))
         return { id: name.slice(prefixOf(options.name).length), attempts, element: JSON.parse(element) as unknown }
@@ -135,7 +143,7 @@ const makeTake = (
     }))
 }
 
-/** Why the job with this name will not be done. */
+/** Returns why the job with this name will never be done, or `undefined` if it can still be done. */
 const whyLost = (queues: QueuesClient, name: string): Effect.Effect<string | undefined, Trouble> =>
   Effect.map(Stream.runHead(queues.stored({ prefix: name })), (found) => {
     const status = Option.isSome(found) && found.value.name === name ? found.value.metadata?.status : "Done"
@@ -145,18 +153,20 @@ const whyLost = (queues: QueuesClient, name: string): Effect.Effect<string | und
 
 const jobKey = (queue: string, id: string): string => deferredKey(`${queue}/${id}`)
 
-const makeOffer = (queues: QueuesClient, insisting: Insisting): QueueStoreService["offer"] =>
+const makeOffer = (queues: QueuesClient, retrier: Insisting): QueueStoreService["offer"] =>
   Effect.fnUntraced(function* ({ deduplicate, delay, element: value, id, name }) {
     const pass = yield* currentPass
     const isJob = pass !== undefined && name.startsWith(DURABLE_QUEUE)
     const key = jobKey(name, id)
-    // after an interrupt, a worker would begin it after the compensations. The workflow waits for it next, and ends there
+    // A job is not offered after an interrupt, since a worker would start it after the compensations. The workflow next
+    // waits for the job, and ends at that wait.
     if (isJob && (pass.isStopping || pass.journal.get(key) !== undefined)) return
     const element = yield* Effect.catch(stringify(value), (why) => {
       const message = `an item of the queue "${name}" ${why}`
       return pass?.stuck(message) ?? Effect.fail(queueError({ message }))
     })
-    // the journal says whether a job was offered: a finished item is that of an earlier execution with the same key
+    // The journal records whether a job was offered, so a finished item belongs to an earlier execution with the same
+    // key.
     const isRenewable = isJob || deduplicate === "untilExecuted"
     const item = prefixOf(name) + id
     const offer = Effect.mapError(
@@ -167,14 +177,15 @@ const makeOffer = (queues: QueuesClient, insisting: Insisting): QueueStoreServic
     )
     if (!isJob) return yield* holdingSuspension(pass?.branches.step(offer) ?? offer)
     const { branches, journal, sources } = pass
-    const insist = <A>(call: Effect.Effect<A, Trouble>) => insisting.call(() => `job ${item}`, call)
-    // effect would pause between its attempts, and the workflow could suspend then, without the job
+    const retry = <A>(call: Effect.Effect<A, Trouble>) => retrier.call(() => `job ${item}`, call)
+    // The offer is retried here. Effect would pause between its own attempts, and the workflow could then suspend
+    // without the job.
     const begin = Effect.andThen(
       beforeNewStep(pass),
-      insist(Effect.suspend(() => pass.isStopping ? Effect.void : offer))
+      retry(Effect.suspend(() => pass.isStopping ? Effect.void : offer))
     )
     const isBegun = journal.get(begunKey(key)) !== undefined
-    sources.set(key, { begin, whyLost: insist(whyLost(queues, item)), pokes: isBegun ? -1 : journal.state.pokes })
+    sources.set(key, { begin, whyLost: retry(whyLost(queues, item)), pokes: isBegun ? -1 : journal.state.pokes })
     if (!isBegun) yield* holdingSuspension(branches.step(Effect.andThen(begin, journal.record(begunKey(key), "null"))))
   })
 
@@ -196,11 +207,11 @@ const makeCleanup = (queues: QueuesClient): QueueStoreService["cleanup"] =>
   })
 
 export const makeQueueStore = Effect.fnUntraced(function* (
-  insisting: Insisting
+  retrier: Insisting
 ): Effect.fn.Return<QueueStoreService, never, QueueSworm | Scope.Scope> {
   const queues = yield* Queues
   const node = Option.getOrUndefined(yield* Effect.serviceOption(Node.Node))?.id
-  const offer = makeOffer(queues, insisting)
+  const offer = makeOffer(queues, retrier)
   return {
     offer: (item) =>
       Effect.flatMap(
@@ -210,7 +221,7 @@ export const makeQueueStore = Effect.fnUntraced(function* (
             ? pass.timeouts.step(begunKey(jobKey(item.name, item.id)), offer(item))
             : offer(item)
       ),
-    take: makeTake(queues, insisting, yield* Effect.scope, node),
+    take: makeTake(queues, retrier, yield* Effect.scope, node),
     cleanup: makeCleanup(queues)
   }
 })

@@ -1,6 +1,6 @@
 /**
- * Repeats calls until they succeed. The functions of an engine can't fail, and a defect would become the result of the calling
- * workflow, and start its compensations.
+ * Retries calls until they succeed. The functions of a `WorkflowEngine` can't fail, and a defect would become the
+ * result of the calling workflow and start its compensations.
  */
 import { Clock, Context, Effect, Fiber, Random, type Scope } from "effect"
 import { SwormError } from "../../mod.ts"
@@ -8,16 +8,19 @@ import { warn } from "./warn.ts"
 
 const FIRST_PAUSE_MS = 10
 const MAX_PAUSE_MS = 1000
-/** A pause grows with the number of calls that pause, so that a node repeats about 500 a second. */
+/** The pause grows with the number of pausing calls, so that a node makes about 500 retries per second. */
 const PAUSE_PER_CALL_MS = 2
-/** How long a call fails before that is logged, and the time between two such warnings of a node. */
+/**
+ * How long a call must fail before a warning is logged. This is also the minimum interval between a node's warnings.
+ */
 const WARN_MS = 10_000
 
+/** The error of a call that can be retried. */
 export interface Trouble {
   readonly message: string
 }
 
-/** The pass through a workflow that a fiber belongs to, as far as its calls depend on it. */
+/** The parts of a fiber's pass that decide whether its calls are retried. */
 export interface CallingPass {
   readonly isAbandoned: boolean
   readonly isStopping: boolean
@@ -29,7 +32,7 @@ export const CurrentPass: Context.Reference<CallingPass | undefined> = Context.R
   defaultValue: (): CallingPass | undefined => undefined
 })
 
-/** Refuses a value: a workflow gets stuck, so that a better release can go on, and other callers die. */
+/** Rejects an invalid value. A workflow gets stuck, so that a fixed release can continue it. Any other caller dies. */
 export const refuse = (what: string, detail: string): Effect.Effect<never> =>
   Effect.flatMap(
     CurrentPass,
@@ -37,6 +40,7 @@ export const refuse = (what: string, detail: string): Effect.Effect<never> =>
       pass?.stuck(`${what} ${detail}`) ?? Effect.die(new SwormError.InvalidInput({ what, detail: `it ${detail}` }))
   )
 
+/** Returns `absent` if a call fails because its process is not registered. */
 export const orAbsent = <A, E, B>(call: Effect.Effect<A, E>, absent: B): Effect.Effect<A | B, E> =>
   Effect.catchIf(
     call,
@@ -44,35 +48,41 @@ export const orAbsent = <A, E, B>(call: Effect.Effect<A, E>, absent: B): Effect.
     () => Effect.succeed(absent)
   )
 
-/** The message of `StoreUnavailable` blames the store, also if no node has the workflow. */
+/**
+ * The message of `StoreUnavailable` blames the store even if no node runs the workflow, so its detail is used instead.
+ */
 const causeOf = (error: Trouble): string => error instanceof SwormError.StoreUnavailable ? error.detail : error.message
 
+/** Retries the calls of one node with exponential backoff. */
 export class Insisting {
   readonly #calls = new Set<Fiber.Fiber<unknown>>()
   #isClosed = false
   #warnedMs = -Infinity
-  #pausing = 0
+  #pausingCount = 0
 
-  /** Calls end, as interrupted, when the scope closes. */
+  /** Creates a retrier. Its calls are interrupted when the scope closes. */
   static readonly make: Effect.Effect<Insisting, never, Scope.Scope> = Effect.acquireRelease(
     Effect.sync(() => new Insisting()),
-    (made) =>
+    (retrier) =>
       Effect.sync(() => {
-        made.#isClosed = true
-        for (const fiber of [...made.#calls]) fiber.interruptUnsafe()
+        retrier.#isClosed = true
+        for (const fiber of [...retrier.#calls]) fiber.interruptUnsafe()
       })
   )
 
-  /** For the code of a process, which ends with the process. `what` names the call in warnings. */
-  within<A, R>(what: () => string, call: Effect.Effect<A, Trouble, R>): Effect.Effect<A, never, R> {
+  /**
+   * Retries a call from the code of a process, which is interrupted with that process. `describe` names the call in
+   * warnings.
+   */
+  within<A, R>(describe: () => string, call: Effect.Effect<A, Trouble, R>): Effect.Effect<A, never, R> {
     const attempt = (pass: CallingPass | undefined, failures: number, sinceMs?: number): Effect.Effect<A, never, R> =>
       this.#isClosed || pass?.isAbandoned === true ? Effect.interrupt : Effect.catch(call, (error) => {
-        if (error instanceof SwormError.InvalidInput) return refuse(what(), `is refused: ${error.detail}`)
+        if (error instanceof SwormError.InvalidInput) return refuse(describe(), `is refused: ${error.detail}`)
         return Effect.gen({ self: this }, function* () {
           const nowMs = yield* Clock.currentTimeMillis
           if (nowMs - Math.max(sinceMs ?? nowMs, this.#warnedMs) >= WARN_MS) {
             this.#warnedMs = nowMs
-            yield* warn(`The ${what()} waits, and is tried again: ${causeOf(error)}`)
+            yield* warn(`The ${describe()} waits, and is tried again: ${causeOf(error)}`)
           }
           yield* this.#pause(failures, 0.5 + (yield* Random.next))
           return sinceMs ?? nowMs
@@ -83,18 +93,21 @@ export class Insisting {
 
   #pause(failures: number, jitter: number): Effect.Effect<void> {
     return Effect.acquireUseRelease(
-      Effect.sync(() => this.#pausing++),
+      Effect.sync(() => this.#pausingCount++),
       (others) =>
         Effect.sleep(
           Math.max(Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** failures), others * PAUSE_PER_CALL_MS) * jitter
         ),
-      () => Effect.sync(() => this.#pausing--)
+      () => Effect.sync(() => this.#pausingCount--)
     )
   }
 
-  /** For any caller. A call on a node that has closed would wait for its timeout. */
-  call<A>(what: () => string, call: Effect.Effect<A, Trouble>): Effect.Effect<A> {
-    return Effect.flatMap(Effect.forkChild(this.within(what, call), { startImmediately: true }), (fiber) => {
+  /**
+   * Retries a call from any caller, and interrupts the call when the node closes. Otherwise, the call would wait for
+   * its timeout.
+   */
+  call<A>(describe: () => string, call: Effect.Effect<A, Trouble>): Effect.Effect<A> {
+    return Effect.flatMap(Effect.forkChild(this.within(describe, call), { startImmediately: true }), (fiber) => {
       this.#calls.add(fiber)
       fiber.addObserver(() => this.#calls.delete(fiber))
       return Effect.onInterrupt(Fiber.join(fiber), () => Fiber.interrupt(fiber))

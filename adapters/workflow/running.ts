@@ -1,6 +1,7 @@
 /**
- * The `run` of an execution. It acts on stored states only: it makes passes while the execution runs, tells the parents of its
- * end, and removes it when it has expired. The busy mark stays until that is done, so all of it goes on after any loss.
+ * The `run` of an execution, which acts only on stored states. It runs passes while the execution is running, sends the
+ * result to the parents, and removes the execution when it has expired. The process stays marked as busy until each of
+ * these is done, so the work continues after any failure.
  */
 import { Clock, Deferred, Effect, Exit, Fiber, Iterable, Option, Ref, Scope } from "effect"
 import { Log, Process } from "../../mod.ts"
@@ -15,9 +16,11 @@ import type { Clients } from "./sworms.ts"
 import { change, type ExecutionSelf, keysInTurn, KnownEntries, MAX_MISSED, RUNNING } from "./turns.ts"
 import { about, warn } from "./warn.ts"
 
-/** How long a new process waits for its first message, before it stores that it has had none. */
+/** How long a new process waits for its first message before it stores its empty state. */
 const FIRST_MESSAGE_MS = 10_000
-/** A suspended parent looks for its children after pauses that double between these times. */
+/**
+ * A suspended parent checks that its children exist after pauses that double from `FIRST_CHECK_MS` to `LAST_CHECK_MS`.
+ */
 const FIRST_CHECK_MS = 10 * 60_000
 const LAST_CHECK_MS = 24 * 60 * 60_000
 
@@ -32,9 +35,9 @@ export class RunningExecution {
   readonly #parts: RunningParts
   readonly #self: ExecutionSelf
   readonly #journal: Journal
-  /** The present pass last. The scopes of those that have suspended stay open until the execution ends. */
+  /** The passes, with the current pass last. The scopes of suspended passes stay open until the execution ends. */
   #passes: Array<Pass> = []
-  /** Whether the next pass may follow one that was lost. */
+  /** Whether the next pass may be replacing a pass that was lost. */
   #isRecovering = false
 
   constructor(parts: RunningParts, self: ExecutionSelf) {
@@ -45,8 +48,8 @@ export class RunningExecution {
 
   readonly run: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
     let state = yield* this.#begin()
-    while (!state.isExpired) state = yield* state.status === "Running" ? this.#advance() : this.#rest(state)
-    yield* this.#insist(Entries.clear(this.#self))
+    while (!state.isExpired) state = yield* state.status === "Running" ? this.#runPass() : this.#awaitChange(state)
+    yield* this.#retry(Entries.clear(this.#self))
     yield* this.#commit(this.#self.stop)
   }).pipe(Effect.ensuring(Effect.suspend(() => this.#abandon())))
 
@@ -56,7 +59,7 @@ export class RunningExecution {
     return Effect.gen({ self: this }, function* () {
       const { pokes } = Ref.getUnsafe(state)
       held.quarantine = { ...stuckBy(`${reason}. It resumes by itself after its quarantine`), pokes }
-      yield* this.#list(held.quarantine)
+      yield* this.#publishStatus(held.quarantine)
       while ((yield* this.#commit()).pokes === pokes) yield* held.changed.await
     }).pipe(Effect.ensuring(Effect.sync(() => held.quarantine = undefined)))
   }
@@ -72,7 +75,7 @@ export class RunningExecution {
     return this.#parts.registered.workflow._tag
   }
 
-  #insist<A>(call: Effect.Effect<A, Trouble>): Effect.Effect<A> {
+  #retry<A>(call: Effect.Effect<A, Trouble>): Effect.Effect<A> {
     return this.#parts.insisting.within(() => `execution "${this.#self.name}" of "${this.#workflow}"`, call)
   }
 
@@ -81,7 +84,7 @@ export class RunningExecution {
     const self = this.#self
     return Effect.andThen(
       self.held.changed.close,
-      this.#insist(Process.commit(self, Effect.andThen(turn, Ref.get(self.state))))
+      this.#retry(Process.commit(self, Effect.andThen(turn, Ref.get(self.state))))
     )
   }
 
@@ -95,20 +98,20 @@ export class RunningExecution {
   }
 
   /** Runs a pass until it ends or is parked, and stores the outcome. */
-  readonly #advance = Effect.fnUntraced({ self: this }, function* (this: RunningExecution) {
+  readonly #runPass = Effect.fnUntraced({ self: this }, function* (this: RunningExecution) {
     const [self, journal] = [this.#self, this.#journal]
     const loaded = yield* this.#load()
     if (typeof loaded === "string") return yield* this.#commit(this.#finish(stuckBy(loaded), []))
     if (loaded.status !== "Running") return loaded
-    yield* this.#list(loaded)
+    yield* this.#publishStatus(loaded)
     const pass = this.#nextPass()
-    const follow = Effect.forever(
+    const followChanges = Effect.forever(
       self.held.changed.await.pipe(Effect.andThen(self.held.changed.close), Effect.andThen(journal.commit()))
     )
-    const outcome = yield* Effect.raceFirst(pass.run, follow)
+    const outcome = yield* Effect.raceFirst(pass.run, followChanges)
     if (hasEnded(outcome.status)) yield* this.#closeScopes()
-    // first, since nothing would correct the list after a crash once the busy mark is gone
-    yield* this.#list(outcome)
+    // The metadata is updated first. Once the busy mark is gone, nothing would correct the metadata after a crash.
+    yield* this.#publishStatus(outcome)
     if (outcome.reason !== "") yield* this.#warn(outcome, pass)
     const { branches, parked } = pass
     // Any entry continues a parked pass, so the first keys suffice, with one more to show that the list is incomplete.
@@ -121,7 +124,7 @@ export class RunningExecution {
       return isOvertaken && !hasEnded(outcome.status) ? Effect.void : this.#finish(outcome, missed)
     })
     yield* self.held.changed.close
-    return yield* journal.commit(this.#once(finish))
+    return yield* journal.commit(this.#ifRunning(finish))
   })
 
   /** Returns the parked pass, or else a new pass. */
@@ -134,15 +137,19 @@ export class RunningExecution {
     return pass
   }
 
-  /** Makes a change that does nothing if it is repeated after it was stored. A signal may have woken the execution in between. */
-  #once<E>(turn: Effect.Effect<void, E>): Effect.Effect<void, E> {
+  /**
+   * Makes a change only while the execution is `Running`, so that a retry of a stored change does nothing. A signal may
+   * have woken the execution in between.
+   */
+  #ifRunning<E>(turn: Effect.Effect<void, E>): Effect.Effect<void, E> {
     return Effect.suspend(() => Ref.getUnsafe(this.#self.state).status === "Running" ? turn : Effect.void)
   }
 
   #finish(outcome: PassOutcome, missed: ReadonlyArray<string>): Effect.Effect<void> {
     const ended = hasEnded(outcome.status) ? { clocks: [], span: null } : {}
     const changed = change(this.#self, { ...outcome, missed: missed.slice(0, MAX_MISSED), review: "no", ...ended })
-    // a child may be removed while it sleeps, and an earlier release wakes an execution only for the keys in its state
+    // A periodic check is needed in two cases: a child may be removed while the parent sleeps, and an earlier release
+    // wakes an execution only for the keys in its state.
     if (missed.length <= MAX_MISSED && !missed.some((key) => stepOf(key).kind === "child")) return changed
     return Effect.flatMap(Effect.andThen(changed, Clock.currentTimeMillis), (nowMs) => {
       const waitedMs = nowMs - this.#journal.known.lastMs
@@ -152,23 +159,23 @@ export class RunningExecution {
 
   /** Reads the journal. Returns the reason if it is damaged. */
   #load(): Effect.Effect<ExecutionState | string> {
-    return this.#insist(Effect.catchIf(
+    return this.#retry(Effect.catchIf(
       this.#journal.attempt(Effect.void),
       (error) => error._tag === "SnapshotStoreError" && error.isDamaged === true,
       ({ message }) => Effect.succeed(message)
     ))
   }
 
-  /** Answers those who wait, and waits for the next change. */
-  readonly #rest = Effect.fnUntraced({ self: this }, function* (this: RunningExecution, state: ExecutionState) {
+  /** Responds to the waiting callers, and waits for the next change. */
+  readonly #awaitChange = Effect.fnUntraced({ self: this }, function* (this: RunningExecution, state: ExecutionState) {
     const self = this.#self
     const { held } = self
     const { settled } = held
     held.settled = Deferred.makeUnsafe()
     yield* Deferred.succeed(settled, outcomeOf(state))
-    yield* this.#list(state)
+    yield* this.#publishStatus(state)
     if (hasEnded(state.status) && state.parents.length > 0) {
-      yield* this.#tellParents(state)
+      yield* this.#notifyParents(state)
       return yield* this.#commit(change(self, { parents: [] }))
     }
     const pass = this.#passes.at(-1)
@@ -180,25 +187,28 @@ export class RunningExecution {
     return yield* this.#commit()
   })
 
-  /** Lets a parked pass suspend. The execution is `Running` meanwhile, since the finalizers of its body may run steps or fail. */
+  /**
+   * Lets a parked pass suspend. The execution is `Running` meanwhile, since the finalizers of its body may run steps or
+   * fail.
+   */
   #expire(pass: Pass): Effect.Effect<ExecutionState> {
     pass.expire()
     return this.#commit(change(this.#self, RUNNING))
   }
 
-  #tellParents({ parents, result, secrets }: ExecutionState): Effect.Effect<void> {
+  #notifyParents({ parents, result, secrets }: ExecutionState): Effect.Effect<void> {
     const signal = { key: childKey(this.#workflow, this.#self.name), text: result, ...secrets && { secrets } }
     const { clients, messenger } = this.#parts
-    const tell = (parent: Parent) =>
+    const notify = (parent: Parent) =>
       Effect.flatMap(clients(parent.workflow), (sworm) => {
         const signalled = orAbsent(sworm.client(Execution, parent.id).Signal(signal), true)
-        return this.#insist(messenger.paceSignal(parent, signalled))
+        return this.#retry(messenger.paceSignal(parent, signalled))
       })
-    return Effect.forEach(parents, tell, { concurrency: 16, discard: true })
+    return Effect.forEach(parents, notify, { concurrency: 16, discard: true })
   }
 
-  /** Writes a status into the metadata of the name, unless that has it. */
-  readonly #list = Effect.fnUntraced(
+  /** Writes a status to the metadata of the execution's name, unless the metadata already has that status. */
+  readonly #publishStatus = Effect.fnUntraced(
     { self: this },
     function* (this: RunningExecution, { reason, status }: PassOutcome) {
       const sworm = yield* this.#parts.clients(this.#workflow)
@@ -213,23 +223,26 @@ export class RunningExecution {
         ...reason === "" ? {} : { reason },
         ...listed?.key === undefined ? {} : { key: listed.key }
       }
-      yield* this.#insist(sworm.updateMetadata(this.#self.name, () => metadata))
+      yield* this.#retry(sworm.updateMetadata(this.#self.name, () => metadata))
     }
   )
 
-  /** Closes the scopes of the passes, the latest first. Compensations of earlier passes see a success, and do nothing. */
+  /**
+   * Closes the scopes of the passes, latest first. The compensations of earlier passes see a success, so they do
+   * nothing.
+   */
   #closeScopes(): Effect.Effect<void> {
     const open = this.#passes.filter(({ instance }) => instance.scope.state._tag === "Open").reverse()
     if (open.length === 0) return Effect.void
     const close = ({ instance }: Pass) => Effect.ignoreCause(Scope.close(instance.scope, Exit.void), { log: "Warn" })
-    // detached, since finalizers can't be interrupted, and a move waits for the end of `run`
+    // The fiber is detached, since finalizers can't be interrupted, and a move waits for `run` to end.
     return Effect.flatMap(Effect.forkDetach(Effect.forEach(open, close, { discard: true })), Fiber.join)
   }
 
   #abandon(): Effect.Effect<void> {
     this.#self.held.known = new KnownEntries()
     for (const pass of this.#passes) pass.abandon()
-    // the present pass closes its own scope, after its body has ended
+    // The current pass closes its own scope after its body has ended.
     this.#passes = this.#passes.filter(({ isOver }) => isOver)
     return this.#passes.length === 0 ? Effect.void : Effect.asVoid(Effect.forkDetach(this.#closeScopes()))
   }

@@ -1,4 +1,7 @@
-/** The jobs of `DurableQueue` that the workers of a node have begun. A node that leaves lets them finish, as activities. */
+/**
+ * Tracks the running `DurableQueue` jobs of a node's workers. A leaving node lets these jobs finish, as it does for
+ * activities.
+ */
 import { Clock, Context, Effect, Fiber, Latch, Option, Schema } from "effect"
 import type { PersistedQueue } from "effect/persistence"
 import { DurableDeferred } from "effect/workflow"
@@ -9,12 +12,12 @@ import { warn } from "./warn.ts"
 
 export const DEFAULT_FINISH_MS = 20_000
 
-/** The beginning of the names that effect gives to the queues of `DurableQueue`. */
+/** The name prefix that Effect gives to the queues of `DurableQueue`. */
 export const DURABLE_QUEUE = "DurableQueue/"
 
 const decodeJob = Schema.decodeUnknownOption(Schema.Struct({ token: DurableDeferred.TokenParsed.FromString }))
 
-/** The execution that waits for an element of a `DurableQueue`. */
+/** Returns the execution that waits for an element of a `DurableQueue`. */
 export const executionOf = (element: unknown): Parent | undefined =>
   Option.getOrUndefined(
     Option.map(decodeJob(element), ({ token }) => ({ workflow: token.workflowName, id: token.executionId }))
@@ -22,9 +25,9 @@ export const executionOf = (element: unknown): Parent | undefined =>
 
 interface RunningJob {
   readonly element: unknown
-  /** Open while the job waits for a sworm that this node has closed, and so can't finish here. */
+  /** This latch is open while the job waits for a sworm that this node has closed, and therefore can't finish here. */
   readonly blocked: Latch.Latch
-  /** Set by the first wait for it. */
+  /** The deadline for the job to finish, which the first wait for the job sets. */
   untilMs?: number
 }
 
@@ -39,7 +42,7 @@ class RunningJobs {
     this.#backend = backend
   }
 
-  /** Makes a worker that is interrupted finish its job first. */
+  /** Wraps a queue so that an interrupted worker finishes its current job first. */
   protect<A, R>(name: string, queue: PersistedQueue.PersistedQueue<A, R>): PersistedQueue.PersistedQueue<A, R> {
     const take: typeof queue.take = (work) =>
       Effect.acquireUseRelease(
@@ -62,40 +65,47 @@ class RunningJobs {
     return { ...queue, take }
   }
 
-  /** Waits for the jobs of a workflow, whose executions have to take their results. */
+  /** Waits for the jobs of a workflow, since its executions must still be running to receive their results. */
   finishOf(workflow: string): Effect.Effect<unknown> {
     return Effect.suspend(() => {
-      const own = [...this.#jobs].filter(([, { element }]) => executionOf(element)?.workflow === workflow)
-      return Effect.forEach(own, ([worker]) => this.#finish(worker), { concurrency: "unbounded" })
+      const workflowJobs = [...this.#jobs].filter(([, { element }]) => executionOf(element)?.workflow === workflow)
+      return Effect.forEach(workflowJobs, ([worker]) => this.#awaitJob(worker), { concurrency: "unbounded" })
     })
   }
 
-  /** Returns whether the worker has no job any more that could finish. */
-  #finish(worker: Worker): Effect.Effect<boolean> {
+  /**
+   * Waits for a worker's job. Returns `false` after a timeout, and `true` if the job has ended or can't finish on this
+   * node.
+   */
+  #awaitJob(worker: Worker): Effect.Effect<boolean> {
     return Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
       const job = this.#jobs.get(worker)
       if (job === undefined || worker.pollUnsafe() !== undefined) return Effect.succeed(true)
-      const leftMs = Math.max(0, (job.untilMs ??= nowMs + this.finishMs) - nowMs)
+      const remainingMs = Math.max(0, (job.untilMs ??= nowMs + this.finishMs) - nowMs)
       return Effect.map(
-        Effect.timeoutOption(Effect.raceFirst(Fiber.await(worker), job.blocked.await), leftMs),
+        Effect.timeoutOption(Effect.raceFirst(Fiber.await(worker), job.blocked.await), remainingMs),
         Option.isSome
       )
     })
   }
 
   #stop(name: string, worker: Worker): Effect.Effect<void> {
-    const late = `A job of "${name}" has not finished within ${this.finishMs} ms. It is interrupted, and runs again. ` +
+    const timeoutWarning =
+      `A job of "${name}" has not finished within ${this.finishMs} ms. It is interrupted, and runs again. ` +
       "To wait longer, raise finishWithin"
     const stop = Effect.flatMap(
-      this.#finish(worker),
-      (isFree) => Effect.andThen(isFree ? Effect.void : warn(late), Fiber.interrupt(worker))
+      this.#awaitJob(worker),
+      (isInTime) => Effect.andThen(isInTime ? Effect.void : warn(timeoutWarning), Fiber.interrupt(worker))
     )
-    // A worker also gets here after each job, which is no step of a shutdown.
+    // This method also runs after each finished job, which must not count as a step of a shutdown.
     return worker.pollUnsafe() === undefined ? finishing(this.#backend, stop) : Effect.void
   }
 }
 
-/** By backend: the layers of the engine and of the queues don't depend on each other. */
+/**
+ * The engine and the queues find their shared `RunningJobs` through the backend, since their layers don't depend on
+ * each other.
+ */
 const byBackend = new WeakMap<object, RunningJobs>()
 
 export const jobsOn = (backend: Context.Context<Sworm.Backend>): RunningJobs => {

@@ -1,17 +1,17 @@
 /**
- * The places of `Redacted` parts in stored values. A journal has no schemas, so the writer of a value stores these places with it.
- * Where a schema's encoding may move a secret, all of that part counts as one.
+ * Finds the paths of the `Redacted` parts in stored values. A journal has no schemas, so these paths are stored with
+ * each value. If a schema's encoding may move a secret, the whole encoded part counts as secret.
  */
 import { Predicate, Schema, type SchemaAST } from "effect"
 
-/** Paths that begin with `value` or `error`; `null` stands for any index or key. A stored format. */
+/** The stored format of secret paths. Each path begins with `value` or `error`, and `null` matches any index or key. */
 export const SecretPaths = Schema.Array(Schema.Array(Schema.NullOr(Schema.String)))
 export type SecretPaths = typeof SecretPaths.Type
 
-const WHOLE: SecretPaths = [[]]
-/** A value with more secrets is hidden whole, so that its record stays small. */
+const WHOLE_VALUE: SecretPaths = [[]]
+/** A value with more secrets than this is hidden entirely, so that its entry stays small. */
 const MAX_PATHS = 32
-/** Limit of a search, since a recursive schema may create new parts without end. */
+/** The maximum number of schema parts that a search visits, since a recursive schema may create new parts forever. */
 const MAX_PARTS = 10_000
 
 const idOf = ({ annotations }: SchemaAST.AST): unknown =>
@@ -40,16 +40,18 @@ const partsOf = (ast: SchemaAST.AST): ReadonlyArray<SchemaAST.AST> => {
 }
 
 const mayHaveSecret = (root: SchemaAST.AST): boolean => {
-  // a declared type may name its secrets only in its codec for JSON
-  const all = new Set([root, Schema.toCodecJson(Schema.make<Schema.Top>(root)).ast])
-  for (const ast of all) {
-    if ((ast._tag === "Declaration" && idOf(ast) === REDACTED_ID) || all.size > MAX_PARTS) return true
-    for (const part of [...partsOf(ast), ...ast.encoding?.map(({ to }) => to) ?? []]) all.add(part)
+  // A declared type may reveal its secrets only in its JSON codec.
+  const allParts = new Set([root, Schema.toCodecJson(Schema.make<Schema.Top>(root)).ast])
+  for (const ast of allParts) {
+    if ((ast._tag === "Declaration" && idOf(ast) === REDACTED_ID) || allParts.size > MAX_PARTS) return true
+    for (const part of [...partsOf(ast), ...ast.encoding?.map(({ to }) => to) ?? []]) allParts.add(part)
   }
   return false
 }
 
-/** The fields of a class, unless it has a further transformation. */
+/**
+ * Returns the fields of a class schema, or `undefined` for any other schema or a class with a further transformation.
+ */
 const fieldsOfClass = (ast: SchemaAST.AST): SchemaAST.AST | undefined => {
   if (ast._tag !== "Declaration" || idOf(ast) === REDACTED_ID || ast.encoding?.length !== 1) return undefined
   const { to } = ast.encoding[0]
@@ -60,46 +62,48 @@ const findPaths = (ast: SchemaAST.AST): SecretPaths => {
   if (!mayHaveSecret(ast)) return []
   const fields = fieldsOfClass(ast)
   if (fields !== undefined) return pathsOf(fields)
-  if (ast.encoding !== undefined) return WHOLE
+  if (ast.encoding !== undefined) return WHOLE_VALUE
   if (ast._tag === "Union") return ast.types.flatMap(pathsOf)
-  if (ast._tag === "Arrays") return partsOf(ast).flatMap((part) => under(null, part))
-  if (ast._tag !== "Objects" || ast.indexSignatures.some(({ parameter }) => mayHaveSecret(parameter))) return WHOLE
+  if (ast._tag === "Arrays") return partsOf(ast).flatMap((part) => pathsUnder(null, part))
+  if (ast._tag !== "Objects" || ast.indexSignatures.some(({ parameter }) => mayHaveSecret(parameter))) {
+    return WHOLE_VALUE
+  }
   return [
-    ...ast.propertySignatures.flatMap(({ name, type }) => under(String(name), type)),
-    ...ast.indexSignatures.flatMap(({ type }) => under(null, type))
+    ...ast.propertySignatures.flatMap(({ name, type }) => pathsUnder(String(name), type)),
+    ...ast.indexSignatures.flatMap(({ type }) => pathsUnder(null, type))
   ]
 }
 
-const known = new WeakMap<SchemaAST.AST, SecretPaths>()
+const pathCache = new WeakMap<SchemaAST.AST, SecretPaths>()
 
 const pathsOf = (ast: SchemaAST.AST): SecretPaths => {
-  const paths = known.get(ast) ?? findPaths(ast)
-  known.set(ast, paths)
-  return paths.length > MAX_PATHS ? WHOLE : paths
+  const paths = pathCache.get(ast) ?? findPaths(ast)
+  pathCache.set(ast, paths)
+  return paths.length > MAX_PATHS ? WHOLE_VALUE : paths
 }
 
-const under = (key: string | null, ast: SchemaAST.AST): SecretPaths => pathsOf(ast).map((path) => [key, ...path])
+const pathsUnder = (key: string | null, ast: SchemaAST.AST): SecretPaths => pathsOf(ast).map((path) => [key, ...path])
 
 type WithAst = Pick<Schema.Top, "ast">
 
-export const secretsOfPayload = ({ ast }: WithAst): SecretPaths => under("value", ast)
+export const secretsOfPayload = ({ ast }: WithAst): SecretPaths => pathsUnder("value", ast)
 
-/** The secrets in the result of a workflow, an activity or a deferred. */
+/** Returns the secret paths in the result of a workflow, an activity or a deferred. */
 export const secretsOfResult = (
   { errorSchema, successSchema }: { readonly successSchema: WithAst; readonly errorSchema: WithAst }
-): SecretPaths => [...under("value", successSchema.ast), ...under("error", errorSchema.ast)]
+): SecretPaths => [...pathsUnder("value", successSchema.ast), ...pathsUnder("error", errorSchema.ast)]
 
-const within = (paths: SecretPaths, key: string): SecretPaths =>
+const subpathsOf = (paths: SecretPaths, key: string): SecretPaths =>
   paths.filter(([first]) => first === null || first === key).map((path) => path.slice(1))
 
-const masked = (json: unknown, paths: SecretPaths): unknown => {
+const maskSecrets = (json: unknown, paths: SecretPaths): unknown => {
   if (paths.some(({ length }) => length === 0)) return "<redacted>"
   if (paths.length === 0 || !Predicate.isObjectKeyword(json)) return json
   return Array.isArray(json)
-    ? json.map((part, at) => masked(part, within(paths, `${at}`)))
-    : Object.fromEntries(Object.entries(json).map(([key, part]) => [key, masked(part, within(paths, key))]))
+    ? json.map((part, index) => maskSecrets(part, subpathsOf(paths, `${index}`)))
+    : Object.fromEntries(Object.entries(json).map(([key, part]) => [key, maskSecrets(part, subpathsOf(paths, key))]))
 }
 
 /** Replaces the secrets in an encoded value or error. */
 export const withoutSecrets = (side: "value" | "error", json: unknown, secrets: SecretPaths): unknown =>
-  masked(json, within(secrets, side))
+  maskSecrets(json, subpathsOf(secrets, side))

@@ -1,17 +1,20 @@
-/** Stored payloads and results as operators see them. The execution's node removes the secrets, so they don't leave it. */
+/**
+ * Formats stored payloads and results for operators. The execution's node removes the secrets, so they never leave that
+ * node.
+ */
 import { Predicate } from "effect"
 import { type JournalEntry, PAYLOAD_KEY } from "./entries.ts"
 import { nameError } from "./failures.ts"
 import { type SecretPaths, withoutSecrets } from "./secrets.ts"
 import type { ShownValue, TimelineQuery } from "./timelineSchema.ts"
 
-/** Longer texts are cut, so that a page of steps fits into a frame. */
-const MAX_SHOWN = 1000
+/** Longer strings are truncated, so that a page of steps fits into a frame. */
+const MAX_SHOWN_LENGTH = 1000
 
 interface StoredExit {
   readonly value?: unknown
   readonly cause?: ReadonlyArray<{ readonly _tag: string; readonly error?: unknown; readonly defect?: unknown }>
-  /** In the result of a workflow. */
+  /** Only the result of a workflow has this field, which wraps the actual exit. */
   readonly exit?: StoredExit
 }
 
@@ -25,7 +28,9 @@ const textOf = ({ cause, exit, value = null }: StoredExit, secrets: SecretPaths)
   }).join("\n")
 }
 
-/** Returns nothing for the result of a step that has none. */
+/**
+ * Formats the value of an entry. Returns `undefined` if the step has no result, or if the query doesn't request values.
+ */
 export const showValue = (
   { key: id, secrets, text: stored }: Omit<JournalEntry, "atMs">,
   { showsValues, whole }: TimelineQuery
@@ -34,6 +39,8 @@ export const showValue = (
   if (secrets === undefined) return { id, isCut: false }
   const json = JSON.parse(stored)
   const text = textOf(id === PAYLOAD_KEY ? { value: json } : json, secrets)
-  const isCut = text.length > MAX_SHOWN && id !== whole
-  return text === "null" ? undefined : { id, text: (isCut ? text.slice(0, MAX_SHOWN) : text).toWellFormed(), isCut }
+  const isCut = text.length > MAX_SHOWN_LENGTH && id !== whole
+  return text === "null"
+    ? undefined
+    : { id, text: (isCut ? text.slice(0, MAX_SHOWN_LENGTH) : text).toWellFormed(), isCut }
 }

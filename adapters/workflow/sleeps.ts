@@ -1,17 +1,18 @@
 /**
- * The sleeps of a pass outside its steps. `Effect.timeout` reaches an engine only as such a sleep, in a branch beside the code that
- * it limits. It has no name, so it is found from a step, by its level: the number of forks between that step and their common parent.
+ * Tracks the sleeps of a pass that are outside of its steps. An engine sees `Effect.timeout` only as such a sleep, in a
+ * sibling branch of the code that it limits. A sleep has no name, so it is identified relative to a step by its
+ * _level_: the number of forks between the step and their common parent.
  */
 import { Deferred, Effect } from "effect"
 import type { Branches } from "./branches.ts"
 import type { BranchFiber } from "./fibers.ts"
 
-/** The sleeps of one level that have ended during a step: their number, and the duration of the last. */
+/** The sleeps of one level that have ended during a step: their number, and the duration of the last sleep. */
 export type EndedSleeps = readonly [level: number, count: number, lastMs: number]
 
 interface Sleep {
   readonly ms: number
-  /** Completed to end the sleep before its timer. */
+  /** Completing this deferred ends the sleep before its timer fires. */
   readonly skipped: Deferred.Deferred<void>
 }
 
@@ -21,7 +22,10 @@ export class SiblingSleeps {
   ended = 0
   lastMs = 0
 
-  /** Ends the sleep with the nearest duration, since a replay may compute another. Returns whether there was any. */
+  /**
+   * Ends the sleep whose duration is nearest to `ms`, since a replay may compute a different duration. Returns whether
+   * a sleep was ended.
+   */
   endNearest(ms: number): boolean {
     const nearestFirst = [...this.running].sort((a, b) => Math.abs(a.ms - ms) - Math.abs(b.ms - ms))
     return nearestFirst.some((sleep) => Deferred.doneUnsafe(sleep.skipped, Effect.void))

@@ -1,4 +1,7 @@
-/** The steps of a workflow: each returns the result that the journal has, or gets one and stores it first. */
+/**
+ * The steps of a workflow. Each step returns its result from the journal, or else produces a result and stores it
+ * first.
+ */
 import { Cause, Clock, Context, Duration, Effect, Exit, Option, Schema, type Semaphore } from "effect"
 import { type Activity, type DurableClock, type DurableDeferred, Workflow, WorkflowEngine } from "effect/workflow"
 import { markOf, NEXT_CLOCKS } from "./clocks.ts"
@@ -49,11 +52,11 @@ const inPass = <A, R>(
     return pass.isAbandoned ? Effect.interrupt : pass.timeouts.step(key, step(pass, key))
   })
 
-/** Runs a step whose branch may be owed its result, up to the end of effect's own decoding. */
+/** Runs a step whose branch may be owed a result. The debt lasts until Effect has also decoded the result. */
 export const settling = <A, R>(step: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
   Effect.flatMap(currentPass, (pass) => pass?.branches.owed.settling(step) ?? step)
 
-/** Runs a step that Effect has just wrapped, and that may wait for a result. */
+/** Runs a step that may wait for a result, and records the finalizer in which Effect has just wrapped the step. */
 export const entering = <A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.withFiber((fiber) => {
     const pass = fiber.getRef(CurrentPass)
@@ -61,6 +64,7 @@ export const entering = <A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A
     return step
   })
 
+/** Makes the execution stuck if the value with this key can't be encoded or decoded. */
 export const orStuck = <A, R>(
   pass: Pass,
   key: string,
@@ -73,7 +77,10 @@ export const orStuck = <A, R>(
       return pass.stuck(`${wordsFor(key)} ${why}`)
     }))
 
-/** Reads an exit that another release may have stored. Effect decodes it again, and a defect there would fail the workflow. */
+/**
+ * Reads and validates an exit that another release may have stored. Effect decodes the exit again, and a defect there
+ * would fail the workflow.
+ */
 const readChecked = (
   pass: Pass,
   key: string,
@@ -90,23 +97,32 @@ interface ActivityCall {
   readonly caller: BranchFiber
 }
 
-/** Names the failure of an activity. Its error is encoded already, so the secrets in it are plain, and have to be removed. */
+/**
+ * Describes the failure of an activity. The error is already encoded, so its secrets are in plain text, and must be
+ * removed.
+ */
 const nameFailure = (cause: Cause.Cause<unknown>, notes: EntryNotes): string => {
   const failure = cause.reasons.find(Cause.isFailReason)
   return nameError(failure ? withoutSecrets("error", failure.error, notes.secrets!) : Cause.squash(cause))
 }
 
-/** Keeps a failure that the journal doesn't get, under `SuspendOnFailure` or without `CaptureDefects`. */
+/**
+ * Records a failure that is not written to the journal, which happens with `SuspendOnFailure` or without
+ * `CaptureDefects`.
+ */
 const noteUnjournaledFailure = Effect.fnUntraced(
   function* (pass: Pass, key: string, notes: EntryNotes, cause: Cause.Cause<unknown>) {
     const text = yield* Effect.orElseSucceed(activityExits.write(Exit.failCause(cause)), () => "null")
-    const words = nameFailure(cause, notes)
-    // an earlier failure may have lost a race
-    pass.failures.stuckAt = { entry: { ...notes, key, atMs: yield* Clock.currentTimeMillis, text }, words }
+    const description = nameFailure(cause, notes)
+    // This failure replaces any earlier failure, which may have lost a race.
+    pass.failures.stuckAt = { entry: { ...notes, key, atMs: yield* Clock.currentTimeMillis, text }, words: description }
   }
 )
 
-/** A few failed attempts are normal. From this attempt on, a failure is logged whenever the number of attempts has doubled. */
+/**
+ * A few failed attempts are normal. From this attempt on, a failure is logged whenever the number of attempts has
+ * doubled.
+ */
 const FIRST_LOGGED_ATTEMPT = 4
 
 /** Logs a defect of an activity, or an error with which it keeps failing under `Activity.retry`. */
@@ -163,7 +179,7 @@ const runActivity = (
     if (result._tag === "Suspended") {
       return pass.isCompensating ? yield* pass.stuck(whySuspended(result, pass.failures)) : result
     }
-    // the interruption of a compensation by a move is no result
+    // A compensation that a move has interrupted must not store that interruption as its result.
     if (pass.isAbandoned) {
       return yield* Effect.interrupt
     }
@@ -175,13 +191,13 @@ const runActivity = (
       yield* orStuck(pass, key, activityExits.write(result.exit), notes),
       notes
     )
-    // read back also the first time, so that a replay sees exactly the same
+    // The result is decoded even on the first run, so that a replay sees exactly the same value.
     return new Workflow.Complete({ exit: yield* orStuck(pass, key, activityExits.read(text)) })
   })).pipe(Effect.ensuring(Effect.sync(() => pass.inner.delete(inner) && pass.replayIfOvertaken())))
 
 const beginActivity = Effect.fnUntraced(function* (pass: Pass, call: ActivityCall, isNew: boolean) {
   const { branches: { owed }, journal, registered: { activities } } = pass
-  // a wait for interruptions may outlast the confirmation
+  // The confirmation may expire during a wait for postponed interruptions, so both are repeated.
   do {
     yield* owed.untilDelivered
     yield* journal.confirm
@@ -192,11 +208,11 @@ const beginActivity = Effect.fnUntraced(function* (pass: Pass, call: ActivityCal
   const run = runActivity(pass, call, yield* WorkflowEngine.WorkflowInstance)
   if (yield* IsInActivity) return yield* run
   if (activities.isLeaving || pass.isAbandoned) return yield* pass.untilAbandoned
-  // a short clock is an activity that sleeps, and is not worth waiting for
+  // A short clock is an activity that only sleeps, so a leaving node doesn't wait for it.
   return yield* isClock ? run : activities.count(run, () => pass.isAbandoned)
 })
 
-/** Begins an activity when a slot is free. An interrupt of the execution ends that wait. */
+/** Starts an activity when a slot is free. An interrupt of the execution ends the wait for a slot. */
 const inSlot = <R>(pass: Pass, slots: Semaphore.Semaphore, begin: Effect.Effect<AnyResult, never, R>) => {
   let hasSlot = false
   const unlessBegun = () =>
@@ -222,15 +238,15 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
         pass.failures.seeStep(key, exit, isCompensation)
         return new Workflow.Complete({ exit })
       }
-      const isAlone = pass.isOnBody
+      const isOnBody = pass.isOnBody
       const begin = beginActivity(pass, { key, activity, caller }, pass.isPastReplay)
-      if (!isAlone) yield* pass.untilReplayed
+      if (!isOnBody) yield* pass.untilReplayed
       if (pass.isAbandoned) return yield* Effect.interrupt
-      const isFree = slots === undefined || (yield* IsInActivity) ||
-        [CLOCK, RETRY].some((own) => activity.name.startsWith(own))
-      const work = Effect.andThen(beforeNewStep(pass), isFree ? begin : inSlot(pass, slots, begin))
+      const needsNoSlot = slots === undefined || (yield* IsInActivity) ||
+        [CLOCK, RETRY].some((prefix) => activity.name.startsWith(prefix))
+      const work = Effect.andThen(beforeNewStep(pass), needsNoSlot ? begin : inSlot(pass, slots, begin))
       const result = yield* branches.step(work, key)
-      if (result._tag === "Complete" ? !isAlone || pass.isAbandoned : pass.isStopping) yield* pass.awaitResult(key)
+      if (result._tag === "Complete" ? !isOnBody || pass.isAbandoned : pass.isStopping) yield* pass.awaitResult(key)
       if (result._tag === "Complete") pass.failures.seeStep(key, result.exit, isCompensation)
       return result
     })
@@ -241,9 +257,9 @@ export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferre
     deferredKey(deferred.name),
     Effect.fnUntraced(function* (pass, key) {
       const { awaitedDeferreds } = yield* WorkflowEngine.WorkflowInstance
-      // a race only looks whether it is decided
+      // A race only checks whether it is already decided, and doesn't await its deferred.
       const isAwaited = pass.journal.get(key) !== undefined || awaitedDeferreds.has(deferred.name)
-      // a replay gets the result of the winning activity from its race
+      // In a replay, the result of the winning activity comes from the race's deferred.
       if (deferred.name.startsWith(RACE) && isSuccess(pass.journal.get(key))) {
         pass.branches.owed.owe(yield* Effect.fiber)
       }
@@ -267,7 +283,7 @@ export const scheduleClock = ({ deferred, duration }: DurableClock.DurableClock)
         const atMs = Math.ceil((yield* Clock.currentTimeMillis) + Duration.toMillis(duration))
         yield* holdingSuspension(branches.step(journal.record(...markOf({ key, atMs }))))
       } else if (clocks.length < NEXT_CLOCKS) {
-        // an earlier release has rung a clock, and has not taken the next one from the journal
+        // An earlier release has fired a clock without loading the next clock from the journal.
         yield* holdingSuspension(branches.step(journal.commit(append(self, []))))
       }
     })

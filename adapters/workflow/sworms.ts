@@ -3,14 +3,16 @@ import { type Context, Effect } from "effect"
 import { type Placement, Sworm } from "../../mod.ts"
 import { Execution, ListedExecution } from "./execution.ts"
 
-/** The beginning of the ids of these sworms. */
+/** The prefix of the ids of workflow sworms. */
 export const SWORM_PREFIX = "workflow/"
 
-/** The workflows among these sworms, sorted. */
+/** Returns the sorted names of the workflows among these sworm ids. */
 export const workflowsIn = (sworms: ReadonlyArray<string>): ReadonlyArray<string> =>
   sworms.filter((id) => id.startsWith(SWORM_PREFIX)).map((id) => id.slice(SWORM_PREFIX.length)).sort()
 
-/** Limit of cached clients, since a token of a deferred can name any workflow. */
+/**
+ * The maximum number of cached clients. The cache needs a limit, since the token of a deferred can name any workflow.
+ */
 const MAX_CLIENTS = 1000
 
 export interface WorkflowSworm {
@@ -28,28 +30,28 @@ export const swormOf = (
     metadata: ListedExecution,
     names: "durable",
     placement,
-    // a move would interrupt the activities that run
+    // Rebalancing moves only passive executions, since a move would interrupt the running activities.
     redistribution: "passive"
   })
 
 export type Clients = (workflow: string) => Effect.Effect<WorkflowClient>
 
 export const makeClients = (backend: Context.Context<Sworm.Backend>): Clients => {
-  const known = new Map<string, WorkflowClient>()
+  const cachedClients = new Map<string, WorkflowClient>()
   const make = (workflow: string): Effect.Effect<WorkflowClient> => {
     const sworm = swormOf(workflow)
     return Effect.provide(sworm, sworm.layerClient).pipe(
       Effect.provideContext(backend),
       Effect.map((client) => {
-        if (known.size >= MAX_CLIENTS) known.clear()
-        known.set(workflow, client)
+        if (cachedClients.size >= MAX_CLIENTS) cachedClients.clear()
+        cachedClients.set(workflow, client)
         return client
       })
     )
   }
   return (workflow) =>
     Effect.suspend(() => {
-      const client = known.get(workflow)
+      const client = cachedClients.get(workflow)
       return client === undefined ? make(workflow) : Effect.succeed(client)
     })
 }

@@ -1,4 +1,4 @@
-/** Makes a timeline of a journal: one row for each step, with all its attempts. */
+/** Builds a timeline from a journal, with one row for each step and all its attempts. */
 import { begunOf, decodeEntry, hasFailed, isMark, type JournalEntry, PAYLOAD_KEY, RETRY, stepOf } from "./entries.ts"
 import { type ExecutionState, hasEnded } from "./execution.ts"
 import { showValue } from "./shownValues.ts"
@@ -12,13 +12,13 @@ import {
 import type { BegunStep } from "./turns.ts"
 
 const MAX_ATTEMPTS = 20
-const MAX_CURRENT = 3
+const MAX_CURRENT_STEPS = 3
 
 export interface TimelineSource {
   readonly state: ExecutionState
   readonly entries: ReadonlyArray<JournalEntry>
   readonly running: ReadonlyMap<string, BegunStep>
-  /** The keys for which it waits, each with its time if it is a clock. */
+  /** The keys for which the execution waits. The key of a clock maps to the time at which it fires. */
   readonly pending: ReadonlyMap<string, number | undefined>
 }
 
@@ -35,15 +35,20 @@ export const outcomeOfEntry = (entry: JournalEntry): "started" | "failed" | "suc
 const attemptsOf = ({ entries, pending, running, state }: TimelineSource): Iterable<KeyedAttempt> => {
   const attempts = new Map<string, KeyedAttempt>()
   let previousMs = 0
-  const note = (key: string, outcome: StepAttempt["outcome"], begun: Partial<JournalEntry>, entry?: JournalEntry) => {
-    const known = attempts.get(key)
-    if (known?.entry !== undefined) return
+  const noteAttempt = (
+    key: string,
+    outcome: StepAttempt["outcome"],
+    startDetails: Partial<JournalEntry>,
+    entry?: JournalEntry
+  ) => {
+    const existing = attempts.get(key)
+    if (existing?.entry !== undefined) return
     attempts.set(key, {
       key,
-      startMs: begun.startMs ?? previousMs,
-      isEstimated: begun.startMs === undefined,
-      isCompensation: begun.isCompensation === true,
-      ...known,
+      startMs: startDetails.startMs ?? previousMs,
+      isEstimated: startDetails.startMs === undefined,
+      isCompensation: startDetails.isCompensation === true,
+      ...existing,
       outcome,
       entry,
       endMs: entry?.atMs
@@ -52,25 +57,28 @@ const attemptsOf = ({ entries, pending, running, state }: TimelineSource): Itera
   for (const entry of entries) {
     const { atMs, key, startMs = atMs } = entry
     previousMs ||= atMs
-    const marked = begunOf(key)
-    if (marked !== undefined) note(marked, "abandoned", { ...entry, startMs })
-    else if (key !== PAYLOAD_KEY && !isMark(key)) note(key, outcomeOfEntry(entry), entry, entry)
+    const begunStepKey = begunOf(key)
+    if (begunStepKey !== undefined) noteAttempt(begunStepKey, "abandoned", { ...entry, startMs })
+    else if (key !== PAYLOAD_KEY && !isMark(key)) noteAttempt(key, outcomeOfEntry(entry), entry, entry)
     previousMs = atMs
   }
   if (state.status === "Stuck") {
-    // a resume waits for them again
-    for (const { key } of attempts.values()) note(key, "waiting", {})
+    // The unfinished steps count as waiting, since a resume waits for them again.
+    for (const { key } of attempts.values()) noteAttempt(key, "waiting", {})
     const stuck = state.stuckAt ? decodeEntry(state.stuckAt) : undefined
-    if (stuck !== undefined) note(stuck.key, "failed", stuck, stuck)
+    if (stuck !== undefined) noteAttempt(stuck.key, "failed", stuck, stuck)
   } else if (!hasEnded(state.status)) {
-    for (const [key, step] of running) note(key, stepOf(key).kind === "clock" ? "waiting" : "running", step)
-    for (const key of pending.keys()) if (!running.has(key)) note(key, "waiting", {})
+    for (const [key, step] of running) noteAttempt(key, stepOf(key).kind === "clock" ? "waiting" : "running", step)
+    for (const key of pending.keys()) if (!running.has(key)) noteAttempt(key, "waiting", {})
   }
   return attempts.values()
 }
 
-/** Groups attempts by step. The pauses of `Activity.retry` are left out once they are over: they are the gaps between attempts. */
-const bySteps = (attempts: Iterable<KeyedAttempt>): ReadonlyArray<ReadonlyArray<KeyedAttempt>> => {
+/**
+ * Groups attempts by step. Finished pauses of `Activity.retry` are omitted, since they appear as the gaps between
+ * attempts.
+ */
+const groupByStep = (attempts: Iterable<KeyedAttempt>): ReadonlyArray<ReadonlyArray<KeyedAttempt>> => {
   const steps = new Map<string, Array<KeyedAttempt>>()
   for (const attempt of attempts) {
     const { kind, name } = stepOf(attempt.key)
@@ -84,7 +92,7 @@ const bySteps = (attempts: Iterable<KeyedAttempt>): ReadonlyArray<ReadonlyArray<
 
 export const timelineOf = (source: TimelineSource, query: TimelineQuery): TimelinePage => {
   const { entries, pending, state: { result, secrets, status } } = source
-  const steps = bySteps(attemptsOf(source))
+  const steps = groupByStep(attemptsOf(source))
   const rowAt = (index: number, showsValues: boolean): TimelineStep => {
     const attempts = steps[index]!
     const [{ isCompensation, isEstimated, startMs }, { endMs, key, outcome }] = [attempts[0]!, attempts.at(-1)!]
@@ -110,11 +118,11 @@ export const timelineOf = (source: TimelineSource, query: TimelineQuery): Timeli
     }
   }
   const indexes = [...steps.keys()]
-  const having = (...outcomes: ReadonlyArray<StepAttempt["outcome"]>) =>
+  const indexesWithOutcome = (...outcomes: ReadonlyArray<StepAttempt["outcome"]>) =>
     indexes.filter((index) => outcomes.includes(steps[index]!.at(-1)!.outcome))
   const current = status === "Stuck" || status === "Failed"
-    ? having("failed").slice(-MAX_CURRENT)
-    : having("running", "waiting").slice(0, MAX_CURRENT)
+    ? indexesWithOutcome("failed").slice(-MAX_CURRENT_STEPS)
+    : indexesWithOutcome("running", "waiting").slice(0, MAX_CURRENT_STEPS)
   const payload = entries.find(({ key }) => key === PAYLOAD_KEY)
   const showResult = () => showValue({ key: "result", text: result, secrets }, query)
   return {

@@ -6,16 +6,22 @@ export const STEPS_PER_PAGE = 100
 export const TimelineQuery = Schema.Struct({
   from: Schema.Int,
   showsValues: Schema.Boolean,
-  /** The id of a value that is not to be cut. */
+  /** The id of a value that must not be truncated. */
   whole: Schema.optional(Schema.String)
 })
 export type TimelineQuery = typeof TimelineQuery.Type
 
-/** JSON without secrets, or the words of a defect. It has no text if the places of its secrets are unknown. */
+/**
+ * A value as JSON without its secrets, or the description of a defect. `text` is absent if the secret paths are
+ * unknown.
+ */
 const ShownValue = Schema.Struct({ id: Schema.String, text: Schema.optional(Schema.String), isCut: Schema.Boolean })
 export type ShownValue = typeof ShownValue.Type
 
-/** `started`: a child that is not awaited. `abandoned`: nothing waits for it any more, as after a race. */
+/**
+ * `started` describes a child that is not awaited. `abandoned` describes a step that nothing waits for, such as a
+ * race's loser.
+ */
 const StepOutcome = Schema.Literals(["succeeded", "failed", "started", "running", "waiting", "abandoned"])
 
 const StepAttempt = Schema.Struct({
@@ -30,15 +36,15 @@ const TimelineStep = Schema.Struct({
   index: Schema.Int,
   kind: Schema.Literals(["activity", "clock", "deferred", "child"]),
   name: Schema.String,
-  /** Whether its start is not stored, and taken from the entry before it. */
+  /** Whether the step's start time was not stored, and is estimated from the preceding entry. */
   isEstimated: Schema.Boolean,
   isCompensation: Schema.Boolean,
   attempts: Schema.Int,
   lastAttempts: Schema.Array(StepAttempt),
-  /** When a clock rings. */
+  /** The time at which a clock fires. */
   untilMs: Schema.optional(Schema.Number),
   result: Schema.optional(ShownValue),
-  /** The last error, also if a later attempt has succeeded. */
+  /** The last error, even if a later attempt has succeeded. */
   error: Schema.optional(ShownValue)
 })
 export type TimelineStep = typeof TimelineStep.Type
@@ -46,9 +52,12 @@ export type TimelineStep = typeof TimelineStep.Type
 export const TimelinePage = Schema.Struct({
   /** The number of steps on all pages. */
   count: Schema.Int,
-  /** One page of them, in the order of their starts. */
+  /** One page of steps, sorted by start time. */
   steps: Schema.Array(TimelineStep),
-  /** The first few that run, wait or have stopped the execution, on any page and without values. */
+  /**
+   * The first few steps, from any page, that are running, are waiting or have stopped the execution. They have no
+   * values.
+   */
   current: Schema.Array(TimelineStep),
   payload: Schema.optional(ShownValue),
   result: Schema.optional(ShownValue),

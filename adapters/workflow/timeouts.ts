@@ -1,8 +1,9 @@
 /**
  * Gives a timeout the same outcome in every replay.
  *
- * - A step that is cut off after a sleep beside it has ended gets a mark, before the fallback begins. A replay holds that step back,
- *   even if its result has come since, and ends the sleep at the mark's place in the journal.
+ * - If a sibling sleep ends and a step is then interrupted, the step is marked as timed out before the fallback starts.
+ *   A replay blocks that step, even if its result has arrived since, and ends the sleep at the mark's position in the
+ *   journal.
  * - A timeout that has not fired leaves no trace: a suspension cancels it, and a replay starts it over.
  */
 import { Effect } from "effect"
@@ -12,7 +13,7 @@ import type { BranchFiber } from "./fibers.ts"
 import type { Journal } from "./journal.ts"
 import { type EndedSleeps, type SiblingSleeps, Sleeps } from "./sleeps.ts"
 
-/** A pass, as far as its timeouts depend on it. */
+/** The parts of a pass that `Timeouts` uses. */
 export interface TimedPass {
   readonly branches: Branches
   readonly journal: Journal
@@ -28,54 +29,57 @@ export interface TimedPass {
 interface StepCall {
   readonly id: string
   readonly key: string
-  /** The stored race around it. A replay skips the calls within one that is decided. */
+  /** The call of the enclosing stored race. A replay skips the calls inside a decided race. */
   readonly race: StepCall | undefined
   readonly line: ReadonlyArray<BranchFiber>
   readonly levels: ReadonlyArray<SiblingSleeps>
 }
 
-const RACES = deferredKey(RACE)
+const RACE_KEY_PREFIX = deferredKey(RACE)
 
 export class Timeouts {
   readonly #pass: TimedPass
   readonly #sleeps: Sleeps
-  readonly #counts = new Map<string, number>()
+  readonly #callCounts = new Map<string, number>()
   /** The latest stored race that each fiber has begun. */
   readonly #races = new WeakMap<BranchFiber, StepCall>()
-  /** The step that has ended last in each fiber or below it. */
-  readonly #latest = new WeakMap<BranchFiber, string>()
-  /** The calls that have timed out, and that no step has followed. */
-  #unhandled: Array<string> = []
+  /** The key of the step that has ended most recently in each fiber or its descendants. */
+  readonly #latestStepKeys = new WeakMap<BranchFiber, string>()
+  /** The ids of the calls that have timed out since the last step started. */
+  #unhandledTimeouts: Array<string> = []
 
   constructor(pass: TimedPass) {
     this.#pass = pass
     this.#sleeps = new Sleeps(pass.branches)
   }
 
-  /** Runs a step that a timeout may cut off. Within another step, only that one counts. */
+  /** Runs a step that a timeout may interrupt. A nested step is not tracked, since only the outermost step counts. */
   step<A, E, R>(key: string, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     return Effect.withFiber((fiber) => {
       if (isInStep(fiber)) return work
-      this.#unhandled = []
-      const isRace = key.startsWith(RACES)
+      this.#unhandledTimeouts = []
+      const isRace = key.startsWith(RACE_KEY_PREFIX)
       if (this.#pass.isBody(fiber) && !isRace) return work
       const call = this.#callOf(fiber, key)
       if (isRace) this.#races.set(fiber, call)
-      const end = Effect.sync(() => call.line.forEach((one) => this.#latest.set(one, key)))
-      return Effect.ensuring(this.#marking(call, work), end)
+      const recordAsLatest = Effect.sync(() => call.line.forEach((ancestor) => this.#latestStepKeys.set(ancestor, key)))
+      return Effect.ensuring(this.#markIfTimedOut(call, work), recordAsLatest)
     })
   }
 
-  /** Runs a sleep. One that follows a step is marked like a step: a replay gets to it sooner, and would beat the timeout. */
+  /**
+   * Runs a sleep. A sleep that follows a step is marked like a step, since a replay reaches it sooner, and would
+   * otherwise beat the timeout.
+   */
   sleep(fiber: BranchFiber, ms: number, timer: Effect.Effect<void>): Effect.Effect<void> {
-    const [sleep, latest] = [this.#sleeps.run(fiber, ms, timer), this.#latest.get(fiber)]
+    const [sleep, latest] = [this.#sleeps.run(fiber, ms, timer), this.#latestStepKeys.get(fiber)]
     if (latest === undefined || this.#pass.isBody(fiber)) return sleep
-    return this.#marking(this.#callOf(fiber, pauseKey(latest)), sleep)
+    return this.#markIfTimedOut(this.#callOf(fiber, pauseKey(latest)), sleep)
   }
 
   /** Revokes the marks of the timeouts that have failed the body, so that a resume tries their steps again. */
   readonly revokeUnhandled: Effect.Effect<void> = Effect.suspend(() =>
-    Effect.forEach(this.#unhandled, (id) => this.#pass.journal.record(retriedKey(id), "null"), {
+    Effect.forEach(this.#unhandledTimeouts, (id) => this.#pass.journal.record(retriedKey(id), "null"), {
       concurrency: "unbounded",
       discard: true
     })
@@ -83,49 +87,62 @@ export class Timeouts {
 
   #callOf(fiber: BranchFiber, key: string): StepCall {
     const { branches: { fibers }, journal } = this.#pass
-    const line = fibers.lineOf(fiber)
-    const race = line.map((one) => this.#races.get(fibers.parentOf(one)!))
+    const ancestry = fibers.lineOf(fiber)
+    const race = ancestry.map((ancestor) => this.#races.get(fibers.parentOf(ancestor)!))
       .find((race) => race !== undefined && journal.get(race.key) === undefined)
     const name = race === undefined ? key : `${race.key}/${key}`
-    const count = this.#counts.get(name) ?? 0
-    this.#counts.set(name, count + 1)
+    const count = this.#callCounts.get(name) ?? 0
+    this.#callCounts.set(name, count + 1)
     let retries = 0
     const id = (): string => `${count}.${retries}/${name}`
     while (journal.get(retriedKey(id())) !== undefined) retries++
-    return { id: id(), key, race, line, levels: line.map((one) => this.#sleeps.beside(one)) }
+    return { id: id(), key, race, line: ancestry, levels: ancestry.map((ancestor) => this.#sleeps.beside(ancestor)) }
   }
 
-  #marking<A, E, R>(call: StepCall, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+  #markIfTimedOut<A, E, R>(call: StepCall, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     const pass = this.#pass
     const { branches, journal, suspensions } = pass
     const key = cutOffKey(call.id)
     const isMarked = journal.get(key) !== undefined
-    const before = call.levels.map(({ ended }) => ended)
+    const endedBefore = call.levels.map(({ ended }) => ended)
     return Effect.onInterrupt(isMarked ? Effect.andThen(this.#repeatTimeout(call), work) : work, () => {
-      const ended = call.levels.map(({ ended, lastMs }, level): EndedSleeps => [level, ended - before[level]!, lastMs])
+      const endedSleeps = call.levels.map((
+        { ended, lastMs },
+        level
+      ): EndedSleeps => [level, ended - endedBefore[level]!, lastMs])
         .filter(([, count]) => count > 0)
       const endsPass = pass.isAbandoned || pass.awaitsReplay || pass.isOver || pass.suspensions > suspensions
-      if (ended.length === 0 || endsPass) return Effect.void
-      // the timeout may fail a branch of a race that has asked for no result itself
+      if (endedSleeps.length === 0 || endsPass) return Effect.void
+      // The timeout may fail a branch of a race that has not requested any result itself.
       for (const fiber of call.line) if (!pass.isBody(fiber)) pass.observe(fiber)
-      const mark = Effect.andThen(branches.step(journal.record(key, JSON.stringify(ended)), key), branches.wait(key))
+      const mark = Effect.andThen(
+        branches.step(journal.record(key, JSON.stringify(endedSleeps)), key),
+        branches.wait(key)
+      )
       return Effect.map(isMarked ? Effect.void : mark, () => {
-        for (let one: StepCall | undefined = call; one !== undefined; one = one.race) this.#unhandled.push(one.id)
+        for (let enclosing: StepCall | undefined = call; enclosing !== undefined; enclosing = enclosing.race) {
+          this.#unhandledTimeouts.push(enclosing.id)
+        }
       })
     })
   }
 
-  /** Ends the sleeps that have cut off a call. Returns only if they no longer do, as after a deploy that has removed the timeout. */
+  /**
+   * Ends the sleeps that originally interrupted a call. Returns only if they no longer interrupt it, as after a deploy
+   * that has removed the timeout.
+   */
   readonly #repeatTimeout = Effect.fnUntraced({ self: this }, function* (this: Timeouts, call: StepCall) {
     const key = cutOffKey(call.id)
     const pass = this.#pass
-    const turn = Effect.andThen(
+    const awaitTurn = Effect.andThen(
       pass.branches.behind(pass.journal.known.indexes.get(key) ?? Infinity),
       () => pass.isAbandoned ? Effect.interrupt : Effect.void
     )
-    yield* turn
+    yield* awaitTurn
     for (const [level, count, ms] of JSON.parse(pass.journal.get(key)!) as ReadonlyArray<EndedSleeps>) {
-      for (let left = count; left > 0 && call.levels[level]?.endNearest(ms) === true; left--) yield* turn
+      for (let remaining = count; remaining > 0 && call.levels[level]?.endNearest(ms) === true; remaining--) {
+        yield* awaitTurn
+      }
     }
   })
 }

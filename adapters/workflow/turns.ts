@@ -1,4 +1,7 @@
-/** Changes of an execution's state. Each runs in a turn, and sets the busy mark and the timers that the new state needs. */
+/**
+ * Changes the state of an execution. Each change runs in a turn, and sets the busy mark and the timers that the new
+ * state needs.
+ */
 import { Clock, Deferred, Effect, Latch, Ref } from "effect"
 import { Log, Process, type SwormError } from "../../mod.ts"
 import {
@@ -18,12 +21,12 @@ import { VOID_EXIT } from "./values.ts"
 /** The entries of a journal that are known to be stored, by key. */
 export class KnownEntries {
   readonly texts: Map<string, string> = new Map()
-  /** The position of each key. */
+  /** The position of each key in the journal. */
   readonly indexes: Map<string, number> = new Map()
   readonly clocks: ClockQueue = new ClockQueue((key) => this.texts.has(key))
   /** When the last entry was stored. */
   lastMs = 0
-  /** Number of entries, with those whose key came before. */
+  /** The number of entries, including those with a duplicate key. */
   count = 0
 }
 
@@ -32,22 +35,22 @@ export interface BegunStep {
   readonly isCompensation: boolean
 }
 
-/** The parts of an execution that exist on its node only. */
+/** The parts of an execution that exist only in the memory of its node. */
 export class ResidentExecution {
-  /** Opened by the messages that change the state. */
+  /** Every message that changes the state opens this latch. */
   readonly changed: Latch.Latch = Latch.makeUnsafe(false)
-  /** The activities and children that run, by key. */
+  /** The running activities and children, by key. */
   readonly running: Map<string, BegunStep> = new Map()
-  /** Keys for which branches wait in memory. */
+  /** Returns the keys for which branches are waiting in memory. */
   awaited: () => Iterable<string> = () => []
-  /** How long it is kept after its end. */
+  /** How long the execution is retained after it has finished. */
   readonly retentionMs: number
   known: KnownEntries = new KnownEntries()
-  /** Completed when it next ceases to run. */
+  /** Completes the next time that the execution stops running. */
   settled: Deferred.Deferred<ExecutionOutcome> = Deferred.makeUnsafe()
-  /** The latest change that this copy has made, stored or not. */
+  /** The latest change that this instance has made, whether or not the change is stored. */
   written: { readonly revision: number; readonly atMs: number } | undefined
-  /** What it shows during a quarantine, until the next poke. */
+  /** The fields that callers see during a quarantine, until the next `Poke`. */
   quarantine: Pick<ExecutionState, "pokes" | "reason" | "result" | "status"> | undefined
 
   constructor(retentionMs: number) {
@@ -57,12 +60,16 @@ export class ResidentExecution {
 
 export type ExecutionSelf = Process.Self<ExecutionState, typeof Execution.protocol[number], unknown, ResidentExecution>
 
-/** The state as callers see it. In quarantine it is `Stuck`, but stored as `Running`, so that it goes on after any loss. */
+/**
+ * Returns the state as callers see it. A quarantined execution appears as `Stuck`, but is stored as `Running`, so that
+ * it continues after a failover.
+ */
 export const shownState = ({ held: { quarantine }, state }: ExecutionSelf): ExecutionState => {
   const stored = Ref.getUnsafe(state)
   return quarantine?.pokes === stored.pokes ? { ...stored, ...quarantine } : stored
 }
 
+/** The entries to append to a journal, before they are encoded. */
 export type Texts = ReadonlyArray<readonly [key: string, text: string, notes?: EntryNotes | undefined]>
 
 const isBusy = ({ isExpired, parents, status }: ExecutionState): boolean =>
@@ -71,9 +78,10 @@ const isBusy = ({ isExpired, parents, status }: ExecutionState): boolean =>
 export const mayExpire = ({ parents, status }: ExecutionState): boolean =>
   status === "NotStarted" || (hasEnded(status) && parents.length === 0)
 
-const nextRingMs = ({ clocks }: ExecutionState): number =>
+const nextClockMs = ({ clocks }: ExecutionState): number =>
   clocks.reduce((first, { atMs }) => Math.min(first, atMs), Infinity)
 
+/** Applies `changes` to the state, and updates the timers and the busy mark accordingly. */
 export const change = Effect.fnUntraced(function* (self: ExecutionSelf, changes: Partial<ExecutionState>) {
   const { held, state, timers } = self
   const before = Ref.getUnsafe(state)
@@ -81,7 +89,7 @@ export const change = Effect.fnUntraced(function* (self: ExecutionSelf, changes:
   yield* Ref.set(state, after)
   held.written = { revision: after.revision, atMs: yield* Clock.currentTimeMillis }
   if (after.clocks !== before.clocks) {
-    const atMs = nextRingMs(after)
+    const atMs = nextClockMs(after)
     yield* atMs === Infinity ? timers.cancel("Ring") : timers.at("Ring", atMs)
   }
   if (before.status === "Running" && after.status === "Running") return
@@ -95,20 +103,23 @@ export const change = Effect.fnUntraced(function* (self: ExecutionSelf, changes:
 export const hasRoom = ({ journal, marks = 0, size }: ExecutionState): boolean =>
   Log.length(journal) - marks < MAX_ENTRIES && size < MAX_SIZE
 
-/** Limit of `missed`. An execution that waits for this many results is woken by any. */
+/** The maximum length of `missed`. An execution that waits for this many results is woken by any new entry. */
 export const MAX_MISSED = 16
 
-/** Returns the clocks after these entries, and the entries to put before them: the results of clocks that are due. */
+/**
+ * Returns the state's clocks after `added`, and the entries that must precede `added`, such as the results of due
+ * clocks.
+ */
 const advanceClocks = Effect.fnUntraced(function* (self: ExecutionSelf, added: Texts, nowMs: number) {
   const { clocks } = Ref.getUnsafe(self.state)
-  const set = clocksIn(added)
+  const addedClocks = clocksIn(added)
   const isDue = ({ atMs }: Clocks[number]): boolean => atMs <= nowMs
-  if (added.length > 0 && set.length === 0 && !clocks.some(isDue)) return { clocks, first: [] }
-  const hasAll = clocks.length < NEXT_CLOCKS && (added.length > 0 || clocks.some(isDue))
-  const journal = hasAll ? { clocks: [], has: () => false } : yield* clocksInTurn(self, nowMs)
-  const all = inOrder([...clocks, ...set, ...journal.clocks])
+  if (added.length > 0 && addedClocks.length === 0 && !clocks.some(isDue)) return { clocks, first: [] }
+  const hasAllInState = clocks.length < NEXT_CLOCKS && (added.length > 0 || clocks.some(isDue))
+  const journal = hasAllInState ? { clocks: [], has: () => false } : yield* clocksInTurn(self, nowMs)
+  const all = inOrder([...clocks, ...addedClocks, ...journal.clocks])
   const later = all.filter((clock) => !isDue(clock))
-  // an earlier release has kept its clocks in the state alone
+  // An earlier release stored its clocks only in the state, so they need marks before they leave the state.
   const unmarked = later.slice(NEXT_CLOCKS).filter((clock) =>
     !journal.has(begunKey(clock.key)) && clocks.includes(clock)
   )
@@ -117,8 +128,8 @@ const advanceClocks = Effect.fnUntraced(function* (self: ExecutionSelf, added: T
 })
 
 /**
- * Adds entries, and wakes a suspended execution that waits for one of them. Clocks that are due ring first, so that they win
- * their races also after an outage.
+ * Appends entries, and wakes a suspended execution that waits for one of them. Due clocks fire first, so that they win
+ * their races even after an outage.
  */
 export const append = Effect.fnUntraced(function* (
   self: ExecutionSelf,
@@ -145,7 +156,9 @@ export const append = Effect.fnUntraced(function* (
 
 export const RUNNING: Partial<ExecutionState> = { status: "Running", result: "", reason: "", missed: [] }
 
-/** Returns the next clocks of the journal and a test of whether it has a key, as the journal is in this turn. */
+/**
+ * Returns the journal's next clocks and a predicate for its keys. Both include the entries that `run` has not seen yet.
+ */
 const clocksInTurn = Effect.fnUntraced(function* (self: ExecutionSelf, nowMs: number): Effect.fn.Return<
   { readonly clocks: Clocks; readonly has: (key: string) => boolean },
   SwormError.SnapshotStoreError
@@ -158,7 +171,10 @@ const clocksInTurn = Effect.fnUntraced(function* (self: ExecutionSelf, nowMs: nu
   return { clocks: [...known, ...clocksIn(unseen).filter(({ key }) => !has(key))], has }
 })
 
-/** Returns a test of whether the journal has a key, as it is in this turn. */
+/**
+ * Returns a predicate for whether the journal has a key in this turn, including the entries that `run` has not seen
+ * yet.
+ */
 export const keysInTurn = (
   self: ExecutionSelf
 ): Effect.Effect<(key: string) => boolean, SwormError.SnapshotStoreError> =>

@@ -1,4 +1,7 @@
-/** Payloads and results as JSON texts. An error says what is wrong with a value, as the end of a sentence about it. */
+/**
+ * Encodes payloads and results as JSON strings. An error is the rest of a sentence about the value, such as "is not
+ * JSON".
+ */
 import { Cause, Effect, Exit, Schema } from "effect"
 import { Workflow } from "effect/workflow"
 import { MAX_VALUE_BYTES } from "./entries.ts"
@@ -13,12 +16,12 @@ export interface JsonCodec<A> {
 
 export const messageOf = (error: unknown): string => error instanceof Error ? error.message : String(error)
 
-/** Turns errors and defects of a schema into a text. */
-const failingWith = <A, E, R>(effect: Effect.Effect<A, E, R>, words: string): Effect.Effect<A, string, R> =>
+/** Converts the errors and defects of a schema to a string that begins with `prefix`. */
+const failingWith = <A, E, R>(effect: Effect.Effect<A, E, R>, prefix: string): Effect.Effect<A, string, R> =>
   Effect.catchCause(
     effect,
     (cause) =>
-      Cause.hasInterruptsOnly(cause) ? Effect.interrupt : Effect.fail(`${words}: ${messageOf(Cause.squash(cause))}`)
+      Cause.hasInterruptsOnly(cause) ? Effect.interrupt : Effect.fail(`${prefix}: ${messageOf(Cause.squash(cause))}`)
   )
 
 export const decoding = <A, E, R>(decode: Effect.Effect<A, E, R>): Effect.Effect<A, string, R> =>
@@ -27,7 +30,7 @@ export const decoding = <A, E, R>(decode: Effect.Effect<A, E, R>): Effect.Effect
 export const stringify = (data: unknown): Effect.Effect<string, string> => {
   try {
     const text = JSON.stringify(data ?? null)
-    // a character takes three bytes at most
+    // A UTF-16 code unit takes at most three bytes, so a short string needn't be measured.
     const bytes = 3 * text.length <= MAX_VALUE_BYTES ? 0 : new TextEncoder().encode(text).length
     if (bytes <= MAX_VALUE_BYTES) return Exit.succeed(text)
     return Exit.fail(`takes ${bytes} bytes, and ${MAX_VALUE_BYTES} are allowed. Store it elsewhere, and pass its key`)
@@ -36,7 +39,10 @@ export const stringify = (data: unknown): Effect.Effect<string, string> => {
   }
 }
 
-/** The services that a schema needs come from the caller: effect's own types make sure of that. */
+/**
+ * Creates a JSON codec. The cast is safe, since Effect's own types ensure that the caller provides the schema's
+ * services.
+ */
 const jsonOf = <A>(schema: Schema.Top): JsonCodec<A> => {
   const codec = Schema.toCodecJson(schema) as unknown as Schema.Codec<A, unknown>
   const [encode, decode] = [Schema.encodeEffect(codec), Schema.decodeUnknownEffect(codec)]
@@ -46,15 +52,18 @@ const jsonOf = <A>(schema: Schema.Top): JsonCodec<A> => {
   }
 }
 
-const SUCCESS = '{"_tag":"Success"'
+const SUCCESS_PREFIX = '{"_tag":"Success"'
 
-export const isSuccess = (exit: string | undefined): boolean => exit?.startsWith(SUCCESS) === true
+export const isSuccess = (exit: string | undefined): boolean => exit?.startsWith(SUCCESS_PREFIX) === true
 
-/** Exits whose values and errors effect has encoded already. A success needs no schema, and most steps succeed. */
+/**
+ * Creates a codec for exits whose values and errors Effect has already encoded. Successes, the common case, bypass the
+ * schema.
+ */
 const exitsWith = (defect: Schema.Top): JsonCodec<AnyExit> => {
   const encoded = Schema.Union([Schema.Undefined, Schema.Any])
   const { write } = jsonOf<AnyExit>(Schema.Exit(encoded, encoded, defect))
-  // `null` stays, since effect decodes the error as JSON
+  // Reading preserves `null`, since Effect decodes the error as JSON.
   const { read } = jsonOf<AnyExit>(Schema.Exit(Schema.Any, Schema.Any, defect))
   return {
     write: (exit) => exit._tag === "Success" ? stringify({ _tag: "Success", value: exit.value ?? null }) : write(exit),
@@ -66,7 +75,7 @@ const exitsWith = (defect: Schema.Top): JsonCodec<AnyExit> => {
 export const activityExits: JsonCodec<AnyExit> = exitsWith(Schema.Defect())
 export const deferredExits: JsonCodec<AnyExit> = exitsWith(Schema.Any)
 
-export const VOID_EXIT: string = `${SUCCESS},"value":null}`
+export const VOID_EXIT: string = `${SUCCESS_PREFIX},"value":null}`
 
 export interface WorkflowCodecs {
   readonly payload: JsonCodec<object>
@@ -76,12 +85,12 @@ export interface WorkflowCodecs {
 const codecs = new WeakMap<Workflow.Any, WorkflowCodecs>()
 
 export const codecsOf = (workflow: Workflow.Any): WorkflowCodecs => {
-  const known = codecs.get(workflow) ?? {
+  const workflowCodecs = codecs.get(workflow) ?? {
     payload: jsonOf<object>(workflow.payloadSchema),
     result: jsonOf<AnyResult>(Workflow.Result({ success: workflow.successSchema, error: workflow.errorSchema }))
   }
-  codecs.set(workflow, known)
-  return known
+  codecs.set(workflow, workflowCodecs)
+  return workflowCodecs
 }
 
 /** The result that `poll` gives for an execution that waits. */

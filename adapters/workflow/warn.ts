@@ -1,4 +1,4 @@
-/** Warnings that quote names, keys and errors of the program. */
+/** Logs warnings that quote a program's names, keys and errors, which may contain control characters. */
 import { Effect } from "effect"
 
 /** Characters that begin a new line, move a terminal's cursor, or change the direction of text. */
@@ -7,12 +7,12 @@ const CONTROLS = /[\p{Cc}\p{Cs}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu
 const escape = (control: string): string =>
   control === "\n" ? "\\n" : `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`
 
-/** Logs a text as one line. */
+/** Logs a warning as a single line, with its control characters escaped. */
 export const warn = (text: string): Effect.Effect<void> => Effect.logWarning(text.replace(CONTROLS, escape))
 
-/** Adds the annotations `sworm`, `name` and `node` of an execution or a queue item to a line. */
+/** Annotates a log message with the `sworm`, `name` and `node` of an execution or a queue item. */
 export const about = <A>(
   { name, node, sworm }: { readonly name: string; readonly node: string | undefined; readonly sworm: string },
-  line: Effect.Effect<A>
+  log: Effect.Effect<A>
 ): Effect.Effect<A> =>
-  Effect.annotateLogs(line, { sworm, name: name.replace(CONTROLS, escape), ...node !== undefined && { node } })
+  Effect.annotateLogs(log, { sworm, name: name.replace(CONTROLS, escape), ...node !== undefined && { node } })

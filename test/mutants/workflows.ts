@@ -116,21 +116,21 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "timeout-forgotten",
     what: "a replay runs an activity that a timeout has cut off",
     rule: "workflows",
-    edits: edit("adapters/workflow/timeouts.ts", "ended.length === 0 ||", "true ||"),
+    edits: edit("adapters/workflow/timeouts.ts", "endedSleeps.length === 0 ||", "true ||"),
     test: ["test/workflow/undoing.test.ts", "has timed out"]
   },
   {
     id: "resume-forgets-timeout",
     what: "a resume runs an activity whose fallback has begun",
     rule: "workflows",
-    edits: edit("adapters/workflow/timeouts.ts", "this.#unhandled = []", ""),
+    edits: edit("adapters/workflow/timeouts.ts", "this.#unhandledTimeouts = []", ""),
     test: [timeouts, "only the fallback"]
   },
   {
     id: "undone-succeeds",
     what: "a replay succeeds after the compensations of a failure have begun",
     rule: "workflows",
-    edits: edit("adapters/workflow/pass.ts", "!goesOn ||", "true ||"),
+    edits: edit("adapters/workflow/pass.ts", "!succeedsOrSuspends ||", "true ||"),
     test: ["test/workflow/undoing.test.ts", "its end"]
   },
   {
