@@ -24,20 +24,20 @@ const MAX_BUSY_TURNS = 1000
  * The outcome of a wait for a result. With `"missed"`, the branch must suspend. With `"again"`, the branch must check
  * that the result's source still exists, and continue to wait.
  */
-export type Awaited = "stored" | "missed" | "again"
+export type WaitOutcome = "stored" | "missed" | "again"
 
 /** A step that has started. The step doesn't count as working while code inside it waits for a result. */
 interface RunningStep {
   outer: RunningStep | undefined
   fiber?: BranchFiber | undefined
   readonly key: string | undefined
-  waiters: number
+  waiterCount: number
   isOver: boolean
 }
 
 interface WaitingBranch {
   readonly fiber?: BranchFiber
-  readonly resume: (outcome: Awaited) => void
+  readonly resume: (outcome: WaitOutcome) => void
 }
 
 const CurrentStep = Context.Reference<RunningStep | undefined>("sworm/workflow/CurrentStep", {
@@ -52,7 +52,7 @@ export interface BranchesParts {
   /** Returns the position of a result in the journal, or `undefined` if the result is not stored. */
   readonly indexOf: (key: string) => number | undefined
   /** Called when branches wait and no step is running. `lossReason` is set if an awaited result will never arrive. */
-  readonly onRest: (lossReason: string | undefined) => void
+  readonly onIdle: (lossReason: string | undefined) => void
   /** Runs a sleep that is outside of any step. Such a sleep may be the timer of `Effect.timeout`. */
   readonly sleep: (fiber: BranchFiber, ms: number, timer: Effect.Effect<void>) => Effect.Effect<void>
 }
@@ -60,7 +60,7 @@ export interface BranchesParts {
 /** Delivers stored results to the branches of one pass, and detects when the pass is idle. */
 export class Branches {
   readonly fibers: FiberTree = new FiberTree()
-  readonly owed: OwedResults = new OwedResults(this.fibers, () => this.#advanceSoon())
+  readonly owedResults: OwedResults = new OwedResults(this.fibers, () => this.#advanceSoon())
   readonly #parts: BranchesParts
   readonly #waitersByKey = new Map<string, Set<WaitingBranch>>()
   /** The waiting branches whose results will never come, each with the reason. */
@@ -132,7 +132,7 @@ export class Branches {
             shouldYield: (fiber) => {
               if (!scheduler.shouldYield(fiber)) return false
               this.#hasYielded ||= fiber.getRef(CurrentStep) === undefined ||
-                (this.owed.isPostponing && this.owed.isGuarded(fiber))
+                (this.owedResults.isPostponing && this.owedResults.isGuarded(fiber))
               return true
             }
           })
@@ -145,18 +145,18 @@ export class Branches {
    * Delays the end of a sleep until the owed results are delivered, so that a timeout loses against an activity that
    * has already finished.
    */
-  readonly behindOwed: Effect.Effect<void> = Effect.withFiber((fiber) => {
-    const waits = this.owed.waitsOf(fiber)
+  readonly awaitOwedResults: Effect.Effect<void> = Effect.withFiber((fiber) => {
+    const waits = this.owedResults.waitsOf(fiber)
     if (waits.length === 0) return Effect.void
     return Effect.acquireUseRelease(
       Effect.sync(() => this.#overdueSleepCount++),
-      () => Effect.andThen(Effect.all(waits), this.behind(0)),
+      () => Effect.andThen(Effect.all(waits), this.awaitDeliveryOf(0)),
       () => Effect.sync(() => this.#overdueSleepCount--)
     )
   })
 
   /** Runs a short effect, and delivers no results until the effect has ended. */
-  hold<A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+  holdResultsDuring<A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     return Effect.acquireUseRelease(
       Effect.sync(() => this.#holdCount++),
       () => effect,
@@ -175,13 +175,13 @@ export class Branches {
    * the result that the step stores and then waits for.
    */
   step<A, E, R>(work: Effect.Effect<A, E, R>, key?: string): Effect.Effect<A, E, R> {
-    const step: RunningStep = { outer: undefined, key, waiters: 0, isOver: false }
+    const step: RunningStep = { outer: undefined, key, waiterCount: 0, isOver: false }
     const begin = (context: Context.Context<R>): Context.Context<R> => {
       step.fiber = Fiber.getCurrent()
       step.outer = Context.get(context, CurrentStep)
       return Context.add(context, CurrentStep, this.#updateWorkingSteps(step))
     }
-    const gatedWork = Effect.andThen(this.owed.untilDelivered, work)
+    const gatedWork = Effect.andThen(this.owedResults.untilDelivered, work)
     return Effect.onExit(Effect.updateContext(gatedWork, begin), () => {
       step.isOver = true
       this.#updateWorkingSteps(step)
@@ -191,19 +191,19 @@ export class Branches {
   }
 
   #updateWorkingSteps(step: RunningStep): RunningStep {
-    if (step.isOver || step.waiters > 0) this.#workingSteps.delete(step)
+    if (step.isOver || step.waiterCount > 0) this.#workingSteps.delete(step)
     else this.#workingSteps.add(step)
     return step
   }
 
   /** Waits until a result is stored and all earlier results have been delivered. */
-  wait(key: string, lossReason?: string): Effect.Effect<Awaited> {
+  wait(key: string, lossReason?: string): Effect.Effect<WaitOutcome> {
     return Effect.withFiber((fiber) =>
-      Effect.callback<Awaited>((done) => {
+      Effect.callback<WaitOutcome>((done) => {
         const enclosingStep = fiber.getRef(CurrentStep)
         const countWaiter = (delta: number): void => {
           for (let step = enclosingStep; step !== undefined; step = this.#updateWorkingSteps(step).outer) {
-            step.waiters += delta
+            step.waiterCount += delta
           }
         }
         let isWaiting = true
@@ -214,7 +214,7 @@ export class Branches {
           const others = this.#waitersByKey.get(key)
           if (others?.delete(waiter) === true && others.size === 0) this.#waitersByKey.delete(key)
         }
-        const resume = (outcome: Awaited): void => {
+        const resume = (outcome: WaitOutcome): void => {
           stopWaiting()
           done(Effect.succeed(outcome))
         }
@@ -222,14 +222,14 @@ export class Branches {
         if (lossReason !== undefined) this.#lossReasons.set(waiter, lossReason)
         countWaiter(1)
         this.#waitersByKey.set(key, (this.#waitersByKey.get(key) ?? new Set<WaitingBranch>()).add(waiter))
-        this.see([key])
+        this.noteStored([key])
         return Effect.sync(stopWaiting)
       }, { blockedOn: AWAITS_RESULT })
     )
   }
 
   /** Waits until the first `count` results of the journal have been delivered to the branches that wait for them. */
-  behind(count: number): Effect.Effect<void> {
+  awaitDeliveryOf(count: number): Effect.Effect<void> {
     return Effect.callback((done) => {
       // The fractional index lies between two results, and orders such waits by the time of their calls.
       const index = count - 1 / (2 + this.#barrierCount++)
@@ -240,7 +240,7 @@ export class Branches {
   }
 
   /** Queues the branches that wait for any of these keys, if the key's result is now stored. */
-  see(keys: ReadonlyArray<string>): void {
+  noteStored(keys: ReadonlyArray<string>): void {
     for (const key of keys) {
       const [index, waiters] = [this.#parts.indexOf(key), this.#waitersByKey.get(key)]
       if (index === undefined || waiters === undefined) continue
@@ -254,7 +254,7 @@ export class Branches {
   /**
    * Resumes the branches whose results are missing. With `includesReady`, also resumes those whose results are queued.
    */
-  resume(outcome: Awaited, includesReady = false): void {
+  resume(outcome: WaitOutcome, includesReady = false): void {
     const ready = includesReady ? this.#readyBranches.splice(0).map(([, waiter]) => waiter) : []
     const withoutResult = [...this.#waitersByKey.values()].flatMap((waiters) => [...waiters])
     for (const waiter of [...ready, ...withoutResult]) waiter.resume(outcome)
@@ -262,9 +262,10 @@ export class Branches {
 
   #advanceSoon(): void {
     this.#hasChanged = true
-    if (this.#isAdvancing || (this.#readyBranches.length + this.#waitersByKey.size === 0 && !this.owed.isPostponing)) {
-      return
-    }
+    if (
+      this.#isAdvancing ||
+      (this.#readyBranches.length + this.#waitersByKey.size === 0 && !this.owedResults.isPostponing)
+    ) return
     this.#isAdvancing = true
     const advance = Effect.map(Effect.yieldNow, () => this.#isAdvancing = this.#advance())
     Effect.runForkWith(this.#context)(
@@ -280,12 +281,16 @@ export class Branches {
     if (this.#holdCount > 0) return false
     const hasProgressed = this.#hasYielded || (this.#hasChanged && this.#readyBranches.length === 0)
     this.#hasYielded = this.#hasChanged = false
-    this.#busyTurns = hasProgressed && (this.owed.isPostponing || this.#overdueSleepCount > 0) ? this.#busyTurns + 1 : 0
+    this.#busyTurns = hasProgressed && (this.owedResults.isPostponing || this.#overdueSleepCount > 0)
+      ? this.#busyTurns + 1
+      : 0
     if (hasProgressed && this.#busyTurns < MAX_BUSY_TURNS) return true
-    if (this.owed.isPostponing) return this.#hasChanged = this.#deliverUrgentResults() || this.owed.deliver()
+    if (this.owedResults.isPostponing) {
+      return this.#hasChanged = this.#deliverUrgentResults() || this.owedResults.deliver()
+    }
     if (this.#readyBranches.length > 0) return this.#deliverResults(this.#firstUnawaitedIndex(this.#workingSteps))
     if (this.#workingSteps.size > 0 || this.#waitersByKey.size === 0) return false
-    this.#parts.onRest(this.#lossReasons.values().next().value)
+    this.#parts.onIdle(this.#lossReasons.values().next().value)
     return this.#hasChanged
   }
 
@@ -302,9 +307,11 @@ export class Branches {
 
   /** Delivers the results for which postponed interruptions wait. Returns whether there were any such results. */
   #deliverUrgentResults(): boolean {
-    const maxIndex = this.#firstUnawaitedIndex([...this.#workingSteps].filter(({ fiber }) => this.owed.isUrgent(fiber)))
+    const maxIndex = this.#firstUnawaitedIndex(
+      [...this.#workingSteps].filter(({ fiber }) => this.owedResults.isUrgent(fiber))
+    )
     const urgent = new Set(
-      this.#readyBranches.filter(([index, { fiber }]) => index <= maxIndex && this.owed.isUrgent(fiber))
+      this.#readyBranches.filter(([index, { fiber }]) => index <= maxIndex && this.owedResults.isUrgent(fiber))
     )
     this.#readyBranches = this.#readyBranches.filter((branch) => !urgent.has(branch))
     for (const [, waiter] of [...urgent].sort(([a], [b]) => a - b)) waiter.resume("stored")
@@ -315,7 +322,7 @@ export class Branches {
     this.#hasChanged = true
     for (
       let remaining = MAX_RESULTS_PER_SLICE;
-      remaining > 0 && this.#holdCount === 0 && !this.#hasYielded && !this.owed.isPostponing;
+      remaining > 0 && this.#holdCount === 0 && !this.#hasYielded && !this.owedResults.isPostponing;
       remaining--
     ) {
       if (!this.#isSorted) this.#readyBranches.sort(([a], [b]) => b - a)

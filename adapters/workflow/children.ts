@@ -24,7 +24,7 @@ export const interruptChildren = Effect.fnUntraced(
     const isNew = ({ id, workflow }: Parent): boolean => visitedKeys.size < visitedKeys.add(childKey(workflow, id)).size
     const interrupt = (child: Parent) => Effect.andThen(messenger.poke(child, "safe"), messenger.orphans(child))
     // A replay skips the branches of a decided race, so their children appear only in the journal.
-    let generation = [...children.values(), ...markedChildren(journal.known.texts)]
+    let generation = [...children.values(), ...markedChildren(journal.stored.texts)]
     while (generation.length > 0) {
       generation = (yield* Effect.forEach(generation.filter(isNew), interrupt, INTERRUPT_OPTIONS)).flat()
     }
@@ -54,7 +54,7 @@ export const executeChild = Effect.fnUntraced(function* (
   const isLinked = options.detached !== true && !pass.isFinalizing
   if (isLinked) pass.children.set(key, child)
   const markKey = options.discard ? discardedKey(child.workflow, child.id) : begunKey(key)
-  const step = { startMs: yield* Clock.currentTimeMillis, isCompensation: pass.isUndoing }
+  const step = { startMs: yield* Clock.currentTimeMillis, isCompensation: pass.isRollingBack }
   const recordMark = journal.record(markKey, JSON.stringify(isLinked ? child : null), step)
   const isBegun = journal.get(markKey) !== undefined || (!options.discard && journal.get(key) !== undefined)
   const start = (parent: Parent | null) =>
@@ -75,7 +75,7 @@ export const executeChild = Effect.fnUntraced(function* (
     pass.self.held.running.set(key, step)
     const started = yield* start(parent)
     // If the child finishes quickly, the parent neither suspends nor stores a mark.
-    const settled = Effect.raceFirst(messenger.settled(child, started), Effect.as(pass.untilStopping, started))
+    const settled = Effect.raceFirst(messenger.awaitSettled(child, started), Effect.as(pass.untilStopping, started))
     const { result, secrets, status } = yield* Effect.onInterrupt(
       settled,
       () => pass.isAbandoned ? Effect.void : recordMark
@@ -85,11 +85,11 @@ export const executeChild = Effect.fnUntraced(function* (
   }).pipe(Effect.ensuring(Effect.sync(() => pass.self.held.running.delete(key))))
   const removalReason = `its child "${child.id}" of "${child.workflow}" was removed. A resume starts it again`
   const whyLost = Effect.map(messenger.exists(child), (exists) => exists ? undefined : removalReason)
-  pass.sources.set(key, { begin, whyLost, pokes: isBegun ? -1 : journal.state.pokes })
+  pass.sources.set(key, { begin, whyLost, checkedAtPokes: isBegun ? -1 : journal.state.pokes })
   if (!isBegun && !pass.isStopping) yield* branches.step(begin, key)
   if (!(yield* pass.awaitResult(key))) return new Workflow.Suspended({})
   const result = resultForParent(pass, yield* orStuck(pass, key, codecsOf(workflow).result.read(journal.get(key)!)))
-  if (result._tag === "Complete") pass.failures.seeStep(key, result.exit, pass.isCompensating)
+  if (result._tag === "Complete") pass.failures.noteStepExit(key, result.exit, pass.isCompensating)
   // This key is never stored. The wait makes this branch suspend together with the other branches.
   if (result._tag === "Suspended") yield* pass.awaitResult(`${key}/interrupted`)
   return result

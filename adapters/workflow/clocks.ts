@@ -2,26 +2,26 @@
  * The durable clocks of an execution. The state holds only the next few clocks, since every write stores the whole
  * state.
  */
-import { begunKey, begunOf, stepOf } from "./entries.ts"
+import { begunKey, begunStepKeyOf, stepOf } from "./entries.ts"
 import type { ExecutionState } from "./execution.ts"
 
 /** Durable clocks, each with the key of its result and the time at which it fires. */
 export type Clocks = ExecutionState["clocks"]
 
 /** The number of upcoming clocks that the state holds. */
-export const NEXT_CLOCKS = 8
+export const MAX_STATE_CLOCKS = 8
 
 type EntryTexts = Iterable<readonly [key: string, text: string, notes?: unknown]>
 
 /** Returns the clocks that these journal entries schedule. */
 export const clocksIn = (entries: EntryTexts): Clocks =>
   Array.from(entries).flatMap(([mark, text]) => {
-    const key = begunOf(mark)
+    const key = begunStepKeyOf(mark)
     return key !== undefined && stepOf(key).kind === "clock" ? [{ key, atMs: Number(text) }] : []
   })
 
 /** Sorts clocks by time. If two clocks have the same key, only the earlier clock remains. */
-export const inOrder = (clocks: Clocks): Clocks => {
+export const sortClocks = (clocks: Clocks): Clocks => {
   const seen = new Set<string>()
   return clocks.toSorted((a, b) => a.atMs - b.atMs).filter(({ key }) => !seen.has(key) && seen.add(key))
 }
@@ -71,6 +71,6 @@ export class ClockQueue {
 }
 
 /** Returns the journal entry that marks a clock as scheduled. */
-export const markOf = (
+export const clockMarkOf = (
   { atMs, key }: Clocks[number]
 ): readonly [key: string, text: string] => [begunKey(key), `${atMs}`]

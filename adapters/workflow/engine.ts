@@ -7,18 +7,25 @@ import { type Workflow, WorkflowEngine } from "effect/workflow"
 import { Log, type Placement, Process, type Sworm, SwormError } from "../../mod.ts"
 import { ActivityConcurrency } from "./annotations.ts"
 import { executeChild, interruptChildren } from "./children.ts"
-import { childKey, deferredKey, discardedKey, JOURNAL_FULL, signalledKey, wordsFor } from "./entries.ts"
+import { childKey, deferredKey, describeKey, discardedKey, JOURNAL_FULL, signalledKey } from "./entries.ts"
 import { Execution, type Interrupt, NOT_STARTED } from "./execution.ts"
 import { handlers } from "./handlers.ts"
-import { Insisting, refuse } from "./retry.ts"
-import { finishing, RunningActivities } from "./leaving.ts"
+import { rejectValue, Retrier } from "./retry.ts"
+import { asShutdownStep, RunningActivities } from "./leaving.ts"
 import { type ExecuteOptions, Messenger } from "./messenger.ts"
 import { MinParkedSize } from "./parking.ts"
 import type { Pass, RegisteredWorkflow } from "./pass.ts"
 import { RunningExecution } from "./running.ts"
 import { jobsOn } from "./runningJobs.ts"
 import { type SecretPaths, secretsOfResult } from "./secrets.ts"
-import { activityExecute, currentPass, deferredResult, entering, scheduleClock, settling } from "./steps.ts"
+import {
+  activityExecute,
+  currentPass,
+  deferredResult,
+  enteringStep,
+  scheduleClock,
+  settlingOwedResult
+} from "./steps.ts"
 import { type Clients, swormOf } from "./sworms.ts"
 import { ResidentExecution } from "./turns.ts"
 import { beforeNewStep } from "./undoing.ts"
@@ -37,7 +44,7 @@ type EngineService = WorkflowEngine.WorkflowEngine["Service"]
 const REMOVAL_DELAY_MS = 2000
 
 const readResult = (workflow: Workflow.Any, text: string): Effect.Effect<AnyResult> =>
-  Effect.catch(codecsOf(workflow).result.read(text), (why) => refuse(`result of "${workflow._tag}"`, why))
+  Effect.catch(codecsOf(workflow).result.read(text), (why) => rejectValue(`result of "${workflow._tag}"`, why))
 
 const makeExecute = (messenger: Messenger) =>
   Effect.fnUntraced(
@@ -50,7 +57,7 @@ const makeExecute = (messenger: Messenger) =>
       while (true) {
         const started = yield* messenger.start(workflow, options, null)
         if (options.discard) return undefined
-        const { result, status } = yield* messenger.settled(
+        const { result, status } = yield* messenger.awaitSettled(
           { workflow: workflow._tag, id: options.executionId },
           started
         )
@@ -86,23 +93,23 @@ const DeferredSecrets = Context.Reference<SecretPaths>("sworm/workflow/DeferredS
 const makeDeferredDone = (messenger: Messenger): WorkflowEngine.Encoded["deferredDone"] =>
   Effect.fnUntraced(function* ({ deferredName, executionId: id, exit, workflowName: workflow }) {
     const key = deferredKey(deferredName)
-    const what = wordsFor(key).replace(/^the /, "")
-    const text = yield* Effect.catch(deferredExits.write(exit), (why) => refuse(what, why))
+    const what = describeKey(key).replace(/^the /, "")
+    const text = yield* Effect.catch(deferredExits.write(exit), (why) => rejectValue(what, why))
     const [pass, secrets] = [yield* currentPass, yield* DeferredSecrets]
     if (pass?.self.name === id && pass.registered.workflow._tag === workflow) {
-      pass.branches.owed.owe(yield* Effect.fiber)
+      pass.branches.owedResults.owe(yield* Effect.fiber)
       // The end of this race may also decide an enclosing race.
-      return void (yield* pass.branches.hold(pass.journal.record(key, text, { secrets })))
+      return void (yield* pass.branches.holdResultsDuring(pass.journal.record(key, text, { secrets })))
     }
     const signal = messenger.signal({ workflow, id }, key, text, secrets)
     if (!(yield* pass === undefined ? signal : signalOnce(pass, `${workflow}/${id}/${deferredName}`, signal))) {
-      yield* refuse(what, `has no room: ${JOURNAL_FULL}`)
+      yield* rejectValue(what, `has no room: ${JOURNAL_FULL}`)
     }
   })
 
 const makeRegister = (
   backend: Context.Context<Sworm.Backend>,
-  parts: { readonly clients: Clients; readonly insisting: Insisting; readonly engine: () => EngineService },
+  parts: { readonly clients: Clients; readonly retrier: Retrier; readonly engine: () => EngineService },
   messenger: Messenger,
   { finishMs, retentionMs, placement }: HostSettings
 ): WorkflowEngine.Encoded["register"] => {
@@ -152,8 +159,8 @@ const makeRegister = (
     const services = Context.merge(backend, yield* Effect.context<Scope.Scope>())
     yield* Effect.provideContext(Layer.build(Layer.provide(sworm.layer, executions)), services)
     // This finalizer runs before the sworm's own finalizer, which moves the executions to other nodes.
-    const finish = Effect.all([registered.activities.finish(tag, finishMs), jobs.finishOf(tag)], { concurrency: 2 })
-    yield* Effect.addFinalizer(() => finishing(backend, finish))
+    const finish = Effect.all([registered.activities.finish(tag, finishMs), jobs.awaitJobsOf(tag)], { concurrency: 2 })
+    yield* Effect.addFinalizer(() => asShutdownStep(backend, finish))
   })
 }
 
@@ -166,14 +173,14 @@ export const makeEngine = Effect.fnUntraced(function* (
   settings: HostSettings | undefined
 ): Effect.fn.Return<EngineService, never, Sworm.Backend | Scope.Scope> {
   const backend = yield* Effect.context<Sworm.Backend>()
-  const insisting = yield* Insisting.make
-  const messenger = new Messenger(clients, insisting)
+  const retrier = yield* Retrier.make
+  const messenger = new Messenger(clients, retrier)
   const poke = (interrupt: Interrupt) => ({ _tag: workflow }: Workflow.Any, id: string) =>
     messenger.poke({ workflow, id }, interrupt)
   const baseEngine = WorkflowEngine.makeUnsafe({
     register: settings === undefined
       ? warnOfClientOnly
-      : makeRegister(backend, { clients, insisting, engine: () => engine }, messenger, settings),
+      : makeRegister(backend, { clients, retrier, engine: () => engine }, messenger, settings),
     execute: makeExecute(messenger) as WorkflowEngine.Encoded["execute"],
     awaitComplete: ({ _tag: workflow }, id) => messenger.awaitEnd({ workflow, id }),
     poll: (workflow, id) =>
@@ -191,18 +198,18 @@ export const makeEngine = Effect.fnUntraced(function* (
   })
   const engine: EngineService = {
     ...baseEngine,
-    activityExecute: (activity, attempt) => settling(baseEngine.activityExecute(activity, attempt)),
-    deferredResult: (deferred) => entering(settling(baseEngine.deferredResult(deferred))),
+    activityExecute: (activity, attempt) => settlingOwedResult(baseEngine.activityExecute(activity, attempt)),
+    deferredResult: (deferred) => enteringStep(settlingOwedResult(baseEngine.deferredResult(deferred))),
     deferredDone: (deferred, options) =>
       Effect.provideService(
-        settling(baseEngine.deferredDone(deferred, options)),
+        settlingOwedResult(baseEngine.deferredDone(deferred, options)),
         DeferredSecrets,
         secretsOfResult(deferred)
       ),
     // The unused scope discards Effect's finalizer that interrupts a child. That finalizer misses the children in
     // races, and wrongly interrupts the children of compensations.
     execute: (workflow, options) =>
-      entering(
+      enteringStep(
         Effect.suspend(() =>
           Effect.provideService(baseEngine.execute(workflow, options), Scope.Scope, Scope.makeUnsafe())
         )

@@ -19,10 +19,10 @@ export interface JournalEntry extends EntryNotes {
 export const MAX_VALUE_BYTES = 512 * 1024
 /** `MAX_ENTRIES` and `MAX_SIZE` limit a journal, since a running execution holds its whole journal in memory. */
 export const MAX_ENTRIES = 100_000
-export const MAX_SIZE = 64 * 1024 * 1024
+export const MAX_JOURNAL_SIZE = 64 * 1024 * 1024
 
 export const JOURNAL_FULL: string = `its journal is full, with ${MAX_ENTRIES} steps or ${
-  MAX_SIZE / 2 ** 20
+  MAX_JOURNAL_SIZE / 2 ** 20
 } MiB. Split the work among child workflows`
 
 export const PAYLOAD_KEY = "p"
@@ -40,7 +40,7 @@ export const discardedKey = (workflow: string, id: string): string => `s/${workf
 export const begunKey = (key: string): string => `b/${key}`
 
 /** Inverts `begunKey`. Returns `undefined` for any other key. */
-export const begunOf = (key: string): string | undefined => key.startsWith("b/") ? key.slice(2) : undefined
+export const begunStepKeyOf = (key: string): string | undefined => key.startsWith("b/") ? key.slice(2) : undefined
 
 /** Returns the children to which an interrupt propagates, according to the marks among these entries. */
 export const markedChildren = (
@@ -54,7 +54,7 @@ export const markedChildren = (
 export const signalledKey = (target: string): string => `m/${target}`
 
 /** Returns the key of the mark that a timeout has interrupted a call of a step (see `timeouts.ts`). */
-export const cutOffKey = (call: string): string => `m//${call}`
+export const timedOutKey = (call: string): string => `m//${call}`
 
 /** Returns the key of the mark that revokes the mark with `timedOutKey`, so that the call is retried. */
 export const retriedKey = (call: string): string => `m//r/${call}`
@@ -68,7 +68,7 @@ export const isMark = (key: string): boolean => key.startsWith("b/") || key.star
 /** Whether an entry is a result that arrives from outside the pass: that of a deferred or a child. */
 export const isReceived = (key: string): boolean => key.startsWith("d/") || key.startsWith("c/")
 
-export const deferredOf = (key: string): string | undefined => key.startsWith("d/") ? key.slice(2) : undefined
+export const deferredNameOf = (key: string): string | undefined => key.startsWith("d/") ? key.slice(2) : undefined
 
 type EntryHead = [
   key: string,
@@ -99,13 +99,13 @@ export const decodeEntry = (entry: string): JournalEntry => {
 }
 
 /** The name prefix of the steps with which `Activity.retry` reads the time and pauses. */
-export const RETRY = "Activity.retry/"
+export const RETRY_PREFIX = "Activity.retry/"
 
 /** The name prefix of Effect's durable clocks, which are either deferreds or activities. */
-export const CLOCK = "DurableClock/"
+export const CLOCK_PREFIX = "DurableClock/"
 
 /** The name prefix of the deferreds in which races store their winners. */
-export const RACE = "raceAll/"
+export const RACE_PREFIX = "raceAll/"
 
 export interface StepName {
   readonly kind: "activity" | "clock" | "deferred" | "child"
@@ -116,12 +116,12 @@ export interface StepName {
 export const stepOf = (key: string): StepName => {
   const [, attempt, name = key.slice(2)] = /^a\/(\d+)\/(.*)$/s.exec(key) ?? []
   if (key.startsWith("c/") || key.startsWith("s/")) return { kind: "child", name }
-  if (name.startsWith(CLOCK)) return { kind: "clock", name: name.slice(CLOCK.length) }
+  if (name.startsWith(CLOCK_PREFIX)) return { kind: "clock", name: name.slice(CLOCK_PREFIX.length) }
   return attempt === undefined ? { kind: "deferred", name } : { kind: "activity", name, attempt: Number(attempt) }
 }
 
 /** Describes the value with this key, for use in an error message. */
-export const wordsFor = (key: string): string => {
+export const describeKey = (key: string): string => {
   const { kind, name } = stepOf(key)
   return key === PAYLOAD_KEY ? "the payload" : `the result of the ${kind} "${name}"`
 }

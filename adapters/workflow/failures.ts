@@ -7,7 +7,7 @@ import { type JournalEntry, type StepName, stepOf } from "./entries.ts"
 import type { AnyExit } from "./values.ts"
 
 /** The defect of a replay that gets past the point at which an earlier pass has failed (see `undoing.ts`). */
-export const ALREADY_UNDONE = "it had failed, and can't go on, since its compensations have begun"
+export const ALREADY_COMPENSATED = "it had failed, and can't go on, since its compensations have begun"
 
 /** Describes an error by its name and message, without its other fields, which may be private. */
 export const nameError = (error: unknown): string => {
@@ -20,7 +20,7 @@ export const defectsOf = (exit: AnyExit): ReadonlyArray<unknown> =>
   exit._tag === "Success" ? [] : exit.cause.reasons.filter(Cause.isDieReason).map(({ defect }) => defect)
 
 /** Returns the top stack frame of a defect as a suffix for a message, or an empty string if there is no stack. */
-export const placeOf = (defect: unknown): string => {
+export const stackLocationOf = (defect: unknown): string => {
   const frame = defect instanceof Error ? /^\s+(at .*)$/m.exec(defect.stack ?? "")?.[1] : undefined
   return frame === undefined ? "" : `, ${frame}`
 }
@@ -38,11 +38,11 @@ export class PassFailures {
   /** The steps whose latest attempt has failed. */
   readonly #failedSteps = new Map<string, FailedStep>()
   /** The exit of the workflow's body, before its finalizers have run. */
-  body: AnyExit = Exit.void
+  bodyExit: AnyExit = Exit.void
   /** The attempt whose failure or result can't be stored, with a description of its error. */
-  stuckAt: { readonly entry: JournalEntry; readonly words?: string | undefined } | undefined
+  stuckAt: { readonly entry: JournalEntry; readonly description?: string | undefined } | undefined
 
-  seeStep(key: string, exit: AnyExit, isCompensation: boolean): void {
+  noteStepExit(key: string, exit: AnyExit, isCompensation: boolean): void {
     if (exit._tag === "Success" && this.#failedSteps.size === 0) return
     const step = stepOf(key)
     const id = `${step.kind}/${step.name}`
@@ -57,7 +57,7 @@ export class PassFailures {
   reasonFor(result: AnyExit): string {
     return [
       ...this.#describeFinalizerFailures(result),
-      ...defectsOf(this.body).slice(0, 1).map((defect) => this.#describeBodyDefect(defect))
+      ...defectsOf(this.bodyExit).slice(0, 1).map((defect) => this.#describeBodyDefect(defect))
     ].join(
       "; "
     )
@@ -81,9 +81,9 @@ export class PassFailures {
    * activity. Such an error is still reported.
    */
   #describeFinalizerFailures(result: AnyExit): ReadonlyArray<string> {
-    const kind = this.body._tag === "Success" ? "finalizer" : "compensation"
+    const kind = this.bodyExit._tag === "Success" ? "finalizer" : "compensation"
     const failed = [...this.#failedSteps.values()].filter(({ isCompensation }) => isCompensation)
-    const reportedDefects = [...defectsOf(this.body), ...failed.flatMap(({ defects }) => defects)].map(nameError)
+    const reportedDefects = [...defectsOf(this.bodyExit), ...failed.flatMap(({ defects }) => defects)].map(nameError)
     const others = defectsOf(result).filter((defect) => !reportedDefects.includes(nameError(defect)))
     return [
       ...failed.map(({ defects, name }) => withDefect(`its ${kind} "${name}" has failed`, defects)),
@@ -94,8 +94,8 @@ export class PassFailures {
   /**
    * Where the body has thrown its defect. An activity logs that location itself, since a stored defect has no stack.
    */
-  get place(): string {
-    const [defect] = defectsOf(this.body)
-    return this.#sourceOf(defect) === undefined ? placeOf(defect) : ""
+  get stackLocation(): string {
+    const [defect] = defectsOf(this.bodyExit)
+    return this.#sourceOf(defect) === undefined ? stackLocationOf(defect) : ""
   }
 }

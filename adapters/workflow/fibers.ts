@@ -57,7 +57,7 @@ export class FiberTree {
   }
 
   /** Returns a fiber and its ancestors within the workflow. */
-  lineOf(fiber: BranchFiber): ReadonlyArray<BranchFiber> {
+  ancestryOf(fiber: BranchFiber): ReadonlyArray<BranchFiber> {
     const ancestry: Array<BranchFiber> = []
     for (let current = fiber; this.#parents.has(current); current = this.#parents.get(current)!) ancestry.push(current)
     return ancestry

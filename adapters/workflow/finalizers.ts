@@ -83,7 +83,7 @@ export class UserFinalizers {
    * Whether a suspension would run a user's finalizer. Each wait is examined only once, so the cost of a result doesn't
    * grow with the size of the pass.
    */
-  get isAroundWait(): boolean {
+  get wouldRunOnSuspension(): boolean {
     for (const fiber of this.#unexaminedFibers) if (this.#hasUserFinalizer(fiber)) this.#fibersWithFinalizers.add(fiber)
     this.#unexaminedFibers.clear()
     return this.#fibersWithFinalizers.size > 0 || this.#bodyScope?.state._tag === "Open"

@@ -5,12 +5,20 @@
 import { Deferred, Effect, Ref } from "effect"
 import type { Process } from "../../mod.ts"
 import { clocksIn } from "./clocks.ts"
-import { begunOf, decodeEntry, isMark, type JournalEntry, markedChildren, PAYLOAD_KEY, stepOf } from "./entries.ts"
+import {
+  begunStepKeyOf,
+  decodeEntry,
+  isMark,
+  type JournalEntry,
+  markedChildren,
+  PAYLOAD_KEY,
+  stepOf
+} from "./entries.ts"
 import { Entries, type Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
 import { outcomeOfEntry, timelineOf } from "./timeline.ts"
 import {
   append,
-  change,
+  changeState,
   type ExecutionSelf,
   hasRoom,
   keysInTurn,
@@ -40,9 +48,9 @@ const pendingOf = (
   entries: ReadonlyArray<JournalEntry>
 ): ReadonlyMap<string, number | undefined> => {
   const texts = new Map(entries.map(({ key, text }) => [key, text]))
-  const begunKeys = missed.length < MAX_MISSED ? [] : entries.flatMap(({ key }) => begunOf(key) ?? [])
+  const begunKeys = missed.length < MAX_MISSED ? [] : entries.flatMap(({ key }) => begunStepKeyOf(key) ?? [])
   const activities = [...held.running.keys()].filter((key) => stepOf(key).kind !== "child")
-  const keys = [...activities, ...held.awaited(), ...missed, ...begunKeys.filter((key) => !texts.has(key))]
+  const keys = [...activities, ...held.awaitedKeys(), ...missed, ...begunKeys.filter((key) => !texts.has(key))]
   const times = new Map([...clocksIn(texts), ...clocks].map(({ atMs, key }) => [key, atMs]))
   return new Map(keys.map((key) => [key, times.get(key)]))
 }
@@ -65,7 +73,7 @@ export const handlers: ExecutionHandlers = {
     if (status === "NotStarted" && !isExpired) {
       yield* Effect.orDie(append(self, [[PAYLOAD_KEY, payload, { secrets }]], { ...RUNNING, ...withParent, span }))
       yield* self.held.changed.open
-    } else if (!isKnown && !hasEnded(status) && !isExpired) yield* change(self, withParent)
+    } else if (!isKnown && !hasEnded(status) && !isExpired) yield* changeState(self, withParent)
     return outcomeOf(shownState(self))
   }),
 
@@ -86,7 +94,7 @@ export const handlers: ExecutionHandlers = {
     const review = interrupt !== "no" ? state.review ?? "no" : isCheck ? "check" : "retry"
     const strongerInterrupt = interrupt === "no" || state.interrupt === "unsafe" ? state.interrupt : interrupt
     const wasRunning = state.status === "Running" && (state.interrupt === "no" || state.wasRunning)
-    yield* change(self, {
+    yield* changeState(self, {
       ...RUNNING,
       pokes: state.pokes + 1,
       interrupt: strongerInterrupt,
@@ -104,7 +112,7 @@ export const handlers: ExecutionHandlers = {
 
   Expire: Effect.fnUntraced(function* (_, self) {
     if (!mayExpire(Ref.getUnsafe(self.state))) return
-    yield* change(self, { isExpired: true })
+    yield* changeState(self, { isExpired: true })
     yield* self.held.changed.open
   }),
 

@@ -8,8 +8,8 @@ import { Process, type SwormError } from "../../mod.ts"
 import { clocksIn } from "./clocks.ts"
 import { decodeEntry, type EntryNotes } from "./entries.ts"
 import { Entries, type ExecutionState } from "./execution.ts"
-import type { Insisting } from "./retry.ts"
-import { append, change, type ExecutionSelf, keysInTurn, KnownEntries, type Texts } from "./turns.ts"
+import type { Retrier } from "./retry.ts"
+import { append, changeState, type ExecutionSelf, keysInTurn, type NewEntries, StoredEntries } from "./turns.ts"
 
 /** How long a successful write counts as proof that no other instance has taken over. */
 const CONFIRMED_MS = 100
@@ -22,20 +22,20 @@ type StateChange<A> = Effect.Effect<A, SwormError.SnapshotStoreError>
 
 export class Journal {
   readonly #self: ExecutionSelf
-  readonly #retrier: Insisting
-  readonly #storedEntries = new KnownEntries()
+  readonly #retrier: Retrier
+  readonly #storedEntries = new StoredEntries()
   readonly #onStored: (keys: ReadonlyArray<string>) => void
   readonly #writeLock = Semaphore.makeUnsafe(1)
-  readonly #pendingEntries = new Map<string, Texts[number]>()
+  readonly #pendingEntries = new Map<string, NewEntries[number]>()
   #state: ExecutionState | undefined
   #confirmedMs = -Infinity
 
   /** `onStored` is called after each commit, with the keys of the new entries. */
-  constructor(self: ExecutionSelf, retrier: Insisting, onStored: (keys: ReadonlyArray<string>) => void) {
+  constructor(self: ExecutionSelf, retrier: Retrier, onStored: (keys: ReadonlyArray<string>) => void) {
     this.#self = self
     this.#retrier = retrier
     this.#onStored = onStored
-    self.held.known = this.#storedEntries
+    self.held.stored = this.#storedEntries
   }
 
   /** The latest stored state. It must not be read before the first commit. */
@@ -47,12 +47,12 @@ export class Journal {
     return this.#storedEntries.texts.get(key)
   }
 
-  get known(): Readonly<KnownEntries> {
+  get stored(): Readonly<StoredEntries> {
     return this.#storedEntries
   }
 
   /** Makes a single attempt to commit a change. */
-  attempt(
+  tryCommit(
     turn: StateChange<void>
   ): Effect.Effect<ExecutionState, SwormError.CallError | SwormError.SnapshotStoreError> {
     const self = this.#self
@@ -72,7 +72,10 @@ export class Journal {
 
   /** Commits a change, and retries until the commit succeeds. The change must therefore be safe to repeat. */
   commit(turn: StateChange<void> = Effect.void): Effect.Effect<ExecutionState> {
-    return this.#retrier.within(() => `execution "${this.#self.name}" of "${this.#self.sworm}"`, this.attempt(turn))
+    return this.#retrier.retryInProcess(
+      () => `execution "${this.#self.name}" of "${this.#self.sworm}"`,
+      this.tryCommit(turn)
+    )
   }
 
   #applyCommit(entries: ReadonlyArray<string>, state: ExecutionState, nowMs: number): ExecutionState {
@@ -88,9 +91,9 @@ export class Journal {
     }
     this.#storedEntries.count += entries.length
     if (state.revision >= (this.#state?.revision ?? 0)) this.#state = state
-    if (held.written?.revision === state.revision) {
-      if (nowMs - held.written.atMs < SLOW_WRITE_MS) this.#confirmedMs = nowMs
-      held.written = undefined
+    if (held.lastChange?.revision === state.revision) {
+      if (nowMs - held.lastChange.atMs < SLOW_WRITE_MS) this.#confirmedMs = nowMs
+      held.lastChange = undefined
     }
     this.#onStored(keys)
     return this.state
@@ -106,7 +109,7 @@ export class Journal {
         Clock.currentTimeMillis,
         (nowMs) => Math.abs(nowMs - this.#confirmedMs) <= CONFIRMED_MS ? Effect.void : Effect.asVoid(write)
       )
-    return unlessConfirmed(this.#writeLock.withPermits(1)(unlessConfirmed(this.commit(change(this.#self, {})))))
+    return unlessConfirmed(this.#writeLock.withPermits(1)(unlessConfirmed(this.commit(changeState(this.#self, {})))))
   })
 
   /**
@@ -127,7 +130,7 @@ export class Journal {
   }
 
   #writeBatch(): Effect.Effect<void> {
-    const batch: Array<Texts[number]> = []
+    const batch: Array<NewEntries[number]> = []
     let length = 0
     for (const entry of this.#pendingEntries.values()) {
       batch.push(entry)

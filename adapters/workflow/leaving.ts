@@ -4,7 +4,7 @@ import { Handoff, Sworm } from "../../mod.ts"
 import { warn } from "./warn.ts"
 
 /** Runs `wait` as the step of a node's shutdown in which the node waits for its activities or jobs. */
-export const finishing = <A>(backend: Context.Context<Sworm.Backend>, wait: Effect.Effect<A>): Effect.Effect<A> =>
+export const asShutdownStep = <A>(backend: Context.Context<Sworm.Backend>, wait: Effect.Effect<A>): Effect.Effect<A> =>
   Sworm.shuttingDown(Context.getOrUndefined(backend, Handoff.Handoff)?.finishWork?.(wait) ?? wait)
 
 export class RunningActivities {

@@ -3,7 +3,7 @@ import { Clock, Context, Effect, Option, Semaphore, Stream, Tracer } from "effec
 import type { Workflow, WorkflowEngine } from "effect/workflow"
 import { ShowsKey } from "./annotations.ts"
 import {
-  CHECK,
+  CHECK_POKE,
   Execution,
   type ExecutionOutcome,
   HasEnded,
@@ -12,7 +12,7 @@ import {
   type Parent
 } from "./execution.ts"
 import { AWAIT_MS } from "./handlers.ts"
-import { type Insisting, orAbsent, refuse, type Trouble } from "./retry.ts"
+import { orAbsent, rejectValue, type Retrier, type RetryableFailure } from "./retry.ts"
 import { type SecretPaths, secretsOfPayload } from "./secrets.ts"
 import type { Clients, WorkflowClient } from "./sworms.ts"
 import { codecsOf } from "./values.ts"
@@ -45,13 +45,13 @@ const shownKeyOf = (workflow: Workflow.Any, payload: object): { readonly key?: s
 
 export class Messenger {
   readonly #clients: Clients
-  readonly #retrier: Insisting
+  readonly #retrier: Retrier
   /** Each workflow has its own semaphore, since a workflow that no node runs must not block the others. */
   readonly #startSemaphores = new Map<string, Semaphore.Semaphore>()
   /** The semaphore of each execution that has running or waiting signals, with the number of those signals. */
-  readonly #signalSemaphores = new Map<string, { readonly line: Semaphore.Semaphore; count: number }>()
+  readonly #signalSemaphores = new Map<string, { readonly semaphore: Semaphore.Semaphore; count: number }>()
 
-  constructor(clients: Clients, retrier: Insisting) {
+  constructor(clients: Clients, retrier: Retrier) {
     this.#clients = clients
     this.#retrier = retrier
   }
@@ -59,10 +59,10 @@ export class Messenger {
   #send<A>(
     operation: string,
     { id, workflow }: Parent,
-    message: (sworm: WorkflowClient) => Effect.Effect<A, Trouble>
+    message: (sworm: WorkflowClient) => Effect.Effect<A, RetryableFailure>
   ): Effect.Effect<A> {
     const call = Effect.flatMap(this.#clients(workflow), message)
-    return this.#retrier.call(() => `${operation} of the execution "${id}" of "${workflow}"`, call)
+    return this.#retrier.retry(() => `${operation} of the execution "${id}" of "${workflow}"`, call)
   }
 
   /** Starts an execution unless it exists. */
@@ -75,7 +75,7 @@ export class Messenger {
     const tag = workflow._tag
     const payload = yield* Effect.catch(
       codecsOf(workflow).payload.write(decodedPayload),
-      (why) => refuse(`payload of "${tag}"`, why)
+      (why) => rejectValue(`payload of "${tag}"`, why)
     )
     const start = { payload, secrets: secretsOfPayload(workflow.payloadSchema), parent, span: yield* spanOfCaller }
     const startedMs = yield* Clock.currentTimeMillis
@@ -98,11 +98,14 @@ export class Messenger {
   })
 
   /** Waits until an execution has suspended, has ended or has been removed. */
-  settled(execution: Parent, lastOutcome: ExecutionOutcome): Effect.Effect<ExecutionOutcome> {
+  awaitSettled(execution: Parent, lastOutcome: ExecutionOutcome): Effect.Effect<ExecutionOutcome> {
     if (lastOutcome.status !== "Running") return Effect.succeed(lastOutcome)
     const awaitOutcome = (sworm: WorkflowClient) =>
       orAbsent(sworm.client(Execution, execution.id, { timeout: 2 * AWAIT_MS }).Await(), NOT_STARTED)
-    return Effect.flatMap(this.#send("result", execution, awaitOutcome), (outcome) => this.settled(execution, outcome))
+    return Effect.flatMap(
+      this.#send("result", execution, awaitOutcome),
+      (outcome) => this.awaitSettled(execution, outcome)
+    )
   }
 
   poll(execution: Parent): Effect.Effect<ExecutionOutcome> {
@@ -144,7 +147,7 @@ export class Messenger {
     return this.#send(
       "check",
       execution,
-      (sworm) => orAbsent(sworm.client(Execution, execution.id).Poke(CHECK), undefined)
+      (sworm) => orAbsent(sworm.client(Execution, execution.id).Poke(CHECK_POKE), undefined)
     )
   }
 
@@ -165,12 +168,12 @@ export class Messenger {
     return Effect.acquireUseRelease(
       Effect.sync(() => {
         const signals = this.#signalSemaphores.get(execution) ??
-          { line: Semaphore.makeUnsafe(CONCURRENT_SIGNALS), count: 0 }
+          { semaphore: Semaphore.makeUnsafe(CONCURRENT_SIGNALS), count: 0 }
         this.#signalSemaphores.set(execution, signals)
         signals.count++
         return signals
       }),
-      ({ line }) => line.withPermit(signal),
+      ({ semaphore }) => semaphore.withPermit(signal),
       (signals) => Effect.sync(() => void (--signals.count === 0 && this.#signalSemaphores.delete(execution)))
     )
   }

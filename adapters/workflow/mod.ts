@@ -44,7 +44,7 @@ import { WorkflowEngine } from "effect/workflow"
 import { type Placement, Sworm, SwormError } from "../../mod.ts"
 import { type HostSettings, makeEngine } from "./engine.ts"
 import { Executions, makeExecutions } from "./Executions.ts"
-import { Insisting } from "./retry.ts"
+import { Retrier } from "./retry.ts"
 import { layerItems, Queues, type QueueSworm } from "./queueItem.ts"
 import { makeQueueStore } from "./queueStore.ts"
 import { makeClients } from "./sworms.ts"
@@ -60,7 +60,7 @@ export {
   type PendingStep
 } from "./Executions.ts"
 import { Messenger } from "./messenger.ts"
-import { DEFAULT_FINISH_MS, DURABLE_QUEUE, jobsOn } from "./runningJobs.ts"
+import { DEFAULT_FINISH_MS, DURABLE_QUEUE_PREFIX, jobsOn } from "./runningJobs.ts"
 
 /** The options of `Workflows.layer`. */
 export interface WorkflowOptions {
@@ -131,16 +131,16 @@ const makeFactory = Effect.gen(function* () {
     make: (options) =>
       Effect.map(
         make(options),
-        (queue) => options.name.startsWith(DURABLE_QUEUE) ? jobs.protect(options.name, queue) : queue
+        (queue) => options.name.startsWith(DURABLE_QUEUE_PREFIX) ? jobs.protect(options.name, queue) : queue
       )
   })
 })
 
 const queuesWith = (
-  sworm: (retrier: Insisting) => Layer.Layer<QueueSworm, never, Sworm.Backend>
+  sworm: (retrier: Retrier) => Layer.Layer<QueueSworm, never, Sworm.Backend>
 ): Layer.Layer<QueueServices, never, Sworm.Backend> =>
   Layer.unwrap(
-    Effect.map(Insisting.make, (retrier) =>
+    Effect.map(Retrier.make, (retrier) =>
       Layer.effect(PersistedQueue.PersistedQueueFactory)(makeFactory).pipe(
         Layer.provideMerge(Layer.effect(PersistedQueue.PersistedQueueStore)(makeQueueStore(retrier))),
         Layer.provide(sworm(retrier))

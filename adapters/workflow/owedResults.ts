@@ -36,10 +36,10 @@ export class OwedResults {
   /** Records that a fiber is owed a result. The debt ends with the step that the fiber runs in `settleAfter`. */
   owe(fiber: BranchFiber): void {
     this.#owedFibers.set(fiber, Latch.makeUnsafe(false))
-    for (const ancestor of this.#fibers.lineOf(fiber)) if (!this.#guardedFibers.has(ancestor)) this.#guard(ancestor)
+    for (const ancestor of this.#fibers.ancestryOf(fiber)) if (!this.#guardedFibers.has(ancestor)) this.#guard(ancestor)
   }
 
-  settling<A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+  settleAfter<A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     return Effect.ensuring(
       step,
       Effect.withFiber((fiber) => {
@@ -73,7 +73,7 @@ export class OwedResults {
   /** Whether an interruption waits for the result that this fiber is owed. */
   isUrgent(fiber: BranchFiber | undefined): boolean {
     return fiber !== undefined && this.#owedFibers.has(fiber) &&
-      this.#fibers.lineOf(fiber).some((ancestor) => this.#postponedInterrupts.has(ancestor))
+      this.#fibers.ancestryOf(fiber).some((ancestor) => this.#postponedInterrupts.has(ancestor))
   }
 
   /**
@@ -81,7 +81,7 @@ export class OwedResults {
    * a result, since that step would wait for itself.
    */
   waitsOf(fiber: BranchFiber): ReadonlyArray<Effect.Effect<void>> {
-    if (this.#isClosed || this.#fibers.lineOf(fiber).some((ancestor) => this.#owedFibers.has(ancestor))) return []
+    if (this.#isClosed || this.#fibers.ancestryOf(fiber).some((ancestor) => this.#owedFibers.has(ancestor))) return []
     return Array.from(this.#owedFibers.values(), (latch) => latch.await)
   }
 
@@ -95,7 +95,7 @@ export class OwedResults {
   /** Delivers the interruptions that no longer wait for a result. Returns whether there were any such interruptions. */
   deliver(): boolean {
     const waiting = new Set(
-      this.#isClosed ? [] : [...this.#owedFibers.keys()].flatMap((fiber) => this.#fibers.lineOf(fiber))
+      this.#isClosed ? [] : [...this.#owedFibers.keys()].flatMap((fiber) => this.#fibers.ancestryOf(fiber))
     )
     const due = [...this.#postponedInterrupts].filter(([fiber]) => !waiting.has(fiber))
     this.#waitingFibers = waiting

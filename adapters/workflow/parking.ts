@@ -31,7 +31,7 @@ export interface ParkedPass {
   /**
    * The keys that have been stored since the pass was parked. The branches get these results when the pass continues.
    */
-  readonly unseen: Array<string>
+  readonly newKeys: Array<string>
 }
 
 /** Keeps the process awake with empty commits, which write nothing. Returns when the parked pass has expired. */

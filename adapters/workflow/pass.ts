@@ -8,15 +8,15 @@
  */
 import { Cause, Clock, Context, Deferred, Effect, Exit, Fiber, Latch, Ref, type Semaphore, Tracer } from "effect"
 import { Workflow, WorkflowEngine } from "effect/workflow"
-import { deferredOf, encodeEntry, PAYLOAD_KEY, stepOf } from "./entries.ts"
+import { deferredNameOf, encodeEntry, PAYLOAD_KEY, stepOf } from "./entries.ts"
 import type { ExecutionOutcome, Parent } from "./execution.ts"
-import { ALREADY_UNDONE, nameError, PassFailures } from "./failures.ts"
+import { ALREADY_COMPENSATED, nameError, PassFailures } from "./failures.ts"
 import { secretsOfResult } from "./secrets.ts"
 import { type CallingPass, CurrentPass } from "./retry.ts"
 import type { Journal } from "./journal.ts"
 import type { RunningActivities } from "./leaving.ts"
 import type { ParkedPass } from "./parking.ts"
-import { change, type ExecutionSelf } from "./turns.ts"
+import { changeState, type ExecutionSelf } from "./turns.ts"
 import { type AnyExit, type AnyResult, codecsOf, stuckResult, SUSPENDED_RESULT } from "./values.ts"
 import { Branches } from "./branches.ts"
 import { Timeouts } from "./timeouts.ts"
@@ -41,7 +41,7 @@ export interface ResultSource {
   readonly whyLost: Effect.Effect<string | undefined>
   readonly begin: Effect.Effect<unknown>
   /** The value of the state's `pokes` when the source was last known to exist. */
-  pokes: number
+  checkedAtPokes: number
 }
 
 export interface PassOutcome extends ExecutionOutcome {
@@ -54,20 +54,20 @@ const MAX_REASON_LENGTH = 500
 
 const truncateReason = (why: string): string => why.slice(0, MAX_REASON_LENGTH).toWellFormed()
 
-export const stuckBy = (why: string, result?: string): PassOutcome => {
+export const stuckOutcome = (why: string, result?: string): PassOutcome => {
   const reason = truncateReason(why)
   return { status: "Stuck", reason, result: result ?? stuckResult(reason) }
 }
 
 export const whySuspended = ({ cause = Cause.empty }: Workflow.Suspended, { stuckAt }: PassFailures): string =>
-  `it has failed, and has SuspendOnFailure: ${stuckAt?.words ?? nameError(Cause.squash(cause))}`
+  `it has failed, and has SuspendOnFailure: ${stuckAt?.description ?? nameError(Cause.squash(cause))}`
 
-const outcomeWith = ({ failures, missed, registered }: Pass, result: AnyResult, text: string): PassOutcome => {
+const outcomeWith = ({ failures, missedResults, registered }: Pass, result: AnyResult, text: string): PassOutcome => {
   if (result._tag === "Suspended") {
-    if (result.failed === true) return stuckBy(whySuspended(result, failures), text)
+    if (result.failed === true) return stuckOutcome(whySuspended(result, failures), text)
     // Effect drops `failed` in a race and in `DurableDeferred.into`, even if nothing is left that could wake the
     // execution.
-    if (failures.stuckAt !== undefined && missed.size === 0) return stuckBy(whySuspended(result, failures))
+    if (failures.stuckAt !== undefined && missedResults.size === 0) return stuckOutcome(whySuspended(result, failures))
     return { status: "Suspended", result: text, reason: "" }
   }
   const { exit } = result
@@ -91,9 +91,9 @@ export class Pass implements CallingPass {
    * Maps each key for which a branch has suspended to the `WorkflowInstance` of that branch. A race has its own
    * instance.
    */
-  readonly missed: Map<string, Instance> = new Map()
+  readonly missedResults: Map<string, Instance> = new Map()
   /** Maps the `WorkflowInstance` of each running activity to the instance of the activity's branch. */
-  readonly inner: Map<Instance, Instance> = new Map()
+  readonly activityInstances: Map<Instance, Instance> = new Map()
   readonly sources: Map<string, ResultSource> = new Map()
   /** The children that this pass has requested and to which an interrupt propagates, by the keys of their results. */
   readonly children: Map<string, Parent> = new Map()
@@ -147,10 +147,10 @@ export class Pass implements CallingPass {
     this.instance = WorkflowEngine.WorkflowInstance.initial(registered.workflow, self.name)
     this.#isReplayOfInterrupt = journal.state.interrupt === "unsafe"
     this.#handledPokes = this.initialPokes = journal.state.pokes
-    this.#replayedEntryCount = journal.known.texts.size
+    this.#replayedEntryCount = journal.stored.texts.size
     this.branches = new Branches({
-      indexOf: (key) => journal.known.indexes.get(key),
-      onRest: (lossReason) => {
+      indexOf: (key) => journal.stored.indexes.get(key),
+      onIdle: (lossReason) => {
         if (lossReason !== undefined && !this.isStopping) this.#getStuck(lossReason)
         // Effect can't suspend a finalizer.
         else if (!this.isCompensating) this.#suspendBranches()
@@ -158,7 +158,7 @@ export class Pass implements CallingPass {
       sleep: (fiber, ms, timer) => this.timeouts.sleep(fiber, ms, timer)
     })
     this.timeouts = new Timeouts(this)
-    self.held.awaited = () => this.branches.awaitedKeys
+    self.held.awaitedKeys = () => this.branches.awaitedKeys
   }
 
   get awaitsReplay(): boolean {
@@ -187,8 +187,8 @@ export class Pass implements CallingPass {
   }
 
   /** Whether the finalizers are running because the body has failed or was interrupted. */
-  get isUndoing(): boolean {
-    return this.isCompensating && this.failures.body._tag === "Failure"
+  get isRollingBack(): boolean {
+    return this.isCompensating && this.failures.bodyExit._tag === "Failure"
   }
 
   /** Waits for an interrupt that applies to the calling code. No interrupt applies to finalizers. */
@@ -233,8 +233,8 @@ export class Pass implements CallingPass {
     this.#isAbandoned = true
     this.#parked = undefined
     // These flags must be set before the interruption, which would otherwise start the compensations.
-    for (const instance of [this.instance, ...this.inner.keys()]) instance.abandoned = true
-    this.branches.owed.close()
+    for (const instance of [this.instance, ...this.activityInstances.keys()]) instance.abandoned = true
+    this.branches.owedResults.close()
     this.#fiber?.interruptUnsafe()
     this.branches.resume("again", true)
     Deferred.doneUnsafe(this.#abandoned, Effect.interrupt)
@@ -245,14 +245,14 @@ export class Pass implements CallingPass {
     this.#hasExpired = true
   }
 
-  stuck(reason: string): Effect.Effect<never> {
+  stopAsStuck(reason: string): Effect.Effect<never> {
     return Effect.andThen(Effect.sync(() => this.#getStuck(reason)), Effect.interrupt)
   }
 
   #getStuck(reason: string): void {
     if (this.#isAbandoned) return
     this.abandon()
-    Deferred.doneUnsafe(this.#outcome, Effect.succeed(stuckBy(reason)))
+    Deferred.doneUnsafe(this.#outcome, Effect.succeed(stuckOutcome(reason)))
   }
 
   /**
@@ -275,16 +275,16 @@ export class Pass implements CallingPass {
   /** Parks the pass if it is large, and if a suspension would only make it wait. Returns whether the pass is parked. */
   #park(body: Fiber.Fiber<unknown, unknown>): boolean {
     if (this.#parked !== undefined) return true
-    const { branches, failures, instance, journal: { known, state } } = this
-    const size = known.count + branches.awaitedCount
+    const { branches, failures, instance, journal: { stored, state } } = this
+    const size = stored.count + branches.awaitedCount
     const mayEnd = this.isStopping || state.failedAfterMs !== undefined || failures.stuckAt !== undefined
     const needsReplay = this.suspensions > 0 || instance.suspended || state.pokes !== this.initialPokes
     // A suspension cancels timeouts, and frees the slot of an activity that waits.
-    const isIdle = branches.fibers.awaitsOnlyResults(body) && this.inner.size === 0
+    const isIdle = branches.fibers.awaitsOnlyResults(body) && this.activityInstances.size === 0
     if (size < this.registered.minParkedSize || this.#hasExpired || mayEnd || needsReplay || !isIdle) return false
     // A suspension also releases the permits and locks around the wait.
-    if (branches.fibers.finalizers.isAroundWait) return false
-    this.#parked = { entries: known.count, size, unseen: [] }
+    if (branches.fibers.finalizers.wouldRunOnSuspension) return false
+    this.#parked = { entries: stored.count, size, newKeys: [] }
     this.#isRecovering = false
     // The body may end while the pass is parked, since other code can interrupt its fibers.
     const outcome = this.#outcome
@@ -293,9 +293,9 @@ export class Pass implements CallingPass {
     return true
   }
 
-  #unpark({ unseen }: ParkedPass): void {
+  #unpark({ newKeys }: ParkedPass): void {
     this.#parked = undefined
-    this.see(unseen)
+    this.noteStored(newKeys)
   }
 
   isBody(fiber: Fiber.Fiber<unknown, unknown>): boolean {
@@ -315,7 +315,7 @@ export class Pass implements CallingPass {
 
   /** Waits until the other branches have replayed, since one of them may have interrupted the calling branch. */
   get untilReplayed(): Effect.Effect<void> {
-    return this.#replayedEntryCount <= 1 ? Effect.void : this.branches.behind(this.#replayedEntryCount)
+    return this.#replayedEntryCount <= 1 ? Effect.void : this.branches.awaitDeliveryOf(this.#replayedEntryCount)
   }
 
   /** Whether the calling code runs on the body's fiber, and is therefore not part of a race. */
@@ -336,9 +336,9 @@ export class Pass implements CallingPass {
       const wait = (why: string | undefined) => this.#isAbandoned ? Effect.interrupt : this.branches.wait(key, why)
       return Effect.flatMap(Effect.flatMap(this.#checkSource(key), wait), (outcome) => {
         if (outcome === "again") return this.awaitResult(key)
-        this.#isPastReplay ||= (this.journal.known.indexes.get(key) ?? -1) >= this.#replayedEntryCount
+        this.#isPastReplay ||= (this.journal.stored.indexes.get(key) ?? -1) >= this.#replayedEntryCount
         if (outcome === "missed") {
-          this.missed.set(key, Context.getUnsafe(fiber.context, WorkflowEngine.WorkflowInstance))
+          this.missedResults.set(key, Context.getUnsafe(fiber.context, WorkflowEngine.WorkflowInstance))
         }
         return Effect.succeed(outcome === "stored")
       })
@@ -357,8 +357,8 @@ export class Pass implements CallingPass {
       const isDue = (): boolean =>
         (journal.state.review ?? "no") !== "no" && journal.get(key) === undefined && !this.isStopping
       let why: string | undefined
-      while (source !== undefined && source.pokes !== journal.state.pokes && isDue()) {
-        source.pokes = journal.state.pokes
+      while (source !== undefined && source.checkedAtPokes !== journal.state.pokes && isDue()) {
+        source.checkedAtPokes = journal.state.pokes
         // A source stores its result before it ends, so this commit reveals a result that has just arrived.
         why = yield* branches.step(
           Effect.tap(source.whyLost, (why) => why === undefined ? Effect.void : journal.commit())
@@ -372,11 +372,11 @@ export class Pass implements CallingPass {
   )
 
   /** Reacts to a commit. `keys` are the keys of the newly stored entries. */
-  see(keys: ReadonlyArray<string>): void {
+  noteStored(keys: ReadonlyArray<string>): void {
     const parked = this.#parked
-    if (parked !== undefined) return keys.forEach((key) => parked.unseen.push(key))
+    if (parked !== undefined) return keys.forEach((key) => parked.newKeys.push(key))
     this.#isRecovering &&= !keys.some((key) => stepOf(key).kind === "activity")
-    this.branches.see(keys)
+    this.branches.noteStored(keys)
     if (this.#handledPokes !== this.journal.state.pokes) {
       this.#handledPokes = this.journal.state.pokes
       this.branches.resume("again")
@@ -393,7 +393,7 @@ export class Pass implements CallingPass {
       return body.interruptUnsafe()
     }
     for (const key of keys) {
-      const [branch, name] = [this.missed.get(key), deferredOf(key)]
+      const [branch, name] = [this.missedResults.get(key), deferredNameOf(key)]
       if (name === undefined || this.instance.awaitedDeferreds.has(name)) this.#overtakenBranch ??= branch
     }
     this.replayIfOvertaken()
@@ -406,10 +406,10 @@ export class Pass implements CallingPass {
   replayIfOvertaken(): void {
     const [body, race] = [this.#bodyFiber, this.#overtakenBranch]
     if (body === undefined || race === undefined) return
-    if ([...this.inner.values()].some((branch) => branch !== race || race === this.instance)) return
+    if ([...this.activityInstances.values()].some((branch) => branch !== race || race === this.instance)) return
     this.#bodyFiber = undefined
     this.#awaitsReplay = this.instance.suspended = true
-    this.branches.owed.close()
+    this.branches.owedResults.close()
     body.interruptUnsafe()
   }
 
@@ -435,8 +435,8 @@ export class Pass implements CallingPass {
     else this.#unpark(this.#parked)
     const outcome = yield* Deferred.await(next)
     if (outcome.status !== "Stuck") return outcome
-    const { body, stuckAt } = this.failures
-    if (body._tag === "Failure" && !this.#isAbandoned) yield* this.timeouts.revokeUnhandled
+    const { bodyExit, stuckAt } = this.failures
+    if (bodyExit._tag === "Failure" && !this.#isAbandoned) yield* this.timeouts.revokeUnhandled
     return { ...outcome, stuckAt: stuckAt ? encodeEntry(stuckAt.entry) : "" }
   })
 
@@ -445,7 +445,7 @@ export class Pass implements CallingPass {
     const { payload: payloads, result: results } = codecsOf(workflow)
     return Effect.gen({ self: this }, function* () {
       const read = payloads.read(this.journal.get(PAYLOAD_KEY)!)
-      const payload = yield* Effect.catch(read, (why) => this.stuck(`the payload ${why}`))
+      const payload = yield* Effect.catch(read, (why) => this.stopAsStuck(`the payload ${why}`))
       const watchedBody = Effect.withFiber((fiber) => {
         this.#bodyFiber = fiber
         const enterBody = Effect.suspend(() => {
@@ -463,12 +463,12 @@ export class Pass implements CallingPass {
       })
       const exit = yield* Effect.exit(Workflow.intoResult(watchedBody))
       if (exit._tag === "Failure" && !Cause.hasInterruptsOnly(exit.cause)) {
-        return stuckBy(`it has died, and CaptureDefects is off: ${nameError(Cause.squash(exit.cause))}`)
+        return stuckOutcome(`it has died, and CaptureDefects is off: ${nameError(Cause.squash(exit.cause))}`)
       }
       // A body that has interrupted itself has already run its compensations, so the execution is complete.
       const result = exit._tag === "Success" ? exit.value : new Workflow.Complete({ exit })
       return yield* Effect.match(results.write(result), {
-        onFailure: (why) => stuckBy(`the result of the workflow ${why}`),
+        onFailure: (why) => stuckOutcome(`the result of the workflow ${why}`),
         onSuccess: (text) => outcomeWith(this, result, text)
       })
     })
@@ -480,8 +480,8 @@ export class Pass implements CallingPass {
       (this.instance.suspended && Cause.hasInterruptsOnly(exit.cause))
     if (!succeedsOrSuspends || this.journal.state.failedAfterMs === undefined) return Effect.void
     this.instance.suspended = false
-    this.failures.body = Exit.die(ALREADY_UNDONE)
-    return Effect.die(ALREADY_UNDONE)
+    this.failures.bodyExit = Exit.die(ALREADY_COMPENSATED)
+    return Effect.die(ALREADY_COMPENSATED)
   }
 
   /**
@@ -492,7 +492,7 @@ export class Pass implements CallingPass {
     const { instance, journal, self } = this
     this.#bodyFiber = undefined
     this.#isFinalizing = true
-    this.failures.body = exit
+    this.failures.bodyExit = exit
     const wouldSuspend = instance.suspended ||
       (exit._tag === "Failure" && Context.get(instance.workflow.annotations, Workflow.SuspendOnFailure))
     const { interrupt } = journal.state
@@ -501,7 +501,7 @@ export class Pass implements CallingPass {
     // The interrupt is stored as unsafe before the first compensation. After a crash, a replay may get further than
     // this pass, and must not succeed.
     const makeFinal = Effect.suspend(() =>
-      Ref.getUnsafe(self.state).interrupt === "unsafe" ? Effect.void : change(self, { interrupt: "unsafe" })
+      Ref.getUnsafe(self.state).interrupt === "unsafe" ? Effect.void : changeState(self, { interrupt: "unsafe" })
     )
     return Effect.andThen(interrupt === "safe" ? Effect.asVoid(journal.commit(makeFinal)) : Effect.void, () => {
       if (this.#isAbandoned) return Effect.interrupt

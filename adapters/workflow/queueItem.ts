@@ -8,9 +8,9 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "../../mod.ts"
 import { HiddenText } from "./hidden.ts"
 import type { Messenger } from "./messenger.ts"
-import type { Insisting } from "./retry.ts"
-import { DURABLE_QUEUE, executionOf } from "./runningJobs.ts"
-import { about, warn } from "./warn.ts"
+import type { Retrier } from "./retry.ts"
+import { DURABLE_QUEUE_PREFIX, executionOf } from "./runningJobs.ts"
+import { annotateWith, warn } from "./warn.ts"
 
 /** How long an item remains assigned to a worker that doesn't renew its lease. */
 export const LEASE_MS = 30_000
@@ -110,24 +110,27 @@ const readyIn = (self: ItemSelf, delayMs: number, changes: Partial<ItemState> = 
  * Creates an item's `run`, which updates the metadata, and notifies the waiting execution if a job has failed
  * permanently.
  */
-const makeItemRun = (retrier: Insisting, messenger: Messenger, backlog: ItemBacklog) =>
+const makeItemRun = (retrier: Retrier, messenger: Messenger, backlog: ItemBacklog) =>
   Effect.fnUntraced(function* (self: ItemSelf) {
     const queues = yield* Queues
     const describeItem = (): string => `item "${self.name}" of a queue`
     while (true) {
       yield* self.held.await
       yield* self.held.close
-      const { element, listedRound, round, sinceMs, status } = yield* retrier.within(
+      const { element, listedRound, round, sinceMs, status } = yield* retrier.retryInProcess(
         describeItem,
         Process.commit(self, Ref.get(self.state))
       )
       backlog.set(self, element.length)
       if (Option.getOrUndefined(yield* queues.entry(self.name))?.metadata?.round !== round) {
-        yield* retrier.within(describeItem, queues.updateMetadata(self.name, () => ({ status, round, sinceMs })))
+        yield* retrier.retryInProcess(
+          describeItem,
+          queues.updateMetadata(self.name, () => ({ status, round, sinceMs }))
+        )
       }
       // An item that is ready or taken stays busy, since its next turn comes soon.
       if (listedRound === round || status === "Ready" || status === "Taken") continue
-      const isLostJob = status === "Failed" && self.name.startsWith(`"${DURABLE_QUEUE}`)
+      const isLostJob = status === "Failed" && self.name.startsWith(`"${DURABLE_QUEUE_PREFIX}`)
       const execution = isLostJob ? executionOf(JSON.parse(element)) : undefined
       if (execution !== undefined) yield* messenger.check(execution)
       const markIdle = Effect.suspend(() => {
@@ -135,12 +138,12 @@ const makeItemRun = (retrier: Insisting, messenger: Messenger, backlog: ItemBack
         if (state.round !== round) return Effect.void
         return Effect.andThen(Ref.set(self.state, { ...state, listedRound: round }), Process.markBusy(self, false))
       })
-      yield* retrier.within(describeItem, Process.commit(self, markIdle))
+      yield* retrier.retryInProcess(describeItem, Process.commit(self, markIdle))
     }
   })
 
 export const layerItems = (
-  retrier: Insisting,
+  retrier: Retrier,
   messenger: Messenger,
   backlog: ItemBacklog = new ItemBacklog()
 ): Layer.Layer<Sworm.Implemented<QueueSworm, "Item">> =>
@@ -174,7 +177,7 @@ export const layerItems = (
           yield* changeStatus(self, { status: "Taken", token, attempts: attempts + 1 }, LEASE_MS)
           return { element, attempts: attempts + 1 }
         }
-        yield* about(
+        yield* annotateWith(
           self,
           warn(
             `The item "${self.name}" of a queue is given up: its last worker was lost in attempt ${attempts}`

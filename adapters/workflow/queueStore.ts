@@ -6,14 +6,14 @@ import { Cause, Clock, Duration, Effect, type Exit, Latch, Option, Random, type 
 import { PersistedQueue } from "effect/persistence"
 import { Node, type Registry, SwormError } from "../../mod.ts"
 import { holdingSuspension } from "./holding.ts"
-import { type Insisting, orAbsent, type Trouble } from "./retry.ts"
+import { orAbsent, type Retrier, type RetryableFailure } from "./retry.ts"
 import { BACKLOG_ADVICE, Item, type ItemListed, LEASE_MS, Queues, type QueueSworm } from "./queueItem.ts"
 import { messageOf, stringify } from "./values.ts"
 import { begunKey, deferredKey } from "./entries.ts"
-import { DURABLE_QUEUE } from "./runningJobs.ts"
+import { DURABLE_QUEUE_PREFIX } from "./runningJobs.ts"
 import { currentPass } from "./steps.ts"
 import { beforeNewStep } from "./undoing.ts"
-import { about, warn } from "./warn.ts"
+import { annotateWith, warn } from "./warn.ts"
 
 /**
  * The interval at which a watch restarts. A restart rediscovers the items that a worker has requested without success.
@@ -28,7 +28,7 @@ type QueuesClient = Effect.Success<typeof Queues>
 
 const prefixOf = (queue: string): string => `${JSON.stringify(queue)}/`
 
-const queueError = (error: Trouble): PersistedQueue.PersistedQueueError =>
+const queueError = (error: RetryableFailure): PersistedQueue.PersistedQueueError =>
   new PersistedQueue.PersistedQueueError({
     message: error instanceof SwormError.TooManyProcesses
       ? `The queues are full: no node has room for another waiting item. ${BACKLOG_ADVICE}`
@@ -40,7 +40,7 @@ class ReadyItems {
   readonly #names = new Set<string>()
   readonly #hasItems = Latch.makeUnsafe(false)
 
-  see(event: Registry.WatchEvent<ItemListed | undefined>): void {
+  applyEvent(event: Registry.WatchEvent<ItemListed | undefined>): void {
     if (event._tag === "Unregistered") return void this.#names.delete(event.before.ref.name)
     const entries = event._tag === "Present" ? event.entries : [event.entry]
     for (
@@ -71,7 +71,7 @@ const settlementOf = Effect.fnUntraced(
     if (Cause.hasInterruptsOnly(exit.cause)) return { as: "Released", delayMs: 0 } as const
     const isUnreadable = PersistedQueue.isDeadLetterCause(exit.cause)
     // An unreadable job is retried, since another worker may be able to read it during a deploy.
-    const isLast = (isUnreadable && !options.name.startsWith(DURABLE_QUEUE)) || attempts >= options.maxAttempts
+    const isLast = (isUnreadable && !options.name.startsWith(DURABLE_QUEUE_PREFIX)) || attempts >= options.maxAttempts
     const delayMs = isLast ? Infinity : Duration.toMillis(yield* options.retryDelay(attempts))
     const why = isUnreadable ? "it doesn't fit the schema of this worker" : messageOf(Cause.squash(exit.cause))
     if (delayMs === Infinity) yield* warn(`The item ${name} of a queue is given up in attempt ${attempts}: ${why}`)
@@ -92,7 +92,7 @@ const castIfOverloaded = <A, E>(
 
 const makeTake = (
   queues: QueuesClient,
-  retrier: Insisting,
+  retrier: Retrier,
   scope: Scope.Scope,
   node: string | undefined
 ): QueueStoreService["take"] => {
@@ -104,7 +104,7 @@ const makeTake = (
       const ready = new ReadyItems()
       readyByQueue.set(queue, ready)
       const watch = Stream.runForEach(queues.watch({ prefix: prefixOf(queue) }), (event) =>
-        Effect.sync(() => ready.see(event)))
+        Effect.sync(() => ready.applyEvent(event)))
       const forever = Effect.forever(Effect.timeoutOption(watch, REWATCH_MS))
       return Effect.as(Effect.forkIn(Effect.interruptible(forever), scope), ready)
     })
@@ -125,9 +125,9 @@ const makeTake = (
         const { attempts, element } = taken.value
         const subject = { sworm: Queues.key, name, node }
         yield* Effect.addFinalizer((exit) =>
-          Effect.flatMap(about(subject, settlementOf(name, exit, attempts, options)), (settlement) => {
+          Effect.flatMap(annotateWith(subject, settlementOf(name, exit, attempts, options)), (settlement) => {
             const payload = { token, ...settlement }
-            const settle = retrier.call(
+            const settle = retrier.retry(
               () => `item "${name}"`,
               orAbsent(castIfOverloaded(item.Settle(payload), queues.cast(Item, name, "Settle", payload)), undefined)
             )
@@ -144,7 +144,7 @@ const makeTake = (
 }
 
 /** Returns why the job with this name will never be done, or `undefined` if it can still be done. */
-const whyLost = (queues: QueuesClient, name: string): Effect.Effect<string | undefined, Trouble> =>
+const whyLost = (queues: QueuesClient, name: string): Effect.Effect<string | undefined, RetryableFailure> =>
   Effect.map(Stream.runHead(queues.stored({ prefix: name })), (found) => {
     const status = Option.isSome(found) && found.value.name === name ? found.value.metadata?.status : "Done"
     if (status !== "Failed" && status !== "Done") return undefined
@@ -153,17 +153,17 @@ const whyLost = (queues: QueuesClient, name: string): Effect.Effect<string | und
 
 const jobKey = (queue: string, id: string): string => deferredKey(`${queue}/${id}`)
 
-const makeOffer = (queues: QueuesClient, retrier: Insisting): QueueStoreService["offer"] =>
+const makeOffer = (queues: QueuesClient, retrier: Retrier): QueueStoreService["offer"] =>
   Effect.fnUntraced(function* ({ deduplicate, delay, element: value, id, name }) {
     const pass = yield* currentPass
-    const isJob = pass !== undefined && name.startsWith(DURABLE_QUEUE)
+    const isJob = pass !== undefined && name.startsWith(DURABLE_QUEUE_PREFIX)
     const key = jobKey(name, id)
     // A job is not offered after an interrupt, since a worker would start it after the compensations. The workflow next
     // waits for the job, and ends at that wait.
     if (isJob && (pass.isStopping || pass.journal.get(key) !== undefined)) return
     const element = yield* Effect.catch(stringify(value), (why) => {
       const message = `an item of the queue "${name}" ${why}`
-      return pass?.stuck(message) ?? Effect.fail(queueError({ message }))
+      return pass?.stopAsStuck(message) ?? Effect.fail(queueError({ message }))
     })
     // The journal records whether a job was offered, so a finished item belongs to an earlier execution with the same
     // key.
@@ -177,7 +177,7 @@ const makeOffer = (queues: QueuesClient, retrier: Insisting): QueueStoreService[
     )
     if (!isJob) return yield* holdingSuspension(pass?.branches.step(offer) ?? offer)
     const { branches, journal, sources } = pass
-    const retry = <A>(call: Effect.Effect<A, Trouble>) => retrier.call(() => `job ${item}`, call)
+    const retry = <A>(call: Effect.Effect<A, RetryableFailure>) => retrier.retry(() => `job ${item}`, call)
     // The offer is retried here. Effect would pause between its own attempts, and the workflow could then suspend
     // without the job.
     const begin = Effect.andThen(
@@ -185,7 +185,11 @@ const makeOffer = (queues: QueuesClient, retrier: Insisting): QueueStoreService[
       retry(Effect.suspend(() => pass.isStopping ? Effect.void : offer))
     )
     const isBegun = journal.get(begunKey(key)) !== undefined
-    sources.set(key, { begin, whyLost: retry(whyLost(queues, item)), pokes: isBegun ? -1 : journal.state.pokes })
+    sources.set(key, {
+      begin,
+      whyLost: retry(whyLost(queues, item)),
+      checkedAtPokes: isBegun ? -1 : journal.state.pokes
+    })
     if (!isBegun) yield* holdingSuspension(branches.step(Effect.andThen(begin, journal.record(begunKey(key), "null"))))
   })
 
@@ -207,7 +211,7 @@ const makeCleanup = (queues: QueuesClient): QueueStoreService["cleanup"] =>
   })
 
 export const makeQueueStore = Effect.fnUntraced(function* (
-  retrier: Insisting
+  retrier: Retrier
 ): Effect.fn.Return<QueueStoreService, never, QueueSworm | Scope.Scope> {
   const queues = yield* Queues
   const node = Option.getOrUndefined(yield* Effect.serviceOption(Node.Node))?.id
@@ -217,7 +221,7 @@ export const makeQueueStore = Effect.fnUntraced(function* (
       Effect.flatMap(
         currentPass,
         (pass) =>
-          pass !== undefined && item.name.startsWith(DURABLE_QUEUE)
+          pass !== undefined && item.name.startsWith(DURABLE_QUEUE_PREFIX)
             ? pass.timeouts.step(begunKey(jobKey(item.name, item.id)), offer(item))
             : offer(item)
       ),

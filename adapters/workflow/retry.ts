@@ -16,7 +16,7 @@ const PAUSE_PER_CALL_MS = 2
 const WARN_MS = 10_000
 
 /** The error of a call that can be retried. */
-export interface Trouble {
+export interface RetryableFailure {
   readonly message: string
 }
 
@@ -25,7 +25,7 @@ export interface CallingPass {
   readonly isAbandoned: boolean
   readonly isStopping: boolean
   /** Ends the pass without a result, until the execution is resumed. */
-  stuck(reason: string): Effect.Effect<never>
+  stopAsStuck(reason: string): Effect.Effect<never>
 }
 
 export const CurrentPass: Context.Reference<CallingPass | undefined> = Context.Reference("sworm/workflow/CurrentPass", {
@@ -33,11 +33,12 @@ export const CurrentPass: Context.Reference<CallingPass | undefined> = Context.R
 })
 
 /** Rejects an invalid value. A workflow gets stuck, so that a fixed release can continue it. Any other caller dies. */
-export const refuse = (what: string, detail: string): Effect.Effect<never> =>
+export const rejectValue = (what: string, detail: string): Effect.Effect<never> =>
   Effect.flatMap(
     CurrentPass,
     (pass) =>
-      pass?.stuck(`${what} ${detail}`) ?? Effect.die(new SwormError.InvalidInput({ what, detail: `it ${detail}` }))
+      pass?.stopAsStuck(`${what} ${detail}`) ??
+        Effect.die(new SwormError.InvalidInput({ what, detail: `it ${detail}` }))
   )
 
 /** Returns `absent` if a call fails because its process is not registered. */
@@ -51,18 +52,19 @@ export const orAbsent = <A, E, B>(call: Effect.Effect<A, E>, absent: B): Effect.
 /**
  * The message of `StoreUnavailable` blames the store even if no node runs the workflow, so its detail is used instead.
  */
-const causeOf = (error: Trouble): string => error instanceof SwormError.StoreUnavailable ? error.detail : error.message
+const causeOf = (error: RetryableFailure): string =>
+  error instanceof SwormError.StoreUnavailable ? error.detail : error.message
 
 /** Retries the calls of one node with exponential backoff. */
-export class Insisting {
+export class Retrier {
   readonly #calls = new Set<Fiber.Fiber<unknown>>()
   #isClosed = false
   #warnedMs = -Infinity
   #pausingCount = 0
 
   /** Creates a retrier. Its calls are interrupted when the scope closes. */
-  static readonly make: Effect.Effect<Insisting, never, Scope.Scope> = Effect.acquireRelease(
-    Effect.sync(() => new Insisting()),
+  static readonly make: Effect.Effect<Retrier, never, Scope.Scope> = Effect.acquireRelease(
+    Effect.sync(() => new Retrier()),
     (retrier) =>
       Effect.sync(() => {
         retrier.#isClosed = true
@@ -74,10 +76,13 @@ export class Insisting {
    * Retries a call from the code of a process, which is interrupted with that process. `describe` names the call in
    * warnings.
    */
-  within<A, R>(describe: () => string, call: Effect.Effect<A, Trouble, R>): Effect.Effect<A, never, R> {
+  retryInProcess<A, R>(
+    describe: () => string,
+    call: Effect.Effect<A, RetryableFailure, R>
+  ): Effect.Effect<A, never, R> {
     const attempt = (pass: CallingPass | undefined, failures: number, sinceMs?: number): Effect.Effect<A, never, R> =>
       this.#isClosed || pass?.isAbandoned === true ? Effect.interrupt : Effect.catch(call, (error) => {
-        if (error instanceof SwormError.InvalidInput) return refuse(describe(), `is refused: ${error.detail}`)
+        if (error instanceof SwormError.InvalidInput) return rejectValue(describe(), `is refused: ${error.detail}`)
         return Effect.gen({ self: this }, function* () {
           const nowMs = yield* Clock.currentTimeMillis
           if (nowMs - Math.max(sinceMs ?? nowMs, this.#warnedMs) >= WARN_MS) {
@@ -106,11 +111,14 @@ export class Insisting {
    * Retries a call from any caller, and interrupts the call when the node closes. Otherwise, the call would wait for
    * its timeout.
    */
-  call<A>(describe: () => string, call: Effect.Effect<A, Trouble>): Effect.Effect<A> {
-    return Effect.flatMap(Effect.forkChild(this.within(describe, call), { startImmediately: true }), (fiber) => {
-      this.#calls.add(fiber)
-      fiber.addObserver(() => this.#calls.delete(fiber))
-      return Effect.onInterrupt(Fiber.join(fiber), () => Fiber.interrupt(fiber))
-    })
+  retry<A>(describe: () => string, call: Effect.Effect<A, RetryableFailure>): Effect.Effect<A> {
+    return Effect.flatMap(
+      Effect.forkChild(this.retryInProcess(describe, call), { startImmediately: true }),
+      (fiber) => {
+        this.#calls.add(fiber)
+        fiber.addObserver(() => this.#calls.delete(fiber))
+        return Effect.onInterrupt(Fiber.join(fiber), () => Fiber.interrupt(fiber))
+      }
+    )
   }
 }

@@ -6,15 +6,15 @@
 import { Clock, Deferred, Effect, Exit, Fiber, Iterable, Option, Ref, Scope } from "effect"
 import { Log, Process } from "../../mod.ts"
 import { childKey, stepOf } from "./entries.ts"
-import { CHECK, Entries, Execution, type ExecutionState, hasEnded, outcomeOf, type Parent } from "./execution.ts"
+import { CHECK_POKE, Entries, Execution, type ExecutionState, hasEnded, outcomeOf, type Parent } from "./execution.ts"
 import { Journal } from "./journal.ts"
 import type { Messenger } from "./messenger.ts"
 import { stayAwakeWhileParked } from "./parking.ts"
-import { Pass, type PassOutcome, type RegisteredWorkflow, stuckBy } from "./pass.ts"
-import { type Insisting, orAbsent, type Trouble } from "./retry.ts"
+import { Pass, type PassOutcome, type RegisteredWorkflow, stuckOutcome } from "./pass.ts"
+import { orAbsent, type Retrier, type RetryableFailure } from "./retry.ts"
 import type { Clients } from "./sworms.ts"
-import { change, type ExecutionSelf, keysInTurn, KnownEntries, MAX_MISSED, RUNNING } from "./turns.ts"
-import { about, warn } from "./warn.ts"
+import { changeState, type ExecutionSelf, keysInTurn, MAX_MISSED, RUNNING, StoredEntries } from "./turns.ts"
+import { annotateWith, warn } from "./warn.ts"
 
 /** How long a new process waits for its first message before it stores its empty state. */
 const FIRST_MESSAGE_MS = 10_000
@@ -27,7 +27,7 @@ const LAST_CHECK_MS = 24 * 60 * 60_000
 export interface RunningParts {
   readonly registered: RegisteredWorkflow
   readonly clients: Clients
-  readonly insisting: Insisting
+  readonly retrier: Retrier
   readonly messenger: Messenger
 }
 
@@ -43,7 +43,7 @@ export class RunningExecution {
   constructor(parts: RunningParts, self: ExecutionSelf) {
     this.#parts = parts
     this.#self = self
-    this.#journal = new Journal(self, parts.insisting, (keys) => this.#passes.at(-1)?.see(keys))
+    this.#journal = new Journal(self, parts.retrier, (keys) => this.#passes.at(-1)?.noteStored(keys))
   }
 
   readonly run: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
@@ -58,7 +58,7 @@ export class RunningExecution {
     const { held, state } = this.#self
     return Effect.gen({ self: this }, function* () {
       const { pokes } = Ref.getUnsafe(state)
-      held.quarantine = { ...stuckBy(`${reason}. It resumes by itself after its quarantine`), pokes }
+      held.quarantine = { ...stuckOutcome(`${reason}. It resumes by itself after its quarantine`), pokes }
       yield* this.#publishStatus(held.quarantine)
       while ((yield* this.#commit()).pokes === pokes) yield* held.changed.await
     }).pipe(Effect.ensuring(Effect.sync(() => held.quarantine = undefined)))
@@ -67,16 +67,16 @@ export class RunningExecution {
   #warn({ reason, status }: PassOutcome, { failures }: Pass): Effect.Effect<void> {
     const what = status === "Stuck"
       ? `is stuck until it is resumed: ${reason}`
-      : `has ended as ${status}: ${reason}${failures.place}`
-    return about(this.#self, warn(`The execution "${this.#self.name}" of "${this.#workflow}" ${what}`))
+      : `has ended as ${status}: ${reason}${failures.stackLocation}`
+    return annotateWith(this.#self, warn(`The execution "${this.#self.name}" of "${this.#workflow}" ${what}`))
   }
 
   get #workflow(): string {
     return this.#parts.registered.workflow._tag
   }
 
-  #retry<A>(call: Effect.Effect<A, Trouble>): Effect.Effect<A> {
-    return this.#parts.insisting.within(() => `execution "${this.#self.name}" of "${this.#workflow}"`, call)
+  #retry<A>(call: Effect.Effect<A, RetryableFailure>): Effect.Effect<A> {
+    return this.#parts.retrier.retryInProcess(() => `execution "${this.#self.name}" of "${this.#workflow}"`, call)
   }
 
   /** Commits a change without reading the journal, and returns the stored state. */
@@ -93,7 +93,7 @@ export class RunningExecution {
     const isNew = (): boolean => Ref.getUnsafe(self.state).revision === 0
     this.#isRecovering = !isNew()
     if (this.#isRecovering) return this.#commit()
-    const storeIfNew = Effect.suspend(() => isNew() ? change(self, {}) : Effect.void)
+    const storeIfNew = Effect.suspend(() => isNew() ? changeState(self, {}) : Effect.void)
     return Effect.andThen(Effect.timeoutOption(self.held.changed.await, FIRST_MESSAGE_MS), this.#commit(storeIfNew))
   }
 
@@ -101,7 +101,7 @@ export class RunningExecution {
   readonly #runPass = Effect.fnUntraced({ self: this }, function* (this: RunningExecution) {
     const [self, journal] = [this.#self, this.#journal]
     const loaded = yield* this.#load()
-    if (typeof loaded === "string") return yield* this.#commit(this.#finish(stuckBy(loaded), []))
+    if (typeof loaded === "string") return yield* this.#commit(this.#finish(stuckOutcome(loaded), []))
     if (loaded.status !== "Running") return loaded
     yield* this.#publishStatus(loaded)
     const pass = this.#nextPass()
@@ -115,7 +115,9 @@ export class RunningExecution {
     if (outcome.reason !== "") yield* this.#warn(outcome, pass)
     const { branches, parked } = pass
     // Any entry continues a parked pass, so the first keys suffice, with one more to show that the list is incomplete.
-    const awaited = parked === undefined ? pass.missed.keys() : Iterable.take(branches.awaitedKeys, MAX_MISSED + 1)
+    const awaited = parked === undefined
+      ? pass.missedResults.keys()
+      : Iterable.take(branches.awaitedKeys, MAX_MISSED + 1)
     const missed = outcome.status === "Suspended" ? [...awaited] : []
     const finish = Effect.flatMap(keysInTurn(self), (has) => {
       const state = Ref.getUnsafe(self.state)
@@ -147,20 +149,20 @@ export class RunningExecution {
 
   #finish(outcome: PassOutcome, missed: ReadonlyArray<string>): Effect.Effect<void> {
     const ended = hasEnded(outcome.status) ? { clocks: [], span: null } : {}
-    const changed = change(this.#self, { ...outcome, missed: missed.slice(0, MAX_MISSED), review: "no", ...ended })
+    const changed = changeState(this.#self, { ...outcome, missed: missed.slice(0, MAX_MISSED), review: "no", ...ended })
     // A periodic check is needed in two cases: a child may be removed while the parent sleeps, and an earlier release
     // wakes an execution only for the keys in its state.
     if (missed.length <= MAX_MISSED && !missed.some((key) => stepOf(key).kind === "child")) return changed
     return Effect.flatMap(Effect.andThen(changed, Clock.currentTimeMillis), (nowMs) => {
-      const waitedMs = nowMs - this.#journal.known.lastMs
-      return this.#self.timers.after("Poke", Math.min(LAST_CHECK_MS, Math.max(FIRST_CHECK_MS, waitedMs)), CHECK)
+      const waitedMs = nowMs - this.#journal.stored.lastMs
+      return this.#self.timers.after("Poke", Math.min(LAST_CHECK_MS, Math.max(FIRST_CHECK_MS, waitedMs)), CHECK_POKE)
     })
   }
 
   /** Reads the journal. Returns the reason if it is damaged. */
   #load(): Effect.Effect<ExecutionState | string> {
     return this.#retry(Effect.catchIf(
-      this.#journal.attempt(Effect.void),
+      this.#journal.tryCommit(Effect.void),
       (error) => error._tag === "SnapshotStoreError" && error.isDamaged === true,
       ({ message }) => Effect.succeed(message)
     ))
@@ -176,7 +178,7 @@ export class RunningExecution {
     yield* this.#publishStatus(state)
     if (hasEnded(state.status) && state.parents.length > 0) {
       yield* this.#notifyParents(state)
-      return yield* this.#commit(change(self, { parents: [] }))
+      return yield* this.#commit(changeState(self, { parents: [] }))
     }
     const pass = this.#passes.at(-1)
     if (pass?.parked !== undefined && state.status === "Suspended") {
@@ -193,7 +195,7 @@ export class RunningExecution {
    */
   #expire(pass: Pass): Effect.Effect<ExecutionState> {
     pass.expire()
-    return this.#commit(change(this.#self, RUNNING))
+    return this.#commit(changeState(this.#self, RUNNING))
   }
 
   #notifyParents({ parents, result, secrets }: ExecutionState): Effect.Effect<void> {
@@ -240,7 +242,7 @@ export class RunningExecution {
   }
 
   #abandon(): Effect.Effect<void> {
-    this.#self.held.known = new KnownEntries()
+    this.#self.held.stored = new StoredEntries()
     for (const pass of this.#passes) pass.abandon()
     // The current pass closes its own scope after its body has ended.
     this.#passes = this.#passes.filter(({ isOver }) => isOver)

@@ -7,13 +7,13 @@ import type { PersistedQueue } from "effect/persistence"
 import { DurableDeferred } from "effect/workflow"
 import { Handoff, Registry, type Sworm } from "../../mod.ts"
 import type { Parent } from "./execution.ts"
-import { finishing } from "./leaving.ts"
+import { asShutdownStep } from "./leaving.ts"
 import { warn } from "./warn.ts"
 
 export const DEFAULT_FINISH_MS = 20_000
 
 /** The name prefix that Effect gives to the queues of `DurableQueue`. */
-export const DURABLE_QUEUE = "DurableQueue/"
+export const DURABLE_QUEUE_PREFIX = "DurableQueue/"
 
 const decodeJob = Schema.decodeUnknownOption(Schema.Struct({ token: DurableDeferred.TokenParsed.FromString }))
 
@@ -66,7 +66,7 @@ class RunningJobs {
   }
 
   /** Waits for the jobs of a workflow, since its executions must still be running to receive their results. */
-  finishOf(workflow: string): Effect.Effect<unknown> {
+  awaitJobsOf(workflow: string): Effect.Effect<unknown> {
     return Effect.suspend(() => {
       const workflowJobs = [...this.#jobs].filter(([, { element }]) => executionOf(element)?.workflow === workflow)
       return Effect.forEach(workflowJobs, ([worker]) => this.#awaitJob(worker), { concurrency: "unbounded" })
@@ -98,7 +98,7 @@ class RunningJobs {
       (isInTime) => Effect.andThen(isInTime ? Effect.void : warn(timeoutWarning), Fiber.interrupt(worker))
     )
     // This method also runs after each finished job, which must not count as a step of a shutdown.
-    return worker.pollUnsafe() === undefined ? finishing(this.#backend, stop) : Effect.void
+    return worker.pollUnsafe() === undefined ? asShutdownStep(this.#backend, stop) : Effect.void
   }
 }
 

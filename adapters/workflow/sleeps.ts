@@ -19,7 +19,7 @@ interface Sleep {
 /** The sleeps of the fibers that one parent has forked. */
 export class SiblingSleeps {
   readonly running: Set<Sleep> = new Set()
-  ended = 0
+  endedCount = 0
   lastMs = 0
 
   /**
@@ -40,7 +40,7 @@ export class Sleeps {
     this.#branches = branches
   }
 
-  beside(fiber: BranchFiber): SiblingSleeps {
+  siblingsOf(fiber: BranchFiber): SiblingSleeps {
     const parent = this.#branches.fibers.parentOf(fiber) ?? fiber
     if (!this.#byParent.has(parent)) this.#byParent.set(parent, new SiblingSleeps())
     return this.#byParent.get(parent)!
@@ -48,7 +48,7 @@ export class Sleeps {
 
   /** Waits for the timer of a sleep, unless a replay skips it. */
   run(fiber: BranchFiber, ms: number, timer: Effect.Effect<void>): Effect.Effect<void> {
-    const siblings = this.beside(fiber)
+    const siblings = this.siblingsOf(fiber)
     const sleep: Sleep = { ms, skipped: Deferred.makeUnsafe() }
     const wait = Effect.acquireUseRelease(
       Effect.sync(() => siblings.running.add(sleep)),
@@ -56,9 +56,9 @@ export class Sleeps {
       () => Effect.sync(() => siblings.running.delete(sleep))
     )
     return wait.pipe(
-      Effect.flatMap((isSkipped) => isSkipped ? Effect.void : this.#branches.behindOwed),
+      Effect.flatMap((isSkipped) => isSkipped ? Effect.void : this.#branches.awaitOwedResults),
       Effect.map(() => {
-        siblings.ended++
+        siblings.endedCount++
         siblings.lastMs = ms
       })
     )

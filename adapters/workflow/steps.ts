@@ -4,20 +4,20 @@
  */
 import { Cause, Clock, Context, Duration, Effect, Exit, Option, Schema, type Semaphore } from "effect"
 import { type Activity, type DurableClock, type DurableDeferred, Workflow, WorkflowEngine } from "effect/workflow"
-import { markOf, NEXT_CLOCKS } from "./clocks.ts"
+import { clockMarkOf, MAX_STATE_CLOCKS } from "./clocks.ts"
 import {
   activityKey,
   begunKey,
-  CLOCK,
+  CLOCK_PREFIX,
   deferredKey,
+  describeKey,
   type EntryNotes,
   JOURNAL_FULL,
-  RACE,
-  RETRY,
-  stepOf,
-  wordsFor
+  RACE_PREFIX,
+  RETRY_PREFIX,
+  stepOf
 } from "./entries.ts"
-import { defectsOf, nameError, placeOf } from "./failures.ts"
+import { defectsOf, nameError, stackLocationOf } from "./failures.ts"
 import type { BranchFiber } from "./fibers.ts"
 import { holdingSuspension } from "./holding.ts"
 import { type Instance, Pass, whySuspended } from "./pass.ts"
@@ -29,12 +29,12 @@ import {
   activityExits,
   type AnyExit,
   type AnyResult,
-  decoding,
   deferredExits,
   isSuccess,
-  type JsonCodec
+  type JsonCodec,
+  withDecodeError
 } from "./values.ts"
-import { about, warn } from "./warn.ts"
+import { annotateWith, warn } from "./warn.ts"
 
 const IsInActivity = Context.Reference<boolean>("sworm/workflow/IsInActivity", { defaultValue: () => false })
 
@@ -53,11 +53,11 @@ const inPass = <A, R>(
   })
 
 /** Runs a step whose branch may be owed a result. The debt lasts until Effect has also decoded the result. */
-export const settling = <A, R>(step: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
-  Effect.flatMap(currentPass, (pass) => pass?.branches.owed.settling(step) ?? step)
+export const settlingOwedResult = <A, R>(step: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
+  Effect.flatMap(currentPass, (pass) => pass?.branches.owedResults.settleAfter(step) ?? step)
 
 /** Runs a step that may wait for a result, and records the finalizer in which Effect has just wrapped the step. */
-export const entering = <A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+export const enteringStep = <A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.withFiber((fiber) => {
     const pass = fiber.getRef(CurrentPass)
     if (pass instanceof Pass) pass.branches.fibers.finalizers.enterStep(fiber)
@@ -74,7 +74,7 @@ export const orStuck = <A, R>(
   Effect.catch(value, (why) =>
     Effect.flatMap(Clock.currentTimeMillis, (atMs) => {
       pass.failures.stuckAt = { entry: { ...notes, key, atMs, text: "null" } }
-      return pass.stuck(`${wordsFor(key)} ${why}`)
+      return pass.stopAsStuck(`${describeKey(key)} ${why}`)
     }))
 
 /**
@@ -88,7 +88,7 @@ const readChecked = (
   schema: Schema.Top
 ): Effect.Effect<AnyExit> => {
   const decode = Schema.decodeUnknownEffect(schema as Schema.Codec<unknown, unknown>)
-  return orStuck(pass, key, Effect.tap(exits.read(pass.journal.get(key)!), (exit) => decoding(decode(exit))))
+  return orStuck(pass, key, Effect.tap(exits.read(pass.journal.get(key)!), (exit) => withDecodeError(decode(exit))))
 }
 
 interface ActivityCall {
@@ -115,7 +115,7 @@ const noteUnjournaledFailure = Effect.fnUntraced(
     const text = yield* Effect.orElseSucceed(activityExits.write(Exit.failCause(cause)), () => "null")
     const description = nameFailure(cause, notes)
     // This failure replaces any earlier failure, which may have lost a race.
-    pass.failures.stuckAt = { entry: { ...notes, key, atMs: yield* Clock.currentTimeMillis, text }, words: description }
+    pass.failures.stuckAt = { entry: { ...notes, key, atMs: yield* Clock.currentTimeMillis, text }, description }
   }
 )
 
@@ -136,10 +136,10 @@ const warnOfFailure = (
   const subject = `The activity "${name}" of the execution "${self.name}" of "${registered.workflow._tag}"`
   const defects = defectsOf(Exit.failCause(cause))
   if (defects.length > 0) {
-    return about(self, warn(`${subject} has died: ${nameError(defects[0])}${placeOf(defects[0])}`))
+    return annotateWith(self, warn(`${subject} has died: ${nameError(defects[0])}${stackLocationOf(defects[0])}`))
   }
   return attempt >= FIRST_LOGGED_ATTEMPT && Number.isInteger(Math.log2(attempt))
-    ? about(self, warn(`${subject} keeps failing, now in attempt ${attempt}: ${nameFailure(cause, notes)}`))
+    ? annotateWith(self, warn(`${subject} keeps failing, now in attempt ${attempt}: ${nameFailure(cause, notes)}`))
     : Effect.void
 }
 
@@ -151,11 +151,11 @@ const runActivity = (
 ) =>
   Effect.uninterruptibleMask(Effect.fnUntraced(function* (restore): Effect.fn.Return<AnyResult> {
     inner.interrupted = outer.interrupted
-    pass.inner.set(inner, outer)
+    pass.activityInstances.set(inner, outer)
     const notes = {
       secrets: secretsOfResult(activity as unknown as Activity.AnyWithProps),
       startMs: yield* Clock.currentTimeMillis,
-      isCompensation: pass.isUndoing
+      isCompensation: pass.isRollingBack
     }
     pass.self.held.running.set(key, notes)
     let failure: Cause.Cause<unknown> | undefined
@@ -177,14 +177,14 @@ const runActivity = (
     }
     const result = yield* exit
     if (result._tag === "Suspended") {
-      return pass.isCompensating ? yield* pass.stuck(whySuspended(result, pass.failures)) : result
+      return pass.isCompensating ? yield* pass.stopAsStuck(whySuspended(result, pass.failures)) : result
     }
     // A compensation that a move has interrupted must not store that interruption as its result.
     if (pass.isAbandoned) {
       return yield* Effect.interrupt
     }
     if (result.exit._tag === "Success") {
-      pass.branches.owed.owe(caller)
+      pass.branches.owedResults.owe(caller)
     }
     const text = yield* pass.journal.record(
       key,
@@ -193,18 +193,18 @@ const runActivity = (
     )
     // The result is decoded even on the first run, so that a replay sees exactly the same value.
     return new Workflow.Complete({ exit: yield* orStuck(pass, key, activityExits.read(text)) })
-  })).pipe(Effect.ensuring(Effect.sync(() => pass.inner.delete(inner) && pass.replayIfOvertaken())))
+  })).pipe(Effect.ensuring(Effect.sync(() => pass.activityInstances.delete(inner) && pass.replayIfOvertaken())))
 
 const beginActivity = Effect.fnUntraced(function* (pass: Pass, call: ActivityCall, isNew: boolean) {
-  const { branches: { owed }, journal, registered: { activities } } = pass
+  const { branches: { owedResults }, journal, registered: { activities } } = pass
   // The confirmation may expire during a wait for postponed interruptions, so both are repeated.
   do {
-    yield* owed.untilDelivered
+    yield* owedResults.untilDelivered
     yield* journal.confirm
-  } while (owed.isPostponing)
-  const isClock = call.activity.name.startsWith(CLOCK)
+  } while (owedResults.isPostponing)
+  const isClock = call.activity.name.startsWith(CLOCK_PREFIX)
   if (pass.isStopping && (isClock || isNew || !pass.repeatsLostActivities)) return new Workflow.Suspended({})
-  if (!hasRoom(journal.state) && !pass.isFinalizing) return yield* pass.stuck(JOURNAL_FULL)
+  if (!hasRoom(journal.state) && !pass.isFinalizing) return yield* pass.stopAsStuck(JOURNAL_FULL)
   const run = runActivity(pass, call, yield* WorkflowEngine.WorkflowInstance)
   if (yield* IsInActivity) return yield* run
   if (activities.isLeaving || pass.isAbandoned) return yield* pass.untilAbandoned
@@ -231,11 +231,11 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
       const caller = yield* Effect.fiber
       const isCompensation = pass.isCompensating && !(yield* IsInActivity)
       if (journal.get(key) !== undefined) {
-        if (isSuccess(journal.get(key))) branches.owed.owe(caller)
+        if (isSuccess(journal.get(key))) branches.owedResults.owe(caller)
         const { exitSchemaPartial } = activity as unknown as Activity.Activity
         yield* pass.awaitResult(key)
         const exit = yield* readChecked(pass, key, activityExits, exitSchemaPartial)
-        pass.failures.seeStep(key, exit, isCompensation)
+        pass.failures.noteStepExit(key, exit, isCompensation)
         return new Workflow.Complete({ exit })
       }
       const isOnBody = pass.isOnBody
@@ -243,11 +243,11 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
       if (!isOnBody) yield* pass.untilReplayed
       if (pass.isAbandoned) return yield* Effect.interrupt
       const needsNoSlot = slots === undefined || (yield* IsInActivity) ||
-        [CLOCK, RETRY].some((prefix) => activity.name.startsWith(prefix))
+        [CLOCK_PREFIX, RETRY_PREFIX].some((prefix) => activity.name.startsWith(prefix))
       const work = Effect.andThen(beforeNewStep(pass), needsNoSlot ? begin : inSlot(pass, slots, begin))
       const result = yield* branches.step(work, key)
       if (result._tag === "Complete" ? !isOnBody || pass.isAbandoned : pass.isStopping) yield* pass.awaitResult(key)
-      if (result._tag === "Complete") pass.failures.seeStep(key, result.exit, isCompensation)
+      if (result._tag === "Complete") pass.failures.noteStepExit(key, result.exit, isCompensation)
       return result
     })
   )
@@ -260,12 +260,12 @@ export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferre
       // A race only checks whether it is already decided, and doesn't await its deferred.
       const isAwaited = pass.journal.get(key) !== undefined || awaitedDeferreds.has(deferred.name)
       // In a replay, the result of the winning activity comes from the race's deferred.
-      if (deferred.name.startsWith(RACE) && isSuccess(pass.journal.get(key))) {
-        pass.branches.owed.owe(yield* Effect.fiber)
+      if (deferred.name.startsWith(RACE_PREFIX) && isSuccess(pass.journal.get(key))) {
+        pass.branches.owedResults.owe(yield* Effect.fiber)
       }
       if (!isAwaited || !(yield* pass.awaitResult(key))) return Option.none()
       const exit = yield* readChecked(pass, key, deferredExits, (deferred as DurableDeferred.AnyWithProps).exitSchema)
-      pass.failures.seeStep(key, exit, pass.isCompensating)
+      pass.failures.noteStepExit(key, exit, pass.isCompensating)
       return Option.some(exit)
     })
   )
@@ -281,8 +281,8 @@ export const scheduleClock = ({ deferred, duration }: DurableClock.DurableClock)
       }
       if (journal.get(begunKey(key)) === undefined) {
         const atMs = Math.ceil((yield* Clock.currentTimeMillis) + Duration.toMillis(duration))
-        yield* holdingSuspension(branches.step(journal.record(...markOf({ key, atMs }))))
-      } else if (clocks.length < NEXT_CLOCKS) {
+        yield* holdingSuspension(branches.step(journal.record(...clockMarkOf({ key, atMs }))))
+      } else if (clocks.length < MAX_STATE_CLOCKS) {
         // An earlier release has fired a clock without loading the next clock from the journal.
         yield* holdingSuspension(branches.step(journal.commit(append(self, []))))
       }

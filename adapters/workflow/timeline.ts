@@ -1,5 +1,14 @@
 /** Builds a timeline from a journal, with one row for each step and all its attempts. */
-import { begunOf, decodeEntry, hasFailed, isMark, type JournalEntry, PAYLOAD_KEY, RETRY, stepOf } from "./entries.ts"
+import {
+  begunStepKeyOf,
+  decodeEntry,
+  hasFailed,
+  isMark,
+  type JournalEntry,
+  PAYLOAD_KEY,
+  RETRY_PREFIX,
+  stepOf
+} from "./entries.ts"
 import { type ExecutionState, hasEnded } from "./execution.ts"
 import { showValue } from "./shownValues.ts"
 import {
@@ -57,7 +66,7 @@ const attemptsOf = ({ entries, pending, running, state }: TimelineSource): Itera
   for (const entry of entries) {
     const { atMs, key, startMs = atMs } = entry
     previousMs ||= atMs
-    const begunStepKey = begunOf(key)
+    const begunStepKey = begunStepKeyOf(key)
     if (begunStepKey !== undefined) noteAttempt(begunStepKey, "abandoned", { ...entry, startMs })
     else if (key !== PAYLOAD_KEY && !isMark(key)) noteAttempt(key, outcomeOfEntry(entry), entry, entry)
     previousMs = atMs
@@ -82,7 +91,7 @@ const groupByStep = (attempts: Iterable<KeyedAttempt>): ReadonlyArray<ReadonlyAr
   const steps = new Map<string, Array<KeyedAttempt>>()
   for (const attempt of attempts) {
     const { kind, name } = stepOf(attempt.key)
-    if (name.startsWith(RETRY) && attempt.outcome !== "waiting") continue
+    if (name.startsWith(RETRY_PREFIX) && attempt.outcome !== "waiting") continue
     const id = kind === "activity" ? `a/${name}` : attempt.key
     if (!steps.has(id)) steps.set(id, [])
     steps.get(id)!.push(attempt)

@@ -8,7 +8,7 @@
  */
 import { Effect } from "effect"
 import { type Branches, isInStep } from "./branches.ts"
-import { cutOffKey, deferredKey, pauseKey, RACE, retriedKey } from "./entries.ts"
+import { deferredKey, pauseKey, RACE_PREFIX, retriedKey, timedOutKey } from "./entries.ts"
 import type { BranchFiber } from "./fibers.ts"
 import type { Journal } from "./journal.ts"
 import { type EndedSleeps, type SiblingSleeps, Sleeps } from "./sleeps.ts"
@@ -31,11 +31,11 @@ interface StepCall {
   readonly key: string
   /** The call of the enclosing stored race. A replay skips the calls inside a decided race. */
   readonly race: StepCall | undefined
-  readonly line: ReadonlyArray<BranchFiber>
+  readonly ancestry: ReadonlyArray<BranchFiber>
   readonly levels: ReadonlyArray<SiblingSleeps>
 }
 
-const RACE_KEY_PREFIX = deferredKey(RACE)
+const RACE_KEY_PREFIX = deferredKey(RACE_PREFIX)
 
 export class Timeouts {
   readonly #pass: TimedPass
@@ -62,7 +62,9 @@ export class Timeouts {
       if (this.#pass.isBody(fiber) && !isRace) return work
       const call = this.#callOf(fiber, key)
       if (isRace) this.#races.set(fiber, call)
-      const recordAsLatest = Effect.sync(() => call.line.forEach((ancestor) => this.#latestStepKeys.set(ancestor, key)))
+      const recordAsLatest = Effect.sync(() =>
+        call.ancestry.forEach((ancestor) => this.#latestStepKeys.set(ancestor, key))
+      )
       return Effect.ensuring(this.#markIfTimedOut(call, work), recordAsLatest)
     })
   }
@@ -87,7 +89,7 @@ export class Timeouts {
 
   #callOf(fiber: BranchFiber, key: string): StepCall {
     const { branches: { fibers }, journal } = this.#pass
-    const ancestry = fibers.lineOf(fiber)
+    const ancestry = fibers.ancestryOf(fiber)
     const race = ancestry.map((ancestor) => this.#races.get(fibers.parentOf(ancestor)!))
       .find((race) => race !== undefined && journal.get(race.key) === undefined)
     const name = race === undefined ? key : `${race.key}/${key}`
@@ -96,25 +98,25 @@ export class Timeouts {
     let retries = 0
     const id = (): string => `${count}.${retries}/${name}`
     while (journal.get(retriedKey(id())) !== undefined) retries++
-    return { id: id(), key, race, line: ancestry, levels: ancestry.map((ancestor) => this.#sleeps.beside(ancestor)) }
+    return { id: id(), key, race, ancestry, levels: ancestry.map((ancestor) => this.#sleeps.siblingsOf(ancestor)) }
   }
 
   #markIfTimedOut<A, E, R>(call: StepCall, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     const pass = this.#pass
     const { branches, journal, suspensions } = pass
-    const key = cutOffKey(call.id)
+    const key = timedOutKey(call.id)
     const isMarked = journal.get(key) !== undefined
-    const endedBefore = call.levels.map(({ ended }) => ended)
+    const endedBefore = call.levels.map(({ endedCount }) => endedCount)
     return Effect.onInterrupt(isMarked ? Effect.andThen(this.#repeatTimeout(call), work) : work, () => {
       const endedSleeps = call.levels.map((
-        { ended, lastMs },
+        { endedCount, lastMs },
         level
-      ): EndedSleeps => [level, ended - endedBefore[level]!, lastMs])
+      ): EndedSleeps => [level, endedCount - endedBefore[level]!, lastMs])
         .filter(([, count]) => count > 0)
       const endsPass = pass.isAbandoned || pass.awaitsReplay || pass.isOver || pass.suspensions > suspensions
       if (endedSleeps.length === 0 || endsPass) return Effect.void
       // The timeout may fail a branch of a race that has not requested any result itself.
-      for (const fiber of call.line) if (!pass.isBody(fiber)) pass.observe(fiber)
+      for (const fiber of call.ancestry) if (!pass.isBody(fiber)) pass.observe(fiber)
       const mark = Effect.andThen(
         branches.step(journal.record(key, JSON.stringify(endedSleeps)), key),
         branches.wait(key)
@@ -132,10 +134,10 @@ export class Timeouts {
    * that has removed the timeout.
    */
   readonly #repeatTimeout = Effect.fnUntraced({ self: this }, function* (this: Timeouts, call: StepCall) {
-    const key = cutOffKey(call.id)
+    const key = timedOutKey(call.id)
     const pass = this.#pass
     const awaitTurn = Effect.andThen(
-      pass.branches.behind(pass.journal.known.indexes.get(key) ?? Infinity),
+      pass.branches.awaitDeliveryOf(pass.journal.stored.indexes.get(key) ?? Infinity),
       () => pass.isAbandoned ? Effect.interrupt : Effect.void
     )
     yield* awaitTurn

@@ -12,14 +12,14 @@ import {
   isMark,
   isReceived,
   MAX_ENTRIES,
-  MAX_SIZE
+  MAX_JOURNAL_SIZE
 } from "./entries.ts"
 import { Entries, type Execution, type ExecutionOutcome, type ExecutionState, hasEnded } from "./execution.ts"
-import { ClockQueue, type Clocks, clocksIn, inOrder, markOf, NEXT_CLOCKS } from "./clocks.ts"
+import { clockMarkOf, ClockQueue, type Clocks, clocksIn, MAX_STATE_CLOCKS, sortClocks } from "./clocks.ts"
 import { VOID_EXIT } from "./values.ts"
 
 /** The entries of a journal that are known to be stored, by key. */
-export class KnownEntries {
+export class StoredEntries {
   readonly texts: Map<string, string> = new Map()
   /** The position of each key in the journal. */
   readonly indexes: Map<string, number> = new Map()
@@ -42,14 +42,14 @@ export class ResidentExecution {
   /** The running activities and children, by key. */
   readonly running: Map<string, BegunStep> = new Map()
   /** Returns the keys for which branches are waiting in memory. */
-  awaited: () => Iterable<string> = () => []
+  awaitedKeys: () => Iterable<string> = () => []
   /** How long the execution is retained after it has finished. */
   readonly retentionMs: number
-  known: KnownEntries = new KnownEntries()
+  stored: StoredEntries = new StoredEntries()
   /** Completes the next time that the execution stops running. */
   settled: Deferred.Deferred<ExecutionOutcome> = Deferred.makeUnsafe()
   /** The latest change that this instance has made, whether or not the change is stored. */
-  written: { readonly revision: number; readonly atMs: number } | undefined
+  lastChange: { readonly revision: number; readonly atMs: number } | undefined
   /** The fields that callers see during a quarantine, until the next `Poke`. */
   quarantine: Pick<ExecutionState, "pokes" | "reason" | "result" | "status"> | undefined
 
@@ -70,7 +70,7 @@ export const shownState = ({ held: { quarantine }, state }: ExecutionSelf): Exec
 }
 
 /** The entries to append to a journal, before they are encoded. */
-export type Texts = ReadonlyArray<readonly [key: string, text: string, notes?: EntryNotes | undefined]>
+export type NewEntries = ReadonlyArray<readonly [key: string, text: string, notes?: EntryNotes | undefined]>
 
 const isBusy = ({ isExpired, parents, status }: ExecutionState): boolean =>
   status === "Running" || isExpired || (hasEnded(status) && parents.length > 0)
@@ -82,12 +82,12 @@ const nextClockMs = ({ clocks }: ExecutionState): number =>
   clocks.reduce((first, { atMs }) => Math.min(first, atMs), Infinity)
 
 /** Applies `changes` to the state, and updates the timers and the busy mark accordingly. */
-export const change = Effect.fnUntraced(function* (self: ExecutionSelf, changes: Partial<ExecutionState>) {
+export const changeState = Effect.fnUntraced(function* (self: ExecutionSelf, changes: Partial<ExecutionState>) {
   const { held, state, timers } = self
   const before = Ref.getUnsafe(state)
   const after = { ...before, ...changes, revision: before.revision + 1 }
   yield* Ref.set(state, after)
-  held.written = { revision: after.revision, atMs: yield* Clock.currentTimeMillis }
+  held.lastChange = { revision: after.revision, atMs: yield* Clock.currentTimeMillis }
   if (after.clocks !== before.clocks) {
     const atMs = nextClockMs(after)
     yield* atMs === Infinity ? timers.cancel("Ring") : timers.at("Ring", atMs)
@@ -101,7 +101,7 @@ export const change = Effect.fnUntraced(function* (self: ExecutionSelf, changes:
 })
 
 export const hasRoom = ({ journal, marks = 0, size }: ExecutionState): boolean =>
-  Log.length(journal) - marks < MAX_ENTRIES && size < MAX_SIZE
+  Log.length(journal) - marks < MAX_ENTRIES && size < MAX_JOURNAL_SIZE
 
 /** The maximum length of `missed`. An execution that waits for this many results is woken by any new entry. */
 export const MAX_MISSED = 16
@@ -110,21 +110,24 @@ export const MAX_MISSED = 16
  * Returns the state's clocks after `added`, and the entries that must precede `added`, such as the results of due
  * clocks.
  */
-const advanceClocks = Effect.fnUntraced(function* (self: ExecutionSelf, added: Texts, nowMs: number) {
+const advanceClocks = Effect.fnUntraced(function* (self: ExecutionSelf, added: NewEntries, nowMs: number) {
   const { clocks } = Ref.getUnsafe(self.state)
   const addedClocks = clocksIn(added)
   const isDue = ({ atMs }: Clocks[number]): boolean => atMs <= nowMs
   if (added.length > 0 && addedClocks.length === 0 && !clocks.some(isDue)) return { clocks, first: [] }
-  const hasAllInState = clocks.length < NEXT_CLOCKS && (added.length > 0 || clocks.some(isDue))
+  const hasAllInState = clocks.length < MAX_STATE_CLOCKS && (added.length > 0 || clocks.some(isDue))
   const journal = hasAllInState ? { clocks: [], has: () => false } : yield* clocksInTurn(self, nowMs)
-  const all = inOrder([...clocks, ...addedClocks, ...journal.clocks])
+  const all = sortClocks([...clocks, ...addedClocks, ...journal.clocks])
   const later = all.filter((clock) => !isDue(clock))
   // An earlier release stored its clocks only in the state, so they need marks before they leave the state.
-  const unmarked = later.slice(NEXT_CLOCKS).filter((clock) =>
+  const unmarked = later.slice(MAX_STATE_CLOCKS).filter((clock) =>
     !journal.has(begunKey(clock.key)) && clocks.includes(clock)
   )
-  const first: Texts = [...all.filter(isDue).map(({ key }) => [key, VOID_EXIT] as const), ...unmarked.map(markOf)]
-  return { clocks: later.slice(0, NEXT_CLOCKS), first }
+  const first: NewEntries = [
+    ...all.filter(isDue).map(({ key }) => [key, VOID_EXIT] as const),
+    ...unmarked.map(clockMarkOf)
+  ]
+  return { clocks: later.slice(0, MAX_STATE_CLOCKS), first }
 })
 
 /**
@@ -133,7 +136,7 @@ const advanceClocks = Effect.fnUntraced(function* (self: ExecutionSelf, added: T
  */
 export const append = Effect.fnUntraced(function* (
   self: ExecutionSelf,
-  added: Texts,
+  added: NewEntries,
   changes: Partial<ExecutionState> = {}
 ) {
   const { clocks: before, marks = 0, missed, received = 0, size, status } = Ref.getUnsafe(self.state)
@@ -144,7 +147,7 @@ export const append = Effect.fnUntraced(function* (
   const entries = texts.map(([key, text, notes]) => encodeEntry({ ...notes, key, atMs, text }))
   yield* Entries.append(self, entries)
   const isWoken = status === "Suspended" && texts.some(([key]) => missed.length >= MAX_MISSED || missed.includes(key))
-  yield* change(self, {
+  yield* changeState(self, {
     clocks,
     ...hasClocks ? { marks: marks + texts.filter(([key]) => isMark(key)).length } : {},
     received: received + texts.filter(([key]) => isReceived(key)).length,
@@ -163,11 +166,11 @@ const clocksInTurn = Effect.fnUntraced(function* (self: ExecutionSelf, nowMs: nu
   { readonly clocks: Clocks; readonly has: (key: string) => boolean },
   SwormError.SnapshotStoreError
 > {
-  const { clocks, count, texts } = self.held.known
+  const { clocks, count, texts } = self.held.stored
   const unseen = new Map((yield* Entries.read(self, count)).map(decodeEntry).map(({ key, text }) => [key, text]))
   const has = (key: string): boolean => texts.has(key) || unseen.has(key)
   // The clocks of the state may replace some of these, and enough others must remain to refill the state.
-  const known = clocks.next(nowMs, NEXT_CLOCKS + Ref.getUnsafe(self.state).clocks.length, has)
+  const known = clocks.next(nowMs, MAX_STATE_CLOCKS + Ref.getUnsafe(self.state).clocks.length, has)
   return { clocks: [...known, ...clocksIn(unseen).filter(({ key }) => !has(key))], has }
 })
 
@@ -179,7 +182,7 @@ export const keysInTurn = (
   self: ExecutionSelf
 ): Effect.Effect<(key: string) => boolean, SwormError.SnapshotStoreError> =>
   Effect.suspend(() => {
-    const { count, texts } = self.held.known
+    const { count, texts } = self.held.stored
     return Effect.map(Entries.read(self, count), (unseen) => {
       const keys = new Set(unseen.map((entry) => decodeEntry(entry).key))
       return (key) => texts.has(key) || keys.has(key)

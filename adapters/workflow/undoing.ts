@@ -3,9 +3,9 @@
  * and defects of the body, so a replay may get past the failure, and would then build on compensated steps.
  */
 import { Clock, Effect } from "effect"
-import { ALREADY_UNDONE } from "./failures.ts"
+import { ALREADY_COMPENSATED } from "./failures.ts"
 import type { Pass } from "./pass.ts"
-import { change } from "./turns.ts"
+import { changeState } from "./turns.ts"
 
 /** The time that the other branches get to replay, and thereby to register their compensations. */
 const REPLAY_MS = 1000
@@ -20,9 +20,11 @@ export const beforeNewStep = (pass: Pass): Effect.Effect<void> =>
     const { failedAfterMs, interrupt } = pass.journal.state
     if (failedAfterMs === undefined) {
       // An unsafe interrupt is already final, so the failure needn't be stored.
-      if (!pass.isUndoing || interrupt === "unsafe") return Effect.void
-      return Effect.asVoid(pass.journal.commit(change(pass.self, { failedAfterMs: Math.max(0, nowMs - pass.startMs) })))
+      if (!pass.isRollingBack || interrupt === "unsafe") return Effect.void
+      return Effect.asVoid(
+        pass.journal.commit(changeState(pass.self, { failedAfterMs: Math.max(0, nowMs - pass.startMs) }))
+      )
     }
     if (pass.isFinalizing) return Effect.void
-    return Effect.delay(Effect.die(ALREADY_UNDONE), REPLAY_MS + (pass.isOnBody ? 0 : failedAfterMs))
+    return Effect.delay(Effect.die(ALREADY_COMPENSATED), REPLAY_MS + (pass.isOnBody ? 0 : failedAfterMs))
   })

@@ -24,7 +24,7 @@ const failingWith = <A, E, R>(effect: Effect.Effect<A, E, R>, prefix: string): E
       Cause.hasInterruptsOnly(cause) ? Effect.interrupt : Effect.fail(`${prefix}: ${messageOf(Cause.squash(cause))}`)
   )
 
-export const decoding = <A, E, R>(decode: Effect.Effect<A, E, R>): Effect.Effect<A, string, R> =>
+export const withDecodeError = <A, E, R>(decode: Effect.Effect<A, E, R>): Effect.Effect<A, string, R> =>
   failingWith(decode, "doesn't fit the schema of this program")
 
 export const stringify = (data: unknown): Effect.Effect<string, string> => {
@@ -48,7 +48,7 @@ const jsonOf = <A>(schema: Schema.Top): JsonCodec<A> => {
   const [encode, decode] = [Schema.encodeEffect(codec), Schema.decodeUnknownEffect(codec)]
   return {
     write: (value) => Effect.flatMap(failingWith(encode(value), "doesn't fit its schema"), stringify),
-    read: (text) => decoding(decode(JSON.parse(text)))
+    read: (text) => withDecodeError(decode(JSON.parse(text)))
   }
 }
 

@@ -11,7 +11,7 @@ const escape = (control: string): string =>
 export const warn = (text: string): Effect.Effect<void> => Effect.logWarning(text.replace(CONTROLS, escape))
 
 /** Annotates a log message with the `sworm`, `name` and `node` of an execution or a queue item. */
-export const about = <A>(
+export const annotateWith = <A>(
   { name, node, sworm }: { readonly name: string; readonly node: string | undefined; readonly sworm: string },
   log: Effect.Effect<A>
 ): Effect.Effect<A> =>

@@ -172,7 +172,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "failed-race-suspended",
     what: "an execution whose race has failed waits unseen",
     rule: "reports",
-    edits: edit("adapters/workflow/pass.ts", "missed.size === 0", "false"),
+    edits: edit("adapters/workflow/pass.ts", "missedResults.size === 0", "false"),
     test: ["test/workflow/reasons.test.ts", "a failure that suspends an execution"]
   },
   {

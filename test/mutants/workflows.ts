@@ -14,7 +14,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "replay-forgets-failed-compensation",
     what: "a compensation that failed before a crash is missing from the reason",
     rule: "workflows",
-    edits: edit("adapters/workflow/steps.ts", "pass.failures.seeStep(key, exit, isCompensation)", ""),
+    edits: edit("adapters/workflow/steps.ts", "pass.failures.noteStepExit(key, exit, isCompensation)", ""),
     test: [reasons, "say why an execution has failed"]
   },
   {
@@ -186,7 +186,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "parked-with-permit",
     what: "a pass is parked within a finalizer of the user",
     rule: "workflows",
-    edits: edit("adapters/workflow/pass.ts", "if (branches.fibers.finalizers.isAroundWait) return false", ""),
+    edits: edit("adapters/workflow/pass.ts", "if (branches.fibers.finalizers.wouldRunOnSuspension) return false", ""),
     test: ["test/workflow/parking.long.test.ts", "releases its permit"]
   }
 ]

@@ -6,7 +6,7 @@ import { Activity, DurableClock, DurableDeferred, DurableQueue, Workflow } from 
 import { Registry, type Sworm } from "@sworm/sworm"
 import * as Gossip from "@sworm/sworm/gossip"
 import * as Workflows from "@sworm/sworm/workflow"
-import { Insisting } from "../../adapters/workflow/retry.ts"
+import { Retrier } from "../../adapters/workflow/retry.ts"
 import { Messenger } from "../../adapters/workflow/messenger.ts"
 import { layerItems, Queues } from "../../adapters/workflow/queueItem.ts"
 import { makeQueueStore } from "../../adapters/workflow/queueStore.ts"
@@ -42,8 +42,8 @@ const begin = async (programOf: (notes: Notes, node: string) => Program, options
 
 /** Queues with 10,000 bytes left of their 128 MiB, which take too long to fill. */
 const layerNearlyFull = Layer.unwrap(Effect.gen(function* () {
-  const insisting = yield* Insisting.make
-  const messenger = new Messenger(makeClients(yield* Effect.context<Sworm.Backend>()), insisting)
+  const retrier = yield* Retrier.make
+  const messenger = new Messenger(makeClients(yield* Effect.context<Sworm.Backend>()), retrier)
   const lengths = new Map<object, number>()
   const backlog = {
     set: lengths.set.bind(lengths),
@@ -52,8 +52,8 @@ const layerNearlyFull = Layer.unwrap(Effect.gen(function* () {
     }
   }
   return PersistedQueue.layer.pipe(
-    Layer.provideMerge(Layer.effect(PersistedQueue.PersistedQueueStore)(makeQueueStore(insisting))),
-    Layer.provide(Layer.provide(Queues.layer, layerItems(insisting, messenger, backlog as never)))
+    Layer.provideMerge(Layer.effect(PersistedQueue.PersistedQueueStore)(makeQueueStore(retrier))),
+    Layer.provide(Layer.provide(Queues.layer, layerItems(retrier, messenger, backlog as never)))
   )
 }))
 
