@@ -1,4 +1,4 @@
-/** The subcommands of `sworm` that change something. */
+/** The subcommands of `sworm` that change the cluster. */
 import { Console, Effect, Option, Stream } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import process from "node:process"
@@ -9,24 +9,24 @@ import { common, named, type Output, reporting, swormOf, withTarget } from "./op
 import { good } from "./output.ts"
 import { stdout } from "./writing.ts"
 
-const done = (what: string): Output => ({ json: { done: true }, text: good(what) })
+const successOutput = (message: string): Output => ({ json: { done: true }, text: good(message) })
 
 export const move = Command.make(
   "move",
   { ...common, ...named, node: Argument.String("node") },
   reporting(function* ({ name, node, sworm }) {
     yield* post("/move", { sworm: yield* swormOf(sworm, name), name, node })
-    return done(`"${name}" runs on "${node}" now`)
+    return successOutput(`"${name}" runs on "${node}" now`)
   })
 ).pipe(Command.withDescription("Moves a process and its state to another node"))
 
-const makeAction = <Name extends string>(action: Name, description: string, what: string) =>
+const makeAction = <Name extends string>(action: Name, description: string, successText: string) =>
   Command.make(
     action,
     { ...common, ...named },
     reporting(function* ({ name, sworm }) {
       yield* post(`/${action}`, { sworm: yield* swormOf(sworm, name), name })
-      return done(`"${name}" ${what}`)
+      return successOutput(`"${name}" ${successText}`)
     })
   ).pipe(Command.withDescription(description))
 
@@ -49,21 +49,21 @@ const payload = Argument.String("json").pipe(
 export const call = Command.make(
   "call",
   { ...common, ...named, message: Argument.String("message"), payload },
-  reporting(function* (given) {
-    const sworm = yield* swormOf(given.sworm, given.name)
-    const why = whyTooDeep(Option.getOrElse(given.payload, () => ""), 0)
+  reporting(function* (options) {
+    const sworm = yield* swormOf(options.sworm, options.name)
+    const why = whyTooDeep(Option.getOrElse(options.payload, () => ""), 0)
     if (why !== undefined) {
       return yield* new CommandError({ code: Code.usage, message: `The payload is nested too deeply: ${why}` })
     }
     const payload = yield* Effect.try({
-      try: () => Option.isNone(given.payload) ? undefined : JSON.parse(given.payload.value) as unknown,
+      try: () => Option.isNone(options.payload) ? undefined : JSON.parse(options.payload.value) as unknown,
       catch: () =>
         new CommandError({ code: Code.usage, message: `The payload is not valid JSON; write for example '{"by":1}'` })
     })
     const { answer } = yield* post<{ readonly answer: unknown }>("/call", {
       sworm,
-      name: given.name,
-      message: given.message,
+      name: options.name,
+      message: options.message,
       payload
     })
     return { json: answer, text: JSON.stringify(answer, null, 2) }
@@ -75,13 +75,13 @@ const node = Argument.String("node").pipe(
   Argument.optional
 )
 
-const makeCordon = (name: "cordon" | "uncordon", description: string, what: string) =>
+const makeCordon = (name: "cordon" | "uncordon", description: string, successText: string) =>
   Command.make(
     name,
     { ...common, node },
     reporting(function* ({ node }) {
       yield* post(`/${name}`, { node: Option.getOrUndefined(node) })
-      return done(what)
+      return successOutput(successText)
     })
   ).pipe(Command.withDescription(description))
 
@@ -90,34 +90,36 @@ const seconds = Flag.Finite("seconds").pipe(
   Flag.optional
 )
 
-const BAR = 30
-const bar = ({ left, moved }: DrainProgress): string => {
-  const full = moved + left === 0 ? BAR : Math.round(BAR * moved / (moved + left))
-  return `[${"#".repeat(full)}${".".repeat(BAR - full)}] ${moved} moved, ${left} left`
+const BAR_WIDTH = 30
+const progressBar = ({ left, moved }: DrainProgress): string => {
+  const filledWidth = moved + left === 0 ? BAR_WIDTH : Math.round(BAR_WIDTH * moved / (moved + left))
+  return `[${"#".repeat(filledWidth)}${".".repeat(BAR_WIDTH - filledWidth)}] ${moved} moved, ${left} left`
 }
 
 export const drain = Command.make(
   "drain",
   { ...common, node, seconds },
-  (given) =>
-    withTarget(given)(Effect.gen(function* () {
-      const body = { node: Option.getOrUndefined(given.node), seconds: Option.getOrUndefined(given.seconds) }
-      let last: DrainProgress | undefined
+  (options) =>
+    withTarget(options)(Effect.gen(function* () {
+      const body = { node: Option.getOrUndefined(options.node), seconds: Option.getOrUndefined(options.seconds) }
+      let lastProgress: DrainProgress | undefined
       yield* Stream.runForEach(streamLines("/drain", body), (line) => {
         const progress = JSON.parse(line) as DrainProgress & { readonly error?: string }
         if (progress.error !== undefined) {
           return Effect.fail(new CommandError({ code: Code.refused, message: progress.error }))
         }
-        last = progress
-        if (given.json) return Console.log(line)
-        return Effect.sync(() => stdout.write(process.stdout.isTTY ? `\r${bar(progress)}` : `${bar(progress)}\n`))
+        lastProgress = progress
+        if (options.json) return Console.log(line)
+        return Effect.sync(() =>
+          stdout.write(process.stdout.isTTY ? `\r${progressBar(progress)}` : `${progressBar(progress)}\n`)
+        )
       })
-      if (!given.json && process.stdout.isTTY) yield* Console.log("")
-      if (last === undefined || last.left === 0) return
-      const stays = last.stays.map(({ detail, name }) => `"${name}": ${detail}`).join("\n")
+      if (!options.json && process.stdout.isTTY) yield* Console.log("")
+      if (lastProgress === undefined || lastProgress.left === 0) return
+      const remainingList = lastProgress.stays.map(({ detail, name }) => `"${name}": ${detail}`).join("\n")
       return yield* new CommandError({
         code: Code.refused,
-        message: `${last.left} processes stay where they are\n${stays}`
+        message: `${lastProgress.left} processes stay where they are\n${remainingList}`
       })
     }))
 ).pipe(Command.withDescription("Moves all processes off a node, so that the node can be stopped"))
@@ -129,7 +131,7 @@ export const uncordon = makeCordon(
   "The node gets new processes again"
 )
 
-const IF_IT_RUNS =
+const PARTITION_WARNING =
   "If the node still runs behind a partition, it later joins as a new node: states that only it has can be lost " +
   "then, and processes that were deleted in the meantime can come back"
 
@@ -138,11 +140,11 @@ export const forget = Command.make(
   { ...common, node: Argument.String("node") },
   reporting(function* ({ node }) {
     yield* post("/forget", { node })
-    return done(`"${node}" is forgotten. ${IF_IT_RUNS}`)
+    return successOutput(`"${node}" is forgotten. ${PARTITION_WARNING}`)
   })
 ).pipe(
   Command.withDescription(
-    `Evicts a dead node that will never return, so that sleeping processes can leave memory again. ${IF_IT_RUNS}`
+    `Evicts a dead node that will never return, so that sleeping processes can leave memory again. ${PARTITION_WARNING}`
   ),
   Command.withShortDescription("Evicts a dead node that will never return")
 )

@@ -11,14 +11,14 @@ const copy = Argument.String("copy").pipe(Argument.withDescription("The path of 
 
 const USAGE = "Give the paths of a SQLite file and of its copy. For PostgreSQL, use pg_dump"
 
-const run = Effect.fnUntraced(function* (given: BackupOptions) {
-  const paths = { file: pathIn(given.file), copy: pathIn(given.copy) }
+const run = Effect.fnUntraced(function* (options: BackupOptions) {
+  const paths = { file: pathIn(options.file), copy: pathIn(options.copy) }
   if (Object.values(paths).some(mayBeAddress)) return yield* new CommandError({ code: Code.usage, message: USAGE })
   const { names, snapshots } = yield* Effect.mapError(
     backup(paths),
     ({ detail }) => new CommandError({ code: Code.refused, message: detail })
   )
-  yield* Console.log(good(`${given.copy} has ${names} names and ${snapshots} states`))
+  yield* Console.log(good(`${options.copy} has ${names} names and ${snapshots} states`))
 })
 
 export const backupStore = Command.make("backup", { file, copy }, run).pipe(

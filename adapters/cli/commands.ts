@@ -1,5 +1,6 @@
 /**
- * The command `sworm` with all its subcommands. Most of them send requests to one node, which knows the whole cluster.
+ * Defines the `sworm` command and all its subcommands. Most of them send requests to a single node, which knows the
+ * whole cluster.
  */
 import { Argument, Command, Flag } from "effect/cli"
 import { availableParallelism } from "node:os"

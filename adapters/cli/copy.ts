@@ -13,7 +13,7 @@ const PROGRESS_EVERY_MS = 1000
 
 const USAGE = "Give the file, and then the address unless it is in DATABASE_URL: sworm copy sworm.db postgres://…"
 
-/** Prints a line for the end of each table, and one each second before. */
+/** Returns a progress reporter that prints a line every second, and a line when a table is complete. */
 const makeProgress = (): (progress: CopyProgress) => Effect.Effect<void> => {
   let printedMs = performance.now()
   return ({ rows, step, table, total }) =>
@@ -34,7 +34,7 @@ interface CopyArguments {
 const run = Effect.fnUntraced(function* ({ fromPrefix, places, prefix, schema }: CopyArguments) {
   const [source, address = process.env["DATABASE_URL"]?.trim(), ...rest] = places
   const file = source && pathIn(source)
-  // no message repeats an argument that may be an address
+  // An error message must not repeat an argument, since an address may contain a password.
   if (file === undefined || mayBeAddress(file) || !isAddress(address) || rest.length > 0) {
     return yield* new CommandError({ code: Code.usage, message: USAGE })
   }
@@ -43,12 +43,12 @@ const run = Effect.fnUntraced(function* ({ fromPrefix, places, prefix, schema }:
       "The address can't be read: in a user or a password, write / as %2F, ? as %3F, # as %23 and @ as %40"
     return yield* new CommandError({ code: Code.usage, message })
   }
-  const copied = Effect.flatMap(
+  const runCopy = Effect.flatMap(
     databaseAt(address),
     (database) => copyStore({ file, fromPrefix, database, prefix, schema, onProgress: makeProgress() })
   )
   const { endedNames, names, snapshots, wasComplete } = yield* Effect.mapError(
-    Effect.scoped(copied),
+    Effect.scoped(runCopy),
     ({ detail }) => new CommandError({ code: Code.refused, message: asLine(withoutPassword(detail, address)) })
   )
   const content = `${names} names, ${endedNames} ended names and ${snapshots} states`
@@ -59,7 +59,8 @@ const prefixFlag = (name: string, description: string) =>
   Flag.String(name).pipe(Flag.withDescription(description), Flag.withDefault("sworm_"))
 
 export const copy = Command.make("copy", {
-  // one list, since the parser would print a surplus argument
+  // Both arguments are parsed as one list, since the parser would print a surplus argument, which may contain a
+  // password.
   places: Argument.String("file-and-address").pipe(
     Argument.withDescription("The SQLite file, and the database's address; default: DATABASE_URL"),
     Argument.variadic()

@@ -1,6 +1,7 @@
 /**
- * The environment for the nodes of `sworm run`. The runtime has loaded the values of `.env` files into the command's own
- * environment, and an inherited variable wins over a file. So the nodes don't inherit these, and read the files themselves.
+ * Builds the environment for the nodes of `sworm run`. The runtime has loaded the `.env` files into the command's own
+ * environment, and an inherited variable overrides a file. The nodes therefore don't inherit those variables, and read
+ * the files themselves.
  */
 import { readFileSync } from "node:fs"
 import { resolve } from "node:path"
@@ -9,7 +10,7 @@ import * as util from "node:util"
 
 type Variables = Readonly<Record<string, string | undefined>>
 
-/** `$NAME`, `${NAME}` and `${NAME:-default}`, which Bun and Deno expand. */
+/** Matches `$NAME`, `${NAME}` and `${NAME:-default}`, which Bun and Deno expand. */
 const REFERENCE = /\$(?:\{(\w+)(?::-([^}]*))?\}|(\w+))/g
 
 const expand = (value: string, variables: Variables): string =>
@@ -18,78 +19,88 @@ const expand = (value: string, variables: Variables): string =>
     (_, braced?: string, fallback?: string, bare?: string) => variables[(braced ?? bare)!] ?? fallback ?? ""
   )
 
-/** The variables of a file; none if it is missing, or before Node 20.12, which has no `parseEnv`. */
-const read = (file: string): Variables => {
+/**
+ * Reads the variables of a file. The result is empty if the file is missing, or before Node 20.12, which added
+ * `parseEnv`.
+ */
+const readEnvFile = (file: string): Variables => {
   try {
-    // the decoder drops a byte order mark, which would become part of the first name
+    // The decoder drops a byte order mark, which would otherwise become part of the first name.
     return util.parseEnv(new TextDecoder().decode(readFileSync(file)))
   } catch {
     return {}
   }
 }
 
-/** Whether a variable has the value that a file gives it. */
-const isFrom = (file: Variables, name: string, env: Variables): boolean =>
+/** Whether a variable in `env` has the value that a file gives it. */
+const isFromFile = (file: Variables, name: string, env: Variables): boolean =>
   file[name] !== undefined && (env[name] === file[name] || env[name] === expand(file[name], env))
 
-/** The files that Bun loads by itself, and that programs commonly load; later ones win. */
-const usualFiles = (): ReadonlyArray<string> => {
-  const mode = ["production", "test"].find((one) => one === (process.env["BUN_ENV"] ?? process.env["NODE_ENV"])) ??
-    "development"
+/**
+ * Returns the files that Bun loads automatically, and that programs commonly load. Later files override earlier files.
+ */
+const conventionalFiles = (): ReadonlyArray<string> => {
+  const mode =
+    ["production", "test"].find((candidate) => candidate === (process.env["BUN_ENV"] ?? process.env["NODE_ENV"])) ??
+      "development"
   return [".env", `.env.${mode}`, ...mode === "test" ? [] : [".env.local"], `.env.${mode}.local`]
 }
 
-/** The files that the runtime has loaded for this command; later ones win. */
+/** Returns the files that the runtime has loaded for this command. Later files override earlier files. */
 const loadedFiles = (): ReadonlyArray<string> => {
   if ("Deno" in globalThis) {
-    // Deno doesn't show its flags: it has loaded `.env` if all of its variables are set, and some to its values
-    const file = read(".env")
+    // Deno doesn't expose its flags. `.env` counts as loaded if all its variables are set, and at least one has the
+    // file's value.
+    const file = readEnvFile(".env")
     const names = Object.keys(file)
     const isLoaded = names.every((name) => process.env[name] !== undefined) &&
-      names.some((name) => isFrom(file, name, process.env))
+      names.some((name) => isFromFile(file, name, process.env))
     return isLoaded ? [".env"] : []
   }
-  const named = process.execArgv.flatMap((flag, at, flags) => {
+  const flagFiles = process.execArgv.flatMap((flag, index, flags) => {
     const match = /^--env-file(?:-if-exists)?(?:=(.*))?$/.exec(flag)
-    return match === null ? [] : match[1] ?? flags[at + 1] ?? []
+    return match === null ? [] : match[1] ?? flags[index + 1] ?? []
   })
-  if (!("Bun" in globalThis)) return named
-  if (named.length > 0) return named.flatMap((files) => files.split(","))
-  return process.execArgv.includes("--no-env-file") ? [] : usualFiles()
+  if (!("Bun" in globalThis)) return flagFiles
+  if (flagFiles.length > 0) return flagFiles.flatMap((files) => files.split(","))
+  return process.execArgv.includes("--no-env-file") ? [] : conventionalFiles()
 }
 
 export class EnvFiles {
-  readonly #loaded = loadedFiles().map((file) => resolve(file))
-  /** The files whose change renews the nodes; the program may load one of the usual ones itself. */
-  readonly watched: ReadonlyArray<string> = [...this.#loaded, ...usualFiles().map((file) => resolve(file))]
-  /** The variables of the command that don't come from a file. */
+  readonly #loadedPaths = loadedFiles().map((file) => resolve(file))
+  /**
+   * The files whose changes restart the nodes. They include the conventional files, which the program may load itself.
+   */
+  readonly watched: ReadonlyArray<string> = [...this.#loadedPaths, ...conventionalFiles().map((file) => resolve(file))]
+  /** The command's variables that don't come from a file. */
   readonly inherited: Variables
-  /** The runtime's arguments for a node, with which it loads the same files. Deno needs its subcommand and permissions. */
+  /** The runtime arguments that make a node load the same files. Deno also needs its subcommand and permissions. */
   readonly runtimeArgs: ReadonlyArray<string> = "Deno" in globalThis
-    ? ["run", "-A", ...this.#loaded.map((file) => `--env-file=${file}`)]
+    ? ["run", "-A", ...this.#loadedPaths.map((file) => `--env-file=${file}`)]
     : process.execArgv
 
   constructor() {
-    const loaded = this.#read()
-    // these select the files that Bun loads, also if one of the files repeats them
+    const fileVariables = this.#read()
+    // These variables select the files that Bun loads, so they are inherited even if a file repeats them.
     const selectors = "Bun" in globalThis ? ["BUN_ENV", "NODE_ENV"] : []
-    const isInherited = (name: string): boolean => selectors.includes(name) || !isFrom(loaded, name, process.env)
+    const isInherited = (name: string): boolean =>
+      selectors.includes(name) || !isFromFile(fileVariables, name, process.env)
     this.inherited = Object.fromEntries(Object.entries(process.env).filter(([name]) => isInherited(name)))
   }
 
-  /** The value that a variable has for a node that starts now. */
+  /** Returns the value that a variable would have in a node that starts now. */
   current(name: string): string | undefined {
     const variables: Variables = { ...this.#read(), ...this.inherited }
     const value = variables[name]
     return value === undefined || name in this.inherited ? value : expand(value, variables)
   }
 
-  /** Whether a variable has a value for a node, or will have one if the program loads one of the usual files itself. */
+  /** Whether a variable is set for a node, or will be set if the program loads a conventional file itself. */
   isSet(name: string): boolean {
-    return Boolean(this.current(name)) || usualFiles().some((file) => read(file)[name])
+    return Boolean(this.current(name)) || conventionalFiles().some((file) => readEnvFile(file)[name])
   }
 
   #read(): Variables {
-    return Object.assign({}, ...this.#loaded.map(read))
+    return Object.assign({}, ...this.#loadedPaths.map(readEnvFile))
   }
 }

@@ -1,41 +1,49 @@
-/** Finds the files that a program consists of: its imports, and theirs, without installed packages. */
+/** Finds the source files of a program by following its imports. Installed packages are excluded. */
 import { existsSync, readFileSync } from "node:fs"
 import { createRequire, isBuiltin } from "node:module"
 import { dirname, isAbsolute, resolve } from "node:path"
 import { isInstalled, isPath, ownFilesOf } from "./packages.ts"
 
-/** `import "x"`, `from "x"`, `import("x")` and `require("x")`. A match in a comment at most adds a file. */
+/**
+ * Matches `import "x"`, `from "x"`, `import("x")` and `require("x")`. A false match in a comment only adds a watched
+ * file.
+ */
 const IMPORT = /\b(?:from|import|require)\s*\(?\s*(["'`])([^"'`\n$]+)\1/g
-/** `new URL("x", import.meta.url)` of a worker, a page or its style. Other files may be data that the program writes. */
+/**
+ * Matches `new URL("x", import.meta.url)` for a worker, a page or a style sheet. Other files may be data that the
+ * program writes.
+ */
 const URL_OF_FILE = /\bnew URL\(\s*(["'`])([^"'`\n$]+\.(?:[cm]?[jt]sx?|html|css))\1\s*,\s*import\.meta\.url/g
-const CODE = /\.(?:[cm]?[jt]sx?)$/
+const CODE_FILE = /\.(?:[cm]?[jt]sx?)$/
 
-/** Resolves a program or an import as `require` does; `undefined` for installed packages and modules of the runtime. */
+/**
+ * Resolves a program or an import as `require` does. Returns `undefined` for installed packages and built-in modules.
+ */
 const resolveFile = (specifier: string, from: string): string | undefined => {
   try {
     const file = createRequire(from).resolve(specifier)
     return !isAbsolute(file) || isInstalled(file) ? undefined : file
   } catch {
-    // a missing file is watched, too, until it is there
+    // A missing file is also watched, so that its creation is noticed.
     return isPath(specifier) ? resolve(dirname(from), specifier) : undefined
   }
 }
 
-/** The files that an import may mean. */
+/** Returns the files to which an import may refer. */
 const filesOf = (specifier: string, from: string): ReadonlyArray<string | undefined> => {
-  const own = isPath(specifier) || isBuiltin(specifier) ? [] : ownFilesOf(specifier, from)
-  return own.length > 0 ? own : [resolveFile(specifier, from)]
+  const ownFiles = isPath(specifier) || isBuiltin(specifier) ? [] : ownFilesOf(specifier, from)
+  return ownFiles.length > 0 ? ownFiles : [resolveFile(specifier, from)]
 }
 
-/** The file of a program as it is given on the command line; `undefined` if there is none. */
+/** Resolves a program from the command line to its file. Returns `undefined` if the file doesn't exist. */
 export const fileOfProgram = (program: string): string | undefined => {
   const file = resolveFile(resolve(program), resolve("sworm"))
   return file !== undefined && existsSync(file) ? file : undefined
 }
 
-/** The files that a file imports. */
+/** Returns the files that a file imports. */
 export const importsOf = (file: string): ReadonlyArray<string> => {
-  if (!CODE.test(file)) return []
+  if (!CODE_FILE.test(file)) return []
   let text: string
   try {
     text = readFileSync(file, "utf8")

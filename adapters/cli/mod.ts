@@ -12,7 +12,7 @@ import { sworm } from "./commands.ts"
 import { bad } from "./output.ts"
 import { commandConsole, stderr, stdout } from "./writing.ts"
 
-/** Services that Effect's CLI requires, and that this command does not use: it reads no input and no files. */
+/** A placeholder for the services that Effect's CLI requires, but that this command never calls. */
 const unused = Effect.die("The command asks for nothing")
 
 const Environment = Layer.mergeAll(
@@ -35,7 +35,7 @@ const Environment = Layer.mergeAll(
   Layer.succeed(ChildProcessSpawner.ChildProcessSpawner)(ChildProcessSpawner.make(() => unused))
 )
 
-/** Runs the command with the arguments of a command line; returns the exit code. */
+/** Runs the command with the given command-line arguments, and returns the exit code. */
 export const main = (args: ReadonlyArray<string>, version = "0.4.0"): Effect.Effect<number> =>
   Command.runWith(sworm, { version })(args).pipe(
     Effect.provide(Environment),
@@ -49,9 +49,9 @@ export const main = (args: ReadonlyArray<string>, version = "0.4.0"): Effect.Eff
       return error.code
     }),
     Effect.flatMap((code) =>
-      Effect.map(stdout.flush, (lost) => {
-        if (lost === undefined) return code
-        stderr.line(bad(`Cannot write the output: ${lost}`))
+      Effect.map(stdout.flush, (writeError) => {
+        if (writeError === undefined) return code
+        stderr.line(bad(`Cannot write the output: ${writeError}`))
         return code === 0 ? Code.refused : code
       })
     )

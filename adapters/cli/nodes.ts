@@ -1,4 +1,4 @@
-/** The nodes of `sworm run`: starts each as a process, restarts it when it ends, and stops it. */
+/** Manages the nodes of `sworm run`. Each node is a child process, which is restarted when it exits. */
 import { Deferred, Duration, Effect, FiberMap, type Scope } from "effect"
 import { type ChildProcess, spawn } from "node:child_process"
 import process from "node:process"
@@ -17,29 +17,29 @@ export interface NodesOptions {
   readonly program: string
   readonly args: ReadonlyArray<string>
   readonly nodes: number
-  /** The first node's port for other nodes; the following nodes use the next ones. */
+  /** The cluster port of the first node. The other nodes use the following ports. */
   readonly port: number
   /** The first node's port for `Observe.layer`. */
   readonly shownAt: number
 }
 
-/** How long a node may take to hand over its processes; then it is killed. */
+/** How long a node may take to hand off its processes before it is killed. */
 const LEAVE_SECONDS = 60
 const LEAVE_WITHIN = `${LEAVE_SECONDS} seconds` as const
 export const READY_WITHIN = "60 seconds"
-/** Time in which a node that is ready may still fail, for example because a port of its own is in use. */
-const SETTLE = "100 millis"
-const FAILING_LINE = /This node is not ready: no process starts/
-/** A node that has run for this long was stable: its next restart is not delayed. */
+/** The time during which a ready node may still fail, for example because one of the program's own ports is in use. */
+const SETTLE_TIME = "100 millis"
+const STARTS_FAILING_LINE = /This node is not ready: no process starts/
+/** A node that has run for this long counts as stable, so its restart delay is reset. */
 const STABLE_MS = 30_000
 const MIN_DELAY_MS = 500
 const MAX_DELAY_MS = 30_000
 
 /** The line that a node logs when it has joined its cluster or formed one. */
 const READY_LINE = / is ready: (it joined a cluster|the first node of a new cluster)/
-/** The line of a node that may yet be refused, although its port is open. */
+/** The line that a node logs while it may still be rejected, although its port is open. */
 const WAITING_LINE = /This node waits to see whether/
-/** The runtimes' errors for a port that another program uses. */
+/** Matches the runtimes' errors for a port that another program is using. */
 const PORT_IN_USE_LINE = /EADDRINUSE|AddrInUse|address already in use|port \d+ in use/i
 
 export interface RunningNode {
@@ -48,30 +48,33 @@ export interface RunningNode {
   readonly askToLeave: () => void
   readonly startedMs: number
   readonly ended: Deferred.Deferred<void>
-  /** Done when it logs that no process starts on it. */
+  /** Completes when the node logs that its processes fail to start. */
   readonly failsStarts: Deferred.Deferred<void>
-  /** When the node has logged that it is ready. */
+  /** The time at which the node logged that it is ready. */
   readyLoggedMs: number | undefined
-  /** Whether it has logged that it waits for nodes of another backend. */
+  /** Whether the node has logged that it is waiting for nodes of another backend. */
   hasWaited: boolean
-  /** Whether it has logged that a port is in use. */
+  /** Whether the node has logged that a port is in use. */
   hasPortConflict: boolean
-  /** Whether the command waits for it to become ready. */
+  /** Whether the command is waiting for the node to become ready. */
   isStarting: boolean
   isLeaving: boolean
 }
 
-/** Advice for a program that has ended because its port is in use. */
+/** Returns advice for a node that has exited because its port is in use, or an empty string. */
 export const portAdvice = ({ hasPortConflict }: RunningNode): string =>
   hasPortConflict
     ? ". A port that it listens on is in use: give each node its own, for example 8080 + Number(process.env.SWORM_NUMBER)"
     : ""
 
-export const log = (at: number, text: string): void => stdout.line(`${faint(`[${at + 1}]`)} ${text}`)
+export const log = (position: number, text: string): void => stdout.line(`${faint(`[${position + 1}]`)} ${text}`)
 
-/** The positions of the nodes that get connections to the web port of position `at`: ready ones first, and of those its own. */
-const candidates = (running: ReadonlyMap<number, RunningNode>, at: number): ReadonlyArray<number> => {
-  const rank = (node: RunningNode): number => (node.isStarting ? 2 : 0) + (node.at === at ? 0 : 1)
+/**
+ * Returns the positions of the nodes that can take a connection to the web port of `position`. Ready nodes come first,
+ * starting with the port's own node.
+ */
+const candidates = (running: ReadonlyMap<number, RunningNode>, position: number): ReadonlyArray<number> => {
+  const rank = (node: RunningNode): number => (node.isStarting ? 2 : 0) + (node.at === position ? 0 : 1)
   return [...running.values()].filter(({ isLeaving }) => !isLeaving).sort((a, b) => rank(a) - rank(b))
     .map((node) => node.at)
 }
@@ -108,19 +111,19 @@ export class LocalNodes {
       return new LocalNodes(options, {
         env,
         running,
-        webPorts: yield* WebPorts.make(options.nodes, (at) => candidates(running, at)),
+        webPorts: yield* WebPorts.make(options.nodes, (position) => candidates(running, position)),
         updateWatchdog: yield* startWatchdog(LEAVE_SECONDS),
         restarting: yield* FiberMap.make<number>()
       })
     })
 
-  /** Keeps the ports from the current `PORT` on open, for the nodes that start after this. */
+  /** Opens the web ports, starting at the current `PORT`, on behalf of the nodes that start afterwards. */
   readonly keepWebPorts: Effect.Effect<void> = Effect.suspend(() =>
     this.#webPorts.open(parsePort(this.#env.current("PORT")))
   )
 
-  isRunning(at: number): boolean {
-    return this.#running.has(at)
+  isRunning(position: number): boolean {
+    return this.#running.has(position)
   }
 
   get areAllDown(): boolean {
@@ -128,22 +131,22 @@ export class LocalNodes {
   }
 
   /** Starts a process for the node at this position. */
-  spawn(at: number): RunningNode {
+  spawn(position: number): RunningNode {
     const { args, program } = this.#options
     const child = spawn(process.execPath, [...this.#env.runtimeArgs, program, ...args], {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       env: {
         ...this.#env.inherited,
-        ...this.#portVariable(at),
-        SWORM_NUMBER: `${at + 1}`,
+        ...this.#portVariable(position),
+        SWORM_NUMBER: `${position + 1}`,
         SWORM_RUN_PID: `${process.pid}`,
-        SWORM_LISTEN: this.#listenOf(at),
+        SWORM_LISTEN: this.#listenOf(position),
         ...this.#peerVariables(),
-        SWORM_SHOWN_AT: this.#shownAtOf(at)
+        SWORM_SHOWN_AT: this.#dashboardAddressOf(position)
       }
     })
     const node: RunningNode = {
-      at,
+      at: position,
       child,
       askToLeave: leaveRequestOf(child),
       startedMs: performance.now(),
@@ -155,42 +158,42 @@ export class LocalNodes {
       isStarting: false,
       isLeaving: false
     }
-    const end = (): void => {
-      if (this.#running.get(at) === node) this.#running.delete(at)
+    const onExit = (): void => {
+      if (this.#running.get(position) === node) this.#running.delete(position)
       this.#onChange()
       Deferred.doneUnsafe(node.ended, Effect.void)
     }
-    child.once("close", end)
+    child.once("close", onExit)
     child.once("error", (error) => {
-      log(at, bad(error.message))
-      end()
+      log(position, bad(error.message))
+      onExit()
     })
     for (const output of [child.stdout!, child.stderr!]) {
       createInterface({ input: output }).on("line", (line) => {
         if (READY_LINE.test(line)) node.readyLoggedMs ??= performance.now()
         if (WAITING_LINE.test(line)) node.hasWaited = true
-        if (FAILING_LINE.test(line)) Deferred.doneUnsafe(node.failsStarts, Effect.void)
+        if (STARTS_FAILING_LINE.test(line)) Deferred.doneUnsafe(node.failsStarts, Effect.void)
         if (PORT_IN_USE_LINE.test(line)) node.hasPortConflict = true
-        log(at, this.#webPorts.withPublicUrls(at, line))
+        log(position, this.#webPorts.withPublicUrls(position, line))
       })
     }
-    this.#running.set(at, node)
+    this.#running.set(position, node)
     this.#onChange()
-    if (child.pid !== undefined) log(at, good(`starts as process ${child.pid}`))
+    if (child.pid !== undefined) log(position, good(`starts as process ${child.pid}`))
     return node
   }
 
-  /** Restarts a node whenever it ends, with a delay that grows with each early failure. */
-  keep(first: RunningNode): Effect.Effect<void> {
-    const { at } = first
+  /** Restarts a node whenever it exits, with a delay that doubles with each early failure. */
+  keep(firstRun: RunningNode): Effect.Effect<void> {
+    const { at } = firstRun
     const restart = Effect.gen({ self: this }, function* () {
-      let node = first
+      let node = firstRun
       let delayMs = MIN_DELAY_MS
       while (true) {
         yield* Deferred.await(node.ended)
         delayMs = performance.now() - node.startedMs > STABLE_MS ? MIN_DELAY_MS : Math.min(delayMs * 2, MAX_DELAY_MS)
-        const how = node.child.signalCode ?? `exit code ${node.child.exitCode}`
-        log(at, bad(`has ended (${how}): it starts again in ${Duration.format(Duration.millis(delayMs))}`))
+        const exitReason = node.child.signalCode ?? `exit code ${node.child.exitCode}`
+        log(at, bad(`has ended (${exitReason}): it starts again in ${Duration.format(Duration.millis(delayMs))}`))
         yield* Effect.sleep(delayMs)
         node = this.spawn(at)
       }
@@ -198,9 +201,9 @@ export class LocalNodes {
     return Effect.asVoid(FiberMap.run(this.#restarting, at, restart))
   }
 
-  /** Waits until a node is ready; `false` if it ends before, or takes too long. */
-  becomesReady(node: RunningNode, settle: Duration.Input = SETTLE): Effect.Effect<boolean> {
-    const addresses = { listen: this.#addressOf(node.at), shownAt: this.#shownAtOf(node.at) }
+  /** Waits until a node is ready. Returns `false` if the node exits first, or takes too long. */
+  becomesReady(node: RunningNode, settle: Duration.Input = SETTLE_TIME): Effect.Effect<boolean> {
+    const addresses = { listen: this.#addressOf(node.at), shownAt: this.#dashboardAddressOf(node.at) }
     return Effect.sync(() => void (node.isStarting = true)).pipe(
       Effect.andThen(awaitReady(addresses, () => node.readyLoggedMs, () => node.hasWaited)),
       Effect.andThen(Effect.sleep(settle)),
@@ -212,19 +215,20 @@ export class LocalNodes {
     )
   }
 
-  /** Stops the node at this position for good, and waits until it has ended. */
-  stop(at: number): Effect.Effect<void> {
+  /** Stops the node at this position without restarting it, and waits until it has exited. */
+  stop(position: number): Effect.Effect<void> {
     return Effect.gen({ self: this }, function* () {
-      yield* FiberMap.remove(this.#restarting, at)
-      const node = this.#running.get(at)
+      yield* FiberMap.remove(this.#restarting, position)
+      const node = this.#running.get(position)
       if (node === undefined) return
-      // many programs handle only the first signal, and a second one would end them at once
+      // The request is sent only once, since many programs handle only the first signal, and exit immediately on a
+      // second signal.
       if (!node.isLeaving) node.askToLeave()
       node.isLeaving = true
       yield* Effect.timeoutOrElse(Deferred.await(node.ended), {
         duration: LEAVE_WITHIN,
         orElse: () => {
-          log(at, bad(`has not left within ${LEAVE_WITHIN}, and is killed`))
+          log(position, bad(`has not left within ${LEAVE_WITHIN}, and is killed`))
           node.child.kill("SIGKILL")
           return Deferred.await(node.ended)
         }
@@ -235,43 +239,57 @@ export class LocalNodes {
   readonly stopAll: Effect.Effect<void> = Effect.suspend(() =>
     Effect.andThen(
       FiberMap.clear(this.#restarting),
-      Effect.forEach([...this.#running.keys()], (at) => this.stop(at), { concurrency: "unbounded", discard: true })
+      Effect.forEach([...this.#running.keys()], (position) => this.stop(position), {
+        concurrency: "unbounded",
+        discard: true
+      })
     )
   )
 
-  /** `PORT`, which many programs read, is the first node's, and the following nodes get the next ones; or private ones. */
-  #portVariable(at: number): { readonly PORT?: string } {
-    const first = parsePort(this.#env.current("PORT"))
-    return first === undefined ? {} : { PORT: `${this.#webPorts.privatePort(at) ?? first + at}` }
+  /**
+   * Returns a node's `PORT`, which many programs read. The node gets its private port if the command forwards
+   * connections, and `PORT` plus its position otherwise.
+   */
+  #portVariable(position: number): { readonly PORT?: string } {
+    const firstPort = parsePort(this.#env.current("PORT"))
+    return firstPort === undefined ? {} : { PORT: `${this.#webPorts.privatePort(position) ?? firstPort + position}` }
   }
 
-  /** The user's `SWORM_PEERS` stays. `SWORM_DEFAULT_PEERS` tells `Setup.config` that the list is not the user's. */
+  /**
+   * Returns the peer variables, without overriding the user's `SWORM_PEERS`. `SWORM_DEFAULT_PEERS` shows `Setup.config`
+   * that the list is only a default.
+   */
   #peerVariables(): Readonly<Record<string, string>> {
     const positions = new Set([...Array(this.#options.nodes).keys(), ...this.#running.keys()])
-    const peers = Array.from(positions, (at) => this.#addressOf(at)).join()
+    const peers = Array.from(positions, (position) => this.#addressOf(position)).join()
     const defaults: Record<string, string> = this.#env.isSet("SWORM_PEERS")
       ? {}
       : { SWORM_PEERS: peers, SWORM_DEFAULT_PEERS: peers }
     return { SWORM_RUN_PEERS: peers, ...defaults }
   }
 
-  /** Nodes listen on loopback, unless their variables are those of a cluster of several machines. */
-  #listenOf(at: number): string {
+  /**
+   * Returns a node's listen address, which is on loopback unless the variables configure a cluster of several machines.
+   */
+  #listenOf(position: number): string {
     const [listen, secret, database] = ["SWORM_LISTEN", "SWORM_SECRET", "DATABASE_URL"]
       .map((name) => this.#env.current(name)?.trim())
-    const given = listen && secret && isAddress(database) ? listen : "127.0.0.1"
-    const address = parseAddress(given)
-    // the node reports an address that it can't read
-    return formatAddress({ host: address instanceof Error ? given : address.host, port: this.#options.port + at })
+    const configuredAddress = listen && secret && isAddress(database) ? listen : "127.0.0.1"
+    const address = parseAddress(configuredAddress)
+    // An invalid address is passed on unchanged, so that the node reports the error.
+    return formatAddress({
+      host: address instanceof Error ? configuredAddress : address.host,
+      port: this.#options.port + position
+    })
   }
 
-  /** Where this machine reaches a node. */
-  #addressOf(at: number): string {
-    return this.#listenOf(at).replace(/^0\.0\.0\.0:/, "127.0.0.1:").replace("[::]", "[::1]")
+  /** Returns the address at which this machine reaches a node. */
+  #addressOf(position: number): string {
+    return this.#listenOf(position).replace(/^0\.0\.0\.0:/, "127.0.0.1:").replace("[::]", "[::1]")
   }
 
-  #shownAtOf(at: number): string {
-    return `127.0.0.1:${this.#options.shownAt + at}`
+  #dashboardAddressOf(position: number): string {
+    return `127.0.0.1:${this.#options.shownAt + position}`
   }
 
   #onChange(): void {

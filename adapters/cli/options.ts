@@ -8,6 +8,7 @@ import { Code, CommandError, get, Target } from "./request.ts"
 
 const { SWORM_TOKEN, SWORM_URL = "http://127.0.0.1:4180" } = process.env
 
+/** The flags of all subcommands that contact a node. */
 export const common = {
   url: Flag.String("url").pipe(
     Flag.withDescription("The address of a node's dashboard, or SWORM_URL"),
@@ -33,7 +34,7 @@ export interface CommonOptions {
 export interface Output {
   readonly json: unknown
   readonly text: string
-  /** Whether the exit code is 1 although the command has succeeded. */
+  /** Whether the exit code is 1 although the command has run, for example because it has found a problem. */
   readonly isBad?: boolean
 }
 
@@ -46,13 +47,14 @@ const print = ({ json }: CommonOptions, output: Output) =>
     output.isBad === true ? Effect.fail(new CommandError({ code: Code.refused, message: "" })) : Effect.void
   )
 
-/** The steps of a command, which may send requests to the node. */
+/** The body of a command: a generator that may send requests to the node, and returns the output. */
 export type Steps = Effect.fn.Return<Output, CommandError, Target>
 
-/** Makes the handler of a command that prints one output. */
+/** Creates the handler of a command that prints a single output. */
 export const reporting =
-  <Given extends CommonOptions>(steps: (given: Given) => Steps) => (given: Given): Effect.Effect<void, CommandError> =>
-    withTarget(given)(Effect.flatMap(Effect.gen(() => steps(given)), (output) => print(given, output)))
+  <Given extends CommonOptions>(body: (options: Given) => Steps) =>
+  (options: Given): Effect.Effect<void, CommandError> =>
+    withTarget(options)(Effect.flatMap(Effect.gen(() => body(options)), (output) => print(options, output)))
 
 // ---- names
 
@@ -61,7 +63,7 @@ export const ofSworm = Flag.String("sworm").pipe(
   Flag.optional
 )
 
-/** Finds the sworm of a name, unless it is given. */
+/** Returns the sworm from `--sworm`, or else searches all sworms for the name. */
 export const swormOf = (sworm: Option.Option<string>, name: string): Effect.Effect<string, CommandError, Target> =>
   Option.isSome(sworm) ? Effect.succeed(sworm.value) : Effect.gen(function* () {
     const sworms = yield* get<SwormsResponse>("/sworms")
@@ -77,4 +79,5 @@ export const swormOf = (sworm: Option.Option<string>, name: string): Effect.Effe
     return yield* new CommandError({ code: Code.refused, message })
   })
 
+/** The arguments that select a process. */
 export const named = { name: Argument.String("name"), sworm: ofSworm }

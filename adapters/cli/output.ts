@@ -8,12 +8,14 @@ export type Row = ReadonlyArray<string | number | undefined>
 const cell = (value: Row[number]): string => value === undefined ? "" : asLine(String(value))
 
 /** Formats rows in aligned columns, with numbers on the right. */
-export const table = (head: ReadonlyArray<string>, rows: ReadonlyArray<Row>): string => {
-  const cells = [head.map(cell), ...rows.map((row) => row.map(cell))]
-  const widths = head.map((_, at) => Math.max(...cells.map((row) => row[at]?.length ?? 0)))
-  const isNumber = head.map((_, at) => rows.some((row) => typeof row[at] === "number"))
+export const table = (headings: ReadonlyArray<string>, rows: ReadonlyArray<Row>): string => {
+  const cells = [headings.map(cell), ...rows.map((row) => row.map(cell))]
+  const widths = headings.map((_, column) => Math.max(...cells.map((row) => row[column]?.length ?? 0)))
+  const isNumber = headings.map((_, column) => rows.some((row) => typeof row[column] === "number"))
   return cells.map((row) =>
-    row.map((text, at) => isNumber[at] ? text.padStart(widths[at]!) : text.padEnd(widths[at]!)).join("  ").trimEnd()
+    row.map((text, column) => isNumber[column] ? text.padStart(widths[column]!) : text.padEnd(widths[column]!)).join(
+      "  "
+    ).trimEnd()
   ).join("\n")
 }
 

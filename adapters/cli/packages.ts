@@ -1,8 +1,10 @@
 /**
- * Resolves imports of a program's own packages: those of its workspace, itself, and the entries of import maps. No runtime
- * but Bun resolves an ES import for another file, and `require.resolve` knows neither the condition `import` nor `deno.json`.
+ * Resolves imports of a program's own packages: the program's package, the packages of its workspace, and the entries
+ * of import maps. Only Bun can resolve an ES import on behalf of another file, and `require.resolve` supports neither
+ * the `import` condition nor `deno.json`.
  *
- * An entry with conditions gives the files of all of them: a file too many costs a renewal, one too few runs old code.
+ * An entry with conditions resolves to the files of all its conditions. An extra file only costs a restart, whereas a
+ * missing file would leave old code running.
  */
 import { readdirSync, readFileSync, realpathSync } from "node:fs"
 import { dirname, join, resolve, sep } from "node:path"
@@ -17,7 +19,10 @@ interface Manifest {
 
 type Paths = ReadonlyArray<string>
 
-/** Comments and trailing commas of JSONC. Strings match, too, so that nothing in them does. */
+/**
+ * These patterns match the comments and trailing commas of JSONC. They also match whole strings, so that the contents
+ * of strings are skipped.
+ */
 const COMMENT = /("(?:[^"\\]|\\.)*")|\/\/[^\n]*|\/\*[^]*?\*\//g
 const TRAILING_COMMA = /("(?:[^"\\]|\\.)*")|,(?=\s*[\]}])/g
 
@@ -32,7 +37,7 @@ const orUndefined = <A>(read: () => A): A | undefined => {
   }
 }
 
-/** `undefined` for a file that is missing or broken; the runtime reports the latter. */
+/** Returns `undefined` if the file is missing or invalid. The runtime reports an invalid file itself. */
 const readManifest = (file: string): Manifest | undefined =>
   orUndefined(() =>
     JSON.parse(readFileSync(file, "utf8").replace(COMMENT, "$1").replace(TRAILING_COMMA, "$1")) ?? undefined
@@ -43,24 +48,24 @@ const packageIn = (folder: string): Manifest | undefined => readManifest(join(fo
 const denoConfigIn = (folder: string): Manifest | undefined =>
   readManifest(join(folder, "deno.json")) ?? readManifest(join(folder, "deno.jsonc"))
 
-/** The folders above a file, the closest first. */
+/** Returns the folders that contain a file, closest first. */
 const foldersAbove = (path: string): Paths =>
   dirname(path) === path ? [] : [dirname(path), ...foldersAbove(dirname(path))]
 
 export const isInstalled = (path: string): boolean => path.includes(`${sep}node_modules${sep}`)
 
-/** The targets of an entry under all conditions that a runtime may have. */
+/** Returns the targets of an entry under all conditions that a runtime may use. */
 const targetsOf = (entry: unknown): Paths =>
   typeof entry === "string"
     ? [entry]
     : Object.entries(isObject(entry) ? entry : {}).flatMap(([key, value]) => key === "types" ? [] : targetsOf(value))
 
-/** Looks a key up in `exports` or `imports`: exactly, or else by the pattern with the longest prefix. */
+/** Looks up a key in `exports` or `imports`. An exact match wins, followed by the pattern with the longest prefix. */
 const lookUp = (map: unknown, key: string): Paths => {
   if (!isObject(map)) return []
   if (Object.hasOwn(map, key)) return targetsOf(map[key])
   const matches = Object.keys(map).flatMap((pattern) => {
-    // an import map writes "a/" for "a/*"
+    // An import map writes "a/" instead of "a/*".
     const [prefix, suffix] = pattern.endsWith("/") ? [pattern, ""] : pattern.split("*")
     const isMatch = suffix !== undefined && key.length >= prefix!.length + suffix.length &&
       key.startsWith(prefix!) && key.endsWith(suffix)
@@ -73,38 +78,43 @@ const lookUp = (map: unknown, key: string): Paths => {
   )
 }
 
-/** The files that the package in a folder exports as `subpath`: `.`, or `./more`. */
-const exported = (folder: string, { exports }: Manifest, subpath: string): Paths => {
+/** Returns the files that the package in a folder exports under `subpath`, such as `.` or `./more`. */
+const exportedFiles = (folder: string, { exports }: Manifest, subpath: string): Paths => {
   const hasSubpaths = isObject(exports) && Object.keys(exports).some((key) => key.startsWith("."))
   return lookUp(hasSubpaths ? exports : { ".": exports }, subpath).map((target) => resolve(folder, target))
 }
 
-const split = (specifier: string): { readonly name: string; readonly subpath: string } => {
+const splitSpecifier = (specifier: string): { readonly name: string; readonly subpath: string } => {
   const name = specifier.split("/", specifier.startsWith("@") ? 2 : 1).join("/")
   return { name, subpath: `.${specifier.slice(name.length)}` }
 }
 
 export const isPath = (target: string): boolean => /^\.{0,2}\//.test(target)
 
-/** Resolves by `package.json`: its `imports`, its own name, or a package that `node_modules` links to. */
+/**
+ * Resolves a specifier through `package.json`: by its `imports`, by the package's own name, or by a link in
+ * `node_modules`.
+ */
 const fromPackages = (specifier: string, folders: Paths): Paths => {
   const root = folders.find((folder) => packageIn(folder) !== undefined)
-  const own = root === undefined ? {} : packageIn(root) ?? {}
+  const ownManifest = root === undefined ? {} : packageIn(root) ?? {}
   if (specifier.startsWith("#")) {
-    return lookUp(own.imports, specifier).flatMap((target) =>
+    return lookUp(ownManifest.imports, specifier).flatMap((target) =>
       isPath(target) ? [resolve(root!, target)] : target.startsWith("#") ? [] : fromPackages(target, folders)
     )
   }
-  const { name, subpath } = split(specifier)
-  if (own.name === name && own.exports !== undefined) return exported(root!, own, subpath)
+  const { name, subpath } = splitSpecifier(specifier)
+  if (ownManifest.name === name && ownManifest.exports !== undefined) return exportedFiles(root!, ownManifest, subpath)
   for (const folder of folders) {
-    const linked = orUndefined(() => realpathSync(join(folder, "node_modules", name)))
-    if (linked !== undefined) return isInstalled(linked) ? [] : exported(linked, packageIn(linked) ?? {}, subpath)
+    const linkedFolder = orUndefined(() => realpathSync(join(folder, "node_modules", name)))
+    if (linkedFolder !== undefined) {
+      return isInstalled(linkedFolder) ? [] : exportedFiles(linkedFolder, packageIn(linkedFolder) ?? {}, subpath)
+    }
   }
   return []
 }
 
-/** The folders of the members of a Deno workspace, where `*` stands for each folder of a level. */
+/** Returns the member folders of a Deno workspace. A `*` in a pattern matches every folder at that level. */
 const membersOf = (root: string, { workspace }: Manifest): Paths =>
   targetsOf(isObject(workspace) && "members" in workspace ? workspace["members"] : workspace).flatMap((pattern) =>
     pattern.split("/").reduce<Paths>(
@@ -116,23 +126,29 @@ const membersOf = (root: string, { workspace }: Manifest): Paths =>
     )
   )
 
-/** Resolves by `deno.json`, the closest first: its `imports`, its own name, or that of a member of its workspace. */
+/**
+ * Resolves a specifier through the closest matching `deno.json`: by its `imports`, by its own name, or by a workspace
+ * member's name.
+ */
 const fromDenoConfigs = (specifier: string, folders: Paths): Paths => {
-  const { name, subpath } = split(specifier)
+  const { name, subpath } = splitSpecifier(specifier)
   for (const folder of folders) {
     const config = denoConfigIn(folder)
     if (config === undefined) continue
-    const mapped = lookUp(config.imports, specifier).filter(isPath)
-    if (mapped.length > 0) return mapped.map((target) => resolve(folder, target))
+    const mappedPaths = lookUp(config.imports, specifier).filter(isPath)
+    if (mappedPaths.length > 0) return mappedPaths.map((target) => resolve(folder, target))
     for (const member of [folder, ...membersOf(folder, config)]) {
       const manifest = denoConfigIn(member) ?? packageIn(member)
-      if (manifest?.name === name) return exported(member, manifest, subpath)
+      if (manifest?.name === name) return exportedFiles(member, manifest, subpath)
     }
   }
   return []
 }
 
-/** The files that a bare specifier in the file `from` may mean; none for installed packages, and for those without `exports`. */
+/**
+ * Returns the files to which a bare specifier in the file `from` may refer. Installed packages and packages without
+ * `exports` are ignored.
+ */
 export const ownFilesOf = (specifier: string, from: string): Paths => {
   const folders = foldersAbove(from)
   const mapped = "Deno" in globalThis ? fromDenoConfigs(specifier, folders) : []

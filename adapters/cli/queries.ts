@@ -45,17 +45,20 @@ const TOP_EVERY = "2 seconds"
 export const top = Command.make(
   "top",
   { ...common, once },
-  (given) =>
-    withTarget(given)(whileRead(Effect.gen(function* () {
-      const look = Effect.map(get<Conditions>("/nodes"), (nodes): LoadSample => ({ atMs: performance.now(), nodes }))
-      let before = yield* look
+  (options) =>
+    withTarget(options)(whileRead(Effect.gen(function* () {
+      const takeSample = Effect.map(
+        get<Conditions>("/nodes"),
+        (nodes): LoadSample => ({ atMs: performance.now(), nodes })
+      )
+      let before = yield* takeSample
       yield* Effect.sleep("1 second")
       while (true) {
-        const now = yield* look
-        const isWatched = !given.once && process.stdout.isTTY
-        const text = `${isWatched ? CLEAR : ""}${loads(now, before)}${given.once ? "" : "\n"}`
-        yield* Console.log(given.json ? JSON.stringify(now.nodes) : text)
-        if (given.once) return
+        const now = yield* takeSample
+        const isInteractive = !options.once && process.stdout.isTTY
+        const text = `${isInteractive ? CLEAR : ""}${loads(now, before)}${options.once ? "" : "\n"}`
+        yield* Console.log(options.json ? JSON.stringify(now.nodes) : text)
+        if (options.once) return
         before = now
         yield* Effect.sleep(TOP_EVERY)
       }
@@ -72,7 +75,7 @@ const swormRows = (sworms: SwormsResponse): string =>
   sworms.some(({ isStored }) => isStored)
     ? table(
       ["SWORM", "NAMES", "ASLEEP"],
-      sworms.map((one) => [one.sworm, one.names, one.asleep ?? (one.isStored ? "?" : 0)])
+      sworms.map((row) => [row.sworm, row.names, row.asleep ?? (row.isStored ? "?" : 0)])
     )
     : table(["SWORM", "NAMES"], sworms.map(({ names, sworm }) => [sworm, names]))
 
@@ -86,7 +89,7 @@ export const ls = Command.make(
     const sworms = yield* get<SwormsResponse>("/sworms")
     if (Option.isNone(sworm)) return { json: sworms, text: swormRows(sworms) }
     const page = yield* get<NamesResponse>("/names", { sworm: sworm.value, from, limit })
-    const asleep = sworms.find((one) => one.sworm === sworm.value)?.asleep ?? 0
+    const asleep = sworms.find((candidate) => candidate.sworm === sworm.value)?.asleep ?? 0
     const hint = asleep === 0 ? "" : `\n${faint(`And ${asleep} asleep, which sworm stored lists`)}`
     return { json: page, text: nameRows(page) + hint }
   })
@@ -98,12 +101,14 @@ interface FoundName {
   readonly name: string
   readonly sworm: string
   readonly type?: string | undefined
-  /** Missing if it is asleep. */
+  /** The node is absent if the process is sleeping. */
   readonly node?: string | undefined
   readonly isAsleep?: true | undefined
 }
 
-/** Finds names that are asleep. If the store does not answer, the error is printed, and the other names are still shown. */
+/**
+ * Finds sleeping processes. If the store doesn't respond, prints the error, so that the other results are still shown.
+ */
 const findAsleep = Effect.fnUntraced(function* (sworm: string, prefix: string, limit: number) {
   const found: Array<FoundName> = []
   let after: string | undefined = ""
@@ -118,32 +123,32 @@ const findAsleep = Effect.fnUntraced(function* (sworm: string, prefix: string, l
 export const find = Command.make(
   "find",
   { ...common, text: Argument.String("text"), sworm: ofSworm, limit },
-  reporting(function* (given) {
-    const all = yield* get<SwormsResponse>("/sworms")
-    const sworms = Option.match(given.sworm, {
-      onNone: () => all,
-      onSome: (sworm) => [all.find((one) => one.sworm === sworm) ?? { sworm, isStored: undefined }]
+  reporting(function* (options) {
+    const allSworms = yield* get<SwormsResponse>("/sworms")
+    const sworms = Option.match(options.sworm, {
+      onNone: () => allSworms,
+      onSome: (sworm) => [allSworms.find((candidate) => candidate.sworm === sworm) ?? { sworm, isStored: undefined }]
     })
     const names: Array<FoundName> = []
     for (const { isStored, sworm } of sworms) {
       let from: number | undefined = 0
-      while (from !== undefined && names.length < given.limit) {
+      while (from !== undefined && names.length < options.limit) {
         const page: NamesResponse = yield* get<NamesResponse>("/names", {
           sworm,
-          text: given.text,
+          text: options.text,
           from,
-          limit: given.limit - names.length
+          limit: options.limit - names.length
         })
-        for (const one of page.names) names.push({ ...one, sworm })
+        for (const entry of page.names) names.push({ ...entry, sworm })
         from = page.next
       }
-      if (isStored) names.push(...yield* findAsleep(sworm, given.text, given.limit - names.length))
+      if (isStored) names.push(...yield* findAsleep(sworm, options.text, options.limit - names.length))
     }
     return {
       json: names,
       text: table(
         ["NAME", "SWORM", "TYPE", "NODE"],
-        names.map((one) => [one.name, one.sworm, one.type, one.node ?? ASLEEP])
+        names.map((entry) => [entry.name, entry.sworm, entry.type, entry.node ?? ASLEEP])
       ),
       isBad: names.length === 0
     }
@@ -157,24 +162,25 @@ const isoOf = (ms: number): string => new Date(ms).toISOString()
 const sendRows = (
   { firstSenders, isEnding, oldest, pending, senders }: SendsSummary
 ): ReadonlyArray<readonly [string, string]> => {
-  const more = (label: string, left: number) => left === 0 ? [] : [[label, `and ${left} more`] as const]
+  const overflowRow = (label: string, remaining: number) =>
+    remaining === 0 ? [] : [[label, `and ${remaining} more`] as const]
   return [
     ...isEnding ? [["ending", "once these sends and senders are done"] as const] : [],
     ...oldest.map(({ ageMs, message, name, sworm, why }) =>
       ["send", `${message} to "${name}" of "${sworm}", for ${Math.floor(ageMs / 1000)} s: ${why}`] as const
     ),
-    ...more("send", pending - oldest.length),
+    ...overflowRow("send", pending - oldest.length),
     ...firstSenders.map(({ name, sworm }) => ["sender", `"${name}" of "${sworm}"`] as const),
-    ...more("sender", senders - firstSenders.length)
+    ...overflowRow("sender", senders - firstSenders.length)
   ]
 }
 
 export const explain = Command.make(
   "explain",
   { ...common, ...named },
-  reporting(function* (given) {
-    const sworm = yield* swormOf(given.sworm, given.name)
-    const found = yield* get<Explanation & Partial<Details>>("/why", { sworm, name: given.name })
+  reporting(function* (options) {
+    const sworm = yield* swormOf(options.sworm, options.name)
+    const found = yield* get<Explanation & Partial<Details>>("/why", { sworm, name: options.name })
     const { aliveSince, aliases, groups, history, holder, keptBy, metadata, pendingMove, status, timers, why } = found
     const lines = [
       ["status", status],
@@ -201,14 +207,14 @@ export const explain = Command.make(
     return {
       json: { sworm, ...found },
       text: [
-        table([sworm, given.name], lines.filter(([, value]) => value !== undefined)),
+        table([sworm, options.name], lines.filter(([, value]) => value !== undefined)),
         ...events.length === 0 ? [] : ["", table(["WHEN", "WHAT HAPPENED"], events)]
       ].join("\n")
     }
   })
 ).pipe(Command.withDescription("Shows where a process runs, why it was placed there, and its history"))
 
-// ---- what happens
+// ---- events
 
 const follow = Flag.Boolean("follow").pipe(
   Flag.withDescription("Keeps printing new events until you stop the command"),
@@ -216,25 +222,25 @@ const follow = Flag.Boolean("follow").pipe(
 )
 
 const eventLine = (atMs: number, data: Readonly<Record<string, unknown>>): string => {
-  const cells = Object.values(data).map((one) => typeof one === "object" ? JSON.stringify(one) : String(one))
+  const cells = Object.values(data).map((value) => typeof value === "object" ? JSON.stringify(value) : String(value))
   return `${isoOf(atMs)} ${cells.map(asLine).join("  ")}`
 }
 
 export const events = Command.make(
   "events",
   { ...common, follow },
-  (given) =>
-    withTarget(given)(whileRead(Effect.gen(function* () {
+  (options) =>
+    withTarget(options)(whileRead(Effect.gen(function* () {
       for (const { atMs, data, event } of yield* get<ReadonlyArray<ObservedEvent>>("/lately")) {
         const fields = data as Readonly<Record<string, unknown>>
-        yield* Console.log(given.json ? JSON.stringify({ atMs, event, ...fields }) : eventLine(atMs, fields))
+        yield* Console.log(options.json ? JSON.stringify({ atMs, event, ...fields }) : eventLine(atMs, fields))
       }
-      if (!given.follow) return
+      if (!options.follow) return
       yield* Stream.runForEach(
         Stream.filter(streamWithReconnect("/events"), (line) => line.startsWith("data: ")),
         (line) => {
           const text = line.slice("data: ".length)
-          return Console.log(given.json ? text : eventLine(Date.now(), JSON.parse(text)))
+          return Console.log(options.json ? text : eventLine(Date.now(), JSON.parse(text)))
         }
       )
     })))

@@ -6,23 +6,23 @@ import { fetchPastProxies } from "../internal/httpClient/fetch.ts"
 export interface Addresses {
   /** `SWORM_LISTEN`: the address for other nodes. */
   readonly listen: string
-  /** `SWORM_SHOWN_AT`: the address of `Observe.layer`. */
+  /** `SWORM_SHOWN_AT`: the address on which `Observe.layer` listens. */
   readonly shownAt: string
 }
 
-const LOOK_EVERY = "50 millis"
-const ANSWER_MS = 5000
-/** How long the port for other nodes must have been open before a program without `Observe.layer` counts as ready. */
-const SILENT_MS = 5000
-/** A program with `Observe.layer` listens for it at the latest this long after it has logged that it is ready. */
-const LOGGED_MS = 200
+const POLL_EVERY = "50 millis"
+const RESPONSE_TIMEOUT_MS = 5000
+/** How long the cluster port must have been open before a program without `Observe.layer` counts as ready. */
+const OPEN_PORT_GRACE_MS = 5000
+/** A program with `Observe.layer` opens that port at most this long after it has logged that it is ready. */
+const READY_LOG_GRACE_MS = 200
 
-/** Requests `/ready`; `undefined` if nothing listens there. */
+/** Requests `/ready`, and returns whether the node is ready. Returns `undefined` if nothing listens on the address. */
 export const askReady = (shownAt: string): Effect.Effect<boolean | undefined> =>
   Effect.promise(() =>
-    fetchPastProxies(`http://${shownAt}/ready`, { signal: AbortSignal.timeout(ANSWER_MS) }).then(
+    fetchPastProxies(`http://${shownAt}/ready`, { signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS) }).then(
       ({ ok }) => ok,
-      // a server that accepts the connection but does not respond is busy
+      // A server that accepts the connection but doesn't respond is busy, and therefore not ready.
       (error: unknown) => error instanceof Error && error.name === "TimeoutError" ? false : undefined
     )
   )
@@ -31,16 +31,17 @@ const isOpen = (address: string): Effect.Effect<boolean> =>
   Effect.callback((resume) => {
     const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address)!
     const socket = connect(Number(port), host)
-    const end = (is: boolean) => (): void => {
+    const finishWith = (isConnected: boolean) => (): void => {
       socket.destroy()
-      resume(Effect.succeed(is))
+      resume(Effect.succeed(isConnected))
     }
-    socket.once("connect", end(true)).once("error", end(false))
+    socket.once("connect", finishWith(true)).once("error", finishWith(false))
   })
 
 /**
- * Completes when the node is ready; the caller sets the timeout. `loggedMs` returns when the node has logged that it is
- * ready, which counts for a program without `Observe.layer`. With `mustLog`, an open port is not enough.
+ * Completes when the node is ready. The caller must apply a timeout. `loggedMs` returns the time at which the node
+ * logged that it is ready, which is used for a program without `Observe.layer`. If `mustLog` returns true, an open port
+ * is not enough.
  */
 export const awaitReady = (
   { listen, shownAt }: Addresses,
@@ -49,7 +50,7 @@ export const awaitReady = (
 ): Effect.Effect<void> =>
   Effect.suspend(() => {
     let openSinceMs: number | undefined
-    const look = Effect.gen(function* () {
+    const checkReady = Effect.gen(function* () {
       const isReady = yield* askReady(shownAt)
       if (isReady !== undefined || !(yield* isOpen(listen))) {
         openSinceMs = undefined
@@ -57,7 +58,10 @@ export const awaitReady = (
       }
       const nowMs = performance.now()
       openSinceMs ??= nowMs
-      return (nowMs - openSinceMs >= SILENT_MS && !mustLog()) || nowMs - (loggedMs() ?? Infinity) >= LOGGED_MS
+      return (nowMs - openSinceMs >= OPEN_PORT_GRACE_MS && !mustLog()) ||
+        nowMs - (loggedMs() ?? Infinity) >= READY_LOG_GRACE_MS
     })
-    return Effect.asVoid(Effect.repeat(look, { schedule: Schedule.spaced(LOOK_EVERY), until: (isReady) => isReady }))
+    return Effect.asVoid(
+      Effect.repeat(checkReady, { schedule: Schedule.spaced(POLL_EVERY), until: (isReady) => isReady })
+    )
   })

@@ -1,48 +1,53 @@
 /**
- * Renews the nodes of `sworm run` without losing a state. One more node starts with the new code. If it becomes ready,
- * it takes over processes while the others are replaced one after the other, and then leaves. If not, nothing else changes.
+ * Performs a rolling restart (a _renewal_) of the nodes of `sworm run`, without losing state. An additional node starts
+ * with the new code. If that node becomes ready, it takes over processes while the other nodes are replaced one by one,
+ * and then leaves. If it doesn't become ready, the old nodes keep running.
  */
 import { Deferred, Effect } from "effect"
 import { type LocalNodes, log, portAdvice, READY_WITHIN, type RunningNode } from "./nodes.ts"
 import { bad, good } from "./output.ts"
 import { stdout } from "./writing.ts"
 
-/** How long the first node with new code has to stay ready: processes are moved to it meanwhile, and may fail to start. */
+/**
+ * How long the first node with new code must stay ready. Processes move to the node during this time, and may fail to
+ * start.
+ */
 const MIN_READY = "1 second"
 const MAX_FILES = 3
-const listed = (files: ReadonlyArray<string>): string => {
+const formatFiles = (files: ReadonlyArray<string>): string => {
   if (files.length === 0) return ""
   const more = files.length - MAX_FILES
   return `: ${files.slice(0, MAX_FILES).join(", ")}${more > 0 ? ` and ${more} more` : ""}`
 }
 
-/** `count` nodes are at the positions from 0; the additional node is at position `count`. */
+/** Replaces the nodes at positions 0 to `count - 1`. The additional node runs at position `count`. */
 export const renew = (nodes: LocalNodes, count: number, files: ReadonlyArray<string>): Effect.Effect<void> =>
   Effect.gen(function* () {
     const beganMs = performance.now()
-    // a renewal that failed on its way has left the additional node, which may hold the only copy of states
+    // The additional node of a failed renewal may still be running. It is reused, since it may hold the only copy of
+    // some states.
     if (!nodes.isRunning(count)) {
       const additional = nodes.spawn(count)
       if (!(yield* nodes.becomesReady(additional, MIN_READY))) {
-        const why = whyNot(additional, count)
+        const why = whyNotReady(additional, count)
         yield* nodes.stop(count)
         return stdout.line(bad(why))
       }
       yield* nodes.keep(additional)
     }
-    for (let at = 0; at < count; at++) {
-      yield* nodes.stop(at)
-      const node = nodes.spawn(at)
+    for (let position = 0; position < count; position++) {
+      yield* nodes.stop(position)
+      const node = nodes.spawn(position)
       const isReady = yield* nodes.becomesReady(node)
       yield* nodes.keep(node)
-      if (!isReady) return log(at, bad("does not become ready: the other nodes stay as they are"))
+      if (!isReady) return log(position, bad("does not become ready: the other nodes stay as they are"))
     }
     yield* nodes.stop(count)
     const seconds = ((performance.now() - beganMs) / 1000).toFixed(1)
-    stdout.line(good(`renewed ${count} ${count === 1 ? "node" : "nodes"} in ${seconds} s${listed(files)}`))
+    stdout.line(good(`renewed ${count} ${count === 1 ? "node" : "nodes"} in ${seconds} s${formatFiles(files)}`))
   })
 
-const whyNot = (node: RunningNode, count: number): string => {
+const whyNotReady = (node: RunningNode, count: number): string => {
   const { exitCode, signalCode } = node.child
   const hasEnded = exitCode !== null || signalCode !== null
   const why = hasEnded

@@ -18,12 +18,14 @@ export interface Target {
 export const Target: Context.Service<Target, Target> = Context.Service<Target>("sworm/cli/Target")
 
 const QUERY_WITHIN = "10 seconds"
-/** Longer than the node's own limits, such as `callTimeout`, so that the command can report the outcome. */
+/**
+ * This timeout is longer than the node's own limits, such as `callTimeout`, so that the command can report the outcome.
+ */
 const ACTION_WITHIN = "2 minutes"
 
 /**
- * Builds the URL of an endpoint. `url` may have a path, if a proxy serves the node there; without a scheme, `http` is
- * used.
+ * Builds the URL of an endpoint. `url` may include a path if a proxy serves the node there. The default scheme is
+ * `http`.
  */
 export const urlOf = (url: string, path: string): URL | undefined => {
   const text = /^https?:\/\//i.test(url) ? url : `http://${isIPv6(url) ? `[${url}]` : url}`
@@ -46,7 +48,7 @@ const send = (path: string, body?: unknown): Effect.Effect<Response, CommandErro
     }
     const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` }
     if (body !== undefined) headers["content-type"] = "application/json"
-    const sent = Effect.tryPromise({
+    const request = Effect.tryPromise({
       try: (signal) =>
         fetchPastProxies(target, {
           signal,
@@ -59,15 +61,15 @@ const send = (path: string, body?: unknown): Effect.Effect<Response, CommandErro
         return new CommandError({ code: Code.unreachable, message: `Nobody answers at ${url}: ${advice}` })
       }
     })
-    const within = body === undefined ? QUERY_WITHIN : ACTION_WITHIN
-    const response = yield* Effect.timeoutOrElse(sent, {
-      duration: within,
+    const timeout = body === undefined ? QUERY_WITHIN : ACTION_WITHIN
+    const response = yield* Effect.timeoutOrElse(request, {
+      duration: timeout,
       orElse: () =>
-        Effect.fail(new CommandError({ code: Code.unreachable, message: `${url} does not answer within ${within}` }))
+        Effect.fail(new CommandError({ code: Code.unreachable, message: `${url} does not answer within ${timeout}` }))
     })
-    const to = response.headers.get("location")
-    if (to !== null) {
-      const message = `${url} redirects to ${asLine(to)}: give the address that answers by --url`
+    const redirectUrl = response.headers.get("location")
+    if (redirectUrl !== null) {
+      const message = `${url} redirects to ${asLine(redirectUrl)}: give the address that answers by --url`
       return yield* new CommandError({ code: Code.refused, message })
     }
     if (response.ok || path === "/ready") return response
@@ -82,7 +84,7 @@ const errorOf = (text: string): string => {
     const { error } = JSON.parse(text) as { readonly error?: unknown }
     return asLine(String(error ?? ""))
   } catch {
-    // an HTML page comes from a proxy, and contains no more than the status
+    // An HTML page comes from a proxy, and adds nothing to the status code.
     return text.trimStart().startsWith("<") ? "" : asLine(text.slice(0, 500))
   }
 }
@@ -96,10 +98,10 @@ const readJson = <A>(response: Response): Effect.Effect<A, CommandError> =>
 
 /** Sends a GET request. The node may run another release, so fields of the result may be missing. */
 export const get = <A>(path: string, parameters: Readonly<Record<string, string | number | undefined>> = {}) => {
-  const given = Object.entries(parameters).flatMap(([key, value]): Array<[string, string]> =>
+  const definedParameters = Object.entries(parameters).flatMap(([key, value]): Array<[string, string]> =>
     value === undefined ? [] : [[key, String(value)]]
   )
-  const query = String(new URLSearchParams(given))
+  const query = String(new URLSearchParams(definedParameters))
   return Effect.flatMap(send(query === "" ? path : `${path}?${query}`), readJson<A>)
 }
 

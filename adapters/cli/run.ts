@@ -1,6 +1,6 @@
 /**
- * Implements `sworm run`: runs a program as several nodes on this machine, restarts nodes that end, and renews all of
- * them on SIGHUP, or when a file of the program is saved.
+ * Implements `sworm run`, which runs a program as several nodes on this machine, and restarts nodes that exit. SIGHUP,
+ * or with `--watch` a saved file, starts a rolling restart of all nodes.
  */
 import { Deferred, Effect, Queue, type Scope } from "effect"
 import { closeSync, openSync } from "node:fs"
@@ -16,7 +16,7 @@ import { ProgramFiles } from "./watch.ts"
 import { stdout, whileRead } from "./writing.ts"
 
 export interface RunOptions extends NodesOptions {
-  /** Whether the nodes are renewed when a file of the program is saved. */
+  /** Whether saving a file of the program starts a rolling restart. */
   readonly watch: boolean
 }
 
@@ -30,28 +30,31 @@ const hasTerminal = (): boolean => {
   }
 }
 
-/** Starts all nodes. With `--watch`, a node that fails at once would fail again, so it waits for a change. */
+/**
+ * Starts all nodes. With `--watch`, a node that fails during its start is restarted only after a file has changed,
+ * since it would fail again.
+ */
 const start = (nodes: LocalNodes, { nodes: count, watch }: RunOptions): Effect.Effect<void, never, Scope.Scope> =>
-  Effect.forEach(Array(count).keys(), (at) =>
+  Effect.forEach(Array(count).keys(), (position) =>
     Effect.gen(function* () {
-      yield* nodes.stop(at)
-      const node = nodes.spawn(at)
+      yield* nodes.stop(position)
+      const node = nodes.spawn(position)
       if (!watch) return yield* nodes.keep(node)
       yield* Effect.forkScoped(Effect.gen(function* () {
         const isReady = yield* nodes.becomesReady(node)
-        // a renewal has replaced it meanwhile
+        // A rolling restart has replaced the node in the meantime.
         if (node.isLeaving) return
-        if (isReady || nodes.isRunning(at)) return yield* nodes.keep(node)
-        log(at, bad(`has ended, and starts again when a file is saved${portAdvice(node)}`))
+        if (isReady || nodes.isRunning(position)) return yield* nodes.keep(node)
+        log(position, bad(`has ended, and starts again when a file is saved${portAdvice(node)}`))
       }))
     }), { discard: true })
 
 const invalid = (message: string): CommandError => new CommandError({ code: Code.usage, message })
 
-/** Returns what is wrong with the options. */
-const check = ({ nodes, port, program, shownAt, watch }: RunOptions): CommandError | undefined => {
+/** Returns an error if the options are invalid. */
+const validate = ({ nodes, port, program, shownAt, watch }: RunOptions): CommandError | undefined => {
   if (!(nodes >= 1) || !Number.isSafeInteger(nodes)) return invalid("--nodes: give a whole number of at least 1")
-  // a renewal starts one more node
+  // A rolling restart needs the ports of one additional node.
   if (Math.abs(port - shownAt) <= nodes) {
     return invalid(
       `--port ${port} and --shown-at ${shownAt} are too close: ${nodes} nodes need ${nodes + 1} ports from each on`
@@ -66,15 +69,15 @@ const check = ({ nodes, port, program, shownAt, watch }: RunOptions): CommandErr
 /** Runs the nodes until the command is interrupted, or nobody reads its output. */
 export const run = (options: RunOptions): Effect.Effect<void, CommandError> =>
   Effect.scoped(Effect.gen(function* () {
-    const error = check(options)
+    const error = validate(options)
     if (error !== undefined) return yield* error
     const ended = yield* Deferred.make<void>()
-    // the files because of which the nodes are renewed; one request is enough for all that come during a renewal
+    // Each request for a rolling restart lists the changed files. All requests that arrive during a restart are merged.
     const requests = yield* Queue.sliding<ReadonlyArray<string>>(100)
     const onEnd = (): void => void Deferred.doneUnsafe(ended, Effect.void)
     const hadTerminal = hasTerminal()
     const onReload = (): void => {
-      // a closed terminal sends the same signal
+      // Closing the terminal also sends SIGHUP, which then stops the command.
       if (hadTerminal && !hasTerminal()) onEnd()
       else Queue.offerUnsafe(requests, [])
     }
@@ -91,18 +94,20 @@ export const run = (options: RunOptions): Effect.Effect<void, CommandError> =>
     )
     const env = new EnvFiles()
     const nodes = yield* LocalNodes.make(options, env)
-    const keepWebPorts = options.watch ? nodes.keepWebPorts : Effect.void
+    const openWebPorts = options.watch ? nodes.keepWebPorts : Effect.void
     if (options.watch) {
       const files = new ProgramFiles([fileOfProgram(options.program)!, ...env.watched])
       stdout.line(`watches ${files.size} ${files.size === 1 ? "file" : "files"} of the program`)
-      yield* Effect.forkScoped(Effect.forever(Effect.flatMap(files.changed, (some) => Queue.offer(requests, some))))
+      yield* Effect.forkScoped(
+        Effect.forever(Effect.flatMap(files.changed, (changedFiles) => Queue.offer(requests, changedFiles)))
+      )
     }
-    yield* keepWebPorts
+    yield* openWebPorts
     yield* start(nodes, options)
-    const renewals = Effect.forever(Effect.flatMap(Queue.takeAll(requests), (taken) => {
-      const files = new Set(taken.flat().map((file) => relative("", file)))
+    const renewals = Effect.forever(Effect.flatMap(Queue.takeAll(requests), (pendingRequests) => {
+      const files = new Set(pendingRequests.flat().map((file) => relative("", file)))
       const replace = nodes.areAllDown ? start(nodes, options) : renew(nodes, options.nodes, [...files])
-      return Effect.andThen(keepWebPorts, replace)
+      return Effect.andThen(openWebPorts, replace)
     }))
     yield* whileRead(Effect.raceFirst(Deferred.await(ended), renewals))
     yield* nodes.stopAll

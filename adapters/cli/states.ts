@@ -15,15 +15,15 @@ import { stderr, stdout, whileRead } from "./writing.ts"
 
 const PROGRESS_MS = 1000
 
-const refused = (message: string): CommandError => new CommandError({ code: Code.refused, message })
-const misused = (message: string): CommandError => new CommandError({ code: Code.usage, message })
+const rejectionError = (message: string): CommandError => new CommandError({ code: Code.refused, message })
+const usageError = (message: string): CommandError => new CommandError({ code: Code.usage, message })
 
 const getState = Command.make(
   "get",
   { ...common, ...named },
   reporting(function* ({ name, sworm }) {
-    const shown = yield* get<ShownState>("/state", { sworm: yield* swormOf(sworm, name), name })
-    return { json: shown, text: JSON.stringify(shown, null, 2) }
+    const storedState = yield* get<ShownState>("/state", { sworm: yield* swormOf(sworm, name), name })
+    return { json: storedState, text: JSON.stringify(storedState, null, 2) }
   })
 ).pipe(Command.withDescription("Prints the stored state of a process as JSON, without waking the process"))
 
@@ -31,8 +31,10 @@ const decodeFile = Schema.decodeUnknownEffect(
   Schema.Struct({ sworm: Schema.String, name: Schema.String, revision: Schema.String, state: Schema.Unknown })
 )
 
-/** Windows PowerShell redirects output as UTF-16. A decoder drops the byte order mark. */
-const textIn = (bytes: Uint8Array): string =>
+/**
+ * Decodes UTF-8 or UTF-16, since Windows PowerShell redirects output as UTF-16. The decoder drops the byte order mark.
+ */
+const decodeText = (bytes: Uint8Array): string =>
   new TextDecoder(bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8", { fatal: true }).decode(
     bytes
   )
@@ -45,21 +47,21 @@ const readCorrection = Effect.fnUntraced(function* (file: string) {
   const source = sourceOf(file)
   const bytes = yield* Effect.tryPromise({
     try: () => file === STDIN ? buffer(process.stdin) : readFile(file),
-    catch: (error) => misused(`Cannot read ${source}: ${textOf(error)}`)
+    catch: (error) => usageError(`Cannot read ${source}: ${textOf(error)}`)
   })
   const text = yield* Effect.try({
-    try: () => textIn(bytes),
-    catch: () => misused(`${source} is neither UTF-8 nor UTF-16: save it as UTF-8`)
+    try: () => decodeText(bytes),
+    catch: () => usageError(`${source} is neither UTF-8 nor UTF-16: save it as UTF-8`)
   })
   const why = whyTooDeep(text, 1)
-  if (why !== undefined) return yield* misused(`${source} is nested too deeply: ${why}`)
+  if (why !== undefined) return yield* usageError(`${source} is nested too deeply: ${why}`)
   const data = yield* Effect.try({
     try: (): unknown => JSON.parse(text),
-    catch: (error) => misused(`${source} is not valid JSON: ${textOf(error)}`)
+    catch: (error) => usageError(`${source} is not valid JSON: ${textOf(error)}`)
   })
   return yield* Effect.mapError(
     decodeFile(data),
-    () => misused(`${source} must be the output of "sworm state get", with only its state changed`)
+    () => usageError(`${source} must be the output of "sworm state get", with only its state changed`)
   )
 })
 
@@ -72,8 +74,8 @@ const setState = Command.make(
   },
   reporting(function* ({ file, name, sworm }) {
     const correction = yield* readCorrection(file)
-    if (correction.name !== name || Option.exists(sworm, (given) => given !== correction.sworm)) {
-      return yield* misused(
+    if (correction.name !== name || Option.exists(sworm, (requestedSworm) => requestedSworm !== correction.sworm)) {
+      return yield* usageError(
         `${sourceOf(file)} has the state of "${asLine(correction.name)}" of "${asLine(correction.sworm)}"`
       )
     }
@@ -101,8 +103,10 @@ export const reset = Command.make(
   { ...common, ...named, dropState },
   reporting(function* ({ dropState, name, sworm }) {
     yield* post("/reset", { sworm: yield* swormOf(sworm, name), name, dropState })
-    const how = dropState ? ", from its args" : ". It has kept its state, if that was readable; --drop-state deletes it"
-    return { json: { done: true }, text: good(`"${name}" runs${how}`) }
+    const stateNote = dropState
+      ? ", from its args"
+      : ". It has kept its state, if that was readable; --drop-state deletes it"
+    return { json: { done: true }, text: good(`"${name}" runs${stateNote}`) }
   })
 ).pipe(
   Command.withDescription(
@@ -111,22 +115,22 @@ export const reset = Command.make(
   )
 )
 
-/** Waits until a slow reader has taken the text. */
-const written = (text: string): Effect.Effect<unknown> =>
+/** Writes to stdout, and waits until the reader has consumed the output. */
+const writeAndFlush = (text: string): Effect.Effect<unknown> =>
   Effect.andThen(Effect.sync(() => stdout.write(text)), stdout.flush)
 
 const parseLine = Option.liftThrowable(JSON.parse)
 
 const exportAll = Effect.fnUntraced(function* (sworm: string, prefix: string | undefined) {
   const counts = { states: 0, entries: 0, unreadable: 0 }
-  let end: { readonly error?: string } | undefined
+  let trailer: { readonly error?: string } | undefined
   const progress = Effect.sync(() => stderr.line(`${counts.states} states, ${counts.entries} entries`))
   const isData = (text: string): boolean => {
-    const line: ExportLine | NonNullable<typeof end> = Option.getOrElse(
+    const line: ExportLine | NonNullable<typeof trailer> = Option.getOrElse(
       parseLine(text),
       () => ({ error: "it ends within a line" })
     )
-    if (!("name" in line)) end = line
+    if (!("name" in line)) trailer = line
     else {
       counts["collection" in line || "log" in line ? "entries" : "states"]++
       if (line.unreadable !== undefined) counts.unreadable++
@@ -135,22 +139,22 @@ const exportAll = Effect.fnUntraced(function* (sworm: string, prefix: string | u
   }
   const lines = Stream.filter(streamLines(`/export?${new URLSearchParams({ sworm, prefix: prefix ?? "" })}`), isData)
   yield* Effect.raceFirst(
-    Stream.runForEachArray(lines, (some) => written(`${some.join("\n")}\n`)),
+    Stream.runForEachArray(lines, (batch) => writeAndFlush(`${batch.join("\n")}\n`)),
     Effect.forever(Effect.delay(progress, PROGRESS_MS))
   )
-  if (end === undefined || end.error !== undefined) {
-    return yield* refused(`The export is not complete: ${end?.error ?? "the node has ended it"}`)
+  if (trailer === undefined || trailer.error !== undefined) {
+    return yield* rejectionError(`The export is not complete: ${trailer?.error ?? "the node has ended it"}`)
   }
   yield* progress
   if (counts.unreadable > 0) {
-    return yield* refused(`${counts.unreadable} of them can't be read: their lines have the field "unreadable"`)
+    return yield* rejectionError(`${counts.unreadable} of them can't be read: their lines have the field "unreadable"`)
   }
 })
 
 export const exportStates = Command.make(
   "export",
   { ...common, sworm: Argument.String("sworm"), prefix: optional("prefix", "Only names with this prefix") },
-  (given) => withTarget(given)(whileRead(exportAll(given.sworm, given.prefix)))
+  (options) => withTarget(options)(whileRead(exportAll(options.sworm, options.prefix)))
 ).pipe(
   Command.withDescription(
     "Prints the stored states, collections and logs of a sworm as JSON lines, without waking any process"

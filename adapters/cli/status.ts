@@ -12,16 +12,16 @@ interface ReadyResponse {
   readonly why: string
 }
 
-const count = (of: number, what: string): string => `${of} ${what}${of === 1 ? "" : "s"}`
+const pluralize = (amount: number, noun: string): string => `${amount} ${noun}${amount === 1 ? "" : "s"}`
 
-/** The name of a condition leads to its entry in troubleshooting. */
+/** Appends the name of the condition, by which users find its entry in the troubleshooting guide. */
 const titleOf = ({ condition, text }: Finding): string => condition === undefined ? text : `${text} [${condition}]`
 
 export const statusOf = (
   { differences, members, replaced = [], self }: MembersResponse,
   sworms: SwormsResponse,
   { ok, why }: ReadyResponse,
-  found: ReadonlyArray<Finding>
+  findings: ReadonlyArray<Finding>
 ): Output => {
   const missing = members.filter(({ id, status }) =>
     (status === "dead" && !replaced.includes(id)) || status === "suspect"
@@ -30,18 +30,18 @@ export const statusOf = (
     ...ok ? [] : [`"${self}" is not ready: ${why}`],
     ...missing.map(({ id, status }) => `"${id}" is ${status}`),
     // Findings about the store and the processes describe the node's current problems.
-    ...found.filter(({ isWell, of }) => !isWell && (of === "store" || of === "processes"))
-      .map((one) => `${titleOf(one)}. What to do: ${one.advice}`),
+    ...findings.filter(({ isWell, of }) => !isWell && (of === "store" || of === "processes"))
+      .map((item) => `${titleOf(item)}. What to do: ${item.advice}`),
     ...differences.filter(({ matters }) => matters).map(({ advice, follows, nodes, of, option }) =>
       `${[...of, option].join(" ")} differs on ${nodes.join(", ")}: ${follows}. ${advice}`
     )
   ]
-  const here = members.filter(({ status }) => status === "alive").length
-  const names = sworms.reduce((sum, one) => sum + one.names, 0)
-  const asleep = sworms.reduce((sum, one) => sum + (one.asleep ?? 0), 0)
-  const size = `${count(here, "node")}, ${count(names, "name")} in ${count(sworms.length, "sworm")}`
+  const aliveCount = members.filter(({ status }) => status === "alive").length
+  const names = sworms.reduce((sum, item) => sum + item.names, 0)
+  const asleep = sworms.reduce((sum, item) => sum + (item.asleep ?? 0), 0)
+  const size = `${pluralize(aliveCount, "node")}, ${pluralize(names, "name")} in ${pluralize(sworms.length, "sworm")}`
   return {
-    json: { self, ready: ok, nodes: here, names, sworms, problems },
+    json: { self, ready: ok, nodes: aliveCount, names, sworms, problems },
     text: [
       asleep === 0 ? size : `${size}, and ${asleep} asleep`,
       ...problems.length === 0 ? [good("All is well")] : problems.map((problem) => bad(asLine(problem)))
@@ -74,10 +74,10 @@ const findingLines = (finding: Finding): string => {
   return (isWell ? `--  ${title}` : bad(`!!  ${title}`)) + (advice ? `\n    ${asLine(advice)}` : "")
 }
 
-export const doctorOf = (found: ReadonlyArray<Finding>): Output => ({
-  json: found,
-  text: found.map(findingLines).join("\n"),
-  isBad: found.some(({ isWell }) => !isWell)
+export const doctorOf = (findings: ReadonlyArray<Finding>): Output => ({
+  json: findings,
+  text: findings.map(findingLines).join("\n"),
+  isBad: findings.some(({ isWell }) => !isWell)
 })
 
 export const doctor = Command.make(

@@ -6,8 +6,8 @@ import { common, type CommonOptions, optional, reporting, type Steps } from "./o
 import { faint, table } from "./output.ts"
 import { Code, CommandError, get } from "./request.ts"
 
-/** The most names that a node returns at once. */
-const PAGE = 200
+/** The maximum number of names that a node returns per request. */
+const PAGE_SIZE = 200
 
 interface StoredOptions extends CommonOptions {
   readonly sworm: string
@@ -20,20 +20,23 @@ interface StoredOptions extends CommonOptions {
   readonly limit: number
 }
 
-/** Nodes of earlier releases ignore the filter and `count`, and return all names: so both are applied here, too. */
-function* list(given: StoredOptions): Steps {
-  const { count: isCount, group, metadata, prefix, sworm, type } = given
+/**
+ * Lists or counts the names. Nodes of earlier releases ignore the filter and `count`, so the command also applies both
+ * itself.
+ */
+function* list(options: StoredOptions): Steps {
+  const { count: isCount, group, metadata, prefix, sworm, type } = options
   const filter = parseFilter(type, metadata)
   if (filter === undefined) return yield* new CommandError({ code: Code.usage, message: `--metadata: ${NOT_JSON}` })
-  if (given.limit < 0) return yield* new CommandError({ code: Code.usage, message: "--limit: give a number above 0" })
-  const limit = Math.max(1, given.limit)
+  if (options.limit < 0) return yield* new CommandError({ code: Code.usage, message: "--limit: give a number above 0" })
+  const limit = Math.max(1, options.limit)
   const names: Array<StoredResponse["names"][number]> = []
   let count = 0
-  let next = given.after
+  let next = options.after
   do {
     const page: StoredResponse = yield* get<StoredResponse>("/stored", {
       ...{ sworm, prefix, group, type, metadata, after: next },
-      ...isCount ? { count: "true", limit: PAGE } : { limit: limit - names.length }
+      ...isCount ? { count: "true", limit: PAGE_SIZE } : { limit: limit - names.length }
     })
     const found = page.names.filter((entry) => passes(entry, filter))
     count += page.count ?? found.length

@@ -6,34 +6,34 @@ import type { Conditions } from "../../src/services/inspection/conditions.ts"
 import { inMs } from "../observe/slowCalls.ts"
 import { bad, table } from "./output.ts"
 
-/** Control sequence that clears the terminal. */
+/** The control sequence that clears the terminal. */
 export const CLEAR = "\u001b[H\u001b[J"
 const MIB = 1024 * 1024
-const BUSIEST = 10
-const SLOWEST = 5
+const MAX_BUSIEST = 10
+const MAX_SLOWEST = 5
 
 export interface LoadSample {
   readonly atMs: number
   readonly nodes: Conditions
 }
 
-/** A node's use of one processor between two samples. */
+/** Formats a node's CPU usage between two samples, as a percentage of one core. */
 const cpuOf = (node: string, now: LoadSample, before: LoadSample): string => {
   const find = ({ nodes }: LoadSample): number | undefined => {
-    const one = nodes.find((one) => one.node === node)
-    return one === undefined || "error" in one ? undefined : one.cpuMs
+    const report = nodes.find((report) => report.node === node)
+    return report === undefined || "error" in report ? undefined : report.cpuMs
   }
-  const [since, until] = [find(before), find(now)]
-  // the counter of a restarted node starts at 0 again
-  if (since === undefined || until === undefined || until < since) return "-"
-  return `${Math.round(100 * (until - since) / (now.atMs - before.atMs))} %`
+  const [cpuMsBefore, cpuMsNow] = [find(before), find(now)]
+  // The counter of a restarted node starts again at 0.
+  if (cpuMsBefore === undefined || cpuMsNow === undefined || cpuMsNow < cpuMsBefore) return "-"
+  return `${Math.round(100 * (cpuMsNow - cpuMsBefore) / (now.atMs - before.atMs))} %`
 }
 
-/** The messages or processes with the slowest calls on average, and the part that takes most of that time. */
+/** Formats the messages or processes with the slowest calls on average, with the phase that takes most of that time. */
 const slowest = ({ nodes }: LoadSample, which: "messages" | "processes"): ReadonlyArray<string> => {
-  const rows = nodes.flatMap((one) =>
-    "error" in one ? [] : (one.times?.[which] ?? []).map((times) => ({ ...times, node: one.node }))
-  ).sort((a, b) => b.ms - a.ms).slice(0, SLOWEST).map((
+  const rows = nodes.flatMap((report) =>
+    "error" in report ? [] : (report.times?.[which] ?? []).map((times) => ({ ...times, node: report.node }))
+  ).sort((a, b) => b.ms - a.ms).slice(0, MAX_SLOWEST).map((
     { calls, longestMs, message, mostly, ms, name, node, sworm }
   ) => [
     message ?? name,
@@ -44,29 +44,33 @@ const slowest = ({ nodes }: LoadSample, which: "messages" | "processes"): Readon
     inMs(longestMs),
     mostly
   ])
-  const first = which === "messages" ? "SLOWEST MESSAGES" : "SLOWEST PROCESSES"
-  return rows.length === 0 ? [] : ["", table([first, "SWORM", "NODE", "CALLS", "TAKE", "AT MOST", "MOSTLY"], rows)]
+  const heading = which === "messages" ? "SLOWEST MESSAGES" : "SLOWEST PROCESSES"
+  return rows.length === 0 ? [] : ["", table([heading, "SWORM", "NODE", "CALLS", "TAKE", "AT MOST", "MOSTLY"], rows)]
 }
 
 export const loads = (now: LoadSample, before: LoadSample): string => {
   const head = ["NODE", "PROCESSOR", "MEMORY", "PROCESSES", "WAITING", "ANSWERS IN"]
-  const rows = now.nodes.flatMap((one) =>
-    "error" in one ? [] : [[
-      one.node,
-      cpuOf(one.node, now, before),
-      `${Math.round(one.memoryBytes / MIB)} MiB`,
-      one.processes,
-      one.waiting,
-      `${one.answeredInMs} ms`
+  const rows = now.nodes.flatMap((report) =>
+    "error" in report ? [] : [[
+      report.node,
+      cpuOf(report.node, now, before),
+      `${Math.round(report.memoryBytes / MIB)} MiB`,
+      report.processes,
+      report.waiting,
+      `${report.answeredInMs} ms`
     ]]
   )
-  const silent = now.nodes.flatMap((one) => "error" in one ? [bad(table([one.node, one.error], []))] : [])
-  const busiest = now.nodes.flatMap((one) =>
-    "error" in one ? [] : one.busiest.map(({ name, sworm, waiting }) => [name, sworm, one.node, waiting] as const)
-  ).sort((a, b) => b[3] - a[3]).slice(0, BUSIEST)
+  const errorLines = now.nodes.flatMap((report) =>
+    "error" in report ? [bad(table([report.node, report.error], []))] : []
+  )
+  const busiest = now.nodes.flatMap((report) =>
+    "error" in report
+      ? []
+      : report.busiest.map(({ name, sworm, waiting }) => [name, sworm, report.node, waiting] as const)
+  ).sort((a, b) => b[3] - a[3]).slice(0, MAX_BUSIEST)
   return [
     table(head, rows),
-    ...silent,
+    ...errorLines,
     ...busiest.length === 0 ? [] : ["", table(["PROCESS", "SWORM", "NODE", "WAITING"], busiest)],
     ...slowest(now, "messages"),
     ...slowest(now, "processes")

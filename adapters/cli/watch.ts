@@ -1,18 +1,21 @@
-/** Waits for changes of the files that a program consists of. */
+/** Watches the source files of a program for changes. */
 import { Effect } from "effect"
 import { statSync } from "node:fs"
 import { importsOf } from "./imports.ts"
 
 const POLL_MS = 100
-/** Polling takes at most a fiftieth of the time, however many files there are. */
-const MAX_SHARE = 1 / 50
+/** The maximum fraction of the time that polling may take, regardless of the number of files. */
+const MAX_POLL_FRACTION = 1 / 50
 
 interface WatchedFile {
   readonly version: string
   readonly imports: ReadonlyArray<string>
 }
 
-/** Changes whenever a file is written or replaced; empty for a missing file, and for one that can't be read. */
+/**
+ * Returns a string that changes whenever a file is written or replaced. It is empty if the file is missing or
+ * unreadable.
+ */
 const versionOf = (file: string): string => {
   try {
     const { ino, mtimeMs, size } = statSync(file)
@@ -30,7 +33,7 @@ export class ProgramFiles {
   readonly #roots: ReadonlyArray<string>
   #files: ReadonlyMap<string, WatchedFile> = new Map()
 
-  /** `roots` are the program, and files that it depends on without importing them. */
+  /** `roots` are the program's entry file, and the files that it depends on without importing them. */
   constructor(roots: ReadonlyArray<string>) {
     this.#roots = roots
     this.#scan()
@@ -41,17 +44,17 @@ export class ProgramFiles {
     return [...this.#files.values()].filter(({ version }) => version !== "").length
   }
 
-  /** Completes with the files that have changed, once no more changes follow. */
+  /** Waits until files have changed and the changes have stopped, and returns the changed files. */
   readonly changed: Effect.Effect<ReadonlyArray<string>> = Effect.gen({ self: this }, function* () {
     const changed = new Set<string>()
     let pauseMs = POLL_MS
     while (true) {
       yield* Effect.sleep(pauseMs)
       const beganMs = performance.now()
-      const now = this.#poll()
-      for (const file of now) changed.add(file)
-      pauseMs = Math.max(POLL_MS, (performance.now() - beganMs) / MAX_SHARE)
-      if (now.length === 0 && changed.size > 0) return [...changed]
+      const polledFiles = this.#poll()
+      for (const file of polledFiles) changed.add(file)
+      pauseMs = Math.max(POLL_MS, (performance.now() - beganMs) / MAX_POLL_FRACTION)
+      if (polledFiles.length === 0 && changed.size > 0) return [...changed]
     }
   })
 
@@ -65,7 +68,7 @@ export class ProgramFiles {
       .map(([file]) => file)
   }
 
-  /** Follows the imports from the roots on; reads only files that have changed. */
+  /** Follows the imports from the roots, and reads only the files that have changed. */
   #scan(): void {
     const files = new Map<string, WatchedFile>()
     const pending = [...this.#roots]

@@ -1,13 +1,13 @@
-/** Ends the nodes of `sworm run` if the command itself is killed. */
+/** Stops the nodes of `sworm run` if the command itself is killed. */
 import { Effect, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import process from "node:process"
 import { stderr } from "./writing.ts"
 
 /**
- * A shell script that reads the process ids of the running nodes, one line after each change. Its input ends when the
- * command ends. Then it sends SIGTERM to the processes of the last line, and SIGKILL to those that are still running
- * after `$1` seconds.
+ * A shell script that reads the process ids of the running nodes, one line per change. When the command exits, the
+ * script's input ends. The script then sends SIGTERM to the processes on the last line, and SIGKILL to those that are
+ * still running after `$1` seconds.
  */
 const SCRIPT = `
 trap '' HUP INT TERM
@@ -25,8 +25,8 @@ done
 `
 
 /**
- * Starts the script. The returned function passes it the current process ids. On Windows, libuv ends the nodes with the
- * command.
+ * Starts the script, and returns a function that sends it the current process ids. Windows needs no script, since libuv
+ * stops the nodes together with the command.
  */
 export const startWatchdog = (
   leaveSeconds: number
@@ -42,7 +42,7 @@ export const startWatchdog = (
                 `Cannot start sh (${message}): the nodes would keep running if this command were killed`
               )
           )
-        // ignores errors of a script that has ended
+        // Writes fail if the script has exited, and those errors are ignored.
         return stdin.on("error", () => {})
       }),
       (stdin) => Effect.sync(() => void stdin.end())

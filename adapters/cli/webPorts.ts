@@ -1,9 +1,11 @@
 /**
- * Keeps the nodes' web ports open while `sworm run --watch` replaces them. The command listens on the ports from `PORT` on,
- * each node gets a private port in its `PORT`, and each connection is forwarded to a node that accepts it.
+ * Keeps the nodes' web ports open while `sworm run --watch` replaces the nodes. The command listens on the ports
+ * starting at `PORT`, and gives each node a private port in its `PORT`. Each connection is forwarded to a node that
+ * accepts it.
  *
- * The command can't know on which addresses the program listens. So it listens on all, and forwards a connection to the
- * address that the client has dialled: a program that listens on 127.0.0.1 stays unreachable from other machines.
+ * The command can't know on which addresses the program listens. It therefore listens on all addresses, and forwards a
+ * connection to the address that the client has dialled. A program that listens on 127.0.0.1 thus stays unreachable
+ * from other machines.
  */
 import { Effect, FiberSet, Schedule, type Scope } from "effect"
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net"
@@ -12,27 +14,29 @@ import { openPort } from "../websocket/listening.ts"
 import { bad } from "./output.ts"
 import { stdout } from "./writing.ts"
 
-/** How long a connection waits for a node that accepts it. */
+/** How long a connection waits for a node to accept it. */
 const ACCEPTED_WITHIN = "30 seconds"
 const RETRY_EVERY = "50 millis"
 const MAX_CONNECTIONS = 10_000
 const MAX_PORT = 65_535
 
-/** Returns the positions of the nodes that may get a connection to the port of position `at`, the best first. */
-export type Candidates = (at: number) => ReadonlyArray<number>
+/** Returns the positions of the nodes that may take a connection to the port of `position`, best first. */
+export type Candidates = (position: number) => ReadonlyArray<number>
 
-/** Parses `PORT`; `undefined` unless it is the number of a port. */
+/** Parses `PORT`. Returns `undefined` unless the value is a valid port number. */
 export const parsePort = (text: string | undefined): number | undefined =>
   /^\d+$/.test(text ?? "") && Number(text) > 0 && Number(text) <= MAX_PORT ? Number(text) : undefined
 
-/** Opens all servers, or none. Port 0 picks a free one. */
+/** Opens all servers, and closes them again if any of them fails. Port 0 picks a free port. */
 const openAll = (
   servers: ReadonlyArray<Server>,
   host: string,
-  portOf: (at: number) => number
+  portOf: (position: number) => number
 ): Effect.Effect<void, TransportError> =>
   Effect.onError(
-    Effect.forEach(servers, (server, at) => openPort(server, { host, port: portOf(at) }), { discard: true }),
+    Effect.forEach(servers, (server, position) => openPort(server, { host, port: portOf(position) }), {
+      discard: true
+    }),
     () => Effect.sync(() => closeAll(servers))
   )
 
@@ -57,11 +61,14 @@ const dial = (host: string, port: number): Effect.Effect<Socket, Error> =>
     return Effect.sync(() => void socket.destroy())
   })
 
-/** The addresses to which a connection may go. A client that dials `localhost` tries 127.0.0.1 only if `::1` refuses. */
+/**
+ * Returns the hosts to which a connection may be forwarded. A client that dials `localhost` tries 127.0.0.1 only if
+ * `::1` refuses, so the command tries both.
+ */
 const hostsFor = ({ localAddress = "127.0.0.1" }: Socket): ReadonlyArray<string> =>
   localAddress === "::1" ? ["::1", "127.0.0.1"] : [localAddress.replace(/^::ffff:(?=\d+\.)/, "")]
 
-/** Passes on the data and the end of one direction. A connection that breaks takes the other with it. */
+/** Forwards the data and the end of one direction. If `from` breaks, `to` is closed as well. */
 const pipe = (from: Socket, to: Socket): void => {
   from.pipe(to)
   from.once("close", () => from.readableEnded ? to.end(() => to.destroy()) : to.destroy())
@@ -73,9 +80,9 @@ export class WebPorts {
   readonly #fork: (effect: Effect.Effect<void>) => unknown
   readonly #clients = new Set<Socket>()
   #servers: ReadonlyArray<Server> = []
-  /** The first public port, while they are open. */
-  #first: number | undefined
-  /** By position, with one for the additional node of a renewal. */
+  /** The first public port, or `undefined` while the ports are closed. */
+  #firstPort: number | undefined
+  /** The private port of each position, including that of the additional node of a rolling restart. */
   #privatePorts: ReadonlyArray<number> = []
 
   private constructor(count: number, candidates: Candidates, fork: (effect: Effect.Effect<void>) => unknown) {
@@ -94,30 +101,36 @@ export class WebPorts {
         })
     )
 
-  /** The port on which the node at a position has to listen; `undefined` while no ports are kept open. */
-  privatePort(at: number): number | undefined {
-    return this.#first === undefined ? undefined : this.#privatePorts[at]
+  /**
+   * Returns the port on which the node at a position must listen, or `undefined` if the command doesn't forward
+   * connections.
+   */
+  privatePort(position: number): number | undefined {
+    return this.#firstPort === undefined ? undefined : this.#privatePorts[position]
   }
 
-  /** Replaces a node's private port in the URLs of a line of its output, since people open them. */
-  withPublicUrls(at: number, line: string): string {
-    const port = this.privatePort(at)
+  /** Replaces a node's private port with the public port in the URLs of an output line, since users open those URLs. */
+  withPublicUrls(position: number, line: string): string {
+    const port = this.privatePort(position)
     if (port === undefined || !line.includes(`:${port}`)) return line
-    return line.replace(new RegExp(`(://[^\\s/]*):${port}\\b`, "g"), `$1:${this.#first! + at % this.#count}`)
+    return line.replace(new RegExp(`(://[^\\s/]*):${port}\\b`, "g"), `$1:${this.#firstPort! + position % this.#count}`)
   }
 
-  /** Opens the ports from `first` on, instead of earlier ones. If that fails, the nodes have to open them. */
-  open(first: number | undefined): Effect.Effect<void> {
+  /**
+   * Opens the ports starting at `firstPort`, and closes the previous ports. If that fails, the nodes open the ports
+   * themselves.
+   */
+  open(firstPort: number | undefined): Effect.Effect<void> {
     return Effect.gen({ self: this }, function* () {
-      if (first === this.#first) return
+      if (firstPort === this.#firstPort) return
       closeAll(this.#servers)
-      this.#first = undefined
-      if (first === undefined) return
+      this.#firstPort = undefined
+      if (firstPort === undefined) return
       if (this.#privatePorts.length === 0) this.#privatePorts = yield* findFreePorts(this.#count + 1)
-      this.#servers = Array.from({ length: this.#count }, (_, at) => this.#makeServer(at))
-      yield* openAll(this.#servers, "::", (at) => first + at)
-      this.#first = first
-      const ports = this.#count === 1 ? `port ${first}` : `ports ${first} to ${first + this.#count - 1}`
+      this.#servers = Array.from({ length: this.#count }, (_, position) => this.#makeServer(position))
+      yield* openAll(this.#servers, "::", (position) => firstPort + position)
+      this.#firstPort = firstPort
+      const ports = this.#count === 1 ? `port ${firstPort}` : `ports ${firstPort} to ${firstPort + this.#count - 1}`
       stdout.line(`keeps ${ports} open, and forwards connections to the nodes, which get other ports in PORT`)
     }).pipe(
       Effect.catch(({ message }) =>
@@ -126,22 +139,24 @@ export class WebPorts {
     )
   }
 
-  #makeServer(at: number): Server {
+  #makeServer(position: number): Server {
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
       this.#clients.add(client)
-      // "close" follows an error
+      // Errors need no handling, since a "close" event follows each error.
       client.on("error", () => {}).once("close", () => this.#clients.delete(client))
-      this.#fork(this.#forward(client, at))
+      this.#fork(this.#forward(client, position))
     })
     server.maxConnections = MAX_CONNECTIONS
     return server
   }
 
   /** Forwards a connection. Nothing is sent before a node has accepted it, so no request reaches two nodes. */
-  #forward(client: Socket, at: number): Effect.Effect<void> {
+  #forward(client: Socket, position: number): Effect.Effect<void> {
     const hosts = hostsFor(client)
     const dialAny = Effect.suspend(() => {
-      const dials = this.#candidates(at).flatMap((node) => hosts.map((host) => dial(host, this.#privatePorts[node]!)))
+      const dials = this.#candidates(position).flatMap((node) =>
+        hosts.map((host) => dial(host, this.#privatePorts[node]!))
+      )
       return dials.length === 0 ? Effect.fail(new Error("No node runs")) : Effect.firstSuccessOf(dials)
     })
     return dialAny.pipe(

@@ -1,4 +1,6 @@
-/** Implements `sworm workflows`, which shows workflows, executions and steps, and `sworm resume` and `sworm interrupt`. */
+/**
+ * Implements `sworm workflows`, which shows workflows, executions and steps, and `sworm resume` and `sworm interrupt`.
+ */
 import { Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { asLine } from "../../src/protocol/wire/text.ts"
@@ -18,10 +20,12 @@ interface WorkflowsOptions extends CommonOptions {
 const timeOf = (ms: number | undefined): string | undefined => ms === undefined ? undefined : new Date(ms).toISOString()
 
 function* names(): Steps {
-  const all = yield* get<ReadonlyArray<string>>("/workflows")
+  const workflowNames = yield* get<ReadonlyArray<string>>("/workflows")
   return {
-    json: all,
-    text: all.length === 0 ? "No node runs a workflow" : table(["WORKFLOW"], all.map((one) => [one]))
+    json: workflowNames,
+    text: workflowNames.length === 0
+      ? "No node runs a workflow"
+      : table(["WORKFLOW"], workflowNames.map((name) => [name]))
   }
 }
 
@@ -35,39 +39,46 @@ function* executions(workflow: string, { after, limit, status }: WorkflowsOption
     found.push(...page.executions)
     next = page.next
   } while (next !== undefined && found.length < limit)
-  const ifKeys = <A>(cell: A): ReadonlyArray<A> => found.some(({ key }) => key !== undefined) ? [cell] : []
+  const ifAnyHasKey = <A>(cell: A): ReadonlyArray<A> => found.some(({ key }) => key !== undefined) ? [cell] : []
   const rows = found.map((
-    one
-  ) => [one.id, ...ifKeys(one.key), one.status, timeOf(one.startedMs), timeOf(one.sinceMs), one.reason])
+    execution
+  ) => [
+    execution.id,
+    ...ifAnyHasKey(execution.key),
+    execution.status,
+    timeOf(execution.startedMs),
+    timeOf(execution.sinceMs),
+    execution.reason
+  ])
   const more = next === undefined ? "" : `\n${faint("There are more: continue with --after and the last id")}`
   return {
     json: { executions: found, next },
-    text: table(["ID", ...ifKeys("KEY"), "STATUS", "STARTED", "SINCE", ""], rows) + more
+    text: table(["ID", ...ifAnyHasKey("KEY"), "STATUS", "STARTED", "SINCE", ""], rows) + more
   }
 }
 
 function* steps(workflow: string, id: string): Steps {
-  const all: Array<ExecutionResponse["steps"][number]> = []
+  const allSteps: Array<ExecutionResponse["steps"][number]> = []
   let details: ExecutionResponse
   do {
-    details = yield* get<ExecutionResponse>("/execution", { workflow, id, from: all.length })
-    for (const step of details.steps) all.push(step)
-  } while (all.length < details.count && details.steps.length > 0)
+    details = yield* get<ExecutionResponse>("/execution", { workflow, id, from: allSteps.length })
+    for (const step of details.steps) allSteps.push(step)
+  } while (allSteps.length < details.count && details.steps.length > 0)
   const rows = [
-    ...all.map(({ atMs, attempt, kind, name, outcome }) => [kind, name, attempt, outcome, timeOf(atMs)]),
+    ...allSteps.map(({ atMs, attempt, kind, name, outcome }) => [kind, name, attempt, outcome, timeOf(atMs)]),
     ...details.pending.map(({ kind, name, untilMs }) => [kind, name, undefined, "pending", timeOf(untilMs)])
   ]
   const head = details.reason === "" ? details.status : `${details.status}: ${asLine(details.reason)}`
   return {
-    json: { ...details, steps: all },
+    json: { ...details, steps: allSteps },
     text: `${head}\n${table(["KIND", "STEP", "ATTEMPT", "OUTCOME", "AT"], rows)}`
   }
 }
 
-function* show(given: WorkflowsOptions): Steps {
-  const [workflow, id] = [Option.getOrUndefined(given.workflow), Option.getOrUndefined(given.id)]
-  if (workflow !== undefined && id === undefined) return yield* executions(workflow, given)
-  if ((given.status ?? given.after) !== undefined) {
+function* show(options: WorkflowsOptions): Steps {
+  const [workflow, id] = [Option.getOrUndefined(options.workflow), Option.getOrUndefined(options.id)]
+  if (workflow !== undefined && id === undefined) return yield* executions(workflow, options)
+  if ((options.status ?? options.after) !== undefined) {
     const message = "--status and --after select among the executions of a workflow: give its name, and no id"
     return yield* new CommandError({ code: Code.usage, message })
   }
@@ -79,7 +90,7 @@ const idOrKey = Argument.String("id").pipe(
   Argument.optional
 )
 
-const makePoke = (action: "resume" | "interrupt", done: string, description: string) =>
+const makeExecutionAction = (action: "resume" | "interrupt", pastTense: string, description: string) =>
   Command.make(
     action,
     {
@@ -105,13 +116,17 @@ const makePoke = (action: "resume" | "interrupt", done: string, description: str
       } while (after !== undefined)
       return {
         json: { done: true, count },
-        text: good(`${count} ${count === 1 ? "execution is" : "executions are"} ${done}`)
+        text: good(`${count} ${count === 1 ? "execution is" : "executions are"} ${pastTense}`)
       }
     })
   ).pipe(Command.withDescription(description))
 
-export const resume = makePoke("resume", "resumed", "Resumes one execution of a workflow, or all stuck executions")
-export const interrupt = makePoke(
+export const resume = makeExecutionAction(
+  "resume",
+  "resumed",
+  "Resumes one execution of a workflow, or all stuck executions"
+)
+export const interrupt = makeExecutionAction(
   "interrupt",
   "interrupted",
   "Interrupts one execution of a workflow, or all stuck executions, and runs their compensations"

@@ -1,6 +1,7 @@
 /**
- * Writes to stdout and stderr, whose readers may go away, as in `sworm top | head`. The runtimes ignore SIGPIPE, so the next
- * write fails with EPIPE instead: their `console` hides that, and an unhandled error of the stream ends the program.
+ * Writes to stdout and stderr, whose readers may exit early, as in `sworm top | head`. The runtimes ignore SIGPIPE, so
+ * the next write fails with EPIPE instead. Their `console` hides that error, and an unhandled error on the stream would
+ * crash the program.
  */
 import { type Console, Deferred, Effect } from "effect"
 import process from "node:process"
@@ -10,26 +11,29 @@ class OutputStream {
   readonly #stream: () => NodeJS.WriteStream
   readonly #failed = Deferred.makeUnsafe<void>()
   #error: NodeJS.ErrnoException | undefined
-  #written: Promise<void> | undefined
+  #lastWrite: Promise<void> | undefined
 
   constructor(stream: () => NodeJS.WriteStream) {
     this.#stream = stream
   }
 
-  /** Completes when a write has failed. Later ones are skipped. */
+  /** Completes when a write has failed. All later writes are skipped. */
   readonly closed: Effect.Effect<void> = Deferred.await(this.#failed)
 
-  /** Waits until all is written; returns why some of it is lost, unless its reader didn't want it. */
+  /**
+   * Waits until all output is written. Returns the error message if output was lost, unless the reader has closed the
+   * pipe.
+   */
   readonly flush: Effect.Effect<string | undefined> = Effect.promise(async () => {
-    await this.#written
+    await this.#lastWrite
     return this.#error?.code === "EPIPE" ? undefined : this.#error?.message
   })
 
   write(text: string): void {
     if (this.#error !== undefined) return
     const stream = this.#stream()
-    if (this.#written === undefined) stream.on("error", this.#fail)
-    this.#written = new Promise<void>((resolve) =>
+    if (this.#lastWrite === undefined) stream.on("error", this.#fail)
+    this.#lastWrite = new Promise<void>((resolve) =>
       stream.write(text, (error) => {
         if (error) this.#fail(error)
         resolve()
@@ -58,8 +62,8 @@ export const commandConsole: Console.Console = {
 }
 
 /**
- * Ends a command that would print forever once nobody reads it. Commands that change something don't use this: they finish
- * their work.
+ * Stops a command that prints forever once its output has no reader. Commands that change the cluster don't use this
+ * function, since they must finish their work.
  */
 export const whileRead = <E, R>(command: Effect.Effect<void, E, R>): Effect.Effect<void, E, R> =>
   Effect.raceFirst(command, stdout.closed)

@@ -24,7 +24,10 @@ export interface ServeOptions {
    * `/started` and `/ready` never require the token. Default: none.
    */
   readonly token?: string | Redacted.Redacted | undefined
-  /** Whether operators may read, export, correct and reset stored states, and see workflows' values. Needs `token`. Default `false`. */
+  /**
+   * Whether operators may read, export, correct and reset stored states, and see workflows' values. Needs `token`.
+   * Default `false`.
+   */
   readonly states?: boolean | undefined
 }
 

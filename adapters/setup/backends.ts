@@ -1,4 +1,4 @@
-/** Puts the public layers together, in the order that they need. `docs/setup.md` prints them. */
+/** Composes the public layers into a node, in dependency order. `docs/setup.md` shows the resulting layers. */
 import { Effect, Layer } from "effect"
 import type { SqlClient } from "effect/sql"
 import { MarksAtStart } from "../../src/storage/snapshots/oneBackend.ts"
@@ -57,7 +57,10 @@ const withDefaults = <Options extends ClusterOptions>(choice: Choice, options: O
 const transportOf = (options: ClusterOptions, discovery?: WebSocketTransport.WebSocketOptions["discovery"]) =>
   WebSocketTransport.layer({ ...pickKnownOptions(Known.webSockets, options), discovery })
 
-/** Measures the memory of a node without sockets. A test in virtual time must not depend on that. */
+/**
+ * Measures the memory use of a node that has no sockets. Virtual time skips the measurement, since tests must not
+ * depend on it.
+ */
 const layerMemoryUse: Layer.Layer<never> = Layer.effect(
   ProgramMemory,
   Effect.flatMap(
@@ -66,37 +69,37 @@ const layerMemoryUse: Layer.Layer<never> = Layer.effect(
   )
 )
 
-const alone = (options: ClusterOptions, localMessages: "checked" | "encoded"): NodeLayer =>
+const layerAlone = (options: ClusterOptions, localMessages: "checked" | "encoded"): NodeLayer =>
   Memory.layerNode({ ...pickKnownOptions(Known.memory, options), expect: undefined, localMessages }).pipe(
     Layer.provide([VirtualNetwork.layer(), layerMemoryUse])
   )
 
-const onGossip = (options: ClusterOptions): NodeLayer =>
+const layerOnGossip = (options: ClusterOptions): NodeLayer =>
   Layer.provideMerge(Gossip.layer(pickKnownOptions(Known.backend, options)), transportOf(options, discoveryOf(options)))
 
-const onEtcd = (options: ClusterOptions, sleepingNames = true): NodeLayer => {
+const layerOnEtcd = (options: ClusterOptions, sleepingNames = true): NodeLayer => {
   const { etcd = [], requestTimeout } = options
   const client = isTexts(etcd) ? { endpoints: etcd } : etcd
   const backend: Etcd.BackendOptions = pickKnownOptions(Known.backend, options)
   return Etcd.layer({ ...backend, requestTimeout, ...client, sleepingNames }).pipe(
     Layer.catchTag(
       "EtcdError",
-      ({ message }) => refused(new InvalidInput({ what: "option etcd of Setup", detail: message }))
+      ({ message }) => failingLayer(new InvalidInput({ what: "option etcd of Setup", detail: message }))
     ),
     Layer.provideMerge(transportOf(options))
   )
 }
 
-const refused = (error: InvalidInput): NodeLayer => Layer.effectContext(Effect.fail(error))
+const failingLayer = (error: InvalidInput): NodeLayer => Layer.effectContext(Effect.fail(error))
 
-/** Any backend, for stores in PostgreSQL. */
+/** Builds the chosen backend for a node whose stores are in PostgreSQL. */
 const besidePostgres = ({ backend }: Choice, options: SetupOptions): NodeLayer<SqlClient.SqlClient> =>
   Layer.unwrap(Effect.gen(function* () {
     const database = yield* storesDatabase
-    const ofStores = options.schema ?? (yield* schemaOfStores(database))
-    if (backend === "etcd") return onEtcd(options)
-    if (backend === "gossip") return onGossip(options)
-    const schema = options.schema ?? (yield* schemaOfBackend(database, ofStores))
+    const storesSchema = options.schema ?? (yield* schemaOfStores(database))
+    if (backend === "etcd") return layerOnEtcd(options)
+    if (backend === "gossip") return layerOnGossip(options)
+    const schema = options.schema ?? (yield* schemaOfBackend(database, storesSchema))
     const strict = Postgres.layerClient({
       ...pickKnownOptions(Known.postgresOnClient, options),
       schema,
@@ -106,40 +109,43 @@ const besidePostgres = ({ backend }: Choice, options: SetupOptions): NodeLayer<S
   }))
 
 const besideSqlite = ({ backend }: Choice, options: SetupOptions, file: string): NodeLayer => {
-  if (backend === "alone") return Layer.provide(alone(options, "checked"), layerLoneNode(file))
-  return backend === "etcd" ? onEtcd(options) : onGossip(options)
+  if (backend === "alone") return Layer.provide(layerAlone(options, "checked"), layerLoneNode(file))
+  return backend === "etcd" ? layerOnEtcd(options) : layerOnGossip(options)
 }
 
-/** Marks the store at once. The engine dies when it refuses to start, since `Gossip.layer` has no errors; the setup fails. */
-const guarded = <R>(node: NodeLayer<R>): NodeLayer<R> =>
+/**
+ * Records the backend in the store during the start. The engine rejects a start with a defect, since `Gossip.layer` has
+ * no error type, so this function converts the defect to an error.
+ */
+const withStoreCheck = <R>(node: NodeLayer<R>): NodeLayer<R> =>
   Layer.effectContext(
     Layer.build(Layer.fresh(Layer.provide(node, Layer.succeed(MarksAtStart)(true)))).pipe(
       Effect.catchDefect((defect) => defect instanceof InvalidInput ? Effect.fail(defect) : Effect.die(defect))
     )
   )
 
-/** Without a store, no name can leave etcd while it is idle. */
-export const backendWithoutDatabase = (choice: Choice, given: ClusterOptions): NodeLayer => {
-  const options = withDefaults(choice, given)
-  return guarded(choice.backend === "etcd" ? onEtcd(options, false) : onGossip(options))
+/** Builds a node without a database. `sleepingNames` is off on etcd, since a process can't sleep without a store. */
+export const backendWithoutDatabase = (choice: Choice, userOptions: ClusterOptions): NodeLayer => {
+  const options = withDefaults(choice, userOptions)
+  return withStoreCheck(choice.backend === "etcd" ? layerOnEtcd(options, false) : layerOnGossip(options))
 }
 
 export const backendOf = (
   choice: Choice<DatabaseLocation>,
-  given: SetupOptions
+  userOptions: SetupOptions
 ): Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError> => {
   const { database } = choice
-  const options = withDefaults(choice, given)
+  const options = withDefaults(choice, userOptions)
   switch (database._tag) {
     case "Memory":
-      return Layer.provideMerge(alone(options, "encoded"), SnapshotStore.layerFencedMemory)
+      return Layer.provideMerge(layerAlone(options, "encoded"), SnapshotStore.layerFencedMemory)
     case "Sqlite":
       return Layer.provideMerge(
-        guarded(besideSqlite(choice, options, database.file)),
+        withStoreCheck(besideSqlite(choice, options, database.file)),
         Sql.layerSqlite({ file: database.file })
       )
     case "Postgres":
-      return guarded(besidePostgres(choice, options)).pipe(
+      return withStoreCheck(besidePostgres(choice, options)).pipe(
         Layer.provideMerge(Sql.layer({ schema: options.schema })),
         Layer.provide(Postgres.layerSqlClient({ url: database.url, ssl: options.ssl }))
       )

@@ -21,28 +21,30 @@ export interface Choice<Database = DatabaseLocation | { readonly _tag: "None" }>
 const invalid = (option: string, detail: string): InvalidInput =>
   new InvalidInput({ what: `option ${option} of Setup`, detail })
 
-const FORMS =
+const DATABASE_ADVICE =
   'Give a file like "app.db", an address like "postgres://user:password@host/database", or ":memory:" in tests'
 
-export const databaseOf = (given: unknown): DatabaseLocation | InvalidInput => {
-  const value = Redacted.isRedacted(given) ? Redacted.value(given) : given ?? ""
-  if (typeof value !== "string") return invalid("database", `it is not a string. ${FORMS}`)
+export const databaseOf = (option: unknown): DatabaseLocation | InvalidInput => {
+  const value = Redacted.isRedacted(option) ? Redacted.value(option) : option ?? ""
+  if (typeof value !== "string") return invalid("database", `it is not a string. ${DATABASE_ADVICE}`)
   const location = locationOf(value)
-  return location._tag === "Fault" ? invalid("database", `${location.detail} ${FORMS}`) : location
+  return location._tag === "Fault" ? invalid("database", `${location.detail} ${DATABASE_ADVICE}`) : location
 }
 
 export const isOnThisMachine = (text: string): boolean => {
   const address = parseAddress(text.trim())
-  // the transport reports an address that it can't read
+  // An invalid address is accepted here, since the transport reports it.
   return address instanceof Error || isLoopback(address.host)
 }
 
-/** The backends' rules, with an error where their layers only warn. */
+/**
+ * The backends' rules for numeric options. The setup rejects the values about which the backends' own layers only warn.
+ */
 const rules = Object.fromEntries(
   Object.entries({ ...gossipRules, ...postgresRules }).map(([name, rule]) => [name, { ...rule, isFatal: () => true }])
 )
 
-const wrongForm = ({ etcd, peers }: ClusterOptions): InvalidInput | undefined => {
+const checkListOptions = ({ etcd, peers }: ClusterOptions): InvalidInput | undefined => {
   if (peers !== undefined && !arePeers(peers)) {
     return invalid(
       "peers",
@@ -54,18 +56,18 @@ const wrongForm = ({ etcd, peers }: ClusterOptions): InvalidInput | undefined =>
     : invalid("etcd", 'give a list of endpoints, like ["http://10.0.0.9:2379"]')
 }
 
-const mistakeIn = (given: ClusterOptions): InvalidInput | undefined =>
-  errorForMistakes(mistakesIn("Setup", Known.setup, given)) ?? check("Setup", { ...given }, rules).fatalError ??
-    wrongForm({ ...given })
+const mistakeIn = (options: ClusterOptions): InvalidInput | undefined =>
+  errorForMistakes(mistakesIn("Setup", Known.setup, options)) ?? check("Setup", { ...options }, rules).fatalError ??
+    checkListOptions({ ...options })
 
 export const chooseWithoutDatabase = (options: ClusterOptions): Choice | InvalidInput =>
   "database" in Object(options)
     ? invalid("database", "this node runs without a database. Leave the option out, or use Setup.layer or Setup.start")
     : mistakeIn(options) ?? { database: { _tag: "None" }, backend: options.etcd === undefined ? "gossip" : "etcd" }
 
-export const choose = (given: SetupOptions): Choice<DatabaseLocation> | InvalidInput => {
-  const options = { ...given }
-  const database = mistakeIn(given) ?? databaseOf(options.database)
+export const choose = (userOptions: SetupOptions): Choice<DatabaseLocation> | InvalidInput => {
+  const options = { ...userOptions }
+  const database = mistakeIn(userOptions) ?? databaseOf(options.database)
   if (database instanceof InvalidInput) return database
   const { etcd, listen, peers = database._tag === "Sqlite" ? peersOfEnvironment() : undefined } = options
   if ((etcd ?? peers) === undefined) return { database, backend: database._tag === "Postgres" ? "postgres" : "alone" }
@@ -74,11 +76,13 @@ export const choose = (given: SetupOptions): Choice<DatabaseLocation> | InvalidI
   if (database._tag === "Memory") {
     return invalid(option, `nodes can't share ":memory:". Give them a file, or PostgreSQL`)
   }
-  const far = [...isTexts(peers) ? peers : [], listen].find((one) => one !== undefined && !isOnThisMachine(one))
-  return database._tag === "Sqlite" && far !== undefined
+  const remoteAddress = [...isTexts(peers) ? peers : [], listen].find((address) =>
+    address !== undefined && !isOnThisMachine(address)
+  )
+  return database._tag === "Sqlite" && remoteAddress !== undefined
     ? invalid(
       option,
-      `only nodes on this machine can share a file, and "${far}" is not on loopback. Use PostgreSQL for several machines`
+      `only nodes on this machine can share a file, and "${remoteAddress}" is not on loopback. Use PostgreSQL for several machines`
     )
     : { database, backend }
 }

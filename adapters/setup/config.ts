@@ -1,4 +1,4 @@
-/** Reads the options of the setup from variables. */
+/** Reads the options of the setup from environment variables. */
 import { Config, Effect, type Redacted, Schema } from "effect"
 import { warnOfMistake } from "../../src/util/mistakes.ts"
 import { tlsFiles } from "../websocket/mod.ts"
@@ -7,7 +7,7 @@ import * as Values from "./values.ts"
 
 const optional = <A>(config: Config.Config<A>): Config.Config<A | undefined> => Config.withDefault(config, undefined)
 
-/** A blank variable counts as missing. */
+/** Reads a variable. A blank variable counts as missing. */
 const valueOf = <A>(name: string, { expected, read }: Values.ValueReader<A>): Config.Config<A | undefined> => {
   const isReadable = Schema.makeFilter((text: string) => text === "" || read(text) !== undefined, { expected })
   return Config.map(
@@ -18,27 +18,28 @@ const valueOf = <A>(name: string, { expected, read }: Values.ValueReader<A>): Co
 
 const text = (name: string): Config.Config<string | undefined> => valueOf(name, Values.word)
 
-/** The list that `sworm run` gives to a node without peers is only a default, and must not choose gossip. */
+/** The peer list that `sworm run` gives to a node is only a default, and must not select gossip. */
 const peers = Config.map(
   Config.all([optional(Config.String("SWORM_PEERS")), text("SWORM_DEFAULT_PEERS")]),
-  ([given, ofRun]) => given === undefined || given === ofRun ? undefined : Values.itemsOf(given)
+  ([configuredPeers, defaultPeers]) =>
+    configuredPeers === undefined || configuredPeers === defaultPeers ? undefined : Values.itemsOf(configuredPeers)
 )
 
-/** A list of blanks chooses gossip, as in 0.1.3, but is more often the line ending of a file from Windows. */
+/** A blank list selects gossip, as in 0.1.3, but is usually just the line ending of a file from Windows. */
 const warnOfNoPeers = (list: ReadonlyArray<string> | undefined) =>
   list?.length !== 0 ? Effect.void : warnOfMistake(
     "SWORM_PEERS has no address, but chooses gossip: this node is a cluster of its own until another dials it. " +
       "Remove the variable, or list the nodes"
   )
 
-/** All or none of these have to be set. */
-const TLS = ["SWORM_TLS_CERT", "SWORM_TLS_KEY", "SWORM_TLS_CA", "SWORM_TLS_NAME"]
+/** Either all or none of these variables must be set. */
+const TLS_VARIABLES = ["SWORM_TLS_CERT", "SWORM_TLS_KEY", "SWORM_TLS_CA", "SWORM_TLS_NAME"]
 
 const tls = Config.flatMap(
-  Config.all(TLS.map(text)),
-  (given): Config.Config<SetupOptions["tls"]> =>
-    given.every((one) => one === undefined) ? Config.succeed(undefined) : Config.map(
-      Config.all(TLS.map((name) => Config.schema(Schema.Trim, name))),
+  Config.all(TLS_VARIABLES.map(text)),
+  (values): Config.Config<SetupOptions["tls"]> =>
+    values.every((value) => value === undefined) ? Config.succeed(undefined) : Config.map(
+      Config.all(TLS_VARIABLES.map((name) => Config.schema(Schema.Trim, name))),
       ([cert, key, ca, name]) => tlsFiles({ cert: cert!, key: key!, ca: ca!, name: name! })
     )
 )
@@ -49,7 +50,7 @@ interface ObserveVariables {
   readonly states: boolean | undefined
 }
 
-/** Only `SWORM_SHOWN_AT` opens the port, and states are shown only with a token. */
+/** Only `SWORM_SHOWN_AT` opens the dashboard's port, and the dashboard shows states only if it has a token. */
 const observeOf = Effect.fnUntraced(function* ({ listen, states, token }: ObserveVariables) {
   const missing = [...listen === undefined ? ["SWORM_SHOWN_AT"] : [], ...token === undefined ? ["SWORM_TOKEN"] : []]
   const warnOf = (name: string) => warnOfMistake(`${name} has no effect without ${missing.join(" and ")}`)

@@ -25,35 +25,46 @@ import { unusedOptions } from "./unusedOptions.ts"
 
 export type { SetupError, SetupServices }
 
-const RUNS = { alone: "as one node", gossip: "on gossip", postgres: "on the strict backend", etcd: "on etcd" } as const
+const BACKEND_PHRASES = {
+  alone: "as one node",
+  gossip: "on gossip",
+  postgres: "on the strict backend",
+  etcd: "on etcd"
+} as const
 
 const serverOf = (url: Redacted.Redacted): string => {
   const address = parseAddress(Redacted.value(url))
   return "fault" in address ? "" : address.hosts.map(({ host, port }) => `${host}:${port}`).join()
 }
 
-/** Says what was chosen, and what survives. */
+/** Describes the chosen backend and database, and which failures the data survives. */
 const summaryOf = ({ backend, database }: Choice, { listen = variable("SWORM_LISTEN") }: ClusterOptions): string => {
   if (database._tag === "Memory") return "Sworm runs as one node in memory: nothing survives this program"
   if (database._tag === "Sqlite") {
-    return `Sworm runs ${RUNS[backend]} with SQLite in ${shownFile(database.file)}: ` +
+    return `Sworm runs ${BACKEND_PHRASES[backend]} with SQLite in ${shownFile(database.file)}: ` +
       "durable sworms survive kills and restarts, but not the loss of this disk"
   }
-  const reach = listen === undefined || isOnThisMachine(listen)
+  const remoteAdvice = listen === undefined || isOnThisMachine(listen)
     ? ". Nodes on other machines need the options listen and secret"
     : ""
   if (database._tag === "None") {
-    return `Sworm runs ${RUNS[backend]} without a database: states move when a node leaves, ` +
-      `but survive a crash only with the option snapshot, and never the loss of all nodes${reach}`
+    return `Sworm runs ${BACKEND_PHRASES[backend]} without a database: states move when a node leaves, ` +
+      `but survive a crash only with the option snapshot, and never the loss of all nodes${remoteAdvice}`
   }
-  return `Sworm runs ${RUNS[backend]} with PostgreSQL at ${serverOf(database.url)}: ` +
-    `durable sworms survive the loss of all nodes${reach}`
+  return `Sworm runs ${BACKEND_PHRASES[backend]} with PostgreSQL at ${serverOf(database.url)}: ` +
+    `durable sworms survive the loss of all nodes${remoteAdvice}`
 }
 
-/** Logs conditions without `observe`. In virtual time it would slow down tests that let months pass. */
+/**
+ * Logs the node's conditions if `observe` is off. This is skipped in virtual time, where it would slow down tests that
+ * simulate months.
+ */
 const logConditions = Effect.when(watchNode, Effect.map(Effect.context<never>(), isInRealTime))
 
-/** Checks the options when the layer is built, and adds the dashboard and the log of the choice to the backend. */
+/**
+ * Validates the options when the layer is built, and returns the chosen backend with the dashboard and a log line about
+ * the choice.
+ */
 const layerChosen = <Options extends ClusterOptions, Chosen extends Choice, More>(
   options: Options,
   choose: (options: Options) => Chosen | InvalidInput,
@@ -63,7 +74,7 @@ const layerChosen = <Options extends ClusterOptions, Chosen extends Choice, More
     const choice = choose(options)
     if (choice instanceof InvalidInput) return yield* choice
     yield* Effect.forEach(unusedOptions(choice, options), warnOfMistake)
-    // The transport listens, too, but a lone node has no transport.
+    // The transport also listens to `sworm run`, but a node that runs alone has no transport.
     yield* listenToCommand
     const { observe = false } = options
     const observing = observe === false
@@ -71,7 +82,8 @@ const layerChosen = <Options extends ClusterOptions, Chosen extends Choice, More
       : Observe.layer(observe === true ? {} : typeof observe === "string" ? { listen: observe } : observe)
     return Layer.effectDiscard(info(summaryOf(choice, options))).pipe(
       Layer.provide(observing),
-      // fresh, so that two setups in one program share no store in memory; suspended, so that the users of one share its node
+      // `Layer.fresh` prevents two setups in one program from sharing an in-memory store. `Layer.suspend` lets all
+      // users of one setup share its node.
       Layer.provideMerge(Layer.suspend(() => Layer.fresh(backendOf(choice, options))))
     )
   }))

@@ -1,18 +1,24 @@
-/** Refuses a second node without peers on one SQLite file in one program, as after a hot reload: both would run each name. */
+/**
+ * Prevents a program from starting two standalone nodes on one SQLite file, as a hot reload may do. Both nodes would
+ * run every process.
+ */
 import { Effect, Layer } from "effect"
 import { realpathSync, statSync } from "node:fs"
 import { InvalidInput } from "../../src/SwormError.ts"
 import { shownFile } from "../sql/location.ts"
 
-const FILES = Symbol.for("sworm/setup/filesInUse")
+const FILES_IN_USE = Symbol.for("sworm/setup/filesInUse")
 
-/** The set is global, since a reload may evaluate this module again, too. */
-const filesInUse = (): Set<string> => (globalThis as { [FILES]?: Set<string> })[FILES] ??= new Set()
+/** The set is global, since a hot reload may also evaluate this module again. */
+const filesInUse = (): Set<string> => (globalThis as { [FILES_IN_USE]?: Set<string> })[FILES_IN_USE] ??= new Set()
 
-/** The identity of a file is the same through symbolic links, and changes if the file is deleted and made again. */
+/**
+ * Identifies a file. The identity is the same through symbolic links, and changes if the file is deleted and created
+ * again.
+ */
 const identityOf = (file: string): string => `${statSync(file).ino} ${realpathSync(file)}`
 
-const inUse = (file: string): InvalidInput =>
+const inUseError = (file: string): InvalidInput =>
   new InvalidInput({
     what: "option database of Setup",
     detail: `this program already runs a node on "${shownFile(file)}", and both would run the same names. ` +
@@ -20,12 +26,12 @@ const inUse = (file: string): InvalidInput =>
       'After a hot reload, see "Reload in a development server" in docs/recipes.md'
   })
 
-/** Reserves a file, which the store has opened, until the layer closes. */
+/** Reserves a file until the layer closes. The store must already have opened the file. */
 export const layerLoneNode = (file: string): Layer.Layer<never, InvalidInput> =>
   Layer.effectDiscard(Effect.acquireRelease(
     Effect.suspend(() => {
       const identity = identityOf(file)
-      if (filesInUse().has(identity)) return Effect.fail(inUse(file))
+      if (filesInUse().has(identity)) return Effect.fail(inUseError(file))
       filesInUse().add(identity)
       return Effect.succeed(identity)
     }),

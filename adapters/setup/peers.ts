@@ -18,7 +18,7 @@ const asDiscovery = (found: Source | Discovery.Discovery) => "addresses" in foun
 export const discoveryOf = ({ listen, peers }: ClusterOptions): WebSocketOptions["discovery"] => {
   if (peers === undefined) return undefined
   if (!isTexts(peers)) return Effect.isEffect(peers) ? Effect.flatMap(peers, asDiscovery) : asDiscovery(peers)
-  // the nodes of one `sworm run` find each other even while the listed ones are away
-  const isOfRun = listen === undefined || listen === variable("SWORM_LISTEN")
-  return Discovery.seeds([...peers, ...isOfRun ? variable("SWORM_RUN_PEERS")?.split(",") ?? [] : []])
+  // The nodes of one `sworm run` must find each other even while the listed peers are down.
+  const usesRunAddress = listen === undefined || listen === variable("SWORM_LISTEN")
+  return Discovery.seeds([...peers, ...usesRunAddress ? variable("SWORM_RUN_PEERS")?.split(",") ?? [] : []])
 }

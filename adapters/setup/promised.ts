@@ -1,4 +1,7 @@
-/** The types of a sworm's client with promises. A mapped type would lose the type parameters of its methods, so those are repeated. */
+/**
+ * The types of a sworm's promise-based client. Generic methods are declared again here, since a mapped type would lose
+ * their type parameters.
+ */
 import type { Effect, Option, Schema, Stream } from "effect"
 import type { Rpc, RpcMiddleware } from "effect/rpc"
 import type { CallOptions } from "../../src/Dispatch.ts"
@@ -22,7 +25,7 @@ type AsPromise<Result> = Result extends Effect.Effect<infer A, infer E, infer _R
   : Result extends Stream.Stream<infer A, infer _E> ? AsyncIterable<A>
   : never
 
-/** Each member as a method that returns a promise or an async iterable. */
+/** Converts each member of a client to a method that returns a promise or an async iterable. */
 type PromisedMethods<Client, Last extends ReadonlyArray<unknown> = []> = {
   readonly [Name in keyof Client]: Client[Name] extends (...args: infer Args) => infer Result
     ? (...args: [...Args, ...Last]) => AsPromise<Result>

@@ -1,4 +1,4 @@
-/** Finds the schema of the PostgreSQL backend, once the stores have their tables. */
+/** Determines the schema for the tables of the PostgreSQL backend, after the stores have created their tables. */
 import { Effect } from "effect"
 import { SqlClient } from "effect/sql"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
@@ -24,23 +24,23 @@ export const schemaOfStores = Effect.fnUntraced(function* (database: Database) {
     params: []
   })
   const { first, found, path, role } = row!
-  const named = schemasIn(String(path)).find((schema) => schema !== "$user")
+  const firstNamedSchema = schemasIn(String(path)).find((schema) => schema !== "$user")
   if (found !== first) {
     yield* warn(
       `The search_path begins with "${first}", but this node uses the tables that it has found in "${found}", and joins ` +
         `their cluster. Set the option schema: to "${found}" for these tables, or to "${first}" for new ones`
     )
-  } else if (found !== named && found !== role) {
-    // PostgreSQL skips such a schema silently
+  } else if (found !== firstNamedSchema && found !== role) {
+    // PostgreSQL silently skips a schema in the `search_path` that is missing or inaccessible.
     yield* warn(
-      `The search_path names "${named}", which is missing or closed to this role, so this node uses the tables in "${found}", ` +
-        `and joins their cluster. Set the option schema: to "${found}" for these tables, or to "${named}" for new ones`
+      `The search_path names "${firstNamedSchema}", which is missing or closed to this role, so this node uses the tables in "${found}", ` +
+        `and joins their cluster. Set the option schema: to "${found}" for these tables, or to "${firstNamedSchema}" for new ones`
     )
   }
   return String(found)
 })
 
-/** The names in a `search_path`. PostgreSQL folds those without quotes to lower case. */
+/** Parses the schema names in a `search_path`. PostgreSQL folds unquoted names to lower case. */
 const schemasIn = (path: string): ReadonlyArray<string> =>
   Array.from(
     path.matchAll(/"((?:[^"]|"")*)"|[^\s,]+/g),
@@ -48,14 +48,17 @@ const schemasIn = (path: string): ReadonlyArray<string> =>
   )
 
 /**
- * The backend goes beside the stores. Up to 0.1.3 it was in `public`, whatever the `search_path`. It stays there for the stores of
- * those releases, so that a rolling upgrade is one cluster, unless no backend has run there, or one has run beside the stores.
+ * Returns the backend's schema, which is normally that of the stores. Up to 0.1.3, the backend was always in `public`.
+ * It stays there for stores that those releases have created, so that a rolling upgrade forms one cluster, unless
+ * `public` has no backend or a backend has already run in the stores' schema.
  */
-export const schemaOfBackend = Effect.fnUntraced(function* (database: Database, ofStores: string) {
-  if (ofStores === "public" || (yield* hasRows(database, `${PREFIX}about WHERE key = ?`, ONE_SCHEMA))) return ofStores
-  if (!(yield* hasBackend(database, "public")) || (yield* hasBackendRun(database, ofStores))) return ofStores
+export const schemaOfBackend = Effect.fnUntraced(function* (database: Database, storesSchema: string) {
+  if (storesSchema === "public" || (yield* hasRows(database, `${PREFIX}about WHERE key = ?`, ONE_SCHEMA))) {
+    return storesSchema
+  }
+  if (!(yield* hasBackend(database, "public")) || (yield* hasBackendRun(database, storesSchema))) return storesSchema
   yield* info(
-    `The backend's tables stay in "public", since an earlier release has made the stores in "${ofStores}". ` +
+    `The backend's tables stay in "public", since an earlier release has made the stores in "${storesSchema}". ` +
       "To have both in one schema, stop all nodes, and set the option schema"
   )
   return "public"
@@ -73,7 +76,10 @@ const hasBackend = (database: Database, schema: string) =>
     schema
   )
 
-/** The tables alone prove nothing: `Postgres.layerFencedStore` creates them, too. */
+/**
+ * Whether a backend has run in a schema. The tables alone prove nothing, since `Postgres.layerFencedStore` also creates
+ * them.
+ */
 const hasBackendRun = Effect.fnUntraced(function* (database: Database, schema: string) {
   return (yield* hasBackend(database, schema)) &&
     (yield* hasRows(database, `${tablesOf(schema, PREFIX).revision} WHERE revision > 1`))

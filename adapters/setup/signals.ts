@@ -21,21 +21,21 @@ let shutdown: Promise<void> | undefined
  * Counts the listeners of the package signal-exit (versions 3 and 4), which many dependencies load. They don't end the program
  * while another listener exists, so Sworm must not mistake them for the application's own.
  */
-const passiveListeners = (): number =>
+const countSignalExitListeners = (): number =>
   (Reflect.get(process, "__signal_exit_emitter__")?.count ?? 0) +
   (Reflect.get(globalThis, Symbol.for("signal-exit emitter"))?.count ?? 0)
 
 /** Closes all nodes, and then exits. An application that listens for the signal has to exit by itself. */
 const closeAll = async (signal: EndSignal): Promise<void> => {
   signalledMs = performance.now()
-  const hasOwnListener = process.listenerCount(signal) > 1 + passiveListeners()
+  const hasOwnListener = process.listenerCount(signal) > 1 + countSignalExitListeners()
   const outcomes = await Promise.allSettled([...closers].map((close) => close()))
   for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason
   if (!hasOwnListener) process.exit()
 }
 
 /** Removes Sworm's listeners. If no others remain, raises the signal again, which kills the program. */
-const passOn = (signal: EndSignal): void => {
+const raiseAgain = (signal: EndSignal): void => {
   stopListening()
   if (process.listenerCount(signal) > 0) return
   // Linux discards a signal to the first process of a container, unless that process listens for it.
@@ -45,14 +45,14 @@ const passOn = (signal: EndSignal): void => {
 
 const onSignal = (signal: EndSignal): void => {
   if (signalledMs === undefined) shutdown = closeAll(signal)
-  else if (performance.now() - signalledMs >= DUPLICATE_MS) passOn(signal)
+  else if (performance.now() - signalledMs >= DUPLICATE_MS) raiseAgain(signal)
 }
 
 const listeners = SIGNALS.map((signal) => [signal, () => onSignal(signal)] as const)
 
 const startListening = (): void => {
   signalledMs = undefined
-  // Sworm's listener runs first, so that it can count `once` listeners before they are removed
+  // Sworm's listener runs first, so that it can count `once` listeners before they are removed.
   for (const [signal, listener] of listeners) process.prependListener(signal, listener)
 }
 
@@ -73,5 +73,8 @@ export const closeOnSignals = (close: () => Promise<void>): () => void => {
   }
 }
 
-/** Waits until the last signal has closed all nodes. Unless the application listens for that signal, the program exits first. */
+/**
+ * Waits until the last signal has closed all nodes. Unless the application listens for that signal, the program exits
+ * first.
+ */
 export const awaitShutdown = (): Promise<void> => shutdown ?? Promise.resolve()

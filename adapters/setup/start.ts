@@ -15,7 +15,10 @@ import type { PromisedSworm } from "./promised.ts"
 import { awaitShutdown, closeOnSignals } from "./signals.ts"
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 
-/** A running node. `Provided` are the services of the program's layer, and `Store` is `never` without a database. */
+/**
+ * A running node. `Provided` is the type of the services from the program's layer, and `Store` is `never` without a
+ * database.
+ */
 export interface SetupNode<in Provided, in Store = SnapshotStore> {
   /** Returns the promise-based client of a sworm. */
   readonly sworm: <Self extends Provided, Id extends string, P extends Process.Any, Key, Metadata>(
@@ -33,7 +36,7 @@ export interface SetupNode<in Provided, in Store = SnapshotStore> {
   readonly close: () => Promise<void>
 }
 
-const FINISH_MS = 5000
+const FINISH_CALLS_MS = 5000
 
 /**
  * Starts a node with your program's layer, for code that uses promises. The promise rejects if the setup or your layer
@@ -63,25 +66,25 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
   const { signals = false, ...setup } = { ...options }
   const scope = Scope.makeUnsafe()
   const app = Layer.provideMerge(program, layerOf(setup))
-  const opened = Effect.all([Layer.build(app), FiberSet.make(), FiberSet.make()])
-  const opening = Effect.runFork(
-    Effect.onError(Scope.provide(opened, scope), (cause) => Scope.close(scope, Exit.failCause(cause)))
+  const buildNode = Effect.all([Layer.build(app), FiberSet.make(), FiberSet.make()])
+  const startupFiber = Effect.runFork(
+    Effect.onError(Scope.provide(buildNode, scope), (cause) => Scope.close(scope, Exit.failCause(cause)))
   )
 
   // A node may host processes before all layers are built, so a signal must close it during the start, too.
   let closing: Promise<void> | undefined
   const shutDown = Effect.gen(function* () {
-    opening.interruptUnsafe()
-    const exit = yield* Fiber.await(opening)
+    startupFiber.interruptUnsafe()
+    const exit = yield* Fiber.await(startupFiber)
     if (Exit.isFailure(exit)) return
     const [, calls] = exit.value
-    yield* Effect.timeoutOption(FiberSet.awaitEmpty(calls), FINISH_MS)
+    yield* Effect.timeoutOption(FiberSet.awaitEmpty(calls), FINISH_CALLS_MS)
     yield* Scope.close(scope, Exit.void)
   })
   const close = (): Promise<void> => closing ??= Effect.runPromise(shutDown).finally(stopListening)
   const stopListening = signals ? closeOnSignals(close) : undefined
 
-  const [services, calls, pulls] = await Effect.runPromise(Fiber.join(opening)).catch(async (error: unknown) => {
+  const [services, calls, pulls] = await Effect.runPromise(Fiber.join(startupFiber)).catch(async (error: unknown) => {
     if (closing === undefined) {
       stopListening?.()
       throw error
@@ -112,17 +115,17 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
         })
     })
   const [call, pull] = [promisingIn(calls), promisingIn(pulls)]
-  // a promise has no parent span in Effect; OpenTelemetry's tracer gives a new span the active one
+  // A promise has no parent span in Effect, but OpenTelemetry's tracer makes the active span the parent of a new span.
   const isTraced = hasTracer(services)
-  const convert: ConvertResult = (result, what, args) => {
+  const convert: ConvertResult = (result, operation, args) => {
     const { signal } = Object(args.at(-1)) as AbortOptions
     const abort = signal instanceof AbortSignal ? { signal } : {}
     if (Stream.isStream(result)) {
       const stream = result as Stream.Stream<unknown, unknown>
-      return iterableOf(pull, what, isTraced ? Stream.withSpan(stream, `sworm.${what}`) : stream, abort)
+      return iterableOf(pull, operation, isTraced ? Stream.withSpan(stream, `sworm.${operation}`) : stream, abort)
     }
     const effect = result as Effect.Effect<unknown, unknown>
-    return call(what, isTraced ? Effect.withSpan(effect, `sworm.${what}`) : effect, abort)
+    return call(operation, isTraced ? Effect.withSpan(effect, `sworm.${operation}`) : effect, abort)
   }
 
   const clients = new Map<object, object>()

@@ -3,18 +3,21 @@ import * as Known from "../../src/util/knownOptions.ts"
 import type { Choice } from "./choice.ts"
 import type { ClusterOptions } from "./options.ts"
 
-const OF_TRANSPORT = Object.keys(Known.webSockets).filter((name) => !(name in Known.node))
+const TRANSPORT_OPTIONS = Object.keys(Known.webSockets).filter((name) => !(name in Known.node))
 
-/** Options, whether they are unused, and why. Each backend warns by itself of the options of the other kind. */
+/**
+ * Returns groups of options, each with whether the group is unused and why. Each backend warns about the other kind's
+ * options itself.
+ */
 const groupsOf = ({ backend, database }: Choice): ReadonlyArray<readonly [ReadonlyArray<string>, boolean, string]> => [
-  [[...OF_TRANSPORT, "expect"], backend === "alone", "without peers or PostgreSQL, this node runs alone"],
+  [[...TRANSPORT_OPTIONS, "expect"], backend === "alone", "without peers or PostgreSQL, this node runs alone"],
   [["schema", "ssl"], database._tag !== "Postgres", "the database is not PostgreSQL"],
   [["notify", "pollInterval"], backend !== "postgres", "the backend is not PostgreSQL"],
   [["requestTimeout"], backend === "alone" || backend === "gossip", "the backend is neither PostgreSQL nor etcd"],
   [["peers"], backend === "etcd", "nodes find each other in etcd"]
 ]
 
-/** Returns a warning for each. */
+/** Returns a warning for each option that is set but has no effect. */
 export const unusedOptions = (choice: Choice, options: ClusterOptions): ReadonlyArray<string> => [
   ...groupsOf(choice).flatMap(([names, isUnused, why]) =>
     names.filter((name) => isUnused && options[name as keyof ClusterOptions] !== undefined)

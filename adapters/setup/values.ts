@@ -1,8 +1,11 @@
-/** Reads the values of variables as people write them. Each reader gets a trimmed text, and returns `undefined` for a wrong one. */
+/**
+ * Parses the values of environment variables. Each reader gets a trimmed string, and returns `undefined` if the string
+ * is invalid.
+ */
 import { Duration, Option } from "effect"
 
 export interface ValueReader<A> {
-  /** What to write, for the error. */
+  /** Describes the valid values, for the error message. */
   readonly expected: string
   readonly read: (text: string) => A | undefined
 }
@@ -24,13 +27,16 @@ const TIME_PART = /(\d+(?:\.\d+)?)\s*([a-z]+)\s*/gi
 const msOf = ([, amount, unit]: RegExpMatchArray): number =>
   Number(amount) * (TIME_UNITS.find(([names]) => names.test(unit!.toLowerCase()))?.[1] ?? NaN)
 
-/** A number without a unit is wrong: it means seconds to Kubernetes, and milliseconds to JavaScript. */
+/**
+ * Parses a duration. A number without a unit is invalid, since it means seconds in Kubernetes, and milliseconds in
+ * JavaScript.
+ */
 export const duration: ValueReader<Duration.Duration> = {
   expected: 'a time with its unit, like "30s", "1m30s" or "500 millis"',
   read: (text) => {
     const ms = Array.from(text.matchAll(TIME_PART), msOf).reduce((sum, part) => sum + part, 0)
-    const isRead = text.replace(TIME_PART, "") === "" && !Number.isNaN(ms)
-    return isRead ? Duration.millis(ms) : Option.getOrUndefined(Duration.fromInput(text as Duration.Input))
+    const isValid = text.replace(TIME_PART, "") === "" && !Number.isNaN(ms)
+    return isValid ? Duration.millis(ms) : Option.getOrUndefined(Duration.fromInput(text as Duration.Input))
   }
 }
 

@@ -9,7 +9,7 @@ import process from "node:process"
 import { decodeFile, encodeFile, keyOf } from "./format.ts"
 import { Turns } from "./writeQueue.ts"
 
-/** The used functions of `node:fs/promises`. */
+/** The functions of `node:fs/promises` that this module uses. */
 export interface Files {
   readonly mkdir: (path: string, options: { readonly recursive: true; readonly mode: number }) => Promise<unknown>
   readonly open: (
@@ -24,10 +24,11 @@ export interface Files {
   readonly unlink: (path: string) => Promise<void>
 }
 
-const SNAPSHOT = ".snapshot"
-const TEMPORARY = ".tmp"
+const SNAPSHOT_SUFFIX = ".snapshot"
+const TEMPORARY_SUFFIX = ".tmp"
 /**
- * Age at which temporary files are deleted. Younger ones may be in use by another program; no write takes this long.
+ * The age at which temporary files are deleted. No write takes this long, whereas a younger file may belong to another
+ * program.
  */
 const LEFTOVER_MS = 10 * 60_000
 
@@ -36,16 +37,17 @@ const FILE_MODE = 0o600
 const DIRECTORY_MODE = 0o700
 
 /**
- * Error codes of file systems that can't open or flush a directory. PostgreSQL's `fsync_fname_ext` ignores the same.
+ * The error codes of file systems that can't open or flush a directory. PostgreSQL's `fsync_fname_ext` ignores the same
+ * codes.
  */
-const UNOPENED: ReadonlyArray<unknown> = ["EACCES", "EISDIR"]
-const UNFLUSHED: ReadonlyArray<unknown> = ["EBADF", "EINVAL", "ENOSYS", "ENOTSUP", "EOPNOTSUPP"]
+const CANNOT_OPEN_CODES: ReadonlyArray<unknown> = ["EACCES", "EISDIR"]
+const CANNOT_FLUSH_CODES: ReadonlyArray<unknown> = ["EBADF", "EINVAL", "ENOSYS", "ENOTSUP", "EOPNOTSUPP"]
 
 const codeOf = (error: unknown): unknown => (error as { readonly code?: unknown } | undefined)?.code
 
 export const isMissing = (error: unknown): boolean => codeOf(error) === "ENOENT"
 
-const unless = (codes: ReadonlyArray<unknown>) => (error: unknown): undefined => {
+const ignoreCodes = (codes: ReadonlyArray<unknown>) => (error: unknown): undefined => {
   if (!codes.includes(codeOf(error))) throw error
 }
 
@@ -55,9 +57,9 @@ export class DamagedFile extends Error {}
 export class SnapshotDirectory {
   readonly #root: string
   readonly #files: Files
-  readonly #turns = new Turns()
-  /** Subdirectories that are known to exist. */
-  readonly #made = new Set<string>()
+  readonly #writeQueues = new Turns()
+  /** The subdirectories that are known to exist. */
+  readonly #existingDirectories = new Set<string>()
 
   constructor(root: string, files: Files) {
     this.#root = root
@@ -67,52 +69,55 @@ export class SnapshotDirectory {
   /** Creates the directory, checks that it is writable, and deletes temporary files of earlier runs. */
   async open(nowMs: number): Promise<void> {
     await this.#files.mkdir(this.#root, { recursive: true, mode: DIRECTORY_MODE })
-    const probe = join(this.#root, this.#temporary("probe"))
+    const probe = join(this.#root, this.#temporaryName("probe"))
     await this.#write(probe, new Uint8Array(1))
     await this.#files.unlink(probe)
-    await this.#clean(this.#root, nowMs)
+    await this.#deleteLeftovers(this.#root, nowMs)
     for (const entry of await this.#files.readdir(this.#root)) {
-      if (/^[0-9a-f]{2}$/.test(entry)) await this.#clean(join(this.#root, entry), nowMs)
+      if (/^[0-9a-f]{2}$/.test(entry)) await this.#deleteLeftovers(join(this.#root, entry), nowMs)
     }
   }
 
-  async #clean(directory: string, nowMs: number): Promise<void> {
+  async #deleteLeftovers(directory: string, nowMs: number): Promise<void> {
     for (const entry of await this.#files.readdir(directory)) {
-      if (!entry.endsWith(TEMPORARY)) continue
+      if (!entry.endsWith(TEMPORARY_SUFFIX)) continue
       const path = join(directory, entry)
       try {
         const { mtimeMs } = await this.#files.stat(path)
         if (nowMs - mtimeMs > LEFTOVER_MS) await this.#files.unlink(path)
       } catch (error) {
-        // another program has deleted it first
+        // Another program may have deleted the file first.
         if (!isMissing(error)) throw error
       }
     }
   }
 
   put(sworm: string, name: string, snapshot: Uint8Array): Promise<void> {
-    const { directory, key, path } = this.#place(sworm, name)
-    // encoded before waiting, since the caller may change the buffer
+    const { directory, key, path } = this.#locate(sworm, name)
+    // The file is encoded before the write waits, since the caller may reuse the buffer.
     const file = encodeFile(sworm, name, snapshot)
-    return this.#turns.run(key, async () => {
-      await this.#make(directory)
-      const temporary = join(directory, this.#temporary(key))
+    return this.#writeQueues.run(key, async () => {
+      await this.#ensureDirectory(directory)
+      const temporary = join(directory, this.#temporaryName(key))
       try {
         await this.#write(temporary, file)
         await this.#files.rename(temporary, path)
       } catch (error) {
         await this.#files.unlink(temporary).catch(() => {})
-        // the subdirectory existed, and was removed by somebody else
-        if (isMissing(error)) this.#made.delete(directory)
+        // Another program has removed the subdirectory, so the next write must create it again.
+        if (isMissing(error)) this.#existingDirectories.delete(directory)
         throw error
       }
       await this.#sync(directory)
     })
   }
 
-  /** Throws `DamagedFile` for as long as the file is damaged: without it, the process would start from its args. */
+  /**
+   * Reads a snapshot. Throws `DamagedFile` for as long as the file is damaged, since the process would otherwise start
+   * from its args.
+   */
   async get(sworm: string, name: string): Promise<Uint8Array | undefined> {
-    const { path } = this.#place(sworm, name)
+    const { path } = this.#locate(sworm, name)
     const file = await this.#read(path)
     if (file === undefined) return undefined
     const snapshot = decodeFile(sworm, name, file)
@@ -132,8 +137,8 @@ export class SnapshotDirectory {
   }
 
   remove(sworm: string, name: string): Promise<void> {
-    const { directory, key, path } = this.#place(sworm, name)
-    return this.#turns.run(key, async () => {
+    const { directory, key, path } = this.#locate(sworm, name)
+    return this.#writeQueues.run(key, async () => {
       try {
         await this.#files.unlink(path)
       } catch (error) {
@@ -146,22 +151,22 @@ export class SnapshotDirectory {
 
   // ---- files
 
-  /** Spreads the files over 256 subdirectories. */
-  #place(sworm: string, name: string) {
+  /** Returns the location of a snapshot. The files are spread over 256 subdirectories. */
+  #locate(sworm: string, name: string) {
     const key = keyOf(sworm, name)
     const directory = join(this.#root, key.slice(0, 2))
-    return { key, directory, path: join(directory, key + SNAPSHOT) }
+    return { key, directory, path: join(directory, key + SNAPSHOT_SUFFIX) }
   }
 
-  #temporary(like: string): string {
-    return `${like}.${randomUUID()}${TEMPORARY}`
+  #temporaryName(prefix: string): string {
+    return `${prefix}.${randomUUID()}${TEMPORARY_SUFFIX}`
   }
 
-  async #make(directory: string): Promise<void> {
-    if (this.#made.has(directory)) return
+  async #ensureDirectory(directory: string): Promise<void> {
+    if (this.#existingDirectories.has(directory)) return
     await this.#files.mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })
     await this.#sync(this.#root)
-    this.#made.add(directory)
+    this.#existingDirectories.add(directory)
   }
 
   async #write(path: string, data: Uint8Array): Promise<void> {
@@ -174,13 +179,13 @@ export class SnapshotDirectory {
     }
   }
 
-  /** Flushes a directory, so that a new or renamed file survives a crash. Windows can't. */
+  /** Flushes a directory, so that a new or renamed file survives a crash. Windows can't flush directories. */
   async #sync(directory: string): Promise<void> {
     if (process.platform === "win32") return
-    const handle = await this.#files.open(directory, "r").catch(unless(UNOPENED))
+    const handle = await this.#files.open(directory, "r").catch(ignoreCodes(CANNOT_OPEN_CODES))
     if (handle === undefined) return
     try {
-      await handle.sync().catch(unless(UNFLUSHED))
+      await handle.sync().catch(ignoreCodes(CANNOT_FLUSH_CODES))
     } finally {
       await handle.close()
     }

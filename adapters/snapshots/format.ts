@@ -1,7 +1,7 @@
 /**
- * The file format of a snapshot: a line of JSON with its sworm, name, size and checksum, then its bytes. File names are
- * hashes, since process names have up to 512 arbitrary bytes; the JSON line shows people which process a file belongs
- * to.
+ * The file format of a snapshot: a line of JSON with the sworm, name, size and checksum, followed by the snapshot's
+ * bytes. File names are hashes, since a process name can have up to 512 arbitrary bytes. The JSON line shows operators
+ * to which process a file belongs.
  */
 import { createHash } from "node:crypto"
 
@@ -9,7 +9,9 @@ const NEWLINE = 10
 
 const sha256 = (data: string | Uint8Array): string => createHash("sha256").update(data).digest("hex")
 
-/** The file name for a process. JSON is unambiguous for any two strings, even for malformed Unicode. */
+/**
+ * Returns the file name for a process. JSON encodes any two strings unambiguously, even if they are malformed Unicode.
+ */
 export const keyOf = (sworm: string, name: string): string => sha256(JSON.stringify([sworm, name]))
 
 export const encodeFile = (sworm: string, name: string, snapshot: Uint8Array): Uint8Array => {
@@ -21,15 +23,15 @@ export const encodeFile = (sworm: string, name: string, snapshot: Uint8Array): U
   return file
 }
 
-/** Returns the snapshot; `undefined` if the file is damaged. */
+/** Returns the snapshot, or `undefined` if the file is damaged. */
 export const decodeFile = (sworm: string, name: string, file: Uint8Array): Uint8Array | undefined => {
   const end = file.indexOf(NEWLINE)
   if (end < 0) return undefined
   const snapshot = new Uint8Array(file.subarray(end + 1))
-  return isOf(new TextDecoder().decode(file.subarray(0, end)), sworm, name, snapshot) ? snapshot : undefined
+  return matchesHeader(new TextDecoder().decode(file.subarray(0, end)), sworm, name, snapshot) ? snapshot : undefined
 }
 
-const isOf = (head: string, sworm: string, name: string, snapshot: Uint8Array): boolean => {
+const matchesHeader = (head: string, sworm: string, name: string, snapshot: Uint8Array): boolean => {
   try {
     const header: unknown = JSON.parse(head)
     return JSON.stringify(header) ===

@@ -6,23 +6,23 @@ import { DamagedFile, type Files, isMissing, SnapshotDirectory } from "./Snapsho
 
 export const makeFileSystem = (directory: string, files: Files): Effect.Effect<SnapshotStore, SnapshotStoreError> =>
   Effect.gen(function* () {
-    const stored = new SnapshotDirectory(directory, files)
-    const trying = <A>(what: string, work: () => Promise<A>): Effect.Effect<A, SnapshotStoreError> =>
+    const snapshots = new SnapshotDirectory(directory, files)
+    const tryOperation = <A>(operation: string, work: () => Promise<A>): Effect.Effect<A, SnapshotStoreError> =>
       Effect.tryPromise({
         try: work,
         catch: (error) =>
           new SnapshotStoreError(
             error instanceof DamagedFile
               ? { detail: error.message, isDamaged: true }
-              : { detail: `cannot ${what} in ${directory}: ${explain(error)}` }
+              : { detail: `cannot ${operation} in ${directory}: ${explain(error)}` }
           )
       })
     const now = yield* Clock.currentTimeMillis
-    yield* trying("keep snapshots", () => stored.open(now))
+    yield* tryOperation("keep snapshots", () => snapshots.open(now))
     return {
-      put: (sworm, name, snapshot) => trying(`write "${name}"`, () => stored.put(sworm, name, snapshot)),
-      get: (sworm, name) => trying(`read "${name}"`, () => stored.get(sworm, name)),
-      remove: (sworm, name) => trying(`remove "${name}"`, () => stored.remove(sworm, name))
+      put: (sworm, name, snapshot) => tryOperation(`write "${name}"`, () => snapshots.put(sworm, name, snapshot)),
+      get: (sworm, name) => tryOperation(`read "${name}"`, () => snapshots.get(sworm, name)),
+      remove: (sworm, name) => tryOperation(`remove "${name}"`, () => snapshots.remove(sworm, name))
     }
   })
 
@@ -38,6 +38,6 @@ const explain = (error: unknown): string => {
   const text = error instanceof Error ? error.message : String(error)
   const { code } = error as { readonly code?: unknown }
   if (isMissing(error)) return `${text}: was the directory removed?`
-  const advised = typeof code === "string" ? advice[code] : undefined
-  return advised === undefined ? text : `${advised} (${text})`
+  const suggestion = typeof code === "string" ? advice[code] : undefined
+  return suggestion === undefined ? text : `${suggestion} (${text})`
 }

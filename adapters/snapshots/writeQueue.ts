@@ -13,16 +13,16 @@ export class Turns {
       queue.next.work = work
       return queue.next.done
     }
-    const turn = { work }
+    const pendingWrite = { work }
     const done = queue.last.then(() => {
       queue.next = undefined
-      return turn.work()
+      return pendingWrite.work()
     })
-    queue.next = Object.assign(turn, { done })
-    const ended = () => {
+    queue.next = Object.assign(pendingWrite, { done })
+    const onEnd = () => {
       if (queue.next === undefined) this.#queues.delete(key)
     }
-    queue.last = done.then(ended, ended)
+    queue.last = done.then(onEnd, onEnd)
     return done
   }
 

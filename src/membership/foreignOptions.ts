@@ -1,30 +1,30 @@
 /**
- * Warns of options that belong to the other kind of backend. The compiler refuses them only in a literal, and a program that
- * can use several backends often has one object of options for all.
+ * Warns about options that belong to the other kind of backend. The compiler rejects them only in an object literal,
+ * and a program that supports several backends often shares one options object among them.
  */
 import { Effect } from "effect"
 import { warn } from "../util/log.ts"
 
-/** Options without an effect, each with the reason. */
+/** Maps each option that has no effect to the reason. */
 type ForeignOptions = Readonly<Record<string, string>>
 
-const BY_LEASE = "a node counts as dead when its lease ends, after leaseTtl"
-const BY_STORE = "nodes find each other in the store, and are one cluster from the start"
-const FORGOTTEN = "a node that has lost its lease keeps none of its names"
+const LEASE_REASON = "a node counts as dead when its lease ends, after leaseTtl"
+const STORE_REASON = "nodes find each other in the store, and are one cluster from the start"
+const EVICTION_REASON = "a node that has lost its lease keeps none of its names"
 
-/** `stopWithin` is not among them: it applies to a placement with a quorum on every backend. */
-const ofGossip: ForeignOptions = {
-  preset: BY_LEASE,
-  redialInterval: BY_STORE,
-  formDelay: BY_STORE,
-  expect: `${BY_STORE}; Placement.quorum makes processes wait for a number of nodes`,
-  forgetAfter: FORGOTTEN,
-  maxTombs: FORGOTTEN,
-  onReturn: FORGOTTEN,
+/** `stopWithin` is not in this list, since it applies to placements with a quorum on every backend. */
+const gossipOnlyOptions: ForeignOptions = {
+  preset: LEASE_REASON,
+  redialInterval: STORE_REASON,
+  formDelay: STORE_REASON,
+  expect: `${STORE_REASON}; Placement.quorum makes processes wait for a number of nodes`,
+  forgetAfter: EVICTION_REASON,
+  maxTombs: EVICTION_REASON,
+  onReturn: EVICTION_REASON,
   settleTimeout: "a process never has two instances"
 }
 
-const ofStrict: ForeignOptions = {
+const strictOnlyOptions: ForeignOptions = {
   leaseTtl: "nodes have no leases, and the preset decides when one counts as dead",
   evictOnSuspicion: "nodes have no leases, and a node whose port refuses connections is declared dead anyway",
   maxKeptBytes: "no store keeps a state while it moves, and maxStateBytes limits it",
@@ -39,5 +39,8 @@ const warnOf = (foreign: ForeignOptions, backend: string) => (options: object): 
     { discard: true }
   )
 
-export const warnOfGossipOptions: (options: object) => Effect.Effect<void> = warnOf(ofGossip, "a strict backend")
-export const warnOfStrictOptions: (options: object) => Effect.Effect<void> = warnOf(ofStrict, "gossip")
+export const warnOfGossipOptions: (options: object) => Effect.Effect<void> = warnOf(
+  gossipOnlyOptions,
+  "a strict backend"
+)
+export const warnOfStrictOptions: (options: object) => Effect.Effect<void> = warnOf(strictOnlyOptions, "gossip")

@@ -1,4 +1,4 @@
-/** Options of the engine, with their defaults. Values may differ between nodes unless noted. */
+/** The options of the engine, with their defaults. Values may differ between nodes unless noted otherwise. */
 import { Duration } from "effect"
 import { always, atLeast, interval, type Rules, time, timer, unlessNaN } from "../util/numericOptions.ts"
 
@@ -106,7 +106,10 @@ export interface EngineOptions {
   readonly joinGrace?: Duration.Input | undefined
 }
 
-/** Rejects values with which a leaving node, or a superseded copy, would lose its state. */
+/**
+ * The valid ranges of the options. A value is rejected if it would make a leaving node or a superseded instance lose
+ * state.
+ */
 export const engineRules: Rules<EngineOptions> = {
   callTimeout: timer(),
   shutdownTimeout: time(always),
@@ -126,10 +129,10 @@ export const engineRules: Rules<EngineOptions> = {
   joinGrace: time()
 }
 
-/** Resolved options, in milliseconds. */
+/** The engine's options with their defaults applied. Durations are in milliseconds. */
 export interface ResolvedOptions {
   readonly shutdownTimeoutMs: number
-  /** A leaving node gives up earlier if nothing has moved for this long. */
+  /** A leaving node stops handing off early if no process has moved for this long. */
   readonly standstillMs: number
   readonly handoffTimeoutMs: number
   readonly concurrentMoves: number
@@ -147,7 +150,7 @@ export interface ResolvedOptions {
   readonly snapshotBytes: number
   readonly maxMemoryBytes: number | undefined
   readonly onReturn: "register" | "stop"
-  /** Target size of replication frames. */
+  /** The target size of replication frames. */
   readonly deltaBytes: number
 }
 

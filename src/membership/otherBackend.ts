@@ -17,14 +17,17 @@ import { RateLimit } from "../util/rateLimit.ts"
 /** The warning is repeated, so that `sworm doctor` shows it for as long as both nodes run. */
 const REPEAT_MS = 60_000
 
-const warning = ({ address, id }: Peer, theirs: string, own: string): string =>
+const formatWarning = ({ address, id }: Peer, peerBackend: string, ownBackend: string): string =>
   `"${id}"${
     address && ` at ${address}`
-  } uses another backend: it runs on ${theirs}, and this node on ${own}. They are two ` +
+  } uses another backend: it runs on ${peerBackend}, and this node on ${ownBackend}. They are two ` +
   "clusters, so each name can run twice, and states that no store has are lost when the last node of their cluster stops. " +
   "Stop the rollout, and give all nodes the same backend: with the option peers, a node with a database stays on gossip"
 
-/** Runs on a strict backend. A member's gossip is no mistake, since a node may run both backends on one transport. */
+/**
+ * Runs on a strict backend, and warns about gossip peers. Gossip from a member is allowed, since a node may run both
+ * backends on one transport.
+ */
 export const watchForGossipNodes = Effect.fnUntraced(function* (
   transport: Transport,
   backend: string,
@@ -38,7 +41,7 @@ export const watchForGossipNodes = Effect.fnUntraced(function* (
     unreachable: () => {},
     unreceived: (from, channel) => {
       if (channel !== Channel.swim || from.visitor !== undefined || isMember(from.id) || !limit.take(from.id)) return
-      fork(warn(warning(from, "gossip", backend)))
+      fork(warn(formatWarning(from, "gossip", backend)))
       transport.send(from.id, Channel.otherBackend, msgpack.encode(backend), "protocol")
     }
   })
@@ -50,8 +53,8 @@ export const watchForStrictNodes = Effect.fnUntraced(function* (
   transport: Transport
 ): Effect.fn.Return<void, never, Scope.Scope> {
   const fork = yield* forkInScope
-  const endReceive = transport.receive(Channel.otherBackend, (from, body) => {
-    if (from.visitor === undefined) fork(warn(warning(from, asText(msgpack.decode(body)), "gossip")))
+  const stopReceiving = transport.receive(Channel.otherBackend, (from, body) => {
+    if (from.visitor === undefined) fork(warn(formatWarning(from, asText(msgpack.decode(body)), "gossip")))
   })
-  yield* Effect.addFinalizer(() => Effect.sync(endReceive))
+  yield* Effect.addFinalizer(() => Effect.sync(stopReceiving))
 })

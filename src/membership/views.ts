@@ -6,8 +6,8 @@ import type { MemberRecord } from "../protocol/rules/members.ts"
 import type { Transport } from "../Transport.ts"
 import type { Members, View } from "./backend.ts"
 
-const MAX_PREVIOUS = 8
-const NONE: ReadonlyArray<View> = []
+const MAX_PREVIOUS_VIEWS = 8
+const NO_VIEWS: ReadonlyArray<View> = []
 
 export const viewOf = (present: ReadonlyArray<MemberRecord>): View => {
   const active = present.filter(({ status, synced }) => synced && status !== "leaving")
@@ -17,18 +17,18 @@ export const viewOf = (present: ReadonlyArray<MemberRecord>): View => {
   return { present, active, hash }
 }
 
-interface Previous {
+interface PreviousView {
   readonly view: View
   readonly until: number
 }
 
-/** The current view, and earlier ones within the grace period. */
+/** Holds the current view, and the earlier views that were replaced within the grace period. */
 export class Views {
   readonly #nowMs: () => number
   readonly #graceMs: number
   #current: View
-  #previous: ReadonlyArray<Previous> = []
-  #previousViews = NONE
+  #previous: ReadonlyArray<PreviousView> = []
+  #previousViews = NO_VIEWS
 
   constructor(present: ReadonlyArray<MemberRecord>, graceMs: number, nowMs: () => number) {
     this.#current = viewOf(present)
@@ -43,12 +43,12 @@ export class Views {
   change(present: ReadonlyArray<MemberRecord>): void {
     const next = viewOf(present)
     if (next.hash !== this.#current.hash) {
-      this.#remember([{ view: this.#current, until: this.#nowMs() }, ...this.#previous].slice(0, MAX_PREVIOUS))
+      this.#remember([{ view: this.#current, until: this.#nowMs() }, ...this.#previous].slice(0, MAX_PREVIOUS_VIEWS))
     }
     this.#current = next
   }
 
-  /** Latest first. */
+  /** The views that were replaced within the grace period, latest first. */
   get previous(): ReadonlyArray<View> {
     const oldest = this.#previous.at(-1)
     if (oldest === undefined) return this.#previousViews
@@ -57,7 +57,7 @@ export class Views {
     return this.#previousViews
   }
 
-  #remember(previous: ReadonlyArray<Previous>): void {
+  #remember(previous: ReadonlyArray<PreviousView>): void {
     this.#previous = previous
     this.#previousViews = previous.map(({ view }) => view)
   }
@@ -70,6 +70,8 @@ export const publicMember = ({ cordoned = false, hash: _, life: _life, ...member
   cordoned
 })
 
-/** Whether this node knows no other node and has no connection. Dead and left members count until they are evicted. */
+/**
+ * Whether this node knows no other node and has no connection. Dead and departed members count until they are evicted.
+ */
 export const isAlone = (members: Pick<Members, "everyone">, transport: Pick<Transport, "peers">): boolean =>
   members.everyone().length <= 1 && transport.peers().length === 0

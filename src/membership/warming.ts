@@ -1,19 +1,19 @@
 /**
- * Warming: a node that has just started knows no names yet, so look-ups and registrations wait until it has been synced
- * once, within a time limit.
+ * A node that has just started is _warming_: it knows no names yet. Lookups and registrations therefore wait, up to a
+ * time limit, until the node has synced for the first time.
  */
 import { Effect, Stream } from "effect"
 import type { Members } from "./backend.ts"
 
-const LIMIT_MS = 5000
-/** The limit for a program that waits until its node is ready. */
+const WARMING_TIMEOUT_MS = 5000
+/** The timeout for a program that waits until its node is ready. */
 export const AWAIT_SYNCED_MS = 30_000
-/** How often it gets as much time again. */
+/** The maximum number of times that `AWAIT_SYNCED_MS` is extended while names are still arriving. */
 const MAX_EXTENSIONS = 20
 
 export class Warming {
   readonly #members: Members
-  #isHere = false
+  #hasSynced = false
 
   constructor(members: Members) {
     this.#members = members
@@ -21,7 +21,7 @@ export class Warming {
 
   /** Whether this node has ever been synced. */
   get isHere(): boolean {
-    return this.#isHere ||= this.#members.self().synced
+    return this.#hasSynced ||= this.#members.self().synced
   }
 
   /** Waits until this node is synced, without a limit. */
@@ -34,25 +34,25 @@ export class Warming {
     )
   )
 
-  /** Waits until this node has been synced, within the time limit. */
+  /** Waits until this node has synced, for at most `WARMING_TIMEOUT_MS`. */
   readonly awaited: Effect.Effect<void> = Effect.suspend(() =>
-    this.isHere ? Effect.void : Effect.raceFirst(this.synced, Effect.sleep(LIMIT_MS))
+    this.isHere ? Effect.void : Effect.raceFirst(this.synced, Effect.sleep(WARMING_TIMEOUT_MS))
   )
 
   /**
-   * Waits until this node is synced, for as long as `arrived` rises: it may take minutes to learn millions of names. Returns
-   * `false` once it has not risen within the limit.
+   * Waits until this node is synced, for as long as `arrivedCount` increases, since receiving millions of names may
+   * take minutes. Returns `false` if the count has not increased for `AWAIT_SYNCED_MS`.
    */
-  whileArriving(arrived: () => number): Effect.Effect<boolean> {
-    const wait = (before: number, extensions: number): Effect.Effect<boolean> =>
+  whileArriving(arrivedCount: () => number): Effect.Effect<boolean> {
+    const wait = (previousCount: number, extensions: number): Effect.Effect<boolean> =>
       Effect.timeoutOrElse(Effect.as(this.synced, true), {
         duration: AWAIT_SYNCED_MS,
         orElse: () => {
-          const now = arrived()
-          return now > before && extensions > 0 ? wait(now, extensions - 1) : Effect.succeed(false)
+          const count = arrivedCount()
+          return count > previousCount && extensions > 0 ? wait(count, extensions - 1) : Effect.succeed(false)
         }
       })
-    return Effect.suspend(() => wait(arrived(), MAX_EXTENSIONS))
+    return Effect.suspend(() => wait(arrivedCount(), MAX_EXTENSIONS))
   }
 
   /** Reads a value once this node has been synced. */

@@ -52,7 +52,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     id: "lost-owner-not-swept",
     what: "the sweep skips the names of a member that is gone",
     rule: "stores",
-    edits: edit("src/membership/strict/storeBackend.ts", "authority.memberGone(of)", "void of"),
+    edits: edit("src/membership/strict/storeBackend.ts", "authority.memberGone(memberSection)", "void memberSection"),
     test: ["test/engine/storage/names/strictWakes.test.ts", "is freed by another node"]
   },
   {
@@ -73,7 +73,11 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     id: "lost-end-rewritten",
     what: "a returning node writes an end that the database has lost",
     rule: "stores",
-    edits: edit("src/membership/strict/sections.ts", "?.tombstone) return true", "?.tombstone) return false"),
+    edits: edit(
+      "src/membership/strict/sections.ts",
+      "?.tombstone) {\n      return true",
+      "?.tombstone) {\n      return false"
+    ),
     test: ["test/engine/storage/lives/lostTurns.test.ts", "forgets a lost end"]
   },
   {

@@ -12,8 +12,8 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     rule: "etcd",
     edits: edit(
       "src/membership/strict/sections.ts",
-      "getOrInsert(this.#pending, key, () => []).push(version)",
-      "getOrInsert(this.#pending, key, () => []).splice(0, Infinity, version).forEach((one) => this.#unsettled.delete(one))"
+      "getOrInsert(this.#pendingByKey, key, () => []).push(version)",
+      "getOrInsert(this.#pendingByKey, key, () => []).splice(0, Infinity, version).forEach((candidate) => this.#pendingVersions.delete(candidate))"
     ),
     test: [restated, "is no longer stored when that one is"]
   },
@@ -70,7 +70,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     rule: "etcd",
     edits: edit(
       "src/membership/strict/commits.ts",
-      "Effect.andThen(this.#refresh(batch), second)",
+      "Effect.andThen(this.#refresh(batch), secondAttempt)",
       "Effect.forEach(batch, (one) => this.#writeAlone(one), { discard: true })"
     ),
     test: [
@@ -85,7 +85,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     edits: edit(
       "src/membership/strict/commits.ts",
       "this.#parts.onTrouble(read.failure)\n",
-      "this.#parts.onTrouble(read.failure)\n        return yield* backOff(times)\n"
+      "this.#parts.onTrouble(read.failure)\n        return yield* backOff(attempts)\n"
     ),
     test: [
       "test/engine/membership/strict/commits.test.ts",
@@ -98,8 +98,8 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     rule: "etcd",
     edits: edit(
       "src/membership/strict/commits.ts",
-      "if (own === undefined) continue",
-      "if (own === undefined) return yield* Effect.never"
+      "if (ownKey === undefined) continue",
+      "if (ownKey === undefined) return yield* Effect.never"
     ),
     test: [renewedLate, "writes the change that has waited meanwhile"]
   },

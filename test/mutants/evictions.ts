@@ -23,7 +23,7 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     id: "evict-looks-once",
     what: "a port that closes after its connections waits for the next dials",
     rule: "eviction",
-    edits: edit(source, "Effect.delay(examined, SECOND_LOOK_MS)", "Effect.void"),
+    edits: edit(source, "Effect.delay(examine, SECOND_CHECK_MS)", "Effect.void"),
     test: [rules, "a free port evicts"]
   },
   {
@@ -37,7 +37,7 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     id: "evict-never-repeats",
     what: "a member is examined only once",
     rule: "eviction",
-    edits: edit(source, "this.#examined.delete(section)", "{}"),
+    edits: edit(source, "this.#membersUnderExamination.delete(section)", "{}"),
     test: [rules, "an eviction is repeated"]
   },
   {
@@ -86,14 +86,14 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     id: "evict-stale-frame",
     what: "a last frame also ends later leases",
     rule: "eviction",
-    edits: edit(source, "this.#exited.get(section) === presence.lease", "this.#exited.has(section)"),
+    edits: edit(source, "this.#exitedLeases.get(section) === presence.lease", "this.#exitedLeases.has(section)"),
     test: [rules, "a prevented exit"]
   },
   {
     id: "evict-among-older",
     what: "a member without a presence doesn't prevent evictions",
     rule: "eviction",
-    edits: edit(source, " || all.includes(undefined)", ""),
+    edits: edit(source, " || presences.includes(undefined)", ""),
     test: [rules, "without a presence"]
   },
   {
@@ -114,7 +114,7 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     id: "evict-no-grace",
     what: "a suspect has no time to answer",
     rule: "eviction",
-    edits: edit(source, "yield* Effect.sleep(ANSWER_MS)", ""),
+    edits: edit(source, "yield* Effect.sleep(RENEWAL_DEADLINE_MS)", ""),
     test: [rules, "a killed node is evicted"]
   },
   {
@@ -128,7 +128,7 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     id: "evict-partial-option",
     what: "one member's option suffices",
     rule: "eviction",
-    edits: edit(source, "all.every(", "all.some("),
+    edits: edit(source, "presences.every(", "presences.some("),
     test: [rules, "without the option"]
   },
   {
@@ -149,14 +149,14 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     id: "evict-never-connected",
     what: "a member is suspected without a lost connection",
     rule: "eviction",
-    edits: edit(source, " && this.#disconnected.has(section)", ""),
+    edits: edit(source, " && this.#disconnectedMembers.has(section)", ""),
     test: [rules, "never connected"]
   },
   {
     id: "evict-no-answer",
     what: "a suspect doesn't answer its mark",
     rule: "eviction",
-    edits: edit(source, "else if (own.isSuspected) this.#renewPresence()", ""),
+    edits: edit(source, "else if (ownPresence.isSuspected) this.#renewPresence()", ""),
     test: [rules, "a suspect that reaches"]
   },
   {
@@ -177,14 +177,14 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     id: "evict-waits-for-mark",
     what: "a node that loses a peer renews only once",
     rule: "eviction",
-    edits: edit(source, "fork(later(ANSWER_MS / 2, () => this.#renewPresence()))", ""),
+    edits: edit(source, "fork(later(RENEWAL_DEADLINE_MS / 2, () => this.#renewPresence()))", ""),
     test: [rules, "renews its presence twice"]
   },
   {
     id: "evict-reconnected",
     what: "a suspect that has reconnected is evicted",
     rule: "eviction",
-    edits: edit(source, "    if (this.#connected().has(section)) return\n", ""),
+    edits: edit(source, "    if (this.#connectedSections().has(section)) return\n", ""),
     test: [rules, "that reconnects"]
   },
   {
@@ -212,7 +212,7 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     id: "evict-unnoticed",
     what: "a node ignores the loss of its presence",
     rule: "eviction",
-    edits: edit(source, "if (own === undefined) onLost()", "if (own === undefined) return"),
+    edits: edit(source, "if (ownPresence === undefined) onLost()", "if (ownPresence === undefined) return"),
     test: [rules, "learns of its eviction"]
   }
 ]

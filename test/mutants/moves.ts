@@ -406,7 +406,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "moved-state-stays",
     what: "the state of a finished move stays in the store if its source dies",
     rule: "R6",
-    edits: edit("src/membership/strict/sections.ts", "[entry, ...outdated, ", "[entry, "),
+    edits: edit("src/membership/strict/sections.ts", "[entry, ...moveStateDeletions, ", "[entry, "),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "does not come back"]
   },
   {

@@ -140,7 +140,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "busy-watch-restarted",
     what: "the watch of a busy store is restarted before each answer",
     rule: "pacing",
-    edits: edit("src/membership/strict/session.ts", "watches++ === 0", "true"),
+    edits: edit("src/membership/strict/session.ts", "watchCount++ === 0", "true"),
     test: ["test/engine/load/busySleepers.long.test.ts", "a slow watch"]
   },
   {

@@ -157,8 +157,8 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: edit(
       "adapters/snapshots/store.ts",
-      "() => stored.get(sworm, name))",
-      "() => stored.get(sworm, name).catch(() => undefined))"
+      "() => snapshots.get(sworm, name))",
+      "() => snapshots.get(sworm, name).catch(() => undefined))"
     ),
     test: [undecodable, "stays, and its name waits"]
   },

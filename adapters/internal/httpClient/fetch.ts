@@ -1,7 +1,7 @@
 /**
  * A `fetch` that supports certificates on all runtimes, and bypasses proxies for local servers. The runtimes' own
- * `fetch` take certificates in different ways, or not at all; `node:https` is the same on Node, Deno and Bun, so it is
- * used instead.
+ * `fetch` functions accept certificates in different ways, or not at all, so this module uses `node:https`, which is
+ * the same on Node, Deno and Bun.
  */
 import { Effect, type Scope } from "effect"
 import * as http from "node:http"
@@ -21,11 +21,13 @@ export interface TlsOptions {
   readonly key?: string | undefined
 }
 
-/** Only the call signature: in Bun's types, `fetch` also has properties. */
+/** The call signature of `fetch`, without the properties that Bun's types add. */
 type Fetch = (...args: Parameters<typeof globalThis.fetch>) => Promise<Response>
 
-/** Deno retries a request if its reused connection breaks: requests that must not be repeated get a new connection. */
-const repeats = "Deno" in globalThis
+/**
+ * Deno retries a request if a reused connection breaks, so a request that must not be retried gets a new connection.
+ */
+const runtimeRetries = "Deno" in globalThis
 
 /** Prevents an agent from using the proxy in the environment. */
 const NO_PROXY = { proxyEnv: {} }
@@ -33,28 +35,28 @@ const NO_PROXY = { proxyEnv: {} }
 /** Loopback hosts, in the normalised form that `URL` gives them. */
 const LOOPBACK = /^(?:localhost|127\.\d+\.\d+\.\d+|\[::1\])$/
 
-const PROXIES = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"].flatMap((name) => [name, name.toLowerCase()])
+const PROXY_VARIABLES = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"].flatMap((name) => [name, name.toLowerCase()])
 
 /**
- * Like `fetch`, but without a proxy for servers on this machine: the proxy would look for them on its own machine. Deno
- * and Bun use `HTTP_PROXY` unless `NO_PROXY` excludes the host; Node does with `NODE_USE_ENV_PROXY`.
+ * Like `fetch`, but bypasses the proxy for loopback addresses, which the proxy would resolve to its own machine. Deno
+ * and Bun use `HTTP_PROXY` unless `NO_PROXY` excludes the host, and Node does so with `NODE_USE_ENV_PROXY`.
  */
 export const fetchPastProxies: Fetch = async (input, init = {}) => {
   const url = new URL(String(input))
-  if (!LOOPBACK.test(url.hostname) || !PROXIES.some(mayBeSet)) return globalThis.fetch(input, init)
+  if (!LOOPBACK.test(url.hostname) || !PROXY_VARIABLES.some(mayBeSet)) return globalThis.fetch(input, init)
   const agent = url.protocol === "https:" ? new https.Agent(NO_PROXY) : new http.Agent(NO_PROXY)
   return send(agent, url, init, new Uint8Array(await new Response(init.body).arrayBuffer()))
 }
 
 export const makeFetch = (tls: TlsOptions): Effect.Effect<Fetch, never, Scope.Scope> => {
-  // without a `ca`, this option would make the agent read the runtime's authorities for each connection
-  const issuerIsEnough = tls.ca === undefined ? {} : { allowPartialTrustChain: true }
-  const open = (keepAlive: boolean) =>
+  // Without a `ca`, this option would make the agent read the runtime's certificate authorities for each connection.
+  const partialChainOption = tls.ca === undefined ? {} : { allowPartialTrustChain: true }
+  const openAgent = (keepAlive: boolean) =>
     Effect.acquireRelease(
       Effect.sync(() =>
         new https.Agent({
           ...NO_PROXY,
-          ...issuerIsEnough,
+          ...partialChainOption,
           keepAlive,
           ca: tls.ca,
           cert: tls.cert,
@@ -64,11 +66,11 @@ export const makeFetch = (tls: TlsOptions): Effect.Effect<Fetch, never, Scope.Sc
       (agent) => Effect.sync(() => agent.destroy())
     )
   return Effect.map(
-    Effect.all([open(true), open(false)]),
-    ([kept, fresh]): Fetch => async (input, init = {}) => {
-      const isOnce = init.body instanceof ReadableStream
+    Effect.all([openAgent(true), openAgent(false)]),
+    ([keepAliveAgent, singleUseAgent]): Fetch => async (input, init = {}) => {
+      const mustNotRetry = init.body instanceof ReadableStream
       const body = new Uint8Array(await new Response(init.body).arrayBuffer())
-      return send(isOnce && repeats ? fresh : kept, new URL(String(input)), init, body)
+      return send(mustNotRetry && runtimeRetries ? singleUseAgent : keepAliveAgent, new URL(String(input)), init, body)
     }
   )
 }
@@ -94,7 +96,7 @@ const send = (agent: http.Agent, url: URL, init: RequestInit, body: Uint8Array):
       try {
         resolve(new Response(bodyOf(incoming), { status: incoming.statusCode ?? 0, headers }))
       } catch (error) {
-        // the status allows no body, or is invalid
+        // `Response` throws if the status is invalid or doesn't allow a body.
         incoming.destroy()
         reject(error)
       }

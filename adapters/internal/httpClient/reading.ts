@@ -4,7 +4,7 @@ import { Effect, Stream } from "effect"
 type Bytes<E> = Stream.Stream<Uint8Array, E>
 type TooLarge<E> = (maxBytes: number) => E
 
-/** The whole body. */
+/** Reads the whole body as a string, and fails if the body exceeds `maxBytes`. */
 export const textOf = <E>(bytes: Bytes<E>, maxBytes: number, tooLarge: TooLarge<E>): Effect.Effect<string, E> =>
   bytes.pipe(
     Stream.mapAccumEffect(() => 0, (before: number, chunk) => {
@@ -16,15 +16,15 @@ export const textOf = <E>(bytes: Bytes<E>, maxBytes: number, tooLarge: TooLarge<
     Effect.map((texts) => texts.join(""))
   )
 
-/** Streams the lines of a body; empty ones are skipped. */
+/** Streams the non-empty lines of a body. */
 export const linesOf = <E>(bytes: Bytes<E>, maxBytes: number, tooLarge: TooLarge<E>): Stream.Stream<string, E> =>
   bytes.pipe(
     Stream.decodeText(),
-    Stream.mapAccumEffect(() => noLine, (line: PartialLine, text) => {
-      const [next, whole] = add(line, text)
-      return next.size > maxBytes || whole.some((one) => one.length > maxBytes)
+    Stream.mapAccumEffect(() => emptyLine, (line: PartialLine, text) => {
+      const [next, completeLines] = appendText(line, text)
+      return next.size > maxBytes || completeLines.some((completeLine) => completeLine.length > maxBytes)
         ? Effect.fail(tooLarge(maxBytes))
-        : Effect.succeed([next, whole] as const)
+        : Effect.succeed([next, completeLines] as const)
     })
   )
 
@@ -34,29 +34,31 @@ interface PartialLine {
   readonly size: number
 }
 
-const noLine: PartialLine = { pieces: [], size: 0 }
+const emptyLine: PartialLine = { pieces: [], size: 0 }
 
-const add = (line: PartialLine, text: string): readonly [PartialLine, ReadonlyArray<string>] => {
+const appendText = (line: PartialLine, text: string): readonly [PartialLine, ReadonlyArray<string>] => {
   const [head = "", ...rest] = text.split("\n")
   const last = rest.pop()
   if (last === undefined) return [{ pieces: [...line.pieces, head], size: line.size + head.length }, []]
-  const whole = [[...line.pieces, head].join(""), ...rest].filter((one) => one !== "")
-  return [{ pieces: [last], size: last.length }, whole]
+  const completeLines = [[...line.pieces, head].join(""), ...rest].filter((completeLine) => completeLine !== "")
+  return [{ pieces: [last], size: last.length }, completeLines]
 }
 
 export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null
 
 /**
- * Extracts the cause of a failed request. The runtimes put it in different places: in a code or a message, of the error
- * or of a nested cause.
+ * Extracts the cause of a failed request. Depending on the runtime, the cause is in the code or the message of either
+ * the error or a nested cause.
  */
 export const describe = (error: unknown): { readonly text: string; readonly detail: string } => {
   const texts: Array<string> = []
-  let at = error
-  for (let depth = 0; depth < 5 && isRecord(at); depth++) {
-    for (const part of [at["code"], at["message"]]) if (typeof part === "string" && part !== "") texts.push(part)
-    at = at["cause"]
+  let current = error
+  for (let depth = 0; depth < 5 && isRecord(current); depth++) {
+    for (const part of [current["code"], current["message"]]) {
+      if (typeof part === "string" && part !== "") texts.push(part)
+    }
+    current = current["cause"]
   }
   return { text: texts.join(" "), detail: texts.at(-1) ?? "the connection failed" }
 }

@@ -1,12 +1,12 @@
-/** Access tokens in HTTP headers. They are often read from files, which end with a line break. */
+/** Prepares access tokens for HTTP headers. Tokens are often read from files, which end with a line break. */
 import { Redacted } from "effect"
 
 /**
- * Trims a token for use in a header. One that consists of white space only stays as it is, so that no request can match
- * it.
+ * Trims a token for use in a header. A token that contains only white space stays unchanged, so that no request can
+ * match it.
  */
-export const tokenOf = (given: string | Redacted.Redacted): string => {
-  const text = typeof given === "string" ? given : Redacted.value(given)
+export const tokenOf = (token: string | Redacted.Redacted): string => {
+  const text = typeof token === "string" ? token : Redacted.value(token)
   return text.trim() || text
 }
 

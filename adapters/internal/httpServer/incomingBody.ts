@@ -1,27 +1,30 @@
-/** The body of a request of `node:http`: read on demand, and discarded if the response comes first. */
+/** The body of a `node:http` request. The body is read on demand, and is discarded if the response is sent first. */
 import { Cause, Effect, Stream } from "effect"
 import type { IncomingMessage } from "node:http"
 
-/** An unread rest up to this size is discarded, so that the connection can take the next request. */
+/** An unread remainder up to this size is discarded, so that the connection can serve the next request. */
 const MAX_DISCARDED_BYTES = 256 * 1024
 
-/** Time for a client to read a response before its connection is closed under the body that it still sends. */
+/**
+ * The time that a client gets to read the response, before the server closes a connection on which the client is still
+ * sending.
+ */
 const LINGER_MS = 1000
 
-const CHANGES = ["readable", "end", "close"] as const
+const READ_EVENTS = ["readable", "end", "close"] as const
 
 export class IncomingBody {
   readonly #incoming: IncomingMessage
-  /** Sends `100 Continue`. Invariant: defined while the client waits for that. */
-  #invite: (() => void) | undefined
+  /** Sends `100 Continue`. Invariant: this field is defined exactly while the client is waiting for that response. */
+  #sendContinue: (() => void) | undefined
   #bytesRead = 0
 
-  constructor(incoming: IncomingMessage, invite?: () => void) {
+  constructor(incoming: IncomingMessage, sendContinue?: () => void) {
     this.#incoming = incoming
-    this.#invite = invite
+    this.#sendContinue = sendContinue
   }
 
-  /** The size that the head announces; `undefined` for a chunked body. */
+  /** The size that the headers announce, or `undefined` for a chunked body. */
   get length(): number | undefined {
     const { headers } = this.#incoming
     return headers["transfer-encoding"] === undefined ? Number(headers["content-length"] ?? 0) : undefined
@@ -31,13 +34,16 @@ export class IncomingBody {
     return this.#incoming.complete || this.#incoming.readableEnded || this.length === this.#bytesRead
   }
 
-  /** The chunks. A reader that stops early leaves the connection intact, since the response needs it. */
+  /**
+   * Streams the body. A reader that stops early leaves the connection intact, since the response still needs the
+   * connection.
+   */
   get chunks(): Stream.Stream<Uint8Array, Error> {
     const incoming = this.#incoming
     const next = Effect.callback<ReadonlyArray<Uint8Array>, Error | Cause.Done>((resume) => {
-      this.#invite?.()
-      this.#invite = undefined
-      const stop = (): void => CHANGES.forEach((event) => incoming.off(event, read))
+      this.#sendContinue?.()
+      this.#sendContinue = undefined
+      const stop = (): void => READ_EVENTS.forEach((event) => incoming.off(event, read))
       const read = (): void => {
         const chunk = incoming.read() as Uint8Array | null
         if (chunk === null && !incoming.readableEnded && !incoming.destroyed) return
@@ -46,7 +52,7 @@ export class IncomingBody {
         if (chunk !== null) resume(Effect.succeed([chunk]))
         else resume(incoming.readableEnded ? Cause.done() : Effect.fail(new Error("the client has disconnected")))
       }
-      CHANGES.forEach((event) => incoming.on(event, read))
+      READ_EVENTS.forEach((event) => incoming.on(event, read))
       read()
       return Effect.sync(stop)
     })
@@ -59,7 +65,7 @@ export class IncomingBody {
    */
   blocksConnection(isStreamed: boolean): boolean {
     if (this.#hasArrived) return false
-    if (this.#invite !== undefined) return true
+    if (this.#sendContinue !== undefined) return true
     return !isStreamed && (this.length ?? Infinity) - this.#bytesRead > MAX_DISCARDED_BYTES
   }
 
@@ -68,8 +74,8 @@ export class IncomingBody {
   }
 
   /**
-   * Discards the rest for a moment. Closing a socket with unread data resets it, and the client may lose the response
-   * (RFC 9112, 9.6).
+   * Discards the rest of the body for up to `LINGER_MS`. Closing a socket with unread data resets the connection, and
+   * the client may then lose the response (RFC 9112, 9.6).
    */
   get linger(): Effect.Effect<void> {
     return Effect.callback((resume) => {

@@ -1,4 +1,4 @@
-/** A request of `node:http` as the `HttpServerRequest` of effect. */
+/** Adapts a `node:http` request to Effect's `HttpServerRequest`. */
 import { Effect, Inspectable, Option, type Schema, Stream } from "effect"
 import {
   Cookies,
@@ -21,13 +21,14 @@ type Overrides = Parameters<Contract["modify"]>[0]
 /** The parts of a request that its modified copies share, so that the body is read once. */
 interface SharedParts {
   readonly body: IncomingBody
-  /** `undefined`: the request doesn't ask for a WebSocket. */
+  /** This field is `undefined` unless the request asks for a WebSocket. */
   readonly webSocket: Effect.Effect<Socket.Socket> | undefined
   bytes?: Effect.Effect<ArrayBuffer, RequestFailure>
   multipart?: Contract["multipart"]
 }
 
-const once = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => Effect.runSync(Effect.cached(effect))
+const memoize = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  Effect.runSync(Effect.cached(effect))
 
 const decoder = new TextDecoder()
 
@@ -58,8 +59,8 @@ class NodeRequest extends Inspectable.Class implements Contract {
   }
 
   modify(overrides: Overrides): Contract {
-    const given = Object.entries(overrides).filter(([, value]) => value !== undefined)
-    return new NodeRequest(this.source, this.#shared, { ...this.#overrides, ...Object.fromEntries(given) })
+    const definedOverrides = Object.entries(overrides).filter(([, value]) => value !== undefined)
+    return new NodeRequest(this.source, this.#shared, { ...this.#overrides, ...Object.fromEntries(definedOverrides) })
   }
 
   get originalUrl(): string {
@@ -71,7 +72,7 @@ class NodeRequest extends Inspectable.Class implements Contract {
     return Cookies.parseHeader(this.headers["cookie"] ?? "")
   }
 
-  #unreadable(
+  #parseError(
     details: Omit<ConstructorParameters<typeof HttpServerError.RequestParseError>[0], "request">
   ): RequestFailure {
     const reason = new HttpServerError.RequestParseError({ request: this, ...details })
@@ -79,14 +80,14 @@ class NodeRequest extends Inspectable.Class implements Contract {
   }
 
   get stream(): Stream.Stream<Uint8Array, RequestFailure> {
-    return Stream.mapError(this.#shared.body.chunks, (cause) => this.#unreadable({ cause }))
+    return Stream.mapError(this.#shared.body.chunks, (cause) => this.#parseError({ cause }))
   }
 
   get arrayBuffer(): Effect.Effect<ArrayBuffer, RequestFailure> {
-    return this.#shared.bytes ??= once(Effect.gen({ self: this }, function* () {
+    return this.#shared.bytes ??= memoize(Effect.gen({ self: this }, function* () {
       const maxBytes = Number((yield* HttpIncomingMessage.MaxBodySize) ?? Infinity)
       const tooLarge = Effect.failSync(() =>
-        this.#unreadable({ reason: "BodyTooLarge", description: `the body has more than ${maxBytes} bytes` })
+        this.#parseError({ reason: "BodyTooLarge", description: `the body has more than ${maxBytes} bytes` })
       )
       if ((this.#shared.body.length ?? 0) > maxBytes) return yield* tooLarge
       const chunks: Array<Uint8Array> = []
@@ -95,7 +96,7 @@ class NodeRequest extends Inspectable.Class implements Contract {
         chunks.push(chunk)
         return (bytes += chunk.length) > maxBytes ? tooLarge : Effect.void
       })
-      // a copy, since small buffers are views of a pool
+      // The bytes are copied, since a small `Buffer` is a view of a shared pool.
       return new Uint8Array(Buffer.concat(chunks)).buffer
     }))
   }
@@ -108,12 +109,12 @@ class NodeRequest extends Inspectable.Class implements Contract {
     return Effect.flatMap(this.text, (text) =>
       Effect.try({
         try: () => text === "" ? null : JSON.parse(text) as Schema.Json,
-        catch: (cause) => this.#unreadable({ cause })
+        catch: (cause) => this.#parseError({ cause })
       }))
   }
 
   get urlParamsBody(): Effect.Effect<UrlParams.UrlParams, RequestFailure> {
-    // `URLSearchParams` drops one leading "?", which must not be the body's own
+    // `URLSearchParams` drops one leading "?". The added "?" protects one that belongs to the body.
     return Effect.map(this.text, (text) => UrlParams.fromInput(new URLSearchParams(`?${text}`)))
   }
 
@@ -125,7 +126,7 @@ class NodeRequest extends Inspectable.Class implements Contract {
   }
 
   get multipart(): Contract["multipart"] {
-    return this.#shared.multipart ??= once(Multipart.toPersisted(this.multipartStream))
+    return this.#shared.multipart ??= memoize(Multipart.toPersisted(this.multipartStream))
   }
 
   get upgrade(): Effect.Effect<Socket.Socket, RequestFailure> {
@@ -134,7 +135,7 @@ class NodeRequest extends Inspectable.Class implements Contract {
 
   upgradeWith({ headers }: Parameters<Contract["upgradeWith"]>[0]): Effect.Effect<Socket.Socket, RequestFailure> {
     const { webSocket } = this.#shared
-    if (webSocket === undefined) return Effect.fail(this.#unreadable({ description: "it asks for no WebSocket" }))
+    if (webSocket === undefined) return Effect.fail(this.#parseError({ description: "it asks for no WebSocket" }))
     if (Object.keys(Headers.fromInput(headers)).length === 0) return webSocket
     const description = "the response that opens a WebSocket can't have headers of its own"
     const reason = new HttpServerError.InternalError({ request: this, description })
@@ -142,7 +143,7 @@ class NodeRequest extends Inspectable.Class implements Contract {
   }
 
   toJSON(): unknown {
-    // the query may hold secrets
+    // The query is omitted, since it may contain secrets.
     const url = this.originalUrl.split("?")[0]
     return HttpIncomingMessage.inspect(this, { _id: "HttpServerRequest", method: this.method, url })
   }
@@ -154,7 +155,7 @@ export const makeRequest = (
   webSocket?: Effect.Effect<Socket.Socket>
 ): Contract => {
   const { headers, url = "/" } = incoming
-  // a target in absolute form wins over `host` (RFC 9112, 3.2.2)
+  // A request target in absolute form overrides the `host` header (RFC 9112, 3.2.2).
   const target = /^https?:\/\//iu.test(url) && URL.canParse(url) ? new URL(url) : undefined
   const overrides = target === undefined ? {} : {
     url: target.pathname + target.search,

@@ -1,4 +1,4 @@
-/** Writes an `HttpServerResponse` of effect to a response of `node:http`. */
+/** Writes Effect's `HttpServerResponse` to a `node:http` response. */
 import { Effect, Stream } from "effect"
 import { Cookies, type HttpBody, HttpServerResponse } from "effect/http"
 import { Buffer } from "node:buffer"
@@ -9,7 +9,7 @@ import type { IncomingBody } from "./incomingBody.ts"
 export type AppResponse = HttpServerResponse.HttpServerResponse
 type HeaderFields = Record<string, string | Array<string>>
 
-/** A request's way back. */
+/** The destination of a response, with the details of the request that affect how the response is sent. */
 export interface Recipient {
   readonly outgoing: ServerResponse
   readonly body: IncomingBody
@@ -18,7 +18,7 @@ export interface Recipient {
   readonly isLast: boolean
 }
 
-/** A response as it is sent. */
+/** A response in the form in which it is sent. */
 interface WireResponse {
   readonly status: number
   readonly statusText: string
@@ -44,7 +44,7 @@ const contentOf = (body: HttpBody.HttpBody): WireResponse["content"] | undefined
 const toWire = (response: AppResponse): WireResponse => {
   const content = contentOf(response.body)
   if (content === undefined) {
-    // forms, blobs and web responses have headers of their own
+    // Forms, blobs and web responses add their own headers, which `toWeb` computes.
     const { body, headers, status, statusText } = HttpServerResponse.toWeb(response)
     const fields = { ...Object.fromEntries(headers), "set-cookie": headers.getSetCookie() }
     return { status, statusText, headers: fields, content: fromWeb(body) }
@@ -54,8 +54,10 @@ const toWire = (response: AppResponse): WireResponse => {
   return { status, statusText, headers: { ...headers, "set-cookie": setCookie }, content }
 }
 
-/** Throws if the head can't be sent. `writeHead` would throw as well, but leave the response unusable. */
-const checked = (response: WireResponse): WireResponse => {
+/**
+ * Throws if the status or the headers are invalid. `writeHead` would also throw, but would leave the response unusable.
+ */
+const validated = (response: WireResponse): WireResponse => {
   const { content, headers, status, statusText } = response
   if (!(status >= 200 && status <= 599)) throw new RangeError(`${status} is not the status of a final response`)
   validateHeaderValue("status text", statusText)
@@ -68,7 +70,7 @@ const checked = (response: WireResponse): WireResponse => {
     : { ...response, headers: { "content-length": String(Buffer.byteLength(content)), ...headers } }
 }
 
-/** Frees the source of a body, which nothing else does if it is not read to its end. */
+/** Releases the source of a body, which would leak if the body is not read to its end. */
 const release = (body: HttpBody.HttpBody): Effect.Effect<void> =>
   Effect.sync(() => {
     const raw = body._tag !== "Raw" ? undefined : body.body instanceof Response ? body.body.body : body.body
@@ -76,20 +78,23 @@ const release = (body: HttpBody.HttpBody): Effect.Effect<void> =>
     else if (raw instanceof ReadableStream) raw.cancel().catch(() => {})
   })
 
-/** Writes a chunk, and waits while the client is behind. */
+/** Writes a chunk, and waits for the buffer to drain if the client is slow. */
 const write = (outgoing: ServerResponse, chunk: string | Uint8Array): Effect.Effect<void> =>
   Effect.callback((resume) => {
     if (outgoing.write(chunk)) return resume(Effect.void)
     outgoing.once("drain", () => resume(Effect.void))
   })
 
-/** Writes the content. A wrong length is a defect: the client would take the surplus for the next response. */
+/**
+ * Writes the content. A wrong `content-length` is a defect, since the client would read surplus bytes as the next
+ * response.
+ */
 const writeContent = (outgoing: ServerResponse, { content, headers }: WireResponse): Effect.Effect<void> => {
   const length = headers["content-length"] === undefined ? undefined : Number(headers["content-length"])
   const mismatch = Effect.suspend(() => Effect.die(new Error(`The body does not have its content-length of ${length}`)))
   if (!Stream.isStream(content)) {
-    const isRight = length === undefined || length === Buffer.byteLength(content)
-    return isRight ? Effect.sync(() => void outgoing.write(content)) : mismatch
+    const hasRightLength = length === undefined || length === Buffer.byteLength(content)
+    return hasRightLength ? Effect.sync(() => void outgoing.write(content)) : mismatch
   }
   let bytes = 0
   return Stream.runForEach(content, (chunk) => {
@@ -101,10 +106,10 @@ const writeContent = (outgoing: ServerResponse, { content, headers }: WireRespon
 const send = ({ body, isHead, isLast, outgoing }: Recipient, response: WireResponse): Effect.Effect<void> => {
   const { content, headers, status, statusText } = response
   const hasContent = !isHead && status !== 204 && status !== 205 && status !== 304
-  const closes = isLast || body.blocksConnection(hasContent && Stream.isStream(content))
-  const fields: HeaderFields = closes ? { ...headers, connection: "close" } : { ...headers }
+  const mustClose = isLast || body.blocksConnection(hasContent && Stream.isStream(content))
+  const fields: HeaderFields = mustClose ? { ...headers, connection: "close" } : { ...headers }
   if (status === 205) fields["content-length"] = "0"
-  // the length of a 304 is that of the cached body
+  // A 304 may have a `content-length`, which is that of the cached body.
   else if (status === 204 || status === 304 && content === "") delete fields["content-length"]
   if (fields["set-cookie"]?.length === 0) delete fields["set-cookie"]
   outgoing.writeHead(status, statusText || (STATUS_CODES[status] ?? ""), fields)
@@ -114,15 +119,15 @@ const send = ({ body, isHead, isLast, outgoing }: Recipient, response: WireRespo
       outgoing.end()
       body.discard()
     }),
-    // a regular end would make a part look like the whole
+    // The connection is destroyed, since a regular end would make a partial body look complete.
     Effect.onError(() => Effect.sync(() => outgoing.destroy()))
   )
 }
 
-/** Sends a response. One that is invalid becomes a 500, and its defect goes to the app's middleware. */
+/** Sends a response. An invalid response is replaced with a 500, and its defect is passed to the app's middleware. */
 export const respond = (recipient: Recipient, response: AppResponse): Effect.Effect<void> =>
-  recipient.outgoing.destroyed ? release(response.body) : Effect.sync(() => checked(toWire(response))).pipe(
-    Effect.onError(() => send(recipient, checked({ status: 500, statusText: "", headers: {}, content: "" }))),
+  recipient.outgoing.destroyed ? release(response.body) : Effect.sync(() => validated(toWire(response))).pipe(
+    Effect.onError(() => send(recipient, validated({ status: 500, statusText: "", headers: {}, content: "" }))),
     Effect.flatMap((wire) => send(recipient, wire)),
     Effect.ensuring(release(response.body))
   )

@@ -1,6 +1,7 @@
 /**
- * The `HttpServer` of effect on `node:http`, which all three runtimes have. It serves the routes of `web` and of `observe`.
- * `@effect/platform-node` needs a later Node than Sworm does; `test/web/contract.real.portable.test.ts` compares the two servers.
+ * Implements Effect's `HttpServer` on `node:http`, which all three runtimes support. It serves the routes of `web` and
+ * `observe`. `@effect/platform-node` is not used, since it requires a newer Node than Sworm does.
+ * `test/web/contract.real.portable.test.ts` compares the two servers.
  */
 import { Context, Effect, Fiber, Scope } from "effect"
 import { HttpEffect, HttpServer, HttpServerError, HttpServerRequest, HttpServerResponse } from "effect/http"
@@ -20,13 +21,16 @@ import { withClosingClock } from "../../../src/util/closingClock.ts"
 
 type AppRequest = HttpServerRequest.HttpServerRequest
 
-/** Balancers keep idle connections for 60 seconds, and a request that meets the server's close fails. */
+/**
+ * Load balancers reuse idle connections for 60 seconds. The server waits longer, since a request fails if the server
+ * closes its connection at the same moment.
+ */
 export const IDLE_MS = 75_000
 
 /** How long interrupted handlers get for their finalizers when the server stops. */
 const FINALIZERS_MS = 1000
 
-/** How long the port stays open for connections that keep arriving. */
+/** The maximum time for which a closing port stays open while connections are still arriving. */
 const BACKLOG_MS = 1000
 
 export interface PortOptions {
@@ -34,22 +38,25 @@ export interface PortOptions {
   readonly maxConnections: number
   /** How long a connection may be idle between two requests. */
   readonly idleMs: number
-  /** How long a client may take to send the head of a request, and all of it. */
+  /** How long a client may take to send the headers of a request, and the whole request. */
   readonly receiveMs: { readonly head: number; readonly all: number }
-  /** Answers a request in place of the app and its middleware, or changes the request before they see it. */
+  /** Responds to a request instead of the app and its middleware, or changes the request before they see it. */
   readonly screen?: (request: AppRequest, isServing: boolean) => AppRequest | AppResponse
-  /** Whether responses ask for a new connection. */
+  /** Whether responses must close their connections, so that clients reconnect elsewhere. */
   readonly isLeaving?: () => boolean
-  /** Without it, requests for WebSockets are ordinary requests. */
+  /** Accepts WebSockets. Without an acceptor, WebSocket requests are handled as ordinary requests. */
   readonly webSockets?: WebSocketAcceptor
 }
 
 export interface OpenPort {
   readonly server: HttpServer.HttpServer["Service"]
   readonly port: number
-  /** Refuses new connections. Those that are open go on. */
+  /** Stops accepting new connections. Open connections continue to work. */
   readonly stopAccepting: Effect.Effect<void>
-  /** Returns once all requests have their responses. An open WebSocket has had its response. */
+  /**
+   * Completes when all requests have received their responses. The handshake counts as the response of an open
+   * WebSocket.
+   */
   readonly answered: Effect.Effect<void>
 }
 
@@ -58,43 +65,47 @@ type SendResponse = (response: AppResponse) => Effect.Effect<unknown>
 /** Runs an app for a request. */
 type RunApp = (request: AppRequest, reply: SendResponse) => Fiber.Fiber<unknown>
 
-const unavailable = HttpServerResponse.empty({ status: 503 })
-const switched = HttpServerResponse.empty({ status: 101 })
+const unavailableResponse = HttpServerResponse.empty({ status: 503 })
+const switchingProtocolsResponse = HttpServerResponse.empty({ status: 101 })
 
 const abort = (fiber: Fiber.Fiber<unknown>): void =>
   fiber.interruptUnsafe(undefined, HttpServerError.ClientAbort.annotation)
 
-/** The listeners of `whenClosed` that wait for each connection. */
-const waiting = new WeakMap<Duplex, Set<() => void>>()
+/** The listeners that `whenClosed` has registered for each connection. */
+const closeListeners = new WeakMap<Duplex, Set<() => void>>()
 
-/** Calls `onClose` when a response is complete or its client has gone. One that is queued behind another has no event for that. */
+/**
+ * Calls `onClose` when a response is complete or its client has disconnected. A response that is queued behind another
+ * emits no event for a disconnect, so the socket is also watched.
+ */
 const whenClosed = ({ socket }: IncomingMessage, outgoing: ServerResponse, onClose: () => void): void => {
-  const listeners = waiting.get(socket) ?? new Set()
-  if (!waiting.has(socket)) socket.once("close", () => listeners.forEach((listener) => listener()))
+  const listeners = closeListeners.get(socket) ?? new Set()
+  if (!closeListeners.has(socket)) socket.once("close", () => listeners.forEach((listener) => listener()))
   const close = (): void => void (listeners.delete(close) && onClose())
-  waiting.set(socket, listeners.add(close))
+  closeListeners.set(socket, listeners.add(close))
   outgoing.once("close", close)
 }
 
 /**
- * Closes the port after a turn of the event loop in which no connection has arrived. The kernel resets connections that
- * wait to be accepted, and their clients can't know whether their requests have begun.
+ * Closes the port after a turn of the event loop in which no connection has arrived. The kernel resets the connections
+ * that are still waiting to be accepted, and their clients can't know whether their requests have started.
  */
 const closePort = (server: Server): Effect.Effect<void> =>
   Effect.callback((resume) => {
     const untilMs = performance.now() + BACKLOG_MS
     let hasAccepted = true
     server.on("connection", () => hasAccepted = true)
-    const turn = (): void => {
+    const checkBacklog = (): void => {
       if (!hasAccepted || performance.now() > untilMs) {
         if (server.listening) server.close()
         return resume(Effect.void)
       }
       hasAccepted = false
-      // Deno accepts nothing between two immediates, and on Node a timer comes before the poll for connections
-      setTimeout(() => setImmediate(turn), 1)
+      // Deno accepts no connections between two immediates, and Node runs timers before it polls for connections, so
+      // both are needed.
+      setTimeout(() => setImmediate(checkBacklog), 1)
     }
-    turn()
+    checkBacklog()
   })
 
 /** Listens until the scope closes. Requests get 503 while no app is served. */
@@ -102,20 +113,20 @@ export const openServer = Effect.fnUntraced(function* (
   { address, idleMs, isLeaving = () => false, maxConnections, receiveMs, screen, webSockets }: PortOptions
 ): Effect.fn.Return<OpenPort, TransportError, Scope.Scope> {
   let runApp: RunApp | undefined
-  const underWay = new RequestsUnderWay()
-  const upgraded = new Set<Duplex>()
+  const requestsInFlight = new RequestsUnderWay()
+  const upgradedStreams = new Set<Duplex>()
 
   const handle: RunApp = (request, reply) => {
     const screened = screen?.(request, runApp !== undefined) ?? request
     if (HttpServerResponse.isHttpServerResponse(screened)) return Effect.runFork(reply(screened))
-    return runApp === undefined ? Effect.runFork(reply(unavailable)) : runApp(screened, reply)
+    return runApp === undefined ? Effect.runFork(reply(unavailableResponse)) : runApp(screened, reply)
   }
 
-  const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse, invite?: () => void): void => {
-    // a client may reset the connection at any time
+  const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse, sendContinue?: () => void): void => {
+    // A client may reset the connection at any time, which must not crash the program.
     incoming.on("error", () => {})
-    const end = underWay.begin()
-    const body = new IncomingBody(incoming, invite)
+    const end = requestsInFlight.begin()
+    const body = new IncomingBody(incoming, sendContinue)
     const isHead = incoming.method === "HEAD"
     const fiber = handle(
       makeRequest(incoming, body),
@@ -129,8 +140,8 @@ export const openServer = Effect.fnUntraced(function* (
 
   const onUpgrade = (incoming: IncomingMessage, stream: Duplex, head: Uint8Array): void => {
     stream.on("error", () => {})
-    upgraded.add(stream)
-    const end = underWay.begin()
+    upgradedStreams.add(stream)
+    const end = requestsInFlight.begin()
     const scope = Scope.makeUnsafe()
     const body = new IncomingBody(incoming)
     let isOpen = false
@@ -140,15 +151,16 @@ export const openServer = Effect.fnUntraced(function* (
     }
     const socket = Effect.runSync(Effect.cached(webSockets!.accept({ incoming, stream, head, scope, onOpen })))
     const fiber = handle(makeRequest(incoming, body, socket), (response) => {
-      if (isOpen) return Effect.succeed(switched)
+      if (isOpen) return Effect.succeed(switchingProtocolsResponse)
       if (stream.destroyed || stream.writableEnded) return Effect.void
       return respond({ outgoing: refusalOf(incoming, stream), body, isHead: false, isLast: true }, response)
     })
     fiber.addObserver((exit) => Effect.runFork(Scope.close(scope, exit)))
-    // the server's sockets are half-open, so a client that gives up closes nothing
+    // The server allows half-open sockets, so a socket must be destroyed explicitly if its client leaves before the
+    // handshake.
     stream.once("end", () => isOpen || stream.destroy())
     stream.once("close", () => {
-      upgraded.delete(stream)
+      upgradedStreams.delete(stream)
       end()
       if (!stream.writableEnded) abort(fiber)
     })
@@ -164,15 +176,15 @@ export const openServer = Effect.fnUntraced(function* (
   server.keepAliveTimeout = idleMs
   server.headersTimeout = receiveMs.head
   server.requestTimeout = receiveMs.all
-  // `close` would cut connections whose first request is on its way
+  // `close` calls this method, which would cut the connections whose first request is still in transit.
   server.closeIdleConnections = () => {}
   yield* Effect.acquireRelease(openPort(server, address), () =>
     Effect.callback<void>((resume) => {
       if (server.listening) server.close(() => resume(Effect.void))
       else resume(Effect.void)
       server.closeAllConnections()
-      // upgraded connections are not among those, and `close` waits for them
-      for (const stream of upgraded) stream.destroy()
+      // `closeAllConnections` skips upgraded connections, but `close` waits for them.
+      for (const stream of upgradedStreams) stream.destroy()
     }).pipe(Effect.timeoutOption(FINALIZERS_MS), withClosingClock))
 
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = Effect.fnUntraced(function* (app, middleware) {
@@ -180,7 +192,7 @@ export const openServer = Effect.fnUntraced(function* (
     const running = new Set<Fiber.Fiber<unknown>>()
     const replies = new WeakMap<object, SendResponse>()
     const handled = HttpEffect.toHandled(app, ({ source }, response) => replies.get(source)!(response), middleware)
-    // a later app replaces an earlier one
+    // A later app replaces an earlier app.
     const run: RunApp = runApp = (request, reply) => {
       replies.set(request.source, reply)
       const fiber = Effect.runForkWith(Context.add(context, HttpServerRequest.HttpServerRequest, request))(handled)
@@ -202,6 +214,6 @@ export const openServer = Effect.fnUntraced(function* (
     server: HttpServer.make({ serve, address: NetAddress.inetAddressFromIpStringUnsafe(ip, port) }),
     port,
     stopAccepting: closePort(server),
-    answered: underWay.done
+    answered: requestsInFlight.done
   }
 })

@@ -1,41 +1,47 @@
 /** Counts the requests whose responses are not complete yet. */
 import { Deferred, Effect } from "effect"
 
-/** How long a request may take from a client to here. */
+/** The time that a request may take to travel from a client to this server. */
 const IN_FLIGHT_MS = 100
 
-/** The same while requests keep coming: a proxy is using up its idle connections, and must not find one cut. */
+/**
+ * This wait replaces `IN_FLIGHT_MS` while requests keep arriving. A proxy is then using up its idle connections, and
+ * none of them may be cut.
+ */
 const BUSY_MS = 500
 
 export class RequestsUnderWay {
-  #count = 0
-  #begun = 0
+  #activeCount = 0
+  #startedCount = 0
   #idle: Deferred.Deferred<void> | undefined
 
   get isIdle(): boolean {
-    return this.#count === 0
+    return this.#activeCount === 0
   }
 
   /** Counts a request until the returned function is first called. */
   begin(): () => void {
-    this.#count++
-    this.#begun++
+    this.#activeCount++
+    this.#startedCount++
     let isOver = false
     return () => {
       if (isOver) return
       isOver = true
-      if (--this.#count === 0 && this.#idle !== undefined) Deferred.doneUnsafe(this.#idle, Effect.void)
+      if (--this.#activeCount === 0 && this.#idle !== undefined) Deferred.doneUnsafe(this.#idle, Effect.void)
     }
   }
 
-  /** Returns once no request has been under way for a moment: the next one may have been sent already. */
+  /**
+   * Completes when no request has been active for a moment. The pause allows for a request that a client has already
+   * sent.
+   */
   readonly done: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
-    const first = this.#begun
-    let begun: number
+    const initialCount = this.#startedCount
+    let previousCount: number
     do {
-      begun = this.#begun
-      if (this.#count > 0) yield* Deferred.await(this.#idle = Deferred.makeUnsafe())
-      yield* Effect.sleep(this.#begun > first ? BUSY_MS : IN_FLIGHT_MS)
-    } while (this.#count > 0 || this.#begun > begun)
+      previousCount = this.#startedCount
+      if (this.#activeCount > 0) yield* Deferred.await(this.#idle = Deferred.makeUnsafe())
+      yield* Effect.sleep(this.#startedCount > initialCount ? BUSY_MS : IN_FLIGHT_MS)
+    } while (this.#activeCount > 0 || this.#startedCount > previousCount)
   })
 }

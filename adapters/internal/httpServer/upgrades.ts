@@ -1,6 +1,7 @@
 /**
- * Requests with an `Upgrade` header. Only those for a WebSocket leave the HTTP parser. Others, such as the `h2c` of Java's
- * client, are ordinary requests, with their bodies and on a connection that goes on (RFC 9110, 7.8).
+ * Handles requests with an `Upgrade` header. Only WebSocket requests leave the HTTP parser. Other upgrades, such as the
+ * `h2c` of Java's client, are treated as ordinary requests, so their bodies are read and their connections stay usable
+ * (RFC 9110, 7.8).
  */
 import type { Effect, Scope } from "effect"
 import type { Socket } from "effect/socket"
@@ -12,18 +13,20 @@ import type { Duplex } from "node:stream"
 export interface UpgradeRequest {
   readonly incoming: IncomingMessage
   readonly stream: Duplex
-  /** Bytes that have arrived after the request's head. */
+  /** The bytes that have arrived after the request's headers. */
   readonly head: Uint8Array
   /** Closes when the app is done with the request. */
   readonly scope: Scope.Scope
-  /** Is called when the handshake has been sent. */
+  /** Called when the handshake has been sent. */
   readonly onOpen: () => void
 }
 
 export interface WebSocketAcceptor {
-  /** Returns a socket that shakes hands when it is first used: until then the app can refuse the request. */
+  /**
+   * Returns a socket that performs the handshake on its first use. Until then, the app can still reject the request.
+   */
   readonly accept: (request: UpgradeRequest) => Effect.Effect<Socket.Socket>
-  /** Tells all clients that the server goes away. */
+  /** Notifies all clients that the server is shutting down. */
   readonly closeAll: () => void
 }
 
@@ -32,7 +35,7 @@ const asksForWebSocket = ({ headers, method }: IncomingMessage): boolean =>
 
 const HAS_UPGRADE = Symbol("hasUpgrade")
 
-/** Node 20 has no `shouldUpgradeCallback`, and decides by the property `upgrade`, which its parser sets. */
+/** Node 20 has no `shouldUpgradeCallback`, and instead reads the `upgrade` property, which its parser sets. */
 class SelectiveMessage extends IncomingMessage {
   declare [HAS_UPGRADE]: boolean | null
 
@@ -45,13 +48,16 @@ class SelectiveMessage extends IncomingMessage {
   }
 }
 
-/** Options of `createServer`. Bun heeds only the callback. */
+/** The options that make `createServer` upgrade only WebSockets. Bun uses only the callback. */
 export const onlyWebSockets = {
   IncomingMessage: SelectiveMessage,
   shouldUpgradeCallback: asksForWebSocket
 } as ServerOptions
 
-/** Returns the response to a request that the app has not upgraded. No parser reads the connection any more, so it ends. */
+/**
+ * Creates the response for a request that the app has not upgraded. The connection closes afterwards, since no parser
+ * reads it any more.
+ */
 export const refusalOf = (incoming: IncomingMessage, stream: Duplex): ServerResponse => {
   const outgoing = new ServerResponse(incoming)
   outgoing.assignSocket(stream as NetSocket)

@@ -36,7 +36,7 @@ export const leaveRequestOf = (child: ChildProcess): () => void => {
  */
 const raiseSignal = (): void => {
   const signal = process.platform === "win32"
-    ? (["SIGINT", "SIGTERM"] as const).find((one) => process.listenerCount(one) > 0)
+    ? (["SIGINT", "SIGTERM"] as const).find((name) => process.listenerCount(name) > 0)
     : undefined
   if (signal === undefined) process.kill(process.pid, "SIGTERM")
   // Older versions of Deno turn `process.emit` into a real signal.
@@ -51,19 +51,19 @@ const onMessage = (message: unknown): void => {
 const isChildOfCommand = (): boolean => process.send !== undefined && variable("SWORM_RUN_PID") === `${process.ppid}`
 
 /** The number of open scopes of `listenToCommand`. They share one listener, so that a request raises one signal. */
-let scopes = 0
+let openScopeCount = 0
 
 /** Under `sworm run`, accepts the command's request while the scope is open. The listener keeps the program alive. */
 export const listenToCommand: Effect.Effect<void, never, Scope.Scope> = Effect.suspend(() =>
   !isChildOfCommand() ? Effect.void : Effect.acquireRelease(
     Effect.sync(() => {
-      if (++scopes > 1) return
+      if (++openScopeCount > 1) return
       process.on("message", onMessage)
       send(process, LISTENS)
     }),
     () =>
       Effect.sync(() => {
-        if (--scopes > 0) return
+        if (--openScopeCount > 0) return
         send(process, STOPS_LISTENING)
         process.off("message", onMessage)
         // A listener that the program has for a process manager, such as pm2, would keep the program alive through the channel.

@@ -1,7 +1,9 @@
 /**
- * Keeps a node out of the cluster while another run with its id is alive (PROTOCOL R15), since names are assigned to ids.
- * Also keeps it out of a cluster that has a node of an older release, unless this release runs there already, and away
- * from the nodes of another store, which a copy of that store lists as members.
+ * Decides when a node may join its cluster. The node waits in three cases:
+ *
+ * - Another run with the same id is alive (rule R15 of the protocol), since names are assigned to ids.
+ * - The cluster has a node of an older release, and no node of this release yet.
+ * - The members that the store lists use a different store, of which this node's store is a copy.
  */
 import { Effect } from "effect"
 import type { EngineEvents } from "../backend.ts"
@@ -15,9 +17,9 @@ import { decodeMember, type Layout } from "./layout.ts"
 import { listAll } from "./listing.ts"
 import type { SharedStore, StoreError } from "./sharedStore.ts"
 
-const LOOK_AGAIN_MS = 1000
+const RECHECK_MS = 1000
 
-const UNCONFIRMED = "No member sees this node: its store may be a copy of theirs, or they can't reach it. " +
+const UNCONFIRMED_WARNING = "No member sees this node: its store may be a copy of theirs, or they can't reach it. " +
   "This node joins once a member sees it, or their leases have ended in its store"
 
 export interface AdmissionParts {
@@ -29,85 +31,94 @@ export interface AdmissionParts {
 }
 
 /**
- * Whether a dial to a member leads to this peer, which may have got the member's id or address after a copy was made. A peer
- * that is joining this store doesn't count, since it sees no members yet.
+ * Whether dialling a member leads to this peer, which may have taken the member's id or address after the store was
+ * copied. A peer that is still joining this store doesn't count, since it sees no members yet.
  */
-const answersForMember = (peer: Peer, members: ReadonlyArray<MemberRecord>): boolean =>
+const isReachedAsMember = (peer: Peer, members: ReadonlyArray<MemberRecord>): boolean =>
   members.some(({ address, id, synced }) => synced && (id === peer.id || address === peer.address)) &&
   !members.some(({ boot, id, synced }) => !synced && id === peer.id && boot === peer.boot)
 
 export class Admission {
   readonly #parts: AdmissionParts
-  /** The address at which the other run answers. */
-  #other: string | undefined
+  /** The address of another live run that has this node's id. */
+  #otherRunAddress: string | undefined
   /** The id of a member of an older release. */
-  #older: string | undefined
+  #olderMemberId: string | undefined
   #wasAdmitted = false
 
   constructor(parts: AdmissionParts) {
     this.#parts = parts
   }
 
-  /** Why this node stays outside; `undefined` if it doesn't. */
+  /** Why this node can't join its cluster, or `undefined` if it can. */
   get outside(): string | undefined {
     const { self } = this.#parts
-    return this.#other === undefined
-      ? this.#older && olderReleaseReason(this.#older)
-      : `another node runs as "${nodeOf(self)}" at ${this.#other}, and only one of them can take part`
+    return this.#otherRunAddress === undefined
+      ? this.#olderMemberId && olderReleaseReason(this.#olderMemberId)
+      : `another node runs as "${nodeOf(self)}" at ${this.#otherRunAddress}, and only one of them can take part`
   }
 
   /**
-   * Completes when no such node answers. The store keeps the member key of a lost run until its lease ends, so the key
-   * alone is no sign of life.
+   * Completes when neither another run with this id nor an older node responds. The member key of a dead run stays in
+   * the store until its lease ends, so the key alone doesn't prove that the run is alive.
    */
   readonly awaited: Effect.Effect<void, StoreError> = Effect.gen({ self: this }, function* () {
     while (true) {
-      const before = this.outside
-      const members = yield* this.#members
-      this.#other = yield* this.#findOtherRun(members)
-      // after a lost lease this node returns in any case: an older node must not get the cluster to itself
-      this.#older = this.#wasAdmitted ? undefined : yield* this.#findOlder(members)
+      const previousObstacle = this.outside
+      const members = yield* this.#readMembers
+      this.#otherRunAddress = yield* this.#findOtherRun(members)
+      // A node that has lost its lease always rejoins, since an older node must not get the cluster to itself.
+      this.#olderMemberId = this.#wasAdmitted ? undefined : yield* this.#findOlder(members)
       if (this.outside === undefined) break
-      if (this.outside !== before) {
-        const advice = this.#other === undefined ? "" : ". Stop one of the two, and give each an id of its own"
+      if (this.outside !== previousObstacle) {
+        const advice = this.#otherRunAddress === undefined
+          ? ""
+          : ". Stop one of the two, and give each an id of its own"
         yield* warn(
           `This node stays outside its cluster: ${this.outside}. It joins once the other has stopped${advice}`
         )
       }
-      yield* Effect.sleep(LOOK_AGAIN_MS)
+      yield* Effect.sleep(RECHECK_MS)
     }
     this.#wasAdmitted = true
   })
 
   /**
-   * Completes when a peer has seen this node's member key, written at `revision`, which proves that both use one store. In a
-   * copy of a store nobody renews the original's leases, so this also completes when the keys of the reached members are gone.
+   * Completes when a peer has seen this node's member key, written at `revision`, which proves that both nodes use the
+   * same store. Nobody renews the original leases in a copied store, so the wait also ends when the keys of the reached
+   * members have expired.
    */
   readonly confirmStore = Effect.fnUntraced({ self: this }, function* (this: Admission, revision: number) {
     const { events: { isListedBy, releases }, transport } = this.#parts
-    // the probes for older releases have connected this node to the members
+    // The probes for older releases have already connected this node to the members.
     if (releases === undefined || isListedBy === undefined || transport.peers().length === 0) return
-    const ask = ({ id }: Peer) => Effect.filterOrFail(isListedBy(id, revision), (isListed) => isListed)
-    let members = yield* this.#members
-    const reached = transport.peers().filter((peer) => answersForMember(peer, members))
-    for (let round = 0; reached.some((peer) => answersForMember(peer, members)); round++) {
-      if (round === 1) yield* warn(UNCONFIRMED)
+    const confirmWith = ({ id }: Peer) => Effect.filterOrFail(isListedBy(id, revision), (isListed) => isListed)
+    let members = yield* this.#readMembers
+    const reachedPeers = transport.peers().filter((peer) => isReachedAsMember(peer, members))
+    for (let round = 0; reachedPeers.some((peer) => isReachedAsMember(peer, members)); round++) {
+      if (round === 1) yield* warn(UNCONFIRMED_WARNING)
       const peers = transport.peers()
-      if (peers.length > 0 && (yield* Effect.isSuccess(Effect.raceAll(peers.map(ask))))) return
-      members = yield* Effect.delay(this.#members, LOOK_AGAIN_MS)
+      if (peers.length > 0 && (yield* Effect.isSuccess(Effect.raceAll(peers.map(confirmWith))))) return
+      members = yield* Effect.delay(this.#readMembers, RECHECK_MS)
     }
-    // while this node is connected to them, they refuse a node of their own that has its id
-    for (const { id } of reached) transport.disconnect(id, "it is no member in this node's store")
+    // As long as these peers are connected to this node, they would reject a node of their own cluster with the same
+    // id.
+    for (const { id } of reachedPeers) transport.disconnect(id, "it is no member in this node's store")
   })
 
-  /** The other members that listen on an address. */
-  readonly #members: Effect.Effect<ReadonlyArray<MemberRecord>, StoreError> = Effect.gen({ self: this }, function* () {
-    const { layout, self, store } = this.#parts
-    return (yield* listAll(store, layout.members)).kvs.flatMap(({ key, value }) => {
-      const place = layout.parse(key)
-      return place?._tag !== "Member" || place.section === self ? [] : decodeMember(place.section, value) ?? []
-    }).filter(({ address }) => address !== "")
-  })
+  /** Reads the other members that listen on an address. */
+  readonly #readMembers: Effect.Effect<ReadonlyArray<MemberRecord>, StoreError> = Effect.gen(
+    { self: this },
+    function* () {
+      const { layout, self, store } = this.#parts
+      return (yield* listAll(store, layout.members)).kvs.flatMap(({ key, value }) => {
+        const parsedKey = layout.parse(key)
+        return parsedKey?._tag !== "Member" || parsedKey.section === self
+          ? []
+          : decodeMember(parsedKey.section, value) ?? []
+      }).filter(({ address }) => address !== "")
+    }
+  )
 
   /** Returns the address of another run that is alive. */
   #findOtherRun(members: ReadonlyArray<MemberRecord>): Effect.Effect<string | undefined> {
@@ -115,7 +126,9 @@ export class Admission {
     return Effect.map(Effect.filter(runs, ({ address }) => this.#isAlive(address)), ([alive]) => alive?.address)
   }
 
-  /** Returns the id of an older member. One that doesn't answer now is drained when it does. */
+  /**
+   * Returns the id of a member with an older release. An older member that doesn't respond now is drained once it does.
+   */
   #findOlder(members: ReadonlyArray<MemberRecord>): Effect.Effect<string | undefined> {
     const { events: { releases }, self, transport } = this.#parts
     if (releases === undefined) return Effect.undefined
@@ -127,7 +140,10 @@ export class Admission {
     )
   }
 
-  /** A run with this node's id is alive if it refuses the connection for that reason. */
+  /**
+   * Whether a run with this node's id is alive at an address. Such a run rejects the handshake because of the duplicate
+   * id.
+   */
   #isAlive(address: string): Effect.Effect<boolean> {
     const { self, transport } = this.#parts
     return transport.connect(address).pipe(

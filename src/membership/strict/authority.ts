@@ -286,7 +286,10 @@ export class StoreAuthority implements Authority {
     }
   }
 
-  /** Frees names that were assigned to this node, or acquired by it, and are not in use; and orphans. Called periodically. */
+  /**
+   * Frees names that were assigned to this node, or acquired by it, and are not in use; and orphans. Called
+   * periodically.
+   */
   sweep(): void {
     const { commits, isBusy } = this.#parts
     // an interrupted operation may have left the name acquired

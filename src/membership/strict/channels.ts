@@ -1,7 +1,7 @@
-/** Lets two backends share one transport: each uses channels of its own. */
+/** Lets two backends share one transport, by giving each backend its own channels. */
 import type { Transport } from "../../Transport.ts"
 
-/** The channels below belong to gossip. */
+/** The channels below this number belong to gossip. */
 const FIRST_CHANNEL = 16
 
 export const ownChannels = (transport: Transport): Transport => ({
@@ -9,7 +9,7 @@ export const ownChannels = (transport: Transport): Transport => ({
   maxFrameBytes: transport.maxFrameBytes,
   isVisitor: transport.isVisitor,
   send: (to, channel, body, lane) => transport.send(to, channel + FIRST_CHANNEL, body, lane),
-  receive: (channel, take) => transport.receive(channel + FIRST_CHANNEL, take),
+  receive: (channel, handler) => transport.receive(channel + FIRST_CHANNEL, handler),
   connect: (address) => transport.connect(address),
   subscribe: (events) => transport.subscribe(events),
   learn: (node, address) => transport.learn(node, address),

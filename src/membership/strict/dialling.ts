@@ -11,7 +11,7 @@ import type { Members } from "../backend.ts"
 export const REDIAL_MS = 1000
 const DIAL_TIMEOUT_MS = 2000
 
-/** Returns one round of dials, to all members without a connection. */
+/** Returns an effect that dials every member to which this node has no connection. */
 export const makeDial = (transport: Transport, members: Members, nowMs: () => number): Effect.Effect<void> => {
   const dialler = new Dialler(transport, nowMs, REDIAL_MS)
   const sharing = new Sharing()
@@ -29,9 +29,9 @@ export const makeDial = (transport: Transport, members: Members, nowMs: () => nu
     const { present } = members.view()
     const peers = transport.peers()
     for (const { address } of peers) failures.reached(address)
-    const linked = new Set(peers.map(({ id }) => id)).add(members.self().id)
-    for (const line of sharing.look(present, linked, nowMs())) yield* warn(line)
-    const missing = present.filter(({ address, id }) => address !== "" && !linked.has(id))
+    const connectedIds = new Set(peers.map(({ id }) => id)).add(members.self().id)
+    for (const line of sharing.look(present, connectedIds, nowMs())) yield* warn(line)
+    const missing = present.filter(({ address, id }) => address !== "" && !connectedIds.has(id))
     yield* Effect.forEach(missing, dial, { concurrency: 16, discard: true })
   })
 }

@@ -1,5 +1,6 @@
 /**
- * Ends the lease of a dead member early, so that its names needn't wait for it. There are three reasons:
+ * Ends the lease of a dead member early, so that its processes fail over before the lease would expire. There are three
+ * reasons:
  *
  * | reason | evidence |
  * | --- | --- |
@@ -7,8 +8,9 @@
  * | proof | The member has sent a last frame while its program exited, and its connection has ended since. |
  * | suspicion, if all members have the option | Its connection has ended, its port refuses, and it doesn't renew its presence in time. |
  *
- * Each member has a _presence_ in the store. An eviction requires that the presence is unchanged, so it can hit neither a later session of
- * the member, nor a suspect that has answered. While all members are connected, this module sends nothing.
+ * Each member has a _presence_ key in the store. An eviction requires that the presence is unchanged, so it affects
+ * neither a later session of the member nor a suspect that has responded. This module sends nothing while all members
+ * are connected.
  */
 import { Effect, Schedule, type Scope } from "effect"
 import { bootOf, nodeOf, type SectionId, sectionId } from "../../protocol/rules/ids.ts"
@@ -23,11 +25,11 @@ import type { Mirror, StoredPresence } from "./mirror.ts"
 import type { SharedStore, Step, StoreError } from "./sharedStore.ts"
 
 /** The time in which a suspect has to renew its presence. */
-const ANSWER_MS = 500
-/** A dying program closes its connections and its port one after the other, so the first look may be too early. */
-const SECOND_LOOK_MS = 50
-const ANSWER_RETRIES = { times: 5, schedule: Schedule.spaced(ANSWER_MS / 6) }
-const DIAL_MS = 500
+const RENEWAL_DEADLINE_MS = 500
+/** A dying program closes its connections and its port one after the other, so the first check may be too early. */
+const SECOND_CHECK_MS = 50
+const RENEWAL_RETRIES = { times: 5, schedule: Schedule.spaced(RENEWAL_DEADLINE_MS / 6) }
+const DIAL_TIMEOUT_MS = 500
 
 export interface EvictionParts {
   readonly store: SharedStore
@@ -45,10 +47,10 @@ export interface EvictionParts {
 export class Eviction {
   readonly #parts: EvictionParts
   /** The members whose connection to this node has ended, and that have given no sign of life since. */
-  readonly #disconnected = new Set<SectionId>()
-  /** The lease that each member has named in its last frame. */
-  readonly #exited = new Map<SectionId, string>()
-  readonly #examined = new Set<SectionId>()
+  readonly #disconnectedMembers = new Set<SectionId>()
+  /** The lease that each exiting member has reported in its last frame. */
+  readonly #exitedLeases = new Map<SectionId, string>()
+  readonly #membersUnderExamination = new Set<SectionId>()
 
   constructor(parts: EvictionParts) {
     this.#parts = parts
@@ -57,31 +59,31 @@ export class Eviction {
   /** Listens to the transport until the scope closes. */
   readonly listen: Effect.Effect<void, never, Scope.Scope> = Effect.suspend(() => {
     const { transport } = this.#parts
-    const endings = [
+    const unsubscribers = [
       transport.subscribe({ up: () => {}, down: (peer) => this.#onDown(peer), unreachable: () => {} }),
       transport.receive(Channel.exit, ({ boot, id, visitor }, lease) => {
-        if (visitor === undefined) this.#exited.set(sectionId(id, boot), new TextDecoder().decode(lease))
+        if (visitor === undefined) this.#exitedLeases.set(sectionId(id, boot), new TextDecoder().decode(lease))
       }),
       transport.deathProofs?.onExit(() => this.#sendLastFrame())
     ]
-    return Effect.addFinalizer(() => Effect.sync(() => endings.forEach((end) => end?.())))
+    return Effect.addFinalizer(() => Effect.sync(() => unsubscribers.forEach((unsubscribe) => unsubscribe?.())))
   })
 
   #onDown({ boot, id }: Peer): void {
     const { evictsOnSuspicion, fork, mirror } = this.#parts
     if (!mirror.members.has(sectionId(id, boot))) return
-    this.#disconnected.add(sectionId(id, boot))
+    this.#disconnectedMembers.add(sectionId(id, boot))
     if (evictsOnSuspicion) {
-      // The other node may suspect this one, and the watch may be slow to say so.
+      // The other node may suspect this node, and the watch may be slow to deliver that suspicion.
       this.#renewPresence()
-      fork(later(ANSWER_MS / 2, () => this.#renewPresence()))
+      fork(later(RENEWAL_DEADLINE_MS / 2, () => this.#renewPresence()))
     }
     this.look()
   }
 
   // ---- this node
 
-  /** The write of this node's presence. */
+  /** Returns the transaction step that writes this node's presence under a lease. */
   presenceUnder(lease: string): Step {
     const { evictsOnSuspicion, layout, self, transport } = this.#parts
     const port = transport.deathProofs?.describePort() ?? ""
@@ -92,29 +94,32 @@ export class Eviction {
   presenceChanged(section: SectionId, removed: StoredPresence | undefined): void {
     const { mirror, onLost, self } = this.#parts
     if (section !== self) return removed && this.#cleanUp(removed)
-    const own = mirror.presences.get(self)
-    if (own === undefined) onLost()
-    else if (own.isSuspected) this.#renewPresence()
+    const ownPresence = mirror.presences.get(self)
+    if (ownPresence === undefined) onLost()
+    else if (ownPresence.isSuspected) this.#renewPresence()
   }
 
   #renewPresence(): void {
     const { fork, layout, mirror, self, store } = this.#parts
-    const own = mirror.presences.get(self)
-    if (own === undefined) return
+    const ownPresence = mirror.presences.get(self)
+    if (ownPresence === undefined) return
     // A late renewal must not bring back the presence of an evicted node.
-    const when = [{ key: layout.presence(self), createRevision: own.createRevision }]
-    fork(Effect.ignore(Effect.retry(store.txn({ when, then: [this.presenceUnder(own.lease)] }), ANSWER_RETRIES)))
+    const when = [{ key: layout.presence(self), createRevision: ownPresence.createRevision }]
+    fork(
+      Effect.ignore(Effect.retry(store.txn({ when, then: [this.presenceUnder(ownPresence.lease)] }), RENEWAL_RETRIES))
+    )
   }
 
   #sendLastFrame(): void {
     const { fork, leaseClock, mirror, onLost, self, transport } = this.#parts
-    const own = mirror.presences.get(self)
-    if (own === undefined) return
-    // Other exit listeners may follow. They can begin no message, and if they prevent the exit, this node needs a new lease.
+    const ownPresence = mirror.presences.get(self)
+    if (ownPresence === undefined) return
+    // Other exit listeners may run later. Ending the lease prevents them from starting a handler, and if they cancel
+    // the exit, this node must get a new lease.
     leaseClock.end()
     fork(later(1, onLost))
     for (const { id } of transport.peers()) {
-      transport.send(id, Channel.exit, new TextEncoder().encode(own.lease), "protocol")
+      transport.send(id, Channel.exit, new TextEncoder().encode(ownPresence.lease), "protocol")
     }
   }
 
@@ -123,29 +128,29 @@ export class Eviction {
   /** Examines the members to which this node has no connection. */
   look(): void {
     const { evictsOnSuspicion, fork, leaseClock, mirror, self, transport } = this.#parts
-    for (const known of [this.#disconnected, this.#exited]) {
-      for (const section of known.keys()) if (!mirror.members.has(section)) known.delete(section)
+    for (const tracked of [this.#disconnectedMembers, this.#exitedLeases]) {
+      for (const section of tracked.keys()) if (!mirror.members.has(section)) tracked.delete(section)
     }
     if (!leaseClock.holds() || (transport.deathProofs === undefined && !evictsOnSuspicion)) return
-    const connected = this.#connected()
+    const connected = this.#connectedSections()
     for (const section of mirror.members.keys()) {
-      if (section === self || connected.has(section) || this.#examined.has(section)) continue
-      this.#examined.add(section)
-      // The next round of dials repeats an examination that the store has failed.
-      const examined = Effect.ignore(this.#examine(section))
-      const twice = Effect.andThen(examined, Effect.delay(examined, SECOND_LOOK_MS))
-      fork(Effect.ensuring(twice, Effect.sync(() => this.#examined.delete(section))))
+      if (section === self || connected.has(section) || this.#membersUnderExamination.has(section)) continue
+      this.#membersUnderExamination.add(section)
+      // If the store fails an examination, the next round of dials repeats it.
+      const examine = Effect.ignore(this.#examine(section))
+      const examineTwice = Effect.andThen(examine, Effect.delay(examine, SECOND_CHECK_MS))
+      fork(Effect.ensuring(examineTwice, Effect.sync(() => this.#membersUnderExamination.delete(section))))
     }
   }
 
-  /** Removes what a dead member has left on this machine, however its lease has ended. */
+  /** Removes what a dead member has left behind on this machine, regardless of how its lease has ended. */
   #cleanUp({ port }: StoredPresence): void {
     const { fork, transport: { deathProofs } } = this.#parts
     if (deathProofs === undefined) return
     fork(Effect.map(deathProofs.isAbandoned(port), (isDead) => isDead ? deathProofs.forget(port) : undefined))
   }
 
-  #connected(): ReadonlySet<SectionId> {
+  #connectedSections(): ReadonlySet<SectionId> {
     return new Set(this.#parts.transport.peers().map(({ boot, id }) => sectionId(id, boot)))
   }
 
@@ -153,19 +158,19 @@ export class Eviction {
     const { mirror, transport: { deathProofs } } = this.#parts
     const presence = mirror.presences.get(section)
     // A member of an earlier release has no presence.
-    const all = [...mirror.members.keys()].map((member) => mirror.presences.get(member))
-    if (presence === undefined || all.includes(undefined) || this.#connected().has(section)) return
-    const hasExited = this.#exited.get(section) === presence.lease
+    const presences = [...mirror.members.keys()].map((member) => mirror.presences.get(member))
+    if (presence === undefined || presences.includes(undefined) || this.#connectedSections().has(section)) return
+    const hasExited = this.#exitedLeases.get(section) === presence.lease
     if (hasExited || (deathProofs !== undefined && (yield* deathProofs.isAbandoned(presence.port)))) {
       const why = hasExited ? "its program has exited" : "its program has ended, since its port is free"
       yield* this.#evict(section, presence, why)
-    } else if (all.every((one) => one!.evictsOnSuspicion) && this.#disconnected.has(section)) {
-      if (yield* this.#refuses(section)) yield* this.#suspect(section)
+    } else if (presences.every((other) => other!.evictsOnSuspicion) && this.#disconnectedMembers.has(section)) {
+      if (yield* this.#isGoneFromAddress(section)) yield* this.#suspect(section)
     }
   })
 
-  /** Whether nothing listens at a member's address, or its next run does. */
-  #refuses(section: SectionId): Effect.Effect<boolean> {
+  /** Whether nothing listens at a member's address, or a later run of the member does. */
+  #isGoneFromAddress(section: SectionId): Effect.Effect<boolean> {
     const { mirror, transport } = this.#parts
     const address = mirror.members.get(section)?.address ?? ""
     return address === "" ? Effect.succeed(false) : transport.connect(address).pipe(
@@ -173,11 +178,14 @@ export class Eviction {
         onFailure: ({ reason }) => reason === "Refused",
         onSuccess: ({ boot }) => boot > bootOf(section)
       }),
-      Effect.timeoutOrElse({ duration: DIAL_MS, orElse: () => Effect.succeed(false) })
+      Effect.timeoutOrElse({ duration: DIAL_TIMEOUT_MS, orElse: () => Effect.succeed(false) })
     )
   }
 
-  /** Marks a member's presence, unless another node has, and evicts the member if it doesn't answer. */
+  /**
+   * Marks a member's presence as suspected, unless another node already has, and evicts the member if it doesn't renew
+   * its presence.
+   */
   readonly #suspect = Effect.fnUntraced({ self: this }, function* (this: Eviction, section: SectionId) {
     const { layout, mirror, store } = this.#parts
     const [key, presence] = [layout.presence(section), mirror.presences.get(section)]
@@ -191,14 +199,14 @@ export class Eviction {
       }]
     })
     if (!succeeded) return
-    yield* Effect.sleep(ANSWER_MS)
-    if (this.#connected().has(section)) return
+    yield* Effect.sleep(RENEWAL_DEADLINE_MS)
+    if (this.#connectedSections().has(section)) return
     yield* this.#evict(
       section,
       { ...presence, revision },
       "its port refuses connections, and it has given no sign of life"
     )
-    this.#disconnected.delete(section)
+    this.#disconnectedMembers.delete(section)
   })
 
   #evict(section: SectionId, { lease, revision }: StoredPresence, why: string): Effect.Effect<void, StoreError> {
@@ -211,7 +219,7 @@ export class Eviction {
       })
       if (!succeeded) return
       yield* info(`The lease of "${nodeOf(section)}" is ended early: ${why}`)
-      // A suspect that lives learns of its eviction by its watch, its next write or its next renewal.
+      // A suspect that is still alive learns of its eviction from its watch, its next write or its next renewal.
       yield* Effect.ignore(Effect.retry(Effect.tapError(store.revoke(lease), () => backOff(2)), { times: 3 }))
     })
   }

@@ -1,13 +1,14 @@
 /**
- * The keys of the store and their values. All keys begin with the prefix.
+ * Defines the keys of the store and their values. All keys begin with the prefix.
  *
- * - `m/<section>`: a member, bound to its lease. When the lease ends the key disappears, and the member is gone.
- * - `n/<name>`: the owner of a name and its epoch, or the name that this one is an alias of.
- * - `p/<section>`: the presence of a member, by which others can evict it before its lease ends. It has the same lease.
- * - `s/<section> <key>`: an entry that a node has written: a claim, a hosted sworm. `v/<section>`: the version of the
- *   section.
- * - `x/<name>`: the state of a process during a handoff; `y/<name>`: its answers to messages with a key. Both are not watched.
- * - `ended`: its revision tells when a name was last deleted.
+ * - `m/<section>`: a member. The key is bound to the member's lease, and disappears when the lease ends.
+ * - `n/<name>`: the owner of a name and its epoch, or for an alias the name that it stands for.
+ * - `p/<section>`: a member's presence, through which other nodes can evict the member early. It has the same lease.
+ * - `s/<section> <key>`: an entry that a node has written, such as a claim or a hosted sworm.
+ * - `v/<section>`: the version of a section.
+ * - `x/<name>`: the state of a process during a move. This key is not watched.
+ * - `y/<name>`: the moving process's responses for idempotency keys. This key is not watched either.
+ * - `ended`: a key whose revision shows when a name was last deleted.
  */
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { MemberRecord, Status } from "../../protocol/rules/members.ts"
@@ -50,7 +51,7 @@ export class Layout {
     return `${this.prefix}n/${name}`
   }
 
-  /** The separator is a space, since ids of nodes have none. */
+  /** Returns the prefix of a section's entries. The separator is a space, since node ids contain no spaces. */
   entries(section: SectionId): string {
     return `${this.prefix}s/${section} `
   }
@@ -75,7 +76,7 @@ export class Layout {
     return { from: `${this.prefix}m/`, to: `${this.prefix}m0` }
   }
 
-  /** All keys except those of states and answers. */
+  /** The range of watched keys, which excludes only the states and responses of moving processes. */
   get watched(): { readonly from: string; readonly to: string } {
     return { from: this.prefix, to: `${this.prefix}x/` }
   }
@@ -103,7 +104,7 @@ export class Layout {
   }
 }
 
-// anyone may write into the store, so the decoders below return `undefined` for what they can't read
+// Other programs may write to the store, so the decoders below return `undefined` for values that they can't read.
 
 const isSection = (text: string): boolean => orUndefined(() => asSection(text)) !== undefined
 
@@ -136,13 +137,13 @@ export const decodeMember = (section: SectionId, value: Uint8Array): MemberRecor
     }
   })
 
-/** What other members need to evict a node (`eviction.ts`). */
+/** The data that other members need to evict a node (see `eviction.ts`). */
 export interface Presence {
   readonly lease: string
-  /** The transport's description of the node's port; empty without one. */
+  /** The transport's description of the node's port, or an empty string if the transport has none. */
   readonly port: string
   readonly evictsOnSuspicion: boolean
-  /** Set by another member. The node shows that it lives by writing its presence again. */
+  /** Another member sets this flag. The node proves that it is alive by writing its presence again. */
   readonly isSuspected: boolean
 }
 
@@ -179,7 +180,7 @@ export const decodeEntry = (
 /** The owner of a name. `holder` is empty while the name is registered, but no node owns it. */
 export type NameRecord =
   | { readonly _tag: "Held"; readonly holder: SectionId; readonly epoch: number; readonly isNew: boolean }
-  /** A further name of a process. */
+  /** An additional name of the process with the name `of`. */
   | { readonly _tag: "Alias"; readonly of: string }
 
 export const encodeName = (record: NameRecord): Uint8Array =>

@@ -1,45 +1,49 @@
 /**
- * Tells how long this node may run its processes: until its lease may have ended by either of its own clocks, less a
- * margin. So it stops before the store gives its names to other nodes.
+ * Tracks how long this node may run its processes: until the lease could have ended by either of the node's clocks,
+ * minus a margin. The node therefore stops before the store assigns its names to other nodes.
  *
- * After leases: Gray and Cheriton, "Leases: An Efficient Fault-Tolerant Mechanism for Distributed File Cache Consistency",
- * 1989.
+ * The design follows Gray and Cheriton, "Leases: An Efficient Fault-Tolerant Mechanism for Distributed File Cache
+ * Consistency", 1989.
  */
 import { Effect } from "effect"
 
 /**
- * The share of a lease that is kept in reserve, since clocks run at slightly different rates, and stopping takes a moment.
+ * The fraction of a lease that is held in reserve, since clocks run at slightly different rates, and stopping takes a
+ * moment.
  */
 const MARGIN = 0.2
 
 export class LeaseClock {
   readonly #nowMs: () => number
   readonly #wallMs: () => number
-  /** Number of times that the lease has become valid or was renewed. */
+  /** The number of times that the lease has become valid or has been renewed. */
   renewals = 0
-  /** When a session has last ended or a renewal has failed, by the steady clock. */
+  /** The last time that a session has ended or a renewal has failed, on the monotonic clock. */
   failedMs = -Infinity
   #hasBegun = false
   #beganMs = 0
-  #until: { readonly steadyMs: number; readonly wallMs: number } | undefined
+  #validUntil: { readonly steadyMs: number; readonly wallMs: number } | undefined
 
   constructor(nowMs: () => number, wallMs: () => number) {
     this.#nowMs = nowMs
     this.#wallMs = wallMs
   }
 
-  /** The time at which a renewal is sent. The renewed lease begins no earlier. */
+  /** Reads both clocks. Call this before sending a renewal, since the renewed lease can't begin earlier than that. */
   now(): { readonly steadyMs: number; readonly wallMs: number } {
     return { steadyMs: this.#nowMs(), wallMs: this.#wallMs() }
   }
 
-  renewed(asked: { readonly steadyMs: number; readonly wallMs: number }, ttlSeconds: number): void {
-    const forMs = ttlSeconds * 1000 * (1 - MARGIN)
+  renewed(requestedAt: { readonly steadyMs: number; readonly wallMs: number }, ttlSeconds: number): void {
+    const validMs = ttlSeconds * 1000 * (1 - MARGIN)
     if (this.#hasBegun) this.renewals++
-    this.#until = { steadyMs: asked.steadyMs + forMs, wallMs: asked.wallMs + forMs }
+    this.#validUntil = { steadyMs: requestedAt.steadyMs + validMs, wallMs: requestedAt.wallMs + validMs }
   }
 
-  /** This node has a lease, and has read what it needs to take part. `false` if the lease has run out meanwhile. */
+  /**
+   * Begins a session, once this node has a lease and has read the store. Returns `false` if the lease has expired in
+   * the meantime.
+   */
   begin(): boolean {
     this.#hasBegun = true
     this.#beganMs = this.#nowMs()
@@ -51,15 +55,15 @@ export class LeaseClock {
   end(): void {
     this.failedMs = this.#nowMs()
     this.#hasBegun = false
-    this.#until = undefined
+    this.#validUntil = undefined
   }
 
   /**
-   * Whether the lease is valid; checked before each message. Both clocks count: the steady one may stand still while the
-   * machine sleeps, and the wall clock may be set back.
+   * Whether the lease is valid, which is checked before each message. Both clocks must agree, since the monotonic clock
+   * may stop while the machine sleeps, and the wall clock may be set back.
    */
   holds(): boolean {
-    const until = this.#until
+    const until = this.#validUntil
     return this.#hasBegun && until !== undefined && this.#nowMs() < until.steadyMs && this.#wallMs() < until.wallMs
   }
 
@@ -69,12 +73,12 @@ export class LeaseClock {
   }
 
   get leftMs(): number {
-    const until = this.#until
+    const until = this.#validUntil
     if (until === undefined) return 0
     return Math.max(0, Math.min(until.steadyMs - this.#nowMs(), until.wallMs - this.#wallMs()))
   }
 
-  /** Completes when the lease is not valid any more. */
+  /** Completes when the lease has expired. */
   readonly over: Effect.Effect<void> = Effect.suspend((): Effect.Effect<void> =>
     this.holds() ? Effect.andThen(Effect.sleep(Math.max(1, this.leftMs)), this.over) : Effect.void
   )

@@ -1,19 +1,19 @@
-/** Lists all keys of a range as of one revision, in pages, so that each request is answered in time. */
+/** Lists all keys of a range at one revision. The keys are read in pages, so that no request times out. */
 import { Effect } from "effect"
 import type { Keys, KeyValue, RangeResult, SharedStore, StoreError } from "./sharedStore.ts"
 
-/** Large, since a store may count all keys of the range for each page. */
-const PAGE = 5000
+/** Pages are large, since a store may count all keys of the range for each page. */
+const PAGE_SIZE = 5000
 
 export const listAll = (
   store: Pick<SharedStore, "range">,
   keys: Keys,
-  page = PAGE
+  pageSize = PAGE_SIZE
 ): Effect.Effect<RangeResult, StoreError> =>
   Effect.gen(function* () {
     const kvs: Array<KeyValue> = []
     let revision: number | undefined
-    let limit = page
+    let limit = pageSize
     let { from } = keys
     while (true) {
       const response = store.range({ from, to: keys.to }, { limit, revision })

@@ -1,24 +1,27 @@
 /**
- * Batched lookups of keys in the store. Keys that are requested while a request is under way go together into the next one,
- * each key once. Otherwise many lookups at once would delay the renewal of this node's lease.
+ * Batches lookups of keys in the store. Keys that are requested while a request is in flight share the next request,
+ * without duplicates. Otherwise, many concurrent lookups would delay the renewal of this node's lease.
  */
 import { Cause, Effect, Exit } from "effect"
 import type { KeyValue, SharedStore, StoreError } from "./sharedStore.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 
-type Resume = (answer: Exit.Exit<KeyValue | undefined, StoreError>) => void
+type Resume = (result: Exit.Exit<KeyValue | undefined, StoreError>) => void
 
-/** Below the limit of a transaction. */
+/** The maximum number of keys in a batch, which must fit into one transaction. */
 const MAX_KEYS = 120
 
-/** Lookups fail, and are not interrupted, when this node shuts down. */
-const ended: Exit.Exit<never, StoreError> = Exit.fail({ reason: "Unreachable", message: "this node is shutting down" })
+/** When this node shuts down, lookups fail with this error instead of being interrupted. */
+const shutdownFailure: Exit.Exit<never, StoreError> = Exit.fail({
+  reason: "Unreachable",
+  message: "this node is shutting down"
+})
 
 export class KeyLookups {
   readonly #store: SharedStore
   readonly #fork: (effect: Effect.Effect<unknown>) => void
-  readonly #waiting = new Map<string, Set<Resume>>()
-  #isLooking = false
+  readonly #callersByKey = new Map<string, Set<Resume>>()
+  #isReading = false
 
   /** `fork` runs an effect for as long as the node runs. */
   constructor(store: SharedStore, fork: (effect: Effect.Effect<unknown>) => void) {
@@ -26,42 +29,42 @@ export class KeyLookups {
     this.#fork = fork
   }
 
-  /** Reads a key. The value is current: a request that was sent before this call doesn't answer it. */
+  /** Reads the current value of a key. The result never comes from a request that was sent before this call. */
   look(key: string): Effect.Effect<KeyValue | undefined, StoreError> {
     return Effect.callback((resume) => {
-      const asking = getOrInsert(this.#waiting, key, () => new Set()).add(resume)
-      if (!this.#isLooking) {
-        this.#isLooking = true
-        this.#fork(Effect.onInterrupt(this.#all, () => Effect.sync(() => this.#end())))
+      const callers = getOrInsert(this.#callersByKey, key, () => new Set()).add(resume)
+      if (!this.#isReading) {
+        this.#isReading = true
+        this.#fork(Effect.onInterrupt(this.#readBatches, () => Effect.sync(() => this.#failAll())))
       }
       return Effect.sync(() => {
-        asking.delete(resume)
-        if (asking.size === 0 && this.#waiting.get(key) === asking) this.#waiting.delete(key)
+        callers.delete(resume)
+        if (callers.size === 0 && this.#callersByKey.get(key) === callers) this.#callersByKey.delete(key)
       })
     })
   }
 
-  #end(): void {
-    this.#isLooking = false
-    for (const asking of this.#waiting.values()) for (const resume of asking) resume(ended)
-    this.#waiting.clear()
+  #failAll(): void {
+    this.#isReading = false
+    for (const callers of this.#callersByKey.values()) for (const resume of callers) resume(shutdownFailure)
+    this.#callersByKey.clear()
   }
 
-  readonly #all: Effect.Effect<void> = Effect.suspend(() => {
-    if (this.#waiting.size === 0) {
-      this.#isLooking = false
+  readonly #readBatches: Effect.Effect<void> = Effect.suspend(() => {
+    if (this.#callersByKey.size === 0) {
+      this.#isReading = false
       return Effect.void
     }
-    const batch = [...this.#waiting].slice(0, MAX_KEYS)
-    for (const [key] of batch) this.#waiting.delete(key)
+    const batch = [...this.#callersByKey].slice(0, MAX_KEYS)
+    for (const [key] of batch) this.#callersByKey.delete(key)
     const response = this.#store.txn({ then: batch.map(([key]) => ({ range: { key } })) })
     const values = Effect.map(response, ({ results }) => results.map(({ kvs }) => kvs?.[0]))
     return Effect.onExit(values, (exit) =>
       Effect.sync(() => {
-        const isEnded = Exit.isFailure(exit) && Cause.hasInterruptsOnly(exit.cause)
-        batch.forEach(([, asking], at) => {
-          for (const resume of asking) resume(isEnded ? ended : Exit.map(exit, (all) => all[at]))
+        const isShutdown = Exit.isFailure(exit) && Cause.hasInterruptsOnly(exit.cause)
+        batch.forEach(([, callers], index) => {
+          for (const resume of callers) resume(isShutdown ? shutdownFailure : Exit.map(exit, (all) => all[index]))
         })
-      })).pipe(Effect.ignore, Effect.andThen(this.#all))
+      })).pipe(Effect.ignore, Effect.andThen(this.#readBatches))
   })
 }

@@ -1,4 +1,7 @@
-/** Membership by leases: a member exists as long as its key, which the store deletes when the member's lease ends. */
+/**
+ * Membership by leases. A member exists for as long as its key does, and the store deletes the key when the member's
+ * lease ends.
+ */
 import { PubSub, Stream } from "effect"
 import type { MemberChange } from "../../Membership.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
@@ -8,7 +11,7 @@ import { publish } from "../../util/publish.ts"
 import type { EngineEvents, Members as Contract, View } from "../backend.ts"
 import { publicMember, Views } from "../views.ts"
 
-/** Limit of gone members that are remembered. */
+/** The maximum number of dead or departed members that this node remembers. */
 const MAX_GONE = 1000
 
 export interface MembersParts {
@@ -18,73 +21,73 @@ export interface MembersParts {
   readonly nowMs: () => number
   readonly onChange: EngineEvents["onChange"]
   readonly changes: PubSub.PubSub<MemberChange>
-  /** This node has announced something about itself. */
+  /** Called when this node has changed its own member record. */
   readonly onAnnounced: () => void
 }
 
 export class StoreMembers implements Contract {
   readonly #parts: MembersParts
-  readonly #all = new Map<string, MemberRecord>()
-  /** Every run that has a key in the store. */
-  readonly #present = new Map<SectionId, MemberRecord>()
+  readonly #membersById = new Map<string, MemberRecord>()
+  /** The runs of nodes that have a member key in the store. */
+  readonly #presentRuns = new Map<SectionId, MemberRecord>()
   readonly #views: Views
   readonly changes: Stream.Stream<MemberChange>
   readonly outside: Contract["outside"]
   #self: MemberRecord
-  /** Whether the members were read from the store. Before, no member is regarded as gone. */
-  #isInformed = false
+  /** Whether the members have been read from the store. Until then, no member counts as gone. */
+  #isLoaded = false
 
   constructor(parts: MembersParts) {
     this.#parts = parts
     this.outside = parts.outside
     this.#self = { ...parts.self, hash: hash32(parts.self.id) }
-    this.#all.set(this.#self.id, this.#self)
+    this.#membersById.set(this.#self.id, this.#self)
     this.#views = new Views([this.#self], parts.joinGraceMs, parts.nowMs)
     this.changes = Stream.fromPubSub(parts.changes)
   }
 
   // ---- updates from the store
 
-  /** The key of a member was written, or is gone. */
+  /** Applies a write or a deletion of a member's key. */
   update(section: SectionId, member: MemberRecord | undefined): void {
-    const known = this.#all.get(nodeOf(section))
+    const known = this.#membersById.get(nodeOf(section))
     if (member === undefined) {
-      if (!this.#present.delete(section) || known === undefined) return
-      // an earlier run has ended, so its processes may be taken over
+      if (!this.#presentRuns.delete(section) || known === undefined) return
+      // An earlier run of the node has ended, so its processes may fail over.
       if (known.boot !== bootOf(section)) {
         return this.#parts.onChange(known, { ...known, boot: bootOf(section) })
       }
       if (isGone(known.status)) return
-      // the node's clock was set back, and it runs again under an earlier boot
-      const next = [...this.#present.values()].find(({ id }) => id === known.id)
-      return this.#change(next ?? { ...known, status: known.status === "leaving" ? "left" : "dead" })
+      // If the node's clock was set back, the node may already be running again with an earlier `boot`.
+      const otherRun = [...this.#presentRuns.values()].find(({ id }) => id === known.id)
+      return this.#change(otherRun ?? { ...known, status: known.status === "leaving" ? "left" : "dead" })
     }
-    this.#present.set(section, member)
+    this.#presentRuns.set(section, member)
     if (member.id === this.#self.id) return
     if (known !== undefined && known.boot > member.boot && !isGone(known.status)) return
     this.#change(member)
   }
 
   informed(): void {
-    this.#isInformed = true
+    this.#isLoaded = true
   }
 
   #change(member: MemberRecord): void {
-    const before = this.#all.get(member.id)
-    this.#all.set(member.id, member)
-    if (isGone(member.status)) this.#forget()
+    const before = this.#membersById.get(member.id)
+    this.#membersById.set(member.id, member)
+    if (isGone(member.status)) this.#pruneGoneMembers()
     this.#publish(member, before)
   }
 
   #publish(member: MemberRecord, before: MemberRecord | undefined): void {
-    this.#views.change([...this.#all.values()].filter(({ status }) => !isGone(status)))
+    this.#views.change([...this.#membersById.values()].filter(({ status }) => !isGone(status)))
     this.#parts.onChange(member, before)
     publish(this.#parts.changes, { member: publicMember(member), before: before && publicMember(before) })
   }
 
-  #forget(): void {
-    const gone = [...this.#all.values()].filter(({ status }) => isGone(status))
-    for (const { id } of gone.slice(0, Math.max(0, gone.length - MAX_GONE))) this.#all.delete(id)
+  #pruneGoneMembers(): void {
+    const gone = [...this.#membersById.values()].filter(({ status }) => isGone(status))
+    for (const { id } of gone.slice(0, Math.max(0, gone.length - MAX_GONE))) this.#membersById.delete(id)
   }
 
   // ---- this node
@@ -92,7 +95,7 @@ export class StoreMembers implements Contract {
   readonly announce = (change: Announcement): void => {
     const before = this.#self
     this.#self = { ...before, ...change, incarnation: before.incarnation + 1 }
-    this.#all.set(this.#self.id, this.#self)
+    this.#membersById.set(this.#self.id, this.#self)
     this.#publish(this.#self, before)
     this.#parts.onAnnounced()
   }
@@ -105,11 +108,11 @@ export class StoreMembers implements Contract {
 
   readonly previous = (): ReadonlyArray<View> => this.#views.previous
 
-  readonly member = (id: string): MemberRecord | undefined => this.#all.get(id)
+  readonly member = (id: string): MemberRecord | undefined => this.#membersById.get(id)
 
-  readonly everyone = (): ReadonlyArray<MemberRecord> => [...this.#all.values()]
+  readonly everyone = (): ReadonlyArray<MemberRecord> => [...this.#membersById.values()]
 
-  /** Whether the key of a member is gone. The member has stopped its processes before. */
+  /** Whether a member's key is gone. A member stops its processes before its key disappears. */
   readonly isGone = (section: SectionId): boolean =>
-    this.#isInformed && section !== sectionId(this.#self.id, this.#self.boot) && !this.#present.has(section)
+    this.#isLoaded && section !== sectionId(this.#self.id, this.#self.boot) && !this.#presentRuns.has(section)
 }

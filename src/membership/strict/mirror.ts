@@ -1,4 +1,7 @@
-/** This node's copy of the store: members, owners of names, and the sections of other nodes, kept up to date by a watch. */
+/**
+ * This node's copy of the store: the members, the owners of names, and the sections of other nodes. A watch updates the
+ * copy.
+ */
 import { type Effect, Latch } from "effect"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Replica } from "../../protocol/rules/replica.ts"
@@ -20,13 +23,13 @@ import { getOrInsert } from "../../util/getOrInsert.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 
 export interface MirrorHooks {
-  /** A member has joined, changed or left. */
+  /** Called when a member has joined, changed or left. */
   readonly onMember: (section: SectionId, member: MemberRecord | undefined) => void
-  /** The presence of a member was written, or is gone. */
+  /** Called when a member's presence has been written or deleted. */
   readonly onPresence?: ((section: SectionId, removed?: StoredPresence) => void) | undefined
-  /** The owner of a name has changed. */
+  /** Called when the owner of a name has changed. */
   readonly onName: (name: string) => void
-  /** All changes of a revision were applied. */
+  /** Called when all changes of a revision have been applied. */
   readonly onArrived: () => void
 }
 
@@ -37,14 +40,14 @@ export interface StoredPresence extends Presence {
 
 type VersionedEntries = Array<readonly [key: string, version: number, value: unknown]>
 
-/** Changes of a section, from one revision or from a listing. */
+/** The changes to a section, from one revision or from a listing. */
 interface SectionChanges {
   version: number
   readonly written: VersionedEntries
   readonly erased: Array<string>
 }
 
-/** The number of hash buckets by which the deletions of names are remembered. */
+/** The number of hash buckets in which the deletions of names are tracked. */
 const FREED_BUCKETS = 1024
 
 export class Mirror {
@@ -54,19 +57,19 @@ export class Mirror {
   readonly members = new Map<SectionId, MemberRecord>()
   readonly presences = new Map<SectionId, StoredPresence>()
   readonly names = new Map<string, KnownName>()
-  /** Open when other nodes have seen a revision that the watch hasn't delivered in time: the watch is to be restarted. */
+  /** Opens when the watch must be restarted, because it is late in delivering a revision that other nodes have seen. */
   readonly stalled: Latch.Latch = Latch.makeUnsafe()
-  /** Aliases, by the name that they stand for. */
+  /** The aliases of each name. */
   readonly #aliases = new Map<string, Set<string>>()
-  /** The latest revision of the store that this node has seen in any answer. */
+  /** The latest revision of the store that this node has seen in any response. */
   revision = 0
-  /** All changes up to this revision were applied. */
+  /** All changes up to this revision have been applied. */
   applied = 0
   /** The last revision that a listing or the watch has delivered. The watch continues after it. */
   delivered = 0
-  #written = 0
+  #writtenRevision = 0
   /** For each bucket, the last revision that may have deleted the record of one of its names. */
-  readonly #freed = new Float64Array(FREED_BUCKETS)
+  readonly #freedRevisions = new Float64Array(FREED_BUCKETS)
   readonly #waiters = new Waiters()
 
   constructor(layout: Layout, replica: Replica, hooks: MirrorHooks) {
@@ -79,22 +82,25 @@ export class Mirror {
     this.revision = Math.max(this.revision, revision)
   }
 
-  /** The revision up to which this node knows all, its own writes included, which the watch is about to deliver. */
+  /**
+   * The revision up to which this node knows all changes, including its own writes that the watch has not delivered
+   * yet.
+   */
   get known(): number {
-    return Math.max(this.applied, this.#written)
+    return Math.max(this.applied, this.#writtenRevision)
   }
 
   wrote(revision: number): void {
     this.observe(revision)
-    this.#written = Math.max(this.#written, revision)
+    this.#writtenRevision = Math.max(this.#writtenRevision, revision)
   }
 
-  /** Completes when all changes up to a revision were applied. */
+  /** Completes when all changes up to a revision have been applied. */
   reached(revision: number): Effect.Effect<void> {
     return this.#waiters.until(() => this.applied >= revision)
   }
 
-  #arrived(revision: number): void {
+  #markApplied(revision: number): void {
     this.delivered = revision
     this.observe(revision)
     this.applied = Math.max(this.applied, revision)
@@ -110,12 +116,12 @@ export class Mirror {
 
   /** Whether an applied change after this revision may have deleted the record of a name. */
   mayBeFreedAfter(name: string, revision: number): boolean {
-    return this.#freed[hash32(name) % FREED_BUCKETS]! > revision
+    return this.#freedRevisions[hash32(name) % FREED_BUCKETS]! > revision
   }
 
   /**
-   * Records the owner of a name. `revision` wrote the record; `readAt` is the later revision at which it was read, if it
-   * was.
+   * Records the owner of a name. `revision` is the revision that wrote the record. If the record comes from a read,
+   * `readAt` is the revision of that read.
    */
   learn(name: string, record: NameRecord | undefined, revision: number, readAt = revision): void {
     const before = this.names.get(name)
@@ -134,76 +140,83 @@ export class Mirror {
 
   apply({ events, revision }: WatchBatch): void {
     let changes = new Map<SectionId, SectionChanges>()
-    let at = 0
-    let gone: Array<SectionId> = []
+    let currentRevision = 0
+    let deletedSections: Array<SectionId> = []
     for (const event of events) {
       const [key, changedAt] = event.type === "put" ? [event.kv.key, event.kv.modRevision] : [event.key, event.revision]
-      // the entries that one transaction has written to a section are applied together
-      if (changedAt !== at) {
+      // The entries that one transaction has written to a section are applied together.
+      if (changedAt !== currentRevision) {
         this.#applyChanges(changes)
-        // sections deleted by this revision are dropped now: what their nodes write after they have come back is kept
-        for (const section of gone) this.#dropSection(section)
+        // Deleted sections are dropped now, which preserves anything that their nodes write after they rejoin.
+        for (const section of deletedSections) this.#dropSection(section)
         changes = new Map()
-        gone = []
-        at = changedAt
+        deletedSections = []
+        currentRevision = changedAt
       }
-      if (event.type === "put") this.#put(event.kv, changes)
-      else this.#deleted(key, event.revision, changes, gone)
+      if (event.type === "put") this.#applyPut(event.kv, changes)
+      else this.#applyDelete(key, event.revision, changes, deletedSections)
     }
     this.#applyChanges(changes)
-    for (const section of gone) this.#dropSection(section)
-    this.#arrived(revision)
+    for (const section of deletedSections) this.#dropSection(section)
+    this.#markApplied(revision)
   }
 
-  #put(kv: KeyValue, changes: Map<SectionId, SectionChanges>, readAt = kv.modRevision): void {
-    const place = this.#layout.parse(kv.key)
-    switch (place?._tag) {
+  #applyPut(kv: KeyValue, changes: Map<SectionId, SectionChanges>, readAt = kv.modRevision): void {
+    const parsedKey = this.#layout.parse(kv.key)
+    switch (parsedKey?._tag) {
       case "Member":
-        return this.#member(place.section, decodeMember(place.section, kv.value))
+        return this.#setMember(parsedKey.section, decodeMember(parsedKey.section, kv.value))
       case "Presence": {
         const presence = decodePresence(kv.value)
         if (presence !== undefined) {
-          this.presences.set(place.section, {
+          this.presences.set(parsedKey.section, {
             ...presence,
             revision: kv.modRevision,
             createRevision: kv.createRevision
           })
         }
-        return this.#hooks.onPresence?.(place.section)
+        return this.#hooks.onPresence?.(parsedKey.section)
       }
       case "Name":
-        return this.learn(place.name, decodeName(kv.value), kv.modRevision, readAt)
+        return this.learn(parsedKey.name, decodeName(kv.value), kv.modRevision, readAt)
       case "Entry": {
-        const entry = decodeEntry(place.key, kv.value)
-        if (entry !== undefined) changesOf(changes, place.section).written.push([place.key, entry.version, entry.value])
+        const entry = decodeEntry(parsedKey.key, kv.value)
+        if (entry !== undefined) {
+          changesOf(changes, parsedKey.section).written.push([parsedKey.key, entry.version, entry.value])
+        }
         return
       }
       case "Version":
-        changesOf(changes, place.section).version = decodeVersion(kv.value) ?? 0
+        changesOf(changes, parsedKey.section).version = decodeVersion(kv.value) ?? 0
     }
   }
 
-  #deleted(key: string, revision: number, changes: Map<SectionId, SectionChanges>, gone: Array<SectionId>): void {
-    const place = this.#layout.parse(key)
-    switch (place?._tag) {
+  #applyDelete(
+    key: string,
+    revision: number,
+    changes: Map<SectionId, SectionChanges>,
+    deletedSections: Array<SectionId>
+  ): void {
+    const parsedKey = this.#layout.parse(key)
+    switch (parsedKey?._tag) {
       case "Member":
-        return this.#member(place.section, undefined)
+        return this.#setMember(parsedKey.section, undefined)
       case "Presence": {
-        const removed = this.presences.get(place.section)
-        this.presences.delete(place.section)
-        return this.#hooks.onPresence?.(place.section, removed)
+        const removed = this.presences.get(parsedKey.section)
+        this.presences.delete(parsedKey.section)
+        return this.#hooks.onPresence?.(parsedKey.section, removed)
       }
       case "Name":
-        this.#freed[hash32(place.name) % FREED_BUCKETS] = revision
-        return this.learn(place.name, undefined, revision)
+        this.#freedRevisions[hash32(parsedKey.name) % FREED_BUCKETS] = revision
+        return this.learn(parsedKey.name, undefined, revision)
       case "Entry":
-        return void changesOf(changes, place.section).erased.push(place.key)
+        return void changesOf(changes, parsedKey.section).erased.push(parsedKey.key)
       case "Version":
-        gone.push(place.section)
+        deletedSections.push(parsedKey.section)
     }
   }
 
-  #member(section: SectionId, member: MemberRecord | undefined): void {
+  #setMember(section: SectionId, member: MemberRecord | undefined): void {
     if (member === undefined) this.members.delete(section)
     else this.members.set(section, member)
     if (section !== this.#replica.own) this.#hooks.onMember(section, member)
@@ -212,9 +225,9 @@ export class Mirror {
   #applyChanges(changes: ReadonlyMap<SectionId, SectionChanges>): void {
     for (const [section, { erased, version, written }] of changes) {
       if (section === this.#replica.own) continue
-      const to = Math.max(version, ...written.map(([, at]) => at))
+      const to = Math.max(version, ...written.map(([, entryVersion]) => entryVersion))
       if (to <= 0) continue
-      const entries = [...written, ...numbered(erased, written, to)].sort((a, b) => a[1] - b[1])
+      const entries = [...written, ...versionErasures(erased, written, to)].sort((a, b) => a[1] - b[1])
       const from = this.#replica.version(section)
       this.#replica.apply({ section, from, to, swept: from, entries })
     }
@@ -228,37 +241,41 @@ export class Mirror {
 
   // ---- the whole store
 
-  /** Replaces the copy by a listing, at the beginning or after events were lost. What is not listed is gone. */
+  /**
+   * Replaces the mirror with a listing of the store, when a session starts or events were lost. Anything that is not
+   * listed is removed.
+   */
   reset({ kvs, revision }: RangeResult): void {
     const changes = new Map<SectionId, SectionChanges>()
     this.presences.clear()
-    this.#freed.fill(revision)
-    const names = new Set(this.names.keys())
-    const members = new Set(this.members.keys())
-    const sections = new Set(this.#replica.sections())
+    this.#freedRevisions.fill(revision)
+    const unlistedNames = new Set(this.names.keys())
+    const unlistedMembers = new Set(this.members.keys())
+    const unlistedSections = new Set(this.#replica.sections())
     for (const kv of kvs) {
-      const place = this.#layout.parse(kv.key)
-      if (place?._tag === "Name") names.delete(place.name)
-      if (place?._tag === "Member") members.delete(place.section)
-      if (place?._tag === "Entry" || place?._tag === "Version") sections.delete(place.section)
-      this.#put(kv, changes, revision)
+      const parsedKey = this.#layout.parse(kv.key)
+      if (parsedKey?._tag === "Name") unlistedNames.delete(parsedKey.name)
+      if (parsedKey?._tag === "Member") unlistedMembers.delete(parsedKey.section)
+      if (parsedKey?._tag === "Entry" || parsedKey?._tag === "Version") unlistedSections.delete(parsedKey.section)
+      this.#applyPut(kv, changes, revision)
     }
     for (const [section, { erased, written }] of changes) {
-      const there = new Set(written.map(([key]) => key))
-      for (const key of this.#replica.keysOf(section)) if (!there.has(key)) erased.push(key)
+      const listedKeys = new Set(written.map(([key]) => key))
+      for (const key of this.#replica.keysOf(section)) if (!listedKeys.has(key)) erased.push(key)
     }
     this.#applyChanges(changes)
-    // a replica takes no earlier versions, which a store has after it has lost writes
-    const setBack = new Map([...changes].filter(([section, listed]) => !this.#matches(section, listed)))
-    for (const section of setBack.keys()) this.#dropSection(section)
-    this.#applyChanges(setBack)
-    for (const name of names) this.learn(name, undefined, revision)
-    for (const section of members) {
-      this.#member(section, undefined)
+    // A replica ignores earlier versions, but a store that has lost writes contains them. Such sections are dropped and
+    // loaded again.
+    const rolledBack = new Map([...changes].filter(([section, listed]) => !this.#matches(section, listed)))
+    for (const section of rolledBack.keys()) this.#dropSection(section)
+    this.#applyChanges(rolledBack)
+    for (const name of unlistedNames) this.learn(name, undefined, revision)
+    for (const section of unlistedMembers) {
+      this.#setMember(section, undefined)
       this.#hooks.onPresence?.(section)
     }
-    for (const section of sections) this.#dropSection(section)
-    this.#arrived(revision)
+    for (const section of unlistedSections) this.#dropSection(section)
+    this.#markApplied(revision)
   }
 
   #matches(section: SectionId, { erased, written }: SectionChanges): boolean {
@@ -268,15 +285,15 @@ export class Mirror {
 }
 
 /**
- * Gives each erasure a version of its own, by which a section finds its mark. The store has none for a deleted key, but the
- * writer has used one that no written entry has.
+ * Assigns a unique version to each erased key, since a section finds the key's deletion mark by its version. The store
+ * has no version for a deleted key, but the writer must have used a version that no written entry has.
  */
-const numbered = (erased: ReadonlyArray<string>, written: VersionedEntries, to: number): VersionedEntries => {
+const versionErasures = (erased: ReadonlyArray<string>, written: VersionedEntries, to: number): VersionedEntries => {
   if (erased.length === 0) return []
-  const taken = new Set(written.map(([, version]) => version))
+  const usedVersions = new Set(written.map(([, version]) => version))
   let version = to + 1
   return erased.map((key) => {
-    while (taken.has(--version));
+    while (usedVersions.has(--version));
     return [key, version, undefined]
   })
 }

@@ -1,6 +1,6 @@
 /**
- * The states of moving processes, which the store keeps so that they survive the loss of both nodes. Names are given by
- * their keys.
+ * Stores the states of moving processes, so that they survive the loss of both nodes. The methods identify a name by
+ * its `nameKey`.
  */
 import { Effect, Exit } from "effect"
 import type { NotKept } from "../backend.ts"
@@ -16,7 +16,7 @@ import type { Alarms } from "../../util/alarms.ts"
 const STORE_TIMEOUT_MS = 5000
 
 export interface MovingStatesParts {
-  /** The store's name, for texts. */
+  /** The name of the store, for errors and logs. */
   readonly store: string
   /** Advice on how to make the store accept larger values, as a part of a sentence. */
   readonly raiseLimit: string
@@ -32,7 +32,9 @@ const notStored = (reason: NotKept["reason"], detail: string): NotKept => ({ _ta
 export class MovingStates {
   readonly #parts: MovingStatesParts
   readonly #pending: PendingChanges
-  /** The states that this node has stored. The condition of a deletion fails if a later move has stored another state. */
+  /**
+   * The states that this node has stored. The condition of a deletion fails if a later move has stored another state.
+   */
   readonly #storedStates = new Map<string, { condition: Compare }>()
 
   constructor(parts: MovingStatesParts, pending: PendingChanges) {
@@ -47,7 +49,8 @@ export class MovingStates {
       const detail = `its state takes ${value.byteLength} bytes in ${store}, more than maxKeptBytes (${maxKeptBytes})`
       return Effect.fail(notStored("StateTooLarge", detail))
     }
-    // a state without its answers is better than none
+    // If both don't fit, the state is stored without the responses for idempotency keys, which is better than failing
+    // the move.
     const hasAnswers = answers !== undefined && value.byteLength + answers.byteLength < maxKeptBytes
     const writes: ReadonlyArray<Step> = [
       { put: layout.state(key), value },
@@ -63,7 +66,8 @@ export class MovingStates {
         writes,
         isWanted: () => isWanted,
         onDone: (_owned, _deleted, revision) => {
-          // This condition also holds if the target has deleted the state. If it failed, its batch would be written one by one.
+          // This condition still holds if the target has deleted the state. A failing condition would force its whole
+          // batch to be written one by one.
           entry.condition = { key: layout.state(key), modRevision: revision + 1, is: "<" }
           done(Exit.void)
         },
@@ -79,16 +83,16 @@ export class MovingStates {
     })
   }
 
-  forget(moved: string, isStillNeeded: boolean): void {
+  forget(key: string, isStillNeeded: boolean): void {
     const { commits, layout } = this.#parts
-    const stored = this.#storedStates.get(moved)
+    const stored = this.#storedStates.get(key)
     if (stored === undefined) return
-    this.#storedStates.delete(moved)
+    this.#storedStates.delete(key)
     if (isStillNeeded) return
-    commits.add({ requests: [], when: [stored.condition], writes: deletingMoveState(layout, moved) })
+    commits.add({ requests: [], when: [stored.condition], writes: deletingMoveState(layout, key) })
   }
 
-  /** Reads the answers that were stored with a state. */
+  /** Reads the responses for idempotency keys that were stored with a state. */
   answersOf(name: string, epoch: number): Effect.Effect<Uint8Array | undefined> {
     const { layout, lookups } = this.#parts
     return Effect.match(lookups.look(layout.answers(name)), {
@@ -100,7 +104,7 @@ export class MovingStates {
     })
   }
 
-  /** The session has ended: what it has kept is no longer this node's to delete. */
+  /** Called when the session has ended, after which this node must not delete the states that it has stored. */
   clear(): void {
     this.#storedStates.clear()
   }

@@ -1,27 +1,31 @@
 /**
  * The rules by which the store assigns names: which node may acquire a name, from which other node, and at which epoch.
- * Each rule is a transaction that compares what this node knows with the store, so it holds even if this node's knowledge
- * is outdated.
+ * Each rule is a transaction that compares this node's mirror with the store, so the rule holds even if the mirror is
+ * outdated.
  *
- * A node can acquire a name that is free, that its owner has released or passed to it, or whose owner is gone: the owner's
- * lease has ended, and its own clock has told it to stop before. So no two nodes own a name at a time.
+ * A node can acquire a name that is free, that its owner has released or passed to the node, or whose owner is gone. An
+ * owner is gone when its lease has ended, and its own clock has made it stop before then. Two nodes therefore never own
+ * a name at the same time.
  */
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Compare, Step } from "./sharedStore.ts"
 import { encodeName, type Layout, type NameRecord } from "./layout.ts"
 import { firstEpochOf, revisionOfEpoch } from "./epochs.ts"
 
-/** Own it, at this epoch or above. `isNew`: the name was free, and its process has not started yet. */
-type ToHold = { readonly _tag: "Hold"; readonly epoch: number; readonly isNew: boolean }
+/**
+ * A request to own a name, at this epoch or higher. `isNew` means that the name was free, and its process has not
+ * started yet.
+ */
+type HoldRequest = { readonly _tag: "Hold"; readonly epoch: number; readonly isNew: boolean }
 
-/** Pass it to a node, or to none (`""`). It stays registered. */
-type ToPass = { readonly _tag: "Pass"; readonly to: SectionId; readonly epoch: number }
+/** A request to pass a name to another node, or to no node (`""`). The name stays registered. */
+type PassRequest = { readonly _tag: "Pass"; readonly to: SectionId; readonly epoch: number }
 
 /** A node's request for a name. */
 export type NameRequest =
-  | ToHold
-  | ToPass
-  /** Delete it. */
+  | HoldRequest
+  | PassRequest
+  /** A request to delete the name. */
   | { readonly _tag: "Free" }
   | { readonly _tag: "Alias"; readonly of: string }
   | { readonly _tag: "Unalias"; readonly of: string }
@@ -39,7 +43,7 @@ export type NamePlan =
     readonly _tag: "Write"
     readonly when: ReadonlyArray<Compare>
     readonly then: ReadonlyArray<Step>
-    /** The record afterwards. */
+    /** The name's record after the transaction. */
     readonly becomes: NameRecord | undefined
   }
 
@@ -54,36 +58,37 @@ export interface StoreKnowledge {
 }
 
 /**
- * A process that restarts raises its epoch before the store knows. A node that acquires its name after its owner is gone
- * skips this many epochs, to be above all that the owner may have used.
+ * A restarting process raises its epoch before the store is updated. A node that acquires the name of a dead owner
+ * therefore skips this many epochs, to exceed any epoch that the owner may have used.
  */
 const UNSTORED_EPOCHS = 1024
 
 /**
- * Returns a record with the epoch that it stands for. That of a new name begins at the revision that has written it, which
- * follows every end of the name. The stored number may be lower, since the writer could not know that revision.
+ * Returns a record with its effective epoch. A new name's epoch starts at the revision that wrote the record, which is
+ * later than any deletion of the name. The stored epoch may be lower, since the writer could not know that revision in
+ * advance.
  */
 export const effectiveRecord = ({ record, revision }: KnownName): NameRecord =>
   record._tag === "Held" && record.isNew ? { ...record, epoch: Math.max(record.epoch, firstEpochOf(revision)) } : record
 
-const nothing: NamePlan = { _tag: "Nothing" }
+const noChange: NamePlan = { _tag: "Nothing" }
 
 export const planFor = (knowledge: StoreKnowledge, name: string, request: NameRequest): NamePlan => {
   const stored = knowledge.known(name)
   const known = stored && { ...stored, record: effectiveRecord(stored) }
   switch (request._tag) {
     case "Hold":
-      return hold(knowledge, name, known, request)
+      return planHold(knowledge, name, known, request)
     case "Pass":
-      return pass(knowledge, name, known, request)
+      return planPass(knowledge, name, known, request)
     case "Free":
-      return free(knowledge, name, known)
+      return planFree(knowledge, name, known)
     case "Alias":
-      return alias(knowledge, name, known, request.of)
+      return planAlias(knowledge, name, known, request.of)
     case "Unalias":
       return known?.record._tag === "Alias" && known.record.of === request.of
-        ? erasing(knowledge, name, [unchanged(knowledge, name, known)])
-        : nothing
+        ? planErase(knowledge, name, [unchanged(knowledge, name, known)])
+        : noChange
   }
 }
 
@@ -94,107 +99,119 @@ const unchanged = ({ layout }: StoreKnowledge, name: string, { revision }: Known
 
 const absent = (key: string): Compare => ({ key, createRevision: 0 })
 
-const writing = (
+const planWrite = (
   { layout }: StoreKnowledge,
   name: string,
   when: ReadonlyArray<Compare>,
   becomes: NameRecord
 ): NamePlan => ({ _tag: "Write", when, then: [{ put: layout.name(name), value: encodeName(becomes) }], becomes })
 
-/** Deletes a record, and marks the revision: a deleted name may have used epochs up to it. */
-const erasing = (
+/**
+ * Plans the deletion of a record, and updates the `ended` key, since the deleted name may have used epochs up to this
+ * revision.
+ */
+const planErase = (
   { layout }: StoreKnowledge,
   name: string,
   when: ReadonlyArray<Compare>,
-  more: ReadonlyArray<Step> = []
+  extraSteps: ReadonlyArray<Step> = []
 ): NamePlan => ({
   _tag: "Write",
   when,
-  then: [{ deleteRange: { key: layout.name(name) } }, ...more, { put: layout.ended, value: "" }],
+  then: [{ deleteRange: { key: layout.name(name) } }, ...extraSteps, { put: layout.ended, value: "" }],
   becomes: undefined
 })
 
-/** Returns the conditions under which another node's name may be acquired; `undefined` if it may not. */
-const mayTake = (knowledge: StoreKnowledge, name: string, known: KnownName): ReadonlyArray<Compare> | undefined => {
+/** Returns the conditions under which this node may acquire an existing name, or `undefined` if it may not. */
+const conditionsToAcquire = (
+  knowledge: StoreKnowledge,
+  name: string,
+  known: KnownName
+): ReadonlyArray<Compare> | undefined => {
   const { isLiving, layout, self } = knowledge
   const { record } = known
-  const same = unchanged(knowledge, name, known)
+  const isUnchanged = unchanged(knowledge, name, known)
   if (record._tag === "Alias") {
-    // an alias whose name has ended
-    return knowledge.known(record.of) === undefined ? [same, absent(layout.name(record.of))] : undefined
+    // An alias can be acquired only if the name that it stands for has been deleted.
+    return knowledge.known(record.of) === undefined ? [isUnchanged, absent(layout.name(record.of))] : undefined
   }
-  if (record.holder === self || record.holder === "") return [same]
-  return isLiving(record.holder) ? undefined : [same, absent(layout.member(record.holder))]
+  if (record.holder === self || record.holder === "") return [isUnchanged]
+  return isLiving(record.holder) ? undefined : [isUnchanged, absent(layout.member(record.holder))]
 }
 
-const hold = (knowledge: StoreKnowledge, name: string, known: KnownName | undefined, request: ToHold): NamePlan => {
+const planHold = (
+  knowledge: StoreKnowledge,
+  name: string,
+  known: KnownName | undefined,
+  request: HoldRequest
+): NamePlan => {
   const { epoch, isNew } = request
   const { layout, self } = knowledge
   if (known === undefined) {
-    // nodes of 0.1 take the stored epoch as it is
-    const high = isNew ? Math.max(epoch, firstEpochOf(knowledge.revision())) : epoch
-    const revision = revisionOfEpoch(high)
+    // The stored epoch is raised here, since nodes of release 0.1 use it without adjustment.
+    const newEpoch = isNew ? Math.max(epoch, firstEpochOf(knowledge.revision())) : epoch
+    const revision = revisionOfEpoch(newEpoch)
     const when = [absent(layout.name(name))]
-    // a running process has its epoch already, and the name may have ended above it
+    // A running process already has its epoch, so no name may have been deleted at a higher epoch.
     if (!isNew) when.push({ key: layout.ended, modRevision: revision + 1, is: "<" })
-    return writing(knowledge, name, when, { _tag: "Held", holder: self, epoch: high, isNew })
+    return planWrite(knowledge, name, when, { _tag: "Held", holder: self, epoch: newEpoch, isNew })
   }
-  const when = mayTake(knowledge, name, known)
+  const when = conditionsToAcquire(knowledge, name, known)
   if (when === undefined) return { _tag: "Refused", by: known.record }
   const { record } = known
   const before = record._tag === "Held" ? record : undefined
-  const isMine = before?.holder === self
-  // a registered name stays registered, whichever node starts it
+  const isOwnedHere = before?.holder === self
+  // A registered name stays registered, regardless of which node starts its process.
   const staysNew = isNew && (before === undefined || before.isNew)
-  if (isMine && before.epoch >= epoch && before.isNew === staysNew) {
+  if (isOwnedHere && before.epoch >= epoch && before.isNew === staysNew) {
     return { _tag: "Write", when, then: [], becomes: before }
   }
-  const least = before === undefined
-    // the epoch that it had before it became an alias is unknown
+  const minEpoch = before === undefined
+    // The name's epoch from before it became an alias is unknown.
     ? firstEpochOf(known.revision)
-    : isMine
+    : isOwnedHere
     ? before.epoch
     : before.epoch + UNSTORED_EPOCHS
-  const becomes: NameRecord = { _tag: "Held", holder: self, epoch: Math.max(epoch, least), isNew: staysNew }
-  const plan = writing(knowledge, name, when, becomes)
-  // the name may be in the middle of a handoff: its state is read in the same transaction
+  const becomes: NameRecord = { _tag: "Held", holder: self, epoch: Math.max(epoch, minEpoch), isNew: staysNew }
+  const plan = planWrite(knowledge, name, when, becomes)
+  // The process may be in the middle of a move, so the same transaction reads the move's state.
   return plan._tag === "Write" && isNew && !staysNew
     ? { ...plan, then: [...plan.then, { range: { key: layout.state(name) } }] }
     : plan
 }
 
-const pass = (
+const planPass = (
   knowledge: StoreKnowledge,
   name: string,
   known: KnownName | undefined,
-  { epoch, to }: ToPass
+  { epoch, to }: PassRequest
 ): NamePlan => {
-  if (known?.record._tag !== "Held" || known.record.holder !== knowledge.self) return nothing
-  return writing(knowledge, name, [unchanged(knowledge, name, known)], {
+  if (known?.record._tag !== "Held" || known.record.holder !== knowledge.self) return noChange
+  return planWrite(knowledge, name, [unchanged(knowledge, name, known)], {
     _tag: "Held",
     holder: to,
-    // a new epoch, since the other node's copy is another one
+    // The other node runs a new instance, which needs a new epoch.
     epoch: Math.max(epoch, known.record.epoch) + (to === "" ? 0 : 1),
     isNew: false
   })
 }
 
-/** Deletes the state and the answers that a move has stored. */
+/** Returns the steps that delete the state and the responses that a move has stored. */
 export const deletingMoveState = (layout: Layout, name: string): ReadonlyArray<Step> =>
   [layout.state(name), layout.answers(name)].map((key) => ({ deleteRange: { key } }))
 
-const free = (knowledge: StoreKnowledge, name: string, known: KnownName | undefined): NamePlan => {
-  if (known === undefined || known.record._tag === "Alias") return nothing
-  const when = mayTake(knowledge, name, known)
+const planFree = (knowledge: StoreKnowledge, name: string, known: KnownName | undefined): NamePlan => {
+  if (known === undefined || known.record._tag === "Alias") return noChange
+  const when = conditionsToAcquire(knowledge, name, known)
   return when === undefined
     ? { _tag: "Refused", by: known.record }
-    : erasing(knowledge, name, when, deletingMoveState(knowledge.layout, name))
+    : planErase(knowledge, name, when, deletingMoveState(knowledge.layout, name))
 }
 
-const alias = (knowledge: StoreKnowledge, name: string, known: KnownName | undefined, of: string): NamePlan => {
+const planAlias = (knowledge: StoreKnowledge, name: string, known: KnownName | undefined, of: string): NamePlan => {
   const becomes: NameRecord = { _tag: "Alias", of }
-  if (known === undefined) return writing(knowledge, name, [absent(knowledge.layout.name(name))], becomes)
-  if (known.record._tag === "Alias" && known.record.of === of) return nothing
-  const when = known.record._tag === "Alias" ? mayTake(knowledge, name, known) : undefined
-  return when === undefined ? { _tag: "Refused", by: known.record } : writing(knowledge, name, when, becomes)
+  if (known === undefined) return planWrite(knowledge, name, [absent(knowledge.layout.name(name))], becomes)
+  if (known.record._tag === "Alias" && known.record.of === of) return noChange
+  const when = known.record._tag === "Alias" ? conditionsToAcquire(knowledge, name, known) : undefined
+  return when === undefined ? { _tag: "Refused", by: known.record } : planWrite(knowledge, name, when, becomes)
 }

@@ -3,9 +3,9 @@ import type { Step, StepResult } from "./sharedStore.ts"
 
 type StepList = ReadonlyArray<Step>
 
-/** The values that a transaction has read, by key. */
-export const readBy = (asked: StepList, results: ReadonlyArray<StepResult>): ReadonlyMap<string, Uint8Array> => {
-  const read = asked.flatMap((step, at) => "range" in step ? results[at]?.kvs ?? [] : [])
+/** Returns the values that a transaction has read, by key. */
+export const readBy = (steps: StepList, results: ReadonlyArray<StepResult>): ReadonlyMap<string, Uint8Array> => {
+  const read = steps.flatMap((step, index) => "range" in step ? results[index]?.kvs ?? [] : [])
   return new Map(read.map(({ key, value }) => [key, value]))
 }
 
@@ -16,7 +16,7 @@ export const keyOf = (step: Step): string => {
 
 export const weightOf = (step: Step): number => "put" in step ? step.value.length : 0
 
-/** Keeps the last step for each key, since a transaction may write a key only once. */
+/** Returns only the last step for each key, since a transaction may write a key only once. */
 export const lastOfEachKey = (
   steps: StepList
 ): StepList => [...new Map(steps.map((step) => [keyOf(step), step])).values()]

@@ -1,4 +1,4 @@
-/** Options of a backend that uses a store. */
+/** The options of a strict backend. */
 import { Duration } from "effect"
 import { type EngineOptions, engineRules } from "../options.ts"
 import { always, atLeast, type Rules } from "../../util/numericOptions.ts"
@@ -54,7 +54,7 @@ export const storeRules: Rules<StoreOptions> = {
   leaseTtl: {
     allowed: 'a time of at least 2 seconds, like "5 seconds"',
     unit: " ms",
-    // rounded up to whole seconds
+    // The value is rounded up to whole seconds, so anything above one second becomes at least two.
     accepts: (value) => value > 1000 && value < Infinity,
     isFatal: always
   },

@@ -1,43 +1,47 @@
-/** Changes that were sent to the store, and wait for their result. They fail when the node's session ends. */
+/** Tracks the changes that are waiting for a result from the store. They fail when the node's session ends. */
 import { Effect, Exit } from "effect"
 
 export const leaseLost = (store: string): string => `this node has lost its lease in ${store}`
 
 export class PendingChanges {
-  readonly #ends = new Set<() => void>()
+  readonly #endCallbacks = new Set<() => void>()
 
   /**
-   * Sends a change and waits for its result. If the session ends first, there may never be one: then it fails with `over`.
+   * Sends a change and waits for its result. Fails with `sessionEndError` if the session ends first, since a result may
+   * never arrive.
    */
-  send<A, E>(over: () => E, begin: (done: (answer: Exit.Exit<A, E>) => void) => () => void): Effect.Effect<A, E> {
+  send<A, E>(
+    sessionEndError: () => E,
+    begin: (done: (result: Exit.Exit<A, E>) => void) => () => void
+  ): Effect.Effect<A, E> {
     return Effect.callback((resume) => {
       const end = (): void => {
         cancel()
-        resume(Exit.fail(over()))
+        resume(Exit.fail(sessionEndError()))
       }
-      const cancel = begin((answer) => {
-        this.#ends.delete(end)
-        resume(answer)
+      const cancel = begin((result) => {
+        this.#endCallbacks.delete(end)
+        resume(result)
       })
-      this.#ends.add(end)
+      this.#endCallbacks.add(end)
       return Effect.sync(() => {
-        this.#ends.delete(end)
+        this.#endCallbacks.delete(end)
         cancel()
       })
     })
   }
 
-  /** Calls back when the session ends, unless the returned function is called before. */
+  /** Calls `end` when the session ends. The returned function cancels the registration. */
   onEnd(end: () => void): () => void {
-    this.#ends.add(end)
-    return () => void this.#ends.delete(end)
+    this.#endCallbacks.add(end)
+    return () => void this.#endCallbacks.delete(end)
   }
 
-  /** The session has ended. */
+  /** Fails all pending changes, because the session has ended. */
   failAll(): void {
-    const ends = [...this.#ends]
-    this.#ends.clear()
-    // the callers may send new requests at once
-    for (const end of ends) end()
+    const callbacks = [...this.#endCallbacks]
+    this.#endCallbacks.clear()
+    // The set is cleared first, since the callers may immediately send new requests.
+    for (const end of callbacks) end()
   }
 }

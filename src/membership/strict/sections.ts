@@ -1,9 +1,9 @@
 /**
- * Replication through the store. This node's entries are written to its section there, together with the ownership of the
- * names that it claims; the entries of other nodes arrive by the watch.
+ * Replicates entries through the store. This node writes its entries to its section in the store, and acquires the
+ * names that it claims in the same transaction. The entries of other nodes arrive through the watch.
  *
- * A write counts here at once, and is pending until the store accepts it. If another node owns the name, the write is
- * refused: the entry returns to what was accepted last, and the process stops.
+ * A write takes effect locally at once, and is pending until the store accepts it. If another node owns the name, the
+ * store rejects the write. The entry then reverts to its last accepted value, and the process stops.
  */
 import { Effect } from "effect"
 import {
@@ -34,16 +34,16 @@ import type { Alarms } from "../../util/alarms.ts"
 const STORED_TIMEOUT_MS = 5000
 
 export interface SectionsParts {
-  /** The store's name, for texts. */
+  /** The name of the store, for errors and logs. */
   readonly store: string
-  /** This node has written a claim that serves. */
+  /** Called when this node has written a live or adopted claim. */
   readonly onClaimed: (key: string) => void
   readonly replica: Replica
   readonly layout: Layout
   readonly mirror: Mirror
   readonly commits: Commits
   readonly deadlines: Alarms
-  /** A claim was refused, because another node owns the name. The entry is what it was before. */
+  /** Called when a claim was rejected because another node owns the name. The entry has already been reverted. */
   readonly onRefused: (key: string) => void
 }
 
@@ -53,24 +53,29 @@ export class StoreSections implements Contract {
   readonly #parts: SectionsParts
   readonly #waiters = new Waiters()
   /**
-   * Versions of each key that are neither accepted nor refused. Only the last one is sent; the earlier ones share its
-   * result.
+   * The versions of each key that are neither accepted nor rejected. Only the last version is sent, and the earlier
+   * versions share its result.
    */
-  readonly #pending = new Map<string, Array<number>>()
+  readonly #pendingByKey = new Map<string, Array<number>>()
   /** All pending versions, in ascending order. */
-  readonly #unsettled = new Set<number>()
+  readonly #pendingVersions = new Set<number>()
   /** The last accepted entry of each name. */
-  readonly #accepted = new Map<string, unknown>()
-  /** Names whose prepared copies have begun to serve here, until the store has a later entry than the prepared claim. */
+  readonly #acceptedEntries = new Map<string, unknown>()
+  /** The names whose prepared instances have started serving here while the store still has only the prepared claim. */
   readonly #servedEarly = new Set<string>()
-  /** Names that this node has acquired together with the state of a move, until the store has its next claim. */
+  /**
+   * The names that this node has acquired together with a move's state. A name stays here until the store has its next
+   * claim.
+   */
   readonly #withMoveState = new Set<string>()
-  /** The latest refused versions. */
-  readonly #refused = new Set<number>()
-  /** The latest tombstones that may have ended nothing, because the store had no such name any more. */
-  readonly #late = new Set<number>()
-  /** Versions with an unknown result, because the session in which they were written has ended. */
-  #lapsed: ReadonlyArray<{ readonly from: number; readonly to: number }> = []
+  /** The most recently rejected versions. */
+  readonly #rejectedVersions = new Set<number>()
+  /**
+   * The versions of recent tombstones that may have deleted nothing, because the name was already gone from the store.
+   */
+  readonly #lateTombstoneVersions = new Set<number>()
+  /** The ranges of versions whose results are unknown, because the session in which they were written has ended. */
+  #lapsedRanges: ReadonlyArray<{ readonly from: number; readonly to: number }> = []
 
   constructor(parts: SectionsParts) {
     this.#parts = parts
@@ -80,14 +85,15 @@ export class StoreSections implements Contract {
   // ---- own changes
 
   write(key: string, value: unknown): number {
-    // before anything else, since a listener may write at once, and changes are sent in order
+    // The change is queued before the replica is written, since a listener may write immediately, and changes must be
+    // sent in order.
     const version = this.replica.version(this.replica.own) + 1
     const mode = key.startsWith("n") ? (value as NameEntry | undefined)?.claim?.mode : undefined
     if (mode === "live" || mode === "adopted") this.#parts.onClaimed(key)
     if (mode === "live" && this.#isPrepared(key) && this.#owns(key)) this.#servedEarly.add(key)
-    // a version is not sent if a later one replaces it before
-    getOrInsert(this.#pending, key, () => []).push(version)
-    this.#unsettled.add(version)
+    // A version is not sent if a later version replaces it first.
+    getOrInsert(this.#pendingByKey, key, () => []).push(version)
+    this.#pendingVersions.add(version)
     const { commits, layout } = this.#parts
     const own = this.replica.own
     const entry: Step = value === undefined
@@ -95,23 +101,26 @@ export class StoreSections implements Contract {
       : { put: layout.entry(own, key), value: encodeEntry(key, version, value) }
     // Both nodes of a move may die before they delete the stored state, which is outdated once the store has a later live claim.
     const endsMove = mode === "live" &&
-      (this.#withMoveState.has(key) || (this.#accepted.get(key) as NameEntry | undefined)?.claim?.mode === "prepared")
-    const outdated = endsMove ? deletingMoveState(layout, key) : []
+      (this.#withMoveState.has(key) ||
+        (this.#acceptedEntries.get(key) as NameEntry | undefined)?.claim?.mode === "prepared")
+    const moveStateDeletions = endsMove ? deletingMoveState(layout, key) : []
     commits.add({
       requests: key.startsWith("n") ? this.#requestsOf(key, value as NameEntry | undefined) : [],
-      writes: [entry, ...outdated, { put: layout.version(own), value: encodeVersion(version) }],
+      writes: [entry, ...moveStateDeletions, { put: layout.version(own), value: encodeVersion(version) }],
       isWanted: () => this.#isLatest(key, version),
       onDone: (_, deleted) => {
         if (key.startsWith("n")) {
-          if (this.#isLate(key, value as NameEntry | undefined, deleted)) remember(this.#late, version)
-          if (value === undefined) this.#accepted.delete(key)
-          else this.#accepted.set(key, value)
+          if (this.#isLateTombstone(key, value as NameEntry | undefined, deleted)) {
+            remember(this.#lateTombstoneVersions, version)
+          }
+          if (value === undefined) this.#acceptedEntries.delete(key)
+          else this.#acceptedEntries.set(key, value)
           if (mode !== "prepared") this.#servedEarly.delete(key)
           if (endsMove) this.#withMoveState.delete(key)
         }
-        this.#settled(key, version)
+        this.#markSettled(key, version)
       },
-      onRefused: (name) => this.#refuse(key, version, name === key)
+      onRefused: (name) => this.#revertRejected(key, version, name === key)
     })
     return this.replica.write(key, value)
   }
@@ -130,39 +139,43 @@ export class StoreSections implements Contract {
     return record?._tag === "Held" && record.holder === this.replica.own
   }
 
-  /** Returns what a claim requires of its name, and of its aliases. */
+  /** Returns the requests that an entry makes for its name and its aliases. */
   #requestsOf(key: string, entry: NameEntry | undefined): ReadonlyArray<readonly [string, NameRequest]> {
     const claim = entry?.claim
-    const mine = this.#accepted.get(key) as NameEntry | undefined
+    const acceptedEntry = this.#acceptedEntries.get(key) as NameEntry | undefined
     if (claim?.mode === "prepared") return []
     if (claim?.mode === "released") {
       return [[key, { _tag: "Pass", to: claim.successor ?? "", epoch: claim.epoch }]]
     }
-    const unaliased = (remaining: ReadonlyArray<string>) =>
+    const unaliasRequests = (remaining: ReadonlyArray<string>) =>
       this.#parts.commits.possibleAliases(key).filter((name) => !remaining.includes(name))
         .map((name) => [name, { _tag: "Unalias", of: key }] as const)
     if (claim === undefined) {
-      const tombstone = entry?.tombstone === mine?.tombstone ? undefined : entry?.tombstone
-      // the erased release may not have been sent yet: then this passes the name on; a tombstone deletes it
+      const tombstone = entry?.tombstone === acceptedEntry?.tombstone ? undefined : entry?.tombstone
+      // The erased release may not have been sent yet, so this write passes the name on instead. A tombstone deletes
+      // the name.
       const before = (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim
       if (tombstone === undefined && before?.mode === "released") {
         return [[key, { _tag: "Pass", to: before.successor ?? "", epoch: before.epoch }]]
       }
-      if (tombstone === undefined && mine?.claim?.mode !== "live" && mine?.claim?.mode !== "adopted") return []
+      if (
+        tombstone === undefined && acceptedEntry?.claim?.mode !== "live" && acceptedEntry?.claim?.mode !== "adopted"
+      ) return []
       if (tombstone !== undefined && this.#isRegisteredAbove(key, tombstone)) return []
-      return [[key, { _tag: "Free" }], ...unaliased([])]
+      return [[key, { _tag: "Free" }], ...unaliasRequests([])]
     }
     const aliases = extrasOf(claim).aliases.map((name) => siblingOf(key, name))
     return [
       [key, { _tag: "Hold", epoch: claim.epoch, isNew: false }],
       ...aliases.map((name) => [name, { _tag: "Alias", of: key }] as const),
-      ...unaliased(aliases)
+      ...unaliasRequests(aliases)
     ]
   }
 
   /**
-   * Whether another node has registered the name anew: a tombstone copied from a dead node may be of an earlier
-   * registration. During a move or a failover, the later claim is not in the section of the name's holder.
+   * Whether another node has registered the name again, which matters because a tombstone copied from a dead node may
+   * belong to an earlier registration. During a move or a failover, the later claim is not in the section of the name's
+   * holder.
    */
   #isRegisteredAbove(key: string, { epoch, registrations }: Tombstone): boolean {
     const record = this.#parts.mirror.names.get(key)?.record
@@ -174,61 +187,65 @@ export class StoreSections implements Contract {
   }
 
   /**
-   * Whether a tombstone has not deleted the name: another node did, or this one, if the response of an earlier attempt was
-   * lost. Only this node can end a claim that it has.
+   * Whether a tombstone has found its name already deleted, either by another node or by an earlier attempt whose
+   * response was lost. A tombstone for this node's own claim is never late, since only this node can end that claim.
    */
-  #isLate(key: string, entry: NameEntry | undefined, deleted: ReadonlyArray<string>): boolean {
+  #isLateTombstone(key: string, entry: NameEntry | undefined, deleted: ReadonlyArray<string>): boolean {
     if (entry?.tombstone === undefined || entry.claim !== undefined || deleted.includes(key)) return false
-    const before = this.#accepted.get(key) as NameEntry | undefined
+    const before = this.#acceptedEntries.get(key) as NameEntry | undefined
     return before?.claim?.mode !== "live" && before?.claim?.mode !== "adopted"
   }
 
-  /** Whether a tombstone of this version has ended a name, as far as this node knows. */
+  /** Whether the tombstone with this version has deleted a name, as far as this node knows. */
   hasEnded(version: number): boolean {
-    return !this.#late.has(version)
+    return !this.#lateTombstoneVersions.has(version)
   }
 
   #isLatest(key: string, version: number): boolean {
-    return this.#pending.get(key)?.at(-1) === version
+    return this.#pendingByKey.get(key)?.at(-1) === version
   }
 
-  #settled(key: string, version: number): void {
-    const pending = this.#pending.get(key) ?? []
-    for (const one of pending) if (one <= version) this.#unsettled.delete(one)
-    const later = pending.filter((one) => one > version)
-    if (later.length === 0) this.#pending.delete(key)
-    else this.#pending.set(key, later)
+  #markSettled(key: string, version: number): void {
+    const pending = this.#pendingByKey.get(key) ?? []
+    for (const candidate of pending) if (candidate <= version) this.#pendingVersions.delete(candidate)
+    const later = pending.filter((candidate) => candidate > version)
+    if (later.length === 0) this.#pendingByKey.delete(key)
+    else this.#pendingByKey.set(key, later)
     this.wake()
   }
 
-  #refuse(key: string, version: number, isName: boolean): void {
-    for (const one of this.#pending.get(key) ?? []) if (one <= version) remember(this.#refused, one)
+  #revertRejected(key: string, version: number, isNameRejected: boolean): void {
+    for (const candidate of this.#pendingByKey.get(key) ?? []) {
+      if (candidate <= version) remember(this.#rejectedVersions, candidate)
+    }
     const isLatest = this.#isLatest(key, version)
-    this.#settled(key, version)
+    this.#markSettled(key, version)
     if (!isLatest) return
-    const before = this.#accepted.get(key) as NameEntry | undefined
-    if (!isName && !key.startsWith("n")) return void this.write(key, before)
+    const before = this.#acceptedEntries.get(key) as NameEntry | undefined
+    if (!isNameRejected && !key.startsWith("n")) return void this.write(key, before)
     const { extras, mode } = (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim ?? {}
-    // an alias was refused: a first claim has none to go back to, so its process starts again
-    if (!isName && before?.claim !== undefined && before.claim.mode !== "released") {
-      // the timers stay: the turns that have changed them may have been answered
+    // An alias was rejected, so the previous claim is restored. A first claim has no predecessor, so its process starts
+    // again instead.
+    if (!isNameRejected && before?.claim !== undefined && before.claim.mode !== "released") {
+      // The current timers are preserved, since the turns that changed them may already have sent their responses.
       return void this.write(key, { ...before, claim: withExtras(before.claim, { timers: extras?.timers ?? [] }) })
     }
-    // the claim is void; its tombstone, and a process that waits for a node, still count
-    const left = mode === "live" || mode === "adopted" ? this.#claimToPreserve(key, before?.claim) : undefined
-    this.#accepted.delete(key)
-    this.#rewrite(key, left, before?.tombstone)
+    // The claim is invalid, but the earlier tombstone and the claim of a process that waits for a node still apply.
+    const preservedClaim = mode === "live" || mode === "adopted" ? this.#claimToPreserve(key, before?.claim) : undefined
+    this.#acceptedEntries.delete(key)
+    this.#rewrite(key, preservedClaim, before?.tombstone)
     this.#parts.onRefused(key)
   }
 
-  /** Whether all versions up to this one are accepted or refused. */
+  /** Whether all versions up to this one have been accepted or rejected. */
   #isSettled(version: number): boolean {
-    for (const first of this.#unsettled) return first > version
+    for (const first of this.#pendingVersions) return first > version
     return true
   }
 
   wasRefused(version: number): boolean {
-    return this.#refused.has(version) || this.#lapsed.some(({ from, to }) => version >= from && version <= to)
+    return this.#rejectedVersions.has(version) ||
+      this.#lapsedRanges.some(({ from, to }) => version >= from && version <= to)
   }
 
   flush(): void {}
@@ -250,8 +267,8 @@ export class StoreSections implements Contract {
   }
 
   /**
-   * A node that receives a request waits for what this node knew when it sent it (`src/node/causality.ts`). That is in the
-   * store once this node's writes are.
+   * Only waits until this node's writes are stored. That suffices, since the receiver of a request waits for the
+   * revision that this node had when it sent the request (see `src/node/causality.ts`).
    */
   inform(_node: string, operation: string): Effect.Effect<void, Unavailable> {
     return this.stored(this.replica.version(this.replica.own), operation)
@@ -259,15 +276,15 @@ export class StoreSections implements Contract {
 
   #await(
     operation: string,
-    ready: () => boolean,
+    isReady: () => boolean,
     detail: string,
-    answered: () => number = () => 0
+    responseCount: () => number = () => 0
   ): Effect.Effect<void, Unavailable> {
     return Effect.suspend(() => {
-      if (ready()) return Effect.void
-      return whileAnswered(this.#waiters.until(ready), {
+      if (isReady()) return Effect.void
+      return whileAnswered(this.#waiters.until(isReady), {
         deadlines: this.#parts.deadlines,
-        answered,
+        answered: responseCount,
         limitMs: STORED_TIMEOUT_MS,
         orElse: (ms) => new Unavailable({ operation, detail: `${detail} within ${ms} ms` })
       })
@@ -281,34 +298,35 @@ export class StoreSections implements Contract {
   // ---- a new session
 
   /**
-   * The session has ended. Pending writes may have been stored or not, and the next session repeats them. Those who wait
-   * for them are woken at once, since they may delay processes that have to stop.
+   * Called when the session has ended. Pending writes may or may not have been stored, and the next session repeats
+   * them. Their waiters are woken immediately, since they may be delaying processes that must stop.
    */
   lapse(): void {
-    const first = this.#unsettled.values().next().value
+    const first = this.#pendingVersions.values().next().value
     if (first !== undefined) {
       const to = this.replica.version(this.replica.own)
-      const last = this.#lapsed.at(-1)
-      // sessions that fail one after the other add to one range
-      this.#lapsed = last !== undefined && first === last.to + 1
-        ? [...this.#lapsed.slice(0, -1), { from: last.from, to }]
-        : [...this.#lapsed, { from: first, to }].slice(-MAX_LAPSED)
+      const last = this.#lapsedRanges.at(-1)
+      // Consecutive failed sessions extend the same range.
+      this.#lapsedRanges = last !== undefined && first === last.to + 1
+        ? [...this.#lapsedRanges.slice(0, -1), { from: last.from, to }]
+        : [...this.#lapsedRanges, { from: first, to }].slice(-MAX_LAPSED)
     }
-    this.#pending.clear()
-    this.#unsettled.clear()
+    this.#pendingByKey.clear()
+    this.#pendingVersions.clear()
     this.wake()
   }
 
   /**
-   * Writes this node's entries again after its lease has ended: by then its names are free, or owned by others. `listed`:
-   * all that is in the store, also entries that this node wanted to erase.
+   * Rewrites this node's entries after its lease has ended, when its names may be free or owned by other nodes.
+   * `listed` is everything in the store, including entries that this node has tried to erase.
    *
-   * A life continues from its stored entry, as after a crash: the entry in memory may have turns that the database has lost.
+   * A durable name continues from its stored entry, as after a crash, since the entry in memory may reflect turns that
+   * the database has lost.
    */
   rewriteAll(listed: ReadonlyArray<KeyValue>): void {
     const { own } = this.replica
     this.lapse()
-    const stored = this.#storedIn(listed)
+    const stored = this.#ownEntriesIn(listed)
     for (const key of new Set([...this.replica.keysOf(own), ...stored.keys()])) {
       const value = this.replica.get(own, key)
       if (!key.startsWith("n")) {
@@ -318,34 +336,37 @@ export class StoreSections implements Contract {
       const entry = value as NameEntry | undefined
       const inStore = stored.get(key) as NameEntry | undefined
       const before = inStore?.claim
-      const isMine = this.#owns(key)
+      const isOwnedHere = this.#owns(key)
       const latest = hasLife(entry?.claim) ? before : entry?.claim ?? before
-      const claim = isMine ? latest : this.#claimToPreserve(key, before)
-      const isVoid = entry?.tombstone !== undefined && this.#isOutdated(key, entry.tombstone)
-      const tombstone = (isVoid ? inStore : entry)?.tombstone
-      // a stored tombstone has freed its name already, which may belong to a later registration by now
-      if (inStore !== undefined && before === undefined && !isMine) this.#accepted.set(key, inStore)
-      else this.#accepted.delete(key)
+      const claim = isOwnedHere ? latest : this.#claimToPreserve(key, before)
+      const isOutdated = entry?.tombstone !== undefined && this.#isOutdated(key, entry.tombstone)
+      const tombstone = (isOutdated ? inStore : entry)?.tombstone
+      // A stored tombstone has already freed its name, which may belong to a later registration by now.
+      if (inStore !== undefined && before === undefined && !isOwnedHere) this.#acceptedEntries.set(key, inStore)
+      else this.#acceptedEntries.delete(key)
       this.#rewrite(key, claim, tombstone)
     }
   }
 
   /**
-   * Whether a key is the record of a failure that the store lacks, of a name that this node doesn't own. Another node has then taken the
-   * record over, and the name may have been unregistered since.
+   * Whether a key is a failure record that is missing from the store, for a name that this node doesn't own. Another
+   * node has then taken over the record, and the name may have been unregistered since.
    */
   #isLostFailure(key: string, stored: ReadonlyMap<string, unknown>): boolean {
     return key.startsWith("g") && !stored.has(key) && !this.#owns(`n${key.slice(1)}`)
   }
 
-  /** Whether the stored tombstone counts instead of this one. */
+  /** Whether this tombstone in memory is outdated, so that the stored entry's tombstone applies instead. */
   #isOutdated(key: string, tombstone: Tombstone): boolean {
-    // the database has had these ends. If it has lost them, it has their processes again
-    if (hasLife(tombstone) || tombstone === (this.#accepted.get(key) as NameEntry | undefined)?.tombstone) return true
+    // The database has already stored these deletions. If it has lost them, it contains their processes again.
+    if (hasLife(tombstone) || tombstone === (this.#acceptedEntries.get(key) as NameEntry | undefined)?.tombstone) {
+      return true
+    }
     const { reason } = tombstone
-    // A failure ends only the copy that has failed. A successor may be asleep by now, and then has no claim to show for it.
+    // A failure ends only the failed instance. A successor may be sleeping by now, in which case it has no claim.
     if (!this.#owns(key) && (reason === "GivenUp" || reason === "Crashed")) return true
-    // an end that the store never got must not drop the sends of a copy that has run since, or end its renewed lease
+    // A deletion that never reached the store must not drop the sends of a later instance, or end that instance's
+    // renewed lease.
     return this.claimsOf(key).some(({ claim, section }) =>
       section !== this.replica.own && (reason === "LeaseExpired" || claim.extras?.hasSends === true)
     )
@@ -354,15 +375,15 @@ export class StoreSections implements Contract {
   #rewrite(key: string, claim: Claim | undefined, tombstone: NameEntry["tombstone"]): void {
     const isEnded = tombstone !== undefined &&
       claim?.registrations.every((reg) => tombstone.registrations.includes(reg))
-    // no other node can resume an adopted process: its owner registers it again
+    // No other node can resume an adopted process, so its owner must register it again.
     const released = claim === undefined || isEnded === true || claim.mode === "adopted"
       ? undefined
       : { ...claim, mode: "released" as const, successor: undefined }
     this.write(key, released === undefined && tombstone === undefined ? undefined : { claim: released, tombstone })
   }
 
-  /** The entries that the store has of this node. */
-  #storedIn(listed: ReadonlyArray<KeyValue>): ReadonlyMap<string, unknown> {
+  /** Returns this node's entries from a listing of the store. */
+  #ownEntriesIn(listed: ReadonlyArray<KeyValue>): ReadonlyMap<string, unknown> {
     const prefix = this.#parts.layout.entries(this.replica.own)
     const stored = new Map<string, unknown>()
     for (const { key, value } of listed) {
@@ -374,8 +395,9 @@ export class StoreSections implements Contract {
   }
 
   /**
-   * The claim that this node keeps in the store for a name that it doesn't own any more. The new owner may die before it
-   * writes a claim. Until a claim supersedes this one, it is the only record of what to start, and of the node with the state.
+   * Returns the claim that this node must leave in the store for a name that it no longer owns. The new owner may die
+   * before it writes a claim. Until then, this claim is the only record of which process to start, and which node has
+   * its state.
    */
   #claimToPreserve(key: string, claim: Claim | undefined): Claim | undefined {
     const record = this.#parts.mirror.names.get(key)?.record
@@ -387,7 +409,7 @@ export class StoreSections implements Contract {
     return this.claimsOf(key).some(isLater) ? undefined : claim
   }
 
-  /** The claims that all sections have of a name. */
+  /** Returns the claims on a name from all sections. */
   claimsOf(key: string): Array<Held> {
     return [...this.replica.sections()].flatMap((section) => {
       const claim = (this.replica.get(section, key) as NameEntry | undefined)?.claim
@@ -399,7 +421,7 @@ export class StoreSections implements Contract {
   isClaimed(key: string): boolean {
     const { replica } = this
     const ended = [...replica.sections()].flatMap((section) => {
-      const entry = section === replica.own ? this.#accepted.get(key) : replica.get(section, key)
+      const entry = section === replica.own ? this.#acceptedEntries.get(key) : replica.get(section, key)
       return (entry as NameEntry | undefined)?.tombstone?.registrations ?? []
     })
     return this.claimsOf(key).some(({ claim }) => !includesAll(ended, claim.registrations))
@@ -407,12 +429,12 @@ export class StoreSections implements Contract {
 
   // ---- state of the whole cluster
 
-  /** The lowest epoch that is above all of a deleted name. */
+  /** The lowest epoch that is above all epochs of deleted names. */
   get floor(): number {
     return firstEpochOf(this.#parts.mirror.revision)
   }
 
-  /** Deletes the section of a gone node from the store, unless the node has come back. */
+  /** Deletes a dead node's section from the store, unless the node has rejoined. */
   bury(section: SectionId): void {
     const { commits, layout } = this.#parts
     this.replica.bury(section)
@@ -424,20 +446,20 @@ export class StoreSections implements Contract {
     })
   }
 
-  /** Always `true`: the store has all that a node has written. */
+  /** Always returns `true`, since the store contains everything that a node has written. */
   isSettled(): boolean {
     return true
   }
 
-  /** Drops marks of erased keys, which the store does not need. */
+  /** Drops the replica's marks of erased keys, which are not needed with a store. */
   sweep(): void {
-    const first = this.#unsettled.values().next().value
+    const first = this.#pendingVersions.values().next().value
     this.replica.sweep(first === undefined ? this.replica.version(this.replica.own) : first - 1)
   }
 }
 
 const MAX_REMEMBERED = 1000
-/** Limit of remembered ranges: nothing waits for a version through so many sessions. */
+/** The maximum number of lapsed ranges that are remembered. No caller waits for a version across this many sessions. */
 const MAX_LAPSED = 64
 
 const remember = (versions: Set<number>, version: number): void => {
@@ -445,5 +467,5 @@ const remember = (versions: Set<number>, version: number): void => {
   if (versions.size > MAX_REMEMBERED) versions.delete(versions.values().next().value!)
 }
 
-/** The key of another name in the same sworm. */
+/** Returns the key of another name in the same sworm. */
 const siblingOf = (key: string, name: string): string => `${key.slice(0, key.indexOf("\n") + 1)}${name}`

@@ -1,5 +1,5 @@
 /**
- * A node's session in the store, from the grant of a lease to its end; then the next session begins.
+ * A node's session in the store lasts from the grant of a lease until the lease ends. The next session then begins.
  *
  * ```text
  *  grant a lease -> put the member key -> list the store -> write own entries again -> take part
@@ -40,47 +40,50 @@ export interface SessionParts {
   readonly self: SectionId
   readonly ttlSeconds: number
   readonly onTrouble: (error: StoreError) => void
-  /** Whether this node may run processes has changed. */
+  /** Called when this node gains or loses the right to run processes. */
   readonly onChange: () => void
   readonly onCaughtUp: () => void
-  /** A node that had a lease and took part has lost it, or has one again. */
+  /** Called when a node that has already joined loses its lease or gets a new one. */
   readonly onLease: (isHeld: boolean) => void
 }
 
-/** The lease is renewed after this share of its time. */
-const RENEW_SHARE = 0.2
+/** The lease is renewed after this fraction of its duration. */
+const RENEWAL_FRACTION = 0.2
 export const LEAVE_MS = 1000
-/** A restarted watch runs at least this long. In the queue of a busy store it would otherwise be restarted before each answer. */
+/**
+ * A restarted watch runs for at least this long. Otherwise, a watch in the queue of a busy store would be restarted
+ * before every response.
+ */
 const RESTARTED_WATCH_MS = 5000
 
 export class StoreSession {
   readonly #parts: SessionParts
   #lease: string | undefined
   #memberKey: MemberKey | undefined
-  #lost = Deferred.makeUnsafe<void>()
-  readonly #announced = Latch.makeUnsafe(false)
+  #leaseLost = Deferred.makeUnsafe<void>()
+  readonly #hasAnnouncement = Latch.makeUnsafe(false)
   #hasLeft = false
-  /** Whether the node had a lease when `onLease` was last considered; `undefined` before its first one. */
-  #isHeld: boolean | undefined
+  /** Whether the node had a lease at the last change, or `undefined` before its first lease. */
+  #isLeaseHeld: boolean | undefined
 
   constructor(parts: SessionParts) {
     this.#parts = parts
   }
 
-  /** `undefined` while this node may not write. */
+  /** This node's member key, or `undefined` while the node may not write. */
   get memberKey(): MemberKey | undefined {
     return this.#parts.leaseClock.holds() ? this.#memberKey : undefined
   }
 
-  /** The member key or the lease is gone: ends the session. */
+  /** Ends the session, because the member key or the lease is gone. */
   lose(): void {
     this.#parts.leaseClock.end()
-    Deferred.doneUnsafe(this.#lost, Effect.void)
+    Deferred.doneUnsafe(this.#leaseLost, Effect.void)
   }
 
-  /** This node has announced something about itself. */
+  /** Schedules a write of this node's changed member record. */
   announce(): void {
-    this.#announced.openUnsafe()
+    this.#hasAnnouncement.openUnsafe()
     if (this.#parts.members.self().status === "left") this.lose()
   }
 
@@ -88,9 +91,9 @@ export class StoreSession {
   readonly drive: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
     const { members, onTrouble, store } = this.#parts
     for (let failures = 0; !this.#hasLeft && members.self().status !== "left";) {
-      const exit = yield* Effect.exit(this.#runOne)
+      const exit = yield* Effect.exit(this.#runSession)
       if (exit._tag === "Success") {
-        // the last session may have been long, so the back-off begins again
+        // The last session may have lasted a long time, so the back-off starts over.
         yield* backOff(failures = 0)
         continue
       }
@@ -106,19 +109,19 @@ export class StoreSession {
    * Runs one session. The lease is renewed from the beginning, since reading the store may take longer than the lease
    * lasts.
    */
-  readonly #runOne: Effect.Effect<void, StoreError> = Effect.suspend(() => {
+  readonly #runSession: Effect.Effect<void, StoreError> = Effect.suspend(() => {
     const { store, members, admission, authority, onChange, sections, leaseClock, ttlSeconds } = this.#parts
     return Effect.gen({ self: this }, function* () {
       yield* admission.awaited
-      this.#lost = Deferred.makeUnsafe<void>()
-      // the earlier lease may still exist, and the keys bound to it would end with it
+      this.#leaseLost = Deferred.makeUnsafe<void>()
+      // The previous lease may still exist, and any keys that are bound to it would disappear when it expires.
       if (this.#lease !== undefined) yield* Effect.ignore(store.revoke(this.#lease))
       this.#lease = undefined
-      const asked = leaseClock.now()
+      const requestedAt = leaseClock.now()
       const lease = yield* store.grant(ttlSeconds)
       this.#lease = lease.id
-      leaseClock.renewed(asked, Math.min(lease.ttlSeconds, ttlSeconds))
-      yield* Effect.raceAllFirst([this.#renew(lease.id), this.#join(lease.id), Deferred.await(this.#lost)])
+      leaseClock.renewed(requestedAt, Math.min(lease.ttlSeconds, ttlSeconds))
+      yield* Effect.raceAllFirst([this.#renew(lease.id), this.#join(lease.id), Deferred.await(this.#leaseLost)])
     }).pipe(Effect.ensuring(Effect.sync(() => {
       leaseClock.end()
       this.#memberKey = undefined
@@ -126,20 +129,20 @@ export class StoreSession {
       sections.lapse()
       authority.forgetAll()
       onChange()
-      if (this.#isHeld === true && !this.#hasLeft && members.self().status !== "left") this.#setHeld(false)
+      if (this.#isLeaseHeld === true && !this.#hasLeft && members.self().status !== "left") this.#setHeld(false)
     })))
   })
 
   /**
-   * Joins: puts the member key, reads the store, and writes this node's entries again. Then all parts of the session run
-   * until one ends.
+   * Writes the member key, reads the store, and rewrites this node's entries. Then runs all parts of the session until
+   * any part ends.
    */
   #join(lease: string): Effect.Effect<void, StoreError> {
     const { store, commits, layout, members, mirror, authority, onCaughtUp, onChange, sections, self, leaseClock } =
       this.#parts
     const member = layout.member(self)
     return Effect.gen({ self: this }, function* () {
-      // a key that an earlier session has left would end with that session's lease
+      // A key that an earlier session has left behind would disappear with that session's lease.
       yield* store.txn({ then: [{ deleteRange: { key: member } }, { deleteRange: { key: layout.presence(self) } }] })
       const put = yield* store.txn({
         when: [{ key: member, createRevision: 0 }],
@@ -149,7 +152,8 @@ export class StoreSession {
         ]
       })
       if (!put.succeeded) return
-      // a node that returns after an outage of the store must not wait for members that are still cut off
+      // Only a new node confirms the store. A node that rejoins after an outage must not wait for members that are
+      // still disconnected.
       if (!members.self().synced) yield* this.#parts.admission.confirmStore(put.revision)
       this.#memberKey = { revision: put.revision }
       commits.clear()
@@ -170,29 +174,30 @@ export class StoreSession {
   }
 
   #setHeld(isHeld: boolean): void {
-    if (this.#isHeld !== undefined) this.#parts.onLease(isHeld)
-    this.#isHeld = isHeld
+    if (this.#isLeaseHeld !== undefined) this.#parts.onLease(isHeld)
+    this.#isLeaseHeld = isHeld
   }
 
   /**
-   * Renews the lease. A failed renewal is repeated at once, as long as the lease lasts.
+   * Renews the lease. A failed renewal is retried promptly, for as long as the lease lasts.
    *
-   * After a stall, or a jump of the wall clock, a renewal can succeed between the end of the lease by this node's clocks and
-   * the timer that ends the session. The store has kept the lease then, so the session continues, with all that has waited.
+   * After a stall or a jump of the wall clock, a renewal can succeed after the lease has expired by this node's clocks,
+   * but before the timer has ended the session. The lease never expired in the store, so the session and its waiting
+   * work continue.
    */
   #renew(lease: string): Effect.Effect<never, StoreError> {
     const { store, authority, onChange, onTrouble, leaseClock, ttlSeconds } = this.#parts
-    const everyMs = ttlSeconds * 1000 * RENEW_SHARE
+    const everyMs = ttlSeconds * 1000 * RENEWAL_FRACTION
     const renewal = Effect.suspend(() => {
-      const asked = leaseClock.now()
+      const requestedAt = leaseClock.now()
       return Effect.matchEffect(store.keepAlive(lease), {
         onSuccess: (renewedLease) => {
           const wasValid = leaseClock.holds()
-          leaseClock.renewed(asked, Math.min(renewedLease.ttlSeconds, ttlSeconds))
+          leaseClock.renewed(requestedAt, Math.min(renewedLease.ttlSeconds, ttlSeconds))
           authority.renewed()
           if (!wasValid && leaseClock.holds()) onChange()
-          // measured from the request, since the renewed lease may begin then
-          return Effect.sleep(Math.max(0, asked.steadyMs + everyMs - leaseClock.now().steadyMs))
+          // The interval is measured from the request, since the renewed lease may have begun then.
+          return Effect.sleep(Math.max(0, requestedAt.steadyMs + everyMs - leaseClock.now().steadyMs))
         },
         onFailure: (error) => {
           if (error.reason === "LeaseNotFound") return Effect.fail(error)
@@ -208,28 +213,30 @@ export class StoreSession {
   /** Applies the changes of other nodes. If events were lost, the whole store is read again. */
   readonly #watch: Effect.Effect<never> = Effect.gen({ self: this }, function* () {
     const { store, layout, mirror, onTrouble } = this.#parts
-    let watches = 0
+    let watchCount = 0
     const follow = Effect.forever(
       Effect.suspend(() => {
         mirror.stalled.closeUnsafe()
-        const told = store.watch(layout.watched, { from: mirror.delivered + 1 })
-        const following = Stream.runForEach(told, (batch) => Effect.sync(() => mirror.apply(batch)))
-        const stalled = watches++ === 0 ? mirror.stalled.await : Effect.delay(mirror.stalled.await, RESTARTED_WATCH_MS)
+        const batches = store.watch(layout.watched, { from: mirror.delivered + 1 })
+        const following = Stream.runForEach(batches, (batch) => Effect.sync(() => mirror.apply(batch)))
+        const stalled = watchCount++ === 0
+          ? mirror.stalled.await
+          : Effect.delay(mirror.stalled.await, RESTARTED_WATCH_MS)
         return Effect.andThen(Effect.raceFirst(following, stalled), backOff(0))
       }),
       { disableYield: true }
     )
     const readAgain = Effect.map(listAll(store, layout.watched), (all) => mirror.reset(all))
-    for (let times = 0;; yield* backOff(times++)) {
-      onTrouble(yield* Effect.flip(times === 0 ? follow : Effect.andThen(readAgain, follow)))
+    for (let failures = 0;; yield* backOff(failures++)) {
+      onTrouble(yield* Effect.flip(failures === 0 ? follow : Effect.andThen(readAgain, follow)))
     }
   })
 
-  /** Writes announcements into the member key, which stays the same key under the same lease. */
+  /** Writes this node's announcements to its member key, without changing the key's lease or creation revision. */
   #writeAnnouncements(lease: string): Effect.Effect<never> {
     const { commits, layout, members, self } = this.#parts
-    const tell = Effect.suspend(() => {
-      this.#announced.closeUnsafe()
+    const writeMember = Effect.suspend(() => {
+      this.#hasAnnouncement.closeUnsafe()
       const done = Deferred.makeUnsafe<void>()
       commits.add({
         requests: [],
@@ -239,10 +246,10 @@ export class StoreSession {
       })
       return Deferred.await(done)
     })
-    return Effect.forever(Effect.andThen(this.#announced.await, tell))
+    return Effect.forever(Effect.andThen(this.#hasAnnouncement.await, writeMember))
   }
 
-  /** Leaves the cluster: revokes the lease, so that other nodes can acquire this node's names at once. */
+  /** Leaves the cluster by revoking the lease, so that other nodes can acquire this node's names immediately. */
   readonly leave: Effect.Effect<void> = Effect.suspend(() => {
     this.#hasLeft = true
     const lease = this.#lease
@@ -250,9 +257,9 @@ export class StoreSession {
     this.lose()
     if (lease === undefined) return Effect.void
     const { store, layout, members, self } = this.#parts
-    // tells the others that this node has left, and was not lost
+    // This write shows the other nodes that this node has left, rather than died.
     const value = encodeMember({ ...members.self(), status: "leaving" })
-    const told = store.txn({ then: [{ put: layout.member(self), value, options: { lease } }] })
-    return Effect.ignore(Effect.timeout(Effect.andThen(told, store.revoke(lease)), LEAVE_MS))
+    const announceLeaving = store.txn({ then: [{ put: layout.member(self), value, options: { lease } }] })
+    return Effect.ignore(Effect.timeout(Effect.andThen(announceLeaving, store.revoke(lease)), LEAVE_MS))
   })
 }

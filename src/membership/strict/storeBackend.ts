@@ -1,6 +1,6 @@
 /**
- * A backend on an external, linearizable store, such as etcd. The store decides which node owns a name, so that a process
- * runs on one node at a time, whatever the network does.
+ * A backend on an external, linearizable store, such as etcd. The store decides which node owns a name, so a process
+ * runs on only one node at a time, regardless of network failures.
  *
  * ```text
  *   node ---- session: lease, member key -------> m/<section>    members: a key disappears with its lease
@@ -9,11 +9,12 @@
  *     |<----- mirror: watch of all keys ---------
  * ```
  *
- * In the normal case a node acquires a name in the same transaction that writes the claim (`nameRules.ts`, `commits.ts`),
- * and all other nodes learn it by the watch (`mirror.ts`). If a node can't renew its lease, it stops its processes before
- * the lease ends by its own clock (`leaseClock.ts`). Then the store deletes its member key, and other nodes acquire its
- * names. When the node has a lease again, it joins with a new session (`session.ts`), and writes again what is still its
- * own (`sections.ts`). The lease of a node that is known to be dead ends early (`eviction.ts`).
+ * Normally, a node acquires a name in the same transaction that writes the claim (`nameRules.ts`, `commits.ts`), and
+ * the other nodes see the change through the watch (`mirror.ts`). A node that can't renew its lease stops its processes
+ * before the lease ends by its own clock (`leaseClock.ts`). The store then deletes the node's member key, and other
+ * nodes acquire its names. When the node has a lease again, it joins with a new session (`session.ts`), and rewrites
+ * the entries that it still owns (`sections.ts`). The lease of a node that is known to be dead ends early
+ * (`eviction.ts`).
  */
 import { Clock, Effect, PubSub, type Scope } from "effect"
 import type { MemberChange } from "../../Membership.ts"
@@ -44,12 +45,12 @@ import { afterForDeadlines, Alarms } from "../../util/alarms.ts"
 import { keepAlarmsRunning } from "../../util/timeLimit.ts"
 
 /**
- * After this long a node doesn't wait for a revision any more, since the store decides in any case. The watch may be dead,
- * and is restarted.
+ * A node stops waiting for a revision after this long, which is safe because the store has the final decision. The
+ * watch may be dead, so it is restarted.
  */
 const REVISION_TIMEOUT_MS = 2000
-/** Interval of checks whether the watch has delivered this node's own announcement. */
-const ANNOUNCED_LOOK_MS = 10
+/** The interval between checks of whether the watch has delivered this node's own announcement. */
+const ANNOUNCEMENT_POLL_MS = 10
 
 /** Optional details that are specific to one kind of store. */
 export interface StoreHints {
@@ -64,7 +65,7 @@ export interface StoreHints {
   readonly nameInMark?: string | undefined
 }
 
-export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions, hints: StoreHints) =>
+export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStoreOptions, hints: StoreHints) =>
   Effect.fnUntraced(function* (
     events: EngineEvents,
     options: ResolvedOptions
@@ -76,15 +77,15 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
     // A registration has several time limits, which share one timer. Callers may still wait when the node has ended.
     const deadlines = new Alarms(nowMs, yield* afterForDeadlines)
     yield* Effect.addFinalizer(() => keepAlarmsRunning(deadlines))
-    const layout = new Layout(given.prefix)
+    const layout = new Layout(storeOptions.prefix)
     const leaseClock = new LeaseClock(nowMs, wallMs(clock))
-    const replica = new Replica(section, (of, key, _before, after) => {
-      if (of === section) authority.entryChanged(key)
-      events.onEntry(of, key, after)
+    const replica = new Replica(section, (changedSection, key, _before, after) => {
+      if (changedSection === section) authority.entryChanged(key)
+      events.onEntry(changedSection, key, after)
     })
     const { address } = transport
     const warnRarely = rareWarnings(nowMs, events.fork)
-    const trouble = (error: StoreError): void => warnRarely("trouble", error.message)
+    const warnOfError = (error: StoreError): void => warnRarely("trouble", error.message)
     const admission = new Admission({ store, layout, transport, events, self: section })
     const members = new StoreMembers({
       outside: () => admission.outside,
@@ -96,12 +97,12 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       onAnnounced: () => session.announce()
     })
     const mirror = new Mirror(layout, replica, {
-      onMember: (of, member) => {
+      onMember: (memberSection, member) => {
         if (member !== undefined && member.address !== "") transport.learn(member.id, member.address)
-        if (member === undefined) authority.memberGone(of)
-        members.update(of, member)
+        if (member === undefined) authority.memberGone(memberSection)
+        members.update(memberSection, member)
       },
-      onPresence: (of, removed) => eviction.presenceChanged(of, removed),
+      onPresence: (memberSection, removed) => eviction.presenceChanged(memberSection, removed),
       onName: (name) => authority.changed(name),
       onArrived: () => sections.wake()
     })
@@ -114,7 +115,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       onLost: () => session.lose(),
       onTrouble: (error) => {
         authority.lastFailure = { text: error.message, atMs: nowMs() }
-        trouble(error)
+        warnOfError(error)
       }
     })
     const onRefused = (name: string): void => {
@@ -122,7 +123,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       const parsed = parseKey(name)
       if (parsed?._tag === "Name") events.nameLost(parsed.sworm, parsed.name)
     }
-    const shared = { layout, mirror, commits, deadlines, leaseClock, onRefused, ttlSeconds: given.ttlSeconds }
+    const shared = { layout, mirror, commits, deadlines, leaseClock, onRefused, ttlSeconds: storeOptions.ttlSeconds }
     const sections: StoreSections = new StoreSections({
       ...shared,
       store: store.name,
@@ -135,15 +136,15 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       raiseLimit: hints.raiseLimit ?? "raise its limit for the size of values",
       lookups: new KeyLookups(store, events.fork),
       sections,
-      maxKeptBytes: given.maxKeptBytes,
-      letsSleep: given.sleepingNames,
+      maxKeptBytes: storeOptions.maxKeptBytes,
+      letsSleep: storeOptions.sleepingNames,
       isBusy: (name) => {
         const parsed = parseKey(name)
         return parsed?._tag === "Name" && events.isBusy(parsed.sworm, parsed.name)
       },
-      declines: (name, left, epoch) => {
+      declines: (name, releasedClaim, epoch) => {
         const parsed = parseKey(name)
-        if (parsed?._tag === "Name") events.declines(parsed.sworm, parsed.name, left, epoch)
+        if (parsed?._tag === "Name") events.declines(parsed.sworm, parsed.name, releasedClaim, epoch)
       }
     })
     const eviction: Eviction = new Eviction({
@@ -151,7 +152,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       store,
       transport,
       self: section,
-      evictsOnSuspicion: given.evictOnSuspicion,
+      evictsOnSuspicion: storeOptions.evictOnSuspicion,
       fork: events.fork,
       onLost: () => session.lose()
     })
@@ -164,7 +165,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       admission,
       eviction,
       self: section,
-      onTrouble: trouble,
+      onTrouble: warnOfError,
       onChange: events.lookAgain,
       onCaughtUp: () => {
         events.onCaughtUp()
@@ -189,7 +190,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
       causality: {
         known: () => mirror.known,
         reached: (revision) =>
-          // without a lease there is no watch to wait for
+          // A node without a lease has no watch to wait for.
           mirror.applied >= revision || (members.self().synced && !leaseClock.holds())
             ? Effect.void
             : Effect.timeoutOrElse(mirror.reached(revision), {
@@ -198,7 +199,7 @@ export const makeStoreBackend = (store: SharedStore, given: ResolvedStoreOptions
             }),
         announced: repeatWhile(
           () => mirror.members.get(section)?.incarnation !== members.self().incarnation,
-          () => Effect.sleep(ANNOUNCED_LOOK_MS)
+          () => Effect.sleep(ANNOUNCEMENT_POLL_MS)
         )
       },
       begin: Effect.gen(function* () {

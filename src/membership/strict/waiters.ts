@@ -2,21 +2,21 @@
 import { Effect } from "effect"
 
 export class Waiters {
-  readonly #all = new Set<{ readonly isReady: () => boolean; readonly resume: () => void }>()
+  readonly #waiters = new Set<{ readonly isReady: () => boolean; readonly resume: () => void }>()
 
   until(isReady: () => boolean): Effect.Effect<void> {
     return Effect.callback<void>((done) => {
       if (isReady()) return done(Effect.void)
       const waiter = { isReady, resume: () => done(Effect.void) }
-      this.#all.add(waiter)
-      return Effect.sync(() => void this.#all.delete(waiter))
+      this.#waiters.add(waiter)
+      return Effect.sync(() => void this.#waiters.delete(waiter))
     })
   }
 
   wake(): void {
-    for (const waiter of this.#all) {
+    for (const waiter of this.#waiters) {
       if (!waiter.isReady()) continue
-      this.#all.delete(waiter)
+      this.#waiters.delete(waiter)
       waiter.resume()
     }
   }

@@ -1,20 +1,20 @@
 /**
- * A timeout for requests in a queue. As long as the store answers others, however slowly, their turn comes; if it answers
- * none, it may never come.
+ * A timeout for queued requests that applies only while the store makes no progress. As long as the store responds to
+ * other requests, however slowly, a queued request gets its turn eventually.
  */
 import { Effect } from "effect"
 import type { Alarms } from "../../util/alarms.ts"
 import { runWatched } from "../../util/timeLimit.ts"
 
-/** Upper limit of the whole wait, as a multiple of the timeout. */
-const TIMES = 6
+/** The limit of the whole wait, as a multiple of the timeout. */
+const MAX_TIMEOUT_MULTIPLE = 6
 /**
- * The timeout is split into this many parts. After a stall the node handles the answers that have arrived before the next
- * part begins, and doesn't find the whole timeout expired.
+ * The timeout is split into this many intervals. After a stall, the node then handles the responses that have arrived
+ * before it checks again, instead of finding the whole timeout expired.
  */
-const PARTS = 10
+const INTERVALS = 10
 
-/** Fails if `answered` has not risen for `limitMs`. */
+/** Runs `effect`, and fails if `responseCount` has not increased for `limitMs`. */
 export const whileAnswered = <A, E, E2>(
   effect: Effect.Effect<A, E>,
   { answered, deadlines, limitMs, orElse }: {
@@ -25,14 +25,15 @@ export const whileAnswered = <A, E, E2>(
   }
 ): Effect.Effect<A, E | E2> =>
   runWatched<A, E, E2>(effect, (giveUp) => {
-    let [parts, silent, before] = [0, 0, answered()]
-    const look = (): void => {
-      parts++
-      silent = answered() > before ? 0 : silent + 1
-      before = answered()
-      if (silent === PARTS || parts === TIMES * PARTS) giveUp(Effect.fail(orElse(parts * limitMs / PARTS)))
-      else alarm = deadlines.in(limitMs / PARTS, look)
+    let [intervals, silentIntervals, previousCount] = [0, 0, answered()]
+    const checkProgress = (): void => {
+      intervals++
+      silentIntervals = answered() > previousCount ? 0 : silentIntervals + 1
+      previousCount = answered()
+      if (silentIntervals === INTERVALS || intervals === MAX_TIMEOUT_MULTIPLE * INTERVALS) {
+        giveUp(Effect.fail(orElse(intervals * limitMs / INTERVALS)))
+      } else alarm = deadlines.in(limitMs / INTERVALS, checkProgress)
     }
-    let alarm = deadlines.in(limitMs / PARTS, look)
+    let alarm = deadlines.in(limitMs / INTERVALS, checkProgress)
     return () => deadlines.cancel(alarm)
   })

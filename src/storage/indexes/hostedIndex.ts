@@ -41,7 +41,9 @@ interface IndexScan extends ItemRange {
   readonly limit: number
 }
 
-/** The part of a range that a query has yet to read once it has returned an entry. That entry may be outside the range. */
+/**
+ * The part of a range that a query has yet to read once it has returned an entry. That entry may be outside the range.
+ */
 export const rangeBehind = ({ from, to }: ItemRange, entry: string, isReversed = false): ItemRange => {
   const [, bound] = [from, isReversed ? entry : keyAfter(entry), to].sort(compareUtf8)
   return compareUtf8(from, to) >= 0 ? { from, to } : isReversed ? { from, to: bound! } : { from: bound!, to }
@@ -139,7 +141,9 @@ export class HostedIndex {
     yield* Effect.sleep(goesOn ? PAUSE * (nowMs() - sinceMs) : RETRY_MS)
   }))
 
-  /** Warns if the entries come from another function. The warning is repeated with each check, until the sample matches. */
+  /**
+   * Warns if the entries come from another function. The warning is repeated with each check, until the sample matches.
+   */
   #verify({ generation }: Build): Effect.Effect<void, Unstored> {
     const { declared, prefix, sworm } = this.index
     return Effect.map(findMismatch(this.index), (name) => {

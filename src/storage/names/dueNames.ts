@@ -40,7 +40,10 @@ const OVERDUE_MS = 60_000
 /** How often records of names that ended long ago are deleted. */
 const FORGET_EVERY_MS = 60 * 60 * 1000
 
-/** How many records of the future one look checks for timers that a wrong clock has set, and the pause after the last record. */
+/**
+ * How many records of the future one look checks for timers that a wrong clock has set, and the pause after the last
+ * record.
+ */
 const AHEAD_PAGE = 100
 const AHEAD_EVERY_MS = 24 * 60 * 60 * 1000
 
@@ -125,7 +128,9 @@ export class DueNames {
     )
   }
 
-  /** Waits for the next look. With a private store that is when a name is due, so that a test's month passes at once. */
+  /**
+   * Waits for the next look. With a private store that is when a name is due, so that a test's month passes at once.
+   */
   #pause(sworm: string): Effect.Effect<void> {
     if (!this.#durable.isPrivate || this.#searches.get(sworm)?.pending.size !== 0) return Effect.sleep(LOOK_MS)
     const { wallMs } = this.#core.parts

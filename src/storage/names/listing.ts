@@ -140,7 +140,9 @@ export class Listing {
     })
   }
 
-  /** The groups of a name, where the registry is ahead of the store. On gossip a claim without a holder may be behind. */
+  /**
+   * The groups of a name, where the registry is ahead of the store. On gossip a claim without a holder may be behind.
+   */
   #laterGroups(sworm: string, name: string): ReadonlyArray<string> | undefined {
     const { authority, directory } = this.#core.parts
     return (authority === undefined ? directory.entry(sworm, name) : directory.firstClaim(sworm, name))?.groups

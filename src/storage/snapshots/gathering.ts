@@ -36,7 +36,10 @@ const RETRY_MS = 100
 /** A former holder that answers nothing for this long is taken for dead, and is not asked again for a while. */
 const SILENT_MS = 500
 const SKIP_MS = 10_000
-/** The same if that node may be coming back: this node has lost its lease, too, or gossip has just found that node alive. */
+/**
+ * The same if that node may be coming back: this node has lost its lease, too, or gossip has just found that node
+ * alive.
+ */
 const TOGETHER_MS = 3000
 
 export type Snapshots = ReadonlyArray<Snapshot>
