@@ -1,6 +1,6 @@
 /**
- * Has a separate layer for each service, so that you can wrap or replace one. For backend authors, this module also has
- * the `Backend` interface, and a backend that runs on any linearizable store.
+ * Provides a separate layer for each service, so that you can wrap or replace a service. For backend authors, this
+ * module also exports the `Backend` interface, and a backend that runs on any linearizable store.
  *
  * The layers and `SharedStore` are as stable as the rest of the API. `Backend` and its parts may change in a minor
  * release.

@@ -4,17 +4,17 @@ import { Argument, Command, Flag } from "effect/cli"
 import process from "node:process"
 import type { DrainProgress } from "../../src/Handoff.ts"
 import { whyTooDeep } from "../observe/nesting.ts"
-import { Code, CommandError, post, streamLines } from "./request.ts"
-import { common, named, type Output, reporting, swormOf, withTarget } from "./options.ts"
-import { good } from "./output.ts"
+import { CommandError, ExitCode, post, streamLines } from "./request.ts"
+import { commonFlags, type Output, printingOutput, processArguments, swormOf, withTarget } from "./options.ts"
+import { green } from "./output.ts"
 import { stdout } from "./writing.ts"
 
-const successOutput = (message: string): Output => ({ json: { done: true }, text: good(message) })
+const successOutput = (message: string): Output => ({ json: { done: true }, text: green(message) })
 
 export const move = Command.make(
   "move",
-  { ...common, ...named, node: Argument.String("node") },
-  reporting(function* ({ name, node, sworm }) {
+  { ...commonFlags, ...processArguments, node: Argument.String("node") },
+  printingOutput(function* ({ name, node, sworm }) {
     yield* post("/move", { sworm: yield* swormOf(sworm, name), name, node })
     return successOutput(`"${name}" runs on "${node}" now`)
   })
@@ -23,8 +23,8 @@ export const move = Command.make(
 const makeAction = <Name extends string>(action: Name, description: string, successText: string) =>
   Command.make(
     action,
-    { ...common, ...named },
-    reporting(function* ({ name, sworm }) {
+    { ...commonFlags, ...processArguments },
+    printingOutput(function* ({ name, sworm }) {
       yield* post(`/${action}`, { sworm: yield* swormOf(sworm, name), name })
       return successOutput(`"${name}" ${successText}`)
     })
@@ -48,17 +48,20 @@ const payload = Argument.String("json").pipe(
 
 export const call = Command.make(
   "call",
-  { ...common, ...named, message: Argument.String("message"), payload },
-  reporting(function* (options) {
+  { ...commonFlags, ...processArguments, message: Argument.String("message"), payload },
+  printingOutput(function* (options) {
     const sworm = yield* swormOf(options.sworm, options.name)
     const why = whyTooDeep(Option.getOrElse(options.payload, () => ""), 0)
     if (why !== undefined) {
-      return yield* new CommandError({ code: Code.usage, message: `The payload is nested too deeply: ${why}` })
+      return yield* new CommandError({ code: ExitCode.usage, message: `The payload is nested too deeply: ${why}` })
     }
     const payload = yield* Effect.try({
       try: () => Option.isNone(options.payload) ? undefined : JSON.parse(options.payload.value) as unknown,
       catch: () =>
-        new CommandError({ code: Code.usage, message: `The payload is not valid JSON; write for example '{"by":1}'` })
+        new CommandError({
+          code: ExitCode.usage,
+          message: `The payload is not valid JSON; write for example '{"by":1}'`
+        })
     })
     const { answer } = yield* post<{ readonly answer: unknown }>("/call", {
       sworm,
@@ -78,8 +81,8 @@ const node = Argument.String("node").pipe(
 const makeCordon = (name: "cordon" | "uncordon", description: string, successText: string) =>
   Command.make(
     name,
-    { ...common, node },
-    reporting(function* ({ node }) {
+    { ...commonFlags, node },
+    printingOutput(function* ({ node }) {
       yield* post(`/${name}`, { node: Option.getOrUndefined(node) })
       return successOutput(successText)
     })
@@ -98,7 +101,7 @@ const progressBar = ({ left, moved }: DrainProgress): string => {
 
 export const drain = Command.make(
   "drain",
-  { ...common, node, seconds },
+  { ...commonFlags, node, seconds },
   (options) =>
     withTarget(options)(Effect.gen(function* () {
       const body = { node: Option.getOrUndefined(options.node), seconds: Option.getOrUndefined(options.seconds) }
@@ -106,7 +109,7 @@ export const drain = Command.make(
       yield* Stream.runForEach(streamLines("/drain", body), (line) => {
         const progress = JSON.parse(line) as DrainProgress & { readonly error?: string }
         if (progress.error !== undefined) {
-          return Effect.fail(new CommandError({ code: Code.refused, message: progress.error }))
+          return Effect.fail(new CommandError({ code: ExitCode.refused, message: progress.error }))
         }
         lastProgress = progress
         if (options.json) return Console.log(line)
@@ -118,7 +121,7 @@ export const drain = Command.make(
       if (lastProgress === undefined || lastProgress.left === 0) return
       const remainingList = lastProgress.stays.map(({ detail, name }) => `"${name}": ${detail}`).join("\n")
       return yield* new CommandError({
-        code: Code.refused,
+        code: ExitCode.refused,
         message: `${lastProgress.left} processes stay where they are\n${remainingList}`
       })
     }))
@@ -137,8 +140,8 @@ const PARTITION_WARNING =
 
 export const forget = Command.make(
   "forget",
-  { ...common, node: Argument.String("node") },
-  reporting(function* ({ node }) {
+  { ...commonFlags, node: Argument.String("node") },
+  printingOutput(function* ({ node }) {
     yield* post("/forget", { node })
     return successOutput(`"${node}" is forgotten. ${PARTITION_WARNING}`)
   })

@@ -3,8 +3,8 @@ import { Console, Effect } from "effect"
 import { Argument, Command } from "effect/cli"
 import { backup, type BackupOptions } from "../sql/backup.ts"
 import { mayBeAddress, pathIn } from "../sql/location.ts"
-import { good } from "./output.ts"
-import { Code, CommandError } from "./request.ts"
+import { green } from "./output.ts"
+import { CommandError, ExitCode } from "./request.ts"
 
 const file = Argument.String("file").pipe(Argument.withDescription("The SQLite file"))
 const copy = Argument.String("copy").pipe(Argument.withDescription("The path of the backup, which must not exist yet"))
@@ -13,12 +13,12 @@ const USAGE = "Give the paths of a SQLite file and of its copy. For PostgreSQL, 
 
 const run = Effect.fnUntraced(function* (options: BackupOptions) {
   const paths = { file: pathIn(options.file), copy: pathIn(options.copy) }
-  if (Object.values(paths).some(mayBeAddress)) return yield* new CommandError({ code: Code.usage, message: USAGE })
+  if (Object.values(paths).some(mayBeAddress)) return yield* new CommandError({ code: ExitCode.usage, message: USAGE })
   const { names, snapshots } = yield* Effect.mapError(
     backup(paths),
-    ({ detail }) => new CommandError({ code: Code.refused, message: detail })
+    ({ detail }) => new CommandError({ code: ExitCode.refused, message: detail })
   )
-  yield* Console.log(good(`${options.copy} has ${names} names and ${snapshots} states`))
+  yield* Console.log(green(`${options.copy} has ${names} names and ${snapshots} states`))
 })
 
 export const backupStore = Command.make("backup", { file, copy }, run).pipe(

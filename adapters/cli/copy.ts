@@ -4,9 +4,9 @@ import { Argument, Command, Flag } from "effect/cli"
 import process from "node:process"
 import { asLine } from "../../src/protocol/wire/text.ts"
 import { type CopyProgress, copyStore } from "../sql/copy/copy.ts"
-import { faint, good } from "./output.ts"
+import { faint, green } from "./output.ts"
 import { databaseAt, isAddress, isAmbiguous, withoutPassword } from "./postgres.ts"
-import { Code, CommandError } from "./request.ts"
+import { CommandError, ExitCode } from "./request.ts"
 import { mayBeAddress, pathIn } from "../sql/location.ts"
 
 const PROGRESS_EVERY_MS = 1000
@@ -25,23 +25,23 @@ const makeProgress = (): (progress: CopyProgress) => Effect.Effect<void> => {
 }
 
 interface CopyArguments {
-  readonly places: ReadonlyArray<string>
+  readonly locations: ReadonlyArray<string>
   readonly prefix: string
   readonly schema: string | undefined
   readonly fromPrefix: string
 }
 
-const run = Effect.fnUntraced(function* ({ fromPrefix, places, prefix, schema }: CopyArguments) {
-  const [source, address = process.env["DATABASE_URL"]?.trim(), ...rest] = places
+const run = Effect.fnUntraced(function* ({ fromPrefix, locations, prefix, schema }: CopyArguments) {
+  const [source, address = process.env["DATABASE_URL"]?.trim(), ...rest] = locations
   const file = source && pathIn(source)
   // An error message must not repeat an argument, since an address may contain a password.
   if (file === undefined || mayBeAddress(file) || !isAddress(address) || rest.length > 0) {
-    return yield* new CommandError({ code: Code.usage, message: USAGE })
+    return yield* new CommandError({ code: ExitCode.usage, message: USAGE })
   }
   if (isAmbiguous(address)) {
     const message =
       "The address can't be read: in a user or a password, write / as %2F, ? as %3F, # as %23 and @ as %40"
-    return yield* new CommandError({ code: Code.usage, message })
+    return yield* new CommandError({ code: ExitCode.usage, message })
   }
   const runCopy = Effect.flatMap(
     databaseAt(address),
@@ -49,10 +49,10 @@ const run = Effect.fnUntraced(function* ({ fromPrefix, places, prefix, schema }:
   )
   const { endedNames, names, snapshots, wasComplete } = yield* Effect.mapError(
     Effect.scoped(runCopy),
-    ({ detail }) => new CommandError({ code: Code.refused, message: asLine(withoutPassword(detail, address)) })
+    ({ detail }) => new CommandError({ code: ExitCode.refused, message: asLine(withoutPassword(detail, address)) })
   )
   const content = `${names} names, ${endedNames} ended names and ${snapshots} states`
-  yield* Console.log(good(`${wasComplete ? "Copied before" : "Copied"}, and verified: ${content}`))
+  yield* Console.log(green(`${wasComplete ? "Copied before" : "Copied"}, and verified: ${content}`))
 })
 
 const prefixFlag = (name: string, description: string) =>
@@ -61,7 +61,7 @@ const prefixFlag = (name: string, description: string) =>
 export const copy = Command.make("copy", {
   // Both arguments are parsed as one list, since the parser would print a surplus argument, which may contain a
   // password.
-  places: Argument.String("file-and-address").pipe(
+  locations: Argument.String("file-and-address").pipe(
     Argument.withDescription("The SQLite file, and the database's address; default: DATABASE_URL"),
     Argument.variadic()
   ),

@@ -89,7 +89,7 @@ export class EnvFiles {
   }
 
   /** Returns the value that a variable would have in a node that starts now. */
-  current(name: string): string | undefined {
+  currentValue(name: string): string | undefined {
     const variables: Variables = { ...this.#read(), ...this.inherited }
     const value = variables[name]
     return value === undefined || name in this.inherited ? value : expand(value, variables)
@@ -97,7 +97,7 @@ export class EnvFiles {
 
   /** Whether a variable is set for a node, or will be set if the program loads a conventional file itself. */
   isSet(name: string): boolean {
-    return Boolean(this.current(name)) || conventionalFiles().some((file) => readEnvFile(file)[name])
+    return Boolean(this.currentValue(name)) || conventionalFiles().some((file) => readEnvFile(file)[name])
   }
 
   #read(): Variables {

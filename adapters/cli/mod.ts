@@ -7,9 +7,9 @@ import { Cause, Console, Effect, Exit, FileSystem, Layer, Path, Stdio, Terminal 
 import { CliConfig, Command, GlobalFlag } from "effect/cli"
 import { ChildProcessSpawner } from "effect/process"
 import process from "node:process"
-import { Code, CommandError } from "./request.ts"
+import { CommandError, ExitCode } from "./request.ts"
 import { sworm } from "./commands.ts"
-import { bad } from "./output.ts"
+import { red } from "./output.ts"
 import { commandConsole, stderr, stdout } from "./writing.ts"
 
 /** A placeholder for the services that Effect's CLI requires, but that this command never calls. */
@@ -43,16 +43,16 @@ export const main = (args: ReadonlyArray<string>, version = "0.4.0"): Effect.Eff
     Effect.map((exit) => {
       if (Exit.isSuccess(exit)) return 0
       const error = Cause.squash(exit.cause)
-      if (Cause.hasDies(exit.cause)) stderr.line(bad(String(error)))
-      if (!(error instanceof CommandError)) return Code.usage
-      if (error.message !== "") stderr.line(bad(error.message))
+      if (Cause.hasDies(exit.cause)) stderr.line(red(String(error)))
+      if (!(error instanceof CommandError)) return ExitCode.usage
+      if (error.message !== "") stderr.line(red(error.message))
       return error.code
     }),
     Effect.flatMap((code) =>
       Effect.map(stdout.flush, (writeError) => {
         if (writeError === undefined) return code
-        stderr.line(bad(`Cannot write the output: ${writeError}`))
-        return code === 0 ? Code.refused : code
+        stderr.line(red(`Cannot write the output: ${writeError}`))
+        return code === 0 ? ExitCode.refused : code
       })
     )
   )

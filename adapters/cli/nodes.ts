@@ -6,8 +6,8 @@ import { createInterface } from "node:readline"
 import { leaveRequestOf } from "../internal/run/channel.ts"
 import { formatAddress, parseAddress } from "../websocket/address.ts"
 import type { EnvFiles } from "./envFiles.ts"
-import { bad, faint, good } from "./output.ts"
-import { askReady, awaitReady } from "./readiness.ts"
+import { faint, green, red } from "./output.ts"
+import { awaitReady, probeReady } from "./readiness.ts"
 import { startWatchdog } from "./watchdog.ts"
 import { parsePort, WebPorts } from "./webPorts.ts"
 import { stdout } from "./writing.ts"
@@ -43,9 +43,9 @@ const WAITING_LINE = /This node waits to see whether/
 const PORT_IN_USE_LINE = /EADDRINUSE|AddrInUse|address already in use|port \d+ in use/i
 
 export interface RunningNode {
-  readonly at: number
+  readonly position: number
   readonly child: ChildProcess
-  readonly askToLeave: () => void
+  readonly requestLeave: () => void
   readonly startedMs: number
   readonly ended: Deferred.Deferred<void>
   /** Completes when the node logs that its processes fail to start. */
@@ -74,9 +74,9 @@ export const log = (position: number, text: string): void => stdout.line(`${fain
  * starting with the port's own node.
  */
 const candidates = (running: ReadonlyMap<number, RunningNode>, position: number): ReadonlyArray<number> => {
-  const rank = (node: RunningNode): number => (node.isStarting ? 2 : 0) + (node.at === position ? 0 : 1)
+  const rank = (node: RunningNode): number => (node.isStarting ? 2 : 0) + (node.position === position ? 0 : 1)
   return [...running.values()].filter(({ isLeaving }) => !isLeaving).sort((a, b) => rank(a) - rank(b))
-    .map((node) => node.at)
+    .map((node) => node.position)
 }
 
 interface LocalNodesParts {
@@ -118,8 +118,8 @@ export class LocalNodes {
     })
 
   /** Opens the web ports, starting at the current `PORT`, on behalf of the nodes that start afterwards. */
-  readonly keepWebPorts: Effect.Effect<void> = Effect.suspend(() =>
-    this.#webPorts.open(parsePort(this.#env.current("PORT")))
+  readonly openWebPorts: Effect.Effect<void> = Effect.suspend(() =>
+    this.#webPorts.open(parsePort(this.#env.currentValue("PORT")))
   )
 
   isRunning(position: number): boolean {
@@ -146,9 +146,9 @@ export class LocalNodes {
       }
     })
     const node: RunningNode = {
-      at: position,
+      position,
       child,
-      askToLeave: leaveRequestOf(child),
+      requestLeave: leaveRequestOf(child),
       startedMs: performance.now(),
       ended: Deferred.makeUnsafe<void>(),
       failsStarts: Deferred.makeUnsafe<void>(),
@@ -165,7 +165,7 @@ export class LocalNodes {
     }
     child.once("close", onExit)
     child.once("error", (error) => {
-      log(position, bad(error.message))
+      log(position, red(error.message))
       onExit()
     })
     for (const output of [child.stdout!, child.stderr!]) {
@@ -179,13 +179,13 @@ export class LocalNodes {
     }
     this.#running.set(position, node)
     this.#onChange()
-    if (child.pid !== undefined) log(position, good(`starts as process ${child.pid}`))
+    if (child.pid !== undefined) log(position, green(`starts as process ${child.pid}`))
     return node
   }
 
   /** Restarts a node whenever it exits, with a delay that doubles with each early failure. */
-  keep(firstRun: RunningNode): Effect.Effect<void> {
-    const { at } = firstRun
+  supervise(firstRun: RunningNode): Effect.Effect<void> {
+    const { position } = firstRun
     const restart = Effect.gen({ self: this }, function* () {
       let node = firstRun
       let delayMs = MIN_DELAY_MS
@@ -193,21 +193,21 @@ export class LocalNodes {
         yield* Deferred.await(node.ended)
         delayMs = performance.now() - node.startedMs > STABLE_MS ? MIN_DELAY_MS : Math.min(delayMs * 2, MAX_DELAY_MS)
         const exitReason = node.child.signalCode ?? `exit code ${node.child.exitCode}`
-        log(at, bad(`has ended (${exitReason}): it starts again in ${Duration.format(Duration.millis(delayMs))}`))
+        log(position, red(`has ended (${exitReason}): it starts again in ${Duration.format(Duration.millis(delayMs))}`))
         yield* Effect.sleep(delayMs)
-        node = this.spawn(at)
+        node = this.spawn(position)
       }
     })
-    return Effect.asVoid(FiberMap.run(this.#restarting, at, restart))
+    return Effect.asVoid(FiberMap.run(this.#restarting, position, restart))
   }
 
   /** Waits until a node is ready. Returns `false` if the node exits first, or takes too long. */
   becomesReady(node: RunningNode, settle: Duration.Input = SETTLE_TIME): Effect.Effect<boolean> {
-    const addresses = { listen: this.#addressOf(node.at), shownAt: this.#dashboardAddressOf(node.at) }
+    const addresses = { listen: this.#addressOf(node.position), shownAt: this.#dashboardAddressOf(node.position) }
     return Effect.sync(() => void (node.isStarting = true)).pipe(
       Effect.andThen(awaitReady(addresses, () => node.readyLoggedMs, () => node.hasWaited)),
       Effect.andThen(Effect.sleep(settle)),
-      Effect.andThen(Effect.map(askReady(addresses.shownAt), (isReady) => isReady !== false)),
+      Effect.andThen(Effect.map(probeReady(addresses.shownAt), (isReady) => isReady !== false)),
       Effect.raceFirst(Effect.as(Deferred.await(node.failsStarts), false)),
       Effect.raceFirst(Effect.as(Deferred.await(node.ended), false)),
       Effect.timeoutOrElse({ duration: READY_WITHIN, orElse: () => Effect.succeed(false) }),
@@ -223,12 +223,12 @@ export class LocalNodes {
       if (node === undefined) return
       // The request is sent only once, since many programs handle only the first signal, and exit immediately on a
       // second signal.
-      if (!node.isLeaving) node.askToLeave()
+      if (!node.isLeaving) node.requestLeave()
       node.isLeaving = true
       yield* Effect.timeoutOrElse(Deferred.await(node.ended), {
         duration: LEAVE_WITHIN,
         orElse: () => {
-          log(position, bad(`has not left within ${LEAVE_WITHIN}, and is killed`))
+          log(position, red(`has not left within ${LEAVE_WITHIN}, and is killed`))
           node.child.kill("SIGKILL")
           return Deferred.await(node.ended)
         }
@@ -251,7 +251,7 @@ export class LocalNodes {
    * connections, and `PORT` plus its position otherwise.
    */
   #portVariable(position: number): { readonly PORT?: string } {
-    const firstPort = parsePort(this.#env.current("PORT"))
+    const firstPort = parsePort(this.#env.currentValue("PORT"))
     return firstPort === undefined ? {} : { PORT: `${this.#webPorts.privatePort(position) ?? firstPort + position}` }
   }
 
@@ -273,7 +273,7 @@ export class LocalNodes {
    */
   #listenOf(position: number): string {
     const [listen, secret, database] = ["SWORM_LISTEN", "SWORM_SECRET", "DATABASE_URL"]
-      .map((name) => this.#env.current(name)?.trim())
+      .map((name) => this.#env.currentValue(name)?.trim())
     const configuredAddress = listen && secret && isAddress(database) ? listen : "127.0.0.1"
     const address = parseAddress(configuredAddress)
     // An invalid address is passed on unchanged, so that the node reports the error.

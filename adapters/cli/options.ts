@@ -4,12 +4,12 @@ import { Argument, Flag } from "effect/cli"
 import process from "node:process"
 import type { Explanation } from "../../src/Supervisor.ts"
 import type { SwormsResponse } from "../observe/responses.ts"
-import { Code, CommandError, get, Target } from "./request.ts"
+import { CommandError, ExitCode, get, Target } from "./request.ts"
 
 const { SWORM_TOKEN, SWORM_URL = "http://127.0.0.1:4180" } = process.env
 
 /** The flags of all subcommands that contact a node. */
-export const common = {
+export const commonFlags = {
   url: Flag.String("url").pipe(
     Flag.withDescription("The address of a node's dashboard, or SWORM_URL"),
     Flag.withDefault(SWORM_URL)
@@ -21,7 +21,7 @@ export const common = {
   json: Flag.Boolean("json").pipe(Flag.withDescription("Prints JSON"), Flag.withDefault(false))
 }
 
-export const optional = (name: string, description: string): Flag.Flag<string | undefined> =>
+export const optionalFlag = (name: string, description: string): Flag.Flag<string | undefined> =>
   Flag.String(name).pipe(Flag.withDescription(description), Flag.optional, Flag.map(Option.getOrUndefined))
 
 export interface CommonOptions {
@@ -35,7 +35,7 @@ export interface Output {
   readonly json: unknown
   readonly text: string
   /** Whether the exit code is 1 although the command has run, for example because it has found a problem. */
-  readonly isBad?: boolean
+  readonly isFailure?: boolean
 }
 
 export const withTarget = ({ token, url }: CommonOptions) =>
@@ -44,21 +44,21 @@ export const withTarget = ({ token, url }: CommonOptions) =>
 const print = ({ json }: CommonOptions, output: Output) =>
   Effect.andThen(
     Console.log(json ? JSON.stringify(output.json) : output.text),
-    output.isBad === true ? Effect.fail(new CommandError({ code: Code.refused, message: "" })) : Effect.void
+    output.isFailure === true ? Effect.fail(new CommandError({ code: ExitCode.refused, message: "" })) : Effect.void
   )
 
 /** The body of a command: a generator that may send requests to the node, and returns the output. */
-export type Steps = Effect.fn.Return<Output, CommandError, Target>
+export type CommandBody = Effect.fn.Return<Output, CommandError, Target>
 
 /** Creates the handler of a command that prints a single output. */
-export const reporting =
-  <Given extends CommonOptions>(body: (options: Given) => Steps) =>
+export const printingOutput =
+  <Given extends CommonOptions>(body: (options: Given) => CommandBody) =>
   (options: Given): Effect.Effect<void, CommandError> =>
     withTarget(options)(Effect.flatMap(Effect.gen(() => body(options)), (output) => print(options, output)))
 
 // ---- names
 
-export const ofSworm = Flag.String("sworm").pipe(
+export const swormFlag = Flag.String("sworm").pipe(
   Flag.withDescription("The sworm to use. Required only if the name exists in several sworms"),
   Flag.optional
 )
@@ -76,8 +76,8 @@ export const swormOf = (sworm: Option.Option<string>, name: string): Effect.Effe
     const message = found.length === 0
       ? `The name "${name}" is not registered`
       : `Several sworms have the name "${name}", ${found.join(" and ")}: choose one with --sworm`
-    return yield* new CommandError({ code: Code.refused, message })
+    return yield* new CommandError({ code: ExitCode.refused, message })
   })
 
 /** The arguments that select a process. */
-export const named = { name: Argument.String("name"), sworm: ofSworm }
+export const processArguments = { name: Argument.String("name"), sworm: swormFlag }

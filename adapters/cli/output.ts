@@ -24,6 +24,6 @@ const isColoured = (): boolean =>
 
 const coloured = (code: number) => (text: string): string => isColoured() ? `\u001b[${code}m${text}\u001b[0m` : text
 
-export const good: (text: string) => string = coloured(32)
-export const bad: (text: string) => string = coloured(31)
+export const green: (text: string) => string = coloured(32)
+export const red: (text: string) => string = coloured(31)
 export const faint: (text: string) => string = coloured(2)

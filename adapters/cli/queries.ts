@@ -12,10 +12,10 @@ import type { Explanation } from "../../src/Supervisor.ts"
 import type { ObservedEvent } from "../observe/events.ts"
 import type { MembersResponse, NamesResponse, StoredResponse, SwormsResponse } from "../observe/responses.ts"
 import { get, streamWithReconnect } from "./request.ts"
-import { common, named, ofSworm, reporting, swormOf, withTarget } from "./options.ts"
-import { bad, faint, table } from "./output.ts"
-import { CLEAR, loads, type LoadSample } from "./top.ts"
-import { whileRead } from "./writing.ts"
+import { commonFlags, printingOutput, processArguments, swormFlag, swormOf, withTarget } from "./options.ts"
+import { faint, red, table } from "./output.ts"
+import { CLEAR_SCREEN, formatLoad, type LoadSample } from "./top.ts"
+import { untilOutputCloses } from "./writing.ts"
 
 // ---- nodes
 
@@ -32,8 +32,8 @@ const memberRows = (members: ReadonlyArray<Member>) =>
 
 export const members = Command.make(
   "members",
-  common,
-  reporting(function* () {
+  commonFlags,
+  printingOutput(function* () {
     const { members } = yield* get<MembersResponse>("/members")
     return { json: members, text: memberRows(members) }
   })
@@ -44,9 +44,9 @@ const TOP_EVERY = "2 seconds"
 
 export const top = Command.make(
   "top",
-  { ...common, once },
+  { ...commonFlags, once },
   (options) =>
-    withTarget(options)(whileRead(Effect.gen(function* () {
+    withTarget(options)(untilOutputCloses(Effect.gen(function* () {
       const takeSample = Effect.map(
         get<Conditions>("/nodes"),
         (nodes): LoadSample => ({ atMs: performance.now(), nodes })
@@ -56,7 +56,7 @@ export const top = Command.make(
       while (true) {
         const now = yield* takeSample
         const isInteractive = !options.once && process.stdout.isTTY
-        const text = `${isInteractive ? CLEAR : ""}${loads(now, before)}${options.once ? "" : "\n"}`
+        const text = `${isInteractive ? CLEAR_SCREEN : ""}${formatLoad(now, before)}${options.once ? "" : "\n"}`
         yield* Console.log(options.json ? JSON.stringify(now.nodes) : text)
         if (options.once) return
         before = now
@@ -84,8 +84,8 @@ const limit = Flag.Int("limit").pipe(Flag.withDescription("The maximum number of
 
 export const ls = Command.make(
   "ls",
-  { ...common, sworm: Argument.String("sworm").pipe(Argument.optional), from, limit },
-  reporting(function* ({ from, limit, sworm }) {
+  { ...commonFlags, sworm: Argument.String("sworm").pipe(Argument.optional), from, limit },
+  printingOutput(function* ({ from, limit, sworm }) {
     const sworms = yield* get<SwormsResponse>("/sworms")
     if (Option.isNone(sworm)) return { json: sworms, text: swormRows(sworms) }
     const page = yield* get<NamesResponse>("/names", { sworm: sworm.value, from, limit })
@@ -118,12 +118,12 @@ const findAsleep = Effect.fnUntraced(function* (sworm: string, prefix: string, l
     after = page.next
   }
   return found.slice(0, limit)
-}, Effect.catch(({ message }) => Effect.as(Console.error(bad(message)), [])))
+}, Effect.catch(({ message }) => Effect.as(Console.error(red(message)), [])))
 
 export const find = Command.make(
   "find",
-  { ...common, text: Argument.String("text"), sworm: ofSworm, limit },
-  reporting(function* (options) {
+  { ...commonFlags, text: Argument.String("text"), sworm: swormFlag, limit },
+  printingOutput(function* (options) {
     const allSworms = yield* get<SwormsResponse>("/sworms")
     const sworms = Option.match(options.sworm, {
       onNone: () => allSworms,
@@ -150,7 +150,7 @@ export const find = Command.make(
         ["NAME", "SWORM", "TYPE", "NODE"],
         names.map((entry) => [entry.name, entry.sworm, entry.type, entry.node ?? ASLEEP])
       ),
-      isBad: names.length === 0
+      isFailure: names.length === 0
     }
   })
 ).pipe(
@@ -177,8 +177,8 @@ const sendRows = (
 
 export const explain = Command.make(
   "explain",
-  { ...common, ...named },
-  reporting(function* (options) {
+  { ...commonFlags, ...processArguments },
+  printingOutput(function* (options) {
     const sworm = yield* swormOf(options.sworm, options.name)
     const found = yield* get<Explanation & Partial<Details>>("/why", { sworm, name: options.name })
     const { aliveSince, aliases, groups, history, holder, keptBy, metadata, pendingMove, status, timers, why } = found
@@ -228,9 +228,9 @@ const eventLine = (atMs: number, data: Readonly<Record<string, unknown>>): strin
 
 export const events = Command.make(
   "events",
-  { ...common, follow },
+  { ...commonFlags, follow },
   (options) =>
-    withTarget(options)(whileRead(Effect.gen(function* () {
+    withTarget(options)(untilOutputCloses(Effect.gen(function* () {
       for (const { atMs, data, event } of yield* get<ReadonlyArray<ObservedEvent>>("/lately")) {
         const fields = data as Readonly<Record<string, unknown>>
         yield* Console.log(options.json ? JSON.stringify({ atMs, event, ...fields }) : eventLine(atMs, fields))

@@ -18,7 +18,7 @@ const OPEN_PORT_GRACE_MS = 5000
 const READY_LOG_GRACE_MS = 200
 
 /** Requests `/ready`, and returns whether the node is ready. Returns `undefined` if nothing listens on the address. */
-export const askReady = (shownAt: string): Effect.Effect<boolean | undefined> =>
+export const probeReady = (shownAt: string): Effect.Effect<boolean | undefined> =>
   Effect.promise(() =>
     fetchPastProxies(`http://${shownAt}/ready`, { signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS) }).then(
       ({ ok }) => ok,
@@ -51,7 +51,7 @@ export const awaitReady = (
   Effect.suspend(() => {
     let openSinceMs: number | undefined
     const checkReady = Effect.gen(function* () {
-      const isReady = yield* askReady(shownAt)
+      const isReady = yield* probeReady(shownAt)
       if (isReady !== undefined || !(yield* isOpen(listen))) {
         openSinceMs = undefined
         return isReady === true

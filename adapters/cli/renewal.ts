@@ -5,7 +5,7 @@
  */
 import { Deferred, Effect } from "effect"
 import { type LocalNodes, log, portAdvice, READY_WITHIN, type RunningNode } from "./nodes.ts"
-import { bad, good } from "./output.ts"
+import { green, red } from "./output.ts"
 import { stdout } from "./writing.ts"
 
 /**
@@ -31,20 +31,20 @@ export const renew = (nodes: LocalNodes, count: number, files: ReadonlyArray<str
       if (!(yield* nodes.becomesReady(additional, MIN_READY))) {
         const why = whyNotReady(additional, count)
         yield* nodes.stop(count)
-        return stdout.line(bad(why))
+        return stdout.line(red(why))
       }
-      yield* nodes.keep(additional)
+      yield* nodes.supervise(additional)
     }
     for (let position = 0; position < count; position++) {
       yield* nodes.stop(position)
       const node = nodes.spawn(position)
       const isReady = yield* nodes.becomesReady(node)
-      yield* nodes.keep(node)
-      if (!isReady) return log(position, bad("does not become ready: the other nodes stay as they are"))
+      yield* nodes.supervise(node)
+      if (!isReady) return log(position, red("does not become ready: the other nodes stay as they are"))
     }
     yield* nodes.stop(count)
     const seconds = ((performance.now() - beganMs) / 1000).toFixed(1)
-    stdout.line(good(`renewed ${count} ${count === 1 ? "node" : "nodes"} in ${seconds} s${formatFiles(files)}`))
+    stdout.line(green(`renewed ${count} ${count === 1 ? "node" : "nodes"} in ${seconds} s${formatFiles(files)}`))
   })
 
 const whyNotReady = (node: RunningNode, count: number): string => {

@@ -3,13 +3,13 @@ import { Context, Data, Effect, Schedule, Stream } from "effect"
 import { isIPv6 } from "node:net"
 import { asLine } from "../../src/protocol/wire/text.ts"
 import { fetchPastProxies } from "../internal/httpClient/fetch.ts"
-import { isShowable } from "../internal/httpClient/token.ts"
+import { isValidInHeader } from "../internal/httpClient/token.ts"
 
 /** A command has failed; `code` is its exit code. */
 export class CommandError extends Data.TaggedError("Failed")<{ readonly message: string; readonly code: number }> {}
 
 /** Exit codes other than 0. */
-export const Code = { refused: 1, usage: 2, unreachable: 3 } as const
+export const ExitCode = { refused: 1, usage: 2, unreachable: 3 } as const
 
 export interface Target {
   readonly url: string
@@ -40,11 +40,11 @@ const send = (path: string, body?: unknown): Effect.Effect<Response, CommandErro
     const target = urlOf(url, path)
     if (target === undefined) {
       const message = `"${url}" is not a valid node address: write it as "http://127.0.0.1:4180"`
-      return yield* new CommandError({ code: Code.usage, message })
+      return yield* new CommandError({ code: ExitCode.usage, message })
     }
-    if (token !== undefined && !isShowable(token)) {
+    if (token !== undefined && !isValidInHeader(token)) {
       const message = "The token does not fit into a header: give one line by --token or SWORM_TOKEN"
-      return yield* new CommandError({ code: Code.usage, message })
+      return yield* new CommandError({ code: ExitCode.usage, message })
     }
     const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` }
     if (body !== undefined) headers["content-type"] = "application/json"
@@ -58,25 +58,27 @@ const send = (path: string, body?: unknown): Effect.Effect<Response, CommandErro
         }),
       catch: () => {
         const advice = "does a node run there with Observe.layer? Give its address by --url or SWORM_URL"
-        return new CommandError({ code: Code.unreachable, message: `Nobody answers at ${url}: ${advice}` })
+        return new CommandError({ code: ExitCode.unreachable, message: `Nobody answers at ${url}: ${advice}` })
       }
     })
     const timeout = body === undefined ? QUERY_WITHIN : ACTION_WITHIN
     const response = yield* Effect.timeoutOrElse(request, {
       duration: timeout,
       orElse: () =>
-        Effect.fail(new CommandError({ code: Code.unreachable, message: `${url} does not answer within ${timeout}` }))
+        Effect.fail(
+          new CommandError({ code: ExitCode.unreachable, message: `${url} does not answer within ${timeout}` })
+        )
     })
     const redirectUrl = response.headers.get("location")
     if (redirectUrl !== null) {
       const message = `${url} redirects to ${asLine(redirectUrl)}: give the address that answers by --url`
-      return yield* new CommandError({ code: Code.refused, message })
+      return yield* new CommandError({ code: ExitCode.refused, message })
     }
     if (response.ok || path === "/ready") return response
     const text = yield* Effect.promise(() => response.text())
     const why = errorOf(text) || `${url} answers ${response.status}`
     const message = response.status === 401 ? `${why}. Give it by --token or SWORM_TOKEN` : why
-    return yield* new CommandError({ code: Code.refused, message })
+    return yield* new CommandError({ code: ExitCode.refused, message })
   })
 
 const errorOf = (text: string): string => {
@@ -93,7 +95,7 @@ const readJson = <A>(response: Response): Effect.Effect<A, CommandError> =>
   Effect.flatMap(Effect.promise(() => response.text()), (text) =>
     Effect.try({
       try: () => JSON.parse(text) as A,
-      catch: () => new CommandError({ code: Code.refused, message: "The response is not from a node: check --url" })
+      catch: () => new CommandError({ code: ExitCode.refused, message: "The response is not from a node: check --url" })
     }))
 
 /** Sends a GET request. The node may run another release, so fields of the result may be missing. */
@@ -113,7 +115,7 @@ export const streamLines = (path: string, body?: unknown): Stream.Stream<string,
   Stream.unwrap(Effect.map(send(path, body), (response) =>
     Stream.fromReadableStream({
       evaluate: () => response.body ?? new Blob([]).stream(),
-      onError: () => new CommandError({ code: Code.unreachable, message: "The connection to the node has ended" })
+      onError: () => new CommandError({ code: ExitCode.unreachable, message: "The connection to the node has ended" })
     }).pipe(Stream.decodeText, Stream.splitLines)))
 
 /** Streams the lines of a response, and reconnects a second after it has ended. */

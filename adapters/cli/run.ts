@@ -9,11 +9,11 @@ import process from "node:process"
 import { EnvFiles } from "./envFiles.ts"
 import { fileOfProgram } from "./imports.ts"
 import { LocalNodes, log, type NodesOptions, portAdvice } from "./nodes.ts"
-import { bad } from "./output.ts"
+import { red } from "./output.ts"
 import { renew } from "./renewal.ts"
-import { Code, CommandError } from "./request.ts"
+import { CommandError, ExitCode } from "./request.ts"
 import { ProgramFiles } from "./watch.ts"
-import { stdout, whileRead } from "./writing.ts"
+import { stdout, untilOutputCloses } from "./writing.ts"
 
 export interface RunOptions extends NodesOptions {
   /** Whether saving a file of the program starts a rolling restart. */
@@ -39,17 +39,17 @@ const start = (nodes: LocalNodes, { nodes: count, watch }: RunOptions): Effect.E
     Effect.gen(function* () {
       yield* nodes.stop(position)
       const node = nodes.spawn(position)
-      if (!watch) return yield* nodes.keep(node)
+      if (!watch) return yield* nodes.supervise(node)
       yield* Effect.forkScoped(Effect.gen(function* () {
         const isReady = yield* nodes.becomesReady(node)
         // A rolling restart has replaced the node in the meantime.
         if (node.isLeaving) return
-        if (isReady || nodes.isRunning(position)) return yield* nodes.keep(node)
-        log(position, bad(`has ended, and starts again when a file is saved${portAdvice(node)}`))
+        if (isReady || nodes.isRunning(position)) return yield* nodes.supervise(node)
+        log(position, red(`has ended, and starts again when a file is saved${portAdvice(node)}`))
       }))
     }), { discard: true })
 
-const invalid = (message: string): CommandError => new CommandError({ code: Code.usage, message })
+const invalid = (message: string): CommandError => new CommandError({ code: ExitCode.usage, message })
 
 /** Returns an error if the options are invalid. */
 const validate = ({ nodes, port, program, shownAt, watch }: RunOptions): CommandError | undefined => {
@@ -94,12 +94,12 @@ export const run = (options: RunOptions): Effect.Effect<void, CommandError> =>
     )
     const env = new EnvFiles()
     const nodes = yield* LocalNodes.make(options, env)
-    const openWebPorts = options.watch ? nodes.keepWebPorts : Effect.void
+    const openWebPorts = options.watch ? nodes.openWebPorts : Effect.void
     if (options.watch) {
       const files = new ProgramFiles([fileOfProgram(options.program)!, ...env.watched])
       stdout.line(`watches ${files.size} ${files.size === 1 ? "file" : "files"} of the program`)
       yield* Effect.forkScoped(
-        Effect.forever(Effect.flatMap(files.changed, (changedFiles) => Queue.offer(requests, changedFiles)))
+        Effect.forever(Effect.flatMap(files.nextChanges, (changedFiles) => Queue.offer(requests, changedFiles)))
       )
     }
     yield* openWebPorts
@@ -109,6 +109,6 @@ export const run = (options: RunOptions): Effect.Effect<void, CommandError> =>
       const replace = nodes.areAllDown ? start(nodes, options) : renew(nodes, options.nodes, [...files])
       return Effect.andThen(openWebPorts, replace)
     }))
-    yield* whileRead(Effect.raceFirst(Deferred.await(ended), renewals))
+    yield* untilOutputCloses(Effect.raceFirst(Deferred.await(ended), renewals))
     yield* nodes.stopAll
   }))

@@ -8,20 +8,20 @@ import type { ExportLine, ShownState } from "../../src/services/inspection/store
 import { asLine } from "../../src/protocol/wire/text.ts"
 import { textOf } from "../../src/protocol/wire/failures.ts"
 import { whyTooDeep } from "../observe/nesting.ts"
-import { common, named, optional, reporting, swormOf, withTarget } from "./options.ts"
-import { good } from "./output.ts"
-import { Code, CommandError, get, post, streamLines } from "./request.ts"
-import { stderr, stdout, whileRead } from "./writing.ts"
+import { commonFlags, optionalFlag, printingOutput, processArguments, swormOf, withTarget } from "./options.ts"
+import { green } from "./output.ts"
+import { CommandError, ExitCode, get, post, streamLines } from "./request.ts"
+import { stderr, stdout, untilOutputCloses } from "./writing.ts"
 
 const PROGRESS_MS = 1000
 
-const rejectionError = (message: string): CommandError => new CommandError({ code: Code.refused, message })
-const usageError = (message: string): CommandError => new CommandError({ code: Code.usage, message })
+const rejectionError = (message: string): CommandError => new CommandError({ code: ExitCode.refused, message })
+const usageError = (message: string): CommandError => new CommandError({ code: ExitCode.usage, message })
 
 const getState = Command.make(
   "get",
-  { ...common, ...named },
-  reporting(function* ({ name, sworm }) {
+  { ...commonFlags, ...processArguments },
+  printingOutput(function* ({ name, sworm }) {
     const storedState = yield* get<ShownState>("/state", { sworm: yield* swormOf(sworm, name), name })
     return { json: storedState, text: JSON.stringify(storedState, null, 2) }
   })
@@ -68,11 +68,11 @@ const readCorrection = Effect.fnUntraced(function* (file: string) {
 const setState = Command.make(
   "set",
   {
-    ...common,
-    ...named,
+    ...commonFlags,
+    ...processArguments,
     file: Argument.String("file").pipe(Argument.withDescription('A file, or "-" for standard input'))
   },
-  reporting(function* ({ file, name, sworm }) {
+  printingOutput(function* ({ file, name, sworm }) {
     const correction = yield* readCorrection(file)
     if (correction.name !== name || Option.exists(sworm, (requestedSworm) => requestedSworm !== correction.sworm)) {
       return yield* usageError(
@@ -80,7 +80,7 @@ const setState = Command.make(
       )
     }
     yield* post("/state", correction)
-    return { json: { done: true }, text: good(`"${name}" has its new state`) }
+    return { json: { done: true }, text: green(`"${name}" has its new state`) }
   })
 ).pipe(
   Command.withDescription(
@@ -100,13 +100,13 @@ const dropState = Flag.Boolean("drop-state").pipe(
 
 export const reset = Command.make(
   "reset",
-  { ...common, ...named, dropState },
-  reporting(function* ({ dropState, name, sworm }) {
+  { ...commonFlags, ...processArguments, dropState },
+  printingOutput(function* ({ dropState, name, sworm }) {
     yield* post("/reset", { sworm: yield* swormOf(sworm, name), name, dropState })
     const stateNote = dropState
       ? ", from its args"
       : ". It has kept its state, if that was readable; --drop-state deletes it"
-    return { json: { done: true }, text: good(`"${name}" runs${stateNote}`) }
+    return { json: { done: true }, text: green(`"${name}" runs${stateNote}`) }
   })
 ).pipe(
   Command.withDescription(
@@ -153,8 +153,8 @@ const exportAll = Effect.fnUntraced(function* (sworm: string, prefix: string | u
 
 export const exportStates = Command.make(
   "export",
-  { ...common, sworm: Argument.String("sworm"), prefix: optional("prefix", "Only names with this prefix") },
-  (options) => withTarget(options)(whileRead(exportAll(options.sworm, options.prefix)))
+  { ...commonFlags, sworm: Argument.String("sworm"), prefix: optionalFlag("prefix", "Only names with this prefix") },
+  (options) => withTarget(options)(untilOutputCloses(exportAll(options.sworm, options.prefix)))
 ).pipe(
   Command.withDescription(
     "Prints the stored states, collections and logs of a sworm as JSON lines, without waking any process"

@@ -3,8 +3,8 @@ import { Command } from "effect/cli"
 import { asLine } from "../../src/protocol/wire/text.ts"
 import type { Finding } from "../observe/finding.ts"
 import type { MembersResponse, SwormsResponse } from "../observe/responses.ts"
-import { common, type Output, reporting } from "./options.ts"
-import { bad, good } from "./output.ts"
+import { commonFlags, type Output, printingOutput } from "./options.ts"
+import { green, red } from "./output.ts"
 import { get } from "./request.ts"
 
 interface ReadyResponse {
@@ -44,16 +44,16 @@ export const statusOf = (
     json: { self, ready: ok, nodes: aliveCount, names, sworms, problems },
     text: [
       asleep === 0 ? size : `${size}, and ${asleep} asleep`,
-      ...problems.length === 0 ? [good("All is well")] : problems.map((problem) => bad(asLine(problem)))
+      ...problems.length === 0 ? [green("All is well")] : problems.map((problem) => red(asLine(problem)))
     ].join("\n"),
-    isBad: problems.length > 0
+    isFailure: problems.length > 0
   }
 }
 
 export const status = Command.make(
   "status",
-  common,
-  reporting(function* () {
+  commonFlags,
+  printingOutput(function* () {
     return statusOf(
       yield* get<MembersResponse>("/members"),
       yield* get<SwormsResponse>("/sworms"),
@@ -70,20 +70,20 @@ export const status = Command.make(
 const findingLines = (finding: Finding): string => {
   const { advice, isNotice, isWell } = finding
   const title = asLine(titleOf(finding))
-  if (isWell && isNotice !== true) return good(`ok  ${title}`)
-  return (isWell ? `--  ${title}` : bad(`!!  ${title}`)) + (advice ? `\n    ${asLine(advice)}` : "")
+  if (isWell && isNotice !== true) return green(`ok  ${title}`)
+  return (isWell ? `--  ${title}` : red(`!!  ${title}`)) + (advice ? `\n    ${asLine(advice)}` : "")
 }
 
 export const doctorOf = (findings: ReadonlyArray<Finding>): Output => ({
   json: findings,
   text: findings.map(findingLines).join("\n"),
-  isBad: findings.some(({ isWell }) => !isWell)
+  isFailure: findings.some(({ isWell }) => !isWell)
 })
 
 export const doctor = Command.make(
   "doctor",
-  common,
-  reporting(function* () {
+  commonFlags,
+  printingOutput(function* () {
     return doctorOf(yield* get<ReadonlyArray<Finding>>("/doctor"))
   })
 ).pipe(Command.withDescription("Diagnoses problems and suggests how to fix them"))

@@ -2,9 +2,9 @@
 import { Argument, Command, Flag } from "effect/cli"
 import type { StoredResponse } from "../observe/responses.ts"
 import { NOT_JSON, parseFilter, passes } from "../observe/storedFilter.ts"
-import { common, type CommonOptions, optional, reporting, type Steps } from "./options.ts"
+import { type CommandBody, commonFlags, type CommonOptions, optionalFlag, printingOutput } from "./options.ts"
 import { faint, table } from "./output.ts"
-import { Code, CommandError, get } from "./request.ts"
+import { CommandError, ExitCode, get } from "./request.ts"
 
 /** The maximum number of names that a node returns per request. */
 const PAGE_SIZE = 200
@@ -24,11 +24,13 @@ interface StoredOptions extends CommonOptions {
  * Lists or counts the names. Nodes of earlier releases ignore the filter and `count`, so the command also applies both
  * itself.
  */
-function* list(options: StoredOptions): Steps {
+function* list(options: StoredOptions): CommandBody {
   const { count: isCount, group, metadata, prefix, sworm, type } = options
   const filter = parseFilter(type, metadata)
-  if (filter === undefined) return yield* new CommandError({ code: Code.usage, message: `--metadata: ${NOT_JSON}` })
-  if (options.limit < 0) return yield* new CommandError({ code: Code.usage, message: "--limit: give a number above 0" })
+  if (filter === undefined) return yield* new CommandError({ code: ExitCode.usage, message: `--metadata: ${NOT_JSON}` })
+  if (options.limit < 0) {
+    return yield* new CommandError({ code: ExitCode.usage, message: "--limit: give a number above 0" })
+  }
   const limit = Math.max(1, options.limit)
   const names: Array<StoredResponse["names"][number]> = []
   let count = 0
@@ -50,19 +52,19 @@ function* list(options: StoredOptions): Steps {
 }
 
 export const stored = Command.make("stored", {
-  ...common,
+  ...commonFlags,
   sworm: Argument.String("sworm"),
-  prefix: optional("prefix", "Only names with this prefix"),
-  group: optional("group", "Only members of this group"),
-  type: optional("type", "Only processes of this type"),
-  metadata: optional("metadata", `Only names whose metadata contain this JSON, like {"status":"open"}`),
-  after: optional("after", "Only names after this one"),
+  prefix: optionalFlag("prefix", "Only names with this prefix"),
+  group: optionalFlag("group", "Only members of this group"),
+  type: optionalFlag("type", "Only processes of this type"),
+  metadata: optionalFlag("metadata", `Only names whose metadata contain this JSON, like {"status":"open"}`),
+  after: optionalFlag("after", "Only names after this one"),
   count: Flag.Boolean("count").pipe(
     Flag.withDescription("Prints the number of matches instead of listing them"),
     Flag.withDefault(false)
   ),
   limit: Flag.Int("limit").pipe(Flag.withDescription("The maximum number of results"), Flag.withDefault(100))
-}, reporting(list)).pipe(
+}, printingOutput(list)).pipe(
   Command.withDescription(
     "Lists or counts the durable processes of a sworm, including sleeping processes, without waking them"
   )

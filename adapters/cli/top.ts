@@ -4,10 +4,10 @@
  */
 import type { Conditions } from "../../src/services/inspection/conditions.ts"
 import { inMs } from "../observe/slowCalls.ts"
-import { bad, table } from "./output.ts"
+import { red, table } from "./output.ts"
 
 /** The control sequence that clears the terminal. */
-export const CLEAR = "\u001b[H\u001b[J"
+export const CLEAR_SCREEN = "\u001b[H\u001b[J"
 const MIB = 1024 * 1024
 const MAX_BUSIEST = 10
 const MAX_SLOWEST = 5
@@ -48,7 +48,7 @@ const slowest = ({ nodes }: LoadSample, which: "messages" | "processes"): Readon
   return rows.length === 0 ? [] : ["", table([heading, "SWORM", "NODE", "CALLS", "TAKE", "AT MOST", "MOSTLY"], rows)]
 }
 
-export const loads = (now: LoadSample, before: LoadSample): string => {
+export const formatLoad = (now: LoadSample, before: LoadSample): string => {
   const head = ["NODE", "PROCESSOR", "MEMORY", "PROCESSES", "WAITING", "ANSWERS IN"]
   const rows = now.nodes.flatMap((report) =>
     "error" in report ? [] : [[
@@ -61,7 +61,7 @@ export const loads = (now: LoadSample, before: LoadSample): string => {
     ]]
   )
   const errorLines = now.nodes.flatMap((report) =>
-    "error" in report ? [bad(table([report.node, report.error], []))] : []
+    "error" in report ? [red(table([report.node, report.error], []))] : []
   )
   const busiest = now.nodes.flatMap((report) =>
     "error" in report

@@ -45,7 +45,7 @@ export class ProgramFiles {
   }
 
   /** Waits until files have changed and the changes have stopped, and returns the changed files. */
-  readonly changed: Effect.Effect<ReadonlyArray<string>> = Effect.gen({ self: this }, function* () {
+  readonly nextChanges: Effect.Effect<ReadonlyArray<string>> = Effect.gen({ self: this }, function* () {
     const changed = new Set<string>()
     let pauseMs = POLL_MS
     while (true) {

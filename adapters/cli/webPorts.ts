@@ -11,7 +11,7 @@ import { Effect, FiberSet, Schedule, type Scope } from "effect"
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net"
 import type { TransportError } from "../../src/SwormError.ts"
 import { openPort } from "../websocket/listening.ts"
-import { bad } from "./output.ts"
+import { red } from "./output.ts"
 import { stdout } from "./writing.ts"
 
 /** How long a connection waits for a node to accept it. */
@@ -134,7 +134,7 @@ export class WebPorts {
       stdout.line(`keeps ${ports} open, and forwards connections to the nodes, which get other ports in PORT`)
     }).pipe(
       Effect.catch(({ message }) =>
-        Effect.sync(() => stdout.line(bad(`Cannot keep PORT open for renewals: ${message}`)))
+        Effect.sync(() => stdout.line(red(`Cannot keep PORT open for renewals: ${message}`)))
       )
     )
   }
@@ -171,7 +171,7 @@ export class WebPorts {
         onFailure: () => {
           if (client.destroyed) return
           client.destroy()
-          stdout.line(bad(`A connection is closed: no node has listened on PORT at ${hosts[0]} for ${ACCEPTED_WITHIN}`))
+          stdout.line(red(`A connection is closed: no node has listened on PORT at ${hosts[0]} for ${ACCEPTED_WITHIN}`))
         }
       })
     )

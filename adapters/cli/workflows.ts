@@ -5,9 +5,9 @@ import { Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { asLine } from "../../src/protocol/wire/text.ts"
 import type { ExecutionResponse, ExecutionsResponse } from "../observe/responses.ts"
-import { common, type CommonOptions, optional, reporting, type Steps } from "./options.ts"
-import { faint, good, table } from "./output.ts"
-import { Code, CommandError, get, post } from "./request.ts"
+import { type CommandBody, commonFlags, type CommonOptions, optionalFlag, printingOutput } from "./options.ts"
+import { faint, green, table } from "./output.ts"
+import { CommandError, ExitCode, get, post } from "./request.ts"
 
 interface WorkflowsOptions extends CommonOptions {
   readonly workflow: Option.Option<string>
@@ -19,7 +19,7 @@ interface WorkflowsOptions extends CommonOptions {
 
 const timeOf = (ms: number | undefined): string | undefined => ms === undefined ? undefined : new Date(ms).toISOString()
 
-function* names(): Steps {
+function* names(): CommandBody {
   const workflowNames = yield* get<ReadonlyArray<string>>("/workflows")
   return {
     json: workflowNames,
@@ -29,8 +29,8 @@ function* names(): Steps {
   }
 }
 
-function* executions(workflow: string, { after, limit, status }: WorkflowsOptions): Steps {
-  if (limit < 1) return yield* new CommandError({ code: Code.usage, message: "--limit: give a number above 0" })
+function* executions(workflow: string, { after, limit, status }: WorkflowsOptions): CommandBody {
+  if (limit < 1) return yield* new CommandError({ code: ExitCode.usage, message: "--limit: give a number above 0" })
   const found: Array<ExecutionsResponse["executions"][number]> = []
   let next = after
   do {
@@ -57,7 +57,7 @@ function* executions(workflow: string, { after, limit, status }: WorkflowsOption
   }
 }
 
-function* steps(workflow: string, id: string): Steps {
+function* steps(workflow: string, id: string): CommandBody {
   const allSteps: Array<ExecutionResponse["steps"][number]> = []
   let details: ExecutionResponse
   do {
@@ -75,12 +75,12 @@ function* steps(workflow: string, id: string): Steps {
   }
 }
 
-function* show(options: WorkflowsOptions): Steps {
+function* show(options: WorkflowsOptions): CommandBody {
   const [workflow, id] = [Option.getOrUndefined(options.workflow), Option.getOrUndefined(options.id)]
   if (workflow !== undefined && id === undefined) return yield* executions(workflow, options)
   if ((options.status ?? options.after) !== undefined) {
     const message = "--status and --after select among the executions of a workflow: give its name, and no id"
-    return yield* new CommandError({ code: Code.usage, message })
+    return yield* new CommandError({ code: ExitCode.usage, message })
   }
   return yield* workflow === undefined ? names() : steps(workflow, id!)
 }
@@ -94,14 +94,14 @@ const makeExecutionAction = (action: "resume" | "interrupt", pastTense: string, 
   Command.make(
     action,
     {
-      ...common,
+      ...commonFlags,
       workflow: Argument.String("workflow"),
       id: idOrKey,
       stuck: Flag.Boolean("stuck").pipe(Flag.withDescription("Selects all stuck executions"), Flag.withDefault(false))
     },
-    reporting(function* ({ id, stuck, workflow }) {
+    printingOutput(function* ({ id, stuck, workflow }) {
       if (Option.isSome(id) === stuck) {
-        return yield* new CommandError({ code: Code.usage, message: "Give either an id or a key, or --stuck" })
+        return yield* new CommandError({ code: ExitCode.usage, message: "Give either an id or a key, or --stuck" })
       }
       let count = 0
       let after: string | undefined
@@ -116,7 +116,7 @@ const makeExecutionAction = (action: "resume" | "interrupt", pastTense: string, 
       } while (after !== undefined)
       return {
         json: { done: true, count },
-        text: good(`${count} ${count === 1 ? "execution is" : "executions are"} ${pastTense}`)
+        text: green(`${count} ${count === 1 ? "execution is" : "executions are"} ${pastTense}`)
       }
     })
   ).pipe(Command.withDescription(description))
@@ -133,12 +133,12 @@ export const interrupt = makeExecutionAction(
 )
 
 export const workflows = Command.make("workflows", {
-  ...common,
+  ...commonFlags,
   workflow: Argument.optional(Argument.String("workflow")),
   id: idOrKey,
-  status: optional("status", "Only executions with this status, such as Running, Suspended, Stuck or Failed"),
-  after: optional("after", "Only ids after this one"),
+  status: optionalFlag("status", "Only executions with this status, such as Running, Suspended, Stuck or Failed"),
+  after: optionalFlag("after", "Only ids after this one"),
   limit: Flag.Int("limit").pipe(Flag.withDescription("The maximum number of results"), Flag.withDefault(100))
-}, reporting(show)).pipe(
+}, printingOutput(show)).pipe(
   Command.withDescription("Lists the workflows, the executions of one workflow, or the steps of an execution")
 )

@@ -65,5 +65,5 @@ export const commandConsole: Console.Console = {
  * Stops a command that prints forever once its output has no reader. Commands that change the cluster don't use this
  * function, since they must finish their work.
  */
-export const whileRead = <E, R>(command: Effect.Effect<void, E, R>): Effect.Effect<void, E, R> =>
+export const untilOutputCloses = <E, R>(command: Effect.Effect<void, E, R>): Effect.Effect<void, E, R> =>
   Effect.raceFirst(command, stdout.closed)

@@ -7,7 +7,7 @@ import type { IncomingMessage } from "node:http"
 import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { variable } from "../../src/util/environment.ts"
 import { info, warn } from "../../src/util/log.ts"
-import { isShowable, tokenOf } from "../internal/httpClient/token.ts"
+import { isValidInHeader, tokenOf } from "../internal/httpClient/token.ts"
 import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
 import { formatAddress, isLoopback, parseAddress } from "../websocket/address.ts"
 
@@ -148,7 +148,7 @@ export const serve = Effect.fnUntraced(function* (
   if (states === true && token === undefined) {
     return yield* new InvalidInput({ what: "option states", detail: "states are private: give the option token, too" })
   }
-  if (token !== undefined && !isShowable(token)) {
+  if (token !== undefined && !isValidInHeader(token)) {
     yield* warn(
       "The token of this node does not fit into a header, so no request can match it: use one line of letters and digits"
     )

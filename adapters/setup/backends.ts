@@ -20,7 +20,7 @@ import { makeReadMemory } from "../websocket/memory.ts"
 import * as WebSocketTransport from "../websocket/mod.ts"
 import type { Choice } from "./choice.ts"
 import type { ClusterOptions, SetupOptions } from "./options.ts"
-import { discoveryOf, isTexts } from "./peers.ts"
+import { discoveryOf, isStringArray } from "./peers.ts"
 import { schemaOfBackend, schemaOfStores, storesDatabase } from "./schema.ts"
 import { timeoutsFor, TIMINGS } from "./timings.ts"
 import { layerLoneNode } from "./loneNode.ts"
@@ -79,7 +79,7 @@ const layerOnGossip = (options: ClusterOptions): NodeLayer =>
 
 const layerOnEtcd = (options: ClusterOptions, sleepingNames = true): NodeLayer => {
   const { etcd = [], requestTimeout } = options
-  const client = isTexts(etcd) ? { endpoints: etcd } : etcd
+  const client = isStringArray(etcd) ? { endpoints: etcd } : etcd
   const backend: Etcd.BackendOptions = pickKnownOptions(Known.backend, options)
   return Etcd.layer({ ...backend, requestTimeout, ...client, sleepingNames }).pipe(
     Layer.catchTag(

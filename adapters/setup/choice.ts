@@ -11,7 +11,7 @@ import { postgresRules } from "../postgres/opening.ts"
 import { type DatabaseLocation, locationOf } from "../sql/location.ts"
 import { isLoopback, parseAddress } from "../websocket/address.ts"
 import type { ClusterOptions, SetupOptions } from "./options.ts"
-import { arePeers, isTexts } from "./peers.ts"
+import { arePeers, isStringArray } from "./peers.ts"
 
 export interface Choice<Database = DatabaseLocation | { readonly _tag: "None" }> {
   readonly database: Database
@@ -51,7 +51,7 @@ const checkListOptions = ({ etcd, peers }: ClusterOptions): InvalidInput | undef
       'give a list, like ["127.0.0.1:4100", "127.0.0.1:4101"], a source, or several in Discover.from'
     )
   }
-  return etcd === undefined || isTexts(etcd) || isTexts(etcd?.endpoints)
+  return etcd === undefined || isStringArray(etcd) || isStringArray(etcd?.endpoints)
     ? undefined
     : invalid("etcd", 'give a list of endpoints, like ["http://10.0.0.9:2379"]')
 }
@@ -76,7 +76,7 @@ export const choose = (userOptions: SetupOptions): Choice<DatabaseLocation> | In
   if (database._tag === "Memory") {
     return invalid(option, `nodes can't share ":memory:". Give them a file, or PostgreSQL`)
   }
-  const remoteAddress = [...isTexts(peers) ? peers : [], listen].find((address) =>
+  const remoteAddress = [...isStringArray(peers) ? peers : [], listen].find((address) =>
     address !== undefined && !isOnThisMachine(address)
   )
   return database._tag === "Sqlite" && remoteAddress !== undefined

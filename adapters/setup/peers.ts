@@ -7,17 +7,18 @@ import type { Source } from "../discovery/Source.ts"
 import type { WebSocketOptions } from "../websocket/mod.ts"
 import type { ClusterOptions } from "./options.ts"
 
-export const isTexts = (value: unknown): value is ReadonlyArray<string> =>
+export const isStringArray = (value: unknown): value is ReadonlyArray<string> =>
   Array.isArray(value) && value.every(Predicate.isString)
 
 export const arePeers = (value: unknown): boolean =>
-  isTexts(value) || Effect.isEffect(value) || ["look", "addresses"].some((key) => Predicate.hasProperty(value, key))
+  isStringArray(value) || Effect.isEffect(value) ||
+  ["look", "addresses"].some((key) => Predicate.hasProperty(value, key))
 
 const asDiscovery = (found: Source | Discovery.Discovery) => "addresses" in found ? Effect.succeed(found) : from(found)
 
 export const discoveryOf = ({ listen, peers }: ClusterOptions): WebSocketOptions["discovery"] => {
   if (peers === undefined) return undefined
-  if (!isTexts(peers)) return Effect.isEffect(peers) ? Effect.flatMap(peers, asDiscovery) : asDiscovery(peers)
+  if (!isStringArray(peers)) return Effect.isEffect(peers) ? Effect.flatMap(peers, asDiscovery) : asDiscovery(peers)
   // The nodes of one `sworm run` must find each other even while the listed peers are down.
   const usesRunAddress = listen === undefined || listen === variable("SWORM_LISTEN")
   return Discovery.seeds([...peers, ...usesRunAddress ? variable("SWORM_RUN_PEERS")?.split(",") ?? [] : []])

@@ -7,7 +7,7 @@ import type { FileHandle } from "node:fs/promises"
 import { join } from "node:path"
 import process from "node:process"
 import { decodeFile, encodeFile, keyOf } from "./format.ts"
-import { Turns } from "./writeQueue.ts"
+import { WriteQueues } from "./writeQueue.ts"
 
 /** The functions of `node:fs/promises` that this module uses. */
 export interface Files {
@@ -57,7 +57,7 @@ export class DamagedFile extends Error {}
 export class SnapshotDirectory {
   readonly #root: string
   readonly #files: Files
-  readonly #writeQueues = new Turns()
+  readonly #writeQueues = new WriteQueues()
   /** The subdirectories that are known to exist. */
   readonly #existingDirectories = new Set<string>()
 

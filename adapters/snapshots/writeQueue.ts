@@ -1,5 +1,5 @@
 /** Serialises the writes of each snapshot. At most one write waits per snapshot, so a slow disk causes no backlog. */
-export class Turns {
+export class WriteQueues {
   readonly #queues = new Map<string, WriteQueue>()
 
   /**

@@ -48,7 +48,7 @@ export const fetchHandler = <E, R>(
     })
     const leave = Effect.gen(function* () {
       leaving.announce()
-      if (!requests.isIdle) yield* Effect.timeoutOption(Effect.andThen(leaving.finish, requests.done), FINISH_MS)
+      if (!requests.isIdle) yield* Effect.timeoutOption(Effect.andThen(leaving.finish, requests.untilIdle), FINISH_MS)
       closed.openUnsafe()
     })
     yield* Effect.addFinalizer(() => withClosingClock(leave))

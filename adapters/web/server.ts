@@ -94,7 +94,7 @@ const make = Effect.fnUntraced(function* (
     return isServing ? [...filters].reduce((filtered, filter) => filter(filtered), request) : notServing(request)
   }
 
-  const { answered, server, stopAccepting } = yield* openServer({
+  const { untilAllResponded, server, stopAccepting } = yield* openServer({
     address,
     maxConnections,
     idleMs,
@@ -114,7 +114,7 @@ const make = Effect.fnUntraced(function* (
     yield* stopAccepting
     leaving.announce()
     // a request that was under way may have opened a WebSocket
-    yield* Effect.timeoutOption(Effect.all([leaving.finish, answered, leaving.finish]), leaveTimeout)
+    yield* Effect.timeoutOption(Effect.all([leaving.finish, untilAllResponded, leaving.finish]), leaveTimeout)
   })
 
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = (app, middleware) =>

@@ -19,7 +19,7 @@ export const viewOf = (present: ReadonlyArray<MemberRecord>): View => {
 
 interface PreviousView {
   readonly view: View
-  readonly until: number
+  readonly replacedAtMs: number
 }
 
 /** Holds the current view, and the earlier views that were replaced within the grace period. */
@@ -43,7 +43,9 @@ export class Views {
   change(present: ReadonlyArray<MemberRecord>): void {
     const next = viewOf(present)
     if (next.hash !== this.#current.hash) {
-      this.#remember([{ view: this.#current, until: this.#nowMs() }, ...this.#previous].slice(0, MAX_PREVIOUS_VIEWS))
+      this.#remember(
+        [{ view: this.#current, replacedAtMs: this.#nowMs() }, ...this.#previous].slice(0, MAX_PREVIOUS_VIEWS)
+      )
     }
     this.#current = next
   }
@@ -53,7 +55,9 @@ export class Views {
     const oldest = this.#previous.at(-1)
     if (oldest === undefined) return this.#previousViews
     const sinceMs = this.#nowMs() - this.#graceMs
-    if (oldest.until < sinceMs) this.#remember(this.#previous.filter(({ until }) => until >= sinceMs))
+    if (oldest.replacedAtMs < sinceMs) {
+      this.#remember(this.#previous.filter(({ replacedAtMs }) => replacedAtMs >= sinceMs))
+    }
     return this.#previousViews
   }
 

@@ -20,12 +20,12 @@ export class Warming {
   }
 
   /** Whether this node has ever been synced. */
-  get isHere(): boolean {
+  get hasSynced(): boolean {
     return this.#hasSynced ||= this.#members.self().synced
   }
 
   /** Waits until this node is synced, without a limit. */
-  readonly synced: Effect.Effect<void> = Effect.suspend(() =>
+  readonly untilSynced: Effect.Effect<void> = Effect.suspend(() =>
     Stream.fromEffect(Effect.void).pipe(
       Stream.merge(Stream.map(this.#members.changes, () => undefined)),
       Stream.filter(() => this.#members.self().synced),
@@ -35,17 +35,17 @@ export class Warming {
   )
 
   /** Waits until this node has synced, for at most `WARMING_TIMEOUT_MS`. */
-  readonly awaited: Effect.Effect<void> = Effect.suspend(() =>
-    this.isHere ? Effect.void : Effect.raceFirst(this.synced, Effect.sleep(WARMING_TIMEOUT_MS))
+  readonly untilSyncedOrTimeout: Effect.Effect<void> = Effect.suspend(() =>
+    this.hasSynced ? Effect.void : Effect.raceFirst(this.untilSynced, Effect.sleep(WARMING_TIMEOUT_MS))
   )
 
   /**
    * Waits until this node is synced, for as long as `arrivedCount` increases, since receiving millions of names may
    * take minutes. Returns `false` if the count has not increased for `AWAIT_SYNCED_MS`.
    */
-  whileArriving(arrivedCount: () => number): Effect.Effect<boolean> {
+  awaitWhileReceiving(arrivedCount: () => number): Effect.Effect<boolean> {
     const wait = (previousCount: number, extensions: number): Effect.Effect<boolean> =>
-      Effect.timeoutOrElse(Effect.as(this.synced, true), {
+      Effect.timeoutOrElse(Effect.as(this.untilSynced, true), {
         duration: AWAIT_SYNCED_MS,
         orElse: () => {
           const count = arrivedCount()
@@ -56,12 +56,12 @@ export class Warming {
   }
 
   /** Reads a value once this node has been synced. */
-  known<A>(read: () => A): Effect.Effect<A> {
-    return this.isHere ? Effect.sync(read) : Effect.andThen(this.awaited, Effect.sync(read))
+  readWhenSynced<A>(read: () => A): Effect.Effect<A> {
+    return this.hasSynced ? Effect.sync(read) : Effect.andThen(this.untilSyncedOrTimeout, Effect.sync(read))
   }
 
   /** Starts a stream once this node has been synced. */
-  knowing<A>(stream: Stream.Stream<A>): Stream.Stream<A> {
-    return this.isHere ? stream : Stream.unwrap(Effect.as(this.awaited, stream))
+  streamWhenSynced<A>(stream: Stream.Stream<A>): Stream.Stream<A> {
+    return this.hasSynced ? stream : Stream.unwrap(Effect.as(this.untilSyncedOrTimeout, stream))
   }
 }

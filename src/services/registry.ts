@@ -28,13 +28,13 @@ export const registryOf = (engine: EngineParts): Registry => {
         ? lookups.lookup(sworm, name)
         : guarantee === "linearizable"
         ? linearizableLookup(engine, sworm, name)
-        : warming.known(() => ({ ref: Option.fromUndefinedOr(directory.ref(sworm, name)), guarantee })),
+        : warming.readWhenSynced(() => ({ ref: Option.fromUndefinedOr(directory.ref(sworm, name)), guarantee })),
     exists: (sworm, name) => exists(engine, sworm, name),
     list: (sworm, query) => Stream.suspend(() => engine.names.listing.all(sworm, query, "registered")),
-    registered: (sworm) => warming.known(() => presentRefs(directory, sworm)),
-    select: (sworm, query) => warming.known(() => select(core, sworm, query)),
-    entry: (sworm, name) => warming.known(() => Option.fromUndefinedOr(directory.entry(sworm, name))),
-    count: (sworm, node) => warming.known(() => countPresent(directory, sworm, node)),
+    registered: (sworm) => warming.readWhenSynced(() => presentRefs(directory, sworm)),
+    select: (sworm, query) => warming.readWhenSynced(() => select(core, sworm, query)),
+    entry: (sworm, name) => warming.readWhenSynced(() => Option.fromUndefinedOr(directory.entry(sworm, name))),
+    count: (sworm, node) => warming.readWhenSynced(() => countPresent(directory, sworm, node)),
     adopt: (sworm, name, adoption, answering) => adopt(engine, sworm, name, adoption ?? {}, answering),
     unregister: (sworm, name) => Effect.andThen(gated("unregister"), unregistering.unregister(sworm, name)),
     unregisterAll: (sworm, names) => gatedAll("unregister", names, () => unregistering.unregisterAll(sworm, names)),
@@ -45,7 +45,7 @@ export const registryOf = (engine: EngineParts): Registry => {
     },
     updateMetadata: (sworm, name, update) => changes.updateMetadata(sworm, name, update),
     renew: (sworm, name) => changes.change(sworm, name, { _tag: "Renew" }),
-    meta: (sworm, key) => warming.known(() => Option.fromUndefinedOr(latestMeta(core, sworm, key)?.value)),
+    meta: (sworm, key) => warming.readWhenSynced(() => Option.fromUndefinedOr(latestMeta(core, sworm, key)?.value)),
     putMeta: (sworm, key, value) =>
       value === undefined
         ? Effect.fail(
@@ -63,11 +63,11 @@ export const registryOf = (engine: EngineParts): Registry => {
         changes.change(sworm, name, { _tag: "Join", group })
     }, (join, sworm, _, name) => changes.starts.unlessCycle(sworm, name, join)),
     leave: (sworm, group, name) => changes.change(sworm, name, { _tag: "Leave", group }),
-    members: (sworm, group) => warming.known(() => presentMembers(directory, sworm, group)),
-    groups: (sworm) => warming.known(() => directory.groups(sworm)),
+    members: (sworm, group) => warming.readWhenSynced(() => presentMembers(directory, sworm, group)),
+    groups: (sworm) => warming.readWhenSynced(() => directory.groups(sworm)),
     changes: directory.changes.stream,
-    watch: (sworm, target) => warming.knowing(watches.watch(sworm, target)),
-    monitor: (sworm, name) => warming.knowing(monitor(engine, sworm, name)),
+    watch: (sworm, target) => warming.streamWhenSynced(watches.watch(sworm, target)),
+    monitor: (sworm, name) => warming.streamWhenSynced(monitor(engine, sworm, name)),
     stored: engine.names,
     untilLiving: engine.living.until,
     tables: Effect.sync(() => tables(engine))
@@ -78,7 +78,9 @@ export const registryOf = (engine: EngineParts): Registry => {
 const MONITOR_RETRY_MS = 2000
 
 const find = ({ warming, parts: { directory } }: Core, sworm: string, name: string) =>
-  warming.isHere ? Exit.succeed(directory.found(sworm, name)) : warming.known(() => directory.found(sworm, name))
+  warming.hasSynced
+    ? Exit.succeed(directory.found(sworm, name))
+    : warming.readWhenSynced(() => directory.found(sworm, name))
 
 const CANNOT_WAIT = "the name may be in the store, for which Effect.runSync can't wait. Use Effect.runPromise"
 
@@ -86,7 +88,7 @@ const CANNOT_WAIT = "the name may be in the store, for which Effect.runSync can'
 const exists = Effect.fnUntraced(function* (engine: EngineParts, sworm: string, name: string) {
   const { core: { parts: { directory }, warming }, durable, lookups, names } = engine
   const unavailable = (detail: string): Unavailable => new Unavailable({ operation: `look for "${name}"`, detail })
-  yield* warming.awaited
+  yield* warming.untilSyncedOrTimeout
   const problem = names.listing.whyIncomplete(sworm, "registered")
   if (problem !== undefined) return yield* unavailable(problem)
   if (lookups.isKnown(sworm, name)) return true

@@ -73,7 +73,9 @@ const countReplicatedWrites = ({ replica }: Sections): number => {
 }
 
 const awaitSynced = Effect.fnUntraced(function* ({ core: { parts, warming }, readiness }: EngineParts) {
-  if (yield* warming.whileArriving(() => countReplicatedWrites(parts.sections))) return yield* readiness.awaitReady
+  if (yield* warming.awaitWhileReceiving(() => countReplicatedWrites(parts.sections))) {
+    return yield* readiness.awaitReady
+  }
   const exclusionReason = parts.members.outside?.()
   const detail = `not synced within ${AWAIT_SYNCED_MS} ms${exclusionReason === undefined ? "" : `: ${exclusionReason}`}`
   return yield* new Unavailable({ operation: "join the cluster", detail })

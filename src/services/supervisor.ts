@@ -38,10 +38,10 @@ export const supervisorOf = (engine: EngineParts): Supervisor => {
     terminate: (sworm, name) => Effect.andThen(gated("unregister"), unregistering.unregister(sworm, name)),
     which: (sworm, node) =>
       Effect.flatMap(
-        warming.known(() => which(core, sworm, node)),
+        warming.readWhenSynced(() => which(core, sworm, node)),
         (children) => witnesses.withReportedStatuses(sworm, children)
       ),
-    countChildren: (sworm) => warming.known(() => countsByNode(directory, directory.loads(sworm))),
+    countChildren: (sworm) => warming.readWhenSynced(() => countsByNode(directory, directory.loads(sworm))),
     link: (sworm, options) => link(engine, sworm, reportOptions("link", Known.link, options)),
     unlink: (sworm, name) => changes.change(sworm, name, { _tag: "Link", link: undefined }),
     givenUp: (sworm) => Effect.sync(() => givenUps.list(sworm)),

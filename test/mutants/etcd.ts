@@ -13,7 +13,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     edits: edit(
       "src/membership/strict/sections.ts",
       "getOrInsert(this.#pendingByKey, key, () => []).push(version)",
-      "getOrInsert(this.#pendingByKey, key, () => []).splice(0, Infinity, version).forEach((candidate) => this.#pendingVersions.delete(candidate))"
+      "getOrInsert(this.#pendingByKey, key, () => []).splice(0, Infinity, version).forEach((one) => this.#pendingVersions.delete(one))"
     ),
     test: [restated, "is no longer stored when that one is"]
   },
@@ -32,7 +32,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     id: "etcd-given-up-unread",
     what: "a name is released before the earlier writes about it have arrived",
     rule: "etcd",
-    edits: edit(names, "    if (!record.isNew && mirror.applied < revision) return\n", ""),
+    edits: edit(names, "    if (!record.isNew && mirror.appliedRevision < revision) return\n", ""),
     test: [restated, "isn't released before all earlier writes about it have arrived"]
   },
   {
@@ -84,8 +84,8 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     rule: "etcd",
     edits: edit(
       "src/membership/strict/commits.ts",
-      "this.#parts.onTrouble(read.failure)\n",
-      "this.#parts.onTrouble(read.failure)\n        return yield* backOff(attempts)\n"
+      "this.#parts.onError(read.failure)\n",
+      "this.#parts.onError(read.failure)\n        return yield* backOff(attempts)\n"
     ),
     test: [
       "test/engine/membership/strict/commits.test.ts",

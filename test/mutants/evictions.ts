@@ -30,7 +30,7 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     id: "evict-looks-late",
     what: "a lost connection starts no examination",
     rule: "eviction",
-    edits: edit(source, "    this.look()\n", ""),
+    edits: edit(source, "    this.examineMembers()\n", ""),
     test: [rules, "a free port evicts"]
   },
   {

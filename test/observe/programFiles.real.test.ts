@@ -23,5 +23,5 @@ it("reports a file that is saved just after the poll has looked at it", async ()
     for (const path of paths) fs.writeFileSync(path, "export {}")
     return before
   })
-  expect([...await Effect.runPromise(files.changed)].sort()).toEqual(paths)
+  expect([...await Effect.runPromise(files.nextChanges)].sort()).toEqual(paths)
 })

@@ -164,7 +164,7 @@ export class WatchedCluster {
     return {
       metrics,
       log: this.logged,
-      status: status.isBad === true ? namesIn(status.text, /\[(\w+)\]\. What to do/g) : [],
+      status: status.isFailure === true ? namesIn(status.text, /\[(\w+)\]\. What to do/g) : [],
       doctor: namesIn(doctorOf(await json("/doctor")).text, /!! .* \[(\w+)\]\S*\n {4}/g),
       dashboard: namesIn(JSON.stringify(findings), /"condition":"(\w+)"/g)
     }

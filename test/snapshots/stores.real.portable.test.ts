@@ -10,7 +10,7 @@ import * as Snapshots from "@sworm/sworm/snapshots"
 import * as Sql from "@sworm/sworm/sql"
 import type { Files } from "../../adapters/snapshots/SnapshotDirectory.ts"
 import { makeFileSystem } from "../../adapters/snapshots/store.ts"
-import { Turns } from "../../adapters/snapshots/writeQueue.ts"
+import { WriteQueues } from "../../adapters/snapshots/writeQueue.ts"
 
 type Store = SnapshotStore.SnapshotStore
 
@@ -368,7 +368,7 @@ describe("operations on one name", () => {
   const settled = () => new Promise((resolve) => setImmediate(resolve))
 
   it("run one after the other, and the last of several that wait is executed; other names don't wait", async () => {
-    const turns = new Turns()
+    const turns = new WriteQueues()
     const { begun, ends, work } = works()
     const first = turns.run("a", work("1"))
     await settled()
@@ -390,7 +390,7 @@ describe("operations on one name", () => {
   })
 
   it("fail together with the one that has replaced them", async () => {
-    const turns = new Turns()
+    const turns = new WriteQueues()
     const { ends, work } = works()
     const first = turns.run("a", work("1"))
     await settled()

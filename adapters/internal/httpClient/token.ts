@@ -11,4 +11,5 @@ export const tokenOf = (token: string | Redacted.Redacted): string => {
 }
 
 /** Whether a token is valid in a header: one line of single-byte characters. */
-export const isShowable = (token: string): boolean => /^[\t\x20-\x7e\x80-\xff]*$/.test(token) && token.trim() === token
+export const isValidInHeader = (token: string): boolean =>
+  /^[\t\x20-\x7e\x80-\xff]*$/.test(token) && token.trim() === token

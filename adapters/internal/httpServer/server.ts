@@ -16,7 +16,7 @@ import { makeRequest } from "./request.ts"
 import { IncomingBody } from "./incomingBody.ts"
 import { type AppResponse, respond } from "./response.ts"
 import { RequestsUnderWay } from "./underWay.ts"
-import { onlyWebSockets, refusalOf, type WebSocketAcceptor } from "./upgrades.ts"
+import { onlyWebSockets, rejectionResponseOf, type WebSocketAcceptor } from "./upgrades.ts"
 import { withClosingClock } from "../../../src/util/closingClock.ts"
 
 type AppRequest = HttpServerRequest.HttpServerRequest
@@ -57,7 +57,7 @@ export interface OpenPort {
    * Completes when all requests have received their responses. The handshake counts as the response of an open
    * WebSocket.
    */
-  readonly answered: Effect.Effect<void>
+  readonly untilAllResponded: Effect.Effect<void>
 }
 
 type SendResponse = (response: AppResponse) => Effect.Effect<unknown>
@@ -153,7 +153,7 @@ export const openServer = Effect.fnUntraced(function* (
     const fiber = handle(makeRequest(incoming, body, socket), (response) => {
       if (isOpen) return Effect.succeed(switchingProtocolsResponse)
       if (stream.destroyed || stream.writableEnded) return Effect.void
-      return respond({ outgoing: refusalOf(incoming, stream), body, isHead: false, isLast: true }, response)
+      return respond({ outgoing: rejectionResponseOf(incoming, stream), body, isHead: false, isLast: true }, response)
     })
     fiber.addObserver((exit) => Effect.runFork(Scope.close(scope, exit)))
     // The server allows half-open sockets, so a socket must be destroyed explicitly if its client leaves before the
@@ -214,6 +214,6 @@ export const openServer = Effect.fnUntraced(function* (
     server: HttpServer.make({ serve, address: NetAddress.inetAddressFromIpStringUnsafe(ip, port) }),
     port,
     stopAccepting: closePort(server),
-    answered: requestsInFlight.done
+    untilAllResponded: requestsInFlight.untilIdle
   }
 })

@@ -35,7 +35,7 @@ export class RequestsUnderWay {
    * Completes when no request has been active for a moment. The pause allows for a request that a client has already
    * sent.
    */
-  readonly done: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
+  readonly untilIdle: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
     const initialCount = this.#startedCount
     let previousCount: number
     do {

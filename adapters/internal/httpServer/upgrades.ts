@@ -58,7 +58,7 @@ export const onlyWebSockets = {
  * Creates the response for a request that the app has not upgraded. The connection closes afterwards, since no parser
  * reads it any more.
  */
-export const refusalOf = (incoming: IncomingMessage, stream: Duplex): ServerResponse => {
+export const rejectionResponseOf = (incoming: IncomingMessage, stream: Duplex): ServerResponse => {
   const outgoing = new ServerResponse(incoming)
   outgoing.assignSocket(stream as NetSocket)
   stream.on("drain", () => outgoing.emit("drain"))

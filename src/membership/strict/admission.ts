@@ -51,7 +51,7 @@ export class Admission {
   }
 
   /** Why this node can't join its cluster, or `undefined` if it can. */
-  get outside(): string | undefined {
+  get obstacle(): string | undefined {
     const { self } = this.#parts
     return this.#otherRunAddress === undefined
       ? this.#olderMemberId && olderReleaseReason(this.#olderMemberId)
@@ -62,20 +62,20 @@ export class Admission {
    * Completes when neither another run with this id nor an older node responds. The member key of a dead run stays in
    * the store until its lease ends, so the key alone doesn't prove that the run is alive.
    */
-  readonly awaited: Effect.Effect<void, StoreError> = Effect.gen({ self: this }, function* () {
+  readonly untilAdmitted: Effect.Effect<void, StoreError> = Effect.gen({ self: this }, function* () {
     while (true) {
-      const previousObstacle = this.outside
+      const previousObstacle = this.obstacle
       const members = yield* this.#readMembers
       this.#otherRunAddress = yield* this.#findOtherRun(members)
       // A node that has lost its lease always rejoins, since an older node must not get the cluster to itself.
       this.#olderMemberId = this.#wasAdmitted ? undefined : yield* this.#findOlder(members)
-      if (this.outside === undefined) break
-      if (this.outside !== previousObstacle) {
+      if (this.obstacle === undefined) break
+      if (this.obstacle !== previousObstacle) {
         const advice = this.#otherRunAddress === undefined
           ? ""
           : ". Stop one of the two, and give each an id of its own"
         yield* warn(
-          `This node stays outside its cluster: ${this.outside}. It joins once the other has stopped${advice}`
+          `This node stays outside its cluster: ${this.obstacle}. It joins once the other has stopped${advice}`
         )
       }
       yield* Effect.sleep(RECHECK_MS)

@@ -19,7 +19,7 @@ import { awaitHolder, readHolder, refOf } from "./holders.ts"
 import { MovingStates, type MovingStatesParts } from "./movingStates.ts"
 import { leaseLost, PendingChanges } from "./pendingChanges.ts"
 import type { Mirror } from "./mirror.ts"
-import { whileAnswered } from "./whileAnswered.ts"
+import { withProgressTimeout } from "./progressTimeout.ts"
 import type { StoreSections } from "./sections.ts"
 import type { LeaseClock } from "./leaseClock.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
@@ -83,7 +83,7 @@ export class StoreAuthority implements Authority {
     const { deadlines, leaseClock, ttlSeconds } = this.#parts
     return runWatched<A, E, Unavailable>(effect, (giveUp) => {
       const next = (): Alarm => {
-        if (leaseClock.holds()) return deadlines.in(Math.max(1, leaseClock.leftMs), () => alarm = next())
+        if (leaseClock.holds()) return deadlines.in(Math.max(1, leaseClock.remainingMs), () => alarm = next())
         const { renewals } = leaseClock
         return deadlines.in(ttlSeconds * 1000, () => {
           const detail = `this node has had no lease in ${this.store} for ${ttlSeconds} seconds; its log says why`
@@ -153,7 +153,7 @@ export class StoreAuthority implements Authority {
 
   watchVacancy(sworm: string, name: string): () => boolean {
     const { mirror } = this.#parts
-    const since = mirror.applied
+    const since = mirror.appliedRevision
     return () => {
       const key = nameKey(sworm, name)
       return this.#owned.get(key)?.wasFree === true && !mirror.mayBeFreedAfter(key, since)
@@ -163,11 +163,11 @@ export class StoreAuthority implements Authority {
   /** Waits until the watch has delivered all that was written before this node got the name. */
   #caughtUp(sworm: string, name: string, limitMs: number): Effect.Effect<void, Unavailable> {
     const { mirror, store } = this.#parts
-    const revision = Math.max(mirror.known, mirror.names.get(nameKey(sworm, name))?.revision ?? 0)
-    if (mirror.applied >= revision) return Effect.void
+    const revision = Math.max(mirror.knownRevision, mirror.names.get(nameKey(sworm, name))?.revision ?? 0)
+    if (mirror.appliedRevision >= revision) return Effect.void
     const detail = `${store} has not delivered its changes within ${limitMs} ms`
     const orElse = () => Effect.andThen(mirror.stalled.open, Effect.fail(unstarted(name, detail)))
-    return Effect.timeoutOrElse(mirror.reached(revision), { duration: limitMs, orElse })
+    return Effect.timeoutOrElse(mirror.awaitRevision(revision), { duration: limitMs, orElse })
   }
 
   keep(sworm: string, name: string, epoch: number, state: unknown, answers?: Uint8Array): Effect.Effect<void, NotKept> {
@@ -211,9 +211,9 @@ export class StoreAuthority implements Authority {
         }
       }
     )
-    return whileAnswered(acquired, {
+    return withProgressTimeout(acquired, {
       deadlines: this.#parts.deadlines,
-      answered: () => this.#parts.commits.answered,
+      responseCount: () => this.#parts.commits.responseCount,
       limitMs,
       orElse: (ms) => unstarted(name, `${this.store} did not assign the name to this node within ${ms} ms`)
     })
@@ -235,7 +235,7 @@ export class StoreAuthority implements Authority {
     const { record, revision } = known
     if (record._tag !== "Held") return
     // the name may have arrived here before the claims of it: the next sweep looks again
-    if (!record.isNew && mirror.applied < revision) return
+    if (!record.isNew && mirror.appliedRevision < revision) return
     const left = this.#releasedToThis(name)
     if (left !== undefined && !record.isNew) {
       // the other nodes wait for this one to resume the process: reject it, above the epoch of the claim that they wait
@@ -319,7 +319,7 @@ export class StoreAuthority implements Authority {
     if (known?.record._tag !== "Held" || mirror.members.has(known.record.holder)) return false
     // The owner may have run a cached process already, or any process if it runs 0.3.0. It stores the first claim when it returns.
     if (known.record.isNew && leaseClock.sessionMs < RETURN_MS) return false
-    return mirror.applied >= known.revision && this.#isUnused(name) && !sections.isClaimed(name)
+    return mirror.appliedRevision >= known.revision && this.#isUnused(name) && !sections.isClaimed(name)
   }
 
   admits(process: LocalProcess, epoch: number): boolean {

@@ -78,13 +78,13 @@ export class Eviction {
       this.#renewPresence()
       fork(later(RENEWAL_DEADLINE_MS / 2, () => this.#renewPresence()))
     }
-    this.look()
+    this.examineMembers()
   }
 
   // ---- this node
 
   /** Returns the transaction step that writes this node's presence under a lease. */
-  presenceUnder(lease: string): Step {
+  putPresence(lease: string): Step {
     const { evictsOnSuspicion, layout, self, transport } = this.#parts
     const port = transport.deathProofs?.describePort() ?? ""
     const value = encodePresence({ lease, port, evictsOnSuspicion, isSuspected: false })
@@ -105,9 +105,7 @@ export class Eviction {
     if (ownPresence === undefined) return
     // A late renewal must not bring back the presence of an evicted node.
     const when = [{ key: layout.presence(self), createRevision: ownPresence.createRevision }]
-    fork(
-      Effect.ignore(Effect.retry(store.txn({ when, then: [this.presenceUnder(ownPresence.lease)] }), RENEWAL_RETRIES))
-    )
+    fork(Effect.ignore(Effect.retry(store.txn({ when, then: [this.putPresence(ownPresence.lease)] }), RENEWAL_RETRIES)))
   }
 
   #sendLastFrame(): void {
@@ -126,7 +124,7 @@ export class Eviction {
   // ---- other members
 
   /** Examines the members to which this node has no connection. */
-  look(): void {
+  examineMembers(): void {
     const { evictsOnSuspicion, fork, leaseClock, mirror, self, transport } = this.#parts
     for (const tracked of [this.#disconnectedMembers, this.#exitedLeases]) {
       for (const section of tracked.keys()) if (!mirror.members.has(section)) tracked.delete(section)

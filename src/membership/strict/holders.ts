@@ -15,19 +15,19 @@ interface HolderSource {
   readonly lookups: KeyLookups
 }
 
-type Lookup<A> = Effect.Effect<A, Unavailable>
+type StoreLookup<A> = Effect.Effect<A, Unavailable>
 
 const unavailable = (name: string, detail: string): Unavailable =>
   new Unavailable({ operation: `look up "${name}"`, detail })
 
-const withLookupTimeout = <A>(read: Lookup<A>, name: string, why: string): Lookup<A> => {
+const withLookupTimeout = <A>(read: StoreLookup<A>, name: string, why: string): StoreLookup<A> => {
   const orElse = () => Effect.fail(unavailable(name, `${why} within ${LOOKUP_TIMEOUT_MS} ms`))
   return Effect.timeoutOrElse(read, { duration: LOOKUP_TIMEOUT_MS, orElse })
 }
 
-export const readHolder = ({ layout, lookups }: HolderSource, sworm: string, name: string): Lookup<Holder> => {
-  const read = (nameOrAlias: string): Lookup<Holder> =>
-    lookups.look(layout.name(nameKey(sworm, nameOrAlias))).pipe(
+export const readHolder = ({ layout, lookups }: HolderSource, sworm: string, name: string): StoreLookup<Holder> => {
+  const read = (nameOrAlias: string): StoreLookup<Holder> =>
+    lookups.read(layout.name(nameKey(sworm, nameOrAlias))).pipe(
       Effect.mapError((error) => unavailable(name, error.message)),
       Effect.flatMap((kv) => {
         const record = kv === undefined ? undefined : decodeName(kv.value)
@@ -41,8 +41,8 @@ export const readHolder = ({ layout, lookups }: HolderSource, sworm: string, nam
 }
 
 /** Like `readHolder`, but waits while the name is registered without a holder. */
-export const awaitHolder = (source: HolderSource, sworm: string, name: string): Lookup<ProcessRef | undefined> => {
-  const retryIfWaiting = (found: Holder): Lookup<ProcessRef | undefined> =>
+export const awaitHolder = (source: HolderSource, sworm: string, name: string): StoreLookup<ProcessRef | undefined> => {
+  const retryIfWaiting = (found: Holder): StoreLookup<ProcessRef | undefined> =>
     found !== undefined && "waitsAt" in found ? Effect.delay(loop, LOOKUP_RETRY_MS) : Effect.succeed(found)
   const loop = Effect.flatMap(readHolder(source, sworm, name), retryIfWaiting)
   return withLookupTimeout(loop, name, "it is registered, but no node took it over")

@@ -72,14 +72,14 @@ export class LeaseClock {
     return this.#hasBegun ? this.#nowMs() - this.#beganMs : 0
   }
 
-  get leftMs(): number {
+  get remainingMs(): number {
     const until = this.#validUntil
     if (until === undefined) return 0
     return Math.max(0, Math.min(until.steadyMs - this.#nowMs(), until.wallMs - this.#wallMs()))
   }
 
   /** Completes when the lease has expired. */
-  readonly over: Effect.Effect<void> = Effect.suspend((): Effect.Effect<void> =>
-    this.holds() ? Effect.andThen(Effect.sleep(Math.max(1, this.leftMs)), this.over) : Effect.void
+  readonly untilExpired: Effect.Effect<void> = Effect.suspend((): Effect.Effect<void> =>
+    this.holds() ? Effect.andThen(Effect.sleep(Math.max(1, this.remainingMs)), this.untilExpired) : Effect.void
   )
 }

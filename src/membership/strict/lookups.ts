@@ -30,7 +30,7 @@ export class KeyLookups {
   }
 
   /** Reads the current value of a key. The result never comes from a request that was sent before this call. */
-  look(key: string): Effect.Effect<KeyValue | undefined, StoreError> {
+  read(key: string): Effect.Effect<KeyValue | undefined, StoreError> {
     return Effect.callback((resume) => {
       const callers = getOrInsert(this.#callersByKey, key, () => new Set()).add(resume)
       if (!this.#isReading) {

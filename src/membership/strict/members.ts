@@ -68,7 +68,7 @@ export class StoreMembers implements Contract {
     this.#change(member)
   }
 
-  informed(): void {
+  markLoaded(): void {
     this.#isLoaded = true
   }
 

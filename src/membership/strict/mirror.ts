@@ -30,7 +30,7 @@ export interface MirrorHooks {
   /** Called when the owner of a name has changed. */
   readonly onName: (name: string) => void
   /** Called when all changes of a revision have been applied. */
-  readonly onArrived: () => void
+  readonly onRevisionApplied: () => void
 }
 
 export interface StoredPresence extends Presence {
@@ -64,9 +64,9 @@ export class Mirror {
   /** The latest revision of the store that this node has seen in any response. */
   revision = 0
   /** All changes up to this revision have been applied. */
-  applied = 0
+  appliedRevision = 0
   /** The last revision that a listing or the watch has delivered. The watch continues after it. */
-  delivered = 0
+  deliveredRevision = 0
   #writtenRevision = 0
   /** For each bucket, the last revision that may have deleted the record of one of its names. */
   readonly #freedRevisions = new Float64Array(FREED_BUCKETS)
@@ -86,26 +86,26 @@ export class Mirror {
    * The revision up to which this node knows all changes, including its own writes that the watch has not delivered
    * yet.
    */
-  get known(): number {
-    return Math.max(this.applied, this.#writtenRevision)
+  get knownRevision(): number {
+    return Math.max(this.appliedRevision, this.#writtenRevision)
   }
 
-  wrote(revision: number): void {
+  noteWrite(revision: number): void {
     this.observe(revision)
     this.#writtenRevision = Math.max(this.#writtenRevision, revision)
   }
 
   /** Completes when all changes up to a revision have been applied. */
-  reached(revision: number): Effect.Effect<void> {
-    return this.#waiters.until(() => this.applied >= revision)
+  awaitRevision(revision: number): Effect.Effect<void> {
+    return this.#waiters.until(() => this.appliedRevision >= revision)
   }
 
   #markApplied(revision: number): void {
-    this.delivered = revision
+    this.deliveredRevision = revision
     this.observe(revision)
-    this.applied = Math.max(this.applied, revision)
+    this.appliedRevision = Math.max(this.appliedRevision, revision)
     this.#waiters.wake()
-    this.#hooks.onArrived()
+    this.#hooks.onRevisionApplied()
   }
 
   aliasesOf(name: string): ReadonlyArray<string> {
@@ -123,7 +123,7 @@ export class Mirror {
    * Records the owner of a name. `revision` is the revision that wrote the record. If the record comes from a read,
    * `readAt` is the revision of that read.
    */
-  learn(name: string, record: NameRecord | undefined, revision: number, readAt = revision): void {
+  updateName(name: string, record: NameRecord | undefined, revision: number, readAt = revision): void {
     const before = this.names.get(name)
     if (before !== undefined && before.revision > readAt) return
     if (before?.record._tag === "Alias") this.#aliases.get(before.record.of)?.delete(name)
@@ -178,7 +178,7 @@ export class Mirror {
         return this.#hooks.onPresence?.(parsedKey.section)
       }
       case "Name":
-        return this.learn(parsedKey.name, decodeName(kv.value), kv.modRevision, readAt)
+        return this.updateName(parsedKey.name, decodeName(kv.value), kv.modRevision, readAt)
       case "Entry": {
         const entry = decodeEntry(parsedKey.key, kv.value)
         if (entry !== undefined) {
@@ -208,7 +208,7 @@ export class Mirror {
       }
       case "Name":
         this.#freedRevisions[hash32(parsedKey.name) % FREED_BUCKETS] = revision
-        return this.learn(parsedKey.name, undefined, revision)
+        return this.updateName(parsedKey.name, undefined, revision)
       case "Entry":
         return void changesOf(changes, parsedKey.section).erased.push(parsedKey.key)
       case "Version":
@@ -269,7 +269,7 @@ export class Mirror {
     const rolledBack = new Map([...changes].filter(([section, listed]) => !this.#matches(section, listed)))
     for (const section of rolledBack.keys()) this.#dropSection(section)
     this.#applyChanges(rolledBack)
-    for (const name of unlistedNames) this.learn(name, undefined, revision)
+    for (const name of unlistedNames) this.updateName(name, undefined, revision)
     for (const section of unlistedMembers) {
       this.#setMember(section, undefined)
       this.#hooks.onPresence?.(section)

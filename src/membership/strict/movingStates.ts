@@ -10,7 +10,7 @@ import type { KeyLookups } from "./lookups.ts"
 import { deletingMoveState } from "./nameRules.ts"
 import { leaseLost, type PendingChanges } from "./pendingChanges.ts"
 import type { Compare, Step } from "./sharedStore.ts"
-import { whileAnswered } from "./whileAnswered.ts"
+import { withProgressTimeout } from "./progressTimeout.ts"
 import type { Alarms } from "../../util/alarms.ts"
 
 const STORE_TIMEOUT_MS = 5000
@@ -75,9 +75,9 @@ export class MovingStates {
       })
       return () => void (isWanted = false)
     })
-    return whileAnswered(stored, {
+    return withProgressTimeout(stored, {
       deadlines: this.#parts.deadlines,
-      answered: () => commits.answered,
+      responseCount: () => commits.responseCount,
       limitMs: STORE_TIMEOUT_MS,
       orElse: (ms) => notStored("Unreachable", `${store} did not store its state within ${ms} ms`)
     })
@@ -95,7 +95,7 @@ export class MovingStates {
   /** Reads the responses for idempotency keys that were stored with a state. */
   answersOf(name: string, epoch: number): Effect.Effect<Uint8Array | undefined> {
     const { layout, lookups } = this.#parts
-    return Effect.match(lookups.look(layout.answers(name)), {
+    return Effect.match(lookups.read(layout.answers(name)), {
       onFailure: () => undefined,
       onSuccess: (found) => {
         const stored = found === undefined ? undefined : decodeState(found.value)

@@ -4,7 +4,7 @@ import type { Step, StepResult } from "./sharedStore.ts"
 type StepList = ReadonlyArray<Step>
 
 /** Returns the values that a transaction has read, by key. */
-export const readBy = (steps: StepList, results: ReadonlyArray<StepResult>): ReadonlyMap<string, Uint8Array> => {
+export const valuesReadBy = (steps: StepList, results: ReadonlyArray<StepResult>): ReadonlyMap<string, Uint8Array> => {
   const read = steps.flatMap((step, index) => "range" in step ? results[index]?.kvs ?? [] : [])
   return new Map(read.map(({ key, value }) => [key, value]))
 }
@@ -14,7 +14,7 @@ export const keyOf = (step: Step): string => {
   return "deleteRange" in step && "key" in step.deleteRange ? step.deleteRange.key : JSON.stringify(step)
 }
 
-export const weightOf = (step: Step): number => "put" in step ? step.value.length : 0
+export const bytesOf = (step: Step): number => "put" in step ? step.value.length : 0
 
 /** Returns only the last step for each key, since a transaction may write a key only once. */
 export const lastOfEachKey = (

@@ -24,7 +24,7 @@ import type { KeyValue, Step } from "./sharedStore.ts"
 import type { Commits } from "./commits.ts"
 import { decodeEntry, encodeEntry, encodeVersion, type Layout } from "./layout.ts"
 import type { Mirror } from "./mirror.ts"
-import { whileAnswered } from "./whileAnswered.ts"
+import { withProgressTimeout } from "./progressTimeout.ts"
 import { deletingMoveState, type NameRequest } from "./nameRules.ts"
 import { Waiters } from "./waiters.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
@@ -243,7 +243,7 @@ export class StoreSections implements Contract {
     return true
   }
 
-  wasRefused(version: number): boolean {
+  wasRejected(version: number): boolean {
     return this.#rejectedVersions.has(version) ||
       this.#lapsedRanges.some(({ from, to }) => version >= from && version <= to)
   }
@@ -253,11 +253,11 @@ export class StoreSections implements Contract {
   stored(version: number, operation: string): Effect.Effect<void, Unavailable> {
     const { commits, store } = this.#parts
     const isSettled = (): boolean => this.#isSettled(version)
-    const settled = this.#await(operation, isSettled, `${store} has not stored the change`, () => commits.answered)
+    const settled = this.#await(operation, isSettled, `${store} has not stored the change`, () => commits.responseCount)
     const detail = "another node has the name, or this node has lost its lease"
     return Effect.flatMap(
       settled,
-      () => this.wasRefused(version) ? Effect.fail(new Unavailable({ operation, detail })) : Effect.void
+      () => this.wasRejected(version) ? Effect.fail(new Unavailable({ operation, detail })) : Effect.void
     )
   }
 
@@ -282,9 +282,9 @@ export class StoreSections implements Contract {
   ): Effect.Effect<void, Unavailable> {
     return Effect.suspend(() => {
       if (isReady()) return Effect.void
-      return whileAnswered(this.#waiters.until(isReady), {
+      return withProgressTimeout(this.#waiters.until(isReady), {
         deadlines: this.#parts.deadlines,
-        answered: responseCount,
+        responseCount,
         limitMs: STORED_TIMEOUT_MS,
         orElse: (ms) => new Unavailable({ operation, detail: `${detail} within ${ms} ms` })
       })
@@ -301,7 +301,7 @@ export class StoreSections implements Contract {
    * Called when the session has ended. Pending writes may or may not have been stored, and the next session repeats
    * them. Their waiters are woken immediately, since they may be delaying processes that must stop.
    */
-  lapse(): void {
+  abandonPendingWrites(): void {
     const first = this.#pendingVersions.values().next().value
     if (first !== undefined) {
       const to = this.replica.version(this.replica.own)
@@ -325,7 +325,7 @@ export class StoreSections implements Contract {
    */
   rewriteAll(listed: ReadonlyArray<KeyValue>): void {
     const { own } = this.replica
-    this.lapse()
+    this.abandonPendingWrites()
     const stored = this.#ownEntriesIn(listed)
     for (const key of new Set([...this.replica.keysOf(own), ...stored.keys()])) {
       const value = this.replica.get(own, key)

@@ -39,7 +39,7 @@ export interface SessionParts {
   readonly eviction: Eviction
   readonly self: SectionId
   readonly ttlSeconds: number
-  readonly onTrouble: (error: StoreError) => void
+  readonly onError: (error: StoreError) => void
   /** Called when this node gains or loses the right to run processes. */
   readonly onChange: () => void
   readonly onCaughtUp: () => void
@@ -76,7 +76,7 @@ export class StoreSession {
   }
 
   /** Ends the session, because the member key or the lease is gone. */
-  lose(): void {
+  end(): void {
     this.#parts.leaseClock.end()
     Deferred.doneUnsafe(this.#leaseLost, Effect.void)
   }
@@ -84,12 +84,12 @@ export class StoreSession {
   /** Schedules a write of this node's changed member record. */
   announce(): void {
     this.#hasAnnouncement.openUnsafe()
-    if (this.#parts.members.self().status === "left") this.lose()
+    if (this.#parts.members.self().status === "left") this.end()
   }
 
   /** Runs one session after the other, until the node leaves. */
   readonly drive: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
-    const { members, onTrouble, store } = this.#parts
+    const { members, onError, store } = this.#parts
     for (let failures = 0; !this.#hasLeft && members.self().status !== "left";) {
       const exit = yield* Effect.exit(this.#runSession)
       if (exit._tag === "Success") {
@@ -98,7 +98,7 @@ export class StoreSession {
         continue
       }
       const failure = exit.cause.reasons.find(Cause.isFailReason)
-      if (failure !== undefined) onTrouble(failure.error)
+      if (failure !== undefined) onError(failure.error)
       else if (Cause.hasInterruptsOnly(exit.cause)) return yield* Effect.interrupt
       else yield* warn(`Lost contact with ${store.name} for an unexpected reason; connecting again`, exit.cause)
       yield* backOff(failures++)
@@ -112,7 +112,7 @@ export class StoreSession {
   readonly #runSession: Effect.Effect<void, StoreError> = Effect.suspend(() => {
     const { store, members, admission, authority, onChange, sections, leaseClock, ttlSeconds } = this.#parts
     return Effect.gen({ self: this }, function* () {
-      yield* admission.awaited
+      yield* admission.untilAdmitted
       this.#leaseLost = Deferred.makeUnsafe<void>()
       // The previous lease may still exist, and any keys that are bound to it would disappear when it expires.
       if (this.#lease !== undefined) yield* Effect.ignore(store.revoke(this.#lease))
@@ -126,7 +126,7 @@ export class StoreSession {
       leaseClock.end()
       this.#memberKey = undefined
       sections.synced = false
-      sections.lapse()
+      sections.abandonPendingWrites()
       authority.forgetAll()
       onChange()
       if (this.#isLeaseHeld === true && !this.#hasLeft && members.self().status !== "left") this.#setHeld(false)
@@ -148,7 +148,7 @@ export class StoreSession {
         when: [{ key: member, createRevision: 0 }],
         then: [
           { put: member, value: encodeMember(members.self()), options: { lease } },
-          this.#parts.eviction.presenceUnder(lease)
+          this.#parts.eviction.putPresence(lease)
         ]
       })
       if (!put.succeeded) return
@@ -160,7 +160,7 @@ export class StoreSession {
       authority.forgetAll()
       const listed = yield* listAll(store, layout.watched)
       mirror.reset(listed)
-      members.informed()
+      members.markLoaded()
       sections.rewriteAll(listed.kvs)
       if (!leaseClock.begin()) return
       sections.synced = true
@@ -168,8 +168,8 @@ export class StoreSession {
       onCaughtUp()
       onChange()
       this.#setHeld(true)
-      this.#parts.eviction.look()
-      yield* Effect.raceAllFirst([this.#watch, commits.drive, this.#writeAnnouncements(lease), leaseClock.over])
+      this.#parts.eviction.examineMembers()
+      yield* Effect.raceAllFirst([this.#watch, commits.drive, this.#writeAnnouncements(lease), leaseClock.untilExpired])
     })
   }
 
@@ -186,7 +186,7 @@ export class StoreSession {
    * work continue.
    */
   #renew(lease: string): Effect.Effect<never, StoreError> {
-    const { store, authority, onChange, onTrouble, leaseClock, ttlSeconds } = this.#parts
+    const { store, authority, onChange, onError, leaseClock, ttlSeconds } = this.#parts
     const everyMs = ttlSeconds * 1000 * RENEWAL_FRACTION
     const renewal = Effect.suspend(() => {
       const requestedAt = leaseClock.now()
@@ -202,7 +202,7 @@ export class StoreSession {
         onFailure: (error) => {
           if (error.reason === "LeaseNotFound") return Effect.fail(error)
           leaseClock.failedMs = leaseClock.now().steadyMs
-          onTrouble(error)
+          onError(error)
           return backOff(1)
         }
       })
@@ -212,12 +212,12 @@ export class StoreSession {
 
   /** Applies the changes of other nodes. If events were lost, the whole store is read again. */
   readonly #watch: Effect.Effect<never> = Effect.gen({ self: this }, function* () {
-    const { store, layout, mirror, onTrouble } = this.#parts
+    const { store, layout, mirror, onError } = this.#parts
     let watchCount = 0
     const follow = Effect.forever(
       Effect.suspend(() => {
         mirror.stalled.closeUnsafe()
-        const batches = store.watch(layout.watched, { from: mirror.delivered + 1 })
+        const batches = store.watch(layout.watched, { from: mirror.deliveredRevision + 1 })
         const following = Stream.runForEach(batches, (batch) => Effect.sync(() => mirror.apply(batch)))
         const stalled = watchCount++ === 0
           ? mirror.stalled.await
@@ -228,7 +228,7 @@ export class StoreSession {
     )
     const readAgain = Effect.map(listAll(store, layout.watched), (all) => mirror.reset(all))
     for (let failures = 0;; yield* backOff(failures++)) {
-      onTrouble(yield* Effect.flip(failures === 0 ? follow : Effect.andThen(readAgain, follow)))
+      onError(yield* Effect.flip(failures === 0 ? follow : Effect.andThen(readAgain, follow)))
     }
   })
 
@@ -254,7 +254,7 @@ export class StoreSession {
     this.#hasLeft = true
     const lease = this.#lease
     this.#lease = undefined
-    this.lose()
+    this.end()
     if (lease === undefined) return Effect.void
     const { store, layout, members, self } = this.#parts
     // This write shows the other nodes that this node has left, rather than died.

@@ -88,7 +88,7 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
     const warnOfError = (error: StoreError): void => warnRarely("trouble", error.message)
     const admission = new Admission({ store, layout, transport, events, self: section })
     const members = new StoreMembers({
-      outside: () => admission.outside,
+      outside: () => admission.obstacle,
       self: { id, boot, incarnation: 0, status: "alive", address, synced: false, labels, cordoned: options.cordoned },
       joinGraceMs: options.joinGraceMs,
       nowMs,
@@ -104,7 +104,7 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       },
       onPresence: (memberSection, removed) => eviction.presenceChanged(memberSection, removed),
       onName: (name) => authority.changed(name),
-      onArrived: () => sections.wake()
+      onRevisionApplied: () => sections.wake()
     })
     const commits: Commits = new Commits({
       store,
@@ -112,8 +112,8 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       mirror,
       self: section,
       memberKey: () => session.memberKey,
-      onLost: () => session.lose(),
-      onTrouble: (error) => {
+      onLost: () => session.end(),
+      onError: (error) => {
         authority.lastFailure = { text: error.message, atMs: nowMs() }
         warnOfError(error)
       }
@@ -154,7 +154,7 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       self: section,
       evictsOnSuspicion: storeOptions.evictOnSuspicion,
       fork: events.fork,
-      onLost: () => session.lose()
+      onLost: () => session.end()
     })
     const session: StoreSession = new StoreSession({
       ...shared,
@@ -165,7 +165,7 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       admission,
       eviction,
       self: section,
-      onTrouble: warnOfError,
+      onError: warnOfError,
       onChange: events.lookAgain,
       onCaughtUp: () => {
         events.onCaughtUp()
@@ -176,7 +176,7 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
         if (isHeld) events.fork(info(`This node has a lease in ${store.name} again`))
       }
     })
-    const dial = Effect.map(makeDial(transport, members, nowMs), () => eviction.look())
+    const dial = Effect.map(makeDial(transport, members, nowMs), () => eviction.examineMembers())
     const sweep = Effect.sync(() => {
       sections.sweep()
       authority.sweep()
@@ -188,12 +188,12 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       sections,
       authority,
       causality: {
-        known: () => mirror.known,
+        known: () => mirror.knownRevision,
         reached: (revision) =>
           // A node without a lease has no watch to wait for.
-          mirror.applied >= revision || (members.self().synced && !leaseClock.holds())
+          mirror.appliedRevision >= revision || (members.self().synced && !leaseClock.holds())
             ? Effect.void
-            : Effect.timeoutOrElse(mirror.reached(revision), {
+            : Effect.timeoutOrElse(mirror.awaitRevision(revision), {
               duration: REVISION_TIMEOUT_MS,
               orElse: () => mirror.stalled.open
             }),

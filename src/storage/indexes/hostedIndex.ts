@@ -103,7 +103,7 @@ export class HostedIndex {
       // a host that has found no build to void has joined by now, and owning any name makes the watch catch up
       const sync = build.phase === "entries" && this.#core.parts.authority?.owning(sworm, rows.newId(), 0, Exit.void)
       if (sync) yield* Effect.mapError(sync, () => ({ detail: "this node may not know all hosts" }))
-      if (this.#lack !== undefined || !this.#core.warming.isHere || !isWanted(build)) return build
+      if (this.#lack !== undefined || !this.#core.warming.hasSynced || !isWanted(build)) return build
       const store = (next: Build) => Equal.equals(next, read) ? Effect.succeed(read) : writeBuild(rows, prefix, next)
       switch (build.phase) {
         case "void":
@@ -207,7 +207,7 @@ export class HostedIndex {
           hasMore ? Option.some(next()) : Option.none()
         ] as const
       })
-    return this.#core.warming.knowing(Stream.make(first)).pipe(
+    return this.#core.warming.streamWhenSynced(Stream.make(first)).pipe(
       Stream.mapEffect(() => this.#generation),
       Stream.flatMap((generation) => Stream.paginate(first, (scan) => pageOf(generation, scan))),
       Stream.mapError((error) => error instanceof IndexUnavailable ? error : this.#error("Store", error.detail))

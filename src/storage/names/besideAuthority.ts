@@ -101,7 +101,7 @@ export class BesideAuthority {
   #watchMembers(sworm: string): Effect.Effect<void> {
     const { core, durable } = this.#parts
     return Effect.gen({ self: this }, function* () {
-      yield* core.warming.awaited
+      yield* core.warming.untilSyncedOrTimeout
       for (let isComplete = false; durable.storesNamesOf(sworm); yield* Effect.sleep(LOOK_MS)) {
         if (!durable.isScannerOf(sworm) || (yield* allLetSleep(core)) === true) isComplete = false
         else if (!isComplete) {

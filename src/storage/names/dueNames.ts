@@ -123,7 +123,7 @@ export class DueNames {
       )
     const both = [() => this.#look(sworm), () => this.#retry(sworm)]
     return Effect.andThen(
-      this.#core.warming.awaited,
+      this.#core.warming.untilSyncedOrTimeout,
       Effect.forEach(both, repeated, { concurrency: "unbounded", discard: true })
     )
   }

@@ -165,7 +165,7 @@ export class Listing {
       return claim.mode === "adopted" && which === "stored" ? "adopted" : listedOf(name, claim, claim.groups)
     }
     return Effect.fnUntraced(function* (this: Listing, after: string | undefined) {
-      yield* warming.awaited
+      yield* warming.untilSyncedOrTimeout
       // a long list must not keep the node from renewing its lease
       if (after !== query.after) yield* Effect.yieldNow
       let names: ReadonlyArray<string> | undefined
@@ -200,10 +200,10 @@ export class Listing {
   /** Why this node can't know all names of a sworm. */
   whyIncomplete(sworm: string, which: ListedNames): string | undefined {
     const { hosts, parts: { authority, directory }, warming } = this.#core
-    if (authority !== undefined && (!warming.isHere || !authority.holds())) {
+    if (authority !== undefined && (!warming.hasSynced || !authority.holds())) {
       return `this node has no lease in ${authority.store}`
     }
-    if (!warming.isHere) return "this node has not caught up with its cluster"
+    if (!warming.hasSynced) return "this node has not caught up with its cluster"
     if (which === "registered") return this.#waking.lacksHost(sworm) ? noStoreHost(sworm) : undefined
     const isUnknown = hosts.of(sworm).length === 0 && !directory.sworms().includes(sworm)
     return isUnknown ? noStoreHost(sworm) : undefined

@@ -19,7 +19,7 @@ import { keyOf } from "../../util/keyOf.ts"
 import { sectionOf } from "../../membership/views.ts"
 import { type BodyOf, Method } from "../../messaging/requests/table.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
-import { whileAnswered } from "../../membership/strict/whileAnswered.ts"
+import { withProgressTimeout } from "../../membership/strict/progressTimeout.ts"
 import { Alarms, later } from "../../util/alarms.ts"
 import { type FinalStates, isParkable } from "./finalStates.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
@@ -222,8 +222,8 @@ export class Gathering {
       () => Effect.delay(ask, RETRY_MS)
     )
     const limitMs = isTogether() ? TOGETHER_MS : SILENT_MS
-    const limit = { deadlines: this.#deadlines, answered: () => this.#answers, limitMs, orElse: () => "silent" }
-    return Effect.match(whileAnswered(ask, limit), {
+    const limit = { deadlines: this.#deadlines, responseCount: () => this.#answers, limitMs, orElse: () => "silent" }
+    return Effect.match(withProgressTimeout(ask, limit), {
       onFailure: () => {
         for (const [other, untilMs] of this.#skippedUntilMs) if (untilMs < nowMs()) this.#skippedUntilMs.delete(other)
         this.#skippedUntilMs.set(section, nowMs() + SKIP_MS)

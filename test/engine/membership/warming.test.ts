@@ -10,7 +10,7 @@ describe("a node that joins", () => {
   it.effect("waits for as long as names arrive, and then gives up", () =>
     Effect.gen(function* () {
       let names = 0
-      const waiting = yield* Effect.forkChild(new Warming(unsynced).whileArriving(() => names), {
+      const waiting = yield* Effect.forkChild(new Warming(unsynced).awaitWhileReceiving(() => names), {
         startImmediately: true
       })
       for (let round = 0; round < 5; round++) {
@@ -25,7 +25,7 @@ describe("a node that joins", () => {
   it.effect("does not wait for ever, whatever arrives", () =>
     Effect.gen(function* () {
       let names = 0
-      const waiting = yield* Effect.forkChild(new Warming(unsynced).whileArriving(() => ++names))
+      const waiting = yield* Effect.forkChild(new Warming(unsynced).awaitWhileReceiving(() => ++names))
       yield* TestClock.adjust("1 hour")
       assert.isFalse(yield* Fiber.join(waiting))
     }))

@@ -88,7 +88,7 @@ const open = ({ drives = true, watches = true } = {}): Effect.Effect<Bed, EtcdEr
     const mirror = new Mirror(layout, new Replica(SELF, nothing), {
       onMember: nothing,
       onName: nothing,
-      onArrived: nothing
+      onRevisionApplied: nothing
     })
     yield* other.put(layout.member(OTHER), member("b"))
     const { revision } = yield* other.put(layout.member(SELF), member("a"))
@@ -105,11 +105,11 @@ const open = ({ drives = true, watches = true } = {}): Effect.Effect<Bed, EtcdEr
         counts.lost++
         standing.now = undefined
       },
-      onTrouble: (error) => void troubles.push(error)
+      onError: (error) => void troubles.push(error)
     })
     if (drives) yield* Effect.forkScoped(commits.drive)
     if (watches) {
-      const news = other.watch(layout.watched, { from: mirror.delivered + 1 })
+      const news = other.watch(layout.watched, { from: mirror.deliveredRevision + 1 })
       yield* Effect.forkScoped(Stream.runForEach(news, (batch) => Effect.sync(() => mirror.apply(batch))))
     }
     const told: Told = { done: [], refused: [], epochs: new Map() }
@@ -156,7 +156,7 @@ describe("commits to the store", () => {
     Effect.gen(function* () {
       const bed = yield* open({ drives: false })
       const versions: Array<number | undefined> = []
-      const news = bed.other.watch({ key: layout.version(SELF) }, { from: bed.mirror.delivered + 1 })
+      const news = bed.other.watch({ key: layout.version(SELF) }, { from: bed.mirror.deliveredRevision + 1 })
       yield* Effect.forkScoped(Stream.runForEach(news, ({ events }) =>
         Effect.sync(() => {
           for (const event of events) {
@@ -237,7 +237,7 @@ describe("commits to the store", () => {
           const [before, now] = isFree ? [held(OTHER, 7), held("", 8)] : [held("", 7), held(OTHER, 8)]
           const { revision } = yield* bed.other.put(layout.name(keyOf(id)), encodeName(before))
           // refused by this node's own knowledge, or only by the store
-          if (isKnown || !isFree) bed.mirror.learn(keyOf(id), before, revision)
+          if (isKnown || !isFree) bed.mirror.updateName(keyOf(id), before, revision)
           yield* bed.other.put(layout.name(keyOf(id)), encodeName(now))
           bed.add(id, { requests: [hold(id, false)], writes: writesOf(id, Number(id)) })
         }
@@ -257,7 +257,7 @@ describe("commits to the store", () => {
     Effect.gen(function* () {
       const bed = yield* open({ watches: false })
       // the node that has it, as far as is known here, has just given it up
-      bed.mirror.learn(keyOf("x"), held(OTHER, 7), 1)
+      bed.mirror.updateName(keyOf("x"), held(OTHER, 7), 1)
       yield* bed.other.put(layout.name(keyOf("x")), encodeName(held("", 8)))
       bed.add("x", { requests: [hold("x")] })
       yield* bed.settled(1)
@@ -270,7 +270,7 @@ describe("commits to the store", () => {
       const bed = yield* open({ drives: false, watches: false })
       yield* bed.memory.fault("unreachable", { client: "own" })
       for (const name of ["x", "y"]) {
-        bed.mirror.learn(keyOf(name), held(OTHER, 7), 1)
+        bed.mirror.updateName(keyOf(name), held(OTHER, 7), 1)
         yield* bed.other.put(layout.name(keyOf(name)), encodeName(held("", 8)))
         bed.add(name, { requests: [hold(name)] })
       }
@@ -312,7 +312,7 @@ describe("commits to the store", () => {
       assert.strictEqual(given?.version, 2)
       // the other node passes the name back, so that this one can free it
       const { revision } = yield* bed.other.put(layout.name(keyOf("x")), encodeName(held(SELF, 9)))
-      yield* adjustUntil("it is told of that", Effect.sync(() => bed.mirror.applied >= revision))
+      yield* adjustUntil("it is told of that", Effect.sync(() => bed.mirror.appliedRevision >= revision))
       assert.isUndefined(yield* lose("free", { _tag: "Free" }))
       assert.deepStrictEqual(bed.told.done, ["hold", "pass", "free"])
       // writes that may have succeeded, and look-ups
@@ -327,7 +327,7 @@ describe("commits to the store", () => {
       yield* bed.settled(1)
       const kv = yield* bed.other.get(layout.name(keyOf("x")))
       assert.isDefined(kv)
-      bed.meanwhile.now = () => bed.mirror.learn(keyOf("x"), decodeName(kv!.value), kv!.modRevision)
+      bed.meanwhile.now = () => bed.mirror.updateName(keyOf("x"), decodeName(kv!.value), kv!.modRevision)
       bed.add("say so", { requests: [hold("x")], writes: writesOf("x", 1) })
       yield* bed.settled(2)
       assert.strictEqual(bed.mirror.names.get(keyOf("x"))?.revision, kv!.modRevision)

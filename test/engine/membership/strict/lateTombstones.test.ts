@@ -62,7 +62,7 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
     yield* other.put(layout.version(holder), encodeVersion(1))
     const replica = new Replica(SELF, () => {})
     const nothing = () => {}
-    const mirror = new Mirror(layout, replica, { onMember: nothing, onName: nothing, onArrived: nothing })
+    const mirror = new Mirror(layout, replica, { onMember: nothing, onName: nothing, onRevisionApplied: nothing })
     const commits = new Commits({
       store,
       layout,
@@ -70,7 +70,7 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
       self: SELF,
       memberKey: () => ({ revision }),
       onLost: nothing,
-      onTrouble: nothing
+      onError: nothing
     })
     const sections = new StoreSections({
       deadlines: yield* makeDeadlines,

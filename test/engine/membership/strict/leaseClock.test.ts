@@ -26,19 +26,19 @@ describe("the clock of a lease", () => {
   it("has no time before the lease is granted", () => {
     const { leaseClock } = start()
     assert.isFalse(leaseClock.holds())
-    assert.strictEqual(leaseClock.leftMs, 0)
+    assert.strictEqual(leaseClock.remainingMs, 0)
   })
 
   it("runs for four fifths of the lease's duration", () => {
     const { pass, leaseClock } = start()
     leaseClock.renewed(leaseClock.now(), TTL_SECONDS)
-    assert.strictEqual(leaseClock.leftMs, HELD_MS)
+    assert.strictEqual(leaseClock.remainingMs, HELD_MS)
     pass(HELD_MS - 1)
     assert.isTrue(leaseClock.holds())
-    assert.strictEqual(leaseClock.leftMs, 1)
+    assert.strictEqual(leaseClock.remainingMs, 1)
     pass(1)
     assert.isFalse(leaseClock.holds())
-    assert.strictEqual(leaseClock.leftMs, 0)
+    assert.strictEqual(leaseClock.remainingMs, 0)
     pass(3_600_000)
     assert.isFalse(leaseClock.holds())
   })
@@ -65,7 +65,7 @@ describe("the clock of a lease", () => {
     const asked = leaseClock.now()
     pass(3000)
     leaseClock.renewed(asked, TTL_SECONDS)
-    assert.strictEqual(leaseClock.leftMs, HELD_MS - 3000)
+    assert.strictEqual(leaseClock.remainingMs, HELD_MS - 3000)
     const again = leaseClock.now()
     pass(HELD_MS)
     leaseClock.renewed(again, TTL_SECONDS)
@@ -81,7 +81,7 @@ describe("the clock of a lease", () => {
     }
     leaseClock.end()
     assert.isFalse(leaseClock.holds())
-    assert.strictEqual(leaseClock.leftMs, 0)
+    assert.strictEqual(leaseClock.remainingMs, 0)
     leaseClock.renewed(leaseClock.now(), TTL_SECONDS)
     assert.isFalse(leaseClock.holds())
     assert.isTrue(leaseClock.begin())
@@ -90,7 +90,7 @@ describe("the clock of a lease", () => {
   it("uses the duration that was granted, if that is shorter", () => {
     const { leaseClock } = start()
     leaseClock.renewed(leaseClock.now(), 2)
-    assert.strictEqual(leaseClock.leftMs, 1600)
+    assert.strictEqual(leaseClock.remainingMs, 1600)
   })
 
   it("counts the time for which a machine has slept, by the wall clock", () => {
@@ -98,7 +98,7 @@ describe("the clock of a lease", () => {
     leaseClock.renewed(leaseClock.now(), TTL_SECONDS)
     clock.wallMs += 60_000
     assert.isFalse(leaseClock.holds())
-    assert.strictEqual(leaseClock.leftMs, 0)
+    assert.strictEqual(leaseClock.remainingMs, 0)
   })
 
   it("gains no time if the wall clock is set back, by the steady clock", () => {
@@ -106,7 +106,7 @@ describe("the clock of a lease", () => {
     leaseClock.renewed(leaseClock.now(), TTL_SECONDS)
     clock.wallMs -= 3_600_000
     assert.isTrue(leaseClock.holds())
-    assert.strictEqual(leaseClock.leftMs, HELD_MS)
+    assert.strictEqual(leaseClock.remainingMs, HELD_MS)
     pass(HELD_MS)
     assert.isFalse(leaseClock.holds())
   })
@@ -135,7 +135,7 @@ describe("the clock of a lease", () => {
         assert.strictEqual(leaseClock.holds(), mayHold, `seed ${seed}, step ${step}`)
         if (mayHold) held++
         else lost++
-        assert.strictEqual(leaseClock.holds(), leaseClock.leftMs > 0)
+        assert.strictEqual(leaseClock.holds(), leaseClock.remainingMs > 0)
       }
     }
     assert.isAbove(held, 1000)
@@ -149,7 +149,7 @@ describe("the clock of a lease", () => {
       const leaseClock = new LeaseClock(nowMs, nowMs)
       leaseClock.renewed(leaseClock.now(), TTL_SECONDS)
       leaseClock.begin()
-      const over = yield* Effect.forkChild(leaseClock.over)
+      const over = yield* Effect.forkChild(leaseClock.untilExpired)
       yield* TestClock.adjust(3000)
       leaseClock.renewed(leaseClock.now(), TTL_SECONDS)
       yield* TestClock.adjust(HELD_MS - 1)

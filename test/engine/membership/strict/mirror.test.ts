@@ -14,7 +14,7 @@ it("a key that was erased together with others is reported when it is erased aga
     "1/a",
     (_, key, _before, after) => void (after === undefined ? known.delete(key) : known.add(key))
   )
-  const mirror = new Mirror(layout, replica, { onMember: () => {}, onName: () => {}, onArrived: () => {} })
+  const mirror = new Mirror(layout, replica, { onMember: () => {}, onName: () => {}, onRevisionApplied: () => {} })
   let [revision, version] = [0, 0]
   const put = (key: string, value: Uint8Array): WatchBatch["events"][number] => ({
     type: "put",

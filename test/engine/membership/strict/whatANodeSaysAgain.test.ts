@@ -61,7 +61,7 @@ const make = ({ deadlines = new Alarms(() => 0, () => {}), ttlSeconds = 1 } = {}
   const mirror = new Mirror(layout, replica, {
     onMember: nothing,
     onName: (key) => names.changed(key),
-    onArrived: nothing
+    onRevisionApplied: nothing
   })
   const commits = new Commits({
     // not called by the tested code
@@ -71,7 +71,7 @@ const make = ({ deadlines = new Alarms(() => 0, () => {}), ttlSeconds = 1 } = {}
     self: SELF,
     memberKey: () => undefined,
     onLost: nothing,
-    onTrouble: nothing
+    onError: nothing
   })
   const sections = new StoreSections({
     deadlines,
@@ -208,9 +208,9 @@ describe("a change that a later one of the same name overtakes", () => {
       yield* Effect.yieldNow
       assert.isUndefined(waiting.pollUnsafe())
       // the lease ends before anything has reached the store
-      sections.lapse()
+      sections.abandonPendingWrites()
       assert.strictEqual((yield* Fiber.join(waiting))._tag, "Failure")
-      assert.isTrue(sections.wasRefused(first))
+      assert.isTrue(sections.wasRejected(first))
     }))
 })
 
@@ -219,7 +219,7 @@ describe("a name that has come to this node", () => {
     const { commits, mirror, names, replica } = make()
     mirror.reset({ kvs: [], count: 0, revision: 9 })
     // a look at this name alone was faster than the watch
-    mirror.learn(KEY, held(SELF), 12)
+    mirror.updateName(KEY, held(SELF), 12)
     names.sweep()
     assert.deepStrictEqual(commits.clear(), [])
     const others = entry(released(19, ["r1"], SELF))
@@ -247,7 +247,7 @@ describe("a name that has come to this node", () => {
         yield* Fiber.interrupt(first.taken)
         assert.isFalse(first.change.isWanted?.())
         const second = ends === "at once" ? undefined : yield* take
-        mirror.learn(KEY, held(SELF, true), 12)
+        mirror.updateName(KEY, held(SELF, true), 12)
         first.change.onDone!(new Map(), [], 1)
         if (second === undefined) return assert.lengthOf(commits.clear(), 1)
         assert.lengthOf(commits.clear(), 0)
@@ -276,7 +276,7 @@ describe("a name that has come to this node", () => {
       mirror.reset({ kvs: [], count: 0, revision: 12 })
       const taken = yield* Effect.forkChild(names.acquire("Bells", "bell", 1), { startImmediately: true })
       const [change] = commits.clear()
-      mirror.learn(KEY, held(SELF, true), 12)
+      mirror.updateName(KEY, held(SELF, true), 12)
       change?.onDone?.(new Map(), [], 1)
       yield* Fiber.join(taken)
       busy.add(KEY)
@@ -355,7 +355,7 @@ describe("the periodic sweep", () => {
     mirror.reset({ kvs: [], count: 0, revision: 9 })
     for (const key of [KEY, ...Array.from({ length: count }, (_, at) => KEY + at)]) {
       replica.write(key, mine)
-      mirror.learn(key, held(SELF), 9)
+      mirror.updateName(key, held(SELF), 9)
     }
     names.sweep()
     replica.write(KEY, undefined)

@@ -71,7 +71,7 @@ const makeCluster = (fork: (effect: Effect.Effect<void>) => void = () => {}) => 
   const listingOf = (keeps: boolean): Listing => {
     const core = {
       hosts: { of: () => events.hosts },
-      warming: { awaited: Effect.void, isHere: true },
+      warming: { untilSyncedOrTimeout: Effect.void, hasSynced: true },
       parts: {
         directory,
         fork,

@@ -15,21 +15,21 @@ const MAX_TIMEOUT_MULTIPLE = 6
 const INTERVALS = 10
 
 /** Runs `effect`, and fails if `responseCount` has not increased for `limitMs`. */
-export const whileAnswered = <A, E, E2>(
+export const withProgressTimeout = <A, E, E2>(
   effect: Effect.Effect<A, E>,
-  { answered, deadlines, limitMs, orElse }: {
+  { responseCount, deadlines, limitMs, orElse }: {
     readonly deadlines: Alarms
-    readonly answered: () => number
+    readonly responseCount: () => number
     readonly limitMs: number
     readonly orElse: (waitedMs: number) => E2
   }
 ): Effect.Effect<A, E | E2> =>
   runWatched<A, E, E2>(effect, (giveUp) => {
-    let [intervals, silentIntervals, previousCount] = [0, 0, answered()]
+    let [intervals, silentIntervals, previousCount] = [0, 0, responseCount()]
     const checkProgress = (): void => {
       intervals++
-      silentIntervals = answered() > previousCount ? 0 : silentIntervals + 1
-      previousCount = answered()
+      silentIntervals = responseCount() > previousCount ? 0 : silentIntervals + 1
+      previousCount = responseCount()
       if (silentIntervals === INTERVALS || intervals === MAX_TIMEOUT_MULTIPLE * INTERVALS) {
         giveUp(Effect.fail(orElse(intervals * limitMs / INTERVALS)))
       } else alarm = deadlines.in(limitMs / INTERVALS, checkProgress)

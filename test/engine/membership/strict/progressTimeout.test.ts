@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { TestClock } from "effect/testing"
-import { whileAnswered } from "../../../../src/membership/strict/whileAnswered.ts"
+import { withProgressTimeout } from "../../../../src/membership/strict/progressTimeout.ts"
 import { makeDeadlines } from "./deadlines.ts"
 
 const limitMs = 5000
@@ -18,8 +18,8 @@ describe("a wait for etcd", () => {
       Effect.gen(function* () {
         let answered = 0
         const waiting = yield* Effect.forkChild(
-          whileAnswered(Effect.never, {
-            answered: () => answered,
+          withProgressTimeout(Effect.never, {
+            responseCount: () => answered,
             deadlines: yield* makeDeadlines,
             limitMs,
             orElse: (ms) => ms
