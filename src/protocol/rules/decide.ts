@@ -7,16 +7,16 @@
  * In the normal case a name has one claim, its node is alive and runs the process, and nothing is to be done.
  * Otherwise:
  *
- * | what has happened                                    | decisions                                                    |
- * | ---------------------------------------------------- | ------------------------------------------------------------ |
- * | another node has ended the registration              | `Stop`; `Reregister` if a lease expired but was renewed here |
- * | the node with the first claim has died (failover)    | a survivor: `Renew`; else the home: `TakeOver`, or `Bury`    |
- * | the source of a handoff has released the name        | the target: `GoLive`                                         |
- * | a handoff was aborted                                | the source: `Resume`; the target: `Close`                    |
- * | two instances are live, as after a network partition | the second in order: `Settle`, then `Close`                  |
- * | an adopted name meets a process                      | the adopter: `Stop`                                          |
- * | a name was released to a node without an instance    | that node: `Decline`                                         |
- * | another claim has replaced a released one            | `Erase`                                                      |
+ * | what has happened                                 | decisions                                                    |
+ * | ------------------------------------------------- | ------------------------------------------------------------ |
+ * | another node has ended the registration           | `Stop`; `Reregister` if a lease expired but was renewed here |
+ * | the node with the first claim has died (failover) | a survivor: `Renew`; else the home: `TakeOver`, or `Bury`    |
+ * | the source of a handoff has released the name     | the target: `GoLive`                                         |
+ * | a handoff was aborted                             | the source: `Resume`; the target: `Close`                    |
+ * | two instances are live, as after a partition      | the second in order: `Settle`, then `Close`                  |
+ * | an adopted name meets a process                   | the adopter: `Stop`                                          |
+ * | a name was released to a node without an instance | that node: `Decline`                                         |
+ * | another claim has replaced a released one         | `Erase`                                                      |
  */
 import { ADOPTION_ENDED, claimId, epochOfClaim, type SectionId, sectionOfClaim } from "./ids.ts"
 import {

@@ -19,21 +19,21 @@
  * order merges the other, which is released. `decide` says which event is due when a node learns what others have
  * written.
  *
- * | event     | requires                                 | the claim afterwards                            | rules       |
- * | --------- | ---------------------------------------- | ----------------------------------------------- | ----------- |
- * | `Start`   | no claim that serves above the new epoch | live, or adopted                                | R1, R4, R11 |
- * | `Prepare` | the same                                 | as offered, prepared, at the offered epoch      | R6          |
- * | `Serve`   | prepared                                 | live                                            | R6          |
- * | `Rise`    | not released; epoch not lower            | live at the given epoch; may gain registrations | R3 to R7    |
- * | `Restart` | live                                     | live at the next epoch, not down                | links       |
- * | `Merge`   | not released; epoch higher               | live at the next epoch, merged with the other   | R7          |
- * | `Release` | not released                             | released to its successor                       | R6, R7, R8  |
- * | `Decline` | as `Start`; no process here              | another node's, released at the next epoch      | R8, R9, R11 |
- * | `Change`  | not released                             | one field changed; epoch and registrations stay | R12         |
- * | `Erase`   | a claim                                  | none                                            | R8          |
- * | `End`     |                                          | none; the tombstone gains these registrations   | R2, R3, R4  |
- * | `Inherit` |                                          | unchanged; a dead node's tombstone is adopted   | R9          |
- * | `Drop`    | a tombstone                              | unchanged; the tombstone is dropped or reduced  | R10         |
+ * | event     | requires                             | the claim afterwards                            | rules       |
+ * | --------- | ------------------------------------ | ----------------------------------------------- | ----------- |
+ * | `Start`   | no serving claim above the new epoch | live, or adopted                                | R1, R4, R11 |
+ * | `Prepare` | the same                             | as offered, prepared, at the offered epoch      | R6          |
+ * | `Serve`   | prepared                             | live                                            | R6          |
+ * | `Rise`    | not released; epoch not lower        | live at the given epoch; may gain registrations | R3 to R7    |
+ * | `Restart` | live                                 | live at the next epoch, not down                | links       |
+ * | `Merge`   | not released; epoch higher           | live at the next epoch, merged with the other   | R7          |
+ * | `Release` | not released                         | released to its successor                       | R6, R7, R8  |
+ * | `Decline` | as `Start`; no process here          | another node's, released at the next epoch      | R8, R9, R11 |
+ * | `Change`  | not released                         | one field changed; epoch and registrations stay | R12         |
+ * | `Erase`   | a claim                              | none                                            | R8          |
+ * | `End`     |                                      | none; the tombstone gains these registrations   | R2, R3, R4  |
+ * | `Inherit` |                                      | unchanged; a dead node's tombstone is adopted   | R9          |
+ * | `Drop`    | a tombstone                          | unchanged; the tombstone is dropped or reduced  | R10         |
  */
 import { applyChange, type Change, withExtras } from "./claimExtras.ts"
 import {
