@@ -18,7 +18,7 @@ export const databaseAt = (address: string): Effect.Effect<Database, SnapshotSto
   Effect.mapBoth(connectionsTo([address]), {
     onFailure: failure,
     onSuccess: ({ changes }): Database => {
-      const run = ({ params, sql }: Statement) => {
+      const run = ({ params, sql }: Statement, isRepeatable = false) => {
         let last = 0
         return changes.run({
           operation: "copy the store",
@@ -30,17 +30,20 @@ export const databaseAt = (address: string): Effect.Effect<Database, SnapshotSto
               ? null
               : `${value}`
           ),
-          limitMs: STATEMENT_MS_MAX
+          limitMs: STATEMENT_MS_MAX,
+          isRepeatable
         })
       }
       const plain = (sql: string) => run({ sql, params: [] })
+      // The server may have ended the idle session. Within a transaction, a new session would lack the earlier statements.
+      const begin = run({ sql: "BEGIN ISOLATION LEVEL READ COMMITTED", params: [] }, true)
       return {
         dialect: "pg",
-        read: (statement) => Effect.mapError(run(statement), failure),
+        read: (statement) => Effect.mapError(run(statement, true), failure),
         write: (statements) =>
-          plain("BEGIN ISOLATION LEVEL READ COMMITTED").pipe(
+          begin.pipe(
             Effect.andThen(run(SETTINGS)),
-            Effect.andThen(Effect.forEach(statements, run)),
+            Effect.andThen(Effect.forEach(statements, (statement) => run(statement))),
             Effect.tap(() => plain("COMMIT")),
             Effect.tapError(() => Effect.ignore(plain("ROLLBACK"))),
             Effect.mapError(failure)

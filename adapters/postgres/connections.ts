@@ -32,7 +32,10 @@ export interface PgStatement {
   /** All as text: the statement casts them, so that every driver sends the same. */
   readonly params: ReadonlyArray<string | null>
   readonly limitMs: number
-  /** Whether it is sent again if the connection breaks: the server may have ended it before. */
+  /**
+   * Whether the statement is sent again if its connection is lost. Servers and poolers end idle sessions, and the driver reports that
+   * like a lost response, so a repeatable statement must do no harm if it runs twice.
+   */
   readonly isRepeatable?: boolean
 }
 
@@ -54,8 +57,6 @@ export interface ServerConnections {
 const LISTEN_MS_MAX = 60_000
 /** After this long a statement on a shared pool is cancelled after all, since its connection may be dead. */
 const ABANDONED_MS_MAX = 60_000
-/** After this long without an answer a connection is tested, before a statement that can't be repeated. */
-const IDLE_MS = 500
 
 /** After the server has refused a connection, its statements share another one for this long before the next login. */
 const SHARING_MS = 5000
@@ -78,21 +79,17 @@ class OwnConnection implements ServerConnection {
   readonly #onReplaced: ((lostSinceMs: number) => void) | undefined
   #lostSinceMs: number | undefined
   readonly #slot: SessionSlot
-  readonly #nowMs: () => number
   readonly #congestion: Congestion
-  #answeredMs = -Infinity
   #requests = 0
 
   constructor(
     slot: SessionSlot,
-    nowMs: () => number,
     congestion: Congestion,
     onReplaced?: (lostSinceMs: number) => void
   ) {
     this.#onReplaced = onReplaced
     this.#congestion = congestion
     this.#slot = slot
-    this.#nowMs = nowMs
   }
 
   get isOpen(): boolean {
@@ -107,16 +104,10 @@ class OwnConnection implements ServerConnection {
     return this.#slot.giveUp(this.#slot.current)
   }
 
-  run(statement: PgStatement): Effect.Effect<ReadonlyArray<PgRow>, PostgresError> {
-    // the server's default isolation may have changed, which a new session overrides
-    const run = repeating((one) => Effect.catchIf(this.#runOnce(one), isOfIsolation, () => this.#runOnce(one)))
-    return Effect.suspend(() => {
-      const isIdle = this.isOpen && this.#nowMs() - this.#answeredMs >= IDLE_MS
-      if (statement.isRepeatable === true || !isIdle) return run(statement)
-      // servers and poolers end idle sessions, and the driver reports that like a statement whose answer is lost
-      return Effect.andThen(run({ ...statement, sql: "select 1", params: [], isRepeatable: true }), run(statement))
-    })
-  }
+  // the server's default isolation may have changed, which a new session overrides
+  readonly run: ServerConnection["run"] = repeating((statement) =>
+    Effect.catchIf(this.#runOnce(statement), isOfIsolation, () => this.#runOnce(statement))
+  )
 
   #runOnce(statement: PgStatement): Effect.Effect<ReadonlyArray<PgRow>, PostgresError> {
     return this.use(statement, (session) => session.query(statement.sql, statement.params))
@@ -125,7 +116,6 @@ class OwnConnection implements ServerConnection {
   #answered(): void {
     const lostSinceMs = this.#lostSinceMs
     this.#lostSinceMs = undefined
-    this.#answeredMs = this.#nowMs()
     this.#slot.answeredMs = performance.now()
     if (lostSinceMs !== undefined) this.#onReplaced?.(lostSinceMs)
   }
@@ -184,8 +174,7 @@ const orShared = (logins: Logins, preferred: OwnConnection, others: ReadonlyArra
 
 const own = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scope> =>
   Effect.gen(function* () {
-    const nowMs = steadyMs(yield* Clock.Clock)
-    const congestion = new Congestion(nowMs)
+    const congestion = new Congestion(steadyMs(yield* Clock.Clock))
     // A change that is late says nothing about other connections, since it may have waited for a lock.
     const onReplaced = (lostSinceMs: number): void => {
       logins.lostSinceMs = Math.max(logins.lostSinceMs, lostSinceMs)
@@ -193,11 +182,11 @@ const own = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scop
       if (changes.isIdle) fork(slotOfChanges.giveUpIfSilent())
     }
     const slotOfRenewals = yield* SessionSlot.make(logins, { mayListen: true })
-    const renewals = new OwnConnection(slotOfRenewals, nowMs, congestion, onReplaced)
+    const renewals = new OwnConnection(slotOfRenewals, congestion, onReplaced)
     const listening = { operation: "listen to notifications", limitMs: LISTEN_MS_MAX }
     const slotOfChanges = yield* SessionSlot.make(logins)
-    const changes = new OwnConnection(slotOfChanges, nowMs, congestion)
-    const reads = new OwnConnection(yield* SessionSlot.make(logins), nowMs, congestion, (lostSinceMs) => {
+    const changes = new OwnConnection(slotOfChanges, congestion)
+    const reads = new OwnConnection(yield* SessionSlot.make(logins), congestion, (lostSinceMs) => {
       // If a renewal has been answered meanwhile, the read was only slow.
       if (slotOfRenewals.answeredMs < lostSinceMs) onReplaced(lostSinceMs)
     })

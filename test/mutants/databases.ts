@@ -35,6 +35,20 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     test: ["test/postgres/slots.test.ts", "a slot cancels no statement"]
   },
   {
+    id: "lost-write-runs-twice",
+    what: "a transaction whose response is lost is committed a second time",
+    rule: "stores",
+    edits: edit("adapters/postgres/store.ts", "[...when, ...unchanged]", "when"),
+    test: ["test/postgres/idle.real.test.ts", "neither run twice nor reported as refused"]
+  },
+  {
+    id: "idle-session-warns",
+    what: "a transaction on a session that the server has ended is not retried by the store",
+    rule: "stores",
+    edits: edit("adapters/postgres/store.ts", "this.#writeAgain(transaction, seen, lost)", "Effect.fail(lost)"),
+    test: ["test/postgres/idle.real.test.ts", "a node starts a process without a warning"]
+  },
+  {
     id: "freed-name-looks-vacant",
     what: "a wake trusts a record that another owner may have replaced since the look-up",
     rule: "stores",

@@ -1,5 +1,6 @@
 /** Connections of a client to PostgreSQL that have faults on demand. */
 import { Effect } from "effect"
+import { Buffer } from "node:buffer"
 import { connect, type Socket } from "node:net"
 import { Duplex } from "node:stream"
 
@@ -14,10 +15,12 @@ export type WireFault = "unreachable" | "silent" | "answerLost" | { readonly slo
 class WireStream extends Duplex {
   readonly #socket: Socket
   readonly #fault: () => WireFault | undefined
-  readonly #onRequest: () => void
+  /** Returns whether the connection is to break instead of passing the response on. */
+  readonly #onRequest: (data: Uint8Array) => boolean
+  #losesAnswer = false
   #isSilent = false
 
-  constructor(port: number, fault: () => WireFault | undefined, onRequest: () => void) {
+  constructor(port: number, fault: () => WireFault | undefined, onRequest: (data: Uint8Array) => boolean) {
     super({ emitClose: true })
     this.#fault = fault
     this.#onRequest = onRequest
@@ -25,7 +28,9 @@ class WireStream extends Duplex {
     this.#socket.on("data", (data) => {
       if (this.#fault() === "silent") this.#isSilent = true
       if (this.#isSilent) return
-      if (this.#fault() === "answerLost" || this.#fault() === "unreachable") return void this.destroy()
+      if (this.#losesAnswer || this.#fault() === "answerLost" || this.#fault() === "unreachable") {
+        return void this.destroy()
+      }
       this.push(data)
     })
     // the end of a silent connection isn't heard either
@@ -35,7 +40,7 @@ class WireStream extends Duplex {
   override _read(): void {}
 
   override _write(data: Uint8Array, _: string, done: (error?: Error | null) => void): void {
-    this.#onRequest()
+    if (this.#onRequest(data)) this.#losesAnswer = true
     const fault = this.#fault()
     if (fault === "silent") this.#isSilent = true
     if (fault === "unreachable") return void this.destroy(new Error("a fault of the test"))
@@ -60,18 +65,30 @@ export interface Wire {
   readonly stream: () => Duplex
   /** The number of writes so far. The client sends all that it can in one, and then waits for the answer. */
   readonly requests: () => number
+  /** Breaks the connection of the next request with this text, when its response arrives. */
+  readonly loseAnswerTo: (text: string) => void
   /** Sets the fault of all connections; `undefined` ends it. */
   readonly fault: (fault: WireFault | undefined) => Effect.Effect<void>
 }
 
-export const wireTo = (port: number): Wire => {
+/** `listener` gets the bytes of each write. */
+export const wireTo = (port: number, listener: (data: Uint8Array) => void = () => {}): Wire => {
   const open = new Set<WireStream>()
   let now: WireFault | undefined
   let requests = 0
+  let doomed: string | undefined
+  const onRequest = (data: Uint8Array): boolean => {
+    requests++
+    listener(data)
+    const isDoomed = doomed !== undefined && Buffer.from(data).includes(doomed)
+    if (isDoomed) doomed = undefined
+    return isDoomed
+  }
   return {
     requests: () => requests,
+    loseAnswerTo: (text) => void (doomed = text),
     stream: () => {
-      const stream = new WireStream(port, () => now, () => requests++)
+      const stream = new WireStream(port, () => now, onRequest)
       open.add(stream)
       stream.once("close", () => open.delete(stream))
       return stream
