@@ -50,7 +50,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     id: "etcd-taken-for-nothing",
     what: "a name stays taken when its start was interrupted",
     rule: "etcd",
-    edits: edit(names, "    for (const name of this.#acquired) if (!isBusy(name)) this.#acquired.delete(name)\n", ""),
+    edits: edit(names, "    for (const name of this.#acquired) if (!isBusy(name)) this.#drop(name)\n", ""),
     test: [restated, "is released if nobody starts it any more"]
   },
   {
@@ -59,8 +59,8 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     rule: "etcd",
     edits: edit(
       names,
-      "if (!isWanted) return this.#freeUnused(key)",
-      "if (!isWanted) return this.release(sworm, name)"
+      "if (!acquisition.isWanted) return this.#freeUnused(key)",
+      "if (!acquisition.isWanted) return this.release(sworm, name)"
     ),
     test: [restated, "for a start that has waited too long is released: it comes"]
   },

@@ -3,6 +3,7 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const tests = "test/engine/storage/names/onStrictBackend.test.ts"
 const wakes = "test/engine/storage/names/strictWakes.test.ts"
+const firstCalls = "test/engine/storage/names/firstCalls.long.test.ts"
 const copied = "test/etcd/copiedStore.test.ts"
 const beside = "src/storage/names/besideAuthority.ts"
 
@@ -34,6 +35,60 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     rule: "sleep",
     edits: edit("src/registry/start.ts", "authority === undefined || directory.isClaimed(sworm, name)", "true"),
     test: [tests, "has its state read only by its owner"]
+  },
+  {
+    id: "first-response-before-claim",
+    what: "the first caller of a new name gets its response before the store has the claim",
+    rule: "R1",
+    edits: edit(
+      "src/messaging/calls/caller.ts",
+      "Effect.flatMap(register, (isRegistered) => {",
+      "Effect.flatMap(Effect.raceFirst(register, Effect.as(Fiber.await(fiber), true)), (isRegistered) => {"
+    ),
+    test: [firstCalls, "gets its response only when the claim is stored"]
+  },
+  {
+    id: "committed-turn-denied",
+    what: "a first call whose turn is committed fails with the error of its registration",
+    rule: "R1",
+    edits: edit("src/messaging/calls/caller.ts", "if (hasBegun) return", "if (hasBegun && isRegistered) return"),
+    test: [firstCalls, "if the registration fails afterwards"]
+  },
+  {
+    id: "plain-call-acquires",
+    what: "a call to an absent name writes to the store",
+    rule: "sleep",
+    edits: edit(
+      "src/messaging/calls/caller.ts",
+      "call.register === undefined ? undefined : message.type",
+      "message.type"
+    ),
+    test: [firstCalls, "for a plain call"]
+  },
+  {
+    id: "alias-stays-reserved",
+    what: "a call by an alias keeps the alias as a name while its process wakes",
+    rule: "sleep",
+    edits: edit("src/storage/names/waking.ts", "found.name !== name || found.claim", "found.claim"),
+    test: [firstCalls, "frees an alias"]
+  },
+  {
+    id: "reservation-swept",
+    what: "the sweep frees a name during its look-up",
+    rule: "sleep",
+    edits: edit("src/services/listeners.ts", " || waking.isLookingUp(sworm, name)", ""),
+    test: [firstCalls, "keeps the name during a slow look-up"]
+  },
+  {
+    id: "first-turn-locked",
+    what: "a new life keeps the name's lock until the store has its claim",
+    rule: "sleep",
+    edits: edit(
+      "src/registry/start.ts",
+      "isLife === true) return started",
+      "isLife === true) return this.#accepted(started)"
+    ),
+    test: [firstCalls, "can change its name"]
   },
   {
     id: "ends-refuse-starts",

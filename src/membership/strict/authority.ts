@@ -3,16 +3,16 @@
  * only while it owns the name there and its own lease is valid.
  *
  * A node acquires a name before it starts the process (`acquire`), and frees it when nothing here uses it (`release`,
- * `sweep`). During a handoff the store keeps the state, so that it survives the loss of both nodes (`keep`, `forget`). A
- * process that has started before the store confirms the ownership, or the registration of a new name, waits for that
- * (`admits`, `changed`).
+ * `sweep`). An acquisition can begin before the start that needs it (`reserve`). During a handoff the store keeps the state, so
+ * that it survives the loss of both nodes (`keep`, `forget`). A process that has started before the store confirms the ownership,
+ * or the registration of a new name, waits for that (`admits`, `changed`).
  */
 import { Duration, Effect, Exit } from "effect"
 import { type Claim, compareClaims, type NameEntry } from "../../protocol/rules/claims.ts"
 import { nameKey } from "../../protocol/wire/wire.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { type ProcessRef, Unavailable } from "../../SwormError.ts"
-import type { Acquired, Authority, Holder, NotKept, Unowned } from "../backend.ts"
+import type { Acquired, Authority, Holder, NotKept, Refused, Unowned } from "../backend.ts"
 import type { OwnedName } from "./commits.ts"
 import { decodeState } from "./layout.ts"
 import { awaitHolder, readHolder, refOf } from "./holders.ts"
@@ -33,6 +33,27 @@ const RETURN_MS = 5000
 
 const unstarted = (name: string, detail: string): Unavailable =>
   new Unavailable({ operation: `start "${name}"`, detail })
+
+type AcquisitionResult = Exit.Exit<OwnedName, Refused>
+
+/** A request to the store for a name. The store may answer before anybody waits. */
+class Acquisition {
+  answer: AcquisitionResult | undefined
+  /** Whether the request is still open, and its sender has not given up. */
+  isWanted = true
+  #onAnswer: ((answer: AcquisitionResult) => void) | undefined
+
+  onAnswer(done: (answer: AcquisitionResult) => void): void {
+    if (this.answer === undefined) this.#onAnswer = done
+    else done(this.answer)
+  }
+
+  settle(answer: AcquisitionResult): void {
+    this.isWanted = false
+    this.answer = answer
+    this.#onAnswer?.(answer)
+  }
+}
 
 export interface AuthorityParts extends MovingStatesParts {
   readonly mirror: Mirror
@@ -55,6 +76,8 @@ export class StoreAuthority implements Authority {
   readonly #parts: AuthorityParts
   /** Names acquired for processes that are starting, and have no claim yet. */
   readonly #acquired = new Set<string>()
+  /** Acquisitions that `acquire` has yet to take over. Invariant: each name is in `#acquired`, and this node has not written it since. */
+  readonly #reserved = new Map<string, Acquisition>()
   /** Names for which `owning` runs. */
   readonly #owned = new Map<string, Acquired>()
   /** The names that `sweep` has to look at. All others have a process here, or a living owner elsewhere. */
@@ -101,15 +124,29 @@ export class StoreAuthority implements Authority {
     return record?._tag === "Held" && record.holder === this.#parts.sections.replica.own
   }
 
-  acquire(sworm: string, name: string, epoch: number): Effect.Effect<Acquired, Unowned> {
-    const owned = this.#owned.get(nameKey(sworm, name))
-    if (owned !== undefined) return Exit.succeed({ ...owned, epoch: Math.max(epoch, owned.epoch) })
-    return Effect.flatMap(this.#acquire(sworm, name, epoch), ({ before, epoch, state }): Effect.Effect<Acquired> => {
-      if (state !== undefined) this.#parts.sections.noteMoveState(nameKey(sworm, name))
+  reserve(sworm: string, name: string, epoch: number): (() => void) | undefined {
+    const key = nameKey(sworm, name)
+    if (this.#acquired.has(key) || this.#parts.mirror.names.has(key) || !this.holds()) return undefined
+    const acquisition = this.#request(sworm, name, epoch)
+    this.#reserved.set(key, acquisition)
+    return () => {
+      if (this.#reserved.get(key) === acquisition) this.release(sworm, name)
+    }
+  }
+
+  acquire(sworm: string, name: string, least: number): Effect.Effect<Acquired, Unowned> {
+    const key = nameKey(sworm, name)
+    const owned = this.#owned.get(key)
+    if (owned !== undefined) return Exit.succeed({ ...owned, epoch: Math.max(least, owned.epoch) })
+    return Effect.flatMap(this.#acquire(sworm, name, least), (granted): Effect.Effect<Acquired> => {
+      const { before, state } = granted
+      // A reservation may have asked for a lower epoch. As within `owning`, the claim stores the higher one.
+      const epoch = Math.max(least, granted.epoch)
+      if (state !== undefined) this.#parts.sections.noteMoveState(key)
       const moveState = state === undefined ? undefined : decodeState(state)
-      const isLost = moveState !== undefined && this.#isUnfinishedMove(nameKey(sworm, name), moveState.epoch)
+      const isLost = moveState !== undefined && this.#isUnfinishedMove(key, moveState.epoch)
       if (!isLost) return Effect.succeed({ epoch, state: undefined, wasFree: before === undefined })
-      const answers = this.#moving.answersOf(nameKey(sworm, name), moveState.epoch)
+      const answers = this.#moving.answersOf(key, moveState.epoch)
       return Effect.map(
         answers,
         (answers) => ({ epoch, state: { epoch: moveState.epoch, encoded: moveState.state, answers } })
@@ -178,35 +215,30 @@ export class StoreAuthority implements Authority {
     this.#moving.forget(nameKey(sworm, name), isStillNeeded)
   }
 
+  /** Takes over the reservation of a name, or else requests the name, and waits for the store's answer. */
   #acquire(sworm: string, name: string, epoch: number): Effect.Effect<OwnedName, Unowned> {
+    return Effect.suspend(() => {
+      const key = nameKey(sworm, name)
+      const reserved = this.#reserved.get(key)
+      if (reserved?.answer === undefined) return this.#awaitAnswer(sworm, name, epoch)
+      this.#reserved.delete(key)
+      return reserved.answer
+    })
+  }
+
+  #awaitAnswer(sworm: string, name: string, epoch: number): Effect.Effect<OwnedName, Unowned> {
     const key = nameKey(sworm, name)
     // the store may be unreachable for nearly as long as a lease lasts
     const limitMs = Math.max(ACQUIRE_TIMEOUT_MS, this.#parts.ttlSeconds * 1000)
     const acquired = this.#pending.send<OwnedName, Unowned>(
       () => unstarted(name, leaseLost(this.store)),
       (done) => {
-        let isWanted = true
-        this.#acquired.add(key)
-        this.#parts.commits.add({
-          requests: [[key, { _tag: "Hold", epoch, isNew: true }]],
-          writes: [],
-          isWanted: () => isWanted,
-          onDone: (epochs) => {
-            // the caller has given up: free the name, unless another operation is acquiring it
-            if (!isWanted) return this.#freeUnused(key)
-            isWanted = false
-            done(Exit.succeed(epochs.get(key) ?? { epoch, before: undefined, state: undefined }))
-          },
-          onRefused: (_, by) => {
-            if (!isWanted) return
-            isWanted = false
-            this.#acquired.delete(key)
-            done(Exit.fail({ _tag: "Refused", ref: refOf(sworm, name, by) }))
-          }
-        })
+        const acquisition = this.#reserved.get(key) ?? this.#request(sworm, name, epoch)
+        this.#reserved.delete(key)
+        acquisition.onAnswer(done)
         return () => {
-          if (!isWanted) return
-          isWanted = false
+          if (!acquisition.isWanted) return
+          acquisition.isWanted = false
           this.#acquired.delete(key)
         }
       }
@@ -219,12 +251,43 @@ export class StoreAuthority implements Authority {
     })
   }
 
+  #request(sworm: string, name: string, epoch: number): Acquisition {
+    const key = nameKey(sworm, name)
+    const acquisition = new Acquisition()
+    this.#acquired.add(key)
+    this.#parts.commits.add({
+      requests: [[key, { _tag: "Hold", epoch, isNew: true }]],
+      writes: [],
+      isWanted: () => acquisition.isWanted,
+      onDone: (epochs) => {
+        // the caller has given up: free the name, unless another operation is acquiring it
+        if (!acquisition.isWanted) return this.#freeUnused(key)
+        acquisition.settle(Exit.succeed(epochs.get(key) ?? { epoch, before: undefined, state: undefined }))
+      },
+      onRefused: (_, by) => {
+        if (!acquisition.isWanted) return
+        this.#drop(key)
+        acquisition.settle(Exit.fail({ _tag: "Refused", ref: refOf(sworm, name, by) }))
+      }
+    })
+    return acquisition
+  }
+
   release(sworm: string, name: string): void {
     const key = nameKey(sworm, name)
     // `owning` releases the name when it ends
     if (this.#owned.has(key)) return
-    this.#acquired.delete(key)
+    this.#drop(key)
     this.#freeUnused(key)
+  }
+
+  /** Stops counting a name as acquired for a start. */
+  #drop(name: string): void {
+    this.#acquired.delete(name)
+    const reserved = this.#reserved.get(name)
+    if (reserved === undefined) return
+    reserved.isWanted = false
+    this.#reserved.delete(name)
   }
 
   #freeUnused(name: string): void {
@@ -260,7 +323,7 @@ export class StoreAuthority implements Authority {
 
   /** A process has started and has a claim, which tells from now on whether the name is in use. */
   claimed(name: string): void {
-    this.#acquired.delete(name)
+    this.#drop(name)
   }
 
   /** Whether nothing on this node can run the name's process. */
@@ -276,6 +339,8 @@ export class StoreAuthority implements Authority {
 
   /** Called when this node's entry of a name has changed. */
   entryChanged(name: string): void {
+    // The entry's write may pass the name on or free it, which would outdate the store's answer to a reservation.
+    if (this.#reserved.has(name)) this.#drop(name)
     this.#unsettled.add(name)
   }
 
@@ -293,7 +358,7 @@ export class StoreAuthority implements Authority {
   sweep(): void {
     const { commits, isBusy } = this.#parts
     // an interrupted operation may have left the name acquired
-    for (const name of this.#acquired) if (!isBusy(name)) this.#acquired.delete(name)
+    for (const name of this.#acquired) if (!isBusy(name)) this.#drop(name)
     for (const name of this.#unsettled) {
       if (this.#isSettled(name)) this.#unsettled.delete(name)
       else if (this.#isMine(name)) this.#freeUnused(name)
@@ -367,7 +432,7 @@ export class StoreAuthority implements Authority {
   /** Drops what waits for a name, because another node owns it. */
   lost(name: string): void {
     this.#waiting.delete(name)
-    this.#acquired.delete(name)
+    this.#drop(name)
   }
 
   /** The session has ended, or another begins: pending requests get no result any more. */
@@ -375,7 +440,7 @@ export class StoreAuthority implements Authority {
     // nothing else would end a process that has never served
     for (const [name, { process }] of this.#waiting) if (process.status === "starting") this.#parts.onRefused(name)
     this.#waiting.clear()
-    this.#acquired.clear()
+    for (const name of this.#acquired) this.#drop(name)
     this.#owned.clear()
     this.#moving.clear()
     this.#pending.failAll()

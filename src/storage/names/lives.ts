@@ -91,6 +91,15 @@ export class Lives {
     return hasImage(type) && this.#sharing.canCache(type) && this.areTransactionalOnAllHosts(sworm)
   }
 
+  /** Whether this node is the home of a name on a strict backend, and a registration of this type gets a life now. */
+  beginsHere(sworm: string, name: string, type: string): boolean {
+    const { placing, parts: { authority, node, processes } } = this.#core
+    const hosted = processes.hosted(sworm)
+    // A sticky placement has no home, and may select another node each time.
+    if (authority === undefined || hosted === undefined || hosted.placement.isSticky === true) return false
+    return this.mayBegin(sworm, hosted.types.get(type)) && placing.target(hosted, name, type, node.id)?.id === node.id
+  }
+
   /** Whether all hosts of a sworm keep lives. */
   areTransactionalOnAllHosts(sworm: string): boolean {
     return possibleHosts(this.#core, sworm).every((member) => this.areTransactionalOn(sworm, sectionOf(member)))

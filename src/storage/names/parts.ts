@@ -19,11 +19,11 @@ export interface DurableParts {
 export const makeDurable = (core: Core, store: NameStore | undefined, snapshots: SnapshotParts): DurableParts => {
   const { recall, rows, sharing } = snapshots
   const durable = new DurableNames(core, store)
-  const waking = new Waking(core, durable, recall, rows)
+  const lives = new Lives(core, durable, { rows, sharing })
   return {
     durable,
-    lives: new Lives(core, durable, { rows, sharing }),
-    waking,
+    lives,
+    waking: new Waking(core, durable, lives, recall, rows),
     storedEnds: new StoredEnds(core, durable, { rows, sharing }),
     leavingMemory: new LeavingMemory(core, durable, snapshots)
   }

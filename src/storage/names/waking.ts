@@ -7,6 +7,9 @@
  * so the store would not refuse a copy that began from an outdated record. Each change of the owner takes a transaction, so the
  * node that is to run the process does all this itself: it releases the claim to itself, and starts the process at once.
  *
+ * A call of `ensure` needs the name whether or not it has a record. So if the caller is on the name's home, and the process has
+ * a life, the node acquires the name during the look-up, which saves a round trip. Other calls must not write for an absent name.
+ *
  * Faults:
  * - Several nodes wake a name at once: they write the same claim, and the home starts one process.
  * - The claim of a running process has not arrived here yet: its holder is asked first.
@@ -19,13 +22,14 @@ import { claimToWake, type DurableName, endOf } from "../../protocol/rules/durab
 import { areEnded } from "../../protocol/rules/lives.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import { ASK_TIMEOUT_MS } from "../../node/attempts.ts"
+import { ASK_TIMEOUT_MS, checkName } from "../../node/attempts.ts"
 import type { Core } from "../../node/core.ts"
 import type { Authority } from "../../membership/backend.ts"
 import { sectionOf } from "../../membership/views.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import type { DurableNames } from "./durableNames.ts"
+import type { Lives } from "./lives.ts"
 import { UNREADABLE_RECORD } from "./storeAccess.ts"
 import type { RowEnd } from "../../protocol/rules/rows.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
@@ -78,6 +82,7 @@ interface LookedUp extends Pick<StoredParts, "row"> {
 export class Waking {
   readonly #core: Core
   readonly #durable: DurableNames
+  readonly #lives: Lives
   readonly #underWay = new Map<string, Deferred.Deferred<Woken>>()
   /** Sworms whose names are durable, as programs on this node have declared them. */
   readonly #declared = new Set<string>()
@@ -93,12 +98,13 @@ export class Waking {
   /** Starts the process of a name that this node has locked, owns, and has released to itself. */
   readonly starter: Port<(sworm: string, name: string) => Effect.Effect<unknown>> = new Port()
 
-  constructor(core: Core, durable: DurableNames, recall: Recall, rows: RowStore | undefined) {
+  constructor(core: Core, durable: DurableNames, lives: Lives, recall: Recall, rows: RowStore | undefined) {
     this.#rows = rows
     this.#recall = recall
     this.#ahead = new ReadAhead(core.parts.nowMs)
     this.#core = core
     this.#durable = durable
+    this.#lives = lives
     const { authority, directory, processes, requests } = core.parts
     requests.answer(Method.wake, ({ name, sworm, timeoutMs }) => this.#wakeHere(sworm, name, timeoutMs))
     requests.answer(Method.wakeOwn, ({ name, sworm }) => {
@@ -144,15 +150,23 @@ export class Waking {
     return rendezvous(hash32(name), this.#durable.storeHostsOf(sworm))
   }
 
-  /** Looks up a name that no node knows, and wakes it if it exists. `timeoutMs`: that of a call which may be refused. */
-  wake(sworm: string, name: string, timeoutMs?: number): Effect.Effect<Woken> {
+  /** Whether this node is reading the record of a name for a caller, or waking its process. */
+  isLookingUp(sworm: string, name: string): boolean {
+    return this.#underWay.has(keyOf(sworm, name))
+  }
+
+  /**
+   * Looks up a name that no node knows, and wakes it if it exists. `timeoutMs`: that of a call which may be refused. `ensures`: the
+   * process type that the call registers if the name is absent.
+   */
+  wake(sworm: string, name: string, timeoutMs?: number, ensures?: string): Effect.Effect<Woken> {
     return Effect.suspend(() => {
       const { node, requests } = this.#core.parts
       const home = this.wakerOf(sworm, name)
       const woken = home === undefined
         ? this.#declared.has(sworm) ? troubled(`no node that hosts "${sworm}" is there`) : absent
         : home.id === node.id
-        ? this.#wakeHere(sworm, name, timeoutMs)
+        ? this.#wakeHere(sworm, name, timeoutMs, ensures)
         : Effect.catch(
           requests.ask(home.id, Method.wake, { sworm, name, timeoutMs }, ASK_TIMEOUT_MS),
           // the node is about to answer, or to be declared dead
@@ -175,7 +189,13 @@ export class Waking {
   }
 
   /** Callers that ask for the same name at once share one look-up. `hasWaited`: any that is under way has begun after the call. */
-  #wakeHere(sworm: string, name: string, timeoutMs?: number, hasWaited = false): Effect.Effect<Woken> {
+  #wakeHere(
+    sworm: string,
+    name: string,
+    timeoutMs?: number,
+    ensures?: string,
+    hasWaited = false
+  ): Effect.Effect<Woken> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return coming
     if (!this.#durable.storesNamesOf(sworm)) {
       return troubled(`"${this.#core.parts.node.id}" has stopped hosting "${sworm}"`)
@@ -185,7 +205,7 @@ export class Waking {
     if (before !== undefined) {
       // the name may have been registered since that look-up has read its record
       const unlessOld = (woken: Woken) =>
-        woken !== "absent" || hasWaited ? Exit.succeed(woken) : this.#wakeHere(sworm, name, undefined, true)
+        woken !== "absent" || hasWaited ? Exit.succeed(woken) : this.#wakeHere(sworm, name, undefined, ensures, true)
       return Effect.flatMap(outcomeOf(before), unlessOld)
     }
     const { nowMs, workload: { store } } = this.#core.parts
@@ -195,18 +215,34 @@ export class Waking {
     this.#underWay.set(key, result)
     store.startsInProgress++
     const sinceMs = nowMs()
+    const unreserve = ensures === undefined ? undefined : this.#reserve(sworm, name, ensures)
     const look = Effect.matchEffect(this.#readAndCache(sworm, name, false), {
       onFailure: troubled,
-      onSuccess: ({ found }) => found === undefined ? absent : this.#begin(sworm, found)
+      onSuccess: ({ found }) => {
+        if (found === undefined) return absent
+        // The reservation would block the claim of an alias's process, or the start of another type on its own home.
+        if (found.name !== name || found.claim.spec?.type !== ensures) unreserve?.()
+        return this.#begin(sworm, found)
+      }
     })
     // a caller that gives up does not stop it for the others
     this.#core.parts.fork(Effect.onExit(look, (exit) => {
       this.#underWay.delete(key)
+      // The registration of an absent name takes the reservation over.
+      if (!Exit.isSuccess(exit) || exit.value !== "absent") unreserve?.()
       if (Exit.isSuccess(exit) && exit.value === "coming") store.recordWake(nowMs() - sinceMs)
       store.startsInProgress--
       return Deferred.done(result, exit)
     }))
     return outcomeOf(result)
+  }
+
+  /** Begins to acquire a name whose process is to run on this node, whatever the look-up finds. Returns the function that cancels that. */
+  #reserve(sworm: string, name: string, type: string): (() => void) | undefined {
+    const { names, operations, parts: { authority } } = this.#core
+    const isNeeded = this.#lives.beginsHere(sworm, name, type) && !operations.isUnderWay(sworm, name) &&
+      checkName("name", name) === undefined
+    return isNeeded ? authority?.reserve?.(sworm, name, names.nextEpoch(sworm, name)) : undefined
   }
 
   /** Reads the record of a name or an alias. */

@@ -20,10 +20,10 @@ const COSTS = {
   "calls to five names, begun during each other's writes": { gossip: [1, 5], strict: [1, 5] },
   "a call that sets a timer": { gossip: [1, 1], strict: [1, 1] },
   "a call that postpones it": { gossip: [1, 1], strict: [1, 1] },
-  "a new name and its first call": { gossip: [3, 2], strict: [6, 4] },
+  "a new name and its first call": { gossip: [3, 2], strict: [4, 4] },
   "a call that wakes a name": { gossip: [3, 2], strict: [5, 3] },
   "a send after a pause": { gossip: [2, 2], strict: [4, 6] },
-  "a workflow of three steps": { gossip: [8, 7], strict: [11, 10] }
+  "a workflow of three steps": { gossip: [8, 7], strict: [9, 10] }
 } satisfies Record<string, Record<typeof backends[number], Cost>>
 
 const Order = Workflow.make("Order", { payload: { id: Schema.Int }, idempotencyKey: ({ id }) => `${id}` })
