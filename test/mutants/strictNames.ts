@@ -80,6 +80,17 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     test: [firstCalls, "keeps the name during a slow look-up"]
   },
   {
+    id: "running-name-acquired",
+    what: "a late look-up acquires the name of a running process, above the epoch of its claim",
+    rule: "sleep",
+    edits: edit(
+      "src/storage/names/waking.ts",
+      "name)) return coming\n    const answer",
+      "name) && false) return coming\n    const answer"
+    ),
+    test: [firstCalls, "doesn't acquire its name again"]
+  },
+  {
     id: "first-turn-locked",
     what: "a new life keeps the name's lock until the store has its claim",
     rule: "sleep",

@@ -314,6 +314,8 @@ export class Waking {
   /** `successor`: this node, if it is to start the process. The answer doesn't wait for `init`. */
   #beginOwned(authority: Authority, sworm: string, name: string, successor?: SectionId): Effect.Effect<Woken> {
     const { names, operations, parts: { directory, fork } } = this.#core
+    // The process may have started during the look-up. An acquisition would raise the name's epoch in the store above its claim.
+    if (directory.isClaimed(sworm, name)) return coming
     const answer = Deferred.makeUnsafe<Woken>()
     const record = Effect.suspend(() => this.#readOwned(sworm, name))
     const restored = Effect.matchEffect(Effect.suspend(() => this.#restoreIfStored(sworm, name, successor, record)), {

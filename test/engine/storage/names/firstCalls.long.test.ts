@@ -142,6 +142,22 @@ describe("the first call by ensure on the name's home", { timeout: TIMEOUT_MS },
   })
 })
 
+it("a look-up that finds a process which has just started doesn't acquire its name again", async () => {
+  const { cluster, hooks, name, trips } = await open()
+  const lamps = await cluster.get("b", Effect.succeed)
+  // The look-up reaches the store after the life has begun, and returns after the claim is written.
+  const late = Effect.delay(lamps.client(Lamp, name).Add(), TRIP_MS / 2)
+  hooks.init = Effect.forkDetach(late, { startImmediately: true })
+  await cluster.get("b", (lamps) => lamps.register(name, Lamp, { watts: 40 }))
+  await cluster.pass(10 * TRIP_MS)
+  assert.deepStrictEqual(trips.flat().filter((method) => method === "txn" || method === "lookUp").sort(), [
+    "lookUp",
+    "lookUp",
+    "txn",
+    "txn"
+  ])
+}, TIMEOUT_MS)
+
 describe("a name is not acquired during its look-up", { timeout: TIMEOUT_MS }, () => {
   it("for a plain call", async () => {
     const { cluster, name, trips } = await open()
