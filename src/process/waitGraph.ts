@@ -68,7 +68,13 @@ export class WaitGraph {
     return Effect.suspend(() => {
       this.#outgoing++
       const whole = this.#process.options.reentrant ? this.#withNested(chain.at(-1)!, call) : call
-      return Effect.ensuring(whole, Effect.sync(() => void this.#outgoing--))
+      return Effect.ensuring(
+        whole,
+        Effect.sync(() => {
+          // The callee may continue after a timeout, but this process no longer waits for it.
+          if (--this.#outgoing === 0) this.#waitingFor = undefined
+        })
+      )
     })
   }
 

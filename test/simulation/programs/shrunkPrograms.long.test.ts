@@ -1898,3 +1898,96 @@ holds("a join fails if its restarting process closes before the change is stored
     { node: 1, atMs: 1500, body: [{ kind: "link", key: 0 }] }
   ]
 })
+
+holds("a handler that has outlasted its caller's timeout may call that caller", {
+  seed: 504054,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["v", "w"],
+  options: { idleTimeout: 30 },
+  hooks: [],
+  clients: [
+    {
+      node: 0,
+      atMs: 0,
+      body: [
+        {
+          kind: "call",
+          target: "w",
+          body: [
+            {
+              kind: "uninterruptibleCall",
+              target: "v",
+              ms: 51,
+              body: [{ kind: "sleep", ms: 300 }, { kind: "call", target: "w", body: [] }]
+            }
+          ]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a brutal shutdown logs the first change that outlives its node", {
+  seed: 300463,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 20,
+  names: ["t", "u", "v"],
+  options: { shutdownTimeout: "brutal", ensure: true },
+  hooks: [
+    {
+      place: "run",
+      times: 2,
+      body: [
+        {
+          kind: "ensuring",
+          body: [
+            {
+              kind: "stream",
+              target: "self",
+              variant: "pull",
+              count: 2,
+              ms: 0,
+              body: [],
+              also: [{ kind: "sleep", ms: 18000 }]
+            }
+          ],
+          also: [
+            { kind: "mark" },
+            {
+              kind: "call",
+              target: "self",
+              body: [{ kind: "fault", target: "self", fault: { kind: "restartAll", forMs: 3000 } }]
+            }
+          ]
+        }
+      ]
+    }
+  ],
+  clients: [
+    { node: 0, atMs: 0, body: [{ kind: "call", target: "v", body: [] }] },
+    {
+      node: 0,
+      atMs: 1500,
+      body: [
+        { kind: "setMetadata", target: "u" },
+        { kind: "join", target: "u", key: 1 },
+        { kind: "setMetadata", target: "t" }
+      ]
+    },
+    {
+      node: 0,
+      atMs: 0,
+      body: [
+        { kind: "call", target: "t", ms: 1, body: [] },
+        { kind: "call", target: "u", body: [] },
+        { kind: "leave", target: "t", key: 1 }
+      ]
+    },
+    { node: 0, atMs: 60, body: [{ kind: "call", target: "t", body: [] }] }
+  ]
+})

@@ -12,11 +12,13 @@ import { is, isComplete, lifeOf, overlap, ROUGH } from "./terms.ts"
 const LOOSE_WARNING = /outside a turn is not stored|of a stream .* may be lost/
 
 const HELD_BACK_WARNING: Allowance<Step> = {
-  id: "warning held back until a kill",
+  id: "warning held back until the node exits",
   cites: ["supervision", "kind of event every 5 seconds, and counts the events that it has left out."],
-  applies: ({ run, startMs }, { faults, history }) => {
-    const { endMs, isKilled } = faults.uptimeOf(run)
-    return isKilled &&
+  applies: ({ run, startMs }, { faults, history, program }) => {
+    const { endMs, isKilled, leavingMs } = faults.uptimeOf(run)
+    // A node logs the held-back lines when it closes. Only a brutal shutdown lets `run` continue beyond that.
+    const outlivesNode = run.place === "run" && T.closeMsOf(program) === 0 && leavingMs <= startMs
+    return (isKilled || outlivesNode) &&
       history.reports.some(({ atMs, node, text }) =>
         node === run.node && LOOSE_WARNING.test(text) && atMs <= startMs && endMs <= atMs + T.WARN_EVERY_MS
       )
