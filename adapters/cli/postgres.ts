@@ -1,4 +1,7 @@
-/** The command's connection to PostgreSQL. It is the backend's own, so an address means the same to both. */
+/**
+ * The command's connection to PostgreSQL. It uses the backend's client, so the command and the backend interpret an
+ * address in the same way.
+ */
 import { Effect, type Scope } from "effect"
 import { Buffer } from "node:buffer"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
@@ -6,23 +9,23 @@ import { connectionsTo } from "../postgres/connections.ts"
 import type { Database, Statement } from "../sql/database.ts"
 import { settingsOf } from "../sql/postgresSessions.ts"
 
-/** How long a statement may take: a batch of some megabytes, on a slow link. */
+/** The timeout of a statement, which allows for a batch of several megabytes over a slow link. */
 const STATEMENT_MS_MAX = 5 * 60_000
 
 const SETTINGS = settingsOf({ lockMs: 60_000, statementMs: STATEMENT_MS_MAX, idleMs: STATEMENT_MS_MAX })
 
 const failure = ({ message }: Error): SnapshotStoreError => new SnapshotStoreError({ detail: message })
 
-/** One session, for one fiber. It connects with the first statement. */
+/** Opens a session for use by a single fiber. The first statement establishes the connection. */
 export const databaseAt = (address: string): Effect.Effect<Database, SnapshotStoreError, Scope.Scope> =>
   Effect.mapBoth(connectionsTo([address]), {
     onFailure: failure,
     onSuccess: ({ changes }): Database => {
       const run = ({ params, sql }: Statement, isRepeatable = false) => {
-        let last = 0
+        let parameterCount = 0
         return changes.run({
           operation: "copy the store",
-          sql: sql.replaceAll("?", () => `$${++last}`),
+          sql: sql.replaceAll("?", () => `$${++parameterCount}`),
           params: params.map((value) =>
             value instanceof Uint8Array
               ? `\\x${Buffer.from(value).toString("hex")}`
@@ -34,7 +37,7 @@ export const databaseAt = (address: string): Effect.Effect<Database, SnapshotSto
           isRepeatable
         })
       }
-      const plain = (sql: string) => run({ sql, params: [] })
+      const runSql = (sql: string) => run({ sql, params: [] })
       // The server may have ended the idle session. Within a transaction, a new session would lack the earlier statements.
       const begin = run({ sql: "BEGIN ISOLATION LEVEL READ COMMITTED", params: [] }, true)
       return {
@@ -44,8 +47,8 @@ export const databaseAt = (address: string): Effect.Effect<Database, SnapshotSto
           begin.pipe(
             Effect.andThen(run(SETTINGS)),
             Effect.andThen(Effect.forEach(statements, (statement) => run(statement))),
-            Effect.tap(() => plain("COMMIT")),
-            Effect.tapError(() => Effect.ignore(plain("ROLLBACK"))),
+            Effect.tap(() => runSql("COMMIT")),
+            Effect.tapError(() => Effect.ignore(runSql("ROLLBACK"))),
             Effect.mapError(failure)
           )
       }
@@ -54,11 +57,11 @@ export const databaseAt = (address: string): Effect.Effect<Database, SnapshotSto
 
 export const isAddress = (text: string | undefined): text is string => /^postgres(ql)?:\/\//i.test(text ?? "")
 
-/** The part of an address between its scheme and its last `@` before the query. */
-const userOf = (address: string): string => /^[^:]*:\/\/(.*)@/s.exec(address.replace(/\?\w+=.*/s, ""))?.[1] ?? ""
+/** Returns the credentials of an address: the part between the scheme and the last `@` before the query. */
+const credentialsOf = (address: string): string => /^[^:]*:\/\/(.*)@/s.exec(address.replace(/\?\w+=.*/s, ""))?.[1] ?? ""
 
-/** Whether parts of the password would be read as the host or the database, which errors name. */
-export const isAmbiguous = (address: string): boolean => /[/?#]/.test(userOf(address))
+/** Whether part of the password would be parsed as the host or the database, both of which appear in error messages. */
+export const isAmbiguous = (address: string): boolean => /[/?#]/.test(credentialsOf(address))
 
 const decoded = (text: string): string => {
   try {
@@ -68,10 +71,10 @@ const decoded = (text: string): string => {
   }
 }
 
-/** Removes the passwords of an address from a text of the driver or the server. */
+/** Removes the passwords of an address from a message of the driver or the server. */
 export const withoutPassword = (text: string, address: string): string => {
   const inQuery = Array.from(address.matchAll(/[?&]\w*password=([^&]*)/g), ([, password]) => password!)
-  return [/:(.*)/s.exec(userOf(address))?.[1] ?? "", ...inQuery]
+  return [/:(.*)/s.exec(credentialsOf(address))?.[1] ?? "", ...inQuery]
     .flatMap((password) => password === "" ? [] : [password, decoded(password)])
     .reduce((rest, password) => rest.replaceAll(password, "…"), text)
 }

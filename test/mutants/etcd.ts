@@ -50,7 +50,11 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     id: "etcd-taken-for-nothing",
     what: "a name stays taken when its start was interrupted",
     rule: "etcd",
-    edits: edit(names, "    for (const name of this.#acquired) if (!isBusy(name)) this.#drop(name)\n", ""),
+    edits: edit(
+      names,
+      "    for (const name of this.#acquiredNames) if (!isBusy(name)) this.#dropAcquisition(name)\n",
+      ""
+    ),
     test: [restated, "is released if nobody starts it any more"]
   },
   {
