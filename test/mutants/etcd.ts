@@ -111,7 +111,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     id: "etcd-never-admitted",
     what: "a process that has resumed just before such a renewal never serves",
     rule: "etcd",
-    edits: edit("src/membership/strict/session.ts", "authority.renewed()", "void authority"),
+    edits: edit("src/membership/strict/session.ts", "authority.leaseRenewed()", "void authority"),
     test: [renewedLate, "lets a process serve that has resumed meanwhile"]
   }
 ]

@@ -38,19 +38,19 @@ type AcquisitionResult = Exit.Exit<OwnedName, Refused>
 
 /** A request to the store for a name. The result is saved, since the store may respond before a caller waits for it. */
 class Acquisition {
-  answer: AcquisitionResult | undefined
+  result: AcquisitionResult | undefined
   /** Whether the request is still open, and its sender has not given up. */
   isWanted = true
   #onResult: ((result: AcquisitionResult) => void) | undefined
 
-  onAnswer(done: (result: AcquisitionResult) => void): void {
-    if (this.answer === undefined) this.#onResult = done
-    else done(this.answer)
+  onResult(done: (result: AcquisitionResult) => void): void {
+    if (this.result === undefined) this.#onResult = done
+    else done(this.result)
   }
 
   settle(result: AcquisitionResult): void {
     this.isWanted = false
-    this.answer = result
+    this.result = result
     this.#onResult?.(result)
   }
 }
@@ -230,9 +230,9 @@ export class StoreAuthority implements Authority {
     return Effect.suspend(() => {
       const key = nameKey(sworm, name)
       const reserved = this.#reservations.get(key)
-      if (reserved?.answer === undefined) return this.#awaitAcquisition(sworm, name, epoch)
+      if (reserved?.result === undefined) return this.#awaitAcquisition(sworm, name, epoch)
       this.#reservations.delete(key)
-      return reserved.answer
+      return reserved.result
     })
   }
 
@@ -245,7 +245,7 @@ export class StoreAuthority implements Authority {
       (done) => {
         const acquisition = this.#reservations.get(key) ?? this.#request(sworm, name, epoch)
         this.#reservations.delete(key)
-        acquisition.onAnswer(done)
+        acquisition.onResult(done)
         return () => {
           if (!acquisition.isWanted) return
           acquisition.isWanted = false
@@ -430,7 +430,7 @@ export class StoreAuthority implements Authority {
   }
 
   /** Called when the owner of a name has changed. A waiting process starts serving if this node is the new owner. */
-  changed(name: string): void {
+  ownerChanged(name: string): void {
     this.#namesToSweep.add(name)
     const waiting = this.#waitingProcesses.get(name)
     if (waiting === undefined || !this.#isOwnedHere(name) || !this.holds()) return
@@ -442,18 +442,18 @@ export class StoreAuthority implements Authority {
    * Called when the lease is renewed. Processes that became ready while the lease had expired by this node's clocks may
    * now serve.
    */
-  renewed(): void {
-    for (const name of [...this.#waitingProcesses.keys()]) this.changed(name)
+  leaseRenewed(): void {
+    for (const name of [...this.#waitingProcesses.keys()]) this.ownerChanged(name)
   }
 
   /** Stops tracking a name and its waiting process, because another node owns the name. */
-  lost(name: string): void {
+  nameLost(name: string): void {
     this.#waitingProcesses.delete(name)
     this.#dropAcquisition(name)
   }
 
   /** Called when a session ends or begins. All pending requests fail, since they will never get a result. */
-  forgetAll(): void {
+  resetSession(): void {
     // Nothing else would close a process that has never served.
     for (const [name, { process }] of this.#waitingProcesses) {
       if (process.status === "starting") this.#parts.onRefused(name)

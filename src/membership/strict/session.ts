@@ -127,7 +127,7 @@ export class StoreSession {
       this.#memberKey = undefined
       sections.synced = false
       sections.abandonPendingWrites()
-      authority.forgetAll()
+      authority.resetSession()
       onChange()
       if (this.#isLeaseHeld === true && !this.#hasLeft && members.self().status !== "left") this.#setHeld(false)
     })))
@@ -157,7 +157,7 @@ export class StoreSession {
       if (!members.self().synced) yield* this.#parts.admission.confirmStore(put.revision)
       this.#memberKey = { revision: put.revision }
       commits.clear()
-      authority.forgetAll()
+      authority.resetSession()
       const listed = yield* listAll(store, layout.watched)
       mirror.reset(listed)
       members.markLoaded()
@@ -194,7 +194,7 @@ export class StoreSession {
         onSuccess: (renewedLease) => {
           const wasValid = leaseClock.holds()
           leaseClock.renewed(requestedAt, Math.min(renewedLease.ttlSeconds, ttlSeconds))
-          authority.renewed()
+          authority.leaseRenewed()
           if (!wasValid && leaseClock.holds()) onChange()
           // The interval is measured from the request, since the renewed lease may have begun then.
           return Effect.sleep(Math.max(0, requestedAt.steadyMs + everyMs - leaseClock.now().steadyMs))

@@ -103,7 +103,7 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
         members.update(memberSection, member)
       },
       onPresence: (memberSection, removed) => eviction.presenceChanged(memberSection, removed),
-      onName: (name) => authority.changed(name),
+      onName: (name) => authority.ownerChanged(name),
       onRevisionApplied: () => sections.wake()
     })
     const commits: Commits = new Commits({
@@ -119,7 +119,7 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       }
     })
     const onRefused = (name: string): void => {
-      authority.lost(name)
+      authority.nameLost(name)
       const parsed = parseKey(name)
       if (parsed?._tag === "Name") events.nameLost(parsed.sworm, parsed.name)
     }

@@ -60,7 +60,7 @@ const make = ({ deadlines = new Alarms(() => 0, () => {}), ttlSeconds = 1 } = {}
   const busy = new Set<string>()
   const mirror = new Mirror(layout, replica, {
     onMember: nothing,
-    onName: (key) => names.changed(key),
+    onName: (key) => names.ownerChanged(key),
     onRevisionApplied: nothing
   })
   const commits = new Commits({
