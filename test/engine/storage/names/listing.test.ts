@@ -68,7 +68,7 @@ const makeCluster = (fork: (effect: Effect.Effect<void>) => void = () => {}) => 
     announce: () => {},
     underWay: () => 0
   }
-  const listingOf = (keeps: boolean): Listing => {
+  const listingOf = (storesNames: boolean): Listing => {
     const core = {
       hosts: { of: () => events.hosts },
       warming: { untilSyncedOrTimeout: Effect.void, hasSynced: true },
@@ -80,7 +80,11 @@ const makeCluster = (fork: (effect: Effect.Effect<void>) => void = () => {}) => 
         requests: makeRequests(exchange, { member: () => undefined, letsSleep: true })
       }
     } as unknown as Core
-    const durable = { keeps: () => keeps, keepers: () => events.hosts, access } as unknown as DurableNames
+    const durable = {
+      storesNamesOf: () => storesNames,
+      storeHostsOf: () => events.hosts,
+      access
+    } as unknown as DurableNames
     return new Listing(core, durable, { lacksHost: () => false } as unknown as Waking, new StoreHosts(core))
   }
   const write = (name: string, claim: Claim) =>
