@@ -213,6 +213,13 @@ export abstract class Timetable<P extends TimedProcess<P>> {
     const process = this.process
     const { payload: encoded, tag } = timer
     const message = process.type.messages.get(tag)
+    // The timer belongs to a module that the program has removed, such as `Room.from`, and must not keep the process awake.
+    if (message === undefined && tag.startsWith("~")) {
+      Retries.pause(process, timer, process.wallMs())
+      this.cancel(undefined, timer.id)
+      ended?.()
+      return this.#arm()
+    }
     const lacksZone = List.scheduleOf(timer) !== undefined && nextRunMs(timer, timer.atMs) === Infinity
     const payload = lacksZone ? Exit.fail("this runtime lacks its time zone") : message?.payload.decode(encoded)
     if (message === undefined || payload?._tag !== "Success") {
