@@ -65,12 +65,30 @@ const typeClient = (link: ClientLink, exposed: AnyExposed, isShared: boolean): T
   }
 }
 
+/** What the extension of an exposed type gets to build the type's client. */
+export interface ExtendedClient {
+  readonly link: ClientLink
+  readonly exposed: AnyExposed
+  readonly isShared: boolean
+  readonly untyped: TypeClient
+  /** Returns the ordinary client, which has promises or effects. */
+  readonly typed: (client: TypeClient) => object
+  readonly hasPromises: boolean | undefined
+}
+
 /** Returns the client of one declaration, or an object with a client for each of several. */
 export const clientsOf = (
   link: ClientLink,
-  exposed: AnyExposed | ExposedTypes,
-  typed: (client: TypeClient) => object
-): object =>
-  Array.isArray(exposed.tags) ? typed(typeClient(link, exposed as AnyExposed, false)) : Object.fromEntries(
-    Object.entries(exposed as ExposedTypes).map(([key, one]) => [key, typed(typeClient(link, one, true))])
+  declared: AnyExposed | ExposedTypes,
+  typed: ExtendedClient["typed"],
+  hasPromises?: boolean
+): object => {
+  const clientOf = (exposed: AnyExposed, isShared: boolean): object => {
+    const untyped = typeClient(link, exposed, isShared)
+    const parts: ExtendedClient = { link, exposed, isShared, untyped, typed, hasPromises }
+    return exposed.extension?.client(parts as never) ?? typed(untyped)
+  }
+  return Array.isArray(declared.tags) ? clientOf(declared as AnyExposed, false) : Object.fromEntries(
+    Object.entries(declared as ExposedTypes).map(([key, one]) => [key, clientOf(one, true)])
   )
+}

@@ -16,6 +16,7 @@ import type {
   Creatable,
   CreateSchema,
   Exposed,
+  ExtensionOf,
   Listable,
   ListQuery,
   NamePage,
@@ -67,8 +68,9 @@ export interface RemoteListing<Metadata> {
 }
 
 /** The client that `connect` returns for a declaration. */
-export type EffectClient<E> = E extends Exposed<infer T, infer Tags, infer V, infer C, infer L> ?
+export type EffectClient<E> = E extends Exposed<infer T, infer Tags, infer V, infer C, infer L, infer R> ?
     & RemoteClients<T, Tags, V>
+    & ExtensionOf<T, R, "effects", RemoteClient<T, Tags>>
     & (false extends C ? unknown : RemoteCreating<CreateSchema<T, C>>)
     & (false extends L ? unknown : RemoteListing<ListedMetadata<L>>)
   : never
@@ -163,12 +165,14 @@ export const connect: {
     Tags extends string,
     V extends AnyView,
     C extends Creatable = Creatable,
-    L extends Listable = Listable
+    L extends Listable = Listable,
+    R extends boolean = boolean
   >(
-    exposed: Exposed<T, Tags, V, C, L>,
+    exposed: Exposed<T, Tags, V, C, L, R>,
     options: ConnectOptions
   ): Effect.Effect<
     & RemoteClients<T, Tags, V>
+    & ExtensionOf<T, R, "effects", RemoteClient<T, Tags>>
     & (false extends C ? unknown : RemoteCreating<CreateSchema<T, C>>)
     & (false extends L ? unknown : RemoteListing<ListedMetadata<L>>),
     never,

@@ -3,6 +3,8 @@ import { Schema } from "effect"
 import { type ErrorClass, TaggedError } from "../../src/util/readable.ts"
 import { withMayHaveRun } from "../../src/util/mayHaveRun.ts"
 
+export { type ErrorClass, TaggedError }
+
 const UnreachableBase: ErrorClass<
   Unreachable,
   "Unreachable",

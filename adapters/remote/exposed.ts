@@ -20,7 +20,12 @@ export type Creatable = boolean | Schema.Struct.Fields
 export type Listable = boolean | Schema.Top
 
 /** The options of `Remote.expose`. */
-export interface ExposeOptions<V extends AnyView = AnyView, C extends Creatable = false, L extends Listable = false> {
+export interface ExposeOptions<
+  V extends AnyView = AnyView,
+  C extends Creatable = false,
+  L extends Listable = false,
+  R extends boolean = false
+> {
   /** Views of the state that clients may follow. */
   readonly views?: ReadonlyArray<V> | undefined
   /**
@@ -34,9 +39,42 @@ export interface ExposeOptions<V extends AnyView = AnyView, C extends Creatable 
    * the metadata fields that the schema includes. Default `false`.
    */
   readonly list?: L | undefined
+  /**
+   * Lets clients join a process type from `Room.from`, if `allow` accepts the tags `"join"`, `"presence"` and `"leave"`.
+   * Default `false`.
+   */
+  readonly room?: R | undefined
   /** The maximum size of a message in bytes. The client rejects a larger message before sending it. Default 65,536. */
   readonly maxBytes?: number | undefined
 }
+
+/** What another module, such as `room`, adds to an exposed type. A page loads that module only if it declares such a type. */
+export interface Extension {
+  /** The messages that the web server passes to the extension instead of a process. They have no plain HTTP routes. */
+  readonly messages: ReadonlyArray<Rpc.AnyWithProps>
+  /** Builds the type's client. Its argument is internal to Sworm. */
+  readonly client: (client: never) => object
+}
+
+/** The members that an extension adds to each kind of client. They can refer to a process's methods as `this["calls"]`. */
+export interface ExtensionTypes {
+  readonly calls: unknown
+  readonly promises: unknown
+  readonly effects: unknown
+}
+
+/** A process type that has an extension, as a result of `Room.from` does. */
+export interface Extensible<out Types extends ExtensionTypes = ExtensionTypes> {
+  /** Carries the types. It doesn't exist at run time. */
+  readonly "~clients"?: Types
+  /** Checks the exposed tags and views, and returns the extension if it is enabled. */
+  readonly "~extend": (tags: ReadonlyArray<string>, isEnabled: boolean) => Extension | undefined
+}
+
+/** The members that the extension of `T` adds to a client, if `R` enables it. */
+export type ExtensionOf<T, R extends boolean, Style extends "promises" | "effects", Calls> = false extends R ? unknown
+  : T extends Extensible<infer Types> ? (Types & { readonly calls: Calls })[Style]
+  : unknown
 
 /** The result of `Remote.expose`: the messages and views that clients outside the cluster can use. */
 export interface Exposed<
@@ -44,7 +82,8 @@ export interface Exposed<
   out Tags extends string,
   out V extends AnyView = AnyView,
   out C extends Creatable = Creatable,
-  out L extends Listable = Listable
+  out L extends Listable = Listable,
+  out R extends boolean = boolean
 > {
   readonly type: T
   readonly tags: ReadonlyArray<Tags>
@@ -52,6 +91,8 @@ export interface Exposed<
   readonly create: C
   readonly list: L
   readonly maxBytes: number
+  readonly room?: R | undefined
+  readonly extension?: Extension | undefined
 }
 
 /** Any declaration of `expose`. */
@@ -121,12 +162,18 @@ export const expose = <
   const Tags extends ReadonlyArray<RpcsOf<T>["_tag"]>,
   V extends ViewOf<T, Schema.Top, RpcMiddleware.AnyService> = never,
   C extends Creatable = false,
-  L extends Listable = false
+  L extends Listable = false,
+  R extends boolean = false
 >(
   type: T,
   tags: Tags,
-  { create = false as C, list = false as L, maxBytes = MAX_BYTES, views = [], ...others }: ExposeOptions<V, C, L> = {}
-): Exposed<T, Tags[number], V, C, L> => {
+  { create = false as C, list = false as L, maxBytes = MAX_BYTES, room, views = [], ...others }: ExposeOptions<
+    V,
+    C,
+    L,
+    R
+  > = {}
+): Exposed<T, Tags[number], V, C, L, R> => {
   warnOfOptions("Remote.expose", Known.expose, others)
   const missing = tags.find((tag) => type.protocol.every(({ _tag }) => _tag !== tag))
   if (missing !== undefined) {
@@ -136,13 +183,13 @@ export const expose = <
   if (ambiguous !== undefined) {
     throw new InvalidInput({ what: "exposed view", detail: `"${ambiguous.name}" is the name of a message, too` })
   }
-  const taken = [...tags, ...views.map(({ name }) => name)].find((tag) =>
-    tag === CREATE && create || tag === LIST && list
-  )
+  const names = [...tags, ...views.map(({ name }) => name)]
+  const taken = names.find((tag) => tag === CREATE && create || tag === LIST && list)
   if (taken !== undefined) {
     throw new InvalidInput({ what: `option ${taken}`, detail: `a message or view is exposed as "${taken}" already` })
   }
-  return { type, tags, views, create, list, maxBytes }
+  const extension = (type as Partial<Extensible>)["~extend"]?.(names, !!room)
+  return { type, tags, views, create, list, maxBytes, room, extension }
 }
 
 /** A followed view as a message: it is answered by a stream of `ViewFrame`. */

@@ -6,7 +6,16 @@ import type { AnyView } from "../../src/View.ts"
 import { clientsOf, everyMsOf, type ExposedTypes, type PaceOptions, type TypeClient } from "./clients.ts"
 import { type CreateArguments, elementsOf, type FollowFailure, type ListedMetadata, valuesOf } from "./connect.ts"
 import { Unreachable } from "./errors.ts"
-import type { AnyExposed, CreateSchema, Exposed, ListQuery, NamePage, RemoteClient, RemoteFailure } from "./exposed.ts"
+import type {
+  AnyExposed,
+  CreateSchema,
+  Exposed,
+  ExtensionOf,
+  ListQuery,
+  NamePage,
+  RemoteClient,
+  RemoteFailure
+} from "./exposed.ts"
 import { type ConnectOptions, makeLink } from "./link.ts"
 import { warnOfOptions } from "./mistakes.ts"
 import { type AbortOptions, type CallPromise, iterableOf, promising } from "./promising.ts"
@@ -79,8 +88,9 @@ export interface PromiseListing<Metadata> {
 }
 
 /** The client that `client` returns for a declaration, or the clients for an object of several. */
-export type PromiseClient<E> = E extends Exposed<infer T, infer Tags, infer V, infer C, infer L> ?
+export type PromiseClient<E> = E extends Exposed<infer T, infer Tags, infer V, infer C, infer L, infer R> ?
     & PromiseClients<T, Tags, V>
+    & ExtensionOf<T, R, "promises", ProcessPromises<T, Tags>>
     & (false extends C ? unknown : PromiseCreating<CreateSchema<T, C>>)
     & (false extends L ? unknown : PromiseListing<ListedMetadata<L>>)
   : { readonly [Key in keyof E]: PromiseClient<E[Key]> }
@@ -159,5 +169,5 @@ export const client = <E extends AnyExposed | ExposedTypes>(
     Effect.runFork(Scope.provide(makeLink({ ...options, headers: current }), scope)).pollUnsafe()!
   )
   const close = (): Promise<void> => Effect.runPromise(Scope.close(scope, Exit.void))
-  return Object.assign(clientsOf(link, exposed, withPromises(scope)), { close }) as PromiseClient<E> & Closable
+  return Object.assign(clientsOf(link, exposed, withPromises(scope), true), { close }) as PromiseClient<E> & Closable
 }

@@ -35,7 +35,7 @@ type SocketResponse = Extract<FromServer, { readonly _tag: "Exit" | "Chunk" }>
 
 interface SocketRequest {
   readonly request: RemoteRequest
-  /** Bounded by the protocol: the server sends elements when the earlier ones are acknowledged. */
+  /** Bounded by the protocol: the server waits for acknowledgements, except for pushed chunks, whose reader never waits. */
   readonly responses: Queue.Queue<SocketResponse, Unreachable>
   /** Since when it waits for a connection. */
   sinceMs: number
@@ -215,7 +215,7 @@ export const makeWebSocketTransport: (
       const response = yield* Queue.take(responses)
       if (response._tag === "Exit") return response.exit
       yield* request.onElements(response.values)
-      if (pending.has(request.id)) socket?.send(`{"_tag":"Ack","requestId":${request.id}}`)
+      if (pending.has(request.id) && !("pushed" in response)) socket?.send(`{"_tag":"Ack","requestId":${request.id}}`)
     }
   })
 

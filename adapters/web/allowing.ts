@@ -10,7 +10,7 @@ export interface RemoteCall {
    * name.
    */
   readonly name: string
-  /** The tag of the message, the name of the view, `"create"` or `"list"`. */
+  /** The tag of the message, the name of the view, `"create"`, `"list"`, or a room's `"join"`, `"presence"` or `"leave"`. */
   readonly tag: string
   readonly headers: Headers.Headers
 }
@@ -56,7 +56,7 @@ export const requireAllowed = (rules: AllowRules, call: RemoteCall): Effect.Effe
     (is) => is ? Effect.void : Effect.fail({ _tag: "NotAllowed", name: call.name, tag: call.tag })
   )
 
-const ofBegunStream = (error: object): object => "mayHaveRun" in error ? { ...error, mayHaveRun: true } : error
+export const ofBegunStream = (error: object): object => "mayHaveRun" in error ? { ...error, mayHaveRun: true } : error
 
 /** Fails with an encoded error once `allow` no longer agrees. */
 export const withdrawal = (

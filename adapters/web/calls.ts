@@ -1,5 +1,5 @@
 /** Executes the requests of clients: decodes them, asks `allow`, calls the process, and encodes what it answers. */
-import { Array as Arr, Cause, type Duration, Effect, Fiber, Option, Schema, Stream } from "effect"
+import { Array as Arr, Cause, type Context, type Duration, Effect, Fiber, Option, Schema, Stream } from "effect"
 import { type Rpc, RpcClient } from "effect/rpc"
 import { framesOf } from "../../src/messaging/calls/client.ts"
 import { OnStreamAdmitted } from "../../src/messaging/calls/observing.ts"
@@ -23,8 +23,9 @@ import {
 } from "../remote/exposed.ts"
 import { callError, CREATE, KEY_REUSED_PREFIX, refusedRequest } from "../remote/frames.ts"
 import type { CallTurn, CallTurns } from "../remote/callOrder.ts"
-import { type AllowRules, isAllowed, type RemoteCall, requireAllowed, withdrawal } from "./allowing.ts"
+import { type AllowRules, isAllowed, ofBegunStream, type RemoteCall, requireAllowed, withdrawal } from "./allowing.ts"
 import { type Create, createProcess, type CreatingSworm } from "./creating.ts"
+import type { PushedStream, ServedExtension } from "./extensions.ts"
 import { type ListFilter, type ListingSworm, listNames } from "./listing.ts"
 import type { CallHandler, RunningRequest } from "./runningRequest.ts"
 
@@ -51,6 +52,34 @@ export interface CallRules extends AllowRules {
   readonly turns: CallTurns
   /** Waits until an unknown name may be looked up; `false`: too many wait. */
   readonly lookup: Effect.Effect<boolean>
+  /** The services of the routes. */
+  readonly services: Context.Context<never>
+}
+
+/** A stream that an extension writes. It has no fiber besides that of its request. */
+class ExtensionStream implements PushedStream {
+  readonly #rules: AllowRules
+  readonly #call: RemoteCall
+  readonly #request: RunningRequest
+
+  constructor(rules: AllowRules, call: RemoteCall, request: RunningRequest) {
+    this.#rules = rules
+    this.#call = call
+    this.#request = request
+  }
+
+  get headers(): RemoteCall["headers"] {
+    return this.#call.headers
+  }
+
+  write(elements: string, done: () => void): void {
+    this.#request.push(elements, done)
+  }
+
+  recheck(): Effect.Effect<void> {
+    const checked = Effect.provideContext(requireAllowed(this.#rules, this.#call), this.#request.fiber.context)
+    return Effect.catch(checked, (error) => Effect.sync(() => this.#request.fail(ofBegunStream(error))))
+  }
 }
 
 interface NamedPayload {
@@ -74,12 +103,15 @@ export const makeHandlers = (
   const { lookup, recheckEvery, timeout, turns, warnAbout } = rules
   // the client side of a middleware has run at the client
   const options = { timeout, clientMiddleware: false }
+  const { extension } = exposed
+  const extended = (extension as ServedExtension | undefined)?.serve({ services: rules.services, recheckEvery })
   const handlerOf = (rpc: Rpc.AnyWithProps): CallHandler["run"] => {
     const { _tag: tag } = rpc
     const stream = streamOf(rpc)
     const view = exposed.views.find(({ name }) => name === tag)
     const isCreate = tag === CREATE && exposed.create !== false
     const isListing = isList(exposed, rpc)
+    const ofExtension = extension?.messages.includes(rpc) ? extended![tag] : undefined
     // the headers are for middleware, and for calls that the options `create` and `list` make
     const readsHeaders = rpc.middlewares.size > 0 || isCreate || isListing
     const payloads = codecOf(rpc.payloadSchema, `payload of "${tag}": `)
@@ -131,32 +163,43 @@ export const makeHandlers = (
     }
 
     /** Returns the call, once it is admitted and its turn has come. */
-    const admitted = Effect.fnUntraced(function* (call: RemoteCall, payload: unknown, turn: CallTurn) {
-      const { headers, name } = call
-      yield* requireAllowed(rules, call)
-      const decoded = payloads.decode(payload)
-      if (decoded._tag === "Failure") {
-        return yield* Effect.fail(refusedRequest(name, "Encoding", String(Cause.squash(decoded.cause))))
+    const admitted = Effect.fnUntraced(
+      function* (call: RemoteCall, payload: unknown, turn: CallTurn, request: RunningRequest) {
+        const { headers, name } = call
+        yield* requireAllowed(rules, call)
+        const decoded = payloads.decode(payload)
+        if (decoded._tag === "Failure") {
+          return yield* Effect.fail(refusedRequest(name, "Encoding", String(Cause.squash(decoded.cause))))
+        }
+        if (isListing) return yield* Effect.as(mayLookUp(name), listed(call, decoded.value as ListQuery))
+        const key = yield* Effect.mapError(
+          callee.keyOf({ name }),
+          () =>
+            isCreate
+              ? refusedRequest(name, "Encoding", "the name is not a key of its sworm")
+              : refusedRequest(name, "NotRegistered", NO_PROCESS)
+        )
+        if (Option.isNone(yield* callee.whereis(key))) yield* mayLookUp(name)
+        yield* turn.wait
+        if (isCreate) return createProcess(callee, exposed.type, key, { name, input: decoded.value, headers }, rules)
+        if (ofExtension !== undefined) {
+          const client = callee.client(exposed.type, key, options)
+          return ofExtension({
+            name,
+            client,
+            payload: decoded.value,
+            stream: new ExtensionStream(rules, call, request)
+          })
+        }
+        if (stream === undefined) return callee.call(exposed.type, key, tag, decoded.value, options)
+        if (view === undefined) return callee.client(exposed.type, key, options)[tag]!(decoded.value)
+        const { everyMs = 0, whileReachable } = decoded.value as {
+          readonly everyMs?: number
+          readonly whileReachable?: boolean
+        }
+        return framesOf(callee.follow(view, key, { atMost: everyMs }), whileReachable)
       }
-      if (isListing) return yield* Effect.as(mayLookUp(name), listed(call, decoded.value as ListQuery))
-      const key = yield* Effect.mapError(
-        callee.keyOf({ name }),
-        () =>
-          isCreate
-            ? refusedRequest(name, "Encoding", "the name is not a key of its sworm")
-            : refusedRequest(name, "NotRegistered", NO_PROCESS)
-      )
-      if (Option.isNone(yield* callee.whereis(key))) yield* mayLookUp(name)
-      yield* turn.wait
-      if (isCreate) return createProcess(callee, exposed.type, key, { name, input: decoded.value, headers }, rules)
-      if (stream === undefined) return callee.call(exposed.type, key, tag, decoded.value, options)
-      if (view === undefined) return callee.client(exposed.type, key, options)[tag]!(decoded.value)
-      const { everyMs = 0, whileReachable } = decoded.value as {
-        readonly everyMs?: number
-        readonly whileReachable?: boolean
-      }
-      return framesOf(callee.follow(view, key, { atMost: everyMs }), whileReachable)
-    })
+    )
 
     /** Ends the turn once the call is under way. Calls after a `create` wait for its end, so that they find the process. */
     const begun = (call: Effect.Effect<unknown, unknown>, turn: CallTurn): Effect.Effect<unknown, unknown> =>
@@ -190,6 +233,16 @@ export const makeHandlers = (
       )
     }
 
+    /** Waits while an extension writes an admitted stream. */
+    const pushing = (
+      handled: Effect.Effect<unknown, unknown>,
+      { headers, name }: RemoteCall
+    ): Effect.Effect<null, object> =>
+      Effect.matchCauseEffect(readsHeaders ? RpcClient.withHeaders(handled, headers) : handled, {
+        onSuccess: () => Effect.succeed(null),
+        onFailure: concealed(name)
+      })
+
     return (input, request) => {
       const named = input as NamedPayload
       const { payload } = named
@@ -200,17 +253,20 @@ export const makeHandlers = (
       const line = `${connection.id} ${name}`
       if (stream === undefined) {
         return turns.use(line, (turn) =>
-          Effect.flatMap(admitted(call, payload, turn), (result) => {
+          Effect.flatMap(admitted(call, payload, turn, request), (result) => {
             const reply = begun(result as Effect.Effect<unknown, unknown>, turn)
             const encoded = Effect.map(readsHeaders ? RpcClient.withHeaders(reply, headers) : reply, encode)
             return Effect.catchCause(encoded, concealed(name))
           }))
       }
       return Effect.flatMap(
-        turns.use(line, (turn) => admitted(call, payload, turn)),
-        (elements) => forward(elements as Stream.Stream<unknown, unknown>, call, request)
+        turns.use(line, (turn) => admitted(call, payload, turn, request)),
+        (result) =>
+          ofExtension === undefined
+            ? forward(result as Stream.Stream<unknown, unknown>, call, request)
+            : pushing(result as Effect.Effect<unknown, unknown>, call)
       )
     }
   }
-  return messagesOf(exposed).map((rpc) => [rpc, handlerOf(rpc)])
+  return [...messagesOf(exposed), ...extension?.messages ?? []].map((rpc) => [rpc, handlerOf(rpc)])
 }

@@ -26,6 +26,8 @@ const SERVER_LEAVES = unreachable("", true, "this server leaves")
 /** The way back to a client. */
 export interface ResponseSink {
   send(response: FromServer): Effect.Effect<void>
+  /** Sends a response that is JSON already, and calls `done` once it has left. `services` are for a fiber, if it needs one. */
+  sendText?(text: string, done: () => void, services: Context.Context<never>): void
   heartbeat(): Effect.Effect<void>
   /** Called when a process has admitted a stream. The protocol has no message for that. */
   streamAdmitted?(): void
@@ -184,6 +186,11 @@ export class ClientConnection implements RequestOwner {
 
   send(response: FromServer): Effect.Effect<void> {
     return this.#isClosed ? Effect.void : this.#sink.send(response)
+  }
+
+  sendText(text: string, done: () => void): boolean {
+    if (!this.#isClosed) this.#sink.sendText?.(text, done, this.#inherited.services)
+    return this.#sink.sendText !== undefined
   }
 
   streamAdmitted(): void {

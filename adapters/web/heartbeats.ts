@@ -1,8 +1,9 @@
 /** Signs of life for clients that ask for them, so that they can tell a quiet or slow connection from a dead one. */
-import { Effect, Semaphore } from "effect"
+import { type Context, Effect, Semaphore } from "effect"
 import type { Socket } from "effect/socket"
 import { type FromServer, HEARTBEAT, PART } from "../remote/frames.ts"
 import type { ClientConnection, ResponseSink } from "./connections.ts"
+import type { DirectWriter } from "./sockets.ts"
 
 /** Responses that are encoded before the client has taken the earlier ones, so that one that never reads costs little. */
 const MAX_UNREAD = 16
@@ -30,7 +31,7 @@ function* partsOf(text: string): Generator<string> {
 
 /** Writes to one WebSocket in the form that its client has asked for. */
 export class PacedWriter implements ResponseSink {
-  readonly #writer: Socket.Writer
+  readonly #writer: Socket.Writer & Partial<DirectWriter>
   readonly #unread = Semaphore.makeUnsafe(MAX_UNREAD)
   #splitting: Semaphore.Semaphore | undefined
   #wishes: Wishes | undefined
@@ -39,9 +40,14 @@ export class PacedWriter implements ResponseSink {
     this.#writer = writer
   }
 
-  send(response: FromServer): Effect.Effect<void> {
+  sendText(text: string, done: () => void, services: Context.Context<never>): void {
+    if (this.#writer.writeText !== undefined && text.length <= PART_LENGTH) this.#writer.writeText(text, done)
+    else Effect.runForkWith(services)(this.send(text)).addObserver(done)
+  }
+
+  send(response: FromServer | string): Effect.Effect<void> {
     return this.#unread.withPermit(Effect.suspend(() => {
-      const text = JSON.stringify(response)
+      const text = typeof response === "string" ? response : JSON.stringify(response)
       if (this.#wishes?.parts !== true || text.length <= PART_LENGTH) return this.#write(text)
       this.#splitting ??= Semaphore.makeUnsafe(1)
       return this.#splitting.withPermit(Effect.forEach(partsOf(text), (part) => this.#write(part), { discard: true }))

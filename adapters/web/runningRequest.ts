@@ -29,6 +29,8 @@ export interface CallHandler {
 export interface RequestOwner {
   readonly id: number
   send(response: FromServer): Effect.Effect<void>
+  /** Sends a response that is JSON already, and calls `done` once it has left. Returns `false` over HTTP, and sends nothing. */
+  sendText(text: string, done: () => void): boolean
   streamAdmitted(): void
   /** Called after the final response. */
   finished(request: RunningRequest): void
@@ -67,6 +69,7 @@ export class RunningRequest {
   #acknowledged: Deferred.Deferred<void> | undefined
   /** The outcome that `fail` has put in place of the handler's. */
   #failure: Exit.Exit<never, object> | undefined
+  #chunkPrefix: string | undefined
 
   constructor(id: RequestId, connection: RequestOwner, handler: CallHandler, headers: Headers.Headers) {
     this.id = id
@@ -95,6 +98,16 @@ export class RunningRequest {
   emit(values: Arr.NonEmptyReadonlyArray<unknown>): Effect.Effect<void> {
     const acknowledged = Deferred.await(this.#acknowledged = Deferred.makeUnsafe())
     return Effect.andThen(this.connection.send({ _tag: "Chunk", requestId: this.id, values }), acknowledged)
+  }
+
+  /**
+   * Sends a chunk whose elements are JSON already, separated by commas, and calls `done` once it has left. The client of a
+   * WebSocket doesn't acknowledge such a chunk, so the usual case needs no fiber.
+   */
+  push(elements: string, done: () => void): void {
+    this.#chunkPrefix ??= `{"_tag":"Chunk","requestId":${JSON.stringify(this.id)},"pushed":1,"values":[`
+    if (this.connection.sendText(`${this.#chunkPrefix}${elements}]}`, done)) return
+    Effect.runForkWith(this.fiber.context)(this.emit(JSON.parse(`[${elements}]`))).addObserver(done)
   }
 
   acknowledge(): void {

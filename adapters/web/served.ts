@@ -12,6 +12,7 @@ import type { Allow } from "./allowing.ts"
 import { type CalledSworm, type CallRules, makeHandlers } from "./calls.ts"
 import { Connections } from "./connections.ts"
 import type { Create } from "./creating.ts"
+import type { ServedExtension } from "./extensions.ts"
 import { CurrentLeaving } from "./leaving.ts"
 import type { ListFilter } from "./listing.ts"
 import { makeLookupLimit } from "./lookups.ts"
@@ -85,6 +86,7 @@ export const served = <
   if (!(Duration.toMillis(recheckEvery) > 0)) refuse("recheckEvery", "give a duration above 0")
   if (create !== undefined && !exposed.create) refuse("create", "give Remote.expose the option create, too")
   if (list !== undefined && !exposed.list) refuse("list", "give Remote.expose the option list, too")
+  if (exposed.room && exposed.extension === undefined) refuse("room", "give Remote.expose the result of Room.from")
   if (create === undefined && typeof exposed.create === "object") {
     refuse("create", "it is missing, and has to make the args from the fields in Remote.expose")
   }
@@ -121,11 +123,14 @@ export const serveCalls = <Self>(
     const limits = new Map<unknown, number>()
     const streams = new Set<string>()
     const node = Option.getOrUndefined(yield* Effect.serviceOption(Node))?.id
+    const services = yield* Effect.context<never>()
+    const messageHeaders = new Set(headers.map((name) => name.toLowerCase()))
     for (const { exposed, options, sworm } of types) {
+      for (const name of (exposed.extension as ServedExtension | undefined)?.headers ?? []) messageHeaders.add(name)
       const recheckEvery = Duration.fromInputUnsafe(options.recheckEvery ?? "15 seconds")
       const id = Context.isKey(sworm) ? sworm.key : ""
       const warnAbout = (name: string, text: string) => about({ sworm: id, name, node }, warn(text))
-      const rules = { ...options, lookup, recheckEvery, warnAbout, turns: new CallTurns() } as CallRules
+      const rules = { ...options, lookup, recheckEvery, services, warnAbout, turns: new CallTurns() } as CallRules
       const client = (yield* sworm) as CalledSworm
       // The layer of a sworm may hide its node from the server.
       yield* (yield* CurrentNodes)?.add(dispatchOf(client)) ?? Effect.void
@@ -143,8 +148,8 @@ export const serveCalls = <Self>(
 
     const connections = new Connections({
       handlers,
-      messageHeaders: new Set(headers.map((name) => name.toLowerCase())),
-      services: yield* Effect.context<never>(),
+      messageHeaders,
+      services,
       isTraced: (yield* Tracer.Tracer) !== Tracer.Tracer.defaultValue(),
       alarms: new Alarms(exactMs(yield* Effect.clockWith(Effect.succeed)), yield* afterInScope)
     })

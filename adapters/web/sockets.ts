@@ -90,6 +90,12 @@ const send: typeof sendAndWait = (socket, stream, data) =>
     return Effect.void
   })
 
+/** The writer of this server's sockets, which can also write without a fiber. */
+export interface DirectWriter extends Socket.Writer {
+  /** Calls `done` once the text has left, or the socket has failed. The socket's reader must have been opened. */
+  readonly writeText: (text: string, done: () => void) => void
+}
+
 const GOING_AWAY = 1001
 
 const closeCode = (exit: Exit.Exit<unknown, unknown>): number =>
@@ -105,9 +111,14 @@ const toSocket = Effect.fnUntraced(function* (server: WebSocketServer, silence: 
   const scope = yield* Scope.fork(request.scope)
   const open = yield* Effect.cached(Scope.provide((yield* Socket.fromWebSocket(acquire)).reader, scope))
   const write: Socket.Writer["write"] = (data) => Effect.flatMap(open, () => send(opened, request.stream, data))
+  const writer: DirectWriter = {
+    write,
+    writeAll: (chunks) => Effect.forEach(chunks, write, { discard: true }),
+    writeText: (text, done) => opened.send(text, done)
+  }
   return Socket.make({
     reader: Effect.andThen(Effect.addFinalizer((exit) => Scope.close(scope, exit)), open),
-    writer: Effect.succeed({ write, writeAll: (chunks) => Effect.forEach(chunks, write, { discard: true }) })
+    writer: Effect.succeed(writer)
   })
 })
 

@@ -161,6 +161,12 @@ export const sections = (): ReadonlyArray<string> => [
     tableOf("adapters/remote/clients.ts", ["PaceOptions"])
   ),
 
+  "## Rooms",
+  "`Room.from` takes the messages and schemas of a room:",
+  tableOf("adapters/room/options.ts", ["RoomSchemas"]),
+  "It also takes these limits:",
+  tableOf("adapters/room/options.ts", ["RoomLimits"]),
+
   "## Observe",
   "`Observe.layer` takes:",
   tableOf("adapters/observe/server.ts", ["ServeOptions"])

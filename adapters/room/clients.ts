@@ -1,0 +1,284 @@
+/** Adds `join` to the clients of `Remote.client` and `Remote.connect`. */
+import { type Cause, Context, Effect, Option, Queue, type Schema, Scope, Stream } from "effect"
+import type { Rpc } from "effect/rpc"
+import type { Process, SwormError } from "../../mod.ts"
+import type { ExtendedClient } from "../remote/clients.ts"
+import type { ClientErrorOf, ExtensionTypes, RemoteFailure } from "../remote/exposed.ts"
+import { conversionOf, makeSender, type SendMessage } from "../remote/sending.ts"
+import type { ViewStore } from "../remote/viewState.ts"
+import type { Kicked, NotConnected, RoomFull } from "./errors.ts"
+import type { RoomSettings } from "./options.ts"
+import type { RoomMessages } from "./protocol.ts"
+import {
+  type RoomListener,
+  RoomSession,
+  type RoomSessionParts,
+  type RoomValue,
+  type SessionSnapshot
+} from "./session.ts"
+
+/** The errors that can interrupt or end a client's connection. `Join` is the `join` of `Room.from`. */
+export type JoinFailure<Join> =
+  | RemoteFailure
+  | RoomFull
+  | Kicked
+  | NotConnected
+  | Rpc.Error<Join>
+  | (Join extends Rpc.Rpc<infer _T, infer _P, infer _S, infer _E, infer M, infer _R> ? ClientErrorOf<M> : never)
+
+/**
+ * The result of `join` in a client with promises. It is a view store, so it works with `useView`. The store joins the
+ * room with its first subscriber or listener, and leaves when the last one unsubscribes or the page is closed.
+ */
+export interface RoomStore<State, Event, Presence, OwnPresence, Calls, E>
+  extends ViewStore<RoomValue<State, Presence>, E> {
+  /** The exposed messages, sent from this connection. While the store is joining, calls wait until it has joined. */
+  readonly call: Calls
+  /** Passes a snapshot and then each event to the listener. Returns a function that removes the listener. */
+  readonly listen: (listener: RoomListener<State, Event>) => () => void
+  /**
+   * Replaces this client's presence. Only the latest value is sent, at most every 50 ms. Throws `InvalidInput` if the
+   * value doesn't fit its schema, or exceeds `maxPresenceBytes`.
+   */
+  readonly setPresence: (presence: OwnPresence) => void
+}
+
+/** An element of `JoinedRoom.updates`. */
+export type RoomUpdate<State, Event> =
+  | { readonly _tag: "Snapshot"; readonly state: State }
+  | { readonly _tag: "Event"; readonly event: Event }
+
+/** The result of `join` in a client with effects. The connection is open until the scope closes. */
+export interface JoinedRoom<State, Event, Presence, OwnPresence, Calls, E> {
+  /** The exposed messages, sent from this connection. */
+  readonly call: Calls
+  /** Returns the current value. */
+  readonly value: Effect.Effect<RoomValue<State, Presence>>
+  /** Streams the current value, and then the latest value at the reader's pace. */
+  readonly values: Stream.Stream<RoomValue<State, Presence>, E>
+  /**
+   * Streams a snapshot, and then each later event once and in order. Another snapshot follows a gap that the room can't
+   * replay, or takes the place of the events that a reader misses by falling 4,096 updates behind.
+   */
+  readonly updates: Stream.Stream<RoomUpdate<State, Event>, E>
+  /** Replaces this client's presence. Only the latest value is sent, at most every 50 ms. */
+  readonly setPresence: (presence: OwnPresence) => Effect.Effect<void, SwormError.InvalidInput>
+}
+
+/** The `join` methods that `Remote.expose` with `room: true` adds to clients. */
+export interface RoomClients<Join extends Rpc.Any, Event, Presence, OwnPresence> extends ExtensionTypes {
+  readonly promises: PromiseJoining<Join, Event, Presence, OwnPresence, this["calls"]>
+  readonly effects: EffectJoining<Join, Event, Presence, OwnPresence, this["calls"]>
+}
+
+/** The method of a client from `Remote.client`. */
+export interface PromiseJoining<Join extends Rpc.Any, Event, Presence, OwnPresence, Calls> {
+  /** Returns the store of a connection. Equal arguments give the same store, so a component may call this as it renders. */
+  readonly join: (
+    name: string,
+    ...payload: Process.PayloadArgument<Join>
+  ) => RoomStore<Rpc.Success<Join>, Event, Presence, OwnPresence, Calls, JoinFailure<Join>>
+}
+
+/** The method of a client from `Remote.connect`. */
+export interface EffectJoining<Join extends Rpc.Any, Event, Presence, OwnPresence, Calls> {
+  /**
+   * Opens a new connection, and returns once its snapshot has arrived. If the room is unreachable, it retries for
+   * `connectTimeout`. After that first snapshot, the connection survives disconnections of any length.
+   */
+  readonly join: (name: string, ...payload: Process.PayloadArgument<Join>) => Effect.Effect<
+    JoinedRoom<Rpc.Success<Join>, Event, Presence, OwnPresence, Calls, JoinFailure<Join>>,
+    JoinFailure<Join>,
+    Scope.Scope
+  >
+}
+
+type CallsOf = (session: RoomSession) => unknown
+
+// ---- promises
+
+interface PageEvents {
+  readonly addEventListener?: (type: string, listener: () => void) => void
+  readonly removeEventListener?: (type: string, listener: () => void) => void
+}
+
+const storeOf = ({ link }: RoomSessionParts, session: RoomSession, call: unknown): object => {
+  const leave = (): void => void Effect.runForkWith(link.services)(session.leave("connecting"))
+  // A browser can keep a hidden page in its cache, and show that page again.
+  const rejoin = (): void => void (session.isStarted || session.start())
+  const watchPage = (method: keyof PageEvents): void => {
+    const page = globalThis as PageEvents
+    page[method]?.("pagehide", leave)
+    page[method]?.("pageshow", rejoin)
+  }
+  const use = (unsubscribe: () => void): () => void => {
+    usedStores.set(session, store)
+    watchPage("addEventListener")
+    rejoin()
+    return () => {
+      unsubscribe()
+      // Frameworks unsubscribe and subscribe again in one step, which must not close the connection.
+      queueMicrotask(() => {
+        if (session.isUsed || !usedStores.delete(session)) return
+        watchPage("removeEventListener")
+        leave()
+      })
+    }
+  }
+  const store: RoomStore<unknown, unknown, unknown, unknown, unknown, unknown> = {
+    call,
+    getSnapshot: () => session.snapshot,
+    subscribe: (subscriber) => use(session.subscribe(subscriber)),
+    listen: (listener) => use(session.listen(listener)),
+    retry: () => session.retry(),
+    setPresence: (presence) => session.setPresence(presence)
+  }
+  return store
+}
+
+/** Keeps each store for as long as its session is open, even if the page has kept only a listener. */
+const usedStores = new WeakMap<RoomSession, object>()
+
+/** Equal arguments give the same store for as long as anything refers to it. */
+const joinWithPromises = (parts: RoomSessionParts, callsOf: CallsOf): (name: string, payload: unknown) => object => {
+  const encodePayload = conversionOf("encode", parts.settings.join.payloadSchema, "")
+  const stores = new Map<string, WeakRef<object>>()
+  const collected = new FinalizationRegistry<string>((key) => stores.get(key)?.deref() ?? stores.delete(key))
+  return (name, given) => {
+    const payload = payloadOf(parts.settings.join.payloadSchema, given)
+    const encoded = encodePayload(name, payload)
+    // All payloads that don't fit share one store, which ends with the error.
+    const key = JSON.stringify(encoded._tag === "Success" ? [name, encoded.value] : [name])
+    const known = stores.get(key)?.deref()
+    if (known !== undefined) return known
+    const session = new RoomSession(parts, name, payload)
+    const store = storeOf(parts, session, callsOf(session))
+    stores.set(key, new WeakRef(store))
+    collected.register(store, key)
+    return store
+  }
+}
+
+/** Applies the defaults of a payload. If the input doesn't fit, sending it reports why. */
+const payloadOf = (schema: Schema.Top, given: unknown): unknown => {
+  const input = given === undefined && "fields" in schema ? {} : given
+  return Option.getOrElse(schema.makeOption(input as never), () => input)
+}
+
+// ---- effects
+
+const MAX_UNREAD_UPDATES = 4096
+
+/** Ends a queue once the session has ended, and passes all earlier snapshots to `onSnapshot`. */
+const feedQueue = <A>(
+  session: RoomSession,
+  queue: Queue.Queue<A, unknown>,
+  onSnapshot?: (snapshot: SessionSnapshot) => void
+): Effect.Effect<unknown, never, Scope.Scope> =>
+  untilScopeCloses(() =>
+    session.subscribe((snapshot) => {
+      if (snapshot.connection !== "ended") onSnapshot?.(snapshot)
+      else Effect.runSync(snapshot.error === undefined ? Queue.end(queue) : Queue.fail(queue, snapshot.error))
+    })
+  )
+
+const untilScopeCloses = (subscribe: () => () => void): Effect.Effect<unknown, never, Scope.Scope> =>
+  Effect.acquireRelease(Effect.sync(subscribe), (unsubscribe) => Effect.sync(unsubscribe))
+
+const valuesOf = (session: RoomSession): Stream.Stream<RoomValue<unknown, unknown>, unknown> =>
+  Stream.unwrap(Effect.gen(function* () {
+    const queue = yield* Queue.sliding<RoomValue<unknown, unknown>, unknown>(1)
+    let last: unknown
+    yield* feedQueue(session, queue, ({ value }) => {
+      if (value !== undefined && value !== last) Queue.offerUnsafe(queue, last = value)
+    })
+    return Stream.fromQueue(queue)
+  }))
+
+const updatesOf = (session: RoomSession): Stream.Stream<RoomUpdate<unknown, unknown>, unknown> =>
+  Stream.suspend(() => {
+    let hasOverflowed = false
+    const untilOverflow = Stream.unwrap(Effect.gen(function* () {
+      const queue = yield* Queue.dropping<RoomUpdate<unknown, unknown>, unknown | Cause.Done>(MAX_UNREAD_UPDATES)
+      const offer = (update: RoomUpdate<unknown, unknown>): void => {
+        if (!Queue.offerUnsafe(queue, update)) hasOverflowed ||= Queue.endUnsafe(queue)
+      }
+      yield* feedQueue(session, queue)
+      yield* untilScopeCloses(() =>
+        session.listen({
+          snapshot: (state) => offer({ _tag: "Snapshot", state }),
+          event: (event) => offer({ _tag: "Event", event })
+        })
+      )
+      return Stream.fromQueue(queue)
+    }))
+    return Stream.concat(untilOverflow, Stream.suspend(() => hasOverflowed ? updatesOf(session) : Stream.empty))
+  })
+
+const joinWithEffects = (parts: RoomSessionParts, callsOf: CallsOf) =>
+  Effect.fnUntraced(function* (name: string, payload: unknown) {
+    const session = new RoomSession(parts, name, payloadOf(parts.settings.join.payloadSchema, payload))
+    const leave = Effect.suspend(() => session.leave("ended"))
+    yield* Effect.acquireRelease(Effect.sync(() => session.start()), () => leave)
+    const late = () => Effect.fail(session.snapshot.error ?? session.notJoined())
+    const first = Effect.timeoutOrElse(Stream.runHead(valuesOf(session)), {
+      duration: parts.link.connectMs,
+      orElse: late
+    })
+    // A stream without a value means that the client has been closed.
+    if (Option.isNone(yield* Effect.onError(first, () => leave))) return yield* Effect.interrupt
+    const joined: JoinedRoom<unknown, unknown, unknown, unknown, unknown, unknown> = {
+      call: callsOf(session),
+      value: Effect.sync(() => session.snapshot.value!),
+      values: valuesOf(session),
+      updates: updatesOf(session),
+      setPresence: (presence) =>
+        Effect.try({ try: () => session.setPresence(presence), catch: (error) => error as SwormError.InvalidInput })
+    }
+    return joined
+  })
+
+// ---- both
+
+/** Returns the typed client of a room's type, with `join`. */
+export const extendClient = (settings: RoomSettings, messages: RoomMessages, client: ExtendedClient): object => {
+  const { exposed, hasPromises, isShared, link, typed, untyped } = client
+  const senderOf = (rpc: Rpc.AnyWithProps): SendMessage => makeSender(link, exposed, rpc, isShared)
+  const { exposed: { join, leave, presence }, ownPresence } = messages
+  const parts: RoomSessionParts = {
+    link,
+    settings,
+    send: { join: senderOf(join), presence: senderOf(presence), leave: senderOf(leave) },
+    decodeSnapshot: conversionOf("decode", settings.join.successSchema, "snapshot: "),
+    decodeEvent: conversionOf("decode", settings.event, "event: "),
+    decodePeer: conversionOf("decode", settings.presence ?? ownPresence, "presence: "),
+    encodePresence: conversionOf("encode", ownPresence, ""),
+    open: new Set()
+  }
+  // This finalizer is later than the link's own, so it runs while the link can still send.
+  const leaveAll = Effect.suspend(() =>
+    Effect.forEach([...parts.open], (session) => session.leave("ended"), { concurrency: "unbounded", discard: true })
+  )
+  Effect.runSync(Scope.addFinalizer(Context.getUnsafe(link.services, Scope.Scope), leaveAll))
+
+  const retry = (name: string): void => {
+    for (const session of parts.open) {
+      if (session.name === name && session.snapshot.connection !== "live") session.retry()
+    }
+  }
+  const { create, methods } = untyped
+  /** Set while the typed client builds the methods of a session, so that the methods share its view stores. */
+  let wrap: ((send: SendMessage) => SendMessage) | undefined
+  const clientOf = typed({
+    ...untyped,
+    methods: (method) => methods((send, isStream) => method(wrap?.(send) ?? send, isStream)),
+    create: create && ((name, input) => Effect.tap(create(name, input), () => Effect.sync(() => retry(name))))
+  }) as (name: string) => unknown
+  const callsOf: CallsOf = (session) => {
+    wrap = session.fromConnection
+    const calls = clientOf(session.name)
+    wrap = undefined
+    return calls
+  }
+  return Object.assign(clientOf, { join: (hasPromises ? joinWithPromises : joinWithEffects)(parts, callsOf) })
+}

@@ -1,0 +1,286 @@
+/** Declares and implements rooms: `Room.from`, `Room.handlers`, and the middleware that identifies a caller. */
+import { Context, Effect, Layer, type Schema } from "effect"
+import { type Rpc, RpcMiddleware } from "effect/rpc"
+import { type Process, type Sworm, SwormError } from "../../mod.ts"
+import type { Extensible, Extension } from "../remote/exposed.ts"
+import type { ServedExtension } from "../web/extensions.ts"
+import { extendClient, type RoomClients } from "./clients.ts"
+import { NotConnected } from "./errors.ts"
+import { type AnyHooks, RoomHost } from "./host.ts"
+import { serveRooms } from "./hub.ts"
+import { type AnyStruct, type RoomLimits, type RoomSchemas, type RoomSettings, settingsOf } from "./options.ts"
+import {
+  type Audience,
+  type CloseReason,
+  CONNECTION_HEADER,
+  HIDDEN,
+  messagesOf,
+  type RoomMessages
+} from "./protocol.ts"
+import type { RoomConnection } from "./records.ts"
+
+// ---- the caller
+
+const ConnectionSecretBase: Context.ServiceClass<ConnectionSecret, "sworm/room/ConnectionSecret", string> = Context
+  .Service<ConnectionSecret, string>()(
+    "sworm/room/ConnectionSecret"
+  )
+
+/** The secret that the current message has presented. `Connected` provides this service, and `caller` needs it. */
+export class ConnectionSecret extends ConnectionSecretBase {}
+
+const ConnectedBase: RpcMiddleware.ServiceClass<
+  Connected,
+  "sworm/room/Connected",
+  ConnectionSecret,
+  typeof NotConnected,
+  never,
+  never,
+  false
+> = RpcMiddleware.Service<Connected, { provides: ConnectionSecret }>()("sworm/room/Connected", { error: NotConnected })
+
+/**
+ * The middleware of a message whose handler uses `caller`. It adds `NotConnected` to the message's errors. Provide
+ * `Room.layer` to the layer of the process type.
+ */
+export class Connected extends ConnectedBase {}
+
+/** Implements the middleware `Connected`. */
+export const layer: Layer.Layer<Connected> = Layer.succeed(Connected)((handler, { headers }) =>
+  Effect.provideService(handler, ConnectionSecret, headers[CONNECTION_HEADER] ?? "")
+)
+
+// ---- the declaration
+
+/** The `self` of a room's handler, hook or `run`. */
+export type RoomOwner = Pick<Process.Self<unknown, never>, "name" | "stop">
+
+/**
+ * The operations that `Room.from` adds to a process type. `emit` and `kick` are part of the current turn, so use them in
+ * a handler, in a hook of the room, or in `Process.commit`. `OwnerServices` are the services that `owner` needs.
+ */
+export interface Room<Join extends Rpc.Any, Data, Event, Presence, OwnerServices>
+  extends Extensible<RoomClients<Join, Event, Presence, Omit<Presence, keyof Data>>> {
+  /** Carries the types of the room to `Room.handlers`. It doesn't exist at run time. */
+  readonly "~room"?: { readonly join: Join; readonly data: Data; readonly ownerServices: OwnerServices }
+  /**
+   * Sends an event to the open connections, or to some of them. Clients receive the event once the turn is stored, and
+   * never if the turn is rolled back. Change the state and emit in the same turn, so that each snapshot matches the
+   * events that follow it.
+   */
+  readonly emit: (self: RoomOwner, event: Event, audience?: Audience) => Effect.Effect<void>
+  /** Returns the open connections, the oldest first. The list includes connections that are in their grace period. */
+  readonly connections: (self: RoomOwner) => Effect.Effect<ReadonlyArray<RoomConnection<Data>>>
+  /**
+   * Returns the connection from which the current message came. The message needs the middleware `Room.Connected`. If
+   * the room has an `owner`, the message also needs the middleware of `join`.
+   */
+  readonly caller: (
+    self: RoomOwner
+  ) => Effect.Effect<RoomConnection<Data>, NotConnected, ConnectionSecret | OwnerServices>
+  /**
+   * Closes a connection, if it is open. Its client gets `Kicked` after the earlier events, and the `close` hook runs in
+   * a later turn. A kick is no ban: to keep a user out, reject the user in `connect`.
+   */
+  readonly kick: (self: RoomOwner, id: number) => Effect.Effect<void>
+}
+
+/** The hidden messages of a room, as far as `toLayer` needs their types to infer services. */
+export type HiddenMessages<Join> = Join extends Rpc.Rpc<infer _T, infer _P, infer _S, infer _E, infer M, infer _R>
+  ? Rpc.Rpc<"~Join", Schema.Never, Schema.Void, Schema.Never, M> | Rpc.Rpc<"~Sweep", Schema.Never>
+  : never
+
+/** Makes `owner` required if `join` has middleware. */
+export type OwnerRule<Join> = [Rpc.Middleware<Join>] extends [never] ? unknown : { readonly owner: unknown }
+
+/** The result of `Room.from`: the process type `T`, with the hidden messages and the operations of a room. */
+export type RoomType<T extends Process.Any, Join extends Rpc.Any, Data, Event, Presence, OwnerServices> =
+  & Process.ProcessType<T["name"], T["args"], T["state"], T["protocol"][number] | HiddenMessages<Join>>
+  & Omit<T, keyof Process.Any>
+  & Room<Join, Data, Event, Presence, OwnerServices>
+
+interface DeclaredRoom {
+  readonly settings: RoomSettings
+  readonly messages: RoomMessages
+  /** `handlers` creates the host, so that a page, which only declares the room, doesn't load the code of collections. */
+  host?: RoomHost
+}
+
+/** The rooms by the `views` of their types, which `Sends.from` keeps when it copies a type. */
+const declaredRooms = new WeakMap<object, DeclaredRoom>()
+
+const invalid = (what: string, detail: string): SwormError.InvalidInput => new SwormError.InvalidInput({ what, detail })
+
+/** Checks a call of `Remote.expose`, and returns what the room adds to its clients and web servers. */
+const extensionOf = (
+  { messages, settings }: DeclaredRoom,
+  tags: ReadonlyArray<string>,
+  isEnabled: boolean
+): (Extension & ServedExtension) | undefined => {
+  const hidden = tags.find((tag) => tag.startsWith(HIDDEN))
+  if (hidden !== undefined) {
+    throw invalid("exposed message", `"${hidden}" is internal to rooms. To let clients join, use the option room: true`)
+  }
+  if (!isEnabled) return undefined
+  const taken = tags.find((tag) => Object.hasOwn(messages.exposed, tag))
+  if (taken !== undefined) throw invalid("option room", `a message or view is exposed as "${taken}" already`)
+  return {
+    messages: Object.values(messages.exposed),
+    headers: [CONNECTION_HEADER],
+    serve: (host) => serveRooms(settings, host),
+    client: (client) => extendClient(settings, messages, client)
+  }
+}
+
+/**
+ * Makes a process type a room: a durable process that knows its connected clients, and sends events to them. Servers and
+ * browsers share this declaration. Implement it with `Room.handlers`, and let clients join with the option `room` of
+ * `Remote.expose`.
+ *
+ * The type needs a state, and its sworm needs `durable: true` and a store that supports collections. Throws
+ * `InvalidInput` if an option is invalid.
+ *
+ * @example
+ * ```ts
+ * import { Schema } from "effect"
+ * import { Rpc } from "effect/rpc"
+ * import { Process } from "@sworm/sworm"
+ * import * as Remote from "@sworm/sworm/remote"
+ * import * as Room from "@sworm/sworm/room"
+ *
+ * export const Poll = Room.from(
+ *   Process.make("Poll", { state: Schema.Int, protocol: [Rpc.make("Vote")] }),
+ *   {
+ *     join: Rpc.make("Join", { success: Schema.Int }),
+ *     event: Schema.Literal("Voted"),
+ *     reduce: (votes) => votes + 1
+ *   }
+ * )
+ * export const PollApi = Remote.expose(Poll, ["Vote"], { room: true })
+ * ```
+ */
+export const from = <
+  T extends Process.Any,
+  Join extends Rpc.Any,
+  Event extends Schema.Top,
+  Data extends AnyStruct = Schema.Struct<Record<never, never>>,
+  Presence extends AnyStruct = never,
+  OwnerServices = never
+>(
+  type: T,
+  options: RoomSchemas<Join, Data, Event, Presence, OwnerServices> & RoomLimits & NoInfer<OwnerRule<Join>>
+): RoomType<T, Join, Data["Type"], Event["Type"], Presence["Type"], OwnerServices> => {
+  const settings = settingsOf(type.name, options)
+  const reserved = type.protocol.find(({ _tag }) => _tag.startsWith(HIDDEN))
+  if (reserved !== undefined || declaredRooms.has(type.views)) {
+    const detail = `Room.from takes a type once, and reserves the tags that begin with "${HIDDEN}"`
+    throw invalid(`process type "${type.name}"`, detail)
+  }
+  const declared: DeclaredRoom = { settings, messages: messagesOf(settings) }
+  declaredRooms.set(type.views, declared)
+  const onHost = <A, E>(operation: (host: RoomHost) => Effect.Effect<A, E>): Effect.Effect<A, E> =>
+    Effect.suspend(() =>
+      declared.host === undefined
+        ? Effect.die(invalid(`room "${type.name}"`, "spread Room.handlers into the handlers of its layer"))
+        : operation(declared.host)
+    )
+  const room: Room<Join, unknown, unknown, unknown, never> = {
+    "~extend": (tags, isEnabled) => extensionOf(declared, tags, isEnabled),
+    emit: (self, event, audience) => onHost((host) => host.emit(self as never, event, audience)),
+    connections: (self) => onHost((host) => host.connections(self as never)),
+    caller: (self) => Effect.flatMap(ConnectionSecret, (token) => onHost((host) => host.caller(self as never, token))),
+    kick: (self, id) => onHost((host) => host.kick(self as never, id))
+  }
+  return { ...type, protocol: [...type.protocol, ...declared.messages.hidden], ...room } as never
+}
+
+// ---- the implementation
+
+/** Any result of `Room.from`. */
+export type AnyRoom = Process.Any & {
+  readonly "~room"?: { readonly join: Rpc.Any; readonly data: unknown; readonly ownerServices: unknown }
+  readonly kick: unknown
+}
+
+/** The types that `Room.from` has recorded for a room. */
+export type TypesOf<T extends AnyRoom> = NonNullable<T["~room"]>
+
+/** The hooks of a room. Each runs as a turn, so its changes and events are stored together with the connection. */
+export interface Hooks<T extends AnyRoom, RConnect, RSnapshot, RClose> {
+  /**
+   * Runs once for each new connection, and not when a client resumes one. It returns the connection's data, or fails
+   * with the error of `join` to reject the client. The new client doesn't receive the events that this hook emits, since
+   * its snapshot follows them. You can omit this hook if the room's `connection` has no required fields.
+   */
+  readonly connect?: (
+    joining: { readonly id: number; readonly payload: Rpc.Payload<TypesOf<T>["join"]> },
+    self: Sworm.SelfOf<T>
+  ) => Effect.Effect<TypesOf<T>["data"], Rpc.Error<TypesOf<T>["join"]>, RConnect>
+  /** Returns the state with which a client begins. It runs after `connect`, and again if the client has missed too much. */
+  readonly snapshot: (
+    connection: RoomConnection<TypesOf<T>["data"]>,
+    self: Sworm.SelfOf<T>
+  ) => Effect.Effect<Rpc.Success<TypesOf<T>["join"]>, never, RSnapshot>
+  /**
+   * Commits exactly once for each connection, unless the process is deleted. `connections` no longer lists the
+   * connection. If this hook dies, its turn is rolled back, and it is retried with growing delays.
+   */
+  readonly close?: (
+    closed: RoomConnection<TypesOf<T>["data"]> & { readonly reason: CloseReason },
+    self: Sworm.SelfOf<T>
+  ) => Effect.Effect<void, never, RClose>
+}
+
+/** Makes `connect` required if a connection has data. */
+export type ConnectRule<Data> = Record<never, never> extends Data ? unknown : { readonly connect: unknown }
+
+/** The result of `Room.handlers`, with the services that the hooks need. */
+export interface HiddenHandlers<RJoin, RClose> {
+  readonly "~Join": () => Effect.Effect<never, never, RJoin>
+  readonly "~Sweep": () => Effect.Effect<never, never, RClose>
+}
+
+/**
+ * Returns the handlers of a room's hidden messages, which run the given hooks. Spread the result into the `handlers` of
+ * `toLayer`. `connect` and `snapshot` can use the services that the middleware of `join` provides.
+ *
+ * @example
+ * ```ts
+ * import { Effect, Ref, Schema } from "effect"
+ * import { Rpc } from "effect/rpc"
+ * import { Process, Sworm } from "@sworm/sworm"
+ * import * as Room from "@sworm/sworm/room"
+ *
+ * const Poll = Room.from(
+ *   Process.make("Poll", { state: Schema.Int, protocol: [Rpc.make("Vote")] }),
+ *   { join: Rpc.make("Join", { success: Schema.Int }), event: Schema.Int }
+ * )
+ * class Polls extends Sworm.Service<Polls>()("Polls", {
+ *   processes: [Poll],
+ *   durable: true
+ * }) {}
+ *
+ * export const PollLayer = Polls.toLayer(Poll, {
+ *   init: () => Effect.succeed(0),
+ *   handlers: {
+ *     ...Room.handlers(Poll, { snapshot: (_, self) => Ref.get(self.state) }),
+ *     Vote: (_, self) =>
+ *       Effect.flatMap(
+ *         Ref.updateAndGet(self.state, (votes) => votes + 1),
+ *         (votes) => Poll.emit(self, votes)
+ *       )
+ *   }
+ * })
+ * ```
+ */
+export const handlers = <T extends AnyRoom, RConnect = never, RSnapshot = never, RClose = never>(
+  type: T,
+  hooks: Hooks<NoInfer<T>, RConnect, RSnapshot, RClose> & NoInfer<ConnectRule<TypesOf<T>["data"]>>
+): HiddenHandlers<RConnect | RSnapshot | TypesOf<T>["ownerServices"], RClose> => {
+  const declared = declaredRooms.get(type.views)
+  if (declared === undefined) {
+    throw invalid(`process type "${type.name}"`, "Room.handlers takes the result of Room.from")
+  }
+  declared.host ??= new RoomHost(type, declared.settings, declared.messages)
+  return declared.host.handlers(hooks as unknown as AnyHooks) as never
+}

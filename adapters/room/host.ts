@@ -1,0 +1,257 @@
+/** The side of a room that runs in its process: the operations of the user's code, and the handlers of the hidden messages. */
+import { Cause, Effect, Function, HashMap, Option, Schedule, Stream } from "effect"
+import { Process } from "../../mod.ts"
+import { conversionOf } from "../remote/sending.ts"
+import { type CloseHook, Closer, type ClosingSelf, sweepWithin } from "./closer.ts"
+import { NotConnected, RoomFull } from "./errors.ts"
+import { Feed, Feeds } from "./feeds.ts"
+import type { RoomSettings } from "./options.ts"
+import * as Protocol from "./protocol.ts"
+import {
+  connectionOf,
+  type ConnectionRecord,
+  type RoomConnection,
+  type RoomImage,
+  RoomRecords,
+  type RoomSelf
+} from "./records.ts"
+import { sha256 } from "./sha256.ts"
+
+/** The hooks of a room, with erased types. */
+export interface AnyHooks {
+  readonly connect?: (
+    joining: { readonly id: number; readonly payload: unknown },
+    self: RoomSelf
+  ) => Effect.Effect<unknown, unknown>
+  readonly snapshot: (connection: RoomConnection<unknown>, self: RoomSelf) => Effect.Effect<unknown>
+  readonly close?: (
+    closed: RoomConnection<unknown> & { readonly reason: Protocol.CloseReason },
+    self: RoomSelf
+  ) => Effect.Effect<void>
+}
+
+type Encoder = (self: RoomSelf, value: unknown) => Effect.Effect<string>
+
+/** How often the room tries to store the sweep after a feed has ended. Failing that, the idle sweep finds the connections. */
+const REVIEW_RETRIES = { schedule: /* @__PURE__ */ Schedule.spaced("5 seconds"), times: 10 }
+
+/** The key covers the owner, so a secret that another user presents finds no connection. */
+const keyOf = (owner: string, token: string): string => sha256(JSON.stringify([owner, token]))
+
+/** A broadcast with one event for each connection asks for the same list in every turn. */
+const listOf = /* @__PURE__ */ Function.memoize((open: RoomImage["open"]): ReadonlyArray<RoomConnection<unknown>> =>
+  Array.from(HashMap.values(open), connectionOf).sort((a, b) => a.id - b.id)
+)
+
+/** Serves all rooms of one process type. */
+export class RoomHost {
+  readonly #settings: RoomSettings
+  readonly #records: RoomRecords
+  readonly #owner: Effect.Effect<string>
+  readonly #encodeEvent: Encoder
+  readonly #encodeSnapshot: Encoder
+  readonly #encodePresence: ReturnType<typeof conversionOf>
+  readonly #encodeOwnPresence: ReturnType<typeof conversionOf>
+  readonly #closerOf: (feeds: Feeds) => Closer
+
+  constructor(type: Process.Any, settings: RoomSettings, { ownPresence }: Protocol.RoomMessages) {
+    const records = this.#records = new RoomRecords(type, settings)
+    const encoderOf = (convert: ReturnType<typeof conversionOf>): Encoder => (self, value) =>
+      Effect.matchEffect(convert(self.name, value), {
+        onSuccess: (encoded) => Effect.succeed(JSON.stringify(encoded ?? null)),
+        onFailure: ({ detail }) => records.reject(self, detail)
+      })
+    this.#settings = settings
+    this.#owner = settings.owner ?? Effect.succeed("")
+    this.#encodeEvent = encoderOf(conversionOf("encode", settings.event, "event: "))
+    this.#encodeSnapshot = encoderOf(conversionOf("encode", settings.join.successSchema, "snapshot: "))
+    this.#encodePresence = conversionOf("encode", settings.presence ?? ownPresence, "presence: ")
+    this.#encodeOwnPresence = conversionOf("encode", ownPresence, "presence: ")
+    this.#closerOf = Function.memoize((feeds: Feeds) => new Closer(records, feeds, settings.graceMs))
+  }
+
+  // ---- operations
+
+  emit(self: RoomSelf, event: unknown, { except, to }: Protocol.Audience = {}): Effect.Effect<void> {
+    return Effect.gen({ self: this }, function* () {
+      const { maxEventBytes } = this.#settings
+      const json = yield* this.#encodeEvent(self, event)
+      const bytes = Protocol.bytesIn(json)
+      if (bytes > maxEventBytes) {
+        return yield* this.#records.reject(
+          self,
+          `an event has ${bytes} bytes, and maxEventBytes allows ${maxEventBytes}`
+        )
+      }
+      // An event that no connection can receive is not stored.
+      if (HashMap.isEmpty((yield* this.#records.read(self)).open) || to?.length === 0) return
+      yield* Feeds.of(self)
+      // The lists are copied, since the entry is published after the turn.
+      yield* this.#records.append(self, { event: json, ...to && { to: [...to] }, ...except && { except: [...except] } })
+    })
+  }
+
+  connections(self: RoomSelf): Effect.Effect<ReadonlyArray<RoomConnection<unknown>>> {
+    return Effect.map(this.#records.read(self), ({ open }) => listOf(open))
+  }
+
+  caller(self: RoomSelf, token: string): Effect.Effect<RoomConnection<unknown>, NotConnected> {
+    return Effect.map(this.#requireOpen(self, token), connectionOf)
+  }
+
+  kick(self: RoomSelf, id: number): Effect.Effect<void> {
+    return Effect.gen({ self: this }, function* () {
+      const found = HashMap.findFirst((yield* this.#records.read(self)).open, (record) => record.id === id)
+      if (Option.isNone(found)) return
+      yield* Feeds.of(self)
+      yield* this.#records.beginClose(self, found.value[1], "Kicked")
+      yield* sweepWithin(self as ClosingSelf, 0)
+    })
+  }
+
+  #findOpen(self: RoomSelf, token: string): Effect.Effect<ConnectionRecord | undefined> {
+    return Effect.zipWith(
+      this.#owner,
+      this.#records.read(self),
+      (owner, { open }) => Option.getOrUndefined(HashMap.get(open, keyOf(owner, token)))
+    )
+  }
+
+  #requireOpen(self: RoomSelf, token: string): Effect.Effect<ConnectionRecord, NotConnected> {
+    return Effect.flatMap(
+      this.#findOpen(self, token),
+      (record) => record === undefined ? Effect.fail(new NotConnected({ name: self.name })) : Effect.succeed(record)
+    )
+  }
+
+  #closer(self: RoomSelf): Effect.Effect<Closer> {
+    return Effect.map(Feeds.of(self), this.#closerOf)
+  }
+
+  // ---- hidden messages
+
+  handlers(hooks: AnyHooks): object {
+    const closeHook = (self: RoomSelf): CloseHook => (record, reason) =>
+      hooks.close?.({ ...connectionOf(record), reason }, self) ?? Effect.void
+    return {
+      "~Join": (request: Protocol.JoinRequest, self: ClosingSelf) => this.#join(self, request, hooks),
+      "~Owner": () => this.#owner,
+      "~Presence": (request: Protocol.PresenceRequest, self: RoomSelf) => this.#setPresence(self, request),
+      "~Leave": ({ token }: { readonly token: string }, self: ClosingSelf) =>
+        Effect.flatMap(
+          Effect.all([this.#closer(self), this.#findOpen(self, token)]),
+          ([closer, record]) => record === undefined ? Effect.void : closer.close(self, record, "Left", closeHook(self))
+        ),
+      "~Feed": (request: Protocol.FeedRequest, self: ClosingSelf) => this.#feed(self, request),
+      "~Claim": (request: Protocol.ClaimRequest, self: ClosingSelf) => this.#claim(self, request),
+      "~Sweep": (_: unknown, self: ClosingSelf) =>
+        Effect.flatMap(this.#closer(self), (closer) => closer.sweep(self, closeHook(self)))
+    }
+  }
+
+  /** Opens or resumes a connection, and returns the frames that bring its client up to date. */
+  #join(self: ClosingSelf, request: Protocol.JoinRequest, hooks: AnyHooks): Effect.Effect<Protocol.Welcome, unknown> {
+    return Effect.gen({ self: this }, function* () {
+      const { after, input, token } = request
+      const [closer, owner] = [yield* this.#closer(self), yield* this.#owner]
+      const key = keyOf(owner, token)
+      const resumed = Option.getOrUndefined(HashMap.get((yield* this.#records.read(self)).open, key))
+      const record = resumed ?? (yield* this.#connect(self, key, input, hooks))
+      const { id } = record
+      yield* closer.joined(self, id)
+      // The client chooses `after`, and must not get the events from before its connection.
+      const mayReplay = resumed !== undefined && after !== undefined && after >= resumed.since
+      const missed = mayReplay ? yield* this.#records.entriesAfter(self, after) : undefined
+      const snapshot = missed === undefined
+        ? `,"snapshot":${yield* this.#encodeSnapshot(self, yield* hooks.snapshot(connectionOf(record), self))}`
+        : ""
+      const { head: seq } = yield* this.#records.read(self)
+      const events = (missed ?? []).filter((entry) => entry.event !== undefined && Protocol.isFor(entry, id))
+      return {
+        id,
+        seq,
+        owner,
+        frames: [...events.map(Protocol.eventFrame), `{"id":${id},"seq":${seq}${snapshot}}`].join()
+      }
+    })
+  }
+
+  #connect(self: RoomSelf, key: string, payload: unknown, hooks: AnyHooks): Effect.Effect<ConnectionRecord, unknown> {
+    return Effect.gen({ self: this }, function* () {
+      const { join, maxConnections } = this.#settings
+      // The request makes the payload optional, so that a `join` without a payload needs none.
+      if (payload === undefined && Option.isNone(join.payloadSchema.makeOption(undefined as never))) {
+        return yield* this.#records.reject(self, "the payload of join is missing")
+      }
+      if (HashMap.size((yield* this.#records.read(self)).open) >= maxConnections) {
+        return yield* new RoomFull({ name: self.name, maxConnections })
+      }
+      const id = yield* this.#records.append(self, {})
+      const data = hooks.connect === undefined ? {} : yield* hooks.connect({ id, payload }, self)
+      const record = { id, key, data, since: (yield* this.#records.read(self)).head }
+      yield* this.#records.add(self, record)
+      return record
+    })
+  }
+
+  #setPresence(self: RoomSelf, { token, value, version }: Protocol.PresenceRequest): Effect.Effect<void, unknown> {
+    return Effect.gen({ self: this }, function* () {
+      const own = JSON.stringify(yield* Effect.orDie(this.#encodeOwnPresence(self.name, value)))
+      const oversized = Protocol.oversizedPresence(own, this.#settings.maxPresenceBytes)
+      if (oversized !== undefined) return yield* oversized
+      const [feeds, key] = [yield* Feeds.of(self), keyOf(yield* this.#owner, token)]
+      // The lookup and the change are one step, so that no close is published between them. A room that has just moved
+      // has no memo yet. Its clients resend their presence once their feed is open, which loads the memo.
+      const open = Process.memo<RoomImage>(self).get()?.open
+      const record = open && Option.getOrUndefined(HashMap.get(open, key))
+      if (record === undefined) return yield* new NotConnected({ name: self.name })
+      const encoded = this.#encodePresence(self.name, { ...value, ...record.data as object })
+      if (encoded._tag === "Success") return feeds.setPresence(record.id, version, JSON.stringify(encoded.value))
+      yield* Effect.logWarning(
+        `A presence in the room "${self.name}" is not shown, since the connection's data doesn't fit the schema of presence: ` +
+          Cause.squash(encoded.cause)
+      )
+    })
+  }
+
+  #feed(self: ClosingSelf, { after, feed: id }: Protocol.FeedRequest): Stream.Stream<Protocol.FeedItem, unknown> {
+    return Stream.unwrap(Effect.gen({ self: this }, function* () {
+      const [feeds, feed] = [yield* Feeds.of(self), new Feed()]
+      const review = this.#closerOf(feeds).review(self)
+      const close = Effect.suspend(() => {
+        feeds.open.delete(id)
+        if (feed.claimed.length === 0) return Effect.void
+        // The commit is forked, since a room that stops waits for this finalizer.
+        const reviewed = Effect.retry(Process.commit(self, review), {
+          ...REVIEW_RETRIES,
+          while: ({ reason }) => reason !== "Stopped"
+        })
+        return Effect.forkDetach(Effect.exit(reviewed))
+      })
+      // The feed is open before the turn that reads the log, so no entry falls between the two. The hub drops duplicates.
+      yield* Effect.acquireRelease(Effect.sync(() => feeds.open.set(id, feed)), () => close)
+      const missed = yield* Process.commit(self, Effect.andThen(review, this.#missed(self, after)))
+      return Stream.concat(Stream.fromIterable([...missed, ...feeds.peers]), feed.items)
+    }))
+  }
+
+  /** Returns the first items of a feed. */
+  #missed(self: RoomSelf, after: number | undefined): Effect.Effect<ReadonlyArray<Protocol.FeedItem>> {
+    return Effect.zipWith(
+      after === undefined ? Effect.succeed([]) : this.#records.entriesAfter(self, after),
+      this.#records.read(self),
+      (entries, { head }): ReadonlyArray<Protocol.FeedItem> =>
+        entries === undefined ? [{ gap: true }] : [...entries, { head }]
+    )
+  }
+
+  #claim(self: ClosingSelf, { feed: id, ids, version }: Protocol.ClaimRequest): Effect.Effect<void> {
+    return Effect.flatMap(Feeds.of(self), (feeds) => {
+      const feed = feeds.open.get(id)
+      if (feed === undefined || version < feed.version) return Effect.void
+      feed.claimed = ids
+      feed.version = version
+      return this.#closerOf(feeds).review(self)
+    })
+  }
+}

@@ -1,0 +1,22 @@
+/** The metrics of rooms. Web servers count their clients, and the host of a room counts what the room has stored. */
+import { Metric } from "effect"
+
+export const roomConnections: Metric.Gauge<number> = /* @__PURE__ */ Metric.gauge("sworm_room_connections", {
+  description: "Connections to rooms whose sockets are on this node"
+})
+
+export const slowClients: Metric.Counter<number> = /* @__PURE__ */ Metric.counter("sworm_room_slow_clients_total", {
+  description: "Clients that fell more than maxLagBytes behind their room, and had to resume"
+})
+
+export const roomEvents: Metric.Counter<number> = /* @__PURE__ */ Metric.counter("sworm_room_events_total", {
+  description: "Events that the rooms on this node have stored and published"
+})
+
+export const roomCloses: Metric.Counter<number> = /* @__PURE__ */ Metric.counter("sworm_room_closes_total", {
+  description: "Connections that the rooms on this node have closed, by reason"
+})
+
+export const closeFailures: Metric.Counter<number> = /* @__PURE__ */ Metric.counter("sworm_room_close_failures_total", {
+  description: "Runs of a room's close hook that died, and will be retried"
+})

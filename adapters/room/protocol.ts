@@ -1,0 +1,175 @@
+/**
+ * The messages between a room, the web servers that have its sockets, and its clients.
+ *
+ * ```text
+ * turn → commit → one feed for each web server → hub → one stream for each client
+ * ```
+ *
+ * An event becomes JSON text in its turn, and stays unparsed until it reaches a client.
+ */
+import { Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Process, SwormError } from "../../mod.ts"
+import { NotConnected, RoomFull } from "./errors.ts"
+import type { RoomSettings } from "./options.ts"
+
+/** The header in which a client's call carries the secret of its connection. */
+export const CONNECTION_HEADER = "sworm-connection"
+
+/** The prefix of the tags that a room adds to its process type. Clients can't send these messages. */
+export const HIDDEN = "~"
+
+/**
+ * Why a connection was closed: its client has `"Left"`, its socket was `"Lost"` for longer than `grace`, or the room
+ * has `"Kicked"` it.
+ */
+export type CloseReason = "Left" | "Lost" | "Kicked"
+export const CloseReason: Schema.Codec<CloseReason> = Schema.Literals(["Left", "Lost", "Kicked"])
+
+/** Selects the connections that receive an event, by their ids. */
+export interface Audience {
+  /** Only these connections receive the event. Default: all. */
+  readonly to?: ReadonlyArray<number> | undefined
+  /** These connections don't receive the event. Default: none. */
+  readonly except?: ReadonlyArray<number> | undefined
+}
+
+export const isFor = ({ except, to }: Audience, id: number): boolean =>
+  to?.includes(id) !== false && except?.includes(id) !== true
+
+/** An entry of a room's log. An entry without `event` or `closed` reserves its position as the id of a connection. */
+export interface RoomEntry extends Audience {
+  readonly seq: number
+  /** JSON text. */
+  readonly event?: string
+  readonly closed?: { readonly id: number; readonly reason: CloseReason }
+}
+
+const Ids = Schema.Array(Schema.Int)
+
+export const RoomEntry: Schema.Codec<RoomEntry> = Schema.Struct({
+  seq: Schema.Int,
+  event: Schema.optionalKey(Schema.String),
+  to: Schema.optionalKey(Ids),
+  except: Schema.optionalKey(Ids),
+  closed: Schema.optionalKey(Schema.Struct({ id: Schema.Int, reason: CloseReason }))
+})
+
+/** A feed begins with the missed entries and `head`, or has only `gap` if the log lacks those entries. */
+export type FeedItem =
+  | RoomEntry
+  | { readonly peer: number; readonly presence: string }
+  | { readonly head: number }
+  | { readonly gap: true }
+
+const FeedItem: Schema.Codec<FeedItem> = Schema.Union([
+  RoomEntry,
+  Schema.Struct({ peer: Schema.Int, presence: Schema.String }),
+  Schema.Struct({ head: Schema.Int }),
+  Schema.Struct({ gap: Schema.Literal(true) })
+])
+
+/** An element of a client's stream. */
+export type ClientFrame =
+  /** The welcome. It follows the replayed events, or has a snapshot. */
+  | { readonly id: number; readonly seq: number; readonly snapshot?: unknown }
+  | { readonly seq: number; readonly event: unknown }
+  /** The changed presence by connection, with `null` for a closed one. With `all`, it replaces the earlier values. */
+  | { readonly peers: Readonly<Record<string, unknown>>; readonly all?: true }
+  /** Whether the web server reaches the room. A room that is back may have moved, so the client resends its presence. */
+  | { readonly reachable: boolean }
+  | { readonly closed: CloseReason }
+
+export const eventFrame = ({ event, seq }: RoomEntry): string => `{"seq":${seq},"event":${event}}`
+
+export interface JoinRequest {
+  /** The secret of the connection, which the client has chosen. */
+  readonly token: string
+  /** The position of the client's last frame. A client without one gets a snapshot. */
+  readonly after?: number
+  readonly input?: unknown
+}
+
+export interface Welcome {
+  readonly id: number
+  readonly seq: number
+  readonly owner: string
+  /** The client's first frames as JSON, separated by commas. */
+  readonly frames: string
+}
+
+export interface PresenceRequest {
+  readonly token: string
+  /** Increases with each request, since a request that has timed out can arrive after its successor. */
+  readonly version: number
+  readonly value: object
+}
+
+export interface FeedRequest {
+  readonly feed: string
+  readonly after?: number
+}
+
+/** Tells the room all connections whose sockets the reader of a feed has. */
+export interface ClaimRequest {
+  readonly feed: string
+  readonly version: number
+  readonly ids: ReadonlyArray<number>
+}
+
+export interface RoomMessages {
+  /** The fields of presence that a client sets. The others are not part of any request, so nobody can forge them. */
+  readonly ownPresence: Schema.Top
+  /** The messages that clients send to a web server. `allow` sees their tags. */
+  readonly exposed: Readonly<Record<"join" | "presence" | "leave", Rpc.AnyWithProps>>
+  /** The messages that web servers and the timer send to the room. */
+  readonly hidden: ReadonlyArray<Rpc.Any>
+}
+
+export const messagesOf = ({ connection, join, presence }: RoomSettings): RoomMessages => {
+  const guarded = (rpc: Rpc.Any): Rpc.AnyWithProps =>
+    [...join.middlewares].reduce((inner, next) => (inner as Rpc.Rpc<string>).middleware(next), rpc) as Rpc.AnyWithProps
+  const ownPresence = Schema.Struct(
+    Object.fromEntries(Object.entries(presence?.fields ?? {}).filter(([key]) => !Object.hasOwn(connection.fields, key)))
+  )
+  const token = Schema.String.check(Schema.isMinLength(20), Schema.isMaxLength(64))
+  const after = Schema.optionalKey(Schema.Int)
+  const joining = {
+    payload: { token, after, input: Schema.optional(join.payloadSchema) },
+    error: Schema.Union([RoomFull, join.errorSchema])
+  }
+  const showing = {
+    payload: { token, version: Schema.Int, value: ownPresence },
+    error: Schema.Union([NotConnected, SwormError.InvalidInput])
+  }
+  const welcome = Schema.Struct({ id: Schema.Int, seq: Schema.Int, owner: Schema.String, frames: Schema.String })
+  return {
+    ownPresence,
+    exposed: {
+      join: guarded(Rpc.make("join", { ...joining, success: Schema.Any, stream: true })),
+      presence: guarded(Rpc.make("presence", showing).annotate(Process.Reads, true)),
+      leave: guarded(Rpc.make("leave", { payload: { token } }))
+    },
+    hidden: [
+      guarded(Rpc.make("~Join", { ...joining, success: welcome })),
+      guarded(Rpc.make("~Owner", { success: Schema.String }).annotate(Process.Reads, true)),
+      guarded(Rpc.make("~Presence", showing).annotate(Process.Reads, true)),
+      guarded(Rpc.make("~Leave", { payload: { token } })),
+      Rpc.make("~Feed", { payload: { feed: Schema.String, after }, success: FeedItem, stream: true }),
+      Rpc.make("~Claim", { payload: { feed: Schema.String, version: Schema.Int, ids: Ids } }),
+      Rpc.make("~Sweep")
+    ]
+  }
+}
+
+const utf8 = new TextEncoder()
+
+/** Returns the size of a string in UTF-8. */
+export const bytesIn = (text: string): number => /^\p{ASCII}*$/u.test(text) ? text.length : utf8.encode(text).length
+
+/** Returns the error for a client's presence that exceeds the limit, given its JSON. */
+export const oversizedPresence = (json: string, maxBytes: number): SwormError.InvalidInput | undefined => {
+  const bytes = bytesIn(json)
+  const detail = `it has ${bytes} bytes, and maxPresenceBytes allows ${maxBytes}`
+  return bytes > maxBytes ? new SwormError.InvalidInput({ what: "presence", detail }) : undefined
+}

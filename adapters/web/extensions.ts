@@ -1,0 +1,38 @@
+/** The interface through which another module, such as `room`, answers requests of its own. `web` imports no such module. */
+import type { Context, Duration, Effect } from "effect"
+import type { Headers } from "effect/http"
+
+/** The open stream of a client, to which an extension writes by callback. */
+export interface PushedStream {
+  readonly headers: Headers.Headers
+  /** Sends elements that are JSON already, separated by commas. Call it again only after it has called `done`. */
+  write(elements: string, done: () => void): void
+  /** Asks `allow` again, and ends the stream unless `allow` agrees. The extension calls this every `recheckEvery`. */
+  recheck(): Effect.Effect<void>
+}
+
+/** A request that `allow` has admitted, with its payload decoded. */
+export interface ExtensionCall {
+  readonly name: string
+  /** The client of the named process. The calls of the handler's own fiber carry the request's headers. */
+  readonly client: object
+  readonly payload: unknown
+  /** The stream of the response. Only a message with `stream: true` may use it. */
+  readonly stream: PushedStream
+}
+
+/** The handler of each of an extension's messages, by tag. A stream is open until its handler ends. */
+export type ExtensionHandlers = Readonly<Record<string, (call: ExtensionCall) => Effect.Effect<unknown, unknown>>>
+
+export interface ExtensionHost {
+  /** The services of the routes, for fibers that outlive a request. */
+  readonly services: Context.Context<never>
+  readonly recheckEvery: Duration.Duration
+}
+
+/** The server's side of the `extension` of an exposed type. */
+export interface ServedExtension {
+  /** The headers that messages may carry in addition to those of the option `headers`, in lower case. */
+  readonly headers: ReadonlyArray<string>
+  readonly serve: (host: ExtensionHost) => ExtensionHandlers
+}

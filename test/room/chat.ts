@@ -1,0 +1,101 @@
+/** A room that records its hooks, served to typed clients in virtual time. */
+import { Context, Effect, Layer, Ref, Schema, Stream } from "effect"
+import { Rpc, RpcMiddleware } from "effect/rpc"
+import { Process, Sworm } from "@sworm/sworm"
+import * as Remote from "@sworm/sworm/remote"
+import * as Room from "@sworm/sworm/room"
+import type * as Web from "@sworm/sworm/web"
+import { until } from "../web/virtual/wire.ts"
+
+export class Denied extends Schema.TaggedError<Denied>()("Denied", {}) {}
+export class User extends Context.Service<User, string>()("User") {}
+export class Auth extends RpcMiddleware.Service<Auth, { provides: User }>()("Auth", { error: Denied }) {}
+
+const Lines = Schema.Array(Schema.String)
+const Ids = Schema.optionalKey(Schema.Array(Schema.Int))
+const role = Schema.optionalKey(Schema.String)
+
+/** A login is `user` or `user:anything`. The user "banned" can't connect, and the hook `close` dies for the users in `buggy`. */
+export const makeChat = (limits: Room.RoomLimits = {}) => {
+  const Chat = Room.from(
+    Process.make("Chat", {
+      state: Schema.Struct({ said: Schema.Int, hooks: Lines }),
+      protocol: [
+        Rpc.make("Say", { payload: { lines: Lines, to: Ids, except: Ids, hangs: Schema.optionalKey(Schema.Boolean) } }),
+        Rpc.make("Who", { success: Schema.String }).middleware(Room.Connected).middleware(Auth),
+        Rpc.make("Kick", { payload: { id: Schema.Int } }),
+        Rpc.make("Crash"),
+        Rpc.make("Audit", { success: Schema.Struct({ hooks: Lines, open: Lines }) })
+      ]
+    }),
+    {
+      join: Rpc.make("Join", { success: Schema.Int }).middleware(Auth),
+      owner: User,
+      connection: Schema.Struct({ user: Schema.String, role }),
+      presence: Schema.Struct({ user: Schema.String, role, mood: Schema.optionalKey(Schema.String) }),
+      event: Schema.String,
+      reduce: (said) => said + 1,
+      ...limits
+    }
+  )
+  class Chats extends Sworm.Service<Chats>()("Chats", { processes: [Chat], durable: true }) {}
+  const [revoked, buggy] = [new Set<string>(), new Set<string>()]
+  const note = (self: Sworm.SelfOf<typeof Chat>, hook: string) =>
+    Ref.update(self.state, (state) => ({ ...state, hooks: [...state.hooks, hook] }))
+  const implementation = Chats.toLayer(Chat, {
+    init: () => Effect.succeed({ said: 0, hooks: [] }),
+    handlers: {
+      ...Room.handlers(Chat, {
+        connect: Effect.fnUntraced(function* (_, self) {
+          const user = yield* User
+          if (user === "banned") return yield* new Denied()
+          yield* note(self, `connect ${user}`)
+          return { user }
+        }),
+        snapshot: (_, self) => Effect.map(Ref.get(self.state), ({ said }) => said),
+        close: ({ data: { user }, reason }, self) =>
+          Effect.andThen(note(self, `close ${user} ${reason}`), buggy.has(user) ? Effect.die("a bug") : Effect.void)
+      }),
+      Say: Effect.fnUntraced(function* ({ except, hangs, lines, to }, self) {
+        yield* Ref.update(self.state, (state) => ({ ...state, said: state.said + lines.length }))
+        for (const line of lines) yield* Chat.emit(self, line, { to, except })
+        if (hangs) return yield* Effect.never
+      }),
+      Who: (_, self) => Effect.map(Chat.caller(self), ({ data }) => data.user),
+      Kick: ({ id }, self) => Chat.kick(self, id),
+      Crash: (_, self) => Effect.andThen(Chat.emit(self, "never stored"), Effect.die("on purpose")),
+      Audit: (_, self) =>
+        Effect.zipWith(Ref.get(self.state), Chat.connections(self), ({ hooks }, open) => ({
+          hooks,
+          open: open.map(({ data }) => data.user)
+        }))
+    }
+  })
+  const auth = Layer.succeed(Auth)((handler, { headers: { authorization: login = "" } }) =>
+    login === "" || revoked.has(login) ? new Denied() : Effect.provideService(handler, User, login.split(":")[0]!)
+  )
+  return {
+    Chat,
+    Chats,
+    ChatApi: Remote.expose(Chat, ["Say", "Who", "Kick"], { room: true, create: true }),
+    layer: Chats.layer.pipe(Layer.provide(implementation), Layer.provide([auth, Room.layer])),
+    revoked,
+    buggy
+  }
+}
+
+export const allowAll: Web.Allow = () => Effect.succeed(true)
+
+/** Collects the updates of a connection. A snapshot is shown as `snapshot N`, and the end as `ended TAG`. */
+export const record = <E extends { readonly _tag: string }>(
+  updates: Stream.Stream<Room.RoomUpdate<number, string>, E>
+) =>
+  Effect.gen(function* () {
+    const seen: Array<string> = []
+    yield* Stream.runForEach(
+      updates,
+      (update) => Effect.sync(() => seen.push(update._tag === "Event" ? update.event : `snapshot ${update.state}`))
+    ).pipe(Effect.catch(({ _tag }) => Effect.sync(() => seen.push(`ended ${_tag}`))), Effect.forkScoped)
+    yield* until(() => seen.length > 0)
+    return seen
+  })

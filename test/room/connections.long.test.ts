@@ -1,0 +1,175 @@
+// The life of a connection: who owns it, how it closes, and its presence.
+import { assert } from "@effect/vitest"
+import { Effect, Metric, Stream } from "effect"
+import * as Web from "@sworm/sworm/web"
+import * as Metrics from "../../adapters/room/metrics.ts"
+import { itVirtual } from "../support/virtualTime.ts"
+import { serverOf, until, Wire } from "../web/virtual/wire.ts"
+import { serveChat } from "./served.ts"
+
+const TOKEN = "a-secret-of-twenty-characters"
+
+itVirtual("Each connection closes once: when it leaves, is kicked, or is lost", () =>
+  Effect.gen(function* () {
+    const { join, logs, raw, room, untilHooks } = yield* serveChat({ grace: "10 seconds" })
+    yield* Effect.scoped(join("ada"))
+    const bob = yield* join("bob")
+    yield* Effect.all([room.Say({ lines: ["bye"] }), room.Kick({ id: bob.id }), room.Kick({ id: bob.id })])
+    yield* room.Say({ lines: ["too late"] })
+    yield* untilHooks(4)
+    const eve = raw("eve")
+    yield* eve.send("join", { token: TOKEN })
+    yield* Effect.sleep("40 seconds")
+    eve.close()
+    yield* Effect.sleep("9 seconds")
+    assert.deepStrictEqual((yield* room.Audit()).open, ["eve"])
+    yield* Effect.sleep("2 seconds")
+    assert.deepStrictEqual(yield* room.Audit(), {
+      hooks: ["connect ada", "close ada Left", "connect bob", "close bob Kicked", "connect eve", "close eve Lost"],
+      open: []
+    })
+    assert.deepStrictEqual(bob.seen, ["snapshot 0", "bye", "ended Kicked"])
+    assert.strictEqual((yield* Effect.flip(bob.call.Who()))._tag, "NotConnected")
+    assert.deepStrictEqual(logs, [])
+  }))
+
+itVirtual(
+  "The end of an old socket doesn't close a connection that has resumed on another server",
+  () =>
+    Effect.gen(function* () {
+      const { newServer, raw, room } = yield* serveChat({ grace: "2 seconds" })
+      const [old, next] = [raw("ada"), raw("ada", yield* Wire.make(yield* newServer))]
+      for (const socket of [old, next]) yield* socket.send("join", { token: TOKEN })
+      old.close()
+      yield* Effect.sleep("10 seconds")
+      assert.deepStrictEqual(yield* room.Audit(), { hooks: ["connect ada"], open: ["ada"] })
+    })
+)
+
+itVirtual("A close hook that dies is reported and retried, and delays no other close", () =>
+  Effect.gen(function* () {
+    const { buggy, join, logs, raw, room, untilHooks } = yield* serveChat({ grace: "2 seconds" })
+    const bad = ["bad1", "bad2", "bad3", "bad4"]
+    for (const user of [...bad, "leaver"]) buggy.add(user)
+    const sockets = [...bad, "good"].map((user) => raw(user))
+    for (const socket of sockets) yield* socket.send("join", { token: TOKEN })
+    yield* Effect.scoped(join("leaver"))
+    for (const socket of sockets) socket.close()
+    yield* Effect.sleep(2500)
+    const { hooks, open } = yield* room.Audit()
+    assert.deepStrictEqual([hooks.slice(6), open], [["close good Lost"], []])
+    assert.isNotEmpty(logs)
+    for (const text of logs) assert.match(text, /^The close hook of the room "r" of "Chats" died .* a bug/s)
+    buggy.clear()
+    assert.sameMembers((yield* untilHooks(12)).slice(7), [
+      ...bad.map((user) => `close ${user} Lost`),
+      "close leaver Left"
+    ])
+  }))
+
+itVirtual("A connection belongs to its user, whichever login the user has", () =>
+  Effect.gen(function* () {
+    const { raw, room } = yield* serveChat()
+    yield* raw("ada:first").send("join", { token: TOKEN })
+    const [ada, eve] = [raw("ada:refreshed"), raw("eve")]
+    assert.include(yield* eve.send("Who", null, TOKEN), "NotConnected")
+    assert.include(yield* eve.send("presence", { token: TOKEN, version: 1, value: {} }), "NotConnected")
+    yield* eve.send("leave", { token: TOKEN })
+    yield* eve.send("join", { token: TOKEN })
+    yield* ada.send("join", { token: TOKEN })
+    assert.include(yield* ada.send("Who", null, TOKEN), '"value":"ada"')
+    assert.deepStrictEqual(yield* room.Audit(), { hooks: ["connect ada", "connect eve"], open: ["ada", "eve"] })
+  }))
+
+itVirtual(
+  "Rechecks end a revoked client, and keep the connection of a client that has a new login",
+  () =>
+    Effect.gen(function* () {
+      let excluded = ""
+      const { join, revoked, untilHooks } = yield* serveChat(
+        {},
+        ({ headers }) => Effect.sync(() => headers["authorization"] !== excluded)
+      )
+      const [ada, bob, eve] = [yield* join("ada:old"), yield* join("bob"), yield* join("eve")]
+      ada.login.authorization = "ada:new"
+      revoked.add("ada:old").add("bob")
+      excluded = "eve"
+      yield* Effect.sleep("16 seconds")
+      yield* ada.call.Say({ lines: ["private"] })
+      assert.deepStrictEqual((yield* untilHooks(5)).slice(3), ["close bob Lost", "close eve Lost"])
+      assert.deepStrictEqual([ada, bob, eve].map(({ seen }) => seen.slice(1)), [["private"], ["ended Denied"], [
+        "ended NotAllowed"
+      ]])
+    })
+)
+
+itVirtual("A client that the room rejects gets the reason, and no close", () =>
+  Effect.gen(function* () {
+    const { connect, join, room } = yield* serveChat({ maxConnections: 1, grace: "1 second" })
+    const errorOf = (user: string, name = "r") =>
+      Effect.flatMap(connect(user), ({ client }) => Effect.flip(client.join(name)))
+    assert.strictEqual((yield* errorOf("banned"))._tag, "Denied")
+    assert.include((yield* errorOf("ada", "missing")).message, "NotRegistered")
+    yield* join("ada")
+    assert.include((yield* errorOf("bob")).message, 'The room "r" is full, with 1 connections')
+    yield* Effect.sleep("5 seconds")
+    assert.deepStrictEqual((yield* room.Audit()).hooks, ["connect ada"])
+  }))
+
+itVirtual("A client retries while its server has no rooms yet", () =>
+  Effect.gen(function* () {
+    const { Chats, ChatApi, chats, join, wire } = yield* serveChat()
+    const current = wire.server
+    const old = Web.layer(Chats, { ...ChatApi, room: false, extension: undefined }, {
+      path: "/rooms",
+      allow: () => Effect.succeed(true)
+    })
+    wire.server = yield* Effect.provideService(serverOf(old), Chats, chats)
+    yield* Effect.forkScoped(Effect.delay(Effect.sync(() => (wire.server = current, wire.restart())), "5 seconds"))
+    assert.deepStrictEqual((yield* join("ada")).seen, ["snapshot 0"])
+    assert.include(wire.received.join(), "UnknownMessage")
+  }))
+
+itVirtual(
+  "Presence has the server's fields, even absent ones, survives a crash, and ends with its connection",
+  () =>
+    Effect.gen(function* () {
+      const { join, raw, room } = yield* serveChat({ maxPresenceBytes: 20 })
+      const ada = yield* join("ada")
+      const untilPeers = (...expected: ReadonlyArray<object>) =>
+        Stream.runHead(
+          Stream.filter(ada.values, ({ peers }) => JSON.stringify(Object.values(peers)) === JSON.stringify(expected))
+        )
+      yield* untilPeers({ user: "ada" })
+      const eve = raw("eve")
+      yield* eve.send("join", { token: TOKEN })
+      yield* eve.send("presence", { token: TOKEN, version: 2, value: { user: "ada", role: "admin", mood: "sly" } })
+      yield* eve.send("presence", { token: TOKEN, version: 1, value: { mood: "outdated" } })
+      const tooLarge = { mood: "far too many bytes" }
+      assert.include(
+        yield* eve.send("presence", { token: TOKEN, version: 3, value: tooLarge }),
+        "maxPresenceBytes allows 20"
+      )
+      assert.include(
+        (yield* Effect.flip(ada.setPresence(tooLarge))).message,
+        "it has 29 bytes, and maxPresenceBytes allows 20"
+      )
+      yield* ada.setPresence({ mood: "fine" })
+      yield* untilPeers({ user: "ada", mood: "fine" }, { user: "eve", mood: "sly" })
+      yield* Effect.flip(room.Crash())
+      yield* eve.send("leave", { token: TOKEN })
+      yield* untilPeers({ user: "ada", mood: "fine" })
+    })
+)
+
+itVirtual("Metrics count connections, events and closes", () =>
+  Effect.gen(function* () {
+    const { join, room } = yield* serveChat()
+    const ada = yield* join("ada")
+    yield* Effect.scoped(join("bob"))
+    yield* room.Say({ lines: ["one", "two"] })
+    yield* until(() => ada.seen.length === 3)
+    assert.strictEqual((yield* Metric.value(Metrics.roomConnections)).value, 1)
+    assert.strictEqual((yield* Metric.value(Metrics.roomEvents)).count, 2)
+    assert.strictEqual((yield* Metric.value(Metric.withAttributes(Metrics.roomCloses, { reason: "Left" }))).count, 1)
+  }).pipe(Effect.provideService(Metric.MetricRegistry, new Map())))
