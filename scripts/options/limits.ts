@@ -76,13 +76,13 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   ],
   [
     "rejected calls that a node records",
-    `${count("src/protocol/rules/refusedCalls.ts", "MAX_REFUSED")}, for ${
+    `${count("src/protocol/rules/refusedCalls.ts", "GENERATION_SIZE")}, for ${
       time("src/protocol/rules/refusedCalls.ts", "LATE_MS")
     }`
   ],
   [
     "casts per process that wait for an earlier one",
-    `${count("src/protocol/rules/casts.ts", "MAX_EARLY")}, for ${time("src/protocol/rules/casts.ts", "GAP_MS")}`
+    `${count("src/protocol/rules/casts.ts", "MAX_EARLY_CASTS")}, for ${time("src/protocol/rules/casts.ts", "GAP_MS")}`
   ],
   [
     "casts per node that wait for a process that has just gone to sleep",
