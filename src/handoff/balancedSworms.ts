@@ -1,6 +1,7 @@
 /**
- * Remembers the sworms whose processes are all where their placement wants them. A round of redistribution skips these: it
- * takes seconds for a million processes, and most changes of a cluster leave the hosts of a sworm as they are.
+ * Remembers the sworms whose processes are all where their placement wants them. A round of rebalancing skips these
+ * sworms, because a round takes seconds for a million processes, and most changes of a cluster leave the hosts of a
+ * sworm as they are.
  */
 import type { Hosted } from "../model/hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
@@ -8,36 +9,39 @@ import type { Core } from "../node/core.ts"
 export class BalancedSworms {
   readonly #core: Core
   /** For each balanced sworm, everything besides names that its placement depends on. */
-  readonly #inputs = new Map<string, string>()
+  readonly #placementInputs = new Map<string, string>()
 
   constructor(core: Core) {
     this.#core = core
   }
 
   /**
-   * Begins a round, and returns the sworms that it may skip. All others count as balanced from now on, until a misplaced
-   * process is found or their hosts change: a change during the round is noticed, too.
+   * Begins a round, and returns the sworms that it may skip. All other sworms count as balanced until a misplaced
+   * process is found or their hosts change. Their inputs are recorded now, so that a change during the round is
+   * noticed, too.
    */
   begin(): ReadonlySet<string> {
     this.refresh()
-    const balanced = new Set(this.#inputs.keys())
-    for (const hosted of this.#core.parts.processes.sworms()) this.#inputs.set(hosted.id, this.#inputsOf(hosted))
+    const balanced = new Set(this.#placementInputs.keys())
+    for (const hosted of this.#core.parts.processes.sworms()) {
+      this.#placementInputs.set(hosted.id, this.#inputsOf(hosted))
+    }
     return balanced
   }
 
   delete(sworm: string): void {
-    this.#inputs.delete(sworm)
+    this.#placementInputs.delete(sworm)
   }
 
   clear(): void {
-    this.#inputs.clear()
+    this.#placementInputs.clear()
   }
 
   /** Drops the sworms whose hosts or quorum have changed. */
   refresh(): void {
-    for (const [sworm, inputs] of this.#inputs) {
+    for (const [sworm, inputs] of this.#placementInputs) {
       const hosted = this.#core.parts.processes.hosted(sworm)
-      if (hosted === undefined || this.#inputsOf(hosted) !== inputs) this.#inputs.delete(sworm)
+      if (hosted === undefined || this.#inputsOf(hosted) !== inputs) this.#placementInputs.delete(sworm)
     }
   }
 

@@ -1,4 +1,4 @@
-/** Limits for the redistribution of this node's processes: pause, rate and minimum residence. */
+/** The limits on rebalancing this node's processes: the pause switch, the rate of moves and the minimum residence. */
 import { Effect, Semaphore } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
@@ -7,9 +7,9 @@ import { later } from "../util/alarms.ts"
 export class Budget {
   readonly #core: Core
   /** Arrival times of this node's processes; recorded only with `minResidence`. */
-  readonly #since = new WeakMap<LocalProcess, number>()
-  readonly #one = Semaphore.makeUnsafe(1)
-  #nextMs = 0
+  readonly #arrivalTimes = new WeakMap<LocalProcess, number>()
+  readonly #mutex = Semaphore.makeUnsafe(1)
+  #nextMoveMs = 0
   isPaused = false
 
   constructor(core: Core) {
@@ -18,14 +18,14 @@ export class Budget {
 
   came(process: LocalProcess): void {
     const { nowMs, options } = this.#core.parts
-    if (options.minResidenceMs > 0) this.#since.set(process, nowMs())
+    if (options.minResidenceMs > 0) this.#arrivalTimes.set(process, nowMs())
   }
 
   /** The time in ms until a process may be moved; 0 if it may move now. */
   restOf(process: LocalProcess): number {
     const { nowMs, options } = this.#core.parts
     if (options.minResidenceMs === 0) return 0
-    return Math.max(0, (this.#since.get(process) ?? -Infinity) + options.minResidenceMs - nowMs())
+    return Math.max(0, (this.#arrivalTimes.get(process) ?? -Infinity) + options.minResidenceMs - nowMs())
   }
 
   get isPaced(): boolean {
@@ -33,10 +33,10 @@ export class Budget {
   }
 
   /** Waits until the rate limit allows the next move. An interrupted wait does not count. */
-  readonly turn: Effect.Effect<void> = this.#one.withPermits(1)(Effect.suspend(() => {
+  readonly turn: Effect.Effect<void> = this.#mutex.withPermits(1)(Effect.suspend(() => {
     const { nowMs, options } = this.#core.parts
-    return later(Math.max(0, this.#nextMs - nowMs()), () => {
-      this.#nextMs = Math.max(nowMs(), this.#nextMs) + 1000 / options.movesPerSecond
+    return later(Math.max(0, this.#nextMoveMs - nowMs()), () => {
+      this.#nextMoveMs = Math.max(nowMs(), this.#nextMoveMs) + 1000 / options.movesPerSecond
     })
   }))
 }

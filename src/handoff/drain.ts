@@ -12,7 +12,7 @@ import { staying } from "./refusals.ts"
 /** Backoff between rounds in which nothing could be moved. */
 const RETRY_MIN_MS = 50
 const RETRY_MAX_MS = 1000
-const MAX_STAYS = 100
+const MAX_LISTED_STAYS = 100
 
 /** The state of one drain. */
 class Drain {
@@ -26,61 +26,64 @@ class Drain {
 export class Draining {
   readonly #core: Core
   readonly #mover: Mover
-  #last: Drain | undefined
+  #latestDrain: Drain | undefined
 
   constructor(core: Core, mover: Mover) {
     this.#core = core
     this.#mover = mover
   }
 
-  /** Cordons this node and begins a drain. One that is already running keeps its own deadline. */
+  /** Cordons this node and begins a drain. If a drain is already running, it continues with its own deadline. */
   begin(deadlineMs: number): void {
     const { fork, members } = this.#core.parts
     if (members.self().cordoned !== true) members.announce({ cordoned: true })
-    if (this.#last !== undefined && this.#last.final === undefined) return
-    const drain = this.#last = new Drain()
+    if (this.#latestDrain !== undefined && this.#latestDrain.final === undefined) return
+    const drain = this.#latestDrain = new Drain()
     this.#mover.refusals.forget()
-    // reported at once, even while running moves are being undone
-    const late = later(deadlineMs, () => this.#end(drain, "no time was left for it"))
+    // The deadline ends the drain immediately, even while moves in progress are still being rolled back.
+    const deadline = later(deadlineMs, () => this.#end(drain, "no time was left for it"))
     fork(Effect.ensuring(
-      Effect.raceFirst(this.#run(drain), Effect.raceFirst(late, Deferred.await(drain.ended))),
+      Effect.raceFirst(this.#run(drain), Effect.raceFirst(deadline, Deferred.await(drain.ended))),
       Effect.sync(() => this.#end(drain, "the drain was interrupted"))
     ))
   }
 
   /** Ends the running drain. The remaining processes stay. */
   cancel(): void {
-    if (this.#last !== undefined) this.#end(this.#last, "the node was uncordoned")
+    if (this.#latestDrain !== undefined) this.#end(this.#latestDrain, "the node was uncordoned")
   }
 
-  /** The progress of the latest drain, after `waitMs` or when it ends; `undefined` before the first. */
+  /**
+   * Returns the progress of the latest drain after `waitMs`, or earlier if the drain ends. Returns `undefined` if there
+   * has been no drain.
+   */
   progress(waitMs: number): Effect.Effect<DrainProgress | undefined> {
     return Effect.suspend(() => {
-      const drain = this.#last
+      const drain = this.#latestDrain
       if (drain === undefined) return Effect.succeed(undefined)
       const waited = Effect.raceFirst(Deferred.await(drain.ended), Effect.sleep(waitMs))
-      return Effect.map(waited, () => drain.final ?? this.#read(drain, undefined))
+      return Effect.map(waited, () => drain.final ?? this.#readProgress(drain, undefined))
     })
   }
 
   #end(drain: Drain, why: string): void {
     if (drain.final !== undefined) return
-    drain.final = this.#read(drain, why)
+    drain.final = this.#readProgress(drain, why)
     Deferred.doneUnsafe(drain.ended, Effect.void)
   }
 
   /** Reads the progress. `why` is the reason given for processes that were not tried, once the drain has ended. */
-  #read(drain: Drain, why: string | undefined): DrainProgress {
+  #readProgress(drain: Drain, why: string | undefined): DrainProgress {
     const { node, processes } = this.#core.parts
     const stays: Array<Stay> = []
     let left = 0
     let failed = 0
     for (const process of processes.all()) {
       left++
-      const failure = drain.failures.get(process) ?? this.#refusal(process)
+      const failure = drain.failures.get(process) ?? this.#whyNeverMoves(process)
       if (failure !== undefined) failed++
       const detail = failure ?? why
-      if (detail !== undefined && stays.length < MAX_STAYS) {
+      if (detail !== undefined && stays.length < MAX_LISTED_STAYS) {
         stays.push({ sworm: process.sworm, name: process.name, detail })
       }
     }
@@ -88,11 +91,11 @@ export class Draining {
   }
 
   /** The reason why a process never moves, if there is one. */
-  #refusal(process: LocalProcess): string | undefined {
+  #whyNeverMoves(process: LocalProcess): string | undefined {
     return staying.has(process) ? "its process type answered ignore" : undefined
   }
 
-  #goesOn(): boolean {
+  #shouldContinue(): boolean {
     const { cordoned, status } = this.#core.parts.members.self()
     return cordoned === true && status === "alive"
   }
@@ -100,26 +103,28 @@ export class Draining {
   readonly #run = Effect.fnUntraced({ self: this }, function* (this: Draining, drain: Drain) {
     const { options } = this.#core.parts
     let waitMs = RETRY_MIN_MS
-    while (this.#goesOn()) {
-      const { isWaiting, movable } = this.#look(drain)
+    while (this.#shouldContinue()) {
+      const { isWaiting, movable } = this.#findMovable(drain)
       if (movable.length === 0 && !isWaiting) return this.#end(drain, "placement accepts no other node for it")
-      const before = drain.moved
+      const movedBefore = drain.moved
       const pace = { concurrency: options.concurrentMoves }
       const targetOf = (process: LocalProcess): string | undefined => this.#target(drain, process)
-      yield* inGroupsOf(GROUP, this.#core, movable, pace, targetOf, (some) => this.#move(drain, some))
-      waitMs = drain.moved > before ? RETRY_MIN_MS : Math.min(RETRY_MAX_MS, 2 * waitMs)
-      if (drain.moved === before) yield* Effect.sleep(waitMs)
+      yield* inGroupsOf(GROUP, this.#core, movable, pace, targetOf, (batch) => this.#move(drain, batch))
+      waitMs = drain.moved > movedBefore ? RETRY_MIN_MS : Math.min(RETRY_MAX_MS, 2 * waitMs)
+      if (drain.moved === movedBefore) yield* Effect.sleep(waitMs)
     }
     this.#end(drain, "the node leaves")
   })
 
-  /** The processes that can move now, and whether others may follow: some are starting or moving. */
-  #look(drain: Drain): { readonly movable: ReadonlyArray<LocalProcess>; readonly isWaiting: boolean } {
+  /** Returns the processes that can move now, and whether more may follow because they are still starting or moving. */
+  #findMovable(drain: Drain): { readonly movable: ReadonlyArray<LocalProcess>; readonly isWaiting: boolean } {
     const movable: Array<LocalProcess> = []
     let isWaiting = false
     for (const process of this.#core.parts.processes.all()) {
       if (!process.isMovable && !process.isPaused) isWaiting = true
-      else if (this.#refusal(process) === undefined && this.#target(drain, process) !== undefined) movable.push(process)
+      else if (this.#whyNeverMoves(process) === undefined && this.#target(drain, process) !== undefined) {
+        movable.push(process)
+      }
     }
     return { movable, isWaiting }
   }
@@ -127,7 +132,10 @@ export class Draining {
   #target(drain: Drain, process: LocalProcess): string | undefined {
     const { hosted, name, type } = process
     const { refusals } = this.#mover
-    const to = refusals.next(process, (without) => this.#core.placing.elsewhere(hosted, name, type.name, without)?.id)
+    const to = refusals.next(
+      process,
+      (excludedNodes) => this.#core.placing.elsewhere(hosted, name, type.name, excludedNodes)?.id
+    )
     if (to === undefined) {
       const { hosts, parts: { directory, node } } = this.#core
       const why = refusals.whyNot(process) ?? whyHostsDropSends(hosts, directory, process.sworm, name, node.id)
@@ -139,10 +147,10 @@ export class Draining {
     return undefined
   }
 
-  #move(drain: Drain, some: ReadonlyArray<LocalProcess>): Effect.Effect<void> {
+  #move(drain: Drain, batch: ReadonlyArray<LocalProcess>): Effect.Effect<void> {
     const targetOf = (process: LocalProcess): string | undefined =>
-      this.#goesOn() ? this.#target(drain, process) : undefined
-    return moveGrouped(this.#core, this.#mover, some, targetOf, {
+      this.#shouldContinue() ? this.#target(drain, process) : undefined
+    return moveGrouped(this.#core, this.#mover, batch, targetOf, {
       moved: () => void drain.moved++,
       failed: (process, _, { detail }) => Effect.sync(() => void drain.failures.set(process, detail))
     })

@@ -12,7 +12,7 @@ import { getOrInsert } from "../util/getOrInsert.ts"
 /** Maximum size of a batch. Each process is frozen until the whole batch is prepared. */
 export const GROUP = 32
 
-/** Maximum number of concurrent moves of large states: each is in memory a second time while it moves. */
+/** The maximum number of concurrent moves of large states. A state is in memory twice while it moves. */
 const LARGE_MOVES = 4
 
 type TargetOf = (process: LocalProcess) => string | undefined
@@ -22,28 +22,31 @@ interface MoveListener {
   readonly failed: (process: LocalProcess, to: string, error: HandoffError) => Effect.Effect<void>
 }
 
-/** Calls `move` with all processes: in batches, and alone with those that are large or would delay the others. */
+/**
+ * Calls `move` with batches of the processes. A process that is large, or would delay the others, gets a batch of its
+ * own.
+ */
 export const inGroupsOf = (
   size: number,
   core: Core,
   processes: ReadonlyArray<LocalProcess>,
   pace: MovePace,
   targetOf: TargetOf,
-  move: (some: ReadonlyArray<LocalProcess>) => Effect.Effect<void>
+  move: (batch: ReadonlyArray<LocalProcess>) => Effect.Effect<void>
 ): Effect.Effect<void> => {
-  const quick: Array<LocalProcess> = []
+  const batchable: Array<LocalProcess> = []
   const slow: Array<LocalProcess> = []
   const large: Array<LocalProcess> = []
   for (const process of processes) {
-    const kind = isLarge(core, process) ? large : goesAtOnce(core, process) ? quick : slow
+    const kind = isLarge(core, process) ? large : goesAtOnce(core, process) ? batchable : slow
     kind.push(process)
   }
-  const group = Math.min(size, pace.concurrency)
+  const batchSize = Math.min(size, pace.concurrency)
   return Effect.all([
-    inTurn(inBatches(quick, group, targetOf), paceOf(pace, group), move),
+    inTurn(inBatches(batchable, batchSize, targetOf), paceOf(pace, batchSize), move),
     inTurn(inGroups(large, 1), { concurrency: Math.min(LARGE_MOVES, pace.concurrency) }, move),
     inTurn(inGroups(slow, 1), pace, move)
-    // a low limit holds for all three together
+    // A low concurrency limit applies to the three kinds together, so they run one after another.
   ], { concurrency: pace.concurrency < GROUP ? 1 : "unbounded", discard: true })
 }
 
@@ -51,30 +54,30 @@ export const inGroupsOf = (
 export const moveGrouped = (
   core: Core,
   mover: Mover,
-  some: ReadonlyArray<LocalProcess>,
+  batch: ReadonlyArray<LocalProcess>,
   targetOf: TargetOf,
   { failed, moved }: MoveListener
 ): Effect.Effect<void> =>
   Effect.suspend(() => {
     const groups = new Map<string, { readonly to: string; readonly processes: Array<LocalProcess> }>()
-    const arrived: Array<() => void> = []
-    for (const process of some) {
+    const arrivalCallbacks: Array<() => void> = []
+    for (const process of batch) {
       const to = targetOf(process)
       if (to === undefined) continue
-      // one batch for each type: a slow `init` delays no other type
+      // Each type gets its own batch, so that a slow `init` delays no other type.
       const key = `${to} ${process.type.name}`
       getOrInsert(groups, key, () => ({ to, processes: [] })).processes.push(process)
       const section = core.hosts.at(process.sworm, to)?.section
-      if (section !== undefined) arrived.push(core.hosts.expect(process.sworm, section))
+      if (section !== undefined) arrivalCallbacks.push(core.hosts.expect(process.sworm, section))
     }
-    const endedAt = (to: string) => (process: LocalProcess, exit: Exit.Exit<unknown, HandoffError>) =>
+    const onEndedAt = (to: string) => (process: LocalProcess, exit: Exit.Exit<unknown, HandoffError>) =>
       exit._tag === "Success"
         ? Exit.succeed(moved())
         : Effect.catch(Effect.asVoid(exit), (error) => failed(process, to, error))
     const moving = Effect.forEach(
       groups.values(),
-      ({ processes, to }) => mover.moveAll(processes, to, endedAt(to)),
+      ({ processes, to }) => mover.moveAll(processes, to, onEndedAt(to)),
       { concurrency: "unbounded", discard: true }
     )
-    return Effect.ensuring(moving, Effect.sync(() => arrived.forEach((note) => note())))
+    return Effect.ensuring(moving, Effect.sync(() => arrivalCallbacks.forEach((callback) => callback())))
   })

@@ -16,20 +16,20 @@ import { backupOf } from "../storage/snapshots/backups.ts"
 import type { FinalStates } from "../storage/snapshots/finalStates.ts"
 import { evicted, refusedWithRun, staying } from "./refusals.ts"
 
-/** Concurrent moves. More would freeze each process for longer, and hardly finish sooner. */
+/** The number of concurrent moves. More moves would freeze each process for longer, and would hardly finish sooner. */
 const LEAVING_MOVES = 64
 
 /**
- * After this share of its time the concurrency rises to `LATE_MOVES`: on an overloaded machine each round trip
- * takes long, and a node with ten thousand processes would not finish in time.
+ * After this fraction of the available time, the concurrency rises to `LATE_MOVES`. On an overloaded machine, each
+ * round trip is slow, and a node with ten thousand processes would otherwise not finish in time.
  */
-const LATE_SHARE = 0.25
+const LATE_FRACTION = 0.25
 const LATE_MOVES = 1024
 /** Memory use above which the concurrency does not rise: a moving process has its state in memory twice. */
-const TOO_FULL = 0.7
+const MAX_MEMORY_FULLNESS = 0.7
 
-/** Time limit of the wait for a joining member, where no other can take the processes. */
-const TARGET_MS = 5000
+/** How long the node waits for a joining member if no other member can take the processes. */
+const TARGET_WAIT_MS = 5000
 
 /** How far moves may exceed `shutdownTimeout`: less than other steps, so that time is left for closing. */
 const MOVES_OVERTIME_MS = 3000
@@ -39,7 +39,7 @@ export const stayingMembers = ({ parts: { members, node } }: Core): ReadonlyArra
   members.view().present.filter(({ id, status }) => id !== node.id && status !== "leaving")
 
 /** Whether a member is warming, or was until a moment ago (`joinGrace`): its hosted sworms may not be known here yet. */
-const isSomebodyNew = (core: Core): boolean => {
+const hasNewMember = (core: Core): boolean => {
   const before = core.parts.members.previous()
   return stayingMembers(core).some((member) =>
     !member.synced ||
@@ -47,14 +47,17 @@ const isSomebodyNew = (core: Core): boolean => {
   )
 }
 
-/** The priority of a process: first those with a state that exists only here, then those with an outdated snapshot. */
-const worth = ({ snapshots, type }: LocalProcess): number =>
+/**
+ * Returns the priority of a move. A state that exists only here comes first, and then a state whose snapshot may be
+ * outdated.
+ */
+const movePriority = ({ snapshots, type }: LocalProcess): number =>
   !type.hasState || snapshots?.isAtomic === true ? 0 : snapshots === undefined ? 2 : 1
 
 /** Hands off all processes of one sworm, or of all. Limited by `shutdownTimeout`. */
 export type GiveAway = (sworm?: string) => Effect.Effect<void>
 
-interface Ways {
+interface HandoffDependencies {
   readonly finalStates: FinalStates
   /** Sworms that are being handed off. */
   readonly givenAway: Set<string>
@@ -63,101 +66,119 @@ interface Ways {
   readonly next: (process: LocalProcess) => string | undefined
 }
 
-/** Marks a process that can't stay. A refusal that it gave while `run` was active no longer counts. */
+/** Marks a process that can't stay. If the process declined a move while `run` was active, it is asked again. */
 const evict = (process: LocalProcess): void => {
   if (process.type.implementation?.beginHandoff === undefined) return
   evicted.add(process)
   if (refusedWithRun.delete(process)) staying.delete(process)
 }
 
-export const givingAway = (core: Core, { refusals }: Mover, inTime: InTime, ways: Ways): GiveAway => {
-  const { finalStates, givenAway, moveAll, next } = ways
+export const givingAway = (
+  core: Core,
+  { refusals }: Mover,
+  withinBudget: InTime,
+  dependencies: HandoffDependencies
+): GiveAway => {
+  const { finalStates, givenAway, moveAll, next } = dependencies
   /** Whether a move would save a state that has no backup. */
-  const endsHere = (process: LocalProcess): boolean => process.options.handoff && backupOf(core, process) === "none"
+  const wouldLoseState = (process: LocalProcess): boolean =>
+    process.options.handoff && backupOf(core, process) === "none"
   const { memory, nowMs, options, processes } = core.parts
   return Effect.fnUntraced(function* (sworm?: string) {
-    const hopeless = new Map<LocalProcess, string>()
-    /** A paused process that starts nowhere fails over from its snapshot. */
+    const unmovable = new Map<LocalProcess, string>()
+    /** A paused process is offered only once. If no node can start it, it fails over from its snapshot. */
     const triedInPause = new Set<LocalProcess>()
-    const rest = (): Array<LocalProcess> => [...(sworm === undefined ? processes.all() : processes.of(sworm))]
+    const remainingProcesses = (): Array<
+      LocalProcess
+    > => [...(sworm === undefined ? processes.all() : processes.of(sworm))]
     const movable = (): Array<LocalProcess> =>
-      rest().filter((process) => !staying.has(process) && !hopeless.has(process) && next(process) !== undefined)
+      remainingProcesses().filter((process) =>
+        !staying.has(process) && !unmovable.has(process) && next(process) !== undefined
+      )
         .filter((process) => !process.isPaused || !triedInPause.has(process))
-        .sort((a, b) => worth(b) - worth(a))
+        .sort((a, b) => movePriority(b) - movePriority(a))
     /** Whether a joining node might still save a state that would be lost otherwise. */
     const awaitsTarget = (): boolean =>
-      isSomebodyNew(core) &&
-      rest().some((process) => !staying.has(process) && !hopeless.has(process) && endsHere(process))
+      hasNewMember(core) &&
+      remainingProcesses().some((process) =>
+        !staying.has(process) && !unmovable.has(process) && wouldLoseState(process)
+      )
     const rounds = Effect.fnUntraced(function* (limitMs: number) {
-      // a move that has begun waits for the `stop` hook, so none begins when the overtime is used up
+      // A move can't be abandoned while it waits for the `stop` hook, so no move begins once the overtime is used up.
       if (limitMs === MIN_STEP_MS && limitMs < options.shutdownTimeoutMs) return
-      const lateAtMs = nowMs() + LATE_SHARE * Math.min(limitMs, options.standstillMs)
-      const targetUntilMs = nowMs() + TARGET_MS
+      const lateAtMs = nowMs() + LATE_FRACTION * Math.min(limitMs, options.standstillMs)
+      const targetUntilMs = nowMs() + TARGET_WAIT_MS
       while (true) {
-        for (const process of rest()) evict(process)
+        for (const process of remainingProcesses()) evict(process)
         const moving = movable()
         if (moving.length === 0) {
-          // The source of a prepared copy is about to drop its own image, so that copy must serve before it can close.
-          const awaitsSource = rest().some(({ status }) => status === "prepared")
+          // The source of a prepared instance is about to drop its own image, so that instance must serve before it can
+          // close.
+          const awaitsSource = remainingProcesses().some(({ status }) => status === "prepared")
           if (!awaitsSource && (nowMs() >= targetUntilMs || !awaitsTarget())) return
           yield* Effect.sleep(SETTLE_MS)
           continue
         }
-        for (const process of moving) if (process.isPaused && !endsHere(process)) triedInPause.add(process)
+        for (const process of moving) if (process.isPaused && !wouldLoseState(process)) triedInPause.add(process)
         const concurrency = Math.max(LEAVING_MOVES, options.concurrentMoves)
         const late = { afterMs: Math.max(0, lateAtMs - nowMs()), concurrency: LATE_MOVES }
-        const pace = memory.fullness() < TOO_FULL ? { concurrency, late } : { concurrency }
-        if ((yield* moveAll(moving, { pace, hopeless })) === 0) yield* Effect.sleep(SETTLE_MS)
+        const pace = memory.fullness() < MAX_MEMORY_FULLNESS ? { concurrency, late } : { concurrency }
+        if ((yield* moveAll(moving, { pace, hopeless: unmovable })) === 0) yield* Effect.sleep(SETTLE_MS)
       }
     })
-    /** Whether an offer is pending or has got no answer, and another node might take the process instead. */
+    /** Whether an offer is pending or has got no response, and another node might take the process instead. */
     const hasSecondTarget = (): boolean =>
       stayingMembers(core).length > 1 &&
-      (refusals.silentMembers().length > 0 || rest().some(({ lifecycle }) => lifecycle.isStopped))
-    /** Whether one of these members has gone, which may have held up an offer that a remaining member would take. */
+      (refusals.silentMembers().length > 0 || remainingProcesses().some(({ lifecycle }) => lifecycle.isStopped))
+    /** Whether one of these members has gone. It may have blocked an offer that a remaining member would accept. */
     const hasLostTarget = (before: ReadonlyArray<MemberRecord>): boolean =>
       stayingMembers(core).length > 0 && before.some((member) => core.parts.members.isGone(sectionOf(member)))
     /** Ends when nothing has been moved for `standstillMs`, unless another target is worth waiting for. */
     const standstill = Effect.gen(function* () {
       let before = { left: Infinity, members: stayingMembers(core) }
-      while (rest().length < before.left || hasSecondTarget() || hasLostTarget(before.members)) {
-        before = { left: rest().length, members: stayingMembers(core) }
+      while (remainingProcesses().length < before.left || hasSecondTarget() || hasLostTarget(before.members)) {
+        before = { left: remainingProcesses().length, members: stayingMembers(core) }
         yield* Effect.sleep(options.standstillMs)
       }
     })
     if (sworm !== undefined) givenAway.add(sworm)
-    const moves = inTime((limitMs) => Effect.raceFirst(rounds(limitMs), standstill), MOVES_OVERTIME_MS)
+    const moves = withinBudget((limitMs) => Effect.raceFirst(rounds(limitMs), standstill), MOVES_OVERTIME_MS)
     yield* Effect.ensuring(moves, Effect.sync(() => sworm !== undefined && givenAway.delete(sworm)))
-    const left = rest()
-    const isLast = stayingMembers(core).length === 0
-    const obstacles = new Map<string, { readonly why: string }>([...hopeless].map(([{ key }, why]) => [key, { why }]))
-    for (const process of left) if (staying.has(process)) obstacles.set(process.key, DECLINED)
-    const movers = left.filter((process) => !staying.has(process))
-    const undecodable = movers.filter((process) => refusals.whyNot(process) !== undefined)
-    yield* isLast ? warnOfUnfit(movers) : inTime(() => entrustAll(core, undecodable))
-    // processes without a time limit for closing are not waited for beyond the time that the node has
-    const closed = Effect.andThen(closeInOrder(core, finalStates, left), core.closings.over(sworm))
-    yield* inTime(() => Effect.timeoutOption(closed, options.standstillMs))
-    const count = left.filter((process) => isLast || !obstacles.has(process.key)).length
-    yield* reportLosses(core, finalStates.abandon(sworm), { count, isLast, obstacles })
+    const leftBehind = remainingProcesses()
+    const isLastNode = stayingMembers(core).length === 0
+    const obstacles = new Map<string, { readonly why: string }>([...unmovable].map(([{ key }, why]) => [key, { why }]))
+    for (const process of leftBehind) if (staying.has(process)) obstacles.set(process.key, DECLINED)
+    const willingProcesses = leftBehind.filter((process) => !staying.has(process))
+    const undecodable = willingProcesses.filter((process) => refusals.whyNot(process) !== undefined)
+    yield* isLastNode ? warnOfUnfit(willingProcesses) : withinBudget(() => entrustAll(core, undecodable))
+    // The wait is limited here, because a process may have no time limit of its own for closing.
+    const closed = Effect.andThen(closeInOrder(core, finalStates, leftBehind), core.closings.over(sworm))
+    yield* withinBudget(() => Effect.timeoutOption(closed, options.standstillMs))
+    const count = leftBehind.filter((process) => isLastNode || !obstacles.has(process.key)).length
+    yield* reportLosses(core, finalStates.abandon(sworm), { count, isLast: isLastNode, obstacles })
   })
 }
 
-/** Leaves the cluster, once: hands off the processes, waits until another node has this one's last writes, and announces it. */
+/**
+ * Returns an effect that leaves the cluster, at most once. It hands off the processes, waits until another node has
+ * this node's last writes, and announces the departure.
+ */
 export const makeLeave = (
   core: Core,
   giveAway: GiveAway,
-  inTime: InTime,
+  withinBudget: InTime,
   heldSnapshots: SnapshotTable
 ): Effect.Effect<void> => {
   const { members, sections } = core.parts
-  const stored = () => Effect.ignore(sections.stored(sections.replica.version(sections.replica.own), "leave"))
-  let leaving = false
+  const awaitLastWrites = () => Effect.ignore(sections.stored(sections.replica.version(sections.replica.own), "leave"))
+  let isLeaving = false
   return Effect.gen(function* () {
-    if (leaving) return
-    leaving = true
+    if (isLeaving) return
+    isLeaving = true
     members.announce({ status: "leaving" })
-    yield* inTime(() => giveAway().pipe(Effect.andThen(passOn(core, heldSnapshots)), Effect.andThen(stored)))
+    yield* withinBudget(() =>
+      giveAway().pipe(Effect.andThen(passOn(core, heldSnapshots)), Effect.andThen(awaitLastWrites))
+    )
     members.announce({ status: "left" })
   })
 }

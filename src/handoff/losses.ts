@@ -9,11 +9,11 @@ import { keyOf } from "../util/keyOf.ts"
 import { about, warn } from "../util/log.ts"
 import { inSlices } from "../util/slices.ts"
 
-const MAX_NAMED = 3
+const MAX_NAMES_IN_LOG = 3
 /** Maximum number of states that are checked when the last node ends. */
-const MAX_LOOKED_AT = 100
+const MAX_CHECKED_STATES = 100
 
-const LAST = { why: "the last node of its cluster has left, and no store has its latest state" }
+const LAST_NODE_LEFT = { why: "the last node of its cluster has left, and no store has its latest state" }
 
 export const DECLINED = { why: "its node leaves, and its beginHandoff answered ignore", isDeliberate: true }
 
@@ -21,8 +21,8 @@ export const DECLINED = { why: "its node leaves, and its beginHandoff answered i
 export type Obstacles = ReadonlyMap<string, Pick<Loss, "isDeliberate" | "why">>
 
 /**
- * Emits an event for each lost state. A state with an obstacle, or one that was parked, gets a log line of its own. One line sums up
- * the other states and the `count` of processes that were not handed over.
+ * Emits an event for each lost state. A state gets a log line of its own if it was parked, or if an obstacle prevented
+ * its move. A single line summarizes the other states and the `count` of processes that were not handed over.
  */
 export const reportLosses = Effect.fnUntraced(function* (
   core: Core,
@@ -33,11 +33,11 @@ export const reportLosses = Effect.fnUntraced(function* (
   const lost: Array<Loss> = []
   yield* inSlices(states, (state) => {
     const { name, sworm } = state.ref
-    const loss = { ...state, ...isLast ? LAST : obstacles.get(keyOf(sworm, name)) }
-    const isSummed = loss.backup === "none" && (isLast || loss.why === LEFT)
-    if (isSummed) lost.push(loss)
+    const loss = { ...state, ...isLast ? LAST_NODE_LEFT : obstacles.get(keyOf(sworm, name)) }
+    const isSummarized = loss.backup === "none" && (isLast || loss.why === LEFT)
+    if (isSummarized) lost.push(loss)
     const isExpected = isLast && (isOneProgram || processes.hosted(sworm)?.durable === false)
-    reportLoss(core, loss, !isSummed && !isExpected)
+    reportLoss(core, loss, !isSummarized && !isExpected)
     if (loss.backup !== "complete" || hasSnapshotStore) return
     const text =
       `The state of "${name}" of "${sworm}" is lost unless its next node reaches one of its replicas: ${state.why}`
@@ -52,28 +52,31 @@ export const reportLosses = Effect.fnUntraced(function* (
     ? "Their first snapshots were not stored: stop nodes only while the store is available"
     : "If other nodes run, they are in another cluster. Declare the sworm with durable: true to keep its states, " +
       "or with durable: false if this loss is expected"
-  yield* warn(`The last node of this cluster leaves, and ${lostStates(unexpected)}. ${advice}`)
+  yield* warn(`The last node of this cluster leaves, and ${describeLostStates(unexpected)}. ${advice}`)
 })
 
-const lostStates = (lost: ReadonlyArray<Loss>): string => {
-  const named = lost.slice(-MAX_NAMED).reverse().map(({ ref }) => `"${ref.name}" of "${ref.sworm}"`).join(", ")
-  const more = lost.length > MAX_NAMED ? ` and ${lost.length - MAX_NAMED} more` : ""
+const describeLostStates = (lost: ReadonlyArray<Loss>): string => {
+  const named = lost.slice(-MAX_NAMES_IN_LOG).reverse().map(({ ref }) => `"${ref.name}" of "${ref.sworm}"`).join(", ")
+  const more = lost.length > MAX_NAMES_IN_LOG ? ` and ${lost.length - MAX_NAMES_IN_LOG} more` : ""
   return `${lost.length} states are lost: ${named}${more}`
 }
 
 const lossLine = (count: number, lost: ReadonlyArray<Loss>): string => {
-  const said = `${count} processes could not be handed over`
-  if (lost.length === 0) return `${said}: other nodes start them from their snapshots or args`
+  const summary = `${count} processes could not be handed over`
+  if (lost.length === 0) return `${summary}: other nodes start them from their snapshots or args`
   const advice = "Stop a node only when another one that hosts its sworms is ready"
-  return `${said}, and ${lostStates(lost)}. Other nodes start them from their args. ${advice}`
+  return `${summary}, and ${describeLostStates(lost)}. Other nodes start them from their args. ${advice}`
 }
 
-/** Warns of a state that does not fit its schema. On the last node of a cluster no failed move would show that. */
+/**
+ * Warns if a state does not fit its schema. The last node of a cluster attempts no moves, which would otherwise reveal
+ * the problem.
+ */
 export const warnOfUnfit = (processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
   const withState = processes.filter(({ image, lifecycle, type }) =>
     type.hasState && lifecycle.hasServed && !image.awaitsInit
   )
-  for (const process of withState.slice(0, MAX_LOOKED_AT)) {
+  for (const process of withState.slice(0, MAX_CHECKED_STATES)) {
     const encoded = process.type.state.encode(Ref.getUnsafe(process.state))
     if (encoded._tag === "Success") continue
     const text = `The state of "${process.name}" of "${process.sworm}" could not move to another node`

@@ -1,4 +1,4 @@
-/** Moves a process on to another node: a move has brought it here, but its deferred `acquire` or `init` has failed. */
+/** Moves a process to yet another node if its deferred `acquire` or `init` has failed after a move to this node. */
 import { Effect } from "effect"
 import { sectionOf } from "../membership/views.ts"
 import type { Core } from "../node/core.ts"
@@ -8,10 +8,13 @@ import type { HandoffError } from "../SwormError.ts"
 import { about, debug, info } from "../util/log.ts"
 import type { Mover } from "./source.ts"
 
-/** Delay before the next move, so that the one which brought the process has ended. */
-const MOVE_ON_MS = 50
+/** The delay before the next move, which lets the move that brought the process here finish first. */
+const NEXT_MOVE_DELAY_MS = 50
 
-/** Moves the process back to its source, or to a third node. Returns `false` if no node is left, so that it has to retry here. */
+/**
+ * Moves the process back to its source, or to a third node. Returns `false` if no node is left, in which case the
+ * process has to retry its start here.
+ */
 export const moveOn = (core: Core, mover: Mover, process: LocalProcess, late: Late): boolean => {
   const { hosted, name, type } = process
   const { fork, members, node, nowMs, options } = core.parts
@@ -23,10 +26,10 @@ export const moveOn = (core: Core, mover: Mover, process: LocalProcess, late: La
   if (to === undefined) return false
   const untilMs = late.untilMs ?? nowMs() + options.handoffTimeoutMs
   process.arrival.triedAt(tried, untilMs)
-  const goOn = ({ message, reason }: HandoffError): Effect.Effect<void> => {
-    // the last move may not have ended at that node
-    const isOut = reason !== "Busy" || nowMs() >= untilMs
-    if (isOut) process.arrival.triedAt([...tried, to], untilMs)
+  const onMoveFailed = ({ message, reason }: HandoffError): Effect.Effect<void> => {
+    // A busy node is tried again until the deadline, because the previous move may not have finished there.
+    const isTargetRuledOut = reason !== "Busy" || nowMs() >= untilMs
+    if (isTargetRuledOut) process.arrival.triedAt([...tried, to], untilMs)
     process.lifecycle.resume()
     return about(process, debug(message))
   }
@@ -34,10 +37,10 @@ export const moveOn = (core: Core, mover: Mover, process: LocalProcess, late: La
     if (!process.isYetToStart) return Effect.void
     process.lifecycle.freeze("consult")
     return Effect.matchEffect(mover.move(process, to), {
-      onFailure: goOn,
+      onFailure: onMoveFailed,
       onSuccess: () => about(process, info(`"${name}" could not start on "${node.id}" and has moved on to "${to}"`))
     })
   })
-  fork(Effect.andThen(Effect.sleep(MOVE_ON_MS), move))
+  fork(Effect.andThen(Effect.sleep(NEXT_MOVE_DELAY_MS), move))
   return true
 }

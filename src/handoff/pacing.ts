@@ -11,18 +11,18 @@ export interface MovePace {
 }
 
 export interface Moving {
-  /** Evaluated before each batch: `false` skips it. */
+  /** Evaluated before each batch. If the result is `false`, the batch is skipped. */
   readonly mayGo?: Effect.Effect<boolean>
   /** The processes move because this node has more than its share. */
   readonly isExcess?: boolean
   readonly pace?: MovePace
-  /** Output: processes for which a retry is useless, with the reason. */
+  /** The move adds the processes for which a retry is useless to this map, each with the reason. */
   readonly hopeless?: Map<LocalProcess, string>
 }
 
 /**
- * Splits items into batches, each to one node, so that a batch is one request. What is left over, less than a batch for
- * each node, goes last, and keeps its order.
+ * Splits items into batches that each go to one node, so that a batch needs one request. The items that don't fill a
+ * batch come last, in their original order.
  */
 export const inBatches = <A>(
   items: ReadonlyArray<A>,
@@ -30,22 +30,22 @@ export const inBatches = <A>(
   targetOf: (item: A) => string | undefined
 ): ReadonlyArray<ReadonlyArray<A>> => {
   if (size === 1 || items.length <= size) return inGroups(items, size)
-  const filling = new Map<string | undefined, Array<A>>()
-  const full: Array<ReadonlyArray<A>> = []
+  const openBatches = new Map<string | undefined, Array<A>>()
+  const fullBatches: Array<ReadonlyArray<A>> = []
   for (const item of items) {
     const to = targetOf(item)
-    const batch = filling.get(to)
-    if (batch === undefined) filling.set(to, [item])
+    const batch = openBatches.get(to)
+    if (batch === undefined) openBatches.set(to, [item])
     else if (batch.push(item) === size) {
-      full.push(batch)
-      filling.delete(to)
+      fullBatches.push(batch)
+      openBatches.delete(to)
     }
   }
-  const left = new Set([...filling.values()].flat())
-  return [...full, ...inGroups(items.filter((item) => left.has(item)), size)]
+  const leftovers = new Set([...openBatches.values()].flat())
+  return [...fullBatches, ...inGroups(items.filter((item) => leftovers.has(item)), size)]
 }
 
-/** The same limit, for batches of that size. */
+/** Converts a limit on concurrent processes into a limit on concurrent batches of `size` processes. */
 export const paceOf = ({ concurrency, late }: MovePace, size: number): MovePace => ({
   concurrency: Math.ceil(concurrency / size),
   ...late === undefined ? {} : { late: { ...late, concurrency: Math.ceil(late.concurrency / size) } }
@@ -58,11 +58,11 @@ export const inTurn = <A>(
   work: (item: A) => Effect.Effect<void>
 ) =>
   Effect.suspend((): Effect.Effect<unknown> => {
-    const rest = [...items]
+    const queue = [...items]
     let next = 0
-    const worker = repeatWhile(() => next < rest.length, () => work(rest[next++]!))
+    const worker = repeatWhile(() => next < queue.length, () => work(queue[next++]!))
     const workers = (count: number): Effect.Effect<unknown> => {
-      const all = Array.from({ length: Math.min(count, rest.length - next) }, () => worker)
+      const all = Array.from({ length: Math.min(count, queue.length - next) }, () => worker)
       return Effect.all(all, { concurrency: "unbounded", discard: true })
     }
     if (late === undefined) return workers(concurrency)

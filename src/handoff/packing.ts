@@ -19,7 +19,7 @@ import { evicted, refusedWithRun, staying } from "./refusals.ts"
 export interface Packed {
   readonly withState: boolean
   readonly state: unknown
-  /** The version of the image that it has. */
+  /** The version of the image from which the state was encoded. */
   readonly version: number
 }
 
@@ -30,28 +30,28 @@ export const failed = (
   detail: string
 ): HandoffError => new HandoffError({ name, node, reason, detail })
 
-const causeOf = ({ hosts }: Core, { sworm }: LocalProcess): FreezeCause =>
+const freezeCauseOf = ({ hosts }: Core, { sworm }: LocalProcess): FreezeCause =>
   hosts.own(sworm) === undefined ? "eviction" : "move"
 
-/** Freezes the process and encodes its state. It serves again if that fails. */
+/** Freezes the process and encodes its state. If that fails, the process serves again. */
 export const pack = (core: Core, process: LocalProcess, target: string): Effect.Effect<Packed, HandoffError> => {
   const begin = (): Effect.Effect<Packed, HandoffError> =>
-    Effect.flatMapEager(askBesideRun(core, process), (first) => {
-      if (first?._tag !== "Ignore") return freezeAndEncode(core, process, target, first)
+    Effect.flatMapEager(consultDuringRun(core, process), (earlyAnswer) => {
+      if (earlyAnswer?._tag !== "Ignore") return freezeAndEncode(core, process, target, earlyAnswer)
       refusedWithRun.add(process)
-      return encode(core, process, target, first)
+      return encode(core, process, target, earlyAnswer)
     })
   const { context, inLayer } = process.type
-  const packed = isPackedAtOnce(core, process)
+  const packed = packsSynchronously(core, process)
     ? attempted(begin)
     : Effect.timeoutOrElse(withOwnServices(inContext(inLayer, Effect.suspend(begin)), context), {
       duration: core.parts.options.handoffTimeoutMs,
       orElse: () => Effect.fail(failed(process, target, "Busy", `${awaitedCode(process)} took too long`))
     })
   if (isDone(packed)) return packed
-  const what = asked(process) === undefined ? "encoding its state failed" : "beginHandoff died"
+  const failedStep = usableHandoffHook(process) === undefined ? "encoding its state failed" : "beginHandoff died"
   return packed.pipe(
-    Effect.catchDefect((defect) => Effect.fail(failed(process, target, "Died", `${what}: ${textOf(defect)}`))),
+    Effect.catchDefect((defect) => Effect.fail(failed(process, target, "Died", `${failedStep}: ${textOf(defect)}`))),
     Effect.onError(() => Effect.sync(() => process.lifecycle.resume()))
   )
 }
@@ -59,12 +59,15 @@ export const pack = (core: Core, process: LocalProcess, target: string): Effect.
 const awaitedCode = ({ lifecycle }: LocalProcess): string =>
   lifecycle.step === "run" ? "the end of its run" : "its current message"
 
-/** Returns the answer of a process whose `run` or streams a move would end, if that is worth asking for and may be final. */
-const askBesideRun = (core: Core, process: LocalProcess): Effect.Effect<HandoffAnswer<unknown> | undefined> => {
+/**
+ * Calls `beginHandoff` early if the move would end the process's `run` or streams. Returns the answer only if it may be
+ * final.
+ */
+const consultDuringRun = (core: Core, process: LocalProcess): Effect.Effect<HandoffAnswer<unknown> | undefined> => {
   const { lifecycle } = process
-  const ask = lifecycle.endsBackgroundWork(causeOf(core, process)) ? asked(process) : undefined
-  if (ask === undefined || evicted.has(process)) return Effect.undefined
-  const answer = () => askFirst(process, ask, core.parts.options.handoffTimeoutMs)
+  const hook = lifecycle.endsBackgroundWork(freezeCauseOf(core, process)) ? usableHandoffHook(process) : undefined
+  if (hook === undefined || evicted.has(process)) return Effect.undefined
+  const answer = () => getEarlyAnswer(process, hook, core.parts.options.handoffTimeoutMs)
   return Effect.flatMap(lifecycle.freeze("consult"), () => isReady(process) ? answer() : Effect.undefined)
 }
 
@@ -74,20 +77,23 @@ const freezeAndEncode = (
   core: Core,
   process: LocalProcess,
   target: string,
-  first: HandoffAnswer<unknown> | undefined
+  earlyAnswer: HandoffAnswer<unknown> | undefined
 ): Effect.Effect<Packed, HandoffError> => {
-  const frozen = process.lifecycle.step === "cancelled" ? Exit.void : process.lifecycle.freeze(causeOf(core, process))
+  const frozen = process.lifecycle.step === "cancelled"
+    ? Exit.void
+    : process.lifecycle.freeze(freezeCauseOf(core, process))
   return Effect.flatMapEager(frozen, (): Effect.Effect<Packed, HandoffError> => {
-    const gone = process.isFrozen ? "it ends" : "it crashed with its current message"
-    if (!isReady(process)) return Exit.fail(failed(process, target, "NotRunning", gone))
+    const whyNotRunning = process.isFrozen ? "it ends" : "it crashed with its current message"
+    if (!isReady(process)) return Exit.fail(failed(process, target, "NotRunning", whyNotRunning))
     if (process.snapshots?.isStoreUnread === true) {
       return Exit.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was unavailable"))
     }
     // Streams continue during `beginHandoff`, which may answer with the state as it is now.
     process.lifecycle.noteFinalImage()
-    const stillHolds = first?._tag === "Resume" && Object.is(first.state, Ref.getUnsafe(process.state))
-    if (stillHolds) return encode(core, process, target, first)
-    const answered = asked(process)?.(process.self) ?? Exit.succeed(usualAnswer(process))
+    const isStillValid = earlyAnswer?._tag === "Resume" &&
+      Object.is(earlyAnswer.state, Ref.getUnsafe(process.state))
+    if (isStillValid) return encode(core, process, target, earlyAnswer)
+    const answered = usableHandoffHook(process)?.(process.self) ?? Exit.succeed(defaultAnswer(process))
     return Effect.flatMapEager(answered, (answer) => encode(core, process, target, answer))
   })
 }
@@ -103,7 +109,7 @@ const encode = (
     staying.add(process)
     return Exit.fail(failed(process, target, "Ignored", "its process type answered ignore"))
   }
-  // Entries don't travel with the image.
+  // Unstored collection entries are not part of the image, so a move would lose them.
   if (answer._tag === "Resume" && isPending(process.image.parts.lastWrite)) {
     return Exit.fail(failed(process, target, "Busy", "a stream has unstored writes"))
   }
@@ -125,44 +131,49 @@ const encode = (
 
 /** Whether the process can move in a batch: a message being handled, or a slow `init`, would delay the others. */
 export const goesAtOnce = (core: Core, process: LocalProcess): boolean =>
-  process.isMovable && isPackedAtOnce(core, process) && process.lifecycle.closesAtOnce &&
+  process.isMovable && packsSynchronously(core, process) && process.lifecycle.closesAtOnce &&
   !core.launcher.slow.has(process.type)
 
 /** Whether the state is too large for a batch. This is an estimate, made without encoding it. */
 export const isLarge = ({ parts: { options } }: Core, { state, type }: LocalProcess): boolean =>
   type.hasState && weigh(Ref.getUnsafe(state)) > options.deltaBytes
 
-/** Whether packing has nothing to wait for, as with most processes: then it needs no timer and no fiber. */
-const isPackedAtOnce = (core: Core, process: LocalProcess): boolean =>
-  asked(process) === undefined && process.lifecycle.freezesAtOnce(causeOf(core, process))
+/** Whether packing has nothing to wait for, and so needs no timer and no fiber. That is true of most processes. */
+const packsSynchronously = (core: Core, process: LocalProcess): boolean =>
+  usableHandoffHook(process) === undefined && process.lifecycle.freezesAtOnce(freezeCauseOf(core, process))
 
 /** The type's `beginHandoff`, if the process has what that hook may use: its state, and the result of `acquire`. */
-const asked = ({ code, late, type: { implementation: hooks } }: LocalProcess): ErasedImplementation["beginHandoff"] => {
+const usableHandoffHook = (
+  { code, late, type: { implementation: hooks } }: LocalProcess
+): ErasedImplementation["beginHandoff"] => {
   const hasState = late === undefined || late.state !== undefined
   const hasResource = hooks?.acquire === undefined || (code.isResident && late === undefined)
   return hasState && hasResource ? hooks?.beginHandoff : undefined
 }
 
 /** The answer for types without `beginHandoff`. */
-const usualAnswer = ({ late, options, state, type }: LocalProcess): HandoffAnswer<unknown> =>
+const defaultAnswer = ({ late, options, state, type }: LocalProcess): HandoffAnswer<unknown> =>
   type.hasState && options.handoff && (late === undefined || late.state !== undefined)
     ? { _tag: "Resume", state: Ref.getUnsafe(state) }
     : { _tag: "Restart" }
 
 // ---- the first answer of `beginHandoff`
 //
-// Asks `beginHandoff` while `run` is still active, so that a refused move doesn't interrupt it.
+// `beginHandoff` is first called while `run` is still active, so that a declined move doesn't interrupt `run`.
 //
-// A move carries the state as it is after `run` has ended. So this first answer is final in two cases only: it refuses the
-// move, or it resumes with the process's own state, and the end of `run` doesn't replace that. In all other cases it is
-// discarded, like the answer for a move that fails, and `beginHandoff` is asked again after `run` has ended.
+// A move carries the state as it is after `run` has ended. So this first answer is final in two cases only: it declines
+// the move, or it resumes with the process's own state, and the end of `run` doesn't replace that. In all other cases
+// it is discarded, like the answer for a move that fails, and `beginHandoff` is asked again after `run` has ended.
 
-/** Time limit for the first answer, and its largest share of `handoffTimeout`: `beginHandoff` may wait for `run` to end. */
-const LIMIT_MS = 1000
-const LIMIT_SHARE = 1 / 4
+/**
+ * The time limit for the first answer, in milliseconds and as a fraction of `handoffTimeout`. The limit is needed
+ * because `beginHandoff` may wait for `run` to end.
+ */
+const EARLY_ANSWER_MS = 1000
+const EARLY_ANSWER_FRACTION = 1 / 4
 
 /** Returns the answer if it may be final. `beginHandoff` gets a `Ref` of its own, so a discarded answer changes no state. */
-const askFirst = (
+const getEarlyAnswer = (
   process: LocalProcess,
   beginHandoff: NonNullable<ErasedImplementation["beginHandoff"]>,
   handoffTimeoutMs: number
@@ -171,7 +182,8 @@ const askFirst = (
     const before = Ref.getUnsafe(process.state)
     const self = process.readingSelf(Ref.makeUnsafe(before))
     const { state } = self
-    // an answer from another source, such as `held`, may equal the state by chance
+    // The getter records whether the hook has read the state, because a value from another source, such as `held`, may
+    // equal the state by chance.
     let hasRead = false
     Object.defineProperty(self, "state", {
       get: () => {
@@ -186,9 +198,9 @@ const askFirst = (
     })
   }).pipe(
     Effect.timeoutOrElse({
-      duration: Math.min(LIMIT_MS, handoffTimeoutMs * LIMIT_SHARE),
+      duration: Math.min(EARLY_ANSWER_MS, handoffTimeoutMs * EARLY_ANSWER_FRACTION),
       orElse: () => Effect.undefined
     }),
-    // the second call reports a defect
+    // A defect is ignored here, because the second call of `beginHandoff` reports it.
     Effect.catchDefect(() => Effect.undefined)
   )

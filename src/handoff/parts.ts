@@ -20,16 +20,16 @@ export interface HandoffParts {
 
 export const makeHandoff = (core: Core, { finalStates, heldReplicas }: SnapshotParts): HandoffParts => {
   const mover = new Mover(core, finalStates)
-  // only answers requests
+  // The target registers its request handlers in its constructor, and nothing else refers to it.
   new MoveTarget(core, mover.refusals)
   const budget = new Budget(core)
-  const inTime = makeLeaveBudget(core)
-  const redistribution = makeRedistribution(core, mover, budget, inTime, finalStates)
+  const withinBudget = makeLeaveBudget(core)
+  const redistribution = makeRedistribution(core, mover, budget, withinBudget, finalStates)
   return {
     mover,
     budget,
     redistribution,
     draining: new Draining(core, mover),
-    leave: makeLeave(core, redistribution.giveAway, inTime, heldReplicas.table)
+    leave: makeLeave(core, redistribution.giveAway, withinBudget, heldReplicas.table)
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Redistribution: moves this node's processes to the nodes that placement prefers now. A round begins after each change of
- * the cluster, and is repeated until everything has moved. Processes of sworms that have lost their quorum are stopped in
- * place (`stopping.ts`).
+ * Rebalancing (redistribution): moves this node's processes to the nodes that placement prefers now. A round begins
+ * after each change of the cluster, and is repeated until everything has moved. Processes of sworms that have lost
+ * their quorum are stopped in place (`stopping.ts`).
  */
 import { Effect, Latch, type Scope } from "effect"
 import type { Hosted } from "../model/hosted/hosted.ts"
@@ -21,22 +21,22 @@ import type { Mover } from "./source.ts"
 import { minorityOf, SETTLE_MS } from "./stopping.ts"
 import { staying } from "./refusals.ts"
 
-/** Delay before a process with a second copy is looked at again. */
-const CONTESTED_MS = 100
+/** The delay before a process that has a second live instance is checked again. */
+const CONFLICT_RECHECK_MS = 100
 /** Backoff between rounds that could not move everything. A change of the cluster resets it. */
 const RETRY_MIN_MS = 1000
 const RETRY_MAX_MS = 30_000
-/** Number of processes whose targets are chosen in one go, which takes a few ms. */
-const MAX_CHOSEN = 4000
+/** The number of processes whose targets are chosen without yielding, which takes a few milliseconds. */
+const CHUNK_SIZE = 4000
 /** Failures for which a retry is useless: a leaving node does not wait for these processes. */
-const neverMoves: ReadonlyArray<HandoffFailure> = ["Encoding", "StateTooLarge"]
+const PERMANENT_FAILURES: ReadonlyArray<HandoffFailure> = ["Encoding", "StateTooLarge"]
 
 export interface Redistribution {
   /** Runs the rounds until the scope closes. */
   readonly drive: Effect.Effect<void, never, Scope.Scope>
   /** Schedules a round after a change of members, hosts or quorum. */
   readonly clusterChanged: () => void
-  /** Schedules a round that looks at all processes. */
+  /** Schedules a round that checks all processes, even in sworms that count as balanced. */
   readonly look: () => void
   /** Called when a process begins to serve here: its placement may have changed while it could not be moved. */
   readonly arrived: (process: LocalProcess, how: "started" | "moved") => void
@@ -51,48 +51,55 @@ export const makeRedistribution = (
   core: Core,
   mover: Mover,
   budget: Budget,
-  inTime: InTime,
+  withinBudget: InTime,
   finalStates: FinalStates
 ): Redistribution => {
   const { members, node, options, processes } = core.parts
-  const wanted = Latch.makeUnsafe(false)
-  const changed = Latch.makeUnsafe(false)
+  const roundRequested = Latch.makeUnsafe(false)
+  const clusterChange = Latch.makeUnsafe(false)
 
-  /** The preferred other node of a process, or `undefined` to stay. */
+  /** Returns the node to which placement would move a process, or `undefined` if the process should stay. */
   const target = (
     process: LocalProcess,
     isExcess = false,
-    without?: ReadonlyArray<string>
+    excludedNodes?: ReadonlyArray<string>
   ): string | undefined => {
     const { hosted, name, type } = process
-    const here = core.hosts.own(process.sworm, type.name)
-    // a cordoned node keeps its processes; a node that leaves or stops hosting the sworm is no host, so `here` is undefined
-    if (here?.isCordoned === true) return undefined
-    const mayStay = here !== undefined && core.placing.mayHave(hosted, name, here)
-    // while the home is full the process stays; if it can't, it moves to the next node that has room
+    const ownHost = core.hosts.own(process.sworm, type.name)
+    // A cordoned node retains its processes. `ownHost` is undefined if the node is leaving or has stopped hosting the
+    // sworm.
+    if (ownHost?.isCordoned === true) return undefined
+    const mayStay = ownHost !== undefined && core.placing.mayHave(hosted, name, ownHost)
+    // A process that may stay moves only to its home, and waits while the home is full. Any other process moves to the
+    // next node that has room.
     if (hosted.placement.isSticky !== true && mayStay) {
-      const home = core.placing.home(hosted, name, type.name, without)?.id
+      const home = core.placing.home(hosted, name, type.name, excludedNodes)?.id
       return home === undefined || home === node.id || mover.refusals.isUnopened(process, home) ? undefined : home
     }
     if (mayStay && !isExcess) return undefined
-    const to = core.placing.target(hosted, name, type.name, "", without)?.id
+    const to = core.placing.target(hosted, name, type.name, "", excludedNodes)?.id
     return to === node.id ? undefined : to
   }
 
-  /** The next target. A process that can't stay tries other nodes after the preferred one has rejected it. */
+  /**
+   * Returns the next node to try. A process that can't stay tries other nodes after the preferred node has rejected it.
+   */
   const next = (process: LocalProcess, isExcess = false): string | undefined =>
     core.hosts.own(process.sworm, process.type.name) === undefined
-      ? mover.refusals.next(process, (without) => target(process, isExcess, without))
+      ? mover.refusals.next(process, (excludedNodes) => target(process, isExcess, excludedNodes))
       : target(process, isExcess)
 
   /** Whether the target has no room; checked before the process is frozen. */
   const isFull = ({ sworm }: LocalProcess, to: string): boolean => core.hosts.at(sworm, to)?.hasRoom === false
 
-  /** Waits for the rate limit. `false` if the cluster has changed meanwhile: the round begins again. */
+  /**
+   * Waits for the rate limit. Returns `false` if rebalancing is paused, or if the cluster has changed meanwhile, which
+   * restarts the round.
+   */
   const turn: Effect.Effect<boolean> = Effect.suspend(() =>
     !budget.isPaced ? Effect.succeed(!budget.isPaused) : Effect.map(
-      Effect.raceFirst(budget.turn, wanted.await),
-      () => !budget.isPaused && !wanted.isOpen()
+      Effect.raceFirst(budget.turn, roundRequested.await),
+      () => !budget.isPaused && !roundRequested.isOpen()
     )
   )
 
@@ -103,18 +110,20 @@ export const makeRedistribution = (
       const to = next(process, isExcess)
       return to === undefined || isFull(process, to) ? undefined : to
     }
-    const moveSome = (some: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
-      moveGrouped(core, mover, some, targetOf, {
+    const moveBatch = (batch: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
+      moveGrouped(core, mover, batch, targetOf, {
         moved: () => void moved++,
         failed: (process, to, { detail, message, reason }) => {
-          const isItsOwn = neverMoves.includes(reason) && !mover.refusals.by(process).includes(to)
-          if (isItsOwn) hopeless?.set(process, detail)
+          const isCausedByProcess = PERMANENT_FAILURES.includes(reason) && !mover.refusals.by(process).includes(to)
+          if (isCausedByProcess) hopeless?.set(process, detail)
           return about(process, debug(message))
         }
       })
-    const move = (some: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
-      mayGo === undefined ? moveSome(some) : Effect.flatMap(mayGo, (may) => may ? moveSome(some) : Effect.void)
-    // no batches with a rate limit, or where each move changes the load that decides about the next one
+    const move = (batch: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
+      mayGo === undefined
+        ? moveBatch(batch)
+        : Effect.flatMap(mayGo, (isAllowed) => isAllowed ? moveBatch(batch) : Effect.void)
+    // Processes move singly under a rate limit, and also when each move changes the load that decides the next move.
     const size = isExcess || (mayGo !== undefined && budget.isPaced) ? 1 : GROUP
     return Effect.map(inGroupsOf(size, core, moving, pace, targetOf, move), () => moved)
   }
@@ -123,20 +132,20 @@ export const makeRedistribution = (
   const givenAway = new Set<string>()
 
   const mayMove = (process: LocalProcess): boolean =>
-    // each attempt would end the pause
+    // A paused process doesn't count as movable, because each attempt would end its pause.
     process.isMovable && !givenAway.has(process.sworm) &&
     process.hosted.redistribution === "active" && !staying.has(process)
 
   /** Misplaced processes that the last round has skipped, since they were starting, restarting or frozen. */
-  const passedOver = new WeakSet<LocalProcess>()
+  const skippedProcesses = new WeakSet<LocalProcess>()
 
   const balanced = new BalancedSworms(core)
 
-  const misplaced = (process: LocalProcess): boolean => {
+  const checkMisplaced = (process: LocalProcess): boolean => {
     if (process.hosted.redistribution !== "active" || target(process) === undefined) return false
-    // also if it can't move now: a later round has to find it
+    // The sworm counts as unbalanced even if the process can't move now, because a later round has to find the process.
     balanced.delete(process.sworm)
-    if (!process.isMovable) passedOver.add(process)
+    if (!process.isMovable) skippedProcesses.add(process)
     return mayMove(process)
   }
 
@@ -145,31 +154,31 @@ export const makeRedistribution = (
     core.hosts.of(sworm).length === 1 && core.hosts.own(sworm) !== undefined
 
   /**
-   * A registrar may have placed a started process with an old list of hosts, so it is looked at again. The source of a
-   * move may know more than this node: the process stays until a later round, in case the cluster has changed during the move.
+   * Checks the placement of a new process, because its registrar may have used an old list of hosts. A moved process
+   * stays until a later round, because its source may have had a newer view of the cluster than this node.
    */
   const arrived: Redistribution["arrived"] = (process, how) => {
     // An instance that has waited for its source or its claim may have outlasted the quorum, and has to stop now.
-    if (!core.quorum.holds(process.hosted)) return void changed.openUnsafe()
+    if (!core.quorum.holds(process.hosted)) return void clusterChange.openUnsafe()
     if (isOnlyHost(process.sworm) || process.hosted.redistribution !== "active") return
     const to = target(process)
     if (to !== undefined || how === "moved") balanced.delete(process.sworm)
-    if (to !== undefined && how === "moved") return lookLater()
+    if (to !== undefined && how === "moved") return scheduleLateRound()
     if (to === undefined || !mayMove(process)) return
-    if (isFull(process, to)) lookLater()
-    else wanted.openUnsafe()
+    if (isFull(process, to)) scheduleLateRound()
+    else roundRequested.openUnsafe()
   }
 
-  const serves = (process: LocalProcess): void => void (passedOver.delete(process) && wanted.openUnsafe())
+  const serves = (process: LocalProcess): void => void (skippedProcesses.delete(process) && roundRequested.openUnsafe())
 
-  let isLookDue = false
+  let isLateRoundScheduled = false
   /** Schedules a round for processes whose home is full, or that have just arrived away from it. */
-  const lookLater = (): void => {
-    if (isLookDue) return
-    isLookDue = true
+  const scheduleLateRound = (): void => {
+    if (isLateRoundScheduled) return
+    isLateRoundScheduled = true
     const wake = Effect.sync(() => {
-      isLookDue = false
-      wanted.openUnsafe()
+      isLateRoundScheduled = false
+      roundRequested.openUnsafe()
     })
     core.parts.fork(Effect.delay(wake, RETRY_MAX_MS))
   }
@@ -177,12 +186,12 @@ export const makeRedistribution = (
   /** For placements by load: the number of a sworm's processes above this node's share. */
   const excessOf = (hosted: Hosted): number => {
     const candidates = core.hosts.candidates(hosted.id)
-    const here = candidates.find(({ id }) => id === node.id)
-    const limit = here === undefined ? Infinity : hosted.placement.limit?.(here, candidates) ?? Infinity
+    const ownHost = candidates.find(({ id }) => id === node.id)
+    const limit = ownHost === undefined ? Infinity : hosted.placement.limit?.(ownHost, candidates) ?? Infinity
     return candidates.length > 1 ? processes.count(hosted.id) - limit : 0
   }
 
-  /** For placements by load: the surplus of this node, the latest processes of each sworm. */
+  /** For placements by load: the processes above this node's share, taken from the newest processes of each sworm. */
   const surplus = Effect.gen(function* () {
     let all: ReadonlyArray<LocalProcess> = []
     for (const hosted of [...processes.sworms()]) {
@@ -191,38 +200,46 @@ export const makeRedistribution = (
       const movable: Array<LocalProcess> = []
       yield* inSlices(processes.of(hosted.id), (process) => {
         if (mayMove(process)) movable.push(process)
-        else if (!process.isMovable) passedOver.add(process)
+        else if (!process.isMovable) skippedProcesses.add(process)
       })
       all = all.concat(movable.slice(-count))
     }
     return all
   })
 
-  /** Whether a partition has left another live copy: its state is about to be merged, for which this one must not move. */
+  /**
+   * Whether a partition has left another live instance. The two states are about to be merged, so this instance must
+   * not move.
+   */
   const isContested = ({ name, sworm }: LocalProcess): boolean => {
     const claims = core.parts.directory.view(sworm, name).claims
     return claims.length > 1 &&
       claims.some(({ claim, section }) => section !== node.section && claim.mode === "live" && !members.isGone(section))
   }
 
-  /** The processes that may move now, and the time in ms until the next one may; `Infinity` if there is none. */
-  const ripe = (moving: ReadonlyArray<LocalProcess>): Effect.Effect<readonly [Array<LocalProcess>, waitMs: number]> => {
+  /**
+   * Returns the processes that may move now, and the milliseconds until the next process may move, or `Infinity` if no
+   * process waits.
+   */
+  const readyToMove = (
+    moving: ReadonlyArray<LocalProcess>
+  ): Effect.Effect<readonly [Array<LocalProcess>, waitMs: number]> => {
     const now: Array<LocalProcess> = []
     let waitMs = Infinity
     const look = inSlices(moving, (process) => {
-      const rest = Math.max(budget.restOf(process), isContested(process) ? CONTESTED_MS : 0)
+      const rest = Math.max(budget.restOf(process), isContested(process) ? CONFLICT_RECHECK_MS : 0)
       if (rest === 0) now.push(process)
       else waitMs = Math.min(waitMs, rest)
     })
     return Effect.map(look, () => [now, waitMs])
   }
 
-  /** Moves the processes, a limited number at a time: choosing their targets holds the event loop. */
-  const moveInTurn = Effect.fnUntraced(function* (moving: ReadonlyArray<LocalProcess>, how: Moving) {
+  /** Moves the processes in chunks, because choosing their targets blocks the event loop. */
+  const moveInChunks = Effect.fnUntraced(function* (moving: ReadonlyArray<LocalProcess>, how: Moving) {
     let moved = 0
-    for (const [turn, some] of inGroups(moving, MAX_CHOSEN).entries()) {
-      // moving those before may have taken long
-      moved += yield* moveAll(turn === 0 ? some : some.filter(mayMove), how)
+    for (const [turn, batch] of inGroups(moving, CHUNK_SIZE).entries()) {
+      // The earlier chunks may have taken a long time, so the processes of later chunks are checked again.
+      moved += yield* moveAll(turn === 0 ? batch : batch.filter(mayMove), how)
     }
     return moved
   })
@@ -233,11 +250,12 @@ export const makeRedistribution = (
   const clusterChanged = (): void => {
     failures = 0
     balanced.refresh()
-    // at once: the store has given the names away, even if it accepts this node again a moment later
+    // The processes stop immediately, because the store has given their names away, even if it accepts this node again
+    // a moment later.
     if (core.parts.authority?.holds() === false) endAway()
     endLastCommits()
-    changed.openUnsafe()
-    wanted.openUnsafe()
+    clusterChange.openUnsafe()
+    roundRequested.openUnsafe()
   }
 
   const look = (): void => {
@@ -250,37 +268,38 @@ export const makeRedistribution = (
     const skipped = balanced.begin()
     const all: Array<LocalProcess> = []
     const search = inSlices(processes.all((sworm) => skipped.has(sworm) || isOnlyHost(sworm)), (process) => {
-      if (misplaced(process)) all.push(process)
+      if (checkMisplaced(process)) all.push(process)
     })
     return Effect.as(search, all)
   }).pipe(Effect.onError(() => Effect.sync(() => balanced.clear())))
 
   const round = Effect.gen(function* () {
-    yield* wanted.await
-    // one round for several changes in a row
+    yield* roundRequested.await
+    // The delay lets one round handle several changes in a row.
     yield* Effect.sleep(options.redistributeAfterMs)
-    yield* wanted.close
+    yield* roundRequested.close
     yield* stopMinority
     if (members.self().status !== "alive" || budget.isPaused) return
     const all = yield* allMisplaced
-    const [moving, restMs] = yield* ripe(all)
-    const [excess, excessRestMs] = yield* ripe(all.length > 0 ? [] : yield* surplus)
-    const moved = (yield* moveInTurn(moving, { mayGo: turn })) +
-      (yield* moveInTurn(excess, { mayGo: turn, isExcess: true }))
+    const [moving, restMs] = yield* readyToMove(all)
+    const [excess, excessRestMs] = yield* readyToMove(all.length > 0 ? [] : yield* surplus)
+    const moved = (yield* moveInChunks(moving, { mayGo: turn })) +
+      (yield* moveInChunks(excess, { mayGo: turn, isExcess: true }))
     const retryMs = moved >= moving.length + excess.length
       ? Infinity
       : Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** Math.min(failures++, 8))
     const waitMs = Math.min(retryMs, restMs, excessRestMs)
     // The surplus has had to wait for the misplaced processes.
     const isSurplusDue = all.length > 0 && [...processes.sworms()].some((hosted) => excessOf(hosted) > 0)
-    if (waitMs === Infinity) return void (isSurplusDue && wanted.openUnsafe())
-    yield* Effect.raceFirst(Effect.sleep(waitMs), wanted.await)
-    yield* wanted.open
+    if (waitMs === Infinity) return void (isSurplusDue && roundRequested.openUnsafe())
+    yield* Effect.raceFirst(Effect.sleep(waitMs), roundRequested.await)
+    yield* roundRequested.open
   })
-  // stops processes without a quorum at once, however long a round takes; then again, for those that have started meanwhile
-  const minority = Effect.gen(function* () {
-    yield* changed.await
-    yield* changed.close
+  // This loop stops processes without a quorum immediately, however long a round takes. Its second pass stops the
+  // processes that have started meanwhile.
+  const stopWithoutQuorum = Effect.gen(function* () {
+    yield* clusterChange.await
+    yield* clusterChange.close
     yield* stopMinority
     yield* Effect.sleep(SETTLE_MS)
     yield* stopMinority
@@ -293,7 +312,7 @@ export const makeRedistribution = (
       )
     ))
 
-  const drive = Effect.forEach([round, minority], forkLoop, { discard: true })
-  const giveAway = givingAway(core, mover, inTime, { finalStates, givenAway, moveAll, next })
+  const drive = Effect.forEach([round, stopWithoutQuorum], forkLoop, { discard: true })
+  const giveAway = givingAway(core, mover, withinBudget, { finalStates, givenAway, moveAll, next })
   return { drive, clusterChanged, look, arrived, serves, giveAway, target }
 }

@@ -1,6 +1,7 @@
 /**
- * States that no other node can read. When their node leaves, other nodes keep them as they are. The node that takes
- * over the name resumes from such a state, or waits for a node that can read it (PROTOCOL R4).
+ * Saves the states that no other node can decode. When their node leaves, it replicates them to other nodes in encoded
+ * form. The node that takes over the name resumes from such a state, or waits for a node that can decode it (PROTOCOL
+ * R4).
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
@@ -14,8 +15,8 @@ import { SnapshotSender } from "../storage/snapshots/sending.ts"
 
 const CONCURRENCY = 16
 
-/** Has other nodes keep the state of a process, and lists them in its claim. */
-const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Effect.Effect<void> => {
+/** Replicates the state of a process to other nodes, and lists those nodes in its claim. */
+const replicateFinalState = (core: Core, sender: SnapshotSender, process: LocalProcess): Effect.Effect<void> => {
   const { node } = core.parts
   const { name, snapshots, sworm } = process
   const replicateTo = (section: SectionId, snapshot: Snapshot): Effect.Effect<boolean> => {
@@ -29,22 +30,23 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
     const encoded = encodeState(process.type, image)
     if (!process.lifecycle.isStopped || claim?.mode !== "live" || encoded._tag === "Failure") return
     process.lifecycle.noteFinalImage()
-    // above the epoch of the claim, and so above any snapshot of it
+    // The new epoch is above the epoch of the claim, so this snapshot supersedes every earlier snapshot.
     const epoch = core.names.nextEpoch(sworm, name)
     const id = { epoch, continuity: claim.continuity, holder: node.section }
     const snapshot = finalSnapshot(core, process, "entrusted", packImage(encoded.value, image), id)
     const hash = hash32(name)
-    const others = core.hosts.of(sworm).filter(({ id }) => id !== node.id)
+    const otherHosts = core.hosts.of(sworm).filter(({ id }) => id !== node.id)
       .sort((a, b) => score(hash, b.hash) - score(hash, a.hash))
-    const wanted = Math.max(1, snapshots?.plan.replicas ?? 1)
+    const replicaCount = Math.max(1, snapshots?.plan.replicas ?? 1)
     const nodes: Array<string> = []
-    for (const { section } of others) {
-      if (nodes.length < wanted && (yield* replicateTo(section, snapshot))) nodes.push(section)
+    for (const { section } of otherHosts) {
+      if (nodes.length < replicaCount && (yield* replicateTo(section, snapshot))) nodes.push(section)
     }
     if (nodes.length === 0 || core.names.entry(sworm, name)?.claim?.mode !== "live") return
-    // without snapshots of its type, nothing else would mark this one as superseded later
-    const spent = snapshots === undefined ? [claimId(epoch, node.section)] : snapshot.after
-    const change = { _tag: "Replicated", replicas: { epoch, seq: snapshot.seq, nodes, after: spent } } as const
+    // If the type takes no snapshots, the claim lists this snapshot as superseded now, because no later snapshot would
+    // do so.
+    const superseded = snapshots === undefined ? [claimId(epoch, node.section)] : snapshot.after
+    const change = { _tag: "Replicated", replicas: { epoch, seq: snapshot.seq, nodes, after: superseded } } as const
     core.names.apply(sworm, name, { _tag: "Change", change })
   })
   return Effect.andThen(process.lifecycle.freeze("eviction"), replicate)
@@ -52,6 +54,8 @@ const entrust = (core: Core, sender: SnapshotSender, process: LocalProcess): Eff
 
 export const entrustAll = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<unknown> => {
   const sender = new SnapshotSender(core.parts.requests)
-  const all = Effect.forEach(processes, (process) => entrust(core, sender, process), { concurrency: CONCURRENCY })
+  const all = Effect.forEach(processes, (process) => replicateFinalState(core, sender, process), {
+    concurrency: CONCURRENCY
+  })
   return Effect.timeoutOption(all, core.parts.options.handoffTimeoutMs)
 }

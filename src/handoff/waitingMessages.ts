@@ -1,4 +1,4 @@
-/** The messages that wait for a process which moves: they are sent to its target with the commit. */
+/** Prepares the messages that wait for a moving process. They are sent to the target with the commit. */
 import { weigh } from "../protocol/wire/weigh.ts"
 import type { Forwarded } from "../protocol/wire/callFrames.ts"
 import type { Envelope } from "../process/envelope.ts"
@@ -26,10 +26,10 @@ export const inParts = (
     parts[parts.length - 1]!.push(message)
     bytes += size
   }
-  return parts.map((part, at) => ({ messages: part, isLast: at === parts.length - 1 }))
+  return parts.map((part, index) => ({ messages: part, isLast: index === parts.length - 1 }))
 }
 
-/** A message travels with the time that it has left, since the clocks of two nodes differ. */
+/** Converts a message's deadline into the remaining time, because the clocks of two nodes differ. */
 export const departing = (
   { cast, deadlineMs, isHanded = false, ...message }: Forwarded,
   nowMs: number

@@ -1,70 +1,76 @@
 /**
- * Names of dead nodes in cold storage: nearly all that a dead node had. The names whose home is this node are taken out of
- * it, for the reconciler to decide about. The others stay there: no node but their home does anything.
+ * Searches cold storage, which has nearly all names of a dead node, for the names whose home is this node. Those names
+ * are loaded so that the reconciler can decide about them. The other names stay in cold storage, because only the home
+ * acts on a name.
  */
 import { Effect } from "effect"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 
-/** Batch size: messages are read in between, and the names that this node has started answer. */
-const MAX_SEEN = 500
+/**
+ * The number of names in one batch. Between batches, the node reads messages and its new processes respond to calls.
+ */
+const BATCH_SIZE = 500
 
 /** Whether this node is the home of a name. */
 type IsHome = (sworm: string, name: string, type: string) => boolean
 
 interface OrphanSearch {
-  /** Names up to this version have been looked at. */
+  /** The search has examined the names up to this version. */
   after: number
-  /** Members or hosts have changed since it began, so that other names may belong here. */
+  /**
+   * Whether members or hosts have changed since the search began. If so, the search runs again, because homes may have
+   * changed.
+   */
   isOutdated: boolean
 }
 
 export class ColdOrphans {
   readonly #core: Core
   readonly #isHome: IsHome
-  readonly #found: (slot: Slot) => void
+  readonly #onFound: (slot: Slot) => void
   readonly #searches = new Map<SectionId, OrphanSearch>()
-  #isUnderWay = false
+  #isSearching = false
 
-  /** `found` is called with each name whose home is this node. */
-  constructor(core: Core, isHome: IsHome, found: (slot: Slot) => void) {
+  /** `onFound` is called with each name whose home is this node. */
+  constructor(core: Core, isHome: IsHome, onFound: (slot: Slot) => void) {
     this.#core = core
     this.#isHome = isHome
-    this.#found = found
+    this.#onFound = onFound
   }
 
-  /** Looks for names, after a change of members or hosts. */
+  /** Starts a search of each dead node's names. Called after a change of members or hosts. */
   look(): void {
     const { members, sections } = this.#core.parts
     if (sections.replica.coldSize === 0) return
     for (const section of sections.replica.sections()) {
-      // until then, nobody takes its names over
+      // No node takes over the names of a dead node before that node's last writes have arrived.
       if (!members.isGone(section) || !sections.isSettled(section)) continue
       const search = this.#searches.get(section)
       if (search === undefined) this.#searches.set(section, { after: 0, isOutdated: false })
       else search.isOutdated = true
     }
-    if (!this.#isUnderWay) this.#goOn()
+    if (!this.#isSearching) this.#continueSearch()
   }
 
-  #goOn(): void {
+  #continueSearch(): void {
     for (const [section, search] of this.#searches) {
-      this.#isUnderWay = this.#lookAtSome(section, search)
-      if (!this.#isUnderWay) continue
-      return this.#core.parts.fork(Effect.andThen(Effect.yieldNow, Effect.sync(() => this.#goOn())))
+      this.#isSearching = this.#searchBatch(section, search)
+      if (!this.#isSearching) continue
+      return this.#core.parts.fork(Effect.andThen(Effect.yieldNow, Effect.sync(() => this.#continueSearch())))
     }
   }
 
-  /** Returns whether more names may follow. */
-  #lookAtSome(section: SectionId, search: OrphanSearch): boolean {
+  /** Searches the next batch of a section, and returns whether more names may follow. */
+  #searchBatch(section: SectionId, search: OrphanSearch): boolean {
     const { directory, members, sections: { replica } } = this.#core.parts
-    const keys = members.isGone(section) ? replica.coldKeys(section, search.after, MAX_SEEN) : []
+    const keys = members.isGone(section) ? replica.coldKeys(section, search.after, BATCH_SIZE) : []
     for (const { name, sworm, type } of keys) {
       const slot = this.#isHome(sworm, name, type) ? directory.slot(sworm, name) : undefined
-      if (slot !== undefined) this.#found(slot)
+      if (slot !== undefined) this.#onFound(slot)
     }
-    if (keys.length === MAX_SEEN) search.after = keys.at(-1)!.version
+    if (keys.length === BATCH_SIZE) search.after = keys.at(-1)!.version
     else if (search.isOutdated) this.#searches.set(section, { after: 0, isOutdated: false })
     else this.#searches.delete(section)
     return this.#searches.has(section)

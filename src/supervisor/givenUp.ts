@@ -1,6 +1,6 @@
 /**
- * Failed processes: they exceeded their restart limit. The node keeps their specs, so that they can be listed and started
- * again.
+ * Records the processes that have failed permanently by exceeding their restart limit. A record contains the spec, so
+ * that the process can be listed and started again.
  */
 import type { Claim } from "../protocol/rules/claims.ts"
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
@@ -12,13 +12,13 @@ import type { GivenUp } from "../Supervisor.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 
-/** Limit for one node and all its sworms; the oldest are dropped. */
-const MAX = 1000
+/** The maximum number of records on one node, for all its sworms together. The oldest records are dropped first. */
+const MAX_RECORDS = 1000
 
 export class GivenUps {
   readonly #core: Core
   /** The epochs of the records in this node's section, oldest first. They include the records that it has copied from dead nodes. */
-  readonly #own = new Map<string, number>()
+  readonly #ownRecordEpochs = new Map<string, number>()
 
   constructor(core: Core) {
     this.#core = core
@@ -31,7 +31,7 @@ export class GivenUps {
     const stamp = this.#core.names.stampAfter(sworm, extrasOf(claim).link?.names ?? [])
     const entry: GivenUpEntry = { epoch, stamp, detail, spec, metadata, groups }
     sections.write(givenUpKey(sworm, name), entry)
-    while (this.#own.size > MAX) this.#forget(this.#own.keys().next().value!)
+    while (this.#ownRecordEpochs.size > MAX_RECORDS) this.#deleteRecord(this.#ownRecordEpochs.keys().next().value!)
   }
 
   /** Called when any node has written or dropped a record of the name. */
@@ -39,44 +39,44 @@ export class GivenUps {
     const { directory, sections } = this.#core.parts
     const key = givenUpKey(sworm, name)
     const epoch = directory.givenUp.of(sworm, name).get(sections.replica.own)?.epoch
-    if (epoch === this.#own.get(key)) return
-    this.#own.delete(key)
-    if (epoch !== undefined) this.#own.set(key, epoch)
+    if (epoch === this.#ownRecordEpochs.get(key)) return
+    this.#ownRecordEpochs.delete(key)
+    if (epoch !== undefined) this.#ownRecordEpochs.set(key, epoch)
   }
 
   get isAny(): boolean {
-    return this.#own.size > 0
+    return this.#ownRecordEpochs.size > 0
   }
 
   has(sworm: string, name: string): boolean {
-    return this.#own.has(givenUpKey(sworm, name))
+    return this.#ownRecordEpochs.has(givenUpKey(sworm, name))
   }
 
   /** Drops the record of a name that has been registered again or unregistered since. */
   look(slot: Slot): void {
-    if (this.#own.size === 0) return
+    if (this.#ownRecordEpochs.size === 0) return
     const key = givenUpKey(slot.sworm, slot.name)
-    const epoch = this.#own.get(key)
-    if (epoch !== undefined && !isStillFailed(slot.view, epoch)) this.#forget(key)
+    const epoch = this.#ownRecordEpochs.get(key)
+    if (epoch !== undefined && !isStillFailed(slot.view, epoch)) this.#deleteRecord(key)
   }
 
-  #forget(key: string): void {
-    this.#own.delete(key)
+  #deleteRecord(key: string): void {
+    this.#ownRecordEpochs.delete(key)
     this.#core.parts.sections.write(key, undefined)
   }
 
   list(sworm: string): ReadonlyArray<GivenUp> {
     const all: Array<GivenUp> = []
     for (const name of this.#core.parts.directory.givenUp.names(sworm)) {
-      const held = this.#core.parts.directory.failure(sworm, name)
-      if (held === undefined) continue
-      const [section, { detail, epoch, spec, stamp }] = held
+      const failure = this.#core.parts.directory.failure(sworm, name)
+      if (failure === undefined) continue
+      const [section, { detail, epoch, spec, stamp }] = failure
       all.push({ name, type: spec.type, node: nodeOf(section), epoch, atMs: stampMillis(stamp), detail })
     }
     return all.sort((a, b) => compareText(a.name, b.name))
   }
 
-  /** The record of a name that was given up, and has not been started since. */
+  /** Returns the record of a process that has failed permanently and has not been started since. */
   find(sworm: string, name: string): GivenUpEntry | undefined {
     return this.#core.parts.directory.failure(sworm, name)?.[1]
   }

@@ -1,6 +1,7 @@
 /**
- * Linked processes restart and fail together, on whatever nodes they run. Each holder watches the claims that its own
- * processes depend on, and compares stamps there: a level, not an event, so no message can be missed.
+ * Linked processes restart and fail together, on whichever nodes they run. Each node watches the claims that its own
+ * processes depend on, and compares the stamps in those claims. The check is level-triggered, so a lost message can't
+ * cause a missed restart.
  */
 import type { Link } from "../protocol/rules/claims.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -11,9 +12,9 @@ import { keyOf } from "../util/keyOf.ts"
 
 export class Links {
   readonly #core: Core
-  /** Names of processes to look at, by sworm, once all changes that arrived together are known. */
-  readonly #changed = new Map<string, Set<string>>()
-  readonly #undecided = new Map<string, Pick<Slot, "name" | "sworm">>()
+  /** The names to check, by sworm. The check runs after all changes that arrived together have been applied. */
+  readonly #namesToCheck = new Map<string, Set<string>>()
+  readonly #undecidedFailures = new Map<string, Pick<Slot, "name" | "sworm">>()
 
   constructor(core: Core) {
     this.#core = core
@@ -22,44 +23,50 @@ export class Links {
   /** Restarts processes that are linked to a name whose claim has changed. */
   look({ sworm, view }: Slot): void {
     const link = view.claims[0]?.claim.extras?.link
-    if (link !== undefined) this.#lookSoon(sworm, link.names)
+    if (link !== undefined) this.#scheduleCheck(sworm, link.names)
   }
 
-  /** A process serves again: restarts that it was too busy for are due now. */
+  /** Called when a process serves again, to perform the restarts that had to wait while the process was busy. */
   serves(process: LocalProcess): void {
-    if (this.#linkOf(process) !== undefined) this.#lookSoon(process.sworm, [process.name])
+    if (this.#linkOf(process) !== undefined) this.#scheduleCheck(process.sworm, [process.name])
   }
 
-  /** A process has exceeded its restart limit, on whatever node: those linked to it end, too. */
+  /** Called when a process on any node has exceeded its restart limit. The processes that are linked to it end, too. */
   givenUp(sworm: string, name: string): void {
     if (this.#core.parts.directory.mayContinue(sworm, name)) {
-      return void this.#undecided.set(keyOf(sworm, name), { sworm, name })
+      return void this.#undecidedFailures.set(keyOf(sworm, name), { sworm, name })
     }
-    this.#undecided.delete(keyOf(sworm, name))
+    this.#undecidedFailures.delete(keyOf(sworm, name))
     for (const process of [...this.#core.parts.processes.of(sworm)]) {
-      if (this.#linkOf(process)?.names.includes(name) === true) this.#lookAt(sworm, [process.name])
+      if (this.#linkOf(process)?.names.includes(name) === true) this.#check(sworm, [process.name])
     }
   }
 
-  /** Looks again at a name that was given up while another copy could continue, or without an argument at all such names. */
+  /**
+   * Checks again a name that failed permanently while another instance could still continue. Without an argument,
+   * checks all such names.
+   */
   lookAtUndecided(changed?: Pick<Slot, "name" | "sworm">): void {
-    if (this.#undecided.size === 0 || (changed && !this.#undecided.has(keyOf(changed.sworm, changed.name)))) return
-    for (const { name, sworm } of changed ? [changed] : [...this.#undecided.values()]) {
+    if (
+      this.#undecidedFailures.size === 0 ||
+      (changed && !this.#undecidedFailures.has(keyOf(changed.sworm, changed.name)))
+    ) return
+    for (const { name, sworm } of changed ? [changed] : [...this.#undecidedFailures.values()]) {
       queueMicrotask(() => this.givenUp(sworm, name))
     }
   }
 
-  /** Several failures that arrive together, as after the loss of a node, need one restart. */
-  #lookSoon(sworm: string, names: ReadonlyArray<string>): void {
-    if (this.#changed.size === 0) {
+  /** Defers the check, so that failures which arrive together, as after the loss of a node, cause only one restart. */
+  #scheduleCheck(sworm: string, names: ReadonlyArray<string>): void {
+    if (this.#namesToCheck.size === 0) {
       queueMicrotask(() => {
-        const changed = [...this.#changed]
-        this.#changed.clear()
-        for (const [sworm, names] of changed) this.#lookAt(sworm, names)
+        const changed = [...this.#namesToCheck]
+        this.#namesToCheck.clear()
+        for (const [sworm, names] of changed) this.#check(sworm, names)
       })
     }
-    const changed = this.#changed.get(sworm)
-    if (changed === undefined) this.#changed.set(sworm, new Set(names))
+    const changed = this.#namesToCheck.get(sworm)
+    if (changed === undefined) this.#namesToCheck.set(sworm, new Set(names))
     else for (const name of names) changed.add(name)
   }
 
@@ -67,7 +74,7 @@ export class Links {
     return this.#core.names.entry(sworm, name)?.claim?.extras?.link
   }
 
-  #lookAt(sworm: string, names: Iterable<string>): void {
+  #check(sworm: string, names: Iterable<string>): void {
     const { linkedFailures, parts: { owner, processes }, reports } = this.#core
     for (const name of names) {
       const process = processes.get(sworm, name)

@@ -1,8 +1,9 @@
 /**
- * Logs names that no node has run for a minute: one line for each sworm, with their number and what one of them waits for.
+ * Logs names that no node has run for a minute: each sworm gets one line, with the number of such names and the reason
+ * why one of them waits.
  *
- * Released and prepared names are tracked one by one. Those of a dead node are counted by its section: there may be
- * millions, in cold storage.
+ * Released and prepared names are tracked one by one. The names of a dead node are only counted, because there may be
+ * millions of them in cold storage.
  */
 import type { Claim } from "../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
@@ -14,10 +15,10 @@ import { RateLimit } from "../util/rateLimit.ts"
 import type { Takeovers } from "./takeover.ts"
 import { whyWaiting } from "./whyWaiting.ts"
 
-const LONG_MS = 60_000
-const REPEAT_MS = 300_000
-/** Names that have begun to wait within this time of each other are in one line. */
-const TOGETHER_MS = 5000
+const LONG_WAIT_MS = 60_000
+const LOG_INTERVAL_MS = 300_000
+/** Names that have begun to wait within this time of each other are reported in the same log line. */
+const GROUPING_WINDOW_MS = 5000
 
 interface Wait {
   readonly sworm: string
@@ -38,47 +39,47 @@ const isBetweenNodes = (claim: Claim | undefined): boolean => claim?.mode === "r
 export class LongWaits {
   readonly #core: Core
   readonly #takeovers: Takeovers
-  readonly #limit: RateLimit
+  readonly #logLimit: RateLimit
   /** Released and prepared names, the longest wait first. */
-  readonly #names = new Map<string, NameWait>()
+  readonly #nameWaits = new Map<string, NameWait>()
   /** Dead nodes that still hold names, by sworm and section. */
-  #sections = new Map<string, SectionWait>()
+  #sectionWaits = new Map<string, SectionWait>()
 
   constructor(core: Core, takeovers: Takeovers) {
     this.#core = core
     this.#takeovers = takeovers
-    this.#limit = new RateLimit(REPEAT_MS, core.parts.nowMs)
+    this.#logLimit = new RateLimit(LOG_INTERVAL_MS, core.parts.nowMs)
   }
 
   get isAny(): boolean {
-    return this.#names.size > 0 || this.#sections.size > 0
+    return this.#nameWaits.size > 0 || this.#sectionWaits.size > 0
   }
 
-  /** Notes a change of a name. */
+  /** Starts or stops tracking a name after its claims have changed. */
   note({ first, name, sworm }: Slot): void {
     if (!isBetweenNodes(first)) {
-      if (this.#names.size > 0) this.#names.delete(keyOf(sworm, name))
+      if (this.#nameWaits.size > 0) this.#nameWaits.delete(keyOf(sworm, name))
       return
     }
     const key = keyOf(sworm, name)
-    if (!this.#names.has(key)) this.#names.set(key, { sworm, name, sinceMs: this.#core.parts.nowMs() })
+    if (!this.#nameWaits.has(key)) this.#nameWaits.set(key, { sworm, name, sinceMs: this.#core.parts.nowMs() })
   }
 
-  /** Logs what is due; called periodically. */
+  /** Logs the waits that have become too long. Called periodically. */
   look(): void {
     this.#countOrphans()
-    const untilMs = this.#core.parts.nowMs() - LONG_MS
-    for (const waits of [this.#names, this.#sections]) {
+    const cutoffMs = this.#core.parts.nowMs() - LONG_WAIT_MS
+    for (const waits of [this.#nameWaits, this.#sectionWaits]) {
       for (const { sinceMs, sworm } of waits.values()) {
-        if (sinceMs > untilMs - TOGETHER_MS) break
-        if (this.#limit.isDue(sworm)) this.#report(sworm)
+        if (sinceMs > cutoffMs - GROUPING_WINDOW_MS) break
+        if (this.#logLimit.isDue(sworm)) this.#report(sworm)
       }
     }
   }
 
   #report(sworm: string): void {
     const text = this.describe(sworm)
-    if (text !== undefined && this.#limit.take(sworm)) this.#core.reports.warn(text, `long wait ${sworm}`)
+    if (text !== undefined && this.#logLimit.take(sworm)) this.#core.reports.warn(text, `long wait ${sworm}`)
   }
 
   #countOrphans(): void {
@@ -88,40 +89,40 @@ export class LongWaits {
       for (const [section, count] of directory.counts(sworm)) {
         if (!directory.isGone(section)) continue
         const key = keyOf(sworm, section)
-        found.push([key, { sworm, section, count, sinceMs: this.#sections.get(key)?.sinceMs ?? nowMs() }])
+        found.push([key, { sworm, section, count, sinceMs: this.#sectionWaits.get(key)?.sinceMs ?? nowMs() }])
       }
     }
-    this.#sections = new Map(found.sort(([, a], [, b]) => a.sinceMs - b.sinceMs))
+    this.#sectionWaits = new Map(found.sort(([, a], [, b]) => a.sinceMs - b.sinceMs))
   }
 
   /** Describes the names of a sworm that have waited for long, if any have. */
   describe(sworm: string): string | undefined {
     const { directory, nowMs } = this.#core.parts
-    const untilMs = nowMs() - LONG_MS
-    const isLong = (wait: Wait): boolean => wait.sworm === sworm && wait.sinceMs <= untilMs
+    const cutoffMs = nowMs() - LONG_WAIT_MS
+    const isLong = (wait: Wait): boolean => wait.sworm === sworm && wait.sinceMs <= cutoffMs
     let count = 0
     let example: string | undefined
-    for (const [key, wait] of this.#names) {
+    for (const [key, wait] of this.#nameWaits) {
       if (!isLong(wait)) continue
       const top = directory.view(sworm, wait.name).claims[0]
-      if (top === undefined || !isBetweenNodes(top.claim)) this.#names.delete(key)
-      // a prepared name of a dead node is counted with its section
+      if (top === undefined || !isBetweenNodes(top.claim)) this.#nameWaits.delete(key)
+      // A name that is prepared on a dead node is already counted with that node's section.
       else if (top.claim.mode === "released" || !directory.isGone(top.section)) {
         count++
         example ??= wait.name
       }
     }
-    for (const wait of this.#sections.values()) {
+    for (const wait of this.#sectionWaits.values()) {
       if (!isLong(wait)) continue
       count += wait.count
-      example ??= this.#oneOf(wait)
+      example ??= this.#exampleName(wait)
     }
     if (example === undefined) return undefined
     const names = count === 1 ? `1 name of "${sworm}" has` : `${count} names of "${sworm}" have`
-    return `${names} not run for more than a minute, so calls fail. "${example}": ${this.#why(sworm, example)}`
+    return `${names} not run for more than a minute, so calls fail. "${example}": ${this.#reasonFor(sworm, example)}`
   }
 
-  #why(sworm: string, name: string): string {
+  #reasonFor(sworm: string, name: string): string {
     const { directory } = this.#core.parts
     const { claim, section } = directory.view(sworm, name).claims[0]!
     return claim.mode === "prepared" && !directory.isGone(section)
@@ -129,8 +130,8 @@ export class LongWaits {
       : whyWaiting(this.#core, this.#takeovers, sworm, name)
   }
 
-  /** A name that a dead node still holds. */
-  #oneOf({ section, sworm }: SectionWait): string | undefined {
+  /** Returns any name of the sworm that the dead node still holds. */
+  #exampleName({ section, sworm }: SectionWait): string | undefined {
     const { directory, sections: { replica } } = this.#core.parts
     for (const key of replica.keysOf(section)) {
       const parsed = parseKey(key)

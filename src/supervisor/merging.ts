@@ -1,6 +1,7 @@
 /**
- * Conflict resolution (PROTOCOL R7), at the node of the surviving copy: merges the state of the superseded one. `conflict.ts`
- * has the whole exchange. A request can arrive several times, so a claim that is listed as merged is not merged again.
+ * Conflict resolution (PROTOCOL R7) on the node of the surviving instance, which merges the state of the superseded
+ * instance. `conflict.ts` describes the whole exchange. A request can arrive several times, so a claim that is already
+ * listed as merged is not merged again.
  */
 import { Effect, Exit, Metric } from "effect"
 import { type Claim, compareClaims, type Held, union } from "../protocol/rules/claims.ts"
@@ -31,82 +32,93 @@ export const settled = Metric.counter("sworm_conflicts_settled", {
   incremental: true
 })
 
-/** Maximum number of merged claims that are listed. A superseded copy has seen itself there long before so many others were merged. */
+/**
+ * The maximum length of a claim's list of merged claims. A superseded instance finds itself in that list long before so
+ * many later merges have pushed it out.
+ */
 const MAX_MERGED = 64
 
-/** The superseded copy has to send its state again. */
-const NOT_NOW: MergeReply = { ok: false, version: 0 }
+/** The reply that makes the superseded instance send its state again. */
+const RETRY_LATER: MergeReply = { ok: false, version: 0 }
 
-/** Copies that survive because others could not read their state, with the sections of those others. */
+/**
+ * The instances that survive because other nodes could not decode their state, each with the sections of those nodes.
+ */
 export type Raised = WeakMap<LocalProcess, Set<SectionId>>
 
 export class Merging {
   readonly #core: Core
-  readonly #raised: Raised
+  readonly #raisedAbove: Raised
   readonly #merger: SnapshotMerger
   readonly #sharing: StoreSharing
-  /** The copies without a state whose snapshots a process has looked for, and whether it has merged one. */
-  readonly #recalled = new WeakMap<LocalProcess, Map<ClaimId, boolean>>()
+  /**
+   * For each process, the claims that sent no state and whose snapshots were searched for. The value says whether a
+   * snapshot was merged.
+   */
+  readonly #snapshotSearches = new WeakMap<LocalProcess, Map<ClaimId, boolean>>()
 
   constructor(core: Core, raised: Raised, merger: SnapshotMerger, sharing: StoreSharing) {
     this.#sharing = sharing
     this.#merger = merger
     this.#core = core
-    this.#raised = raised
-    core.parts.requests.answer(Method.settle, (copy) => this.#merge(copy))
-    core.parts.requests.answer(Method.settleAll, ({ copies, floors }) => this.#mergeAll(copies, floors))
+    this.#raisedAbove = raised
+    core.parts.requests.answer(Method.settle, (request) => this.#merge(request))
+    core.parts.requests.answer(Method.settleAll, ({ copies: requests, floors }) => this.#mergeAll(requests, floors))
   }
 
-  /** Merges a batch. A merge that has to wait continues in the background, and its copy sends the request again. */
+  /**
+   * Merges a batch. A merge that has to wait continues in the background, and the superseded instance sends the request
+   * again.
+   */
   #mergeAll(
-    copies: ReadonlyArray<SupersededImage | BadFrame>,
+    requests: ReadonlyArray<SupersededImage | BadFrame>,
     floors: Floors
   ): Effect.Effect<ReadonlyArray<MergeReply>> {
-    const merged = copies.map((copy) => {
-      if (copy instanceof BadFrame) return NOT_NOW
-      const merging = attempted(() => this.#merge(copy, floors))
+    const merged = requests.map((request) => {
+      if (request instanceof BadFrame) return RETRY_LATER
+      const merging = attempted(() => this.#merge(request, floors))
       if (isDone(merging)) return merging.value
       if (!isOver(merging)) this.#core.parts.fork(merging)
-      return NOT_NOW
+      return RETRY_LATER
     })
     return Exit.succeed(merged)
   }
 
-  /** Merges one state. `told` are the floors of a batch. */
-  #merge(copy: SupersededImage, told: Floors = []): Effect.Effect<MergeReply> {
-    const { name, snapshot, state, sworm, withState } = copy
-    const theirs: Held = { section: copy.section, claim: copy.claim }
+  /** Merges one state. `batchFloors` are the call floors that all requests of a batch share. */
+  #merge(request: SupersededImage, batchFloors: Floors = []): Effect.Effect<MergeReply> {
+    const { name, snapshot, state, sworm, withState } = request
+    const theirs: Held = { section: request.section, claim: request.claim }
     const core = this.#core
-    const decoded = decodeHandled(copy.handled, core.parts.nowMs())
+    const decoded = decodeHandled(request.handled, core.parts.nowMs())
     const type = core.parts.processes.hosted(sworm)?.types.get(theirs.claim.spec?.type ?? "")
-    const attachments = decodeAttachments(type, copy.attachments, momentOf(core.parts))
-    const handled = { ...decoded, floors: [...decoded.floors, ...told] }
+    const attachments = decodeAttachments(type, request.attachments, momentOf(core.parts))
+    const handled = { ...decoded, floors: [...decoded.floors, ...batchFloors] }
     const merge = (): Effect.Effect<MergeReply> => {
       const claim = core.names.entry(sworm, name)?.claim
       const process = core.parts.processes.get(sworm, name)
       const id = claimId(theirs.claim.epoch, theirs.section)
-      if (claim === undefined || (claim.mode !== "adopted" && process === undefined)) return Exit.succeed(NOT_NOW)
-      // an adopted name yields to a process, as soon as that claim arrives here
-      if (claim.mode === "adopted" && theirs.claim.mode !== "adopted") return Exit.succeed(NOT_NOW)
+      if (claim === undefined || (claim.mode !== "adopted" && process === undefined)) return Exit.succeed(RETRY_LATER)
+      // An adopted name yields to a process as soon as the claim of that process arrives here.
+      if (claim.mode === "adopted" && theirs.claim.mode !== "adopted") return Exit.succeed(RETRY_LATER)
       // A deferred start would replace the merged state.
       const mayFreeze = process === undefined || process.isMovable || (process.isFrozen && process.late === undefined)
-      // the claim of the later life ends the other copy
+      // Instances of different lives are not merged: the claim of the later life ends the other instance.
       const isOtherLife = hasLife(claim) && hasLife(theirs.claim) &&
         !overlap(claim.registrations, theirs.claim.registrations)
-      if (!mayFreeze || isOtherLife) return Exit.succeed(NOT_NOW)
+      if (!mayFreeze || isOtherLife) return Exit.succeed(RETRY_LATER)
       if (claim.merged.includes(id)) return this.#commitMerge(process, id)
-      if (compareClaims({ section: core.parts.node.section, claim }, theirs) > 0) return Exit.succeed(NOT_NOW)
-      // the row has all that either copy has acknowledged
+      if (compareClaims({ section: core.parts.node.section, claim }, theirs) > 0) return Exit.succeed(RETRY_LATER)
+      // The row of a cached process already has every change that either instance has acknowledged.
       const isCached = process !== undefined && this.#sharing.isCached(process)
       const recalling = (withState && !isCached) || process === undefined
         ? undefined
-        : this.#recallFirst(process, theirs)
-      if (recalling !== undefined) return Effect.as(recalling, NOT_NOW)
+        : this.#mergeLastSnapshot(process, theirs)
+      if (recalling !== undefined) return Effect.as(recalling, RETRY_LATER)
       const undecodable = withState && process !== undefined && !isCached
         ? this.#whyUndecodable(process, claim, theirs, state)
         : undefined
-      const isRaised = process !== undefined && this.#raised.get(process)?.has(theirs.section) === true
-      if (undecodable !== undefined && !isRaised) return Exit.succeed({ ...NOT_NOW, undecodable })
+      const isRaised = process !== undefined && this.#raisedAbove.get(process)?.has(theirs.section) === true
+      if (undecodable !== undefined && !isRaised) return Exit.succeed({ ...RETRY_LATER, undecodable })
       if (undecodable !== undefined) {
         const detail = `this instance continues without the state from "${
           nodeOf(theirs.section)
@@ -114,30 +126,33 @@ export class Merging {
         core.reports.emit({ _tag: "StateLost", ref: process!.ref, detail: detail + undecodable })
       }
       return Effect.flatMapEager(process?.lifecycle.freeze("merge") ?? Exit.void, (): Effect.Effect<MergeReply> => {
-        // read only now: the message that was being handled may have changed or ended the claim
+        // The claim is read again, because a handler may have changed or ended it before the process froze.
         const claim = core.names.entry(sworm, name)?.claim
-        if (claim === undefined || (process !== undefined && !process.lifecycle.isStopped)) return Exit.succeed(NOT_NOW)
+        if (claim === undefined || (process !== undefined && !process.lifecycle.isStopped)) {
+          return Exit.succeed(RETRY_LATER)
+        }
         const hasImage = process !== undefined && (withState || !process.type.hasState)
-        const merged = hasImage && !isCached && !isKnown(process, claim, theirs.section, snapshot)
+        const merged = hasImage && !isCached && !isAlreadyMerged(process, claim, theirs.section, snapshot)
           ? this.#mergeImages(process, claim, theirs, state, attachments)
           : "mine"
-        // the timers of an `"eachCall"` copy are in its image, and were merged with it
+        // The timers of an `"eachCall"` instance are part of its image, so they were merged with the image.
         const isInImage = process?.isAtomic === true && (hasImage || this.#hasSnapshotOf(process, theirs))
         if (process !== undefined && !isInImage) reportClaimedTimers(core, process, claim, theirs)
         const isRecalled = process !== undefined && !withState && this.#hasSnapshotOf(process, theirs)
-        if (isRecalled) this.#recalled.get(process)?.set(id, true)
+        if (isRecalled) this.#snapshotSearches.get(process)?.set(id, true)
         process?.snapshots?.ancestry.comesAfterCopy(theirs.section, theirs.claim, merged !== "mine")
-        // without the other's state, calls that it answered are executed again; casts are not, in any case
+        // If the other instance's state is discarded, retries of the calls that it handled run again. Casts never run
+        // again.
         applyHandled(core.parts, sworm, name, process, handled, { isAll: false, withAnswers: merged !== "mine" })
         const epoch = Math.max(core.names.nextEpoch(sworm, name), theirs.claim.epoch + 1)
-        if (process !== undefined) this.#raised.get(process)?.delete(theirs.section)
+        if (process !== undefined) this.#raisedAbove.get(process)?.delete(theirs.section)
         core.parts.fork(Metric.update(settled, 1))
         core.reports.log.add("Conflict", sworm, name, nodeOf(theirs.section))
-        const united = isCached && hasDetailsInRow(process, claim, theirs.claim)
+        const combinedClaim = isCached && hasDetailsInRow(process, claim, theirs.claim)
           ? withExtras(claim, { link: extrasOf(claim).link ?? extrasOf(theirs.claim).link })
           : { ...claim, groups: union(claim.groups, theirs.claim.groups), extras: mergedExtras(claim, theirs.claim) }
-        const { extras, groups, metadata } = (isCached ? process.snapshots!.row.inherit(copy.orders ?? []) : [])
-          .reduce<Claim>(applyChange, united)
+        const { extras, groups, metadata } = (isCached ? process.snapshots!.row.inherit(request.orders ?? []) : [])
+          .reduce<Claim>(applyChange, combinedClaim)
         core.names.apply(sworm, name, {
           _tag: "Merge",
           epoch,
@@ -147,71 +162,71 @@ export class Merging {
             groups,
             extras,
             metadata,
-            // the other's state contains what that copy had merged
+            // The other instance's state contains every state that was merged into it.
             merged: union(withState ? theirs.claim.merged : [], claim.merged, [id]).slice(-MAX_MERGED)
           }
         })
         return this.#commitMerge(process, id)
       })
     }
-    return core.operations.run(sworm, name, merge) ?? Exit.succeed(NOT_NOW)
+    return core.operations.run(sworm, name, merge) ?? Exit.succeed(RETRY_LATER)
   }
 
   /**
-   * Merges the last snapshot of a copy that has sent no state, before that copy counts as merged and its snapshots are dropped.
-   * `undefined` if there is nothing left to wait for.
+   * Merges the last snapshot of an instance that has sent no state. This must happen before that instance counts as
+   * merged, which drops its snapshots. Returns `undefined` if there is nothing left to wait for.
    */
-  #recallFirst(process: LocalProcess, theirs: Held): Effect.Effect<void> | undefined {
+  #mergeLastSnapshot(process: LocalProcess, theirs: Held): Effect.Effect<void> | undefined {
     const { name, snapshots, sworm, type } = process
     const slot = this.#core.parts.directory.slot(sworm, name)
     if (snapshots === undefined || !type.hasState || slot === undefined) return undefined
     const id = claimId(theirs.claim.epoch, theirs.section)
-    const recalled = this.#recalled.get(process) ?? new Map<ClaimId, boolean>()
-    if (recalled.has(id)) return undefined
-    this.#recalled.set(process, new Map([...recalled].slice(-MAX_MERGED)).set(id, false))
+    const searches = this.#snapshotSearches.get(process) ?? new Map<ClaimId, boolean>()
+    if (searches.has(id)) return undefined
+    this.#snapshotSearches.set(process, new Map([...searches].slice(-MAX_MERGED)).set(id, false))
     return this.#merger.merge(slot, [], theirs.section)
   }
 
-  /** Whether the process has merged a snapshot of the other copy's present epoch. */
+  /** Whether the process has merged a snapshot of the other instance's current epoch. */
   #hasSnapshotOf({ snapshots }: LocalProcess, { claim, section }: Held): boolean {
     return snapshots !== undefined &&
       includesState(snapshots.ancestry.after, { holder: section, epoch: claim.epoch, seq: 1 })
   }
 
-  /** The decoding error of the superseded copy's state, if the merge needs that state. */
+  /** Returns the decoding error of the superseded instance's state, if the merge needs that state. */
   #whyUndecodable(process: LocalProcess, mine: Claim, theirs: Held, encoded: unknown): string | undefined {
-    const decoded = this.#needs(process, mine, theirs) ? process.type.state.decode(encoded) : undefined
+    const decoded = this.#needsOtherState(process, mine, theirs) ? process.type.state.decode(encoded) : undefined
     return decoded?._tag === "Failure" ? describe(decoded) : undefined
   }
 
-  /** Whether the result of the merge depends on the superseded copy's state. */
-  #needs(process: LocalProcess, mine: Claim, theirs: Held): boolean {
+  /** Whether the result of the merge depends on the superseded instance's state. */
+  #needsOtherState(process: LocalProcess, mine: Claim, theirs: Held): boolean {
     return process.type.implementation?.resolveConflict !== undefined ||
       replaces(theirs.claim, mine, this.#isBehind(process, theirs))
   }
 
-  /** Whether the other copy has every change that this one has acknowledged. */
+  /** Whether the other instance has every change that this instance has acknowledged. */
   #isBehind({ snapshots }: LocalProcess, { claim, section }: Held): boolean {
     return snapshots?.isIncludedIn(withMergedInstance([], section, claim), this.#core.parts.node.section) === true
   }
 
   /**
-   * Confirms the merge, with snapshots once the replicas have the merged state: the superseded copy closes then, and a later loss
-   * of this node must not lose what it had.
+   * Confirms the merge. A process with snapshots first waits until its replicas have the merged state, because the
+   * superseded instance closes on confirmation, and a later loss of this node must not lose that instance's changes.
    */
   #commitMerge(process: LocalProcess | undefined, id: ClaimId): Effect.Effect<MergeReply> {
     const { replica } = this.#core.parts.sections
-    const isRecalled = process !== undefined && this.#recalled.get(process)?.get(id) === true
-    const done = (version: number): MergeReply => ({ ok: true, version, isRecalled: isRecalled || undefined })
+    const isRecalled = process !== undefined && this.#snapshotSearches.get(process)?.get(id) === true
+    const confirmation = (version: number): MergeReply => ({ ok: true, version, isRecalled: isRecalled || undefined })
     return Effect.flatMapEager(
       process?.snapshots?.commit ?? Exit.succeed(STORED),
-      (kept) => Exit.succeed(kept === STORED ? done(replica.version(replica.own)) : NOT_NOW)
+      (kept) => Exit.succeed(kept === STORED ? confirmation(replica.version(replica.own)) : RETRY_LATER)
     )
   }
 
   /**
-   * Merges the other copy's state into the process. Returns whose state it has now, which decides whose state lineage goes
-   * on.
+   * Merges the other instance's state into the process. Returns whose state the process now has, which decides whose
+   * state lineage continues.
    */
   #mergeImages(
     process: LocalProcess,
@@ -226,12 +241,14 @@ export class Merging {
       : Exit.succeed({ ...attachments, state: undefined })
     const { claim, section } = theirs
     if (decoded._tag === "Failure") {
-      // a state that the merge needs has been reported as lost
-      if (!this.#needs(process, mine, theirs)) reportUndecoded(this.#core, process, mine, { section, ...claim })
+      // If the merge needed the state, its loss has been reported already.
+      if (!this.#needsOtherState(process, mine, theirs)) {
+        reportUndecoded(this.#core, process, mine, { section, ...claim })
+      }
       return "mine"
     }
-    const side = { section, epoch: claim.epoch, continuity: claim.continuity, ...decoded.value }
-    return mergeInto(this.#core, process, mine, side, {
+    const otherSide = { section, epoch: claim.epoch, continuity: claim.continuity, ...decoded.value }
+    return mergeInto(this.#core, process, mine, otherSide, {
       isBehind: this.#isBehind(process, theirs),
       claimed: extrasOf(claim).timers
     })
@@ -239,10 +256,10 @@ export class Merging {
 }
 
 /**
- * Whether this process contains the other copy's state already: a replica's snapshot of it was merged while its node
- * was thought dead.
+ * Whether this process already contains the other instance's state, because a replica's snapshot of that state was
+ * merged while the other node was considered dead.
  */
-const isKnown = (
+const isAlreadyMerged = (
   { snapshots }: LocalProcess,
   { merged }: Claim,
   holder: SectionId,

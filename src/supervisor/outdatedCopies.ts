@@ -1,13 +1,15 @@
 /**
- * Copies that a store has refused, because another copy has written its claim or its snapshot first, or at a higher epoch: the
- * other side of a network partition runs the name, or has run it. Their changes are not acknowledged any more.
+ * Handles instances whose writes a store has rejected, because another instance has written its claim or snapshot
+ * first, or at a higher epoch. This happens when the other side of a network partition runs the process, or has run it.
+ * The changes of a rejected instance are not acknowledged.
  *
- * In the normal case the partition heals, both claims meet in the registry, and conflict resolution raises the surviving
- * copy above both. But the other copy may have left memory meanwhile, or have been lost with its side: then only the store
- * knows it, and this copy takes its registrations and merges its stored state.
+ * Normally the partition heals, both claims meet in the registry, and conflict resolution raises the survivor's epoch
+ * above both. But the other instance may have left memory meanwhile, or may have been lost with its side. Only the
+ * store knows that instance then, so this instance inherits its registrations and merges its stored state.
  *
- * While a member is dead, nobody can tell a lost side from one behind a partition. An `"eachCall"` copy then goes on once the
- * other one has stored nothing for a while: conditional writes refuse that one from then on, so no acknowledged call is lost.
+ * While a member is dead, a lost side can't be distinguished from a side behind a partition. An `"eachCall"` instance
+ * then continues once the other instance has stored nothing for a while. Conditional writes reject the other instance
+ * from then on, so no acknowledged call is lost.
  */
 import { Effect } from "effect"
 import { mergedExtras } from "../protocol/rules/claimExtras.ts"
@@ -28,26 +30,31 @@ import { hasDetailsInRow } from "../storage/snapshots/mergeInto.ts"
 import type { NamedProcess } from "../storage/snapshots/storedAnswers.ts"
 import { polling } from "../util/loops.ts"
 
-const LOOK_MS = 1000
-/** The pause between attempts to close a copy that has ended. */
-const END_MS = 100
-/** How long the other copy must store nothing before this one overtakes it while a member is dead. */
+const POLL_MS = 1000
+/** The pause between attempts to close an instance that has ended. */
+const END_RETRY_MS = 100
+/** How long the other instance must store nothing before this instance overtakes it while a member is dead. */
 const QUIET_MS = 15_000
 
-interface Outdated {
+interface OutdatedInstance {
   readonly sworm: string
   readonly name: string
-  /** The record that the store keeps instead; without `isRecord`, what the other copy's snapshot tells of it. */
+  /**
+   * The other instance's record in the name store. If `isRecord` is false, the value is derived from that instance's
+   * snapshot.
+   */
   readonly stored: DurableName
   readonly isRecord: boolean
-  /** The registrations of the claim that was refused. The name may have ended and been registered again since. */
+  /** The registrations of the claim that was rejected. The name may have ended and been registered again since. */
   readonly registrations: ReadonlyArray<string>
-  /** The other copy's last snapshot, and when it was first seen. */
+  /** The other instance's last snapshot, and when this node first saw that snapshot. */
   quiet: { readonly snapshot: string; readonly sinceMs: number } | undefined
 }
 
-/** The claim of the record, if that was registered at the same time as this claim, and stored first. */
-const rivalOf = ({ registrations, stored }: Outdated, claim: Claim | undefined): Claim | undefined =>
+/**
+ * Returns the stored claim if it is a rival: a claim that was registered concurrently with `claim`, and stored first.
+ */
+const rivalOf = ({ registrations, stored }: OutdatedInstance, claim: Claim | undefined): Claim | undefined =>
   claim !== undefined && includesAll(claim.registrations, registrations) && isRival(stored.claim, claim)
     ? stored.claim
     : undefined
@@ -59,9 +66,9 @@ export class OutdatedCopies {
   readonly #finalStates: SnapshotParts["finalStates"]
   readonly #rows: SnapshotParts["rows"]
   /** Processes that are about to close, since a store has the end of their registration. */
-  readonly #ended = new WeakSet<LocalProcess>()
+  readonly #endingProcesses = new WeakSet<LocalProcess>()
   readonly #durable: DurableNames
-  readonly #copies = new Map<string, Outdated>()
+  readonly #instances = new Map<string, OutdatedInstance>()
 
   constructor(core: Core, ends: Ends, { finalStates, merger, rows }: SnapshotParts, durable: DurableNames) {
     this.#durable = durable
@@ -72,11 +79,11 @@ export class OutdatedCopies {
     this.#finalStates = finalStates
   }
 
-  /** The store has kept another claim than that of this node. */
+  /** Called when the name store has rejected this node's claim in favour of `stored`. */
   refused(sworm: string, name: string, outcome: Exclude<WriteOutcome, "written">, stored: DurableName): void {
     const claim = this.#claimOf(sworm, name)
     if (claim === undefined) return
-    if (outcome === "outdated") this.#note(sworm, name, stored, true)
+    if (outcome === "outdated") this.#track(sworm, name, stored, true)
     else if (hasEndedIn(stored, claim.registrations)) this.endedElsewhere({ sworm, name })
   }
 
@@ -84,18 +91,22 @@ export class OutdatedCopies {
     const { fork, processes } = this.#core.parts
     const process = processes.get(sworm, name)
     if (process === undefined) return fork(this.#ends.endHere(sworm, name))
-    if (this.#ended.has(process)) return
-    this.#ended.add(process)
-    // an operation on the name delays the end. A process that commits its own end finds this one, and keeps its reason
+    if (this.#endingProcesses.has(process)) return
+    this.#endingProcesses.add(process)
+    // The attempt repeats, because an operation on the name can delay the end. A process that is already ending is
+    // skipped once, so that it can commit its end with its own reason.
     const attempt = (tries: number): Effect.Effect<void> =>
       processes.get(sworm, name) !== process ? Effect.void : Effect.andThen(
         tries === 0 && process.isEnding ? Effect.void : this.#ends.endHere(sworm, name),
-        Effect.flatMap(Effect.sleep(END_MS), () => attempt(tries + 1))
+        Effect.flatMap(Effect.sleep(END_RETRY_MS), () => attempt(tries + 1))
       )
     fork(attempt(0))
   }
 
-  /** Drops a copy with its timers, so that a failover starts it from the store. If its name is locked, the next refusal does that. */
+  /**
+   * Drops an instance and its timers, so that a failover restarts the process from the store. If the name is locked,
+   * the instance stays until its next write is rejected.
+   */
   drop(process: LocalProcess): void {
     const { name, sworm } = process
     const { names, operations, parts } = this.#core
@@ -104,11 +115,14 @@ export class OutdatedCopies {
     this.#finalStates.exit(process, "superseded")
   }
 
-  /** The other copy may have no record: its name isn't durable, or it was lost between its writes to the two stores. */
+  /**
+   * Called when the snapshot store has rejected a write. The other instance may have no record in the name store,
+   * because the name isn't durable, or because that instance was lost between its writes to the two stores.
+   */
   refusedByRow({ name, sworm }: NamedProcess, row: ProcessRow): void {
     const { authority, members, node, processes } = this.#core.parts
     const { epoch, holder } = row
-    // a second cluster with the same name, which `StoreUse` can't tell apart
+    // An unknown writer suggests a second cluster with the same name, which `StoreUse` can't detect.
     if (members.member(nodeOf(holder)) === undefined) {
       const text =
         `The snapshot store has a newer state of "${name}", from "${nodeOf(holder)}", which is no node of this ` +
@@ -116,29 +130,31 @@ export class OutdatedCopies {
       this.#core.reports.warnAbout({ sworm, name }, text, "unknown holder")
     }
     if (authority !== undefined || isEmptyRow(row) || this.#claimOf(sworm, name) === undefined) return
-    // without durable names, a node that is no member belongs to a second cluster, which must not be overtaken
+    // Without durable names, a writer that is not a member belongs to a second cluster, which must not be overtaken.
     const isLost = members.member(nodeOf(holder)) === undefined
       ? processes.hosted(sworm)?.names === "durable"
       : members.isGone(holder)
-    if (!isLost || this.#copies.get(keyOf(sworm, name))?.isRecord === true) return
-    this.#note(sworm, name, { epoch, holder, claim: undefined, ended: [] }, false)
+    if (!isLost || this.#instances.get(keyOf(sworm, name))?.isRecord === true) return
+    this.#track(sworm, name, { epoch, holder, claim: undefined, ended: [] }, false)
   }
 
-  #note(sworm: string, name: string, stored: DurableName, isRecord: boolean): void {
+  #track(sworm: string, name: string, stored: DurableName, isRecord: boolean): void {
     const key = keyOf(sworm, name)
     const { registrations } = this.#claimOf(sworm, name)!
-    this.#copies.set(key, { sworm, name, stored, isRecord, registrations, quiet: this.#copies.get(key)?.quiet })
+    this.#instances.set(key, { sworm, name, stored, isRecord, registrations, quiet: this.#instances.get(key)?.quiet })
     this.#poll(this.#core.parts.fork)
   }
 
-  /** Whether the store of names keeps another copy: changes of this one are lost with it. */
+  /**
+   * Whether the name store records another instance, in which case the changes of this instance would be lost with it.
+   */
   has(process: LocalProcess): boolean {
     const { epoch, name, sworm } = process
-    if (this.#ended.has(process)) return true
-    if (this.#copies.size === 0) return false
-    const copy = this.#copies.get(keyOf(sworm, name))
-    if (copy?.isRecord !== true) return false
-    return epoch <= copy.stored.epoch || rivalOf(copy, this.#claimOf(sworm, name)) !== undefined
+    if (this.#endingProcesses.has(process)) return true
+    if (this.#instances.size === 0) return false
+    const instance = this.#instances.get(keyOf(sworm, name))
+    if (instance?.isRecord !== true) return false
+    return epoch <= instance.stored.epoch || rivalOf(instance, this.#claimOf(sworm, name)) !== undefined
   }
 
   #claimOf(sworm: string, name: string): Claim | undefined {
@@ -147,72 +163,78 @@ export class OutdatedCopies {
   }
 
   readonly #poll = polling(
-    LOOK_MS,
-    () => this.#copies.size > 0,
-    () => Effect.forEach([...this.#copies], (one) => this.#settle(...one), { discard: true })
+    POLL_MS,
+    () => this.#instances.size > 0,
+    () => Effect.forEach([...this.#instances], (entry) => this.#tryToOvertake(...entry), { discard: true })
   )
 
-  #settle(key: string, copy: Outdated): Effect.Effect<void> {
-    const { name, stored, sworm } = copy
+  #tryToOvertake(key: string, instance: OutdatedInstance): Effect.Effect<void> {
+    const { name, stored, sworm } = instance
     const claim = this.#claimOf(sworm, name)
-    if (claim === undefined || (claim.epoch > stored.epoch && rivalOf(copy, claim) === undefined)) {
-      return Effect.sync(() => void this.#copies.delete(key))
+    if (claim === undefined || (claim.epoch > stored.epoch && rivalOf(instance, claim) === undefined)) {
+      return Effect.sync(() => void this.#instances.delete(key))
     }
     const { authority, directory, node } = this.#core.parts
     const { epoch, holder } = stored
     const overtake = Effect.ignore(Effect.flatMap(
-      Effect.suspend(() => this.#withLatestClaim(copy)),
-      (latest) => Effect.map(this.#merger.takeIn(sworm, name, { holder, epoch, seq: 0 }), () => this.#raise(latest))
+      Effect.suspend(() => this.#withLatestClaim(instance)),
+      (latest) =>
+        Effect.map(this.#merger.takeIn(sworm, name, { holder, epoch, seq: 0 }), () => this.#raiseEpoch(latest))
     ))
-    // a copy that is in the registry is merged by conflict resolution. A released claim is none, and stays while a member is dead
-    const isMet = directory.view(sworm, name).claims.some(({ claim: { mode }, section }) =>
+    // Conflict resolution merges an instance that is in the registry. A released claim doesn't count, because it has no
+    // instance and remains for as long as a member is dead.
+    const isOtherInRegistry = directory.view(sworm, name).claims.some(({ claim: { mode }, section }) =>
       section !== node.section && mode !== "released" && !directory.isGone(section)
     )
-    // a paused copy can't merge the row, and would replace the record without the other's timers
-    if (isMet || this.#core.parts.processes.get(sworm, name)?.isPaused === true) return Effect.void
+    // A paused instance can't merge the row, and would overwrite the record without the other instance's timers.
+    if (isOtherInRegistry || this.#core.parts.processes.get(sworm, name)?.isPaused === true) return Effect.void
     if (authority !== undefined || isClusterWhole(this.#core.parts.members)) return overtake
-    return Effect.flatMap(this.#isOtherQuiet(copy), (is) => is ? overtake : Effect.void)
+    return Effect.flatMap(this.#isOtherQuiet(instance), (isQuiet) => isQuiet ? overtake : Effect.void)
   }
 
-  /** Reads the record again: the other copy may have changed its metadata, groups or aliases since the refusal. */
-  #withLatestClaim(copy: Outdated): Effect.Effect<Outdated, string> {
-    const { name, registrations, stored, sworm } = copy
-    if (!this.#durable.storesNamesOf(sworm)) return Effect.succeed(copy)
+  /**
+   * Reads the record again, because the other instance may have changed its metadata, groups or aliases since the
+   * rejection.
+   */
+  #withLatestClaim(instance: OutdatedInstance): Effect.Effect<OutdatedInstance, string> {
+    const { name, registrations, stored, sworm } = instance
+    if (!this.#durable.storesNamesOf(sworm)) return Effect.succeed(instance)
     return Effect.map(this.#durable.read(sworm, name), (record) => {
       const claim = record?.holder === this.#core.parts.node.section ? undefined : record?.claim
       const isLater = claim !== undefined && claim.epoch >= stored.epoch &&
         claim.registrations.some((id) => (stored.claim?.registrations ?? registrations).includes(id))
-      return isLater ? { ...copy, stored: { ...stored, claim } } : copy
+      return isLater ? { ...instance, stored: { ...stored, claim } } : instance
     })
   }
 
-  #isOtherQuiet(copy: Outdated): Effect.Effect<boolean> {
-    const { name, quiet, sworm } = copy
+  #isOtherQuiet(instance: OutdatedInstance): Effect.Effect<boolean> {
+    const { name, quiet, sworm } = instance
     const { node, nowMs, processes } = this.#core.parts
     const isSafe = this.#rows?.isFenced === true && processes.get(sworm, name)?.isAtomic === true
     if (!isSafe || (quiet !== undefined && nowMs() - quiet.sinceMs < QUIET_MS)) return Effect.succeed(false)
-    return Effect.match(this.#rows!.read(copy), {
+    return Effect.match(this.#rows!.read(instance), {
       onFailure: () => false,
       onSuccess: (last) => {
-        // a copy that only the store of names refuses goes on writing snapshots itself
+        // If only the name store rejects this instance, it continues to write snapshots, which must not count as
+        // activity of the other instance.
         const snapshot = last?.holder === node.section ? "own" : `${last?.holder} ${last?.epoch} ${last?.seq}`
         if (snapshot === quiet?.snapshot) return true
-        // the entry is replaced with each refusal
-        const current = this.#copies.get(keyOf(sworm, name))
+        // The entry is looked up again, because each rejection replaces it.
+        const current = this.#instances.get(keyOf(sworm, name))
         if (current !== undefined) current.quiet = { snapshot, sinceMs: nowMs() }
         return false
       }
     })
   }
 
-  /** Raises the claim above the stored one, with what that had. */
-  #raise(copy: Outdated): void {
-    const { name, stored: { claim: other, epoch, holder }, sworm } = copy
+  /** Raises this node's epoch above the stored claim, and inherits that claim's registrations and details. */
+  #raiseEpoch(instance: OutdatedInstance): void {
+    const { name, stored: { claim: other, epoch, holder }, sworm } = instance
     const { names, operations } = this.#core
     const claim = this.#claimOf(sworm, name)
     if (claim === undefined || operations.isUnderWay(sworm, name)) return
     if (other !== undefined && areDifferentLives(claim.registrations, other.registrations)) {
-      return void this.#copies.delete(keyOf(sworm, name))
+      return void this.#instances.delete(keyOf(sworm, name))
     }
     const process = this.#core.parts.processes.get(sworm, name)
     if (other !== undefined && process !== undefined && !process.isAtomic) {
@@ -221,8 +243,9 @@ export class OutdatedCopies {
     names.attempt(sworm, name, {
       _tag: "Merge",
       epoch: Math.max(epoch + 1, names.nextEpoch(sworm, name)),
-      // a copy that has stored nothing joins the lineage of its rival, whose state it then takes from the store
-      continuity: (rivalOf(copy, claim) ?? claim).continuity,
+      // An instance that has stored nothing joins the lineage of its rival, and then takes the rival's state from the
+      // store.
+      continuity: (rivalOf(instance, claim) ?? claim).continuity,
       ...other === undefined ? {} : {
         other: {
           registrations: union(claim.registrations, other.registrations),
@@ -231,7 +254,8 @@ export class OutdatedCopies {
             extras: mergedExtras(claim, other),
             metadata: this.#durable.mergedMetadata(process, claim, other)
           },
-          // the other claim is not listed: its copy may have acknowledged more since the snapshot that was merged
+          // The other claim is not listed as merged, because its instance may have acknowledged more changes since the
+          // merged snapshot.
           merged: claim.merged
         }
       }

@@ -1,4 +1,4 @@
-/** Builds the parts that look after running processes, and after the names of dead nodes. */
+/** Builds the parts that supervise running processes and take over the names of dead nodes. */
 import { Effect, type Scope } from "effect"
 import type { DurableParts } from "../storage/names/parts.ts"
 import type { Core } from "../node/core.ts"

@@ -1,4 +1,8 @@
-/** Watches the processes that this node has taken over, by the rules of `protocol/rules/suspicion.ts`. */
+/**
+ * Detects processes that kill their nodes. After a takeover, the process is on probation under the rules of
+ * `protocol/rules/suspicion.ts`: each attempt at its work is marked in its claim first, so that the next node can tell
+ * which work was running if this node dies.
+ */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
 import type { Attempt, Probation } from "../process/attempts.ts"
@@ -13,14 +17,22 @@ import { about, logWarning } from "../util/log.ts"
 import { within } from "../util/timeLimit.ts"
 import { type Suspect, SuspectLine } from "./suspectLine.ts"
 
-/** Attempts are marked for at most this long after a takeover: work that is overdue is repeated at once. */
+/**
+ * Attempts are marked for at most this long after a takeover. That is enough, because overdue work is retried
+ * immediately.
+ */
 const WATCH_MS = 60_000
-/** An attempt doesn't wait longer for its mark: without the store, the work matters more than the evidence. */
-const STORED_MS = 5000
-/** A `run` without an end is under way at every death of its node, so only an early death counts against it. */
+/**
+ * The longest time that an attempt waits for its mark to be stored. While the store is unavailable, doing the work
+ * matters more than collecting evidence.
+ */
+const MARK_TIMEOUT_MS = 5000
+/** An endless `run` is active whenever its node dies, so only a death within this time counts against it. */
 const ENDLESS_TRIAL_MS = 15_000
 
-/** Whether this node has lost the store since the last takeover or mark, and not by a stall of its own. */
+/**
+ * Whether the store has been unavailable since the last takeover or mark, for a reason other than a stall of this node.
+ */
 const followsOutage = ({ parts }: Core, { atMs }: Rules.Suspicion): boolean => {
   const isSince = (steadyMs = -Infinity): boolean => parts.nowMs() - steadyMs <= parts.wallMs() - atMs
   return isSince(parts.authority?.failedMs) && !isSince(parts.workload.stallEndedMs)
@@ -46,7 +58,7 @@ interface ProbationParts {
   readonly alarms: Alarms
 }
 
-/** Returns a function that begins the probation of a process, if its claim asks for one. */
+/** Returns a function that begins the probation of a process, if its claim records a suspicion. */
 export const makeProbations = (
   core: Core,
   durable: DurableNames
@@ -60,11 +72,14 @@ export const makeProbations = (
   }
 }
 
-/** The time during which a process is marked. Attempts beside `run` share its trial. */
-interface MarkedTime extends Suspect {
+/**
+ * A trial: the time during which a process is marked. Attempts that run concurrently with `run` share the trial of
+ * `run`.
+ */
+interface Trial extends Suspect {
   readonly first: Attempt
   markedMs: number | undefined
-  /** Its end; set once the attempts run. */
+  /** The alarm that ends the trial. It is set once the attempts have begun. */
   limit: Alarm | undefined
 }
 
@@ -73,11 +88,11 @@ class ProcessProbation implements Probation {
   readonly #process: LocalProcess
   #suspicion: Rules.Suspicion
   readonly #watchedUntilMs: number
-  /** Attempts that are held back. */
-  #waiting: ReadonlyArray<Attempt> = []
-  #claim: "unknown" | "awaited" | "stored" = "unknown"
-  #trial: MarkedTime | undefined
-  #pause: Alarm | undefined
+  /** The attempts that wait for a trial, for the stored claim, or for the end of the quarantine. */
+  #waitingAttempts: ReadonlyArray<Attempt> = []
+  #claimStatus: "unknown" | "awaited" | "stored" = "unknown"
+  #trial: Trial | undefined
+  #quarantineAlarm: Alarm | undefined
 
   constructor(parts: ProbationParts, process: LocalProcess, suspicion: Rules.Suspicion) {
     this.#parts = parts
@@ -102,7 +117,7 @@ class ProcessProbation implements Probation {
   }
 
   get isOver(): boolean {
-    return this.#claim === "stored" && this.#waiting.length === 0 && this.#trial === undefined &&
+    return this.#claimStatus === "stored" && this.#waitingAttempts.length === 0 && this.#trial === undefined &&
       this.#suspicion.deaths === 0 && this.#process.wallMs() >= this.#watchedUntilMs
   }
 
@@ -111,9 +126,9 @@ class ProcessProbation implements Probation {
     if (why !== undefined && attempt.quarantined !== undefined) return attempt.quarantined(why, () => this.release())
     const isMarked = this.#isWatched(attempt)
     const isBesideRun = this.#trial?.limit !== undefined && this.#trial.first.isOver !== undefined
-    if (why === undefined && (isMarked ? isBesideRun : this.#claim === "stored")) return attempt.begin(() => {})
-    const replaced = this.#waiting.find(({ label }) => label === attempt.label)
-    this.#waiting = [...this.#waiting.filter((other) => other !== replaced), attempt]
+    if (why === undefined && (isMarked ? isBesideRun : this.#claimStatus === "stored")) return attempt.begin(() => {})
+    const replaced = this.#waitingAttempts.find(({ label }) => label === attempt.label)
+    this.#waitingAttempts = [...this.#waitingAttempts.filter((other) => other !== replaced), attempt]
     replaced?.dropped?.()
     if (why !== undefined) this.#awaitRelease()
     else if (isMarked) this.#awaitTrial(attempt)
@@ -126,27 +141,27 @@ class ProcessProbation implements Probation {
   }
 
   #takeWaiting(): ReadonlyArray<Attempt> {
-    const waiting = this.#waiting
-    this.#waiting = []
+    const waiting = this.#waitingAttempts
+    this.#waitingAttempts = []
     return waiting
   }
 
-  #retry(): void {
+  #retryWaiting(): void {
     if (!this.#process.isServing) return
     for (const attempt of this.#takeWaiting()) this.attempt(attempt)
   }
 
-  /** The count of the takeover has to outlast this node. */
+  /** Waits until the claim is stored, because the takeover count in the claim must survive the death of this node. */
   #awaitClaim(): void {
-    if (this.#claim !== "unknown") return
-    this.#claim = "awaited"
+    if (this.#claimStatus !== "unknown") return
+    this.#claimStatus = "awaited"
     this.#onceStored(() => {
-      this.#claim = "stored"
-      this.#retry()
+      this.#claimStatus = "stored"
+      this.#retryWaiting()
     })
   }
 
-  #onceStored(goOn: () => void): void {
+  #onceStored(onStored: () => void): void {
     const { core: { parts: { fork, sections } }, durable } = this.#parts
     const { name, sworm } = this.#process
     const { replica } = sections
@@ -154,29 +169,29 @@ class ProcessProbation implements Probation {
       Effect.ignore(sections.stored(replica.versionOf(replica.own, nameKey(sworm, name)), "mark")),
       () => Effect.ignore(durable.settled(sworm, name, "mark"))
     )
-    fork(Effect.map(within(this.#parts.alarms, STORED_MS, stored, Effect.void), goOn))
+    fork(Effect.map(within(this.#parts.alarms, MARK_TIMEOUT_MS, stored, Effect.void), onStored))
   }
 
   #awaitRelease(): void {
-    this.#pause ??= this.#parts.alarms.in(this.#suspicion.untilMs - this.#process.wallMs(), () => {
-      this.#pause = undefined
-      this.#retry()
+    this.#quarantineAlarm ??= this.#parts.alarms.in(this.#suspicion.untilMs - this.#process.wallMs(), () => {
+      this.#quarantineAlarm = undefined
+      this.#retryWaiting()
     })
   }
 
   release(): void {
     if (this.quarantine === undefined) return
-    this.#write({ ...this.#suspicion, untilMs: 0, atMs: this.#process.wallMs() })
-    this.#retry()
+    this.#writeSuspicion({ ...this.#suspicion, untilMs: 0, atMs: this.#process.wallMs() })
+    this.#retryWaiting()
   }
 
   #awaitTrial(first: Attempt): void {
     if (this.#trial !== undefined) return
     const { core, line } = this.#parts
-    // after a break: the trial before may end within a change of its claim
+    // The trial begins after a yield, because the previous trial may end in the middle of a change to its claim.
     const begin = (isApart: boolean): void =>
-      core.parts.fork(Effect.map(Effect.yieldNow, () => this.#mark(trial, isApart)))
-    const trial: MarkedTime = this.#trial = { first, begin, markedMs: undefined, limit: undefined }
+      core.parts.fork(Effect.map(Effect.yieldNow, () => this.#markAndBegin(trial, isApart)))
+    const trial: Trial = this.#trial = { first, begin, markedMs: undefined, limit: undefined }
     const deaths = Rules.deathsFor(this.#suspicion, first.label)
     if (deaths === 0) return begin(false)
     if (line.join(trial, this.#suspicion.deathsApart > 0 ? Infinity : deaths)) return
@@ -189,64 +204,66 @@ class ProcessProbation implements Probation {
     )
   }
 
-  #mark(trial: MarkedTime, isApart: boolean): void {
+  #markAndBegin(trial: Trial, isApart: boolean): void {
     if (this.#trial !== trial) return
     const { isEndless = false, label } = trial.first
     trial.markedMs = this.#process.nowMs()
-    this.#write({ ...this.#suspicion, atMs: this.#process.wallMs(), mark: { attempt: label, isApart } })
+    this.#writeSuspicion({ ...this.#suspicion, atMs: this.#process.wallMs(), mark: { attempt: label, isApart } })
     this.#onceStored(() => {
       if (this.#trial !== trial) return
-      const pass = (isUntried?: boolean): void => this.#pass(trial, isUntried === true)
+      const pass = (isUntried?: boolean): void => this.#passTrial(trial, isUntried === true)
       trial.limit = this.#parts.alarms.in(
         Math.min(this.#suspicion.trialMs, isEndless ? ENDLESS_TRIAL_MS : Infinity),
         pass
       )
-      const tried = this.#waiting.find((attempt) => attempt.label === label)
-      this.#waiting = this.#waiting.filter((attempt) => attempt !== tried)
-      if (tried === undefined) return pass(true)
-      tried.begin(pass)
-      // a timer or a send is short, and the next one gets a trial of its own; `run` goes on beside them
-      if (tried.isOver !== undefined) this.#retry()
+      const markedAttempt = this.#waitingAttempts.find((attempt) => attempt.label === label)
+      this.#waitingAttempts = this.#waitingAttempts.filter((attempt) => attempt !== markedAttempt)
+      if (markedAttempt === undefined) return pass(true)
+      markedAttempt.begin(pass)
+      // A timer or a send is short, so the next attempt waits for a trial of its own. `run` may never end, so the other
+      // attempts proceed concurrently with it.
+      if (markedAttempt.isOver !== undefined) this.#retryWaiting()
     })
   }
 
-  #pass(trial: MarkedTime, isUntried = false): void {
+  #passTrial(trial: Trial, isUntried = false): void {
     if (this.#trial !== trial) return
-    this.#end(trial, isUntried ? { ...this.#suspicion, mark: undefined } : Rules.afterPass(this.#suspicion))
-    this.#retry()
+    this.#endTrial(trial, isUntried ? { ...this.#suspicion, mark: undefined } : Rules.afterPass(this.#suspicion))
+    this.#retryWaiting()
   }
 
-  #end(trial: MarkedTime, suspicion: Rules.Suspicion): void {
+  #endTrial(trial: Trial, suspicion: Rules.Suspicion): void {
     const { alarms, core: { parts: { authority, workload } }, line } = this.#parts
     this.#trial = undefined
     if (trial.limit !== undefined) alarms.cancel(trial.limit)
     const { markedMs } = trial
-    // a stall that has cost the lease counts as a death, but an outage of the store doesn't
+    // A stall that has cost the node its lease counts as a death, so the mark stays. An outage of the store doesn't
+    // count.
     const hasStalled = authority?.holds() === false && workload.stallEndedMs > (markedMs ?? 0)
-    if (markedMs !== undefined && !hasStalled) this.#write(suspicion)
+    if (markedMs !== undefined && !hasStalled) this.#writeSuspicion(suspicion)
     line.leave(trial)
   }
 
   stored(): void {
     const trial = this.#trial
-    if (trial?.limit !== undefined && trial.first.isOver?.() === true) this.#pass(trial)
+    if (trial?.limit !== undefined && trial.first.isOver?.() === true) this.#passTrial(trial)
   }
 
   ceased(): void {
-    if (this.#pause !== undefined) this.#parts.alarms.cancel(this.#pause)
-    this.#pause = undefined
-    if (this.#trial !== undefined) this.#end(this.#trial, { ...this.#suspicion, mark: undefined })
+    if (this.#quarantineAlarm !== undefined) this.#parts.alarms.cancel(this.#quarantineAlarm)
+    this.#quarantineAlarm = undefined
+    if (this.#trial !== undefined) this.#endTrial(this.#trial, { ...this.#suspicion, mark: undefined })
     const waiting = this.#takeWaiting()
-    // `run` outlasts a move that fails, and goes on waiting
-    this.#waiting = waiting.filter(({ isOver }) => isOver !== undefined)
+    // `run` survives a failed move, so its attempt continues to wait.
+    this.#waitingAttempts = waiting.filter(({ isOver }) => isOver !== undefined)
     for (const attempt of waiting) attempt.dropped?.()
   }
 
   serves(): void {
-    this.#retry()
+    this.#retryWaiting()
   }
 
-  #write(suspicion: Rules.Suspicion): void {
+  #writeSuspicion(suspicion: Rules.Suspicion): void {
     const { names, parts: { processes } } = this.#parts.core
     const { name, sworm } = this.#process
     this.#suspicion = suspicion

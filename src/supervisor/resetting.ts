@@ -31,15 +31,15 @@ type Reset = Effect.Effect<ProcessRef, NotRegistered | RegisterError>
 
 /** How long the holder waits until the new state is stored. */
 const STORE_TIMEOUT_MS = 10_000
-const LOOK_MS = 20
+const POLL_MS = 20
 
-/** The holder's response. `"running"`: it was not paused, and keeps its state. */
-type Resumed = ReplyOf<typeof Method.reset>
+/** The holder's response. `"running"` means that the process was not paused, and retains its state. */
+type ResetResponse = ReplyOf<typeof Method.reset>
 
 export class Resetting {
   readonly #parts: ResetParts
   /** The number of resets that wait for the commit of a process. */
-  readonly #waiting = new WeakMap<LocalProcess, number>()
+  readonly #pendingResets = new WeakMap<LocalProcess, number>()
 
   constructor(parts: ResetParts) {
     this.#parts = parts
@@ -53,15 +53,15 @@ export class Resetting {
     const { core, givenUps, takeovers } = this.#parts
     const { directory } = core.parts
     const isFreed = !directory.isClaimed(sworm, name) && givenUps.find(sworm, name) !== undefined
-    // a failure frees no durable name, so only its record can bring it back
+    // A permanent failure doesn't free a durable name, so such a process can only be woken from its record.
     const maySleep = directory.isStored(sworm) && !directory.isClaimed(sworm, name)
-    const isDue = directory.ref(sworm, name) !== undefined || maySleep || (dropState && !isFreed)
-    return isDue
+    const needsResume = directory.ref(sworm, name) !== undefined || maySleep || (dropState && !isFreed)
+    return needsResume
       ? this.#resume(sworm, name, dropState)
       : takeovers.reset(sworm, name) ?? this.#register(sworm, name, dropState)
   }
 
-  /** Registers a name again that was freed when its process was given up. */
+  /** Registers a name again that was freed when its process failed permanently. */
   #register(sworm: string, name: string, dropsState: boolean): Reset {
     const { changes, core, givenUps, registering, rows } = this.#parts
     const entry = givenUps.find(sworm, name)
@@ -85,42 +85,50 @@ export class Resetting {
   }
 
   /** Restarts a process with a durable name, which may be asleep or unable to start, and waits until it runs. */
-  #resume(sworm: string, asked: string, dropsState: boolean): Reset {
+  #resume(sworm: string, nameOrAlias: string, dropsState: boolean): Reset {
     const { core, takeovers, waking } = this.#parts
     const { directory } = core.parts
-    const operation = `reset "${asked}"`
-    const unknown = Effect.fail(new NotRegistered({ sworm, name: asked }))
-    const running = (last: ProcessRef, above: number): Reset =>
+    const operation = `reset "${nameOrAlias}"`
+    const notRegistered = Effect.fail(new NotRegistered({ sworm, name: nameOrAlias }))
+    const awaitRunning = (last: ProcessRef, aboveEpoch: number): Reset =>
       retrying(core, operation, START_TIMEOUT_MS, () => {
-        // it has ended or fallen asleep since
+        // The process has ended or fallen asleep since it was reset.
         if (!directory.isClaimed(sworm, last.name)) return Exit.succeed(last)
         const ref = directory.ref(sworm, last.name)
-        return ref !== undefined && ref.epoch > above ? Exit.succeed(ref) : again
+        return ref !== undefined && ref.epoch > aboveEpoch ? Exit.succeed(ref) : again
       })
     const attempt = (): Effect.Effect<ProcessRef | typeof AGAIN, NotRegistered | RegisterError> => {
-      const name = directory.resolve(sworm, asked)?.name ?? asked
+      const name = directory.resolve(sworm, nameOrAlias)?.name ?? nameOrAlias
       if (!directory.isClaimed(sworm, name)) {
         const retry = () => directory.isClaimed(sworm, name) ? attempt() : again
         const awake = Effect.flatMap(untilAwake(core, sworm, name), retry)
-        return Effect.flatMap(waking.wake(sworm, name), (woken) => woken === "absent" ? unknown : awake)
+        return Effect.flatMap(waking.wake(sworm, name), (woken) => woken === "absent" ? notRegistered : awake)
       }
       const ref = directory.ref(sworm, name)
       const type = directory.view(sworm, name).claims[0]?.claim.spec?.type
       const node = ref?.node ?? core.hosts.of(sworm, type)[0]?.id
       if (node === undefined) return again
       const last = ref ?? { sworm, name, node, epoch: directory.view(sworm, name).highestEpoch }
-      return Effect.flatMap(this.#ask(node, sworm, name, dropsState), (resumed): ReturnType<typeof attempt> => {
-        if (resumed === "busy") return again
-        if (resumed === "not durable") return takeovers.reset(sworm, name) ?? unknown
-        if (resumed !== "not stored") return running(last, resumed === "restarts" ? ref?.epoch ?? -1 : -1)
-        const detail = "it has started from its args, but its new state is not stored yet: the old one may come back"
-        return Effect.fail(new Unavailable({ operation, detail }))
-      })
+      return Effect.flatMap(
+        this.#requestReset(node, sworm, name, dropsState),
+        (resumed): ReturnType<typeof attempt> => {
+          if (resumed === "busy") return again
+          if (resumed === "not durable") return takeovers.reset(sworm, name) ?? notRegistered
+          if (resumed !== "not stored") return awaitRunning(last, resumed === "restarts" ? ref?.epoch ?? -1 : -1)
+          const detail = "it has started from its args, but its new state is not stored yet: the old one may come back"
+          return Effect.fail(new Unavailable({ operation, detail }))
+        }
+      )
     }
     return retrying(core, operation, START_TIMEOUT_MS, attempt)
   }
 
-  #ask(node: string, sworm: string, name: string, dropsState: boolean): Effect.Effect<Resumed, Unavailable> {
+  #requestReset(
+    node: string,
+    sworm: string,
+    name: string,
+    dropsState: boolean
+  ): Effect.Effect<ResetResponse, Unavailable> {
     const { node: self, requests } = this.#parts.core.parts
     if (node === self.id) return this.#resumeHere(sworm, name, dropsState)
     return Effect.mapError(
@@ -134,9 +142,9 @@ export class Resetting {
     sworm: string,
     name: string,
     dropsState: boolean
-  ): Effect.fn.Return<Resumed> {
+  ): Effect.fn.Return<ResetResponse> {
     const { core: { names, parts: { directory, processes } }, takeovers } = this.#parts
-    // the request may be meant for an earlier run of this node, or have come while it leaves
+    // The request may be meant for an earlier run of this node, or may have arrived while the node is leaving.
     if (processes.hosted(sworm) === undefined && names.entry(sworm, name)?.claim?.mode !== "adopted") return "busy"
     const isDurable = processes.hosted(sworm)?.names === "durable"
     // A process whose name is not durable pauses if it has failed to start after a move.
@@ -153,26 +161,29 @@ export class Resetting {
     this.#reportDrop(process.ref)
     const { snapshots } = process
     if (snapshots === undefined) return "restarts"
-    // the order also drops a stored state that the process has yet to read
+    // The flag also discards a stored state that the process has not read yet.
     snapshots.row.isReset = true
-    const count = (more: number): void => {
-      this.#waiting.set(process, (this.#waiting.get(process) ?? 0) + more)
-      if (this.#waiting.get(process) === 0) snapshots.row.isReset = false
+    const countPending = (delta: number): void => {
+      this.#pendingResets.set(process, (this.#pendingResets.get(process) ?? 0) + delta)
+      if (this.#pendingResets.get(process) === 0) snapshots.row.isReset = false
     }
-    count(1)
+    countPending(1)
     const isStored = (): boolean => {
       snapshots.schedule(0)
       // A process that calls `stop` or is unregistered may end without another snapshot.
       return snapshots.isStored || areEnded(registrations, directory.view(sworm, name).tombed)
     }
-    const stored = yield* Effect.repeat(Effect.sleep(LOOK_MS), { until: isStored }).pipe(
+    const stored = yield* Effect.repeat(Effect.sleep(POLL_MS), { until: isStored }).pipe(
       Effect.timeoutOption(STORE_TIMEOUT_MS),
-      Effect.ensuring(Effect.sync(() => count(-1)))
+      Effect.ensuring(Effect.sync(() => countPending(-1)))
     )
     return stored._tag === "Some" ? "restarts" : "not stored"
   })
 
-  /** Without a process, or while another copy may run, only the mark in the record tells. */
+  /**
+   * Whether the reset may discard what the process remembers of its senders. Without a process, or while another
+   * instance may be running, only the mark in the name's record can answer that, so the result is `true`.
+   */
   #mayForgetSenders(sworm: string, name: string): boolean {
     const { authority, directory, members, processes } = this.#parts.core.parts
     const process = processes.get(sworm, name)

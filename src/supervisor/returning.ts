@@ -1,10 +1,10 @@
 /**
- * Rejoining after an eviction (PROTOCOL R11): this node was away for longer than the others keep tombstones for it, so
- * its view of other nodes may contain registrations that have ended since. It drops that view and learns it anew. Its
- * own processes are registered again where the name is free, and stopped where somebody has it.
+ * Rejoining after an eviction (PROTOCOL R11). This node was unreachable for longer than the other nodes retain
+ * tombstones for it, so its view may contain registrations that have ended since. The node drops that view and syncs
+ * again. Each of its own processes is registered again if the name is free, and stopped if another node holds the name.
  *
- * If three sides meet at once, each may yield to another. The last node to rejoin then has no cluster to return to: it keeps
- * all names that it knew, whatever `onReturn` says.
+ * If three sides of a partition meet at the same time, each may yield to another. The last node to rejoin then has no
+ * cluster to return to, so it preserves all names that it knew, regardless of `onReturn`.
  */
 import { Effect } from "effect"
 import {
@@ -37,7 +37,7 @@ interface OwnName {
 type OwnNames = ReadonlyArray<OwnName>
 
 /** The last known state of a name. */
-interface Known {
+interface KnownName {
   readonly sworm: string
   readonly name: string
   readonly epoch: number
@@ -48,8 +48,8 @@ interface Known {
 }
 
 /**
- * Fate of this node's processes. `"merge"`: another run with the same id had replaced this node for a while
- * (R15), and others may have restarted the processes; duplicates are merged as after a partition.
+ * What happens to this node's processes. `"merge"` applies if another run with the same id had replaced this node for a
+ * while (R15). Other nodes may have restarted the processes then, so duplicates are merged as after a partition.
  */
 export type ReturnMode = "register" | "stop" | "merge"
 
@@ -61,25 +61,26 @@ export const comeBack = (
 ): Effect.Effect<void> =>
   Effect.suspend(() => {
     const { processes } = core.parts
-    const known = knownOf(core, convergence)
-    const own = ownOf(core)
+    const knownNames = knownNamesOf(core, convergence)
+    const own = ownNamesOf(core)
     core.names.clear()
     // The sources of these instances will never commit their moves.
     for (const process of [...processes.all()]) {
       if (process.status === "prepared") finalStates.exit(process, "superseded")
     }
     return Effect.flatMap(convergence.rejoin(), ({ isLast }) => {
-      pass(core, known)
-      // under their old registrations, so that the ends which the others have published apply
-      const settled = settle(core, finalStates, own, isLast && mode === "stop" ? "merge" : mode)
-      if (isLast) preserveNamesOfOthers(core, known, () => true)
-      else if (mode === "register") preserveNamesOfOthers(core, known, convergence.isForgotten)
-      return settled
+      publishEnds(core, knownNames)
+      // The last node resumes its processes under their old registrations, so that the ends which other nodes have
+      // published still apply.
+      const restoration = restoreOwnNames(core, finalStates, own, isLast && mode === "stop" ? "merge" : mode)
+      if (isLast) preserveNamesOfOthers(core, knownNames, () => true)
+      else if (mode === "register") preserveNamesOfOthers(core, knownNames, convergence.isForgotten)
+      return restoration
     })
   })
 
-/** This node's running processes, and names that wait here for a host. */
-const ownOf = (core: Core): OwnNames => {
+/** Returns this node's running processes, and the names that this node has released and that still wait for a host. */
+const ownNamesOf = (core: Core): OwnNames => {
   const { directory, processes, sections: { replica } } = core.parts
   const own: Array<OwnName> = []
   for (const key of replica.keysOf(replica.own)) {
@@ -90,7 +91,8 @@ const ownOf = (core: Core): OwnNames => {
     if (claim === undefined) continue
     const process = processes.get(sworm, name)
     if (isServing(claim)) own.push({ sworm, name, claim, process, adopted: core.adopted.get(keyOf(sworm, name)) })
-    // a released name belongs to its successor, unless that only prepared it: prepared copies are dropped, too
+    // A released name belongs to its successor only if the successor serves it, because prepared instances are dropped,
+    // too.
     else if (claim.mode === "released" && !directory.view(sworm, name).claims.some((held) => isServing(held.claim))) {
       own.push({ sworm, name, claim: { ...claim, successor: undefined }, process })
     }
@@ -101,16 +103,17 @@ const ownOf = (core: Core): OwnNames => {
 const isServing = ({ mode }: Claim): boolean => mode === "live" || mode === "adopted"
 
 /**
- * Preserves names of other nodes of this node's former partition that nobody else knows: if those nodes are dead, any
- * host can start them. `hasLostClaims`: whether the cluster lacks what a section had.
+ * Preserves the names that other nodes on this side of the partition held, and that the cluster doesn't know. If those
+ * nodes are dead, any host can then start the processes. `hasLostClaims` says whether the cluster lacks the claims of a
+ * section.
  */
 const preserveNamesOfOthers = (
   core: Core,
-  known: ReadonlyArray<Known>,
+  knownNames: ReadonlyArray<KnownName>,
   hasLostClaims: (section: SectionId) => boolean
 ): void => {
   const { directory, node } = core.parts
-  for (const { name, sworm, top } of known) {
+  for (const { name, sworm, top } of knownNames) {
     if (top === undefined || top.section === node.section || top.claim.spec === undefined) continue
     if (top.claim.mode === "adopted") continue
     if (!hasLostClaims(top.section) || directory.view(sworm, name).claims.length > 0) continue
@@ -124,23 +127,23 @@ const preserveNamesOfOthers = (
 const isWaiting = ({ mode, successor }: Claim, holder?: SectionId): boolean =>
   mode === "released" && (successor === undefined || successor === holder)
 
-const knownOf = (core: Core, convergence: Convergence): ReadonlyArray<Known> => {
+const knownNamesOf = (core: Core, convergence: Convergence): ReadonlyArray<KnownName> => {
   const { directory } = core.parts
-  const known: Array<Known> = []
+  const knownNames: Array<KnownName> = []
   for (const { name, sworm, view } of directory.slots()) {
     const { claims, endReason: reason = "Unregistered", highestEpoch: epoch, tombed } = view
-    known.push({ sworm, name, epoch, top: claims[0], ended: asTombstoneEntries(view, tombed), reason })
+    knownNames.push({ sworm, name, epoch, top: claims[0], ended: asTombstoneEntries(view, tombed), reason })
     convergence.raiseFloor(epoch)
   }
-  return known
+  return knownNames
 }
 
 /**
  * Publishes what ended in this node's partition (R2). Other nodes may also have seen epochs that were used there, so an
  * empty tombstone makes the holder continue above them (H5).
  */
-const pass = (core: Core, known: ReadonlyArray<Known>): void => {
-  for (const { ended, epoch, name, reason, sworm, top: before } of known) {
+const publishEnds = (core: Core, knownNames: ReadonlyArray<KnownName>): void => {
+  for (const { ended, epoch, name, reason, sworm, top: before } of knownNames) {
     const { claims } = core.parts.directory.view(sworm, name)
     const [top] = claims
     if (top === undefined) continue
@@ -153,31 +156,40 @@ const pass = (core: Core, known: ReadonlyArray<Known>): void => {
   }
 }
 
-/** Runs once this node has the cluster's current view. */
-const settle = (core: Core, finalStates: FinalStates, own: OwnNames, mode: ReturnMode): Effect.Effect<void> => {
+/** Resumes, registers or stops each of this node's processes. Runs once this node has the cluster's current view. */
+const restoreOwnNames = (
+  core: Core,
+  finalStates: FinalStates,
+  own: OwnNames,
+  mode: ReturnMode
+): Effect.Effect<void> => {
   const { directory, node, processes } = core.parts
   let [kept, stopped] = [0, 0]
   const closing: Array<Effect.Effect<void>> = []
-  for (const one of own) {
-    const { claim, name, process, sworm } = one
-    // the process ended meanwhile
+  for (const ownName of own) {
+    const { claim, name, process, sworm } = ownName
+    // The process may have ended while the node was rejoining.
     if (process !== undefined && processes.get(sworm, name) !== process) continue
-    if (claim.mode === "adopted" && core.adopted.get(keyOf(sworm, name)) !== one.adopted) continue
+    if (claim.mode === "adopted" && core.adopted.get(keyOf(sworm, name)) !== ownName.adopted) continue
     const others = directory.view(sworm, name).claims
-    const already = core.names.entry(sworm, name)?.claim
-    // reserved for this node by the others, and resumed already
-    if (already !== undefined && isServing(already)) kept++
+    const currentClaim = core.names.entry(sworm, name)?.claim
+    // The other nodes have reserved the name for this node, and the process has resumed already.
+    if (currentClaim !== undefined && isServing(currentClaim)) kept++
     else if (mode === "merge") {
-      write(core, finalStates, resumed(core, one))
+      writeClaim(core, finalStates, withOldRegistrations(core, ownName))
       kept++
     } else if (mode === "register" && others.every((other) => isWaiting(other.claim, node.section))) {
-      // a durable name may be asleep, or have ended. Its record tells that only by the old registrations
+      // A durable process may be asleep or deleted, and its record shows that only under the old registrations.
       const isAlone = others.length === 0 || areDifferentLives(claim.registrations, registrationsOf(others))
       const resumes = hasLife(claim) || (processes.hosted(sworm)?.names === "durable" && isAlone)
-      write(core, finalStates, resumes ? resumed(core, one) : registeredAnew(core, one, registrationsOf(others)))
+      writeClaim(
+        core,
+        finalStates,
+        resumes ? withOldRegistrations(core, ownName) : withNewRegistration(core, ownName, registrationsOf(others))
+      )
       kept++
     } else if (!isWaiting(claim)) {
-      closing.push(stop(core, finalStates, one, mode === "register"))
+      closing.push(stop(core, finalStates, ownName, mode === "register"))
       stopped++
     }
   }
@@ -185,41 +197,45 @@ const settle = (core: Core, finalStates: FinalStates, own: OwnNames, mode: Retur
   return Effect.forEach(closing, (close) => close, { concurrency: "unbounded", discard: true })
 }
 
-const registeredAnew = (core: Core, own: OwnName, waiting: ReadonlyArray<string>): OwnName => {
+const withNewRegistration = (core: Core, own: OwnName, waitingRegistrations: ReadonlyArray<string>): OwnName => {
   const { claim, name, process, sworm } = own
   const { node, stamps, wallMs } = core.parts
   const epoch = core.names.nextEpoch(sworm, name)
   const start = stamps.next(wallMs())
-  // a row tells only by the old registrations that its process has ended
+  // A row records the end of its process under the old registrations, so a process with a row retains them.
   const hasRow = process?.snapshots?.storage.storesOrders(process) === true
-  // numbered by a stamp, far above the registrations that callers on this node make
-  const registrations = union(hasRow ? claim.registrations : [registrationId(start, node.section)], waiting)
+  // The new registration is numbered by a stamp, which is far above the numbers of this node's ordinary registrations.
+  const registrations = union(
+    hasRow ? claim.registrations : [registrationId(start, node.section)],
+    waitingRegistrations
+  )
   return { ...own, claim: { ...claim, epoch, registrations, merged: [], start } }
 }
 
 /**
  * Resumes a process under its old registrations. If those have ended, or a duplicate exists, the reconciler handles that.
  */
-const resumed = (core: Core, own: OwnName): OwnName => {
+const withOldRegistrations = (core: Core, own: OwnName): OwnName => {
   const { claim, name, sworm } = own
   const { directory, members } = core.parts
   const isElsewhere = directory.view(sworm, name).claims
     .some((other) => isServing(other.claim) && !members.isGone(other.section))
-  // the replaced run's claim has the same epoch, and others have seen it as a fencing token
+  // The epoch must rise, because the replaced run's claim has the same epoch, which others have seen as a fencing
+  // token.
   const epoch = isElsewhere ? claim.epoch : core.names.nextEpoch(sworm, name)
   return { ...own, claim: { ...claim, epoch } }
 }
 
-const write = (core: Core, finalStates: FinalStates, { claim: anew, name, process, sworm }: OwnName): void => {
+const writeClaim = (core: Core, finalStates: FinalStates, { claim: newClaim, name, process, sworm }: OwnName): void => {
   const isRunning = process !== undefined && process.status !== "restarting"
   if (isRunning) {
-    return void core.names.apply(sworm, name, { _tag: "Start", claim: core.names.withEarly(process, anew) })
+    return void core.names.apply(sworm, name, { _tag: "Start", claim: core.names.withEarly(process, newClaim) })
   }
-  if (anew.mode !== "live") return void core.names.apply(sworm, name, { _tag: "Start", claim: anew })
-  // a crashed process could not restart without a claim: its home starts it
+  if (newClaim.mode !== "live") return void core.names.apply(sworm, name, { _tag: "Start", claim: newClaim })
+  // A crashed process could not restart while it had no claim, so the name is released for its home to start.
   if (process !== undefined) finalStates.exit(process, "superseded")
-  const { epoch, registrations } = anew
-  core.names.apply(sworm, name, { _tag: "Decline", from: anew, epoch, registrations, successor: undefined })
+  const { epoch, registrations } = newClaim
+  core.names.apply(sworm, name, { _tag: "Decline", from: newClaim, epoch, registrations, successor: undefined })
 }
 
 const stop = (core: Core, finalStates: FinalStates, own: OwnName, isLost: boolean): Effect.Effect<void> => {

@@ -1,12 +1,13 @@
 /**
- * Raises the epoch of a copy that a fenced storage has refused although no other copy exists (PROTOCOL H5). That happens if
- * all nodes that knew the stored epoch are lost: after a restart of the whole cluster, or with one side of a partition.
+ * Raises the epoch of an instance that a fenced store has rejected although no other instance exists (PROTOCOL H5).
+ * That happens if all nodes that knew the stored epoch are lost: after a restart of the whole cluster, or with one side
+ * of a partition.
  *
- * A copy rises above the stored token only if
- * 1. the token's writer is a member, or began before all members: it then belongs to an earlier cluster. Of two clusters that
- *    don't know each other, this holds for at most one, so they never overtake each other in turns;
+ * An instance rises above the stored token only if
+ * 1. the token's writer is a member, or began before all members: such a writer belongs to an earlier cluster. Of two
+ *    clusters that don't know each other, this holds for at most one, so they never overtake each other in turns;
  * 2. no member is dead, or this side of a partition is the only one that may run the sworm;
- * 3. every living member answers, after the refusal, that this node has the name.
+ * 3. every living member confirms, after the rejection, that this node holds the name.
  */
 import { Effect } from "effect"
 import { Method } from "../messaging/requests/table.ts"
@@ -17,11 +18,11 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import { MAX_PLAUSIBLE_EPOCH } from "../protocol/rules/claims.ts"
 import { about, info } from "../util/log.ts"
 
-/** Limit for the members' answers, during which the refused write waits. */
-const ASK_MS = 1000
+/** The timeout for the members' responses. The rejected write waits meanwhile. */
+const CONFIRM_TIMEOUT_MS = 1000
 /**
- * A node's `boot` is its start time. Programs may also give `Fenced.make` tokens of their own, with a counter as `boot`.
- * Such a writer is no node of an earlier cluster, and may be alive, so it is never overtaken.
+ * A node's `boot` is its start time. Programs may also give `Fenced.make` tokens of their own, with a counter as
+ * `boot`. Such a writer is not a node of an earlier cluster, and may be alive, so it is never overtaken.
  */
 const MAX_AGE_MS = 1e12
 
@@ -31,16 +32,20 @@ export const overtake = (core: Core, process: LocalProcess, stored: FencingToken
     const { members, node, wallMs } = core.parts
     const { name, sworm } = process
     const mayRise = (): boolean =>
-      hasName(core, process) && isOursOrEarlier(core, stored) && isOnlySide(core, process.hosted)
-    // a corrupt token must leave room for later epochs
+      isSoleHolder(core, process) && isFromThisOrEarlierCluster(core, stored) && isOnlySide(core, process.hosted)
+    // A corrupt token must not raise the epoch so far that no room is left for later epochs.
     const isPlausible = Number.isSafeInteger(stored.epoch) && stored.epoch < MAX_PLAUSIBLE_EPOCH
     if (!isPlausible || wallMs() - stored.boot > MAX_AGE_MS || !mayRise()) return false
-    const others = (): ReadonlyArray<string> =>
+    const otherMemberIds = (): ReadonlyArray<string> =>
       members.view().present.map(({ id }) => id).filter((id) => id !== node.id)
-    const asked = others()
-    const answers = yield* Effect.forEach(asked, (id) => agrees(core, process, id), { concurrency: "unbounded" })
-    if (answers.includes(false) || others().some((id) => !asked.includes(id)) || !mayRise()) return false
-    // a write to another key has raised it meanwhile
+    const queriedIds = otherMemberIds()
+    const confirmations = yield* Effect.forEach(queriedIds, (id) => confirmsHolder(core, process, id), {
+      concurrency: "unbounded"
+    })
+    if (confirmations.includes(false) || otherMemberIds().some((id) => !queriedIds.includes(id)) || !mayRise()) {
+      return false
+    }
+    // A write to another key may have raised the epoch meanwhile.
     if (process.epoch > stored.epoch) return true
     const epoch = Math.max(stored.epoch + 1, core.names.nextEpoch(sworm, name))
     core.names.apply(sworm, name, { _tag: "Rise", epoch, isRunning: true })
@@ -54,8 +59,8 @@ export const overtake = (core: Core, process: LocalProcess, stored: FencingToken
     return true
   })
 
-/** Whether, as far as this node knows, the process has the name, and no other copy lives. */
-const hasName = ({ names, operations, parts }: Core, process: LocalProcess): boolean => {
+/** Whether, as far as this node knows, the process holds the name, and no other instance is alive. */
+const isSoleHolder = ({ names, operations, parts }: Core, process: LocalProcess): boolean => {
   const { directory, node, processes, sections } = parts
   const { name, status, sworm } = process
   if (!sections.synced || processes.get(sworm, name) !== process) return false
@@ -64,12 +69,12 @@ const hasName = ({ names, operations, parts }: Core, process: LocalProcess): boo
     section !== node.section && claim.mode !== "released" && !directory.isGone(section)
   )
   if (hasRival) return false
-  // a move or a merge chooses the next epoch itself
+  // A move or a merge chooses the next epoch itself.
   if (status === "closed" || status === "frozen" || operations.isUnderWay(sworm, name)) return false
   return claims[0]?.section === node.section && names.entry(sworm, name)?.claim?.mode === "live"
 }
 
-const isOursOrEarlier = ({ parts: { members } }: Core, { boot, node }: FencingToken): boolean => {
+const isFromThisOrEarlierCluster = ({ parts: { members } }: Core, { boot, node }: FencingToken): boolean => {
   const writer = members.member(node)
   return (writer !== undefined && writer.boot >= boot) || members.view().present.every((member) => member.boot > boot)
 }
@@ -83,12 +88,12 @@ const isOnlySide = ({ parts: { authority, members }, quorum }: Core, hosted: Hos
 }
 
 /** Whether a member knows this node as the holder. */
-const agrees = (
+const confirmsHolder = (
   { parts: { node, requests } }: Core,
   { name, sworm }: LocalProcess,
   id: string
 ): Effect.Effect<boolean> =>
-  Effect.match(requests.ask(id, Method.locate, { sworm, name, canWake: true }, ASK_MS), {
+  Effect.match(requests.ask(id, Method.locate, { sworm, name, canWake: true }, CONFIRM_TIMEOUT_MS), {
     onFailure: () => false,
     onSuccess: (location) => typeof location === "object" && location.section === node.section
   })

@@ -1,29 +1,36 @@
 /**
- * Decides which suspects of a node run together. Those with the most deaths go first, an eighth of them at a time, so each
- * further death narrows the search, and no suspect waits for more than eight trials of its own rank.
+ * Decides which processes that are suspected of killing nodes run their trials concurrently. The suspects with the most
+ * deaths go first, an eighth of them at a time. So each further death narrows the search, and no suspect waits for more
+ * than eight trials of its own rank.
  */
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
-const GROUPS = 8
+const GROUPS_PER_RANK = 8
 
 export interface Suspect {
-  /** Begins its trial; it calls `leave` afterwards. */
+  /**
+   * Begins the suspect's trial, after which the suspect must call `leave`. `isApart` says that no other suspect runs
+   * meanwhile.
+   */
   readonly begin: (isApart: boolean) => void
 }
 
 interface Rank {
   readonly waiting: OrderedMap<Suspect, void>
-  /** The most that have waited at a time. */
+  /** The largest number of suspects that have waited at the same time. */
   peak: number
 }
 
 export class SuspectLine {
   readonly #ranks = new Map<number, Rank>()
   readonly #running = new Set<Suspect>()
-  /** The rank of those that run; `undefined` for one that runs apart. */
+  /** The rank of the running suspects, or `undefined` if a suspect runs in isolation. */
   #runningRank: number | undefined
 
-  /** `rank`: its number of deaths, or `Infinity` if it has to run apart. Returns whether it begins at once. */
+  /**
+   * Queues a suspect, and returns whether its trial begins immediately. `rank` is its number of deaths, or `Infinity`
+   * if it must run in isolation.
+   */
   join(suspect: Suspect, rank: number): boolean {
     const peers = this.#ranks.get(rank) ?? { waiting: new OrderedMap<Suspect, void>(), peak: 0 }
     this.#ranks.set(rank, peers)
@@ -45,13 +52,13 @@ export class SuspectLine {
     while (this.#ranks.size > 0) {
       const rank = Math.max(...this.#ranks.keys())
       const { peak, waiting } = this.#ranks.get(rank)!
-      const places = rank === Infinity ? 1 : Math.ceil(peak / GROUPS)
-      if (this.#running.size >= (rank === this.#runningRank ? places : 1)) return
+      const groupSize = rank === Infinity ? 1 : Math.ceil(peak / GROUPS_PER_RANK)
+      if (this.#running.size >= (rank === this.#runningRank ? groupSize : 1)) return
       const [first] = waiting.shift()!
       if (waiting.size === 0) this.#ranks.delete(rank)
       this.#running.add(first)
-      this.#runningRank = places === 1 ? undefined : rank
-      first.begin(places === 1)
+      this.#runningRank = groupSize === 1 ? undefined : rank
+      first.begin(groupSize === 1)
     }
   }
 }

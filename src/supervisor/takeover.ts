@@ -1,16 +1,17 @@
 /**
  * Failover (PROTOCOL R4): restarts processes whose node is dead.
  *
- * 1. The reconciler of the name's home finds that the holder is dead, and that no other copy lives.
- * 2. Placement selects the node that starts the process: mostly the home itself, else another one at its request.
+ * 1. The reconciler of the name's home finds that the holder is dead, and that no other instance is alive.
+ * 2. Placement selects the node that starts the process: usually the home itself, and otherwise another node at the
+ *    home's request.
  * 3. That node restores the latest snapshot (`storage/snapshots/recall.ts`); without one, the process starts from its args.
- * 4. It claims the name above all known epochs.
+ * 4. That node claims the name above all known epochs.
  *
- * Faults:
- * - The process does not start, or no node has room: retries with exponential backoff.
- * - The snapshot store does not answer: the name waits for it, however long, and callers get the reason.
- * - The state does not decode here, because the nodes run different versions of the program: the home asks the other hosts. If
- *   none can read it, the name waits, and callers get the reason (`unreadable.ts`).
+ * Failures:
+ * - The process does not start, or no node has room: the home retries with exponential backoff.
+ * - The snapshot store is unavailable: the name waits without a time limit, and callers get the reason.
+ * - The state does not decode here, because the nodes run different versions of the program: the home asks the other
+ *   hosts. If no host can decode the state, the name waits, and callers get the reason (`unreadable.ts`).
  */
 import { Effect, Exit } from "effect"
 import type { Acquired } from "../membership/backend.ts"
@@ -49,17 +50,21 @@ import { storeTrouble, UndecodableNames } from "./unreadable.ts"
 
 const RETRY_MIN_MS = 200
 export const RETRY_MAX_MS = 10_000
-/** Longest pause of a name that waits for the store: its callers notice that the store is back within their timeout. */
+/**
+ * The longest backoff of a name that waits for the store. It is short, so that calls succeed within their timeout once
+ * the store is back.
+ */
 const STORE_RETRY_MAX_MS = 2000
-/** Retry interval for a state that no node can decode; new nodes are asked at once. */
-const UNREAD_RETRY_MS = 60_000
+/** The retry interval for a state that no node can decode. A new host is tried immediately. */
+const UNDECODABLE_RETRY_MS = 60_000
 
 /** Timeout of `reset`. */
-const START_TIMEOUT_MS = 30_000
+const RESET_TIMEOUT_MS = 30_000
 
 /**
- * With a quorum, the last holder may have restarted the process on the other side of a split until it had to stop. The
- * next copy begins above the epochs of those restarts, of which no node here knows. A strict backend skips epochs itself.
+ * The number of epochs that a takeover skips in a sworm with a quorum. The last holder may have restarted the process
+ * behind a network partition before it had to stop, and the next instance must begin above those unseen epochs. A
+ * strict backend skips epochs itself.
  */
 const UNSEEN_RESTARTS = 100_000
 
@@ -75,21 +80,21 @@ export interface Care extends Pick<SnapshotParts, "recall" | "rows"> {
   readonly durable: DurableNames
 }
 
-interface Delay {
+interface Backoff {
   readonly failures: number
   readonly untilMs: number
-  /** Hosts that failed to decode the state. Others may be able to. */
+  /** The hosts that failed to decode the state. A change of hosts ends the backoff, because a new host may succeed. */
   readonly hosts?: ReadonlyArray<Host> | undefined
   /** The error of the start on this node. */
   readonly failure?: string | undefined
 }
 
-interface How {
-  /** Set if another node is the home and has asked this one. */
+interface TakeoverOptions {
+  /** Replaces the check for the home. Set if another node is the home, and has asked this node to start the process. */
   readonly isHome?: () => boolean
-  /** `reset`: discards a state that can't be decoded. */
+  /** Set by `reset`, which discards a state that can't be decoded. */
   readonly isAnew?: boolean
-  /** `reset` with `dropState`: discards any state. */
+  /** Set by `reset` with `dropState`, which discards any state. */
   readonly dropsState?: boolean
   /** The state that an unfinished move has left in a strict backend. */
   readonly moved?: Acquired["state"]
@@ -99,57 +104,66 @@ interface How {
 type MissingState = { readonly stateHolders: ReadonlyArray<SectionId> } | UndecodableSnapshot
 
 /** The decoding error, if that is why the process did not start. */
-type Unreadable = string | undefined
+type DecodingError = string | undefined
 
 export class Takeovers {
   readonly #core: Core
-  readonly #care: Care
+  readonly #parts: Care
   readonly #undecodable: UndecodableNames
   readonly #unreachable: UnreachableStates
   /** Backoff of names that could not be started. */
-  readonly #delays = new Map<string, Delay>()
+  readonly #backoffs = new Map<string, Backoff>()
 
-  constructor(care: Care) {
-    const core = this.#core = care.core
-    this.#care = care
+  constructor(reconcilerParts: Care) {
+    const core = this.#core = reconcilerParts.core
+    this.#parts = reconcilerParts
     this.#undecodable = new UndecodableNames(core)
     this.#unreachable = new UnreachableStates(core)
     const { requests } = core.parts
     requests.answer(
       Method.takeOver,
-      ({ name, sworm }) => Effect.map(this.#onTakeOver(sworm, name, false), (answer) => answer === true)
+      ({ name, sworm }) => Effect.map(this.#onTakeOver(sworm, name, false), (result) => result === true)
     )
     requests.answer(Method.resume, ({ isAnew, name, sworm }) => this.#onTakeOver(sworm, name, isAnew))
   }
 
   isDue({ name, sworm }: Slot, { from }: TakeOver): boolean {
-    const delay = this.#delays.size === 0 ? undefined : this.#delays.get(keyOf(sworm, name))
-    if (delay === undefined || delay.untilMs <= this.#core.parts.nowMs()) return true
-    return delay.hosts !== undefined && delay.hosts !== this.#core.hosts.of(sworm, from.spec?.type)
+    const backoff = this.#backoffs.size === 0 ? undefined : this.#backoffs.get(keyOf(sworm, name))
+    if (backoff === undefined || backoff.untilMs <= this.#core.parts.nowMs()) return true
+    return backoff.hosts !== undefined && backoff.hosts !== this.#core.hosts.of(sworm, from.spec?.type)
   }
 
-  /** The error of the last start of a name that this node is still trying to start. */
+  /** Returns the error of the last attempt, while this node is still trying to start the name. */
   lastFailure(sworm: string, name: string): string | undefined {
-    return this.#delays.get(keyOf(sworm, name))?.failure
+    return this.#backoffs.get(keyOf(sworm, name))?.failure
   }
 
   /** Clears the backoff of a name that this node need not start any more. */
   forget(slot: Slot): void {
-    if (this.#delays.size > 0) this.#delays.delete(keyOf(slot.sworm, slot.name))
+    if (this.#backoffs.size > 0) this.#backoffs.delete(keyOf(slot.sworm, slot.name))
     this.#undecodable.look(slot)
   }
 
   /** Schedules a retry with exponential backoff. The name can be unregistered meanwhile. */
-  #later(slot: Slot, failure?: string, maxMs = RETRY_MAX_MS, hosts?: ReadonlyArray<Host>): Effect.Effect<undefined> {
+  #retryLater(
+    slot: Slot,
+    failure?: string,
+    maxMs = RETRY_MAX_MS,
+    hosts?: ReadonlyArray<Host>
+  ): Effect.Effect<undefined> {
     const { fork, nowMs } = this.#core.parts
     const key = keyOf(slot.sworm, slot.name)
     return Effect.sync(() => {
-      const failures = (this.#delays.get(key)?.failures ?? 0) + 1
-      const wait = hosts === undefined ? Math.min(maxMs, RETRY_MIN_MS * 2 ** Math.min(failures, 8)) : UNREAD_RETRY_MS
-      const delay = { failures, untilMs: nowMs() + wait, hosts, failure }
-      this.#delays.set(key, delay)
-      // a later failure has scheduled a retry of its own
-      return void fork(Effect.delay(Effect.sync(() => this.#delays.get(key) === delay && this.#care.look(slot)), wait))
+      const failures = (this.#backoffs.get(key)?.failures ?? 0) + 1
+      const waitMs = hosts === undefined
+        ? Math.min(maxMs, RETRY_MIN_MS * 2 ** Math.min(failures, 8))
+        : UNDECODABLE_RETRY_MS
+      const backoff = { failures, untilMs: nowMs() + waitMs, hosts, failure }
+      this.#backoffs.set(key, backoff)
+      // The retry is skipped if a later failure has scheduled its own retry.
+      return void fork(
+        Effect.delay(Effect.sync(() => this.#backoffs.get(key) === backoff && this.#parts.look(slot)), waitMs)
+      )
     })
   }
 
@@ -163,20 +177,20 @@ export class Takeovers {
     const hosted = processes.hosted(sworm)
     if (hosted === undefined) return Effect.asVoid(this.#takeOverHere(slot, decision))
     const { type } = decision.from.spec!
-    const attempt = (refused: ReadonlyArray<string>): Effect.Effect<void> => {
-      const target = this.#core.placing.target(hosted, name, type, node.id, refused)?.id
+    const attempt = (excludedNodes: ReadonlyArray<string>): Effect.Effect<void> => {
+      const target = this.#core.placing.target(hosted, name, type, node.id, excludedNodes)?.id
       if (target === node.id) {
         return Effect.flatMapEager(
           this.#takeOverHere(slot, decision),
           (why) => why === undefined ? Exit.void : this.#startElsewhere(slot, decision, why)
         )
       }
-      // nodes that refused, or are full, are asked again with the next retry
+      // The next retry tries the nodes again that have rejected the request or are full.
       const isFull = target !== undefined && this.#core.hosts.at(sworm, target)?.isFull === true
-      if (target === undefined || isFull) return this.#later(slot)
+      if (target === undefined || isFull) return this.#retryLater(slot)
       return requests.ask(target, Method.takeOver, { sworm, name }, startMillis(decision.from.spec)).pipe(
         Effect.orElseSucceed(() => false),
-        Effect.flatMap((isTaken) => isTaken ? this.#arrived(slot) : attempt([...refused, target]))
+        Effect.flatMap((isTaken) => isTaken ? this.#awaitNewClaim(slot) : attempt([...excludedNodes, target]))
       )
     }
     return doing(isTraced, "takeOver", slot, () => attempt([]))
@@ -190,112 +204,117 @@ export class Takeovers {
     const { node, processes, requests } = this.#core.parts
     const type = from.spec!.type
     const hosts = this.#core.hosts.of(sworm, type)
-    // a host that was busy, or had not seen the release yet, may be able to decode the state
-    let isUntried = false
+    // A host that was busy, or had not seen the release yet, may still be able to decode the state.
+    let hasUntriedHost = false
     const timeoutMs = startMillis(from.spec)
     const resume = (host: string) =>
       Effect.map(requests.ask(host, Method.resume, { sworm, name, isAnew: false }, timeoutMs), (reply) => {
-        isUntried ||= reply === false
+        hasUntriedHost ||= reply === false
         return reply === true
       })
-    const askInTurn = (refused: ReadonlyArray<string>): Effect.Effect<boolean> =>
+    const tryNextHost = (excludedNodes: ReadonlyArray<string>): Effect.Effect<boolean> =>
       Effect.suspend(() => {
         const hosted = processes.hosted(sworm)
-        const target = hosted === undefined ? undefined : this.#core.placing.home(hosted, name, type, refused)?.id
+        const target = hosted === undefined ? undefined : this.#core.placing.home(hosted, name, type, excludedNodes)?.id
         if (target === undefined) return Exit.succeed(false)
         return Effect.flatMap(
           Effect.orElseSucceed(resume(target), () => false),
-          (isTaken) => isTaken ? Exit.succeed(true) : askInTurn([...refused, target])
+          (isTaken) => isTaken ? Exit.succeed(true) : tryNextHost([...excludedNodes, target])
         )
       })
-    return Effect.flatMap(askInTurn([node.id]), (isTaken) => {
-      if (isTaken) return this.#arrived(slot)
+    return Effect.flatMap(tryNextHost([node.id]), (isTaken) => {
+      if (isTaken) return this.#awaitNewClaim(slot)
       this.#undecodable.note(slot, why)
-      return this.#later(slot, undefined, RETRY_MAX_MS, isUntried ? undefined : hosts)
+      return this.#retryLater(slot, undefined, RETRY_MAX_MS, hasUntriedHost ? undefined : hosts)
     })
   }
 
   /** Waits for the new holder's claim, so that nothing is decided without it. */
-  #arrived({ name, sworm }: Slot): Effect.Effect<void> {
+  #awaitNewClaim({ name, sworm }: Slot): Effect.Effect<void> {
     const { directory } = this.#core.parts
     return Effect.raceFirst(directory.changed(sworm, name), Effect.sleep(RETRY_MIN_MS))
   }
 
-  /** Starts a process from its args if no node can decode its state; `undefined` if the name has no such problem. */
-  reset(sworm: string, asked: string): Effect.Effect<ProcessRef, Unavailable> | undefined {
+  /**
+   * Starts a process from its args if no node can decode its state. Returns `undefined` if the name has no such
+   * problem.
+   */
+  reset(sworm: string, nameOrAlias: string): Effect.Effect<ProcessRef, Unavailable> | undefined {
     const { directory, node, requests } = this.#core.parts
-    const why = directory.whyNot(sworm, asked)
+    const why = directory.whyNot(sworm, nameOrAlias)
     if (why === undefined || storeTrouble(why) !== undefined) return undefined
-    const name = directory.resolve(sworm, asked)?.name ?? asked
+    const name = directory.resolve(sworm, nameOrAlias)?.name ?? nameOrAlias
     const attempt = Effect.suspend((): Effect.Effect<ProcessRef | typeof AGAIN> => {
       const ref = directory.ref(sworm, name)
       if (ref !== undefined) return Effect.succeed(ref)
-      // skips nodes that have stopped hosting the sworm since
-      const tellers = directory.undecodable.of(sworm, name)
-      const teller = this.#core.hosts.of(sworm).find(({ section }) => tellers.has(section))?.section
-      if (teller === undefined) return again
-      const begun = teller === node.section
+      // The request goes to a node that has reported the undecodable state and still hosts the sworm.
+      const reporters = directory.undecodable.of(sworm, name)
+      const reporter = this.#core.hosts.of(sworm).find(({ section }) => reporters.has(section))?.section
+      if (reporter === undefined) return again
+      const starting = reporter === node.section
         ? this.#onTakeOver(sworm, name, true)
-        : Effect.ignore(requests.ask(nodeOf(teller), Method.resume, { sworm, name, isAnew: true }, START_TIMEOUT_MS))
-      return Effect.andThen(begun, again)
+        : Effect.ignore(requests.ask(nodeOf(reporter), Method.resume, { sworm, name, isAnew: true }, RESET_TIMEOUT_MS))
+      return Effect.andThen(starting, again)
     })
-    return retrying(this.#core, `reset "${name}"`, START_TIMEOUT_MS, () => attempt)
+    return retrying(this.#core, `reset "${name}"`, RESET_TIMEOUT_MS, () => attempt)
   }
 
   /** Starts a name that has no process here from its args, whatever state it has; returns whether it runs here now. */
   startFromArgs(sworm: string, name: string): Effect.Effect<boolean> {
-    return Effect.map(this.#onTakeOver(sworm, name, true, true), (answer) => answer === true)
+    return Effect.map(this.#onTakeOver(sworm, name, true, true), (result) => result === true)
   }
 
   /**
-   * Answers the home of the name, which has selected this node: returns whether the process runs here now, or the decoding
-   * error.
+   * Handles a request from the name's home, which has selected this node. Returns whether the process now runs here, or
+   * the decoding error.
    */
   #onTakeOver(sworm: string, name: string, isAnew: boolean, dropsState = false): Effect.Effect<boolean | string> {
     const slot = this.#core.parts.directory.slot(sworm, name)
-    const isHome = (): boolean => this.#care.mayStart()
-    const decision = slot === undefined ? undefined : this.#care.decide(slot, isHome)
+    const isHome = (): boolean => this.#parts.mayStart()
+    const decision = slot === undefined ? undefined : this.#parts.decide(slot, isHome)
     if (slot === undefined || decision?._tag !== "TakeOver") return Effect.succeed(false)
     const take = () => this.#takeOverHere(slot, decision, { isHome, isAnew, dropsState })
     const { node } = this.#core.parts
     const isHere = (): boolean => slot.entryOf(node.section)?.claim?.mode === "live"
     const taken = this.#core.operations.run(sworm, name, take) ?? Effect.undefined
-    return Effect.map(taken, (unreadable) => unreadable ?? isHere())
+    return Effect.map(taken, (decodingError) => decodingError ?? isHere())
   }
 
   /**
    * Takes a name over. On a strict backend this node owns the name first, so that no other node can run the process after its state
    * was read here.
    */
-  #takeOverHere(slot: Slot, decision: TakeOver, how: How = {}): Effect.Effect<Unreadable> {
+  #takeOverHere(slot: Slot, decision: TakeOver, options: TakeoverOptions = {}): Effect.Effect<DecodingError> {
     const { name, sworm } = slot
     const { authority, directory } = this.#core.parts
-    if (authority === undefined) return this.#startHere(slot, decision, how)
+    if (authority === undefined) return this.#startHere(slot, decision, options)
     const epoch = Math.max(decision.epoch, this.#core.names.nextEpoch(sworm, name))
     const start = Effect.flatMap(Effect.suspend(() => authority.acquire(sworm, name, epoch)), ({ state: moved }) => {
-      const now = directory.slot(sworm, name)
-      const still = now === undefined ? undefined : this.#care.decide(now, how.isHome)
-      return still?._tag === "TakeOver" ? this.#startHere(now!, still, { ...how, moved }) : Effect.undefined
+      const currentSlot = directory.slot(sworm, name)
+      const currentDecision = currentSlot === undefined ? undefined : this.#parts.decide(currentSlot, options.isHome)
+      return currentDecision?._tag === "TakeOver"
+        ? this.#startHere(currentSlot!, currentDecision, { ...options, moved })
+        : Effect.undefined
     })
-    // a claim that is replaced makes the reconciler decide again
-    const unlessStale = Effect.matchEffect(Effect.suspend(() => replaceStale(this.#core, this.#care.durable, slot)), {
-      onFailure: (why) => this.#later(slot, why, STORE_RETRY_MAX_MS),
+    // If the stale claim is replaced, that change makes the reconciler decide again.
+    const unlessStale = Effect.matchEffect(Effect.suspend(() => replaceStale(this.#core, this.#parts.durable, slot)), {
+      onFailure: (why) => this.#retryLater(slot, why, STORE_RETRY_MAX_MS),
       onSuccess: (isReplaced) => isReplaced ? Effect.undefined : start
     })
     return Effect.catch(
       authority.owning(sworm, name, epoch, directory.isStored(sworm) ? unlessStale : start),
-      (error) => this.#later(slot, error._tag === "Refused" ? undefined : error.message)
+      (error) => this.#retryLater(slot, error._tag === "Refused" ? undefined : error.message)
     )
   }
 
   /** Starts a name that this node has locked, owns, and has just woken. If that fails, it is released for a failover. */
   startWoken(sworm: string, name: string): Effect.Effect<unknown> {
     const { names, parts: { directory, isTraced, node, processes } } = this.#core
-    // a sticky placement selects other nodes than the home
-    const how = processes.hosted(sworm)?.placement.isSticky === true ? { isHome: this.#care.mayStart } : {}
+    // A sticky placement may select a node other than the home.
+    const options = processes.hosted(sworm)?.placement.isSticky === true ? { isHome: this.#parts.mayStart } : {}
     const slot = directory.slot(sworm, name)
-    const decision = slot && this.#care.decide(slot, how.isHome)
-    const start = () => decision?._tag === "TakeOver" ? this.#startHere(slot!, decision, how) : Effect.undefined
+    const decision = slot && this.#parts.decide(slot, options.isHome)
+    const start = () => decision?._tag === "TakeOver" ? this.#startHere(slot!, decision, options) : Effect.undefined
     return Effect.flatMap(doing(isTraced, "takeOver", { sworm, name }, start), () => {
       const from = names.entry(sworm, name)?.claim
       if (from?.successor !== node.section) return Exit.succeed(true)
@@ -303,34 +322,37 @@ export class Takeovers {
     })
   }
 
-  #startHere(slot: Slot, decision: TakeOver, how: How): Effect.Effect<Unreadable> {
-    const { dropsState = false, isAnew = false, isHome, moved } = how
+  #startHere(slot: Slot, decision: TakeOver, options: TakeoverOptions): Effect.Effect<DecodingError> {
+    const { dropsState = false, isAnew = false, isHome, moved } = options
     const { name, sworm } = slot
     const core = this.#core
     const spec = decision.from.spec!
     const hosted = core.parts.processes.hosted(sworm)
     const isOnGossip = core.parts.authority === undefined
-    const unseen = isOnGossip && hosted !== undefined && Quorum.usesQuorum(hosted) ? UNSEEN_RESTARTS : 0
-    const epoch = Math.max(decision.epoch, core.names.nextEpoch(sworm, name)) + unseen
-    // the next registration must not get the args or the state of this one
+    const skippedEpochs = isOnGossip && hosted !== undefined && Quorum.usesQuorum(hosted) ? UNSEEN_RESTARTS : 0
+    const epoch = Math.max(decision.epoch, core.names.nextEpoch(sworm, name)) + skippedEpochs
+    // The decision must still concern the same registration, or a later registration would get this one's args or
+    // state.
     const decideAgain = (): TakeOver | undefined => {
-      const still = this.#care.decide(slot, isHome)
-      return still?._tag === "TakeOver" && overlap(still.registrations, decision.registrations) ? still : undefined
+      const currentDecision = this.#parts.decide(slot, isHome)
+      return currentDecision?._tag === "TakeOver" && overlap(currentDecision.registrations, decision.registrations)
+        ? currentDecision
+        : undefined
     }
     let dropped: Pick<Recalled, "after" | "epoch" | "ledger"> | undefined
     let stored: Recovery | undefined
-    const start = (decided: TakeOver, recalled?: Recalled, missing?: MissingState): Effect.Effect<Unreadable> => {
+    const start = (decided: TakeOver, recalled?: Recalled, missing?: MissingState): Effect.Effect<DecodingError> => {
       const taken = (process: LocalProcess, latest: TakeOver): Effect.Effect<undefined> => {
-        if (this.#delays.size > 0) this.#delays.delete(keyOf(sworm, name))
-        const least = Math.max(epoch, latest.epoch, process.epoch, (dropped?.epoch ?? 0) + 1)
-        // a dropped state counts as merged: otherwise it would come back as that of a dead duplicate
+        if (this.#backoffs.size > 0) this.#backoffs.delete(keyOf(sworm, name))
+        const minEpoch = Math.max(epoch, latest.epoch, process.epoch, (dropped?.epoch ?? 0) + 1)
+        // A dropped state counts as merged. Otherwise it would come back as the state of a dead duplicate.
         if (dropped !== undefined) process.snapshots?.ancestry.comesAfter(dropped.after, true)
         if (stored?.base !== undefined) process.snapshots?.row.advance(stored.base)
-        // a reset doesn't undo a `stop`, which may have been answered
+        // A reset doesn't cancel a `stop`, because the caller may have received its response already.
         if (isAnew && stored?.row !== undefined && hasFinalStop(stored.row.state, spec)) process.image.markStopping()
-        const detailed = stored?.details === undefined ? latest.from : withDetails(latest.from, stored.details, [])
-        const from = isOnGossip ? detailed : unlistedIfEmpty(process, detailed, stored?.row)
-        this.#taken(process, { ...latest, from, epoch: least }, recalled, { missing, isAnew })
+        const detailedClaim = stored?.details === undefined ? latest.from : withDetails(latest.from, stored.details, [])
+        const from = isOnGossip ? detailedClaim : withoutSnapshotIfEmpty(process, detailedClaim, stored?.row)
+        this.#writeClaim(process, { ...latest, from, epoch: minEpoch }, recalled, { missing, isAnew })
         const isDropped = dropsState || (missing !== undefined && "undecodable" in missing)
         if (isDropped && latest.from.extras?.hasSends === true) {
           core.reports.sendsReset(process.ref, dropped?.ledger?.pending.length)
@@ -342,64 +364,68 @@ export class Takeovers {
       const timersOf = ({ from }: TakeOver): TimerList =>
         extrasOf(recalled === undefined || from.extras?.timers.length ? withTimersOf(stored?.row, from) : from).timers
       const timers = timersOf(decided)
-      const begun = core.launcher.start(sworm, name, spec, epoch, recalled, timers)
-      // `init` was synchronous, so nothing can have changed
-      if (isDone(begun) && slot.changes === changes) return taken(begun.value, decided)
-      return Effect.matchEffect(begun, {
-        onFailure: (error): Effect.Effect<Unreadable> => {
-          // the current holder's claim arrives in a moment, or this node has lost its lease
+      const starting = core.launcher.start(sworm, name, spec, epoch, recalled, timers)
+      // If `init` was synchronous, nothing can have changed since the decision.
+      if (isDone(starting) && slot.changes === changes) return taken(starting.value, decided)
+      return Effect.matchEffect(starting, {
+        onFailure: (error): Effect.Effect<DecodingError> => {
+          // The failure is expected if another holder's claim is about to arrive, or if this node has lost its lease.
           const isExpected = error._tag === "Refused" || core.parts.authority?.holds() === false
           if (!isExpected) core.reports.emit({ _tag: "StartFailed", sworm, name, detail: error.message })
-          return this.#later(slot, error._tag === "Refused" ? undefined : error.message)
+          return this.#retryLater(slot, error._tag === "Refused" ? undefined : error.message)
         },
         onSuccess: (process) => {
-          const still = decideAgain()
-          // During `init`, a live copy may have appeared, the registration may have ended, or a later claim may have arrived.
-          const holds = still !== undefined && areSameTimers(timers, timersOf(still))
-          return holds ? taken(process, still) : Effect.as(core.launcher.abandon(process), undefined)
+          const currentDecision = decideAgain()
+          // During `init`, a live instance may have appeared, the registration may have ended, or a later claim may
+          // have arrived.
+          const isStillValid = currentDecision !== undefined && areSameTimers(timers, timersOf(currentDecision))
+          return isStillValid ? taken(process, currentDecision) : Effect.as(core.launcher.abandon(process), undefined)
         }
       })
     }
-    const recalled = moved !== undefined || this.#care.recall.mayFind(slot, spec)
-      ? this.#care.recall.recall(slot, spec, epoch, isAnew, moved)
+    const recalled = moved !== undefined || this.#parts.recall.mayFind(slot, spec)
+      ? this.#parts.recall.recall(slot, spec, epoch, isAnew, moved)
       : this.#lastRow(slot, decision.from)
     if (recalled === undefined) return start(decision)
-    const secured = isAnew && !dropsState
-      ? Effect.flatMap(recalled, (recovery) => this.#care.recall.setAside(slot, recovery))
+    const recovering = isAnew && !dropsState
+      ? Effect.flatMap(recalled, (recovery) => this.#parts.recall.setAside(slot, recovery))
       : recalled
-    return Effect.flatMap(secured, (recovery): Effect.Effect<Unreadable> => {
+    return Effect.flatMap(recovering, (recovery): Effect.Effect<DecodingError> => {
       const { base, found } = stored = recovery
-      const still = decideAgain()
-      // a change meanwhile makes the reconciler decide again
-      if (still === undefined) return Effect.undefined
-      const { registrations } = still
-      // its holder was lost between the commit of its end and the tombstone
+      const currentDecision = decideAgain()
+      // If the name has changed meanwhile, that change makes the reconciler decide again.
+      if (currentDecision === undefined) return Effect.undefined
+      const { registrations } = currentDecision
+      // The last holder was lost after it committed the end of the process, but before it wrote the tombstone.
       if (base !== undefined && hasEndOf(base.head, registrations)) {
         core.names.apply(sworm, name, { _tag: "End", registrations, epoch: slot.view.highestEpoch, reason: "Ended" })
         return Effect.undefined
       }
       if (isUnread(found)) {
         this.#undecodable.noteUnread(slot, found.unread)
-        return this.#later(slot, found.unread, STORE_RETRY_MAX_MS)
+        return this.#retryLater(slot, found.unread, STORE_RETRY_MAX_MS)
       }
       if (isAnew && isUndecodable(found)) dropped = found.found
       if (dropsState) {
         if (!isUndecodable(found)) dropped = found
-        return start(still)
+        return start(currentDecision)
       }
       if (isUndecodable(found)) {
-        return isAnew ? start(still, undefined, found) : Effect.succeed(found.undecodable)
+        return isAnew ? start(currentDecision, undefined, found) : Effect.succeed(found.undecodable)
       }
-      const replicas = found === undefined ? this.#care.recall.listedReplicas(slot) : []
-      if (replicas.length === 0) return start(still, found)
+      const replicas = found === undefined ? this.#parts.recall.listedReplicas(slot) : []
+      if (replicas.length === 0) return start(currentDecision, found)
       const holders = slot.view.claims.filter(({ claim }) => claim.mode === "live").map(({ section }) => section)
-      return start(still, undefined, { stateHolders: [...new Set([...holders, ...replicas])] })
+      return start(currentDecision, undefined, { stateHolders: [...new Set([...holders, ...replicas])] })
     })
   }
 
-  /** Reads the row of a life whose type has lost its snapshot option, since it may have later timers than the claim. */
+  /**
+   * Reads the row of a durable process whose type no longer has a snapshot option, because the row may have later
+   * timers than the claim.
+   */
   #lastRow(slot: Slot, claim: Claim): Effect.Effect<Recovery> | undefined {
-    const { durable, rows } = this.#care
+    const { durable, rows } = this.#parts
     if (rows === undefined || !durable.storesNamesOf(slot.sworm) || !hasLife(claim) || isUnstored(claim)) {
       return undefined
     }
@@ -410,9 +436,9 @@ export class Takeovers {
   }
 
   /** Writes the claim of a process that has started from a snapshot or from its args. */
-  #taken(
+  #writeClaim(
     process: LocalProcess,
-    { epoch: least, from, registrations }: TakeOver,
+    { epoch: minEpoch, from, registrations }: TakeOver,
     recalled: Recalled | undefined,
     { isAnew, missing }: { readonly isAnew: boolean; readonly missing: MissingState | undefined }
   ): void {
@@ -420,13 +446,15 @@ export class Takeovers {
     const { name, sworm } = process
     const { node, stamps, wallMs } = core.parts
     const { extras, groups, metadata, spec, start } = from
-    // higher epochs may have been used elsewhere during `init`
-    const epoch = Math.max(least, (recalled?.epoch ?? 0) + 1, core.names.nextEpoch(sworm, name))
+    // Other nodes may have used higher epochs during `init`.
+    const epoch = Math.max(minEpoch, (recalled?.epoch ?? 0) + 1, core.names.nextEpoch(sworm, name))
     if (recalled !== undefined) process.snapshots?.ancestry.comesAfter(recalled.after, true)
-    // its former holder may have undone that turn, and so does not have all that this copy shows
+    // The former holder may have rolled back the last turn, so this instance counts as having changes that the former
+    // holder lacks.
     if (recalled?.isAheadOfStore === true) process.snapshots?.countAsChanged()
-    // with a snapshot after each call, nothing was acknowledged before the first one; a reset begins a new lineage
-    const isUnbroken = recalled?.isComplete ??
+    // With a snapshot after each call, nothing was acknowledged before the first snapshot. A reset begins a new
+    // lineage.
+    const continuesLineage = recalled?.isComplete ??
       (!isAnew && process.isAtomic && extrasOf(from).replicas === undefined)
     const claim: Claim = {
       epoch,
@@ -434,15 +462,16 @@ export class Takeovers {
       registrations,
       mode: "live",
       merged: recalled?.merged ?? [],
-      // a complete snapshot contains every acknowledged call, so its state lineage goes on: unanswered callers may retry
-      continuity: isUnbroken ? recalled?.continuity ?? from.continuity : stamps.next(wallMs()),
+      // A complete snapshot contains every acknowledged call, so the lineage continues, and callers without a response
+      // may retry.
+      continuity: continuesLineage ? recalled?.continuity ?? from.continuity : stamps.next(wallMs()),
       spec,
       metadata,
       groups,
       extras
     }
     if (recalled?.isComplete === true) applyRecalled(core, process, recalled)
-    const renewed = extras === undefined ? claim : startedAnew(core, process, claim, recalled)
+    const renewed = extras === undefined ? claim : claimAfterTakeover(core, process, claim, recalled)
     const first = core.names.withEarly(process, renewed)
     core.names.apply(sworm, name, { _tag: "Start", claim: countTakeover(core, process, first) })
     const ref = { sworm, name, node: node.id, epoch }
@@ -458,29 +487,36 @@ export class Takeovers {
   }
 }
 
-/** A life whose row is still empty has stored nothing, although its first claim lists a snapshot. So nothing is lost or to be merged. */
-const unlistedIfEmpty = (process: LocalProcess, claim: Claim, row: ProcessRow | undefined): Claim => {
+/**
+ * Removes the snapshot from a claim whose row is still empty. The first claim of a life lists a snapshot before
+ * anything is stored, but no state has been lost or needs merging.
+ */
+const withoutSnapshotIfEmpty = (process: LocalProcess, claim: Claim, row: ProcessRow | undefined): Claim => {
   if (row === undefined || !isEmptyRow(row) || !sharesRegistration(row, claim.registrations)) return claim
   process.snapshots?.ancestry.comesAfter(withMergedStates([], [row]), true)
   return withExtras(claim, { replicas: undefined })
 }
 
-/** The claim of a process that was taken over: its link counts it as failed, so that processes linked to it restart. */
-const startedAnew = (core: Core, process: LocalProcess, claim: Claim, recalled: Recalled | undefined): Claim => {
+/**
+ * Returns the claim of a process that was taken over. Its link records a failure, so that the linked processes restart.
+ */
+const claimAfterTakeover = (core: Core, process: LocalProcess, claim: Claim, recalled: Recalled | undefined): Claim => {
   const { aliases, link, replicas } = extrasOf(claim)
   const { authority, hasSnapshotStore, isAlone } = core.parts
-  // an alias may have been given away while the name slept, and a strict backend would refuse the whole claim
-  const lost = aliases.filter((alias) => authority?.isOthers(process.sworm, alias, process.name))
-  for (const alias of lost) core.reports.emit({ _tag: "AliasLost", ref: process.ref, alias })
-  // a process that wakes from its row lists now what its first commit would, unless another copy may have replaced that row
+  // Another name may have taken an alias while the process slept, and a strict backend would then reject the whole
+  // claim.
+  const lostAliases = aliases.filter((alias) => authority?.isOthers(process.sworm, alias, process.name))
+  for (const alias of lostAliases) core.reports.emit({ _tag: "AliasLost", ref: process.ref, alias })
+  // A process that wakes from its row lists that snapshot now instead of at its first commit, unless another instance
+  // may have replaced the row.
   const isFromRow = hasSnapshotStore && replicas?.epoch === LOST_REPLICAS.epoch && recalled?.isAheadOfStore === false &&
     (authority !== undefined || isAlone())
   const after = process.snapshots?.ancestry.after
   return withExtras(claim, {
-    aliases: lost.length === 0 ? aliases : aliases.filter((alias) => !lost.includes(alias)),
+    aliases: lostAliases.length === 0 ? aliases : aliases.filter((alias) => !lostAliases.includes(alias)),
     isDown: false,
     link: link === undefined ? undefined : core.linkedFailures.restarted(process, link, true),
-    // without the snapshot option, replicas were written for this failover only
+    // Without the snapshot option, the replicas were written only for this failover, so the new claim omits them.
     replicas: after && (isFromRow ? { ...LOST_REPLICAS, epoch: claim.epoch, after } : replicas)
   })
 }

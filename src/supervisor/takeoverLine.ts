@@ -1,9 +1,10 @@
 /**
- * Paces the failovers that read a state from the snapshot store. After a restart thousands of names are due at once, and
- * their reads would time out in the store's own queue.
+ * Limits the concurrent failovers that read a state from the snapshot store. After a restart, thousands of names are
+ * due at the same time, and their reads would time out in the store's own queue.
  *
- * A failover has a place from its beginning until its process is created, so a slow `init` holds none. A name that waits
- * for a place holds no lock, and no timeout runs for it. Names for which a caller waits go first, and have further places.
+ * A failover holds a permit from its beginning until its process is created, so a slow `init` holds no permit. A name
+ * that waits for a permit holds no lock, and no timeout runs for it. Names for which a caller is waiting go first, and
+ * may use additional permits.
  */
 import { Effect } from "effect"
 import type { CoreParts } from "../node/parts.ts"
@@ -11,60 +12,67 @@ import { keyOf } from "../util/keyOf.ts"
 import { polling } from "../util/loops.ts"
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
-const PLACES = 64
-const PLACES_WITH_WANTED = 2 * PLACES
-/** Longest time for which a failover has its place: above the store's timeout, so it then waits for something else. */
-const HOLD_MS = 3000
-const LOOK_MS = 500
+const PERMITS = 64
+const PERMITS_WITH_PRIORITY = 2 * PERMITS
+/**
+ * The longest time that a failover holds its permit. It exceeds the store's timeout, so a failover that takes longer is
+ * waiting for something else.
+ */
+const MAX_HOLD_MS = 3000
+const POLL_MS = 500
 
 type Name = readonly [sworm: string, name: string]
 
 export class TakeoverLine {
   readonly #parts: Pick<CoreParts, "fork" | "nowMs">
   readonly #onTurn: (sworm: string, name: string) => void
-  readonly #waiting = new OrderedMap<string, Name>()
-  readonly #wanted = new OrderedMap<string, Name>()
-  /** When each place was taken, by name, oldest first. */
-  readonly #places = new Map<string, number>()
+  readonly #queue = new OrderedMap<string, Name>()
+  readonly #priorityQueue = new OrderedMap<string, Name>()
+  /** When each permit was taken, by name, oldest first. */
+  readonly #permits = new Map<string, number>()
   #isAdvancing = false
 
-  /** `onTurn` is called when a place is free for a name that has waited; it calls `take` if the failover is still due. */
+  /**
+   * `onTurn` is called when a permit is free for a waiting name. It calls `takePermit` if the failover is still due.
+   */
   constructor(parts: Pick<CoreParts, "fork" | "nowMs">, onTurn: (sworm: string, name: string) => void) {
     this.#parts = parts
     this.#onTurn = onTurn
   }
 
   get #isEmpty(): boolean {
-    return this.#waiting.size + this.#wanted.size === 0
+    return this.#queue.size + this.#priorityQueue.size === 0
   }
 
-  /** Puts a name in line, unless its failover may begin at once; returns whether it waits. */
+  /** Queues a name unless its failover may begin immediately. Returns whether the name has to wait. */
   holdsBack(sworm: string, name: string): boolean {
-    if (this.#isEmpty && this.#places.size < PLACES) return false
+    if (this.#isEmpty && this.#permits.size < PERMITS) return false
     const key = keyOf(sworm, name)
-    if (!this.#wanted.has(key) && !this.#waiting.has(key)) this.#waiting.set(key, [sworm, name])
-    this.#watch(this.#parts.fork)
+    if (!this.#priorityQueue.has(key) && !this.#queue.has(key)) this.#queue.set(key, [sworm, name])
+    this.#revokeExpired(this.#parts.fork)
     return true
   }
 
   /** Moves a name to the front, if it waits. */
   prefer(sworm: string, name: string): void {
     const key = keyOf(sworm, name)
-    if (!this.#waiting.delete(key)) return
-    this.#wanted.set(key, [sworm, name])
+    if (!this.#queue.delete(key)) return
+    this.#priorityQueue.set(key, [sworm, name])
     this.#advanceSoon()
   }
 
   take(sworm: string, name: string): void {
-    this.#places.set(keyOf(sworm, name), this.#parts.nowMs())
+    this.#permits.set(keyOf(sworm, name), this.#parts.nowMs())
   }
 
-  /** Frees the place of a name, if it has one. */
+  /** Releases the permit of a name, if the name holds a permit. */
   free(sworm: string, name: string): void {
-    if (this.#places.size > 0 && this.#places.delete(keyOf(sworm, name))) this.#advanceSoon()
+    if (this.#permits.size > 0 && this.#permits.delete(keyOf(sworm, name))) this.#advanceSoon()
   }
 
-  /** Advances after a break, in which messages are read, and more places become free: their reads are made together. */
+  /**
+   * Advances the queue after a yield. More permits can become free meanwhile, so that the next reads are made together.
+   */
   #advanceSoon(): void {
     if (this.#isAdvancing || this.#isEmpty) return
     this.#isAdvancing = true
@@ -73,21 +81,21 @@ export class TakeoverLine {
 
   #advance(): void {
     this.#isAdvancing = false
-    // the turns are limited, since names that are no longer due take no place
-    for (let turns = 0; turns < PLACES_WITH_WANTED; turns++) {
-      const taken = this.#places.size
-      const next = (taken < PLACES_WITH_WANTED ? this.#wanted.shift() : undefined) ??
-        (taken < PLACES ? this.#waiting.shift() : undefined)
+    // The loop needs its own bound, because a name that is no longer due takes no permit.
+    for (let turns = 0; turns < PERMITS_WITH_PRIORITY; turns++) {
+      const permitsInUse = this.#permits.size
+      const next = (permitsInUse < PERMITS_WITH_PRIORITY ? this.#priorityQueue.shift() : undefined) ??
+        (permitsInUse < PERMITS ? this.#queue.shift() : undefined)
       if (next === undefined) return
       this.#onTurn(...next[1])
     }
     this.#advanceSoon()
   }
 
-  /** Frees places that are held for too long, while names wait. */
-  readonly #watch = polling(LOOK_MS, () => !this.#isEmpty, () => {
+  /** Revokes permits that have been held for too long while other names wait. */
+  readonly #revokeExpired = polling(POLL_MS, () => !this.#isEmpty, () => {
     const nowMs = this.#parts.nowMs()
-    for (const [key, sinceMs] of this.#places) if (nowMs - sinceMs >= HOLD_MS) this.#places.delete(key)
+    for (const [key, sinceMs] of this.#permits) if (nowMs - sinceMs >= MAX_HOLD_MS) this.#permits.delete(key)
     this.#advanceSoon()
   })
 }

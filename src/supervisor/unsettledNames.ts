@@ -1,6 +1,6 @@
 /**
- * Index of the names that a change of members can affect. Nearly all names have one live claim and nothing else, and need
- * no look; with millions of names a full scan on every change would be too slow.
+ * An index of the names that a change of members can affect. Nearly all names have a single live claim and need no
+ * decision, and a full scan of millions of names on every change would be too slow.
  */
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { parseKey } from "../protocol/wire/wire.ts"
@@ -32,28 +32,28 @@ export class UnsettledNames {
     return slot.entryOf(node.section) === undefined || processes.get(sworm, name)?.status === "running"
   }
 
-  /** Names to decide about after a change of members, besides those in cold storage (`coldOrphans.ts`). */
+  /** Yields the names to decide about after a change of members. `coldOrphans.ts` finds those in cold storage. */
   *slots(): Generator<Slot> {
     const { members, sections } = this.#core.parts
-    for (const slot of this.#slots) if (!this.#isElsewhere(slot)) yield slot
+    for (const slot of this.#slots) if (!this.#isHeldElsewhere(slot)) yield slot
     for (const section of sections.replica.sections()) {
-      // until then, nobody takes its names over
-      if (members.isGone(section) && sections.isSettled(section)) yield* this.#leftBy(section)
+      // No node takes over the names of a dead node before that node's last writes have arrived.
+      if (members.isGone(section) && sections.isSettled(section)) yield* this.#orphansOf(section)
     }
   }
 
-  /** Names of a dead node that nobody else has. */
-  *#leftBy(section: SectionId): Generator<Slot> {
+  /** Yields the names of a dead node that no other node has taken. */
+  *#orphansOf(section: SectionId): Generator<Slot> {
     const { directory, sections } = this.#core.parts
     for (const key of sections.replica.keysOf(section, false)) {
       const parsed = parseKey(key)
       const slot = parsed?._tag === "Name" ? directory.slot(parsed.sworm, parsed.name) : undefined
-      if (slot !== undefined && !this.#isElsewhere(slot)) yield slot
+      if (slot !== undefined && !this.#isHeldElsewhere(slot)) yield slot
     }
   }
 
-  /** Whether a living node has the name and this one has no entry for it. */
-  #isElsewhere(slot: Slot): boolean {
+  /** Whether a living node holds the name, and this node has no entry for it. */
+  #isHeldElsewhere(slot: Slot): boolean {
     const { members, node } = this.#core.parts
     const { top } = slot
     return top !== undefined && !members.isGone(top.section) && slot.entryOf(node.section) === undefined

@@ -1,4 +1,7 @@
-/** Says what a registered name waits for while no node runs it, for `explain` and the log. Read-only. */
+/**
+ * Explains what a registered name waits for while no node runs its process. Used by `explain` and the log, and changes
+ * nothing.
+ */
 import { nodeOf } from "../protocol/rules/ids.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import type { Core } from "../node/core.ts"
@@ -12,10 +15,10 @@ export const whyWaiting = (core: Core, takeovers: Takeovers, sworm: string, name
   const hosted = processes.hosted(sworm)
   const type = claims.find(({ claim }) => claim.spec !== undefined)?.claim.spec?.type
   const obstacle = directory.whyNot(sworm, name) ?? whyTypeIsMissing(core.hosts, sworm, type) ??
-    whyHostsDropSends(core.hosts, directory, sworm, name) ?? whyNowhere(core, hosted, sworm, name, type)
+    whyHostsDropSends(core.hosts, directory, sworm, name) ?? whyNoNodeMayStart(core, hosted, sworm, name, type)
   if (obstacle !== undefined) return obstacle
-  const copy = claims.find(({ claim, section }) => claim.mode !== "released" && !directory.isGone(section))
-  if (copy !== undefined) return `it waits for its copy on "${nodeOf(copy.section)}" to take it over`
+  const instance = claims.find(({ claim, section }) => claim.mode !== "released" && !directory.isGone(section))
+  if (instance !== undefined) return `it waits for its copy on "${nodeOf(instance.section)}" to take it over`
   const successor = claims[0]?.claim.successor
   if (successor !== undefined && successor !== node.section && !directory.isGone(successor)) {
     return `it was released to "${nodeOf(successor)}", and waits for that node to claim it`
@@ -30,20 +33,20 @@ export const whyWaiting = (core: Core, takeovers: Takeovers, sworm: string, name
 }
 
 /** The reason why no node may start the name now, if there is one. */
-const whyNowhere = (
+const whyNoNodeMayStart = (
   { hosts, placing, quorum }: Core,
   hosted: Hosted | undefined,
   sworm: string,
   name: string,
   type: string | undefined
 ): string | undefined => {
-  const count = hosts.candidates(sworm).length
-  if (count === 0) return `no node hosts "${sworm}" now: it starts when one does`
+  const hostCount = hosts.candidates(sworm).length
+  if (hostCount === 0) return `no node hosts "${sworm}" now: it starts when one does`
   if (hosted === undefined) return undefined
   const { placement } = hosted
   if (!quorum.holds(hosted)) {
-    return count < (placement.quorum ?? 0)
-      ? `${count} nodes host "${sworm}", its quorum is ${placement.quorum}: it starts when the quorum is reached`
+    return hostCount < (placement.quorum ?? 0)
+      ? `${hostCount} nodes host "${sworm}", its quorum is ${placement.quorum}: it starts when the quorum is reached`
       : "this node is not in contact with enough members, or has no lease: it starts on a node that is"
   }
   if (!quorum.mayStart(hosted)) {
@@ -51,9 +54,9 @@ const whyNowhere = (
   }
   if (type === undefined) return undefined
   if (placement.isSticky !== true && placing.home(hosted, name, type) === undefined) {
-    return `${placement.name} accepts none of the ${count} nodes that host it: it starts when an eligible node joins`
+    return `${placement.name} accepts none of the ${hostCount} nodes that host it: it starts when an eligible node joins`
   }
-  // a full node is chosen only if there is no other
+  // Placement chooses a full node only if no node has room.
   const next = placing.target(hosted, name, type, "")?.id
   return next !== undefined && hosts.at(sworm, next)?.hasRoom === false
     ? `no node that may run it has room: it starts when a node has room, or when another node hosts "${sworm}"`

@@ -111,8 +111,8 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     rule: "R3, R4",
     edits: edit(
       "src/supervisor/reconciler.ts",
-      `isLost = mine!.mode === "adopted"`,
-      `isLost = mine!.mode === "adopted" && reason === "OwnerGone"`
+      `isLost = ownEntry!.mode === "adopted"`,
+      `isLost = ownEntry!.mode === "adopted" && reason === "OwnerGone"`
     ),
     test: [scopes, "another holder has come and gone"]
   },
@@ -138,7 +138,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-rejoins-closed",
     what: "a node that rejoins registers a name whose scope has closed",
     rule: "R11",
-    edits: edit(returning, "!== one.adopted) continue", "=== null) continue"),
+    edits: edit(returning, "!== ownName.adopted) continue", "=== null) continue"),
     test: [scopes, "while its forgotten node rejoins"]
   },
   {

@@ -319,7 +319,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "prepared-not-fenced",
     what: "a prepared copy serves when its source is declared dead, before that has certainly stopped",
     rule: "R4, H20",
-    edits: edit("src/supervisor/reconciler.ts", "isGone: mayRun ?", "isGone: mayRun === undefined ?"),
+    edits: edit("src/supervisor/reconciler.ts", "isGone: sourceMayRun ?", "isGone: sourceMayRun === undefined ?"),
     test: ["test/engine/handoff/leftClaims.test.ts", "[H20]"]
   },
   {
@@ -379,14 +379,14 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "overtakes-unasked",
     what: "a refused copy raises its epoch although a member has not confirmed it",
     rule: "H5",
-    edits: edit("src/supervisor/soleCopies.ts", "answers.includes(false) || ", ""),
+    edits: edit("src/supervisor/soleCopies.ts", "confirmations.includes(false) || ", ""),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "that has not noticed a split"]
   },
   {
     id: "overtakes-later-cluster",
     what: "a refused copy raises its epoch above that of a later cluster",
     rule: "H5",
-    edits: edit("src/supervisor/soleCopies.ts", " && isOursOrEarlier(core, stored)", ""),
+    edits: edit("src/supervisor/soleCopies.ts", " && isFromThisOrEarlierCluster(core, stored)", ""),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "of the earlier of two clusters"]
   },
   {

@@ -108,8 +108,8 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     rule: "streams",
     edits: edit(
       "src/handoff/packing.ts",
-      "process.lifecycle.noteFinalImage()\n    const stillHolds",
-      "const stillHolds"
+      "process.lifecycle.noteFinalImage()\n    const isStillValid",
+      "const isStillValid"
     ),
     test: ["test/engine/handoff/lateStreamChanges.test.ts", "if a slow beginHandoff reads the state"]
   },

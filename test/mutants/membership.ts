@@ -285,7 +285,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R7",
     edits: edit(
       "src/handoff/redistribution.ts",
-      "isContested(process) ? CONTESTED_MS : 0",
+      "isContested(process) ? CONFLICT_RECHECK_MS : 0",
       "isContested(process) ? 0 : 0"
     ),
     test: [

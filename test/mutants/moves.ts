@@ -343,7 +343,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "timeout-for-each-sworm",
     what: "each sworm has the whole `shutdownTimeout`",
     rule: "R6",
-    edits: edit("src/handoff/leaveBudget.ts", "steps > 0 ? -1 : 1", "1"),
+    edits: edit("src/handoff/leaveBudget.ts", "activeSteps > 0 ? -1 : 1", "1"),
     test: ["test/engine/handoff/severalSworms.long.test.ts", "busy handlers"]
   },
   {
@@ -420,7 +420,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "silent-target-asked-again",
     what: "a leaving node waits for a silent target once for each process",
     rule: "R6",
-    edits: edit("src/handoff/refusals.ts", "SILENT_MS = 20_000", "SILENT_MS = 0"),
+    edits: edit("src/handoff/refusals.ts", "AVOID_UNRESPONSIVE_MS = 20_000", "AVOID_UNRESPONSIVE_MS = 0"),
     test: ["test/engine/handoff/faultyTarget.long.test.ts", "cut off from the store"]
   },
   {

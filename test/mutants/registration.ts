@@ -190,7 +190,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R2, H26",
     edits: edit(
       "src/supervisor/processOwner.ts",
-      "ends.writeTombstone(sworm, name, how, { claim: claim ?? own, isStored, isFailure })",
+      "ends.writeTombstone(sworm, name, how, { claim: claim ?? claimBeforeClose, isStored, isFailure })",
       "    core.parts.sections.write(`n${sworm}\\n${name}`, undefined)\n"
     ),
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H26]"]

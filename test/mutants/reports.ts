@@ -13,7 +13,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "first-answer-final",
     what: "a move carries the state from before the end of `run`",
     rule: "R6",
-    edits: edit("src/handoff/packing.ts", " && Object.is(first.state, Ref.getUnsafe(process.state))", ""),
+    edits: edit("src/handoff/packing.ts", "Object.is(earlyAnswer.state, Ref.getUnsafe(process.state))", "true"),
     test: ["test/engine/handoff/refusedMoves.test.ts", "the state that the end of run has left"]
   },
   {

@@ -23,7 +23,7 @@ export const rivalMutants: ReadonlyArray<Mutant> = [
     id: "blank-superseded-wins",
     what: "a superseded copy that has stored nothing replaces the other's state",
     rule: "rule 5",
-    edits: edit("src/supervisor/conflict.ts", "surviving?.continuity ?? 0", "0"),
+    edits: edit("src/supervisor/conflict.ts", "survivorClaim?.continuity ?? 0", "0"),
     test: [bothRegister, "heals before that record arrives"]
   },
   {

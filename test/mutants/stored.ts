@@ -189,7 +189,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: edit(
       "src/supervisor/merging.ts",
-      "      if (recalling !== undefined) return Effect.as(recalling, NOT_NOW)\n",
+      "      if (recalling !== undefined) return Effect.as(recalling, RETRY_LATER)\n",
       ""
     ),
     test: [reported, "has its last snapshot merged"]
@@ -256,7 +256,11 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "unreachable-called-lost",
     what: "a state behind a partition is reported as lost",
     rule: "reports",
-    edits: edit("src/supervisor/unreachableStates.ts", "if (away.length === 0)", "if (away.length >= 0)"),
+    edits: edit(
+      "src/supervisor/unreachableStates.ts",
+      "if (unreachableHolders.length === 0)",
+      "if (unreachableHolders.length >= 0)"
+    ),
     test: [reported, "is unreachable, and not lost"]
   },
   {

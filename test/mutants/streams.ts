@@ -69,7 +69,11 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     what: "a stream shows a change that was made after a move took the state",
     rule: "changes of a stream",
     edits: [
-      ...edit("src/handoff/packing.ts", "process.lifecycle.noteFinalImage()\n    const stillHolds", "const stillHolds"),
+      ...edit(
+        "src/handoff/packing.ts",
+        "process.lifecycle.noteFinalImage()\n    const isStillValid",
+        "const isStillValid"
+      ),
       ...edit("src/handoff/packing.ts", "))) process.lifecycle.noteFinalImage()", "))) void 0")
     ],
     test: ["test/simulation/programs/scenarios.long.test.ts", "a stream changes the state during a move"]

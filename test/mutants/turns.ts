@@ -104,7 +104,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 2",
     edits: edit(
       "src/supervisor/processOwner.ts",
-      "if (accepted !== undefined) acceptedEnds.set(process, accepted)",
+      "if (endAccepted !== undefined) acceptedEnds.set(process, endAccepted)",
       ""
     ),
     test: ["test/etcd/finalEnds.test.ts", "does not confirm a stop that is not stored"]
