@@ -48,8 +48,8 @@ export const callMutants: ReadonlyArray<Mutant> = [
     rule: "H21",
     edits: edit(
       "src/messaging/calls/caller.ts",
-      `if (at !== "moving" && sentTo !== undefined && at?.continuity !== sentTo.continuity) {`,
-      `if (at !== "moving" && sentTo !== undefined && at === undefined) {`
+      `if (location !== "moving" && sentTo !== undefined && location?.continuity !== sentTo.continuity) {`,
+      `if (location !== "moving" && sentTo !== undefined && location === undefined) {`
     ),
     seeds: [27],
     test: [
@@ -184,7 +184,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "closed-sworm-outlasts-deadline",
     what: "a waiting call outlasts its deadline although only its callee has closed",
     rule: "shutdown",
-    edits: edit(closingSworms, "nowMs + LOOK_MS > deadlineMs && !isNodeClosing", "false"),
+    edits: edit(closingSworms, "nowMs + POLL_MS > deadlineMs && !isNodeClosing", "false"),
     test: [closingOrder, "fails at its deadline"]
   },
   {
@@ -198,7 +198,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "waiting-call-delays-shutdown",
     what: "a shutdown waits for an activity whose call finds no host",
     rule: "shutdown",
-    edits: edit(closingSworms, "this.#isGone(sworm) ? sworm : before", "false ? sworm : before"),
+    edits: edit(closingSworms, "this.#isGone(sworm) ? sworm : previousCauses", "false ? sworm : previousCauses"),
     test: [closingOrder, "begins after the close"]
   }
 ]

@@ -114,8 +114,8 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     rule: "streams",
     edits: edit(
       streams,
-      "        if (out.resendAtMs > now) continue\n",
-      "        if (out.resendAtMs > now || now > 0) continue\n"
+      "        if (outbound.resendAtMs > now) continue\n",
+      "        if (outbound.resendAtMs > now || now > 0) continue\n"
     ),
     seeds: [27],
     test: ["test/engine/messaging/streams.long.test.ts", "over a network that loses half of the frames"]

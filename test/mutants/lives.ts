@@ -276,7 +276,11 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "repetition-follows-alias",
     what: "a call that may have run follows its alias to another process",
     rule: "lives",
-    edits: edit("src/messaging/calls/caller.ts", "sentTo === undefined ? asked : before?.name ?? asked", "asked"),
+    edits: edit(
+      "src/messaging/calls/caller.ts",
+      "sentTo === undefined ? requestedName : earlier?.name ?? requestedName",
+      "requestedName"
+    ),
     test: ["test/engine/registry/removedAliases.test.ts", "is repeated at its first process"]
   },
   {

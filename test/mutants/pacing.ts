@@ -49,7 +49,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     id: "publish-tries-once",
     what: "a member that is not woken at the first attempt gets no message",
     rule: "pacing",
-    edits: edit("src/messaging/calls/groupMessages.ts", "isRetry && nowMs() - wokenMs >= PATIENCE_MS", "true"),
+    edits: edit("src/messaging/calls/groupMessages.ts", "isRetry && nowMs() - lastWakeMs >= WAKE_TIMEOUT_MS", "true"),
     test: ["test/engine/storage/names/groups.test.ts", "waits for a store that is away"]
   },
   {

@@ -155,7 +155,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "gate-extends-timeout",
     what: "the timeout of a call starts over after the output gate",
     rule: "rule 2",
-    edits: edit("src/messaging/calls/dispatch.ts", "{ ...to, timeoutMs: leftMs() }", "to"),
+    edits: edit("src/messaging/calls/dispatch.ts", "{ ...to, timeoutMs: remainingMs() }", "to"),
     test: [undone, "includes its wait"]
   },
   {
@@ -377,7 +377,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "replica-answers-early",
     what: "a call is answered from a replica's snapshot before the store has that",
     rule: "rule 3",
-    edits: edit("src/messaging/calls/delivery.ts", "if (this.#unstored.defers(caller, seq)) return", ""),
+    edits: edit("src/messaging/calls/delivery.ts", "if (this.#heldResponses.defers(caller, seq)) return", ""),
     test: ["test/engine/process/turns/atomic.long.test.ts", "is not given before the store has the change"]
   },
   {

@@ -20,7 +20,7 @@ import { decodeSpan } from "../../process/tracing.ts"
 import { isUntaken } from "../../process/untaken.ts"
 import type { RoutingParts } from "./parts.ts"
 
-/** Interval at which idle senders are dropped. */
+/** The interval at which the records of idle senders are dropped. */
 const SWEEP_MS = 15_000
 
 export interface CastReceiverParts extends RoutingParts {
@@ -33,19 +33,19 @@ export interface CastReceiverParts extends RoutingParts {
 
 export class CastReceiver {
   readonly #parts: CastReceiverParts
-  /** Processes with known senders. */
-  readonly #logged = new Set<LocalProcess>()
+  /** The processes that have a log of senders. */
+  readonly #processesWithLog = new Set<LocalProcess>()
   /** The last cast that a process has received from each sender. */
   readonly #logs = new WeakMap<LocalProcess, CastLog<Numbered>>()
-  /** Processes with casts that wait for a missing earlier one. */
-  readonly #gaps = new Set<LocalProcess>()
-  readonly #toWake: CastsToWake
-  #timerRuns = false
+  /** The processes whose casts wait for an earlier cast that is missing. */
+  readonly #processesWithGaps = new Set<LocalProcess>()
+  readonly #castsToWake: CastsToWake
+  #isTimerArmed = false
   #sweptAtMs = 0
 
   constructor(parts: CastReceiverParts) {
     this.#parts = parts
-    this.#toWake = new CastsToWake(parts)
+    this.#castsToWake = new CastsToWake(parts)
   }
 
   // ---- receiving
@@ -70,17 +70,19 @@ export class CastReceiver {
     const { directory, drops, node, processes } = this.#parts
     const process = processes.answering(sworm, name)
     if (process !== undefined && isOpen(process)) return this.arrive(process, message)
-    const at = directory.find(sworm, name)
-    if (at === undefined && !hasWaited && directory.mayBeAsleep?.(sworm) === true) {
-      if (this.#toWake.add(sworm, name, () => this.#route(sworm, name, hops, message, true))) return
+    const location = directory.find(sworm, name)
+    if (location === undefined && !hasWaited && directory.mayBeAsleep?.(sworm) === true) {
+      if (this.#castsToWake.add(sworm, name, () => this.#route(sworm, name, hops, message, true))) return
     }
-    const onward = at === undefined || at.section === node.section || hops === 0 ? undefined : nodeOf(at.section)
-    if (onward !== undefined && this.send(onward, hops - 1, sworm, name, message)) return
-    const why = onward === undefined ? "its process is not on this node any more" : `"${onward}" can't be reached`
+    const nextNode = location === undefined || location.section === node.section || hops === 0
+      ? undefined
+      : nodeOf(location.section)
+    if (nextNode !== undefined && this.send(nextNode, hops - 1, sworm, name, message)) return
+    const why = nextNode === undefined ? "its process is not on this node any more" : `"${nextNode}" can't be reached`
     drops.add(sworm, name, message.tag, why)
   }
 
-  /** Sends a cast to the node of its process; `false` if that failed. */
+  /** Sends a cast to the node of its process. Returns `false` if the transport can't send the frame. */
   send(to: string, hops: number, sworm: string, name: string, message: Numbered): boolean {
     const { caller, cast, headers, payload, span, tag, type } = message
     const { node, transport } = this.#parts
@@ -93,23 +95,29 @@ export class CastReceiver {
 
   /** Delivers a cast in the order of its number. */
   arrive(process: LocalProcess, message: Numbered): void {
-    const log = this.#log(process)
+    const log = this.#logOf(process)
     const now = this.#parts.nowMs()
     if (process.existing.arrival?.awaitsCommit(now)) log.restartWaits(now)
-    this.#handAll(process, log, log.receive(message.caller, message.cast, message, now), now, message.caller)
+    this.#deliverInOrder(process, log, log.receive(message.caller, message.cast, message, now), now, message.caller)
   }
 
-  /** Delivers a cast that came with a move, whether it had waited in the mailbox or for an earlier one. */
+  /**
+   * Delivers a cast that came with a move. At the source, the cast was either in the mailbox or waiting for an earlier
+   * cast.
+   */
   adopt(process: LocalProcess, message: Numbered): void {
     if (message.isHanded !== true) return this.arrive(process, message)
-    const log = this.#log(process)
+    const log = this.#logOf(process)
     const now = this.#parts.nowMs()
     log.restartWaits(now)
-    this.#handAll(process, log, log.adopt(message.caller, message.cast, message, now), now, message.caller)
+    this.#deliverInOrder(process, log, log.adopt(message.caller, message.cast, message, now), now, message.caller)
   }
 
-  /** Delivers one at a time: a handler that runs synchronously may cast again, and must not overtake those that wait. */
-  #handAll(
+  /**
+   * Delivers the casts one at a time, because a synchronous handler may cast again, and its cast must not overtake the
+   * waiting casts.
+   */
+  #deliverInOrder(
     process: LocalProcess,
     log: CastLog<Numbered>,
     first: Numbered | undefined,
@@ -121,21 +129,21 @@ export class CastReceiver {
     }
     if (log.lost > 0) this.#parts.drops.addMissed(process.sworm, process.name, log.takeLost())
     if (!log.hasEarly) return
-    this.#gaps.add(process)
-    this.#arm()
+    this.#processesWithGaps.add(process)
+    this.#armGapTimer()
   }
 
-  #log(process: LocalProcess): CastLog<Numbered> {
+  #logOf(process: LocalProcess): CastLog<Numbered> {
     if (!this.#logs.has(process)) {
       this.#logs.set(process, new CastLog())
-      this.#logged.add(process)
+      this.#processesWithLog.add(process)
     }
     return this.#logs.get(process)!
   }
 
   /**
-   * Called with the outcome of a cast. If its process ended before it handled the cast, that is forwarded to the current
-   * holder: the surviving copy after a conflict, or the source of a cancelled move.
+   * Called with the outcome of a cast. If the process closed before it handled the cast, the cast is forwarded to the
+   * current holder: the survivor of a conflict, or the source of a cancelled move.
    */
   answered(process: LocalProcess, tag: string, exit: Exit.Exit<unknown, unknown>, forward: () => Forwarded): void {
     const error = errorOf(exit)
@@ -154,62 +162,68 @@ export class CastReceiver {
 
   // ---- waiting for missing casts
 
-  #arm(): void {
-    if (this.#timerRuns) return
+  #armGapTimer(): void {
+    if (this.#isTimerArmed) return
     let due = Infinity
-    for (const process of this.#gaps) due = Math.min(due, this.#logs.get(process)?.dueMs ?? Infinity)
+    for (const process of this.#processesWithGaps) due = Math.min(due, this.#logs.get(process)?.dueMs ?? Infinity)
     if (due === Infinity) return
-    this.#timerRuns = true
+    this.#isTimerArmed = true
     this.#parts.after(Math.max(1, due - this.#parts.nowMs()), () => {
-      this.#timerRuns = false
-      this.#lookAtGaps()
-      this.#arm()
+      this.#isTimerArmed = false
+      this.#checkGaps()
+      this.#armGapTimer()
     })
   }
 
-  #lookAtGaps(): void {
+  #checkGaps(): void {
     const now = this.#parts.nowMs()
-    for (const process of [...this.#gaps]) {
+    for (const process of [...this.#processesWithGaps]) {
       const log = this.#logs.get(process)
       if (log !== undefined && process.existing.arrival?.awaitsCommit(now)) {
         log.restartWaits(now)
         continue
       }
-      this.#gaps.delete(process)
+      this.#processesWithGaps.delete(process)
       if (log === undefined) continue
-      if (isOpen(process)) this.#handAll(process, log, log.next(now), now)
+      if (isOpen(process)) this.#deliverInOrder(process, log, log.next(now), now)
       else for (const message of log.takeEarly()) this.#route(process.sworm, process.name, MAX_HOPS, message)
     }
   }
 
-  /** Number of processes with known senders. */
+  /** The number of processes that have a log of senders. */
   get size(): number {
-    return this.#logged.size
+    return this.#processesWithLog.size
   }
 
-  /** Drops idle senders; called periodically. */
+  /** Drops the records of idle senders. Called periodically. */
   expire(nowMs: number): void {
     if (nowMs - this.#sweptAtMs < SWEEP_MS) return
     this.#sweptAtMs = nowMs
-    for (const process of this.#logged) {
+    for (const process of this.#processesWithLog) {
       if (this.#logs.get(process)?.expire(nowMs) === true) this.#logs.delete(process)
-      if (!this.#logs.has(process) || process.status === "closed") this.#logged.delete(process)
+      if (!this.#logs.has(process) || process.status === "closed") this.#processesWithLog.delete(process)
     }
   }
 
   // ---- moves
 
-  /** The progress of a frozen process with each sender, without casts that are still in its mailbox. */
+  /**
+   * Returns how far a frozen process has handled the casts of each sender. Casts that are still in the mailbox don't
+   * count.
+   */
   progress(process: LocalProcess): ReadonlyArray<CastProgress> {
     return this.#logs.get(process)?.progress(process.queued.flatMap(({ cast }) => cast ?? []).map(senderOf)) ?? []
   }
 
-  /** Takes over the progress of another copy; `isAll` if this copy continues from its state. */
+  /**
+   * Takes over the progress of another instance. `isAll` says that this instance continues from the state of that
+   * instance.
+   */
   absorb(process: LocalProcess, progress: ReadonlyArray<CastProgress>, isAll: boolean): void {
-    if (progress.length > 0 || isAll) this.#log(process).mergeProgress(progress, isAll, this.#parts.nowMs())
+    if (progress.length > 0 || isAll) this.#logOf(process).mergeProgress(progress, isAll, this.#parts.nowMs())
   }
 
-  /** Removes and returns casts that wait for an earlier one, for the next holder. */
+  /** Removes and returns the casts that wait for an earlier cast, so that they can move to the next holder. */
   takeEarly(process: LocalProcess): ReadonlyArray<Forwarded> {
     return this.#logs.get(process)?.takeEarly() ?? []
   }

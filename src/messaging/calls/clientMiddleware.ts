@@ -12,11 +12,11 @@ import { asMayHaveRun } from "../../util/mayHaveRun.ts"
 
 type PlainCall = (payload: unknown) => Effect.Effect<unknown, unknown>
 
-const warned = new WeakSet<Message>()
+const warnedMessages = new WeakSet<Message>()
 
 const warnOnce = (message: Message, why: string): Effect.Effect<void> => {
-  if (warned.has(message)) return Effect.void
-  warned.add(message)
+  if (warnedMessages.has(message)) return Effect.void
+  warnedMessages.add(message)
   return warn(`"${message.tag}" of "${message.type}" is sent without the client side of its middleware: ${why}`)
 }
 
@@ -34,29 +34,31 @@ export const withClientMiddleware = (
   return (payload) =>
     Effect.withFiber((fiber) => {
       const found = middleware.map((service) => clientMiddlewareOf(fiber.context, service))
-      const sides = found.filter((side) => side !== undefined)
-      const isMissing = middleware.some(({ requiredForClient }, at) => requiredForClient && found[at] === undefined)
-      if (sides.length === 0 && !isMissing) return call(payload)
+      const clientSides = found.filter((clientSide) => clientSide !== undefined)
+      const isMissing = middleware.some(({ requiredForClient }, index) =>
+        requiredForClient && found[index] === undefined
+      )
+      if (clientSides.length === 0 && !isMissing) return call(payload)
       if (options?.clientMiddleware !== true) return Effect.andThen(warnOnce(message, NO_OPTION), call(payload))
-      const ofCall = new Set<unknown>()
+      const callErrors = new Set<unknown>()
       let attempts = 0
-      const send = sides.reduce<SendRequest>(
+      const send = clientSides.reduce<SendRequest>(
         (next, run) => (request) => run({ rpc: rpc!, request, next }),
         (request) =>
           Effect.suspend(() => (attempts++, call(request.payload))).pipe(
             Effect.provideService(RpcClient.CurrentHeaders, request.headers),
-            Effect.tapError((error) => Effect.sync(() => ofCall.add(error)))
+            Effect.tapError((error) => Effect.sync(() => callErrors.add(error)))
           )
       )
       const headers = fiber.getRef(RpcClient.CurrentHeaders)
       const sent = send({ _tag: "Request", id: RpcMessage.RequestId(0), tag, payload, headers } as never)
-      // the types of a sworm's client have only the errors that the message declares
-      const declared = Effect.mapError(sent, (error) => {
-        if (ofCall.has(error)) return attempts > 1 ? asMayHaveRun(error) : error
+      // Other errors are converted, because the client's types include only the errors that the message declares.
+      const withDeclaredErrors = Effect.mapError(sent, (error) => {
+        if (callErrors.has(error)) return attempts > 1 ? asMayHaveRun(error) : error
         if (message.error.encode(error)._tag === "Success") return passedOn(error)
         const detail = `the client side of its middleware failed: ${describe(Exit.fail(error))}`
         return new CallError({ name, reason: "Crashed", detail })
       })
-      return isMissing ? Effect.andThen(warnOnce(message, NO_LAYER), declared) : declared
+      return isMissing ? Effect.andThen(warnOnce(message, NO_LAYER), withDeclaredErrors) : withDeclaredErrors
     })
 }

@@ -1,15 +1,16 @@
 /**
- * Keeps the order in which the sworms of a node close from failing stored work.
+ * Prevents stored work from failing because of the order in which the sworms of a node close.
  *
- * Layers close one by one, and a sworm can't tell whether its whole program stops. So a call from a stored turn or an activity
- * doesn't fail when this node closes the callee's sworm. The call _waits_, since the caller's sworm may be next: its close then
- * interrupts the work, which is retried. If the caller stays, the call fails at its deadline, or when the node has finished closing.
+ * Layers close one by one, and a sworm can't tell whether its whole program is stopping. So a call from a stored turn
+ * or an activity doesn't fail when this node closes the callee's sworm. The call _waits_, because the caller's sworm
+ * may close next, which interrupts the work so that it is retried. If the caller's sworm stays open, the call fails at
+ * its deadline, or when the node has finished closing.
  *
- * A call waits in three cases, and nothing in a shutdown waits for it:
+ * A call waits in three cases, and a shutdown never waits for such a call:
  *
- * - It has failed with an error that the close can explain. That error is held back.
+ * - The call has failed with an error that the close can explain. That error is held back.
  * - No other node hosts the callee's sworm, so no response will come.
- * - Its callee is a process of this node whose turn has a waiting call.
+ * - The callee is a process of this node whose turn has a waiting call.
  */
 import { Deferred, Effect, Exit, Fiber } from "effect"
 import type { Callee } from "../../Dispatch.ts"
@@ -23,7 +24,7 @@ import { keyOf } from "../../util/keyOf.ts"
 import { polling } from "../../util/loops.ts"
 import type { CallEffect } from "./localCall.ts"
 
-const LOOK_MS = 20
+const POLL_MS = 20
 /** The node still counts as closing for this long after a sworm has closed, since other finalizers run between two sworms. */
 const BETWEEN_SWORMS_MS = 1000
 /** The manual asks for this time between `shutdownTimeout` and a kill. */
@@ -36,15 +37,15 @@ interface CallingTurn {
   readonly writer: Writer
 }
 
-/** A call of stored work to another sworm, until its caller continues. */
+/** A call from stored work to another sworm. The call is watched until its caller continues. */
 interface WatchedCall {
   readonly callee: Callee
   readonly deadlineMs: number
   readonly turn: CallingTurn | undefined
   readonly work: RetriedWork | undefined
-  /** The closing sworm because of which the call waits. */
+  /** The closing sworm that makes the call wait. */
   cause: string | undefined
-  /** Set while its error is held back. */
+  /** Set while the call's error is held back. Completing the `Deferred` passes the error on. */
   release: Deferred.Deferred<void> | undefined
 }
 
@@ -58,15 +59,18 @@ export interface ClosingParts {
 export class ClosingSworms {
   readonly #parts: ClosingParts
   /** The sworms that have begun to close, each with the time by which a shutdown would be over. */
-  readonly #closed = new Map<string, number>()
+  readonly #closedSworms = new Map<string, number>()
   readonly #calls = new Set<WatchedCall>()
-  /** The `cause` of each process whose turn had a waiting call at the last look. */
+  /** The `cause` of each process whose turn had a waiting call at the last check. */
   #waitingProcesses = new Map<string, string>()
-  /** The number of closes and waits for activities that are under way, and of those waits alone. */
-  #steps = 0
-  #finishing = 0
+  /**
+   * `#activeSteps` counts the closes and the waits for activities that are in progress. `#activityWaits` counts only
+   * the waits.
+   */
+  #activeSteps = 0
+  #activityWaits = 0
   #lastStepMs = -Infinity
-  readonly #poll = polling(LOOK_MS, () => this.#calls.size > 0 && this.#closed.size > 0, () => this.#look())
+  readonly #poll = polling(POLL_MS, () => this.#calls.size > 0 && this.#closedSworms.size > 0, () => this.#checkCalls())
 
   constructor(parts: ClosingParts) {
     this.#parts = parts
@@ -75,9 +79,9 @@ export class ClosingSworms {
   // ---- the steps of a shutdown
 
   close<A>(sworms: Iterable<string>, close: Effect.Effect<A>): Effect.Effect<A> {
-    return this.#step(Effect.suspend(() => {
-      this.#forgetOld()
-      for (const sworm of sworms) this.#closed.set(sworm, this.#endOfShutdownMs)
+    return this.#runStep(Effect.suspend(() => {
+      this.#dropExpired()
+      for (const sworm of sworms) this.#closedSworms.set(sworm, this.#endOfShutdownMs)
       this.#poll(this.#parts.fork)
       return close
     }))
@@ -86,41 +90,43 @@ export class ClosingSworms {
   /** Runs a wait for activities. Its limit may exceed `shutdownTimeout`, so the time of the shutdown starts over after it. */
   finish<A>(wait: Effect.Effect<A>): Effect.Effect<A> {
     const begin = (): void => {
-      this.#forgetOld()
-      this.#finishing++
+      this.#dropExpired()
+      this.#activityWaits++
     }
     const end = (): void => {
-      this.#finishing--
-      for (const sworm of this.#closed.keys()) this.#closed.set(sworm, this.#endOfShutdownMs)
+      this.#activityWaits--
+      for (const sworm of this.#closedSworms.keys()) this.#closedSworms.set(sworm, this.#endOfShutdownMs)
     }
-    return this.#step(Effect.acquireUseRelease(Effect.sync(begin), () => wait, () => Effect.sync(end)))
+    return this.#runStep(Effect.acquireUseRelease(Effect.sync(begin), () => wait, () => Effect.sync(end)))
   }
 
   reopen(sworm: string): void {
-    if (this.#closed.delete(sworm)) this.#look()
+    if (this.#closedSworms.delete(sworm)) this.#checkCalls()
   }
 
-  /** Lets the calls that outlive the node fail. */
+  /** Releases the held errors when the node ends, so that calls which outlive the node can fail. */
   releaseAll(): void {
-    this.#closed.clear()
-    this.#look()
+    this.#closedSworms.clear()
+    this.#checkCalls()
   }
 
-  #step<A>(step: Effect.Effect<A>): Effect.Effect<A> {
+  #runStep<A>(step: Effect.Effect<A>): Effect.Effect<A> {
     const end = (): void => {
-      this.#steps--
+      this.#activeSteps--
       this.#lastStepMs = this.#parts.nowMs()
     }
-    return Effect.acquireUseRelease(Effect.sync(() => this.#steps++), () => step, () => Effect.sync(end))
+    return Effect.acquireUseRelease(Effect.sync(() => this.#activeSteps++), () => step, () => Effect.sync(end))
   }
 
   get #endOfShutdownMs(): number {
     return this.#parts.nowMs() + this.#parts.shutdownTimeoutMs + UNTIL_KILL_MS
   }
 
-  #forgetOld(): void {
-    if (this.#finishing > 0) return
-    for (const [sworm, untilMs] of this.#closed) if (untilMs <= this.#parts.nowMs()) this.#closed.delete(sworm)
+  #dropExpired(): void {
+    if (this.#activityWaits > 0) return
+    for (const [sworm, untilMs] of this.#closedSworms) {
+      if (untilMs <= this.#parts.nowMs()) this.#closedSworms.delete(sworm)
+    }
   }
 
   // ---- calls
@@ -151,7 +157,7 @@ export class ClosingSworms {
   #watch(watched: WatchedCall, call: CallEffect): CallEffect {
     const held = Effect.suspend(() => {
       this.#calls.add(watched)
-      if (this.#closed.size > 0) this.#poll(this.#parts.fork)
+      if (this.#closedSworms.size > 0) this.#poll(this.#parts.fork)
       return Effect.tapError(call, (error) => this.#holdBack(watched, error))
     })
     return Effect.onExit(held, () => {
@@ -162,25 +168,25 @@ export class ClosingSworms {
   }
 
   #holdBack(call: WatchedCall, error: unknown): Effect.Effect<void> {
-    this.#forgetOld()
+    this.#dropExpired()
     const { sworm } = call.callee
-    const cause = this.#closed.has(sworm) ? sworm : call.cause
-    if (cause === undefined || !this.#mayBeOfClosing(sworm, error)) return Effect.void
+    const cause = this.#closedSworms.has(sworm) ? sworm : call.cause
+    if (cause === undefined || !this.#mayBeCausedByClose(sworm, error)) return Effect.void
     this.#setCause(call, cause)
     const release = call.release = Deferred.makeUnsafe()
     this.#advance(call)
     return Deferred.await(release)
   }
 
-  #mayBeOfClosing(sworm: string, error: unknown): boolean {
+  #mayBeCausedByClose(sworm: string, error: unknown): boolean {
     if (error instanceof Unavailable || (error instanceof CallError && INTERRUPTED.includes(error.reason))) return true
-    // If another node hosts the sworm, these errors are about the name.
+    // If another node hosts the sworm, these errors concern the name, and the close doesn't explain them.
     const isAbsent = error instanceof StartFailed || (error instanceof CallError && error.reason === "NotRegistered")
     return isAbsent && this.#isGone(sworm)
   }
 
   #isGone(sworm: string): boolean {
-    return this.#closed.has(sworm) && !this.#parts.hasOtherHost(sworm)
+    return this.#closedSworms.has(sworm) && !this.#parts.hasOtherHost(sworm)
   }
 
   #setCause(call: WatchedCall, cause: string | undefined): void {
@@ -189,17 +195,17 @@ export class ClosingSworms {
     if (isChange) call.work?.countWaiting(cause === undefined ? -1 : 1)
   }
 
-  #look(): void {
-    this.#forgetOld()
-    const before = this.#waitingProcesses
+  #checkCalls(): void {
+    this.#dropExpired()
+    const previousCauses = this.#waitingProcesses
     this.#waitingProcesses = new Map()
     for (const call of [...this.#calls]) {
       // An earlier step of this loop may have ended the call.
       if (!this.#calls.has(call)) continue
       const { callee: { name, sworm }, turn } = call
       if (call.release === undefined) {
-        const cause = this.#isGone(sworm) ? sworm : before.get(keyOf(sworm, name))
-        this.#setCause(call, cause !== undefined && this.#closed.has(cause) ? cause : undefined)
+        const cause = this.#isGone(sworm) ? sworm : previousCauses.get(keyOf(sworm, name))
+        this.#setCause(call, cause !== undefined && this.#closedSworms.has(cause) ? cause : undefined)
       }
       if (call.cause === undefined) continue
       if (turn?.writer.isOpen === true) {
@@ -209,16 +215,18 @@ export class ClosingSworms {
     }
   }
 
-  /** Ends the wait of a call if its caller closes, or if no close is to be expected any more. */
+  /** Ends the wait of a call if its caller closes, or if no further close is expected. */
   #advance({ cause, deadlineMs, release, turn, work }: WatchedCall): void {
     const nowMs = this.#parts.nowMs()
-    if (turn?.writer.isOpen === true && turn.process.status !== "running" && this.#closed.has(turn.process.sworm)) {
+    if (
+      turn?.writer.isOpen === true && turn.process.status !== "running" && this.#closedSworms.has(turn.process.sworm)
+    ) {
       interrupt(turn, cause!)
       if (release !== undefined) Deferred.doneUnsafe(release, Exit.interrupt())
       return
     }
-    const isNodeClosing = this.#steps > 0 || nowMs < this.#lastStepMs + BETWEEN_SWORMS_MS
-    const isOver = !this.#closed.has(cause!) || (nowMs + LOOK_MS > deadlineMs && !isNodeClosing)
+    const isNodeClosing = this.#activeSteps > 0 || nowMs < this.#lastStepMs + BETWEEN_SWORMS_MS
+    const isOver = !this.#closedSworms.has(cause!) || (nowMs + POLL_MS > deadlineMs && !isNodeClosing)
     if (release !== undefined && (isOver || work?.isAbandoned() === true)) Deferred.doneUnsafe(release, Exit.void)
   }
 }

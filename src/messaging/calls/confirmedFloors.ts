@@ -1,13 +1,16 @@
-/** The floors of callers that other nodes have confirmed: see `process/image/handled.ts`. */
+/**
+ * Tracks which call floors other nodes have confirmed. A floor is the number below which a caller has settled all its
+ * calls; see `process/image/handled.ts`.
+ */
 import type { Floors } from "../../process/image/handled.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { LocalDispatch } from "./dispatch.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 
-/** Limit of remembered nodes; others get everything again. */
+/** The maximum number of remembered nodes. Beyond it, the table is cleared, and all floors are sent again. */
 const MAX_TARGETS = 64
 
-/** Remembers which caller numbers each node has, so that a batch of ten thousand moves sends them once. */
+/** Remembers which floors each node already has, so that ten thousand moves to one node send the floors only once. */
 export class ConfirmedFloors {
   readonly #dispatch: LocalDispatch
   readonly #confirmed = new Map<SectionId, Map<SectionId, number>>()
@@ -21,7 +24,7 @@ export class ConfirmedFloors {
     return [...this.#dispatch.calls.floors()].filter(([caller, floor]) => floor > (confirmed?.get(caller) ?? 0))
   }
 
-  /** Called when a node has confirmed the numbers. */
+  /** Records that a node has confirmed these floors. */
   know(target: SectionId, floors: Floors): void {
     if (floors.length === 0) return
     if (!this.#confirmed.has(target) && this.#confirmed.size >= MAX_TARGETS) this.#confirmed.clear()

@@ -1,10 +1,10 @@
 /**
- * Delivers calls of other nodes to processes of this one, executes each at most once (PROTOCOL H21), and sends the
- * response. Callers repeat a call under its number until they have a response, so the outcome is remembered until they
- * have settled it.
+ * Delivers the calls of other nodes to local processes, executes each call at most once (PROTOCOL H21), and sends the
+ * response. A caller retries a call under the same number until it has a response, so the outcome is remembered until
+ * the caller has settled the call.
  *
- * A call ends in one of three ways: the process answers it, the process moves and takes it along (`forward`), or it
- * is cancelled. Messages that a move brings are delivered here as well (`adopt`).
+ * A call ends in one of three ways: the process responds, the process moves and takes the call along (`forward`), or
+ * the call is cancelled. The messages that arrive with a move are delivered here as well (`adopt`).
  */
 import { Exit, type Stream, type Tracer } from "effect"
 import type { Headers } from "effect/http"
@@ -33,9 +33,9 @@ export interface DeliveryParts extends Omit<CastReceiverParts, "hand"> {
   readonly forkStream: ForkStream
   /** Logs a warning, rate-limited by kind. */
   readonly warn: ReturnType<typeof rareWarnings>
-  /** Takes responses to calls that this node has made to itself. */
+  /** Receives the responses to calls that this node has made to itself. */
   readonly caller: { onReply(from: string, seq: number, reply: Frame.Reply): void }
-  /** Sends a frame of a stream, also to this node itself. */
+  /** Sends a frame of a stream, which may be addressed to this node itself. */
   readonly transmit: (to: SectionId, frame: ReadonlyArray<unknown>) => void
 }
 
@@ -44,9 +44,15 @@ type CallExit = Exit.Exit<unknown, unknown>
 interface RunningCall {
   readonly process: LocalProcess
   readonly envelope: Envelope
-  /** Copies that came meanwhile: the caller counts one "not here" for each copy that it has sent. */
+  /**
+   * The number of duplicates that have arrived meanwhile. The caller expects one "not here" response for each frame
+   * that it has sent.
+   */
   repeats: number
-  /** When this node cancels it, in case its caller has died or is cut off; `Infinity` once it is cancelled. */
+  /**
+   * When this node cancels the call, in case the caller has died or is unreachable. `Infinity` once the call is
+   * cancelled.
+   */
   cancelAtMs: number
 }
 
@@ -54,7 +60,7 @@ interface RunningCall {
 const CANCEL_GRACE_MS = 1000
 
 /** Response to a call that was cancelled before it was executed. */
-const GIVEN_UP = [Frame.CALL_ERROR, ["Timeout", "its caller has given up"]]
+const CANCELLED_RESPONSE = [Frame.CALL_ERROR, ["Timeout", "its caller has given up"]]
 
 export class CallDelivery {
   /** Deduplicates calls, by caller and number. */
@@ -64,15 +70,18 @@ export class CallDelivery {
   readonly #parts: DeliveryParts
   /** Calls that wait or run here, by caller and number. */
   readonly #running = new Map<SectionId, Map<number, RunningCall>>()
-  readonly #unstored = new UnstoredAnswers(({ caller, reply, seq }, isAsked) => {
+  readonly #heldResponses = new UnstoredAnswers(({ caller, reply, seq }, isAwaited) => {
     this.calls.recordResponse(caller, seq, reply)
-    if (isAsked) this.reply(caller, seq, ...reply as Frame.EncodedResponse)
+    if (isAwaited) this.reply(caller, seq, ...reply as Frame.EncodedResponse)
   })
 
   constructor(parts: DeliveryParts) {
     this.#parts = parts
     const { forkStream, nowMs, transmit, transport } = parts
-    this.casts = new CastReceiver({ ...parts, hand: (process, cast) => this.#hand(process, cast, NO_CHAIN, false, 0) })
+    this.casts = new CastReceiver({
+      ...parts,
+      hand: (process, cast) => this.#passToProcess(process, cast, NO_CHAIN, false, 0)
+    })
     this.streams = new OutboundStreams(transmit, nowMs, transport.maxFrameBytes, forkStream)
   }
 
@@ -93,7 +102,7 @@ export class CallDelivery {
     })
   }
 
-  /** Hands a call to its process, at most once: a copy of an answered call gets the same response again. */
+  /** Delivers a call to its process at most once. A duplicate of a completed call gets the same response again. */
   deliver(
     process: LocalProcess,
     forwarded: Frame.Forwarded,
@@ -104,21 +113,21 @@ export class CallDelivery {
     const { caller, deadlineMs, seq } = forwarded
     if (seq !== undefined) {
       if (isMoved) this.calls.noteMoved(caller, seq)
-      const known = this.calls.receive(caller, seq, `${process.sworm}\n${process.name}`, deadlineMs)
-      if (known?._tag === "Answered") {
-        if (this.#unstored.defers(caller, seq)) return
-        return void this.reply(caller, seq, ...known.reply as Frame.EncodedResponse)
+      const record = this.calls.receive(caller, seq, `${process.sworm}\n${process.name}`, deadlineMs)
+      if (record?._tag === "Answered") {
+        if (this.#heldResponses.defers(caller, seq)) return
+        return void this.reply(caller, seq, ...record.reply as Frame.EncodedResponse)
       }
-      if (known !== undefined) {
+      if (record !== undefined) {
         const running = this.#running.get(caller)?.get(seq)
         if (running !== undefined) running.repeats++
         return
       }
     }
-    this.#hand(process, forwarded, chain, isMoved, waitedMs)
+    this.#passToProcess(process, forwarded, chain, isMoved, waitedMs)
   }
 
-  #hand(
+  #passToProcess(
     process: LocalProcess,
     forwarded: Frame.Forwarded,
     chain: ReadonlyArray<string>,
@@ -131,22 +140,22 @@ export class CallDelivery {
       : findSendMessage(type, tag)
     if (message === undefined) {
       const detail = whyUnknownView(type, tag) ?? `it is a "${process.type.name}", which has no "${tag}" of "${type}"`
-      return this.#refuse(process, forwarded, "UnknownMessage", detail)
+      return this.#reject(process, forwarded, "UnknownMessage", detail)
     }
     const decoded = message.payload.decode(payload)
-    if (decoded._tag === "Failure") return this.#refuse(process, forwarded, "Encoding", describe(decoded))
+    if (decoded._tag === "Failure") return this.#reject(process, forwarded, "Encoding", describe(decoded))
     const envelope: Envelope = {
       message,
       payload: decoded.value,
       from: undefined,
       chain,
       answer: (exit) => {
-        if (seq !== undefined) this.#answered(process, message, caller, seq, exit)
+        if (seq !== undefined) this.#onHandled(process, message, caller, seq, exit)
         else this.casts.answered(process, tag, exit, () => forwarded)
       },
       forward: () => {
         if (seq !== undefined) {
-          this.#ran(caller, seq)
+          this.#removeRunning(caller, seq)
           this.calls.forget(caller, seq)
           this.calls.noteMoved(caller, seq)
         }
@@ -179,7 +188,7 @@ export class CallDelivery {
     else envelope.answer(Exit.fail(rejection))
   }
 
-  #ran(caller: SectionId, seq: number): void {
+  #removeRunning(caller: SectionId, seq: number): void {
     this.#running.get(caller)?.delete(seq)
   }
 
@@ -188,7 +197,9 @@ export class CallDelivery {
     return [...this.#running.values()].reduce((sum, calls) => sum + calls.size, 0)
   }
 
-  /** Cancels overdue calls, and forgets callers that have nothing under way here; called periodically. */
+  /**
+   * Cancels overdue calls, and drops the entries of callers that have no call in progress here. Called periodically.
+   */
   expire(nowMs: number): void {
     this.calls.expire(nowMs)
     this.casts.expire(nowMs)
@@ -202,32 +213,32 @@ export class CallDelivery {
     const running = this.#running.get(caller)?.get(seq)
     if (running !== undefined) running.cancelAtMs = Infinity
     if (running?.process.cancel(running.envelope) === true) {
-      this.#ran(caller, seq)
-      // never executed: late copies of it must not be, either
-      this.calls.recordResponse(caller, seq, GIVEN_UP)
+      this.#removeRunning(caller, seq)
+      // The call was never executed. Recording a response ensures that late duplicates aren't executed either.
+      this.calls.recordResponse(caller, seq, CANCELLED_RESPONSE)
     }
     this.streams.cancel(caller, seq)
   }
 
   /**
-   * Takes over responses that another copy of the process has given. The process is frozen: calls of these that wait here
-   * are answered, and not executed.
+   * Takes over the responses that another instance of the process has given. The process is frozen, so any of these
+   * calls that wait here get the recorded response instead of being executed.
    */
   readonly absorb = (process: string, answered: ReadonlyArray<MovedCall>, onceStored?: OnceStored): void => {
     this.calls.mergeMoved(process, answered)
-    if (onceStored !== undefined && answered.length > 0) this.#unstored.hold(answered, onceStored)
+    if (onceStored !== undefined && answered.length > 0) this.#heldResponses.hold(answered, onceStored)
     for (const { caller, reply, seq } of answered) {
       const running = this.#running.get(caller)?.get(seq)
       if (running === undefined) continue
-      this.#ran(caller, seq)
+      this.#removeRunning(caller, seq)
       running.process.cancel(running.envelope)
-      if (!this.#unstored.defers(caller, seq)) this.reply(caller, seq, ...reply as Frame.EncodedResponse)
+      if (!this.#heldResponses.defers(caller, seq)) this.reply(caller, seq, ...reply as Frame.EncodedResponse)
     }
   }
 
   // ---- responses
 
-  #refuse(
+  #reject(
     { name, sworm }: LocalProcess,
     { caller, seq, tag }: Frame.Forwarded,
     reason: CallFailure,
@@ -239,9 +250,9 @@ export class CallDelivery {
     this.reply(caller, seq, ...response)
   }
 
-  #answered(process: LocalProcess, message: Message, caller: SectionId, seq: number, exit: CallExit): void {
+  #onHandled(process: LocalProcess, message: Message, caller: SectionId, seq: number, exit: CallExit): void {
     const repeats = this.#running.get(caller)?.get(seq)?.repeats ?? 0
-    this.#ran(caller, seq)
+    this.#removeRunning(caller, seq)
     if (message.isStream && exit._tag === "Success") {
       this.calls.recordResponse(caller, seq, [Frame.STREAM, null])
       this.reply(caller, seq, Frame.STREAM, null)
@@ -250,19 +261,20 @@ export class CallDelivery {
       return process.type.inLayer(() => this.streams.start(caller, seq, message, stream, encodeEnd))
     }
     if (wasUntaken(exit)) {
-      // the caller looks for the process elsewhere
+      // No handler has begun, so the caller may look for the process on another node.
       this.calls.forget(caller, seq)
       for (let copies = 0; copies <= repeats; copies++) this.reply(caller, seq, Frame.NOT_HERE, null)
       return
     }
     const [kind, value] = this.#encode(process, message, caller, exit)
     if (kind === Frame.CALL_ERROR && wasShed(exit)) {
-      // the answers of a process are part of its snapshots, which refusals would bloat
+      // A rejection is not remembered as a response, because remembered responses are part of snapshots, which
+      // rejections would bloat.
       this.calls.forget(caller, seq)
       this.calls.reject(caller, seq)
     } else this.calls.recordResponse(caller, seq, [kind, value])
     const tooLarge = this.reply(caller, seq, kind, value)
-    if (tooLarge !== undefined) this.#cannotAnswer(process, message, caller, tooLarge)
+    if (tooLarge !== undefined) this.#logUnsendable(process, message, caller, tooLarge)
   }
 
   #encode(process: LocalProcess, message: Message, caller: SectionId, exit: CallExit): Frame.EncodedResponse {
@@ -270,23 +282,28 @@ export class CallDelivery {
     const [reason, detail, kind] = answer[0] === Frame.CALL_ERROR
       ? answer[1] as readonly [CallFailure, string, string?]
       : []
-    if (reason === "Encoding" && kind !== Frame.KEY_REUSED) this.#cannotAnswer(process, message, caller, detail)
+    if (reason === "Encoding" && kind !== Frame.KEY_REUSED) this.#logUnsendable(process, message, caller, detail)
     return answer
   }
 
-  /** Logs a response that could not be encoded or sent: the cause is in this node's program. */
-  #cannotAnswer({ name, node, sworm }: LocalProcess, { tag, type }: Message, caller: SectionId, detail = ""): void {
+  /**
+   * Logs a response that could not be encoded or sent. The log is on this node because the bug is in this node's
+   * program.
+   */
+  #logUnsendable({ name, node, sworm }: LocalProcess, { tag, type }: Message, caller: SectionId, detail = ""): void {
     const text = `"${name}" of "${sworm}" can't answer "${tag}" to "${nodeOf(caller)}": ${detail}`
     this.#parts.warn(`${sworm} ${type} ${tag}`, text, undefined, { sworm, name, node })
   }
 
   /** Sends a response. If the response is too large, sends an error instead, and returns its detail. */
-  reply(caller: SectionId, seq: number, kind: number, given: unknown): string | undefined {
-    // A refusal by this node proves nothing about a copy of the call on another node.
-    const value = kind === Frame.CALL_ERROR && this.calls.mayHaveMoved(caller, seq) ? Frame.withoutNotRun(given) : given
-    const { caller: own, node, transport } = this.#parts
+  reply(caller: SectionId, seq: number, kind: number, rawValue: unknown): string | undefined {
+    // A rejection by this node doesn't prove that the call has not run, because a duplicate may be on another node.
+    const value = kind === Frame.CALL_ERROR && this.calls.mayHaveMoved(caller, seq)
+      ? Frame.withoutNotRun(rawValue)
+      : rawValue
+    const { caller: localCaller, node, transport } = this.#parts
     if (caller === node.section) {
-      own.onReply(node.id, seq, Frame.readReply(kind, value))
+      localCaller.onReply(node.id, seq, Frame.readReply(kind, value))
       return undefined
     }
     const to = nodeOf(caller)
@@ -295,7 +312,7 @@ export class CallDelivery {
     const tooLarge = frame.byteLength > transport.maxFrameBytes
       ? Frame.exceedsFrame("the reply is", frame.byteLength, transport.maxFrameBytes)
       : undefined
-    // the caller gets an error instead of a timeout
+    // An error is sent instead, so that the caller doesn't wait for its timeout.
     const error = ["Encoding", tooLarge ?? "the reply could not be sent"]
     transport.send(to, Channel.call, msgpack.encode([Frame.REPLY, seq, Frame.CALL_ERROR, error]), "user")
     return tooLarge

@@ -41,11 +41,11 @@ import { isUntaken, notRun } from "../../process/untaken.ts"
 export interface LocalDispatch extends Dispatch {
   /** Delivers messages that came with a move, before those that arrived here directly. */
   readonly adopt: CallDelivery["adopt"]
-  /** Responses that a process has given, for its next holder. */
+  /** The remembered responses of the processes, which move with them to their next holders. */
   readonly calls: CallDelivery["calls"]
-  /** Progress of a process with casts, for its next holder. */
+  /** How far each process has handled the casts of each sender. This progress moves with the process. */
   readonly casts: Pick<CallDelivery["casts"], "progress" | "absorb" | "takeEarly">
-  /** Takes over responses of another copy: repeated calls are answered from them. */
+  /** Takes over the responses of another instance, so that retried calls get those responses. */
   readonly absorb: CallDelivery["absorb"]
   /** Sets or removes the observer of calls that this node makes. */
   readonly observe: (observer: CallObserver | undefined) => void
@@ -53,7 +53,7 @@ export interface LocalDispatch extends Dispatch {
   readonly underWay: () => { readonly calls: number; readonly casts: number; readonly streams: number }
 }
 
-/** Time for a lost connection to come back before its streams fail. */
+/** How long a lost connection may take to come back before its streams fail. */
 const RECONNECT_MS = 3000
 export const TEND_MS = 250
 
@@ -76,14 +76,14 @@ export const make = Effect.fnUntraced(function* (
   const parts = { node, transport, processes, workload, directory, nowMs, after }
   const caller: Caller = new Caller({ ...parts, startedMs: clock.currentTimeMillisUnsafe() }, () => receiver)
   const fork = Effect.runForkWith(context)
-  const inScope = yield* forkInScope
-  const warn = rareWarnings(nowMs, inScope)
-  const drops = new DroppedCasts(node.id, inScope, onDropped)
+  const forkScoped = yield* forkInScope
+  const warn = rareWarnings(nowMs, forkScoped)
+  const drops = new DroppedCasts(node.id, forkScoped, onDropped)
   yield* Effect.addFinalizer(() => drops.flush)
-  const refuse = makeRefuse(nowMs, inScope)
-  const receiver = new CallReceiver({ ...parts, drops, fork: inScope, caller, forkStream: fork, warn, refuse })
+  const refuse = makeRefuse(nowMs, forkScoped)
+  const receiver = new CallReceiver({ ...parts, drops, fork: forkScoped, caller, forkStream: fork, warn, refuse })
   const { delivery } = receiver
-  const caster = new Caster({ ...parts, caller, drops, fork: inScope, receiver: delivery.casts })
+  const caster = new Caster({ ...parts, caller, drops, fork: forkScoped, receiver: delivery.casts })
 
   const rejectsStream = (name: string): CallError | undefined => workload.rejectsStream(name)
   const views = new FollowedViews({
@@ -92,38 +92,39 @@ export const make = Effect.fnUntraced(function* (
     fork,
     resolve: (sworm, name) => directory.find(sworm, name)?.name,
     holderOf: (sworm, name) => {
-      const at = directory.find(sworm, name)
-      return at && nodeOf(at.section)
+      const location = directory.find(sworm, name)
+      return location && nodeOf(location.section)
     },
     open: (callee, message, everyMs) =>
       Effect.suspend(() => {
-        const here = processes.answering(callee.sworm, callee.name)
-        return caller.call(callee, here, message, everyMs, undefined, NO_CHAIN)
+        const localProcess = processes.answering(callee.sworm, callee.name)
+        return caller.call(callee, localProcess, message, everyMs, undefined, NO_CHAIN)
       })
   })
 
-  const endReceive = transport.receive(Channel.call, receiver.take)
-  // calls are repeated at once, and streams continue if there is a new connection soon
-  const lost = new Map<string, Peer>()
+  const stopReceiving = transport.receive(Channel.call, receiver.take)
+  // The peers whose connection has ended. Calls to them are retried immediately, but streams continue if a new
+  // connection opens soon.
+  const disconnectedPeers = new Map<string, Peer>()
   const loseStreams = (id: string): void => {
-    lost.delete(id)
+    disconnectedPeers.delete(id)
     caller.streams.lose(id)
     delivery.streams.lose((section) => nodeOf(section) === id)
   }
   let wake = (): void => {}
-  const endEvents = transport.subscribe({
+  const unsubscribe = transport.subscribe({
     up: ({ boot, id }) => {
       wake()
-      if ((lost.get(id)?.boot ?? boot) !== boot) loseStreams(id)
-      lost.delete(id)
+      if ((disconnectedPeers.get(id)?.boot ?? boot) !== boot) loseStreams(id)
+      disconnectedPeers.delete(id)
     },
     down: (peer) => {
       caller.lose(peer.id, { _tag: "Lost" })
       views.disconnected(peer.id)
       if (caller.streams.size + delivery.streams.size === 0) return
-      lost.set(peer.id, peer)
+      disconnectedPeers.set(peer.id, peer)
       after(RECONNECT_MS, () => {
-        if (lost.get(peer.id) === peer) loseStreams(peer.id)
+        if (disconnectedPeers.get(peer.id) === peer) loseStreams(peer.id)
       })
     },
     unreachable: (id) => {
@@ -133,12 +134,13 @@ export const make = Effect.fnUntraced(function* (
   })
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
-      endReceive()
-      endEvents()
+      stopReceiving()
+      unsubscribe()
       caller.outlive((millis, run) => void fork(later(millis, run)))
       closing.releaseAll()
       views.close()
-      // a stream that waits for a slow reader does not notice that its process has closed
+      // Streams are ended here, because a stream that waits for a slow reader doesn't notice that its process has
+      // closed.
       delivery.streams.lose(() => true)
       caller.streams.loseAll()
     })
@@ -151,21 +153,28 @@ export const make = Effect.fnUntraced(function* (
       delivery.expire(nowMs())
       caster.numbers.expire(nowMs())
     },
-    // without other nodes nothing can be in flight, except the calls that they have left
+    // Without other nodes, nothing can be in flight except the calls that departed nodes have left behind.
     isIdle: () => isAlone() && delivery.running === 0,
     restMs: cleanupIntervalMs
   })
 
-  const tracesHere = yield* TracesLocalCalls
-  /** Whether a message gets spans of its own. Local ones are faster than their spans would be. */
-  const needsSpan = (fiber: Fiber.Fiber<unknown, unknown>, here: LocalProcess | undefined): boolean =>
-    (here === undefined || tracesHere) && isTraced(fiber)
+  const tracesLocalCalls = yield* TracesLocalCalls
+  /**
+   * Whether a message gets spans of its own. By default, local messages don't, because a span would cost more than the
+   * message.
+   */
+  const needsSpan = (fiber: Fiber.Fiber<unknown, unknown>, localProcess: LocalProcess | undefined): boolean =>
+    (localProcess === undefined || tracesLocalCalls) && isTraced(fiber)
 
-  /** Caches the last context: consecutive calls mostly have the same. */
-  let known: { readonly context: Context.Context<never>; readonly process: CallingProcess | undefined } | undefined
+  /** Caches the process of the last context, because consecutive calls usually have the same context. */
+  let cachedCaller:
+    | { readonly context: Context.Context<never>; readonly process: CallingProcess | undefined }
+    | undefined
   const processOf = (fiber: Fiber.Fiber<unknown, unknown>): CallingProcess | undefined => {
-    if (known?.context !== fiber.context) known = { context: fiber.context, process: fiber.getRef(CurrentProcess) }
-    return known.process
+    if (cachedCaller?.context !== fiber.context) {
+      cachedCaller = { context: fiber.context, process: fiber.getRef(CurrentProcess) }
+    }
+    return cachedCaller.process
   }
 
   const gateOf = (name: string, limitMs: number): Effect.Effect<void, CallError> | undefined => {
@@ -175,13 +184,16 @@ export const make = Effect.fnUntraced(function* (
       outputGate(fiber, process, limitMs, (detail) => notRun(name, "Timeout", detail))
   }
 
-  /** Begins a call within the calling fiber: if that belongs to a handler, its process waits for the answer. */
+  /**
+   * Begins a call in the calling fiber. If that fiber belongs to a handler, the handler's process is recorded as
+   * waiting for the response.
+   */
   const begin = (to: Callee, message: Message, input: unknown): Effect.Effect<unknown, unknown> => {
     const gate = gateOf(to.name, to.timeoutMs)
     if (gate === undefined) return beginNow(to, message, input)
     const deadlineMs = nowMs() + to.timeoutMs
-    const leftMs = (): number => Math.max(1, Math.ceil(deadlineMs - nowMs()))
-    return Effect.flatMap(gate, () => beginNow({ ...to, timeoutMs: leftMs() }, message, input))
+    const remainingMs = (): number => Math.max(1, Math.ceil(deadlineMs - nowMs()))
+    return Effect.flatMap(gate, () => beginNow({ ...to, timeoutMs: remainingMs() }, message, input))
   }
 
   const beginNow = (to: Callee, message: Message, input: unknown) => {
@@ -192,59 +204,68 @@ export const make = Effect.fnUntraced(function* (
     try {
       payload = message.make(input)
     } catch (error) {
-      return Exit.fail(unfit(name, message, input, error))
+      return Exit.fail(invalidPayloadError(name, message, input, error))
     }
     const callee = message.middleware === undefined ? to : { ...to, headers: currentHeaders(message) }
     const fiber = Fiber.getCurrent()!
     const process = processOf(fiber)
     const chain = process?.waits.chainOn(fiber)
     const from = chain === undefined ? undefined : process
-    const here = processes.answering(sworm, name)
-    if (needsSpan(fiber, here)) {
+    const localProcess = processes.answering(sworm, name)
+    if (needsSpan(fiber, localProcess)) {
       const inSpan = (span: Tracer.AnySpan | undefined) =>
         caller.call(callee, processes.answering(sworm, name), message, payload, from, chain ?? NO_CHAIN, span)
-      const made = sending("client", callee, message, inSpan)
-      return from === undefined ? made : from.waits.calling(chain!, made)
+      const tracedCall = sending("client", callee, message, inSpan)
+      return from === undefined ? tracedCall : from.waits.calling(chain!, tracedCall)
     }
     const span = borrowSpan(fiber)
-    return from === undefined ? caller.call(callee, here, message, payload, from, NO_CHAIN, span) : from.waits.calling(
-      chain!,
-      Effect.suspend(() => caller.call(callee, processes.answering(sworm, name), message, payload, from, chain!, span))
-    )
+    return from === undefined
+      ? caller.call(callee, localProcess, message, payload, from, NO_CHAIN, span)
+      : from.waits.calling(
+        chain!,
+        Effect.suspend(() =>
+          caller.call(callee, processes.answering(sworm, name), message, payload, from, chain!, span)
+        )
+      )
   }
   const direct = (call: typeof begin): Pick<Dispatch, "call" | "cast"> => ({
     call: (callee, message, input) => immediate(call, callee, message, input),
     cast: (sworm, name, message, input) =>
-      Effect.try({ try: () => message.make(input), catch: (error) => unfit(name, message, input, error) }).pipe(
-        Effect.tap(() => gateOf(name, timeoutMs) ?? Exit.void),
-        Effect.flatMap((payload) => {
-          const headers = currentHeaders(message)
-          const cast = (span?: Tracer.AnySpan) =>
-            caster.cast({ sworm, name, message, payload, span, headers }, timeoutMs)
-          const here = processes.answering(sworm, name)
-          const sent = needsSpan(Fiber.getCurrent()!, here)
-            ? sending("producer", { sworm, name }, message, cast)
-            : cast()
-          const { pacer } = workload
-          return here !== undefined && pacer.mustQueue(pacer.background)
-            ? Effect.andThen(pacer.wait(pacer.background), sent)
-            : sent
-        })
-      )
+      Effect.try({ try: () => message.make(input), catch: (error) => invalidPayloadError(name, message, input, error) })
+        .pipe(
+          Effect.tap(() => gateOf(name, timeoutMs) ?? Exit.void),
+          Effect.flatMap((payload) => {
+            const headers = currentHeaders(message)
+            const cast = (span?: Tracer.AnySpan) =>
+              caster.cast({ sworm, name, message, payload, span, headers }, timeoutMs)
+            const localProcess = processes.answering(sworm, name)
+            const sent = needsSpan(Fiber.getCurrent()!, localProcess)
+              ? sending("producer", { sworm, name }, message, cast)
+              : cast()
+            const { pacer } = workload
+            return localProcess !== undefined && pacer.mustQueue(pacer.background)
+              ? Effect.andThen(pacer.wait(pacer.background), sent)
+              : sent
+          })
+        )
   })
   const isHere = (sworm: string, name: string): boolean => processes.answering(sworm, name) !== undefined
   const localMessages = yield* LocalMessages
   const observing = makeObserving()
   const { call, cast } = sendingAs(localMessages, direct(closing.watching(observing.of(begin))), { isHere, warn })
-  // observes `ensure` as one call, not its attempts
+  // The attempts of `ensure` bypass the observer, so that it sees `ensure` as a single call.
   const { call: attempt } = sendingAs(localMessages, direct(begin), { isHere, warn })
   const beginEnsured = closing.watching(observing.of((callee: EnsuredCallee, message, input) => {
-    const again = (to: Callee) => attempt(to, message, input)
-    if (!isHere(callee.sworm, callee.name)) return ensured(callee, again, nowMs)
-    const first = beginEagerly(again(callee))
-    if (isDone(first)) return first
+    const callOnce = (to: Callee) => attempt(to, message, input)
+    if (!isHere(callee.sworm, callee.name)) return ensured(callee, callOnce, nowMs)
+    const firstAttempt = beginEagerly(callOnce(callee))
+    if (isDone(firstAttempt)) return firstAttempt
     const sinceMs = nowMs()
-    return Effect.catchIf(first, isUntaken, (error) => ensured(callee, again, nowMs, Exit.fail(error), sinceMs))
+    return Effect.catchIf(
+      firstAttempt,
+      isUntaken,
+      (error) => ensured(callee, callOnce, nowMs, Exit.fail(error), sinceMs)
+    )
   }))
 
   return {
@@ -273,5 +294,5 @@ export const make = Effect.fnUntraced(function* (
 })
 
 /** The error of a payload that its schema does not accept. */
-const unfit = (name: string, message: Message, input: unknown, error: unknown): CallError =>
+const invalidPayloadError = (name: string, message: Message, input: unknown, error: unknown): CallError =>
   notRun(name, "Encoding", describeInvalidPayload(message, input, error))

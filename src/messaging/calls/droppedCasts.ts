@@ -25,8 +25,8 @@ const LOG_EVERY_MS = 10_000
 export class DroppedCasts {
   readonly #fork: (effect: Effect.Effect<void>) => void
   readonly #onDropped: OnDropped
-  #unlogged = 0
-  #last = ""
+  #unloggedCount = 0
+  #lastText = ""
   #subject: LogSubject | undefined
   readonly #node: string
   #isLogging = false
@@ -41,36 +41,39 @@ export class DroppedCasts {
   add(sworm: string, name: string, tag: string, why: string): void {
     Effect.runFork(Metric.update(dropped, 1))
     this.#onDropped(sworm, name, { message: tag, count: 1, detail: why })
-    this.#note(sworm, name, 1, `"${tag}" to "${name}" of "${sworm}": ${why}`)
+    this.#queueForLog(sworm, name, 1, `"${tag}" to "${name}" of "${sworm}": ${why}`)
   }
 
-  /** Reports casts that a process no longer waits for. Their messages are unknown here. */
+  /**
+   * Reports casts that never arrived, and that the process has stopped waiting for. Their tags are unknown on this
+   * node.
+   */
   addMissed(sworm: string, name: string, count: number): void {
     const detail = "it did not arrive in time, and later ones of its sender were handled without it"
     Effect.runFork(Metric.update(lost, count))
     this.#onDropped(sworm, name, { message: undefined, count, detail })
-    this.#note(sworm, name, count, `one to "${name}" of "${sworm}": ${detail}`)
+    this.#queueForLog(sworm, name, count, `one to "${name}" of "${sworm}": ${detail}`)
   }
 
-  #note(sworm: string, name: string, count: number, text: string): void {
-    this.#unlogged += count
-    this.#last = text
+  #queueForLog(sworm: string, name: string, count: number, text: string): void {
+    this.#unloggedCount += count
+    this.#lastText = text
     this.#subject = { sworm, name, node: this.#node }
     if (!this.#isLogging) this.#fork(this.#logAll)
   }
 
   /** Logs the casts that are not logged yet. The node also runs this when it ends. */
   readonly flush: Effect.Effect<void> = Effect.suspend(() => {
-    const count = this.#unlogged
-    this.#unlogged = 0
+    const count = this.#unloggedCount
+    this.#unloggedCount = 0
     if (count === 0) return Effect.void
     const what = count === 1 ? "A cast was dropped," : `${count} casts were dropped, the last`
-    return about(this.#subject, warn(`${what} ${this.#last}`))
+    return about(this.#subject, warn(`${what} ${this.#lastText}`))
   })
 
-  /** Logs the first cast at once, and later ones together. */
+  /** Logs the first dropped cast immediately, and summarizes later casts at intervals. */
   readonly #logAll = repeatWhile(
-    () => this.#isLogging = this.#unlogged > 0,
+    () => this.#isLogging = this.#unloggedCount > 0,
     () => Effect.andThen(this.flush, Effect.sleep(LOG_EVERY_MS))
   )
 }

@@ -1,6 +1,6 @@
 /**
- * Headers of a caller for the middleware of its message (`RpcClient.withHeaders`), as frames carry them. They and the trace
- * context are the last fields of a call or cast, which nodes of earlier releases ignore.
+ * Encodes a caller's headers (`RpcClient.withHeaders`) for the middleware of its message. The headers and the trace
+ * context are the last fields of a call or cast frame, which nodes of earlier releases ignore.
  */
 import { Fiber } from "effect"
 import type { Headers } from "effect/http"

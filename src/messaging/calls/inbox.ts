@@ -1,4 +1,7 @@
-/** Puts the messages of other nodes into a lane of the pacer while the node is busy, each call once with all its copies. */
+/**
+ * Queues the messages of other nodes in a lane of the pacer while this node is busy. A call and all its duplicates
+ * share one entry.
+ */
 import { CALL } from "../../protocol/wire/callFrames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Pacer } from "../../util/pacer.ts"
@@ -8,7 +11,7 @@ type CallFrame = ReadonlyArray<unknown>
 interface WaitingCall {
   readonly timeoutMs: number
   deadlineMs: number
-  /** Number of copies that the caller has sent meanwhile. */
+  /** The number of duplicates that the caller has sent meanwhile. */
   copies: number
   readonly refuse: (why: string) => void
 }
@@ -16,9 +19,9 @@ interface WaitingCall {
 export interface InboxParts {
   readonly nowMs: () => number
   readonly pacer: Pacer
-  /** Handles a message that has waited for `waitedMs`; `copies` more of it have arrived meanwhile. */
+  /** Handles a message that has waited for `waitedMs`, during which `copies` duplicates have arrived. */
   readonly handle: (caller: SectionId, frame: CallFrame, copies: number, waitedMs: number) => void
-  /** Refuses a call that would be too late. */
+  /** Rejects a call that would miss its deadline. */
   readonly refuse: (caller: SectionId, frame: CallFrame, why: string, copies: number) => void
   /** Called if a message turns out to break the protocol. */
   readonly broke: (caller: SectionId, error: unknown) => void
@@ -34,19 +37,19 @@ export class Inbox {
   }
 
   /**
-   * Counts a copy of a waiting call: callers repeat a call without a response. The copy shares the outcome of the call.
-   * Returns `false` if no such call waits.
+   * Counts a duplicate of a waiting call, which shares the outcome of that call. Duplicates arrive because callers
+   * resend a call that has no response. Returns `false` if no such call is waiting.
    */
   addCopy(caller: SectionId, frame: CallFrame): boolean {
     const waiting = this.#calls.size === 0 ? undefined : this.#calls.get(caller)?.get(frame[1] as number)
     if (waiting === undefined) return false
     waiting.copies++
-    // the copy corrects the deadline, since frames may be delayed
+    // The duplicate can bring the deadline forward, because the first frame may have been delayed.
     waiting.deadlineMs = Math.min(waiting.deadlineMs, this.#parts.nowMs() + Number(frame[8]))
     return true
   }
 
-  /** Handles a message, now or in its turn. */
+  /** Handles a message immediately, or queues it if the node is busy. */
   take(caller: SectionId, frame: CallFrame): void {
     const { handle, pacer } = this.#parts
     if (pacer.mustQueueQuickWork(pacer.messages)) this.#queue(caller, frame)
@@ -61,7 +64,7 @@ export class Inbox {
       if (call !== undefined) this.#forget(caller, frame)
       const now = nowMs()
       if (now >= (call?.deadlineMs ?? Infinity)) return false
-      this.#attempt(caller, () => handle(caller, frame, call?.copies ?? 0, now - atMs))
+      this.#catchViolation(caller, () => handle(caller, frame, call?.copies ?? 0, now - atMs))
       return true
     }
     pacer.messages.add({ call, kind: call && frame[6], run })
@@ -71,7 +74,7 @@ export class Inbox {
     const timeoutMs = Number(frame[8])
     const refuse = (why: string): void => {
       this.#forget(caller, frame)
-      this.#attempt(caller, () => this.#parts.refuse(caller, frame, why, call.copies))
+      this.#catchViolation(caller, () => this.#parts.refuse(caller, frame, why, call.copies))
     }
     const call: WaitingCall = { timeoutMs, deadlineMs: atMs + timeoutMs, copies: 0, refuse }
     this.#calls.set(caller, (this.#calls.get(caller) ?? new Map<number, WaitingCall>()).set(frame[1] as number, call))
@@ -84,9 +87,9 @@ export class Inbox {
     if (calls?.size === 0) this.#calls.delete(caller)
   }
 
-  #attempt(caller: SectionId, act: () => void): void {
+  #catchViolation(caller: SectionId, action: () => void): void {
     try {
-      act()
+      action()
     } catch (error) {
       this.#parts.broke(caller, error)
     }

@@ -5,16 +5,16 @@ import { codecOf, plainCodec } from "../../model/schemas/plainCodec.ts"
 import { describe } from "../../util/describe.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 
-/** JSON with sorted object fields: equal keys give the same name. */
-const canonical = (value: unknown): string => {
-  if (Array.isArray(value)) return `[${value.map(canonical).join(",")}]`
+/** Returns JSON with sorted object fields, so that equal keys produce the same name. */
+const canonicalJson = (value: unknown): string => {
+  if (Array.isArray(value)) return `[${value.map(canonicalJson).join(",")}]`
   if (typeof value !== "object" || value === null) return JSON.stringify(value)
   const fields = Object.entries(value).sort(([a], [b]) => a < b ? -1 : 1)
-  return `{${fields.map(([key, field]) => `${JSON.stringify(key)}:${canonical(field)}`).join(",")}}`
+  return `{${fields.map(([key, field]) => `${JSON.stringify(key)}:${canonicalJson(field)}`).join(",")}}`
 }
 
 export interface SwormKeys {
-  /** Whether the sworm has no key schema: its keys are the names. */
+  /** Whether the sworm has no key schema, in which case its keys are its names. */
   readonly areStrings: boolean
   /** Throws `InvalidInput` if a key does not fit its schema. */
   readonly nameOf: (key: unknown) => string
@@ -26,17 +26,19 @@ const plainKeys: SwormKeys = { areStrings: true, nameOf: (key) => key as string,
 
 export const makeKeys = (schema: Schema.Top | undefined): SwormKeys => {
   if (schema === undefined) return plainKeys
-  // names must stay the same for ever, so members of unions are not reordered, and `undefined` stays `null`
+  // Names must never change, so this codec doesn't reorder the members of unions, and encodes `undefined` as `null`.
   const plain = Schema.toCodecJson(schema)
   const codec = codecOf(plain)
-  const isChoice = isMixed(SchemaAST.toEncoded(plain.ast))
+  const mayCollide = hasMixedEncodings(SchemaAST.toEncoded(plain.ast))
   const nameOf = (key: unknown): string => {
     const encoded = codec.encode(key)
     if (encoded._tag === "Failure") throw new InvalidInput({ what: "key", detail: describe(encoded) })
-    return typeof encoded.value === "string" ? encoded.value : canonical(encoded.value)
+    return typeof encoded.value === "string" ? encoded.value : canonicalJson(encoded.value)
   }
-  /** A key that is not a string but has this name, in a sworm that also has string keys. */
-  const otherOf = (name: string): unknown => {
+  /**
+   * Returns the non-string key that has this name, if there is such a key. Needed if the sworm also has string keys.
+   */
+  const nonStringKeyOf = (name: string): unknown => {
     for (const data of JSON_START.test(name) ? [parse(name), name] : [name]) {
       const decoded = codec.decode(data)
       if (decoded._tag === "Success" && typeof decoded.value !== "string" && nameOf(decoded.value) === name) {
@@ -49,15 +51,15 @@ export const makeKeys = (schema: Schema.Top | undefined): SwormKeys => {
     areStrings: false,
     nameOf: (key) => {
       const name = nameOf(key)
-      // `undefined` has the name of `null`
-      const other = isChoice && key !== undefined ? otherOf(name) : undefined
-      if (other !== undefined && typeof other !== typeof key) throw taken(name, typeof key, typeof other)
+      // The key `undefined` is exempt from the check, because it shares its name with `null`.
+      const other = mayCollide && key !== undefined ? nonStringKeyOf(name) : undefined
+      if (other !== undefined && typeof other !== typeof key) throw nameCollisionError(name, typeof key, typeof other)
       return name
     },
     keyOf: (name) => {
-      const other = isChoice ? otherOf(name) : undefined
+      const other = mayCollide ? nonStringKeyOf(name) : undefined
       if (other !== undefined) return other
-      if (isChoice && codec.encode(name)._tag === "Success" && nameOf(name) === name) return name
+      if (mayCollide && codec.encode(name)._tag === "Success" && nameOf(name) === name) return name
       const direct = codec.decode(name)
       if (direct._tag === "Success") return direct.value
       const decoded = codec.decode(parse(name))
@@ -67,16 +69,19 @@ export const makeKeys = (schema: Schema.Top | undefined): SwormKeys => {
   }
 }
 
-const taken = (name: string, type: string, other: string): InvalidInput => {
+const nameCollisionError = (name: string, type: string, other: string): InvalidInput => {
   const detail = `the ${other} has this name, so the ${type} can't: let the schema of the keys take one of them only`
   return new InvalidInput({ what: `key ${JSON.stringify(name)}`, detail })
 }
 
-/** Text that is no valid JSON is nearly always a string key. */
+/** Matches the first character of JSON other than a string. The test avoids parsing most string keys. */
 const JSON_START = /^[-\d[{tfn]/
 
-/** Whether some keys are encoded as strings and others not, or as different strings. */
-const isMixed = (ast: SchemaAST.AST): boolean =>
+/**
+ * Whether two keys of different types could get the same name, because the schema may encode some keys as strings and
+ * others differently.
+ */
+const hasMixedEncodings = (ast: SchemaAST.AST): boolean =>
   ast._tag === "Union"
     ? !ast.types.every((type) => type._tag === "Literal" || type._tag === "Objects")
     : ast._tag === "Declaration" || ast._tag === "Any"

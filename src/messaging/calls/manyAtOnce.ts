@@ -1,4 +1,4 @@
-/** Methods of a sworm's client that take many names: each name has a result of its own. */
+/** The batch methods of a sworm's client. Each name in a batch gets its own result. */
 import { Effect, Exit, Option } from "effect"
 import type * as Process from "../../Process.ts"
 import type { EnsureOutcome, Registry, UntilLiving } from "../../Registry.ts"
@@ -21,56 +21,65 @@ export interface ManyParts {
 type AnyToRegister = ToRegister<Process.Any, unknown>
 type Outcomes<A, E> = Effect.Effect<ReadonlyArray<Outcome<unknown, A, E>>>
 
-/** Applies an operation to all valid inputs; the others have failed already. */
-const withAll = <Item, Read, A, E>(
+/** Applies an operation to all valid inputs. Each invalid input gets its error as its result. */
+const applyToValid = <Item, Parsed, A, E>(
   items: Iterable<Item>,
   nameOf: (item: Item) => unknown,
-  read: (item: Item) => Read,
-  act: (all: ReadonlyArray<Read>) => Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>>
+  parse: (item: Item) => Parsed,
+  operation: (all: ReadonlyArray<Parsed>) => Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>>
 ): Outcomes<A, E | InvalidInput> =>
   Effect.gen(function* () {
-    const valid: Array<Read> = []
+    const valid: Array<Parsed> = []
     const all = yield* mapInSlices([...items], (item): { name: unknown; exit?: Exit.Exit<A, E | InvalidInput> } => {
       try {
-        valid.push(read(item))
+        valid.push(parse(item))
         return { name: nameOf(item) }
       } catch (error) {
         return { name: nameOf(item), exit: error instanceof InvalidInput ? Exit.fail(error) : Exit.die(error) }
       }
     })
-    const exits = yield* act(valid)
-    let at = 0
-    return yield* mapInSlices(all, ({ exit, name }) => ({ name, exit: exit ?? exits[at++]! }))
+    const exits = yield* operation(valid)
+    let index = 0
+    return yield* mapInSlices(all, ({ exit, name }) => ({ name, exit: exit ?? exits[index++]! }))
   })
 
-/** The process that has refused a registration, or else its outcome. */
+/** Returns the existing process if the name was already taken, and otherwise the outcome of the registration. */
 export const foundBy = (exit: Exit.Exit<ProcessRef, RegisterError>): ProcessRef | EnsureOutcome => {
   const error = Option.getOrUndefined(Exit.findErrorOption(exit))
   return (error && holderOf(error)) ?? exit as EnsureOutcome
 }
 
-/** A registry that is not the engine's is taken at its word. */
+/**
+ * Returns the registry's `untilLiving`. For a custom registry without that method, the results are used without
+ * confirmation.
+ */
 export const untilLivingIn = ({ untilLiving }: Registry): UntilLiving =>
   untilLiving ??
-    ((_, all, find) => Effect.map(find(all), (found) => found.map((one) => Exit.isExit(one) ? one : Exit.succeed(one))))
+    ((_, all, find) =>
+      Effect.map(find(all), (found) => found.map((result) => Exit.isExit(result) ? result : Exit.succeed(result))))
 
 export const manyAtOnce = ({ nameOf, registry, requestOf, supervisor, sworm }: ManyParts) => {
-  const requests = <A, E>(
+  const applyToRequests = <A, E>(
     type: Process.Any,
     processes: Iterable<AnyToRegister>,
-    act: (all: ReadonlyArray<StartRequest>) => Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>>
+    operation: (all: ReadonlyArray<StartRequest>) => Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>>
   ): Outcomes<A, E | InvalidInput> =>
-    withAll(processes, ({ name }) => name, ({ args, name, ...options }) => requestOf(name, type, args, options), act)
+    applyToValid(
+      processes,
+      ({ name }) => name,
+      ({ args, name, ...options }) => requestOf(name, type, args, options),
+      operation
+    )
 
   const find = Effect.fnUntraced(function* (all: ReadonlyArray<StartRequest>) {
     const found: Array<ProcessRef | EnsureOutcome> = []
     const missing: Array<number> = []
-    for (const [at, { name }] of all.entries()) {
+    for (const [index, { name }] of all.entries()) {
       const ref = yield* registry.whereis(sworm, name)
-      if (Option.isSome(ref)) found[at] = ref.value
-      else missing.push(at)
+      if (Option.isSome(ref)) found[index] = ref.value
+      else missing.push(index)
     }
-    const started = yield* supervisor.startAll(missing.map((at) => all[at]!))
+    const started = yield* supervisor.startAll(missing.map((index) => all[index]!))
     for (const [i, exit] of started.entries()) found[missing[i]!] = foundBy(exit)
     return found
   })
@@ -83,9 +92,9 @@ export const manyAtOnce = ({ nameOf, registry, requestOf, supervisor, sworm }: M
 
   return {
     registerAll: (type: Process.Any, processes: Iterable<AnyToRegister>) =>
-      requests(type, processes, (all) => supervisor.startAll(all)),
-    ensureAll: (type: Process.Any, processes: Iterable<AnyToRegister>) => requests(type, processes, ensure),
+      applyToRequests(type, processes, (all) => supervisor.startAll(all)),
+    ensureAll: (type: Process.Any, processes: Iterable<AnyToRegister>) => applyToRequests(type, processes, ensure),
     unregisterAll: (names: Iterable<unknown>) =>
-      withAll(names, (name) => name, nameOf, (all) => registry.unregisterAll(sworm, all))
+      applyToValid(names, (name) => name, nameOf, (all) => registry.unregisterAll(sworm, all))
   }
 }

@@ -1,25 +1,25 @@
 /** Converts every result of a sworm's client, and of the clients of its processes. */
 
-/** `what` names the method or the message; `args` are its arguments. */
-export type ConvertResult = (result: unknown, what: string, args: ReadonlyArray<unknown>) => unknown
+/** Converts one result. `memberName` names the method or the message, and `args` are its arguments. */
+export type ConvertResult = (result: unknown, memberName: string, args: ReadonlyArray<unknown>) => unknown
 
 const RETURNS_CLIENT = ["client", "ensure"]
 
-/** `ofValue` converts the members that are no functions. */
+/** Returns a client whose results are converted. `convertValue` converts the members that are not functions. */
 export const mapClient = (
   client: object,
   convert: ConvertResult,
-  ofValue: ConvertResult,
-  nested = RETURNS_CLIENT
+  convertValue: ConvertResult,
+  nestedClients = RETURNS_CLIENT
 ): object =>
   Object.fromEntries(
-    Object.entries(client).map(([what, member]) => [
-      what,
+    Object.entries(client).map(([memberName, member]) => [
+      memberName,
       typeof member !== "function"
-        ? ofValue(member, what, [])
+        ? convertValue(member, memberName, [])
         : (...args: ReadonlyArray<unknown>) =>
-          nested.includes(what)
-            ? mapClient(member(...args), convert, ofValue, [])
-            : convert(member(...args), what, args)
+          nestedClients.includes(memberName)
+            ? mapClient(member(...args), convert, convertValue, [])
+            : convert(member(...args), memberName, args)
     ])
   )

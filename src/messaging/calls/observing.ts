@@ -10,7 +10,10 @@ export const TracesLocalCalls: Context.Reference<boolean> = Context.Reference("s
   defaultValue: () => false
 })
 
-/** Is called when a process has admitted a stream that this fiber reads, which may be long before its first element. */
+/**
+ * A callback that runs when a process has admitted a stream that this fiber reads. That may be long before the first
+ * element.
+ */
 export const OnStreamAdmitted: Context.Reference<(() => void) | undefined> = Context.Reference<
   (() => void) | undefined
 >("sworm/OnStreamAdmitted", { defaultValue: () => undefined })
@@ -19,7 +22,7 @@ export const OnStreamAdmitted: Context.Reference<(() => void) | undefined> = Con
 export interface CallCounts {
   answered: number
   readonly failed: (exit: Exit.Failure<unknown, unknown>) => void
-  /** Called with the duration of one call in `MEASURED`, since reading the clock takes time, too. */
+  /** Called with the duration of one call in every `SAMPLE_INTERVAL`, because reading the clock takes time, too. */
   readonly took: (ms: number) => void
 }
 
@@ -29,7 +32,7 @@ export interface CallObserver {
 
 type BeginCall<C extends Callee> = (callee: C, message: Message, input: unknown) => CallEffect
 
-const MEASURED = 64
+const SAMPLE_INTERVAL = 64
 
 export interface Observing {
   readonly set: (observer: CallObserver | undefined) => void
@@ -39,47 +42,47 @@ export interface Observing {
 
 export const makeObserving = (): Observing => {
   let observer: CallObserver | undefined
-  let untilMeasured = MEASURED
-  // caches the last call: consecutive calls mostly have the same message
-  let last: Message | undefined
+  let callsUntilSample = SAMPLE_INTERVAL
+  // The counts of the last message are cached, because consecutive calls usually have the same message.
+  let lastMessage: Message | undefined
   let counts: CallCounts | undefined
 
-  const measure = (): number => {
-    untilMeasured = MEASURED
+  const beginSample = (): number => {
+    callsUntilSample = SAMPLE_INTERVAL
     return performance.now()
   }
   return {
     set: (next) => {
       observer = next
-      last = undefined
+      lastMessage = undefined
     },
     of: (begin) => (callee, message, input) => {
-      const beganMs = observer !== undefined && --untilMeasured === 0 ? measure() : 0
-      const made = begin(callee, message, input)
-      if (observer === undefined) return made
-      // another call may have been made meanwhile, by a handler
-      if (message !== last) {
-        last = message
+      const beganMs = observer !== undefined && --callsUntilSample === 0 ? beginSample() : 0
+      const call = begin(callee, message, input)
+      if (observer === undefined) return call
+      // The cache is checked after the call has begun, because a handler may have made another call meanwhile.
+      if (message !== lastMessage) {
+        lastMessage = message
         counts = observer.countsOf(callee.sworm, message)
       }
-      // most calls are answered synchronously and only counted; comparing the tag is faster than `isDone`
-      if (beganMs !== 0 || (made as Partial<Exit.Success<unknown>>)._tag !== "Success") {
-        return told(counts!, made, beganMs)
+      // Most calls complete synchronously and are only counted. Comparing the tag is faster than `isDone`.
+      if (beganMs !== 0 || (call as Partial<Exit.Success<unknown>>)._tag !== "Success") {
+        return recordOutcome(counts!, call, beganMs)
       }
       counts!.answered++
-      return made
+      return call
     }
   }
 }
 
-const told = (counts: CallCounts, made: CallEffect, beganMs: number): CallEffect => {
+const recordOutcome = (counts: CallCounts, call: CallEffect, beganMs: number): CallEffect => {
   const end = (exit: Exit.Exit<unknown, unknown>): Effect.Effect<void> => {
     if (exit._tag === "Success") counts.answered++
     else counts.failed(exit)
     if (beganMs !== 0) counts.took(performance.now() - beganMs)
     return Effect.void
   }
-  if (!isOver(made)) return Effect.onExit(made, end)
-  end(made)
-  return made
+  if (!isOver(call)) return Effect.onExit(call, end)
+  end(call)
+  return call
 }

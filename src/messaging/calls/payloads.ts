@@ -8,8 +8,8 @@ import { describe } from "../../util/describe.ts"
 import type { OutgoingCall } from "./localCall.ts"
 import { notRun } from "../../process/untaken.ts"
 
-/** Space in a frame for everything besides the payload. */
-const HEADER = 4096
+/** The space in a frame for everything besides the payload. */
+const HEADER_BYTES = 4096
 
 /** A call or a cast, as its sender makes it. */
 export type CallOrCast = Pick<OutgoingCall, "headers" | "message" | "payload" | "span">
@@ -17,17 +17,18 @@ export type CallOrCast = Pick<OutgoingCall, "headers" | "message" | "payload" | 
 type EncodedPayload = Exit.Success<unknown> | Exit.Failure<never, CallError>
 
 /** Encodes a payload, and checks that it fits a frame together with the headers. */
-export const encodePayload = (name: string, sent: CallOrCast, maxFrameBytes: number): EncodedPayload => {
-  const { headers, message, payload } = sent
+export const encodePayload = (name: string, outgoing: CallOrCast, maxFrameBytes: number): EncodedPayload => {
+  const { headers, message, payload } = outgoing
   const encoded = message.payload.encode(payload)
-  if (encoded._tag === "Failure") return failed(name, describe(encoded))
-  // text takes at most three times its length, so only larger payloads are measured
-  const whole = headers === undefined ? encoded.value : [encoded.value, { ...headers }]
-  const bytes = weigh(whole) * 3 < maxFrameBytes ? 0 : msgpack.encode(whole).byteLength + HEADER
+  if (encoded._tag === "Failure") return encodingFailure(name, describe(encoded))
+  // UTF-8 needs at most three bytes for each code unit, so a payload below a third of the limit need not be measured
+  // exactly.
+  const content = headers === undefined ? encoded.value : [encoded.value, { ...headers }]
+  const bytes = weigh(content) * 3 < maxFrameBytes ? 0 : msgpack.encode(content).byteLength + HEADER_BYTES
   if (bytes < maxFrameBytes) return encoded as Exit.Success<unknown>
   const what = headers === undefined ? "the payload is" : "the payload and its headers are"
-  return failed(name, exceedsFrame(what, bytes, maxFrameBytes))
+  return encodingFailure(name, exceedsFrame(what, bytes, maxFrameBytes))
 }
 
-const failed = (name: string, detail: string): EncodedPayload =>
+const encodingFailure = (name: string, detail: string): EncodedPayload =>
   Exit.fail(notRun(name, "Encoding", detail)) as Exit.Failure<never, CallError>

@@ -4,16 +4,19 @@ import { MAX_OPEN_CALLS, type OpenCalls } from "../../protocol/rules/openCalls.t
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Locator } from "./locator.ts"
 
-/** A call without a response is repeated after this time, under its number: the call or the response may be lost. */
+/**
+ * A call without a response is resent under the same number after this time, because the call or the response may have
+ * been lost.
+ */
 const RESEND_MS = 500
-/** Calls are checked four times a second; a node that is this late has been suspended. */
-const HELD_UP_MS = 500
-/** Number of settled calls above the low watermark from which on calls carry a watermark for their name. */
+/** The calls are checked four times a second, so a gap of this length means that the node was suspended. */
+const SUSPENSION_MS = 500
+/** Once this many calls above the floor are settled, each call also carries a watermark for its name. */
 const MAX_LAG = 8
 
 /** An attempt of a call. */
 export interface CallAttempt {
-  /** The same for all attempts under one number. */
+  /** The callee's name, which is the same for all attempts of a call. */
   readonly name: string
   /** Absent until the call is sent. */
   readonly sworm?: string | undefined
@@ -22,9 +25,11 @@ export interface CallAttempt {
   readonly resend: () => void
 }
 
-interface Pending extends CallAttempt {
+interface PendingCall extends CallAttempt {
   resendAtMs: number
-  /** Copies sent to `node`, and how many of them it refused. */
+  /**
+   * `sentFrames` counts the frames sent to `node`, and `rejectedFrames` counts those that got the response "not here".
+   */
   sent: number
   misses: number
   answer?: Extract<Reply, { _tag: "Answer" }>
@@ -32,22 +37,28 @@ interface Pending extends CallAttempt {
 
 export class PendingCalls {
   readonly #nowMs: () => number
-  readonly #calls = new Map<number, Pending>()
-  /** The numbers of the calls to each name, in rising order. Kept only while a slow call makes watermarks necessary. */
+  readonly #calls = new Map<number, PendingCall>()
+  /**
+   * The numbers of the calls to each name, in rising order. The index exists only while a slow call makes watermarks
+   * necessary.
+   */
   #byName: Map<string, Set<number>> | undefined
   readonly #holders = new Map<number, Set<SectionId>>()
-  #neededAtSeq = 0
-  /** Invariant: no pending call has a lower number. Asking `#calls` for its first key would step over all deleted entries. */
+  #indexUsedAtSeq = 0
+  /**
+   * Invariant: no pending call has a lower number. Reading the first key of `#calls` would step over all deleted
+   * entries.
+   */
   #floor = 0
   #lastSeq: number
-  #lookedThroughAtMs: number
-  #isLate = false
+  #lastCheckMs: number
+  #wasSuspended = false
 
-  /** `lastSeq`: the number below that of the first call. */
+  /** The first call gets the number `lastSeq + 1`. */
   constructor(nowMs: () => number, lastSeq: number = 0) {
     this.#lastSeq = lastSeq
     this.#nowMs = nowMs
-    this.#lookedThroughAtMs = nowMs()
+    this.#lastCheckMs = nowMs()
   }
 
   get size(): number {
@@ -69,13 +80,13 @@ export class PendingCalls {
     this.#add(seq, { sworm, name, node, resume, resend, resendAtMs: this.#nowMs() + RESEND_MS, sent: 1, misses: 0 })
   }
 
-  #add(seq: number, call: Pending): void {
+  #add(seq: number, call: PendingCall): void {
     if (this.#calls.size === 0 || seq < this.#floor) this.#floor = seq
     this.#calls.set(seq, call)
     this.#index(seq, call)
   }
 
-  #index(seq: number, { name }: Pending): void {
+  #index(seq: number, { name }: PendingCall): void {
     this.#byName?.set(name, (this.#byName.get(name) ?? new Set<number>()).add(seq))
   }
 
@@ -85,19 +96,22 @@ export class PendingCalls {
     const name = this.#calls.get(seq)?.name
     if (name === undefined) return
     this.#calls.delete(seq)
-    // An empty set stays, since deleting and adding one key repeatedly is slow in a large `Map`. `openTo` rebuilds the index without them.
+    // An empty set stays, since deleting and adding one key repeatedly is slow in a large `Map`. `openTo` rebuilds the
+    // index without the empty sets.
     this.#byName.get(name)!.delete(seq)
     if (this.#byName.size > 2 * this.#calls.size) this.#byName = undefined
   }
 
-  /** The watermark of a name; `undefined` while `floor` is good enough. */
+  /**
+   * Returns the watermark of a name, as a list of its open calls. Returns `undefined` while `floor` is recent enough.
+   */
   openTo(name: string, floor: number): OpenCalls | undefined {
     if (this.#lastSeq - floor - this.#calls.size < MAX_LAG) {
-      // not at once, since building it again takes a step for each call
-      if (this.#lastSeq - this.#neededAtSeq > this.#calls.size) this.#byName = undefined
+      // The index is not dropped immediately, because rebuilding it takes a step for each pending call.
+      if (this.#lastSeq - this.#indexUsedAtSeq > this.#calls.size) this.#byName = undefined
       return undefined
     }
-    this.#neededAtSeq = this.#lastSeq
+    this.#indexUsedAtSeq = this.#lastSeq
     if (this.#byName === undefined) {
       this.#byName = new Map()
       for (const [seq, call] of this.#calls) this.#index(seq, call)
@@ -107,7 +121,7 @@ export class PendingCalls {
     return open
   }
 
-  /** The lowest pending number: holders may forget their responses to all calls below. */
+  /** Returns the lowest pending number. Holders may drop their responses to all calls below that number. */
   floor(): number {
     if (this.#calls.size === 0) return this.#lastSeq + 1
     while (!this.#calls.has(this.#floor)) this.#floor++
@@ -118,48 +132,52 @@ export class PendingCalls {
     const call = this.#calls.get(seq)
     if (call === undefined || (reply._tag !== "Answer" && from !== call.node)) return
     if (reply._tag === "Answer") call.answer = reply
-    // one copy may be refused and another executed, so all copies have to be answered
+    // One frame of a call may be rejected while another is executed, so a rejection counts only once all frames are
+    // rejected.
     if (reply._tag === "Answer" || ++call.misses >= call.sent) return call.resume(reply)
     call.resendAtMs = this.#nowMs() + RESEND_MS
   }
 
   /** The response that has arrived between two attempts, if any. */
-  lateAnswer(seq: number): Pending["answer"] {
+  lateAnswer(seq: number): PendingCall["answer"] {
     return this.#calls.get(seq)?.answer
   }
 
-  /** Whether some copies were refused and others not answered: one of those may have been executed. */
+  /** Whether the call was resent and some of its frames have no response. Such a frame may have been executed. */
   isUncertain(seq: number): boolean {
     const { misses = 0, sent = 1 } = this.#calls.get(seq) ?? {}
     return sent > 1 && misses < sent
   }
 
-  /** The holders that may have received a call. The caller adds those of its attempts. */
+  /** Returns the holders that may have received a call. The caller adds the holder of each attempt to the set. */
   holders(seq: number): Set<SectionId> {
     if (!this.#holders.has(seq)) this.#holders.set(seq, new Set())
     return this.#holders.get(seq)!
   }
 
-  /** Notes a node for calls that were sent elsewhere, if it has their process now: a move may have taken them along. */
+  /**
+   * Adds a node to the possible holders of each call whose process now runs there, because a move may have taken the
+   * call along.
+   */
   noteMovesTo(node: string, directory: Locator): void {
     for (const [seq, { name, node: sentTo, sworm }] of this.#calls) {
-      const at = sworm === undefined || sentTo === node ? undefined : directory.find(sworm, name)
-      if (at !== undefined && nodeOf(at.section) === node) this.holders(seq).add(at.section)
+      const location = sworm === undefined || sentTo === node ? undefined : directory.find(sworm, name)
+      if (location !== undefined && nodeOf(location.section) === node) this.holders(seq).add(location.section)
     }
   }
 
-  /** A node is unreachable. */
+  /** Resumes all calls to an unreachable node with `reply`. */
   lose(node: string, reply: Reply): void {
     for (const call of [...this.#calls.values()]) if (call.node === node) call.resume(reply)
   }
 
-  /** Repeats calls without a response. */
+  /** Resends the calls that have no response yet. */
   resend(): void {
     const now = this.#nowMs()
-    // a node that was suspended first reads what has arrived meanwhile
-    this.#isLate = now - this.#lookedThroughAtMs > HELD_UP_MS && !this.#isLate
-    this.#lookedThroughAtMs = now
-    if (this.#isLate) return
+    // After a suspension, one round is skipped, so that the node first reads the responses that have arrived meanwhile.
+    this.#wasSuspended = now - this.#lastCheckMs > SUSPENSION_MS && !this.#wasSuspended
+    this.#lastCheckMs = now
+    if (this.#wasSuspended) return
     for (const call of this.#calls.values()) {
       if (call.resendAtMs > now) continue
       call.resendAtMs = now + RESEND_MS

@@ -1,4 +1,6 @@
-/** Errors of calls whose message has a key: they say that the call can be repeated, if its outcome is unknown. */
+/**
+ * Marks the errors of calls that have an idempotency key as safe to retry, even if the outcome of the call is unknown.
+ */
 import { CallError, Repeatable, StoreUnavailable } from "../../SwormError.ts"
 import { HALF_DONE } from "../../process/envelope.ts"
 
@@ -14,7 +16,7 @@ class KeyedStoreUnavailable extends StoreUnavailable {
 }
 
 export const asRepeatable = (error: unknown): unknown => {
-  // Each repetition of a half-done call would get the same answer.
+  // A half-done call is not marked, because each retry would get the same response.
   if (!(error instanceof CallError) || error.detail === HALF_DONE) return error
   if (error instanceof StoreUnavailable) return new KeyedStoreUnavailable(error)
   if (error.constructor !== CallError) return error

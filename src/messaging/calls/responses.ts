@@ -7,7 +7,10 @@ import type { Message } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { errorOf } from "../../util/done.ts"
 
-/** Encodes a response frame. A value that passed its schema may still not be encodable: a cycle, a symbol. */
+/**
+ * Encodes a response frame. A value that passed its schema may still fail to encode, for example if it contains a cycle
+ * or a symbol.
+ */
 export const encodeReply = (seq: number, kind: number, value: unknown): Uint8Array => {
   try {
     return msgpack.encode([Frame.REPLY, seq, kind, value])
@@ -29,7 +32,8 @@ export const encodeExit = (
     if (message.isStream) return [Frame.SUCCESS, null]
     return responseOf(Frame.SUCCESS, message.success.encode(exit.value))
   }
-  // a defect in a stream: those of handlers have become failures of the process
+  // Only a stream can end with a defect here, because the defect of a handler has already become a failure of the
+  // process.
   if (exit.cause.reasons[0]?._tag === "Die") return [Frame.CALL_ERROR, ["Crashed", describe(exit)]]
   const error = errorOf(exit)
   if (error instanceof CallError && (error.name === name || error.name === "")) {
@@ -40,9 +44,9 @@ export const encodeExit = (
   return responseOf(Frame.FAILURE, message.error.encode(error))
 }
 
-/** The error of a call whose value a schema has refused. */
-export const encodingError = (name: string, refusal: Exit.Exit<unknown, unknown>): CallError =>
-  new CallError({ name, reason: "Encoding", detail: describe(refusal) })
+/** The error of a call whose value a schema has rejected. */
+export const encodingError = (name: string, failure: Exit.Exit<unknown, unknown>): CallError =>
+  new CallError({ name, reason: "Encoding", detail: describe(failure) })
 
 const subclasses = new Map<string | undefined, typeof CallError>([
   [Frame.OVERLOADED, Overloaded],
@@ -55,13 +59,13 @@ const subclasses = new Map<string | undefined, typeof CallError>([
 export const readAnswer = (
   name: string,
   message: Message,
-  answer: Frame.ReceivedResponse
+  response: Frame.ReceivedResponse
 ): Exit.Exit<unknown, unknown> => {
-  if (answer.kind === Frame.CALL_ERROR) {
-    const [reason, detail, code, , mayHaveRun] = answer.value as [CallFailure, string, string?, true?, boolean?]
+  if (response.kind === Frame.CALL_ERROR) {
+    const [reason, detail, code, , mayHaveRun] = response.value as [CallFailure, string, string?, true?, boolean?]
     return Exit.fail(new (subclasses.get(code) ?? CallError)({ name, reason, detail, code, mayHaveRun }))
   }
-  const decoded = (answer.kind === Frame.SUCCESS ? message.success : message.error).decode(answer.value)
+  const decoded = (response.kind === Frame.SUCCESS ? message.success : message.error).decode(response.value)
   if (decoded._tag === "Failure") return Exit.fail(encodingError(name, decoded))
-  return answer.kind === Frame.SUCCESS ? decoded : Exit.fail(decoded.value)
+  return response.kind === Frame.SUCCESS ? decoded : Exit.fail(decoded.value)
 }

@@ -15,7 +15,10 @@ export interface DoneQuery extends SendId {
   readonly to: SendAddress
 }
 
-/** A send that comes back. That holds only for the copy of the sender that has found it out, at its epoch then. */
+/**
+ * A send that is returned to its sender. The return is valid only for the instance of the sender that has detected the
+ * failure, at the epoch that it had then.
+ */
 export type Return = ValueOf<typeof returned>
 
 /** The process that an alias stands for. */
@@ -32,12 +35,12 @@ const plainCodecOf = <A>({ decode, encode }: WireFormat<A>): PlainCodec => ({
   schema: Schema.Unknown.ast
 })
 
-/** The type of messages that processes of all types take. */
+/** The type of messages that processes of all types accept. */
 const TYPE = "~sends"
 
 const NO_ERROR: PlainCodec = { encode: Exit.fail, decode: Exit.fail, schema: Schema.Never.ast }
 
-const make = <Payload, Reply>(
+const makeMessage = <Payload, Reply>(
   tag: string,
   payload: WireFormat<Payload>,
   reply: WireFormat<Reply>
@@ -66,13 +69,13 @@ const returned = fields({ ...sendId, refusal, copy: text })
 
 const pin = fields({ ...address, pinned: text })
 
-/** Why a process could not do what it has asked of itself; `undefined` if it has. */
-const trouble: WireFormat<string | undefined> = maybe(text)
+/** The reply to a message that a process sends to itself: the reason for a failure, or `undefined` on success. */
+const failureReason: WireFormat<string | undefined> = maybe(text)
 
-export const Deliver: LedgerMessage<SendBatch, Receipt> = make("Deliver", delivery, receipt)
-export const IsDone: LedgerMessage<DoneQuery, boolean> = make("IsDone", doneQuery, flag)
-export const TakeBack: LedgerMessage<Return, string | undefined> = make("TakeBack", returned, trouble)
-export const PinAlias: LedgerMessage<Pin, string | undefined> = make("PinAlias", pin, trouble)
+export const Deliver: LedgerMessage<SendBatch, Receipt> = makeMessage("Deliver", delivery, receipt)
+export const IsDone: LedgerMessage<DoneQuery, boolean> = makeMessage("IsDone", doneQuery, flag)
+export const TakeBack: LedgerMessage<Return, string | undefined> = makeMessage("TakeBack", returned, failureReason)
+export const PinAlias: LedgerMessage<Pin, string | undefined> = makeMessage("PinAlias", pin, failureReason)
 
 export const isDeliveryFrom = (envelope: Envelope | undefined, { name, sworm }: SendAddress): boolean => {
   const sender = envelope?.message === Deliver ? (envelope.payload as SendBatch).from : undefined

@@ -5,7 +5,7 @@ import type { ListingQuery } from "../../SwormClient.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { decodeEntry, type SwormMetadata } from "./keys.ts"
 
-/** The names of a list that match. */
+/** Returns the listed names that match the query. */
 export const matchingNames = (
   list: (query: Pick<DurableQuery, "after" | "group" | "prefix">) => Stream.Stream<DurableEntry, Unavailable>,
   metadata: SwormMetadata,
@@ -17,7 +17,7 @@ export const matchingNames = (
     Stream.filter((entry) => where === undefined || where(entry))
   )
 
-/** The error for a registry of the user's that lacks an optional member. */
+/** Returns the error for a custom registry that lacks an optional member. */
 export const unsupported = (sworm: string, member: string): Unavailable =>
   new Unavailable({
     operation: `look for names of "${sworm}"`,

@@ -1,7 +1,7 @@
 /**
- * Streams between nodes. The holder of the process runs the stream and sends its elements in numbered chunks. The caller
- * confirms how many it has received, so that lost chunks are repeated, and how many its reader has taken, so that a slow
- * reader slows the stream down (flow control).
+ * Streams between nodes. The holder of the process runs the stream and sends its elements in numbered chunks. The
+ * caller acknowledges how many chunks it has received, so that lost chunks are resent, and how many its reader has
+ * consumed, so that a slow reader slows the stream down (flow control).
  */
 import { Cause, Effect, Exit, Fiber, Latch, Stream } from "effect"
 import { msgpack } from "../../protocol/wire/codec.ts"
@@ -22,15 +22,18 @@ import type { Message } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { encodingError, readAnswer } from "./responses.ts"
 
-/** Window: chunks in flight or waiting for the reader. */
+/** The maximum number of chunks that are in flight or waiting for the reader. */
 const WINDOW = 16
 const CHUNK_BYTES = 32 * 1024
 const RESEND_MS = 500
-const ASK_MS = 3000
-/** After this silence the holder asks whether the stream still has a reader: its cancellation may be lost. */
-const DOUBT_MS = 15_000
-/** After this silence the stream ends. */
-const GONE_MS = 60_000
+const READER_PROBE_MS = 3000
+/**
+ * After this much silence, the holder checks that the stream still has a reader, because a cancellation may have been
+ * lost.
+ */
+const HOLDER_PROBE_MS = 15_000
+/** After this much silence from the caller, the stream is cancelled. */
+const SILENCE_TIMEOUT_MS = 60_000
 /** Space in a frame for everything besides the elements. */
 const FRAME_HEADER = 256
 
@@ -82,7 +85,7 @@ export class OutboundStreams {
     stream: Stream.Stream<unknown, unknown>,
     encodeEnd: (exit: Exit.Exit<unknown, unknown>) => readonly [kind: number, value: unknown]
   ): void {
-    const out: Outbound = {
+    const outbound: Outbound = {
       caller,
       seq,
       unconfirmed: new Map(),
@@ -94,20 +97,20 @@ export class OutboundStreams {
       fiber: undefined,
       isCancelled: false
     }
-    this.#streams.set(`${caller}:${seq}`, out)
-    const run = Stream.runForEachArray(stream, (items) => this.#sendAll(out, message, items))
-    out.fiber = this.#fork(run)
-    out.fiber.addObserver((exit) => {
-      if (out.isCancelled) return
+    this.#streams.set(`${caller}:${seq}`, outbound)
+    const run = Stream.runForEachArray(stream, (items) => this.#sendAll(outbound, message, items))
+    outbound.fiber = this.#fork(run)
+    outbound.fiber.addObserver((exit) => {
+      if (outbound.isCancelled) return
       const interrupted = exit._tag === "Failure" && Cause.hasInterruptsOnly(exit.cause)
       const end = interrupted ? [CALL_ERROR, ["Stopped", "the stream was interrupted"]] : encodeEnd(exit)
-      const tooLarge = this.#tooLarge("the reply is", end, weigh(end))
+      const tooLarge = this.#whyTooLarge("the reply is", end, weigh(end))
       const sent = tooLarge === undefined ? end : [CALL_ERROR, ["Encoding", tooLarge]]
-      this.#transmit(out, (index) => [END, seq, index, ...sent])
+      this.#transmit(outbound, (index) => [END, seq, index, ...sent])
     })
   }
 
-  #sendAll(out: Outbound, message: Message, items: ReadonlyArray<unknown>): Effect.Effect<void, CallError> {
+  #sendAll(outbound: Outbound, message: Message, items: ReadonlyArray<unknown>): Effect.Effect<void, CallError> {
     return Effect.gen({ self: this }, function* () {
       const maxBytes = Math.min(CHUNK_BYTES, this.#frameBytes >>> 2)
       let chunk: Array<unknown> = []
@@ -115,74 +118,74 @@ export class OutboundStreams {
       for (const item of items) {
         const encoded = message.success.encode(item)
         const size = encoded._tag === "Success" ? weigh(encoded.value) : 0
-        const wrong = encoded._tag === "Failure"
+        const problem = encoded._tag === "Failure"
           ? describe(encoded)
-          : this.#tooLarge("an element is", encoded.value, size)
-        if (wrong !== undefined || encoded._tag === "Failure") {
-          // sends the elements before the failure first
-          if (chunk.length > 0) yield* this.#sendChunk(out, chunk)
-          return yield* Effect.fail(new CallError({ name: "", reason: "Encoding", detail: wrong ?? "" }))
+          : this.#whyTooLarge("an element is", encoded.value, size)
+        if (problem !== undefined || encoded._tag === "Failure") {
+          // The elements before the failure are sent first.
+          if (chunk.length > 0) yield* this.#sendChunk(outbound, chunk)
+          return yield* Effect.fail(new CallError({ name: "", reason: "Encoding", detail: problem ?? "" }))
         }
         if (chunk.length > 0 && bytes + size > maxBytes) {
-          yield* this.#sendChunk(out, chunk)
+          yield* this.#sendChunk(outbound, chunk)
           chunk = []
           bytes = 0
         }
         chunk.push(encoded.value)
         bytes += size
       }
-      if (chunk.length > 0) yield* this.#sendChunk(out, chunk)
+      if (chunk.length > 0) yield* this.#sendChunk(outbound, chunk)
     })
   }
 
   /**
-   * Checks that an element or the end fits a frame. Text takes at most three times its length, so only larger ones
-   * are measured.
+   * Returns an error text if an element or the end doesn't fit into a frame. UTF-8 needs at most three bytes for each
+   * code unit, so smaller values need not be measured exactly.
    */
-  #tooLarge(part: FramedPart, value: unknown, size: number): string | undefined {
+  #whyTooLarge(part: FramedPart, value: unknown, size: number): string | undefined {
     const bytes = size * 3 < this.#frameBytes ? 0 : msgpack.encode(value).byteLength + FRAME_HEADER
     return bytes < this.#frameBytes ? undefined : exceedsFrame(part, bytes, this.#frameBytes)
   }
 
-  #sendChunk(out: Outbound, items: ReadonlyArray<unknown>): Effect.Effect<void> {
-    return Effect.map(out.room.await, () => {
-      this.#transmit(out, (index) => [CHUNK, out.seq, index, items])
-      if (out.next - out.taken >= WINDOW) out.room.closeUnsafe()
+  #sendChunk(outbound: Outbound, items: ReadonlyArray<unknown>): Effect.Effect<void> {
+    return Effect.map(outbound.room.await, () => {
+      this.#transmit(outbound, (index) => [CHUNK, outbound.seq, index, items])
+      if (outbound.next - outbound.taken >= WINDOW) outbound.room.closeUnsafe()
     })
   }
 
-  #transmit(out: Outbound, frameOf: (index: number) => ReadonlyArray<unknown>): void {
-    const index = out.next++
+  #transmit(outbound: Outbound, frameOf: (index: number) => ReadonlyArray<unknown>): void {
+    const index = outbound.next++
     const frame = frameOf(index)
-    if (out.unconfirmed.size === 0) out.resendAtMs = this.#nowMs() + RESEND_MS
-    out.unconfirmed.set(index, frame)
-    this.#send(out.caller, frame)
+    if (outbound.unconfirmed.size === 0) outbound.resendAtMs = this.#nowMs() + RESEND_MS
+    outbound.unconfirmed.set(index, frame)
+    this.#send(outbound.caller, frame)
   }
 
-  /** Handles a confirmation; `false` if there is no such stream. */
+  /** Handles an acknowledgement. Returns `false` if there is no such stream. */
   more(caller: SectionId, seq: number, received: number, taken: number): boolean {
     const key = `${caller}:${seq}`
-    const out = this.#streams.get(key)
-    if (out === undefined) return false
-    for (const index of out.unconfirmed.keys()) {
+    const outbound = this.#streams.get(key)
+    if (outbound === undefined) return false
+    for (const index of outbound.unconfirmed.keys()) {
       if (index >= received) break
-      out.unconfirmed.delete(index)
+      outbound.unconfirmed.delete(index)
     }
-    out.heardAtMs = this.#nowMs()
-    out.resendAtMs = out.heardAtMs + RESEND_MS
-    out.taken = Math.max(out.taken, taken)
-    if (out.next - out.taken < WINDOW) out.room.openUnsafe()
-    if (out.unconfirmed.size === 0 && out.fiber?.pollUnsafe() !== undefined) this.#streams.delete(key)
+    outbound.heardAtMs = this.#nowMs()
+    outbound.resendAtMs = outbound.heardAtMs + RESEND_MS
+    outbound.taken = Math.max(outbound.taken, taken)
+    if (outbound.next - outbound.taken < WINDOW) outbound.room.openUnsafe()
+    if (outbound.unconfirmed.size === 0 && outbound.fiber?.pollUnsafe() !== undefined) this.#streams.delete(key)
     return true
   }
 
   cancel(caller: SectionId, seq: number): void {
     const key = `${caller}:${seq}`
-    const out = this.#streams.get(key)
+    const outbound = this.#streams.get(key)
     this.#streams.delete(key)
-    if (out === undefined) return
-    out.isCancelled = true
-    out.fiber?.interruptUnsafe()
+    if (outbound === undefined) return
+    outbound.isCancelled = true
+    outbound.fiber?.interruptUnsafe()
   }
 
   /** Ends all streams to a node that is gone. */
@@ -190,24 +193,27 @@ export class OutboundStreams {
     for (const { caller, seq } of [...this.#streams.values()]) if (isLost(caller)) this.cancel(caller, seq)
   }
 
-  /** Repeats lost chunks, and checks that each stream still has a reader; called periodically. */
+  /** Resends lost chunks, and checks that each stream still has a reader. Called periodically. */
   resend(): void {
     const now = this.#nowMs()
-    for (const out of [...this.#streams.values()]) {
-      const silentMs = now - out.heardAtMs
-      if (silentMs > GONE_MS) this.cancel(out.caller, out.seq)
-      else if (out.unconfirmed.size > 0) {
-        if (out.resendAtMs > now) continue
-        out.resendAtMs = now + RESEND_MS
-        for (const frame of out.unconfirmed.values()) this.#send(out.caller, frame)
-      } else if (silentMs > DOUBT_MS) this.#ask(out)
+    for (const outbound of [...this.#streams.values()]) {
+      const silentMs = now - outbound.heardAtMs
+      if (silentMs > SILENCE_TIMEOUT_MS) this.cancel(outbound.caller, outbound.seq)
+      else if (outbound.unconfirmed.size > 0) {
+        if (outbound.resendAtMs > now) continue
+        outbound.resendAtMs = now + RESEND_MS
+        for (const frame of outbound.unconfirmed.values()) this.#send(outbound.caller, frame)
+      } else if (silentMs > HOLDER_PROBE_MS) this.#probe(outbound)
     }
   }
 
-  /** Repeats the first unconfirmed chunk, which the caller confirms or rejects. */
-  #ask(out: Outbound): void {
-    if (out.next === 0) this.#transmit(out, (index) => [CHUNK, out.seq, index, []])
-    else this.#send(out.caller, [CHUNK, out.seq, 0, []])
+  /**
+   * Sends an empty chunk as a probe. The caller acknowledges it if the stream has a reader, and cancels the stream
+   * otherwise.
+   */
+  #probe(outbound: Outbound): void {
+    if (outbound.next === 0) this.#transmit(outbound, (index) => [CHUNK, outbound.seq, index, []])
+    else this.#send(outbound.caller, [CHUNK, outbound.seq, 0, []])
   }
 }
 
@@ -216,7 +222,7 @@ export class OutboundStreams {
 interface Inbound {
   readonly name: string
   readonly message: Message
-  /** The sending node; known from the first frame on. */
+  /** The sending node, which is known once the first frame has arrived. */
   holder?: string
   received: number
   taken: number
@@ -242,7 +248,7 @@ export class InboundStreams {
     this.#streams.set(seq, { name, message, received: 0, taken: 0, chunks: [] })
   }
 
-  /** The holder has begun the stream, though there may be no element yet. */
+  /** Records that the holder has begun the stream, although there may be no element yet. */
   begun(seq: number, holder: string): void {
     const inbound = this.#streams.get(seq)
     if (inbound !== undefined) inbound.holder ??= holder
@@ -256,28 +262,30 @@ export class InboundStreams {
   }
 
   chunk(from: string, seq: number, index: number, items: ReadonlyArray<unknown>): void {
-    this.#arrived(from, seq, index, (inbound) => inbound.chunks.push(items))
+    this.#onFrame(from, seq, index, (inbound) => inbound.chunks.push(items))
   }
 
-  /** Takes the end of a stream, which is encoded like an answer. */
+  /** Receives the end of a stream, which is encoded like a response. */
   end(from: string, seq: number, index: number, kind: number, value: unknown): void {
-    this.#arrived(from, seq, index, (inbound) => {
+    this.#onFrame(from, seq, index, (inbound) => {
       inbound.end = kind === SUCCESS ? Exit.void : readAnswer(inbound.name, inbound.message, { kind, value })
     })
   }
 
-  #arrived(from: string, seq: number, index: number, take: (inbound: Inbound) => void): void {
+  #onFrame(from: string, seq: number, index: number, apply: (inbound: Inbound) => void): void {
     const inbound = this.#streams.get(seq)
-    // rejects chunks of an unknown stream with a frame that is never answered: two nodes could answer each other for ever
+    // A chunk of an unknown stream is rejected with a frame that gets no response, so that two nodes can't respond to
+    // each other forever.
     if (inbound === undefined) return this.#send(from, [CANCEL, seq])
-    // a call that was repeated after a failover may stream from both copies of its process: the first one is read
+    // A call that was retried after a failover may stream from two instances of its process. Only the first stream is
+    // read.
     if (inbound.received > 0 && from !== inbound.holder) return this.#send(from, [CANCEL, seq])
     inbound.holder = from
-    // ignores what comes after the end, from a holder that has forgotten it
+    // Frames after the end come from a holder that has already dropped the stream, and are ignored.
     if (inbound.end !== undefined && index >= inbound.received) return
     if (index === inbound.received) {
       inbound.received++
-      take(inbound)
+      apply(inbound)
       inbound.resume?.()
     }
     this.#confirm(seq, inbound)
@@ -292,7 +300,10 @@ export class InboundStreams {
     this.#fail((holder) => holder === node, `the stream's node "${node}" was lost`)
   }
 
-  /** Fails all streams when this node has left: nothing more arrives, and their readers may outlive it. */
+  /**
+   * Fails all streams when this node has left, because nothing more will arrive, and their readers may outlive the
+   * node.
+   */
   loseAll(): void {
     this.#fail(() => true, "this node has left")
   }
@@ -305,7 +316,7 @@ export class InboundStreams {
     }
   }
 
-  /** Decoded elements. */
+  /** Returns the decoded elements of a stream. */
   read(seq: number): Stream.Stream<unknown, unknown> {
     const pull = Effect.suspend((): Effect.Effect<ReadonlyArray<unknown>, unknown> => {
       const inbound = this.#streams.get(seq)
@@ -313,12 +324,12 @@ export class InboundStreams {
       if (inbound === undefined) return Cause.done()
       if (items === undefined) {
         if (inbound.end === undefined) {
-          // repeats the confirmation: a holder without such a stream answers that it has ended
-          const ask = Effect.sync(() => {
+          // The acknowledgement is repeated as a probe: a holder that has no such stream responds with its end.
+          const probe = Effect.sync(() => {
             this.#confirm(seq, inbound)
             return []
           })
-          return Effect.timeoutOrElse(waiting(inbound), { duration: ASK_MS, orElse: () => ask })
+          return Effect.timeoutOrElse(awaitFrame(inbound), { duration: READER_PROBE_MS, orElse: () => probe })
         }
         return inbound.end._tag === "Success" ? Cause.done() : Effect.failCause(inbound.end.cause)
       }
@@ -337,8 +348,8 @@ export class InboundStreams {
   }
 }
 
-/** Waits until something has arrived; the reader then asks again. */
-const waiting = (inbound: Inbound): Effect.Effect<ReadonlyArray<unknown>> =>
+/** Waits until a frame has arrived, and returns no elements, so that the reader pulls again. */
+const awaitFrame = (inbound: Inbound): Effect.Effect<ReadonlyArray<unknown>> =>
   Effect.callback((resume) => {
     inbound.resume = () => {
       inbound.resume = undefined

@@ -1,12 +1,12 @@
-/** Says why a test hangs: on effect's `TestClock` no sleep and no timeout ends until the test moves the clock. */
+/** Explains why a test hangs: on Effect's `TestClock`, no sleep or timeout ends until the test moves the clock. */
 import { type Clock, Effect } from "effect"
 import { type ConvertResult, mapClient } from "./mapClient.ts"
 import { isTestClock } from "../../util/clocks.ts"
 
-/** Real time, below the 5 seconds after which test runners give up. */
+/** The real time before the warning. It is below the 5 seconds after which test runners give up. */
 const HANG_MS = 3000
 
-const watching = (clock: Clock.Clock): ConvertResult => (result, what) =>
+const warnIfHanging = (clock: Clock.Clock): ConvertResult => (result, memberName) =>
   !Effect.isEffect(result) ? result : Effect.suspend(() => {
     let seenMs = clock.currentTimeMillisUnsafe()
     const timer = setInterval(() => {
@@ -14,9 +14,9 @@ const watching = (clock: Clock.Clock): ConvertResult => (result, what) =>
       seenMs = clock.currentTimeMillisUnsafe()
       if (seenMs !== beforeMs) return
       clearInterval(timer)
-      // not by the logger, whose lines a test's console keeps to itself
+      // The warning bypasses the logger, because a test's console would swallow the line.
       console.warn(
-        `Sworm: "${what}" waits while the TestClock stands still. If it needs time to pass, fork it, and call TestClock.adjust`
+        `Sworm: "${memberName}" waits while the TestClock stands still. If it needs time to pass, fork it, and call TestClock.adjust`
       )
     }, HANG_MS)
     return Effect.ensuring(result, Effect.sync(() => clearInterval(timer)))
@@ -24,5 +24,5 @@ const watching = (clock: Clock.Clock): ConvertResult => (result, what) =>
 
 export const explainingTestClock = (client: object): Effect.Effect<unknown> =>
   Effect.clockWith((clock) =>
-    Effect.succeed(isTestClock(clock) ? mapClient(client, watching(clock), (value) => value) : client)
+    Effect.succeed(isTestClock(clock) ? mapClient(client, warnIfHanging(clock), (value) => value) : client)
   )

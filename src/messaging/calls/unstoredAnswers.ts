@@ -1,15 +1,16 @@
 /**
- * Responses that came with a replica's snapshot, which the snapshot store may lack. A caller that repeats such a call waits
- * until the process has stored that state: otherwise a loss of all nodes would take an acknowledged change along.
+ * Holds back the responses that came with a replica's snapshot, which the snapshot store may lack. A caller that
+ * retries such a call waits until the process has stored that state. Otherwise the loss of all nodes would lose an
+ * acknowledged change.
  */
 import type { MovedCall } from "../../protocol/rules/calls.ts"
 import { CALL_ERROR } from "../../protocol/wire/callFrames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 
-/** Calls back once: whether the present image has been stored. */
+/** Calls `settle` once, with whether the current image has been stored. */
 export type OnceStored = (settle: (isStored: boolean) => void) => void
 
-const UNKNOWN = [CALL_ERROR, [
+const OUTCOME_UNKNOWN = [CALL_ERROR, [
   "OutcomeUnknown",
   "its process restarted, and could not confirm that its changes are stored"
 ]]
@@ -17,12 +18,12 @@ const UNKNOWN = [CALL_ERROR, [
 const keyOf = (caller: SectionId, seq: number): string => `${caller} ${seq}`
 
 export class UnstoredAnswers {
-  readonly #settle: (call: MovedCall, isAsked: boolean) => void
-  /** Whether the caller has asked for each meanwhile. */
+  readonly #settle: (call: MovedCall, isAwaited: boolean) => void
+  /** The held responses. The value says whether the caller has retried the call meanwhile, and is waiting. */
   readonly #held = new Map<string, boolean>()
 
   /** `settle` gets each call with its final response. */
-  constructor(settle: (call: MovedCall, isAsked: boolean) => void) {
+  constructor(settle: (call: MovedCall, isAwaited: boolean) => void) {
     this.#settle = settle
   }
 
@@ -32,9 +33,9 @@ export class UnstoredAnswers {
     onceStored((isStored) => {
       for (const call of added) {
         const key = keyOf(call.caller, call.seq)
-        const isAsked = this.#held.get(key) === true
+        const isAwaited = this.#held.get(key) === true
         this.#held.delete(key)
-        if (isAsked || !isStored) this.#settle(isStored ? call : { ...call, reply: UNKNOWN }, isAsked)
+        if (isAwaited || !isStored) this.#settle(isStored ? call : { ...call, reply: OUTCOME_UNKNOWN }, isAwaited)
       }
     })
   }

@@ -1,7 +1,7 @@
 /**
  * Sends messages that are larger than a frame in chunks. Each chunk is acknowledged, and resent if its acknowledgement
- * is missing. Few are in flight to a peer at a time, so that other messages get through between them. Lost, duplicated
- * and reordered chunks do no harm, since each names its message and its index.
+ * is missing. Only a few chunks are in flight to a peer at a time, so that other messages get through between them.
+ * Lost, duplicated and reordered chunks do no harm, since each names its message and its index.
  */
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { type SectionId, sectionId } from "../../protocol/rules/ids.ts"
@@ -11,7 +11,7 @@ import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import { joined, totalBytes as sizeOf } from "../../protocol/wire/joined.ts"
 import { bytes, constant, count, exactFields, type ValueOf } from "../../protocol/wire/formats.ts"
 
-/** Kinds of frames about a chunked message: the first field of each. */
+/** The kinds of frames that concern a chunked message. The kind is the first field of each frame. */
 export const ChunkMessage = { chunk: 3, got: 4, refused: 5, dropped: 6 } as const
 
 const chunkFrame = exactFields({
@@ -30,15 +30,17 @@ type ChunkFrame = ValueOf<typeof chunkFrame>
  * each other.
  */
 const MAX_WINDOW = 4
-/** A chunk has queued if its round trip exceeds the fastest one by this factor and this time. */
-const WAITED_SHARE = 1.5
-const WAITED_MS = 30
+/** A chunk counts as queued if its round trip exceeds `QUEUEING_FACTOR * fastest + QUEUEING_MS`. */
+const QUEUEING_FACTOR = 1.5
+const QUEUEING_MS = 30
 /** Resend interval of an unacknowledged chunk, doubled with each attempt. */
 const RESEND_MS = 300
 const MAX_DOUBLINGS = 4
-/** Minimum size of chunks. It limits how many of them a sender can announce for a message. */
+/** The minimum size of a chunk, which limits how many chunks a sender can announce for a message. */
 export const MIN_CHUNK_BYTES = 256
-/** Limits for each sender: incomplete messages, and complete ones that are remembered to recognise duplicates. */
+/**
+ * The limits for each sender on incomplete messages, and on complete messages that are remembered to detect duplicates.
+ */
 const MAX_PARTIAL = 64
 const MAX_COMPLETE = 256
 /** Maximum time for which an incomplete message is kept, whatever deadline its sender gives. */
@@ -53,7 +55,7 @@ export interface ChunkOptions {
   readonly nowMs: () => number
   /** Sends a message in a frame of its own. */
   readonly sendNow: (to: string, message: Uint8Array) => boolean
-  /** Sends a message together with others of this turn. */
+  /** Sends a message in a frame that it may share with other messages. */
   readonly post: (to: string, message: Uint8Array) => void
 }
 
@@ -62,7 +64,7 @@ interface Chunk {
   attempts: number
 }
 
-interface Outgoing {
+interface OutgoingMessage {
   readonly bytes: Uint8Array
   readonly count: number
   readonly deadlineMs: number
@@ -73,8 +75,8 @@ interface Outgoing {
 }
 
 interface ChunkReceiver {
-  /** In sending order. */
-  readonly messages: Map<number, Outgoing>
+  /** The messages to this node, in sending order. */
+  readonly messages: Map<number, OutgoingMessage>
   /** Round-trip time of chunks: a moving average, and the minimum. */
   tookMs: number
   fastestMs: number
@@ -114,9 +116,9 @@ export class OutgoingChunks {
       this.#receivers.set(to, receiver)
     }
     if (receiver.messages.has(key)) return
-    let waiting = 0
-    for (const message of receiver.messages.values()) waiting += message.bytes.byteLength
-    if (waiting > 2 * this.#options.limitBytes) return onRefused("TooMuch")
+    let queuedBytes = 0
+    for (const message of receiver.messages.values()) queuedBytes += message.bytes.byteLength
+    if (queuedBytes > 2 * this.#options.limitBytes) return onRefused("TooMuch")
     const count = Math.ceil(bytes.byteLength / this.#options.chunkBytes)
     receiver.messages.set(key, { bytes, count, deadlineMs, onRefused, underWay: new Map(), next: 0 })
     this.#pump(to, receiver)
@@ -124,16 +126,16 @@ export class OutgoingChunks {
 
   #pump(to: string, receiver: ChunkReceiver): void {
     let underWay = 0
-    let begun = 0
+    let bytesSoFar = 0
     for (const { underWay: chunks } of receiver.messages.values()) underWay += chunks.size
     for (const [key, message] of receiver.messages) {
-      begun += message.bytes.byteLength
-      // messages beyond what the receiver can buffer wait for the ones before them
-      if (begun > message.bytes.byteLength && begun > this.#options.limitBytes) return
+      bytesSoFar += message.bytes.byteLength
+      // A message that the receiver has no room to buffer waits for the earlier messages.
+      if (bytesSoFar > message.bytes.byteLength && bytesSoFar > this.#options.limitBytes) return
       while (message.next < message.count) {
         if (underWay >= receiver.window) return
         if (!this.#sendChunk(to, key, message, message.next)) {
-          if (underWay === 0) this.#refuse(to, key, "Unreachable")
+          if (underWay === 0) this.#failMessage(to, key, "Unreachable")
           return
         }
         message.underWay.set(message.next++, { sentAtMs: this.#options.nowMs(), attempts: 0 })
@@ -142,46 +144,46 @@ export class OutgoingChunks {
     }
   }
 
-  #sendChunk(to: string, key: number, { bytes, count, deadlineMs }: Outgoing, index: number): boolean {
+  #sendChunk(to: string, key: number, { bytes, count, deadlineMs }: OutgoingMessage, index: number): boolean {
     const { chunkBytes, nowMs, sendNow } = this.#options
     const leftMs = Math.max(0, Math.ceil(deadlineMs - nowMs()))
     const part = bytes.subarray(index * chunkBytes, (index + 1) * chunkBytes)
     return sendNow(to, msgpack.encode(chunkFrame.encode({ key, index, count, totalBytes: bytes.length, leftMs, part })))
   }
 
-  #refuse(to: string, key: number, refusal: SendFailure): void {
+  #failMessage(to: string, key: number, refusal: SendFailure): void {
     const message = this.#receivers.get(to)?.messages.get(key)
     this.#receivers.get(to)?.messages.delete(key)
     message?.onRefused(refusal)
   }
 
-  /** Handles an acknowledgement or a refusal of a peer. */
+  /** Handles a peer's acknowledgement or rejection of a chunk. */
   answered(from: string, frame: ReadonlyArray<unknown>): void {
     const key = asCount(frame[1])
     const receiver = this.#receivers.get(from)
     const message = receiver?.messages.get(key)
     if (receiver === undefined || message === undefined) return
     if (frame[0] === ChunkMessage.refused) {
-      // chunks that find no room now are resent like lost ones
-      if (asFlag(frame[2])) this.#refuse(from, key, "TooLarge")
+      // If the receiver merely has no room now, the chunks are resent like lost chunks.
+      if (asFlag(frame[2])) this.#failMessage(from, key, "TooLarge")
       return this.#pump(from, receiver)
     }
     const index = asCount(frame[2])
     const chunk = message.underWay.get(index)
     if (chunk === undefined) return
     message.underWay.delete(index)
-    if (chunk.attempts === 0) this.#measure(receiver, this.#options.nowMs() - chunk.sentAtMs)
+    if (chunk.attempts === 0) this.#adaptWindow(receiver, this.#options.nowMs() - chunk.sentAtMs)
     if (message.next === message.count && message.underWay.size === 0) receiver.messages.delete(key)
     this.#pump(from, receiver)
   }
 
-  /** Adapts the window to the link: on a slow one, chunks would queue, and delay all other messages. */
-  #measure(receiver: ChunkReceiver, tookMs: number): void {
+  /** Adapts the window to the link, because chunks would queue on a slow link and delay all other messages. */
+  #adaptWindow(receiver: ChunkReceiver, tookMs: number): void {
     receiver.tookMs = (receiver.tookMs + tookMs) / 2
     receiver.fastestMs = Math.min(receiver.fastestMs, tookMs)
-    const hasWaited = tookMs > WAITED_SHARE * receiver.fastestMs + WAITED_MS
-    receiver.inTime = hasWaited ? 0 : receiver.inTime + 1
-    if (hasWaited) receiver.window = 1
+    const hasQueued = tookMs > QUEUEING_FACTOR * receiver.fastestMs + QUEUEING_MS
+    receiver.inTime = hasQueued ? 0 : receiver.inTime + 1
+    if (hasQueued) receiver.window = 1
     if (receiver.inTime < receiver.window) return
     receiver.inTime = 0
     receiver.window = Math.min(MAX_WINDOW, receiver.window + 1)
@@ -209,11 +211,11 @@ export class OutgoingChunks {
           continue
         }
         for (const [index, chunk] of message.underWay) {
-          const patienceMs = Math.max(
+          const resendAfterMs = Math.max(
             RESEND_MS * 2 ** Math.min(chunk.attempts, MAX_DOUBLINGS),
             RESEND_MS + 2 * receiver.tookMs
           )
-          if (nowMs - chunk.sentAtMs < patienceMs) continue
+          if (nowMs - chunk.sentAtMs < resendAfterMs) continue
           chunk.sentAtMs = nowMs
           chunk.attempts++
           this.#sendChunk(to, key, message, index)
@@ -225,7 +227,7 @@ export class OutgoingChunks {
   }
 }
 
-interface Partial {
+interface PartialMessage {
   readonly count: number
   readonly totalBytes: number
   readonly deadlineMs: number
@@ -233,7 +235,7 @@ interface Partial {
 }
 
 interface ChunkSender {
-  readonly partial: Map<number, Partial>
+  readonly partial: Map<number, PartialMessage>
   /** Complete messages, and until when duplicates of their chunks can arrive. */
   readonly complete: OrderedMap<number, number>
   reservedBytes: number
@@ -258,7 +260,7 @@ export class IncomingChunks {
     return this.#senders.get(sectionId(peer.id, peer.boot))?.reservedBytes ?? 0
   }
 
-  /** Stores a chunk; returns the whole message if that was the last missing one. */
+  /** Stores a chunk, and returns the whole message once its last missing chunk has arrived. */
   chunk(from: Peer, frame: ReadonlyArray<unknown>): Uint8Array | undefined {
     const chunk = chunkFrame.decode(frame)
     const { count, index, key, part, totalBytes } = chunk
@@ -268,16 +270,16 @@ export class IncomingChunks {
       this.#senders.set(id, sender = { partial: new Map(), complete: new OrderedMap(MAX_COMPLETE), reservedBytes: 0 })
     }
     if (sender.complete.has(key)) return this.#acknowledge(from, key, index)
-    const known = sender.partial.get(key)
+    const existing = sender.partial.get(key)
     if (index >= count || count > Math.ceil(totalBytes / MIN_CHUNK_BYTES) || part.byteLength > totalBytes) {
       throw new BadFrame("Expected a chunk of a message")
     }
-    const message = known ?? this.#begin(from, sender, chunk)
+    const message = existing ?? this.#begin(from, sender, chunk)
     if (message === undefined) return undefined
     if (message.count !== count || message.totalBytes !== totalBytes) {
       throw new BadFrame("Expected chunks of the same message")
     }
-    // copied, since the part is a view of its whole frame
+    // The part is copied, because it is a view that would retain its whole frame.
     if (!message.parts.has(index)) message.parts.set(index, part.slice())
     this.#acknowledge(from, key, index)
     return message.parts.size === count ? this.#complete(sender, key, message) : undefined
@@ -287,7 +289,7 @@ export class IncomingChunks {
     this.#options.post(from.id, msgpack.encode([ChunkMessage.got, key, index]))
   }
 
-  #begin(from: Peer, sender: ChunkSender, { count, key, leftMs, totalBytes }: ChunkFrame): Partial | undefined {
+  #begin(from: Peer, sender: ChunkSender, { count, key, leftMs, totalBytes }: ChunkFrame): PartialMessage | undefined {
     const { limitBytes, nowMs, post } = this.#options
     if (sender.reservedBytes + totalBytes > limitBytes || sender.partial.size >= MAX_PARTIAL) {
       post(from.id, msgpack.encode([ChunkMessage.refused, key, totalBytes > limitBytes]))
@@ -300,7 +302,7 @@ export class IncomingChunks {
     return message
   }
 
-  #complete(sender: ChunkSender, key: number, { count, deadlineMs, parts, totalBytes }: Partial): Uint8Array {
+  #complete(sender: ChunkSender, key: number, { count, deadlineMs, parts, totalBytes }: PartialMessage): Uint8Array {
     this.#drop(sender, key)
     sender.complete.set(key, deadlineMs)
     const inOrder = Array.from({ length: count }, (_, index) => parts.get(index)!)

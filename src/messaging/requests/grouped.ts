@@ -1,6 +1,7 @@
 /**
- * Batches requests about single names. The first requests of a list of names go to each node as one request, whose
- * response has an element for each name. After that each name continues as if it had sent its own request.
+ * Batches requests about single names. For a list of names, the first requests to each node are combined into one
+ * request, whose response has an element for each name. After that each name continues as if it had sent its own
+ * request.
  */
 import { Effect, Exit } from "effect"
 import { beginEach } from "../../util/beginEach.ts"
@@ -8,7 +9,7 @@ import { mapInSlices } from "../../util/slices.ts"
 import type { NoAnswer, Requests } from "./requests.ts"
 import type { RequestKind } from "./table.ts"
 
-/** A request for one name, and its batch. */
+/** A kind of request for one name, and the kind that batches it. */
 export interface Grouping<Body, Reply> {
   readonly alone: RequestKind<Body, Reply>
   readonly together: RequestKind<ReadonlyArray<Body>, ReadonlyArray<Reply>>
@@ -28,15 +29,15 @@ export interface Responded<Body, Reply> extends Single<Body> {
   readonly response: Exit.Exit<Reply, NoAnswer>
 }
 
-/** Maximum number of names in a request: a node handles them without a break. */
+/** The maximum number of names in a request, because a node handles a request without yielding. */
 const MAX_NAMES = 500
 /** Maximum size of user data in a request about several names. */
 const MAX_BYTES = 256 * 1024
 /** Maximum number of concurrent requests for one list. */
 const MAX_REQUESTS = 8
 
-/** Sends requests to one node as a batch; one by one if the node can't handle that. */
-const askTogether = <Body, Reply>(
+/** Sends requests to one node as a batch, or one by one if the node can't handle the batch. */
+const sendBatch = <Body, Reply>(
   requests: Requests,
   grouping: Grouping<Body, Reply>,
   singles: ReadonlyArray<Single<Body>>
@@ -52,8 +53,9 @@ const askTogether = <Body, Reply>(
   const bodies = singles.map(({ body }) => body)
   const timeoutMs = Math.max(...singles.map((single) => single.timeoutMs))
   return Effect.matchEffect(requests.ask(singles[0]!.node, grouping.together, bodies, timeoutMs), {
-    onSuccess: (replies) => Effect.succeed(replies.map((one) => Exit.succeed(one))),
-    // the node may have executed these, so each name checks the result; after other errors it has done nothing
+    onSuccess: (replies) => Effect.succeed(replies.map((reply) => Exit.succeed(reply))),
+    // After these two errors, the node may have executed the batch, so each name must check its result. After any other
+    // error, the node has done nothing.
     onFailure: (error) =>
       error.reason === "Unreachable" || error.reason === "Died"
         ? Effect.succeed(singles.map(() => Exit.fail(error)))
@@ -63,7 +65,7 @@ const askTogether = <Body, Reply>(
 
 /**
  * Like `beginEach`, but sends the first requests of all items in batches, and passes each response to `begin`. Items
- * without a request begin at once.
+ * without a request begin immediately.
  */
 export const beginEachAsked = <Item, Body, Reply, A, E>(
   requests: Requests,
@@ -74,24 +76,24 @@ export const beginEachAsked = <Item, Body, Reply, A, E>(
 ): Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>> =>
   Effect.flatMap(mapInSlices(items, requestOf), (singles) => {
     const exits = new Array<Exit.Exit<A, E>>(items.length)
-    const beginAt = (places: ReadonlyArray<number>, responses: ReadonlyArray<Exit.Exit<Reply, NoAnswer>> = []) =>
+    const beginAt = (indexes: ReadonlyArray<number>, responses: ReadonlyArray<Exit.Exit<Reply, NoAnswer>> = []) =>
       Effect.map(
-        beginEach(places, (place, i) => {
+        beginEach(indexes, (index, i) => {
           const response = responses[i]
-          if (response === undefined) return begin(items[place]!)
-          const { body, node, timeoutMs } = singles[place]!
-          return begin(items[place]!, { node, body, timeoutMs, response })
+          if (response === undefined) return begin(items[index]!)
+          const { body, node, timeoutMs } = singles[index]!
+          return begin(items[index]!, { node, body, timeoutMs, response })
         }),
-        (ended) => ended.forEach((exit, i) => exits[places[i]!] = exit)
+        (ended) => ended.forEach((exit, i) => exits[indexes[i]!] = exit)
       )
-    const ask = (places: ReadonlyArray<number>) =>
+    const sendAndBegin = (indexes: ReadonlyArray<number>) =>
       Effect.flatMap(
-        askTogether(requests, grouping, places.map((place) => singles[place]!)),
-        (responses) => beginAt(places, responses)
+        sendBatch(requests, grouping, indexes.map((index) => singles[index]!)),
+        (responses) => beginAt(indexes, responses)
       )
-    const { groups, rest } = inGroups(singles, grouping)
+    const { groups, rest } = splitIntoBatches(singles, grouping)
     return Effect.as(
-      Effect.all([beginAt(rest), Effect.forEach(groups, ask, { concurrency: MAX_REQUESTS, discard: true })], {
+      Effect.all([beginAt(rest), Effect.forEach(groups, sendAndBegin, { concurrency: MAX_REQUESTS, discard: true })], {
         concurrency: "unbounded",
         discard: true
       }),
@@ -100,23 +102,26 @@ export const beginEachAsked = <Item, Body, Reply, A, E>(
   })
 
 /** Returns the indexes of the items in each batch, and of those without a request. */
-const inGroups = <Body, Reply>(singles: ReadonlyArray<Single<Body> | undefined>, grouping: Grouping<Body, Reply>) => {
+const splitIntoBatches = <Body, Reply>(
+  singles: ReadonlyArray<Single<Body> | undefined>,
+  grouping: Grouping<Body, Reply>
+) => {
   const rest: Array<number> = []
   const groups: Array<ReadonlyArray<number>> = []
-  const filling = new Map<string, { readonly places: Array<number>; bytes: number }>()
-  for (let place = 0; place < singles.length; place++) {
-    const single = singles[place]
+  const openBatches = new Map<string, { readonly places: Array<number>; bytes: number }>()
+  for (let index = 0; index < singles.length; index++) {
+    const single = singles[index]
     if (single === undefined) {
-      rest.push(place)
+      rest.push(index)
       continue
     }
     const bytes = grouping.bytes(single.body)
-    let group = filling.get(single.node)
+    let group = openBatches.get(single.node)
     if (group === undefined || group.places.length === MAX_NAMES || group.bytes + bytes > MAX_BYTES) {
-      filling.set(single.node, group = { places: [], bytes: 0 })
+      openBatches.set(single.node, group = { places: [], bytes: 0 })
       groups.push(group.places)
     }
-    group.places.push(place)
+    group.places.push(index)
     group.bytes += bytes
   }
   return { groups, rest }

@@ -1,4 +1,4 @@
-/** What other nodes can do. They announce their abilities with their first request or response. */
+/** Tracks what other nodes support. Each node announces its abilities with its first request or response. */
 import { Effect, Exit } from "effect"
 import { nodeOf, type SectionId, sectionId } from "../../protocol/rules/ids.ts"
 import { asArray } from "../../protocol/wire/reading.ts"
@@ -19,15 +19,21 @@ export interface PeersOptions {
   readonly letsSleep: boolean | undefined
 }
 
-const ALL: ReadonlyArray<Ability> = [...new Set(Object.values(Method).map(({ number }) => number)), ...ABILITIES]
+const ALL_ABILITIES: ReadonlyArray<Ability> = [
+  ...new Set(Object.values(Method).map(({ number }) => number)),
+  ...ABILITIES
+]
 
-/** Above this number of runs, those of nodes that are no members are forgotten: visitors, and members that have gone. */
+/**
+ * Above this number of runs, the announcements of non-members are dropped: those of visitors, and of members that have
+ * gone.
+ */
 const MAX_RUNS = 1000
 
 export class Peers {
   readonly #ask: Ask
   readonly #options: PeersOptions
-  /** By run, since the next run of a node may be of another release. */
+  /** The announced abilities by run, because the next run of a node may use another release. */
   readonly #announced = new Map<SectionId, ReadonlyArray<Ability>>()
   /** What this node announces. */
   readonly own: ReadonlyArray<Ability>
@@ -35,19 +41,19 @@ export class Peers {
   constructor(ask: Ask, options: PeersOptions) {
     this.#ask = ask
     this.#options = options
-    this.own = ALL.filter((ability) => ability !== "sleepingNames" || options.letsSleep !== false)
+    this.own = ALL_ABILITIES.filter((ability) => ability !== "sleepingNames" || options.letsSleep !== false)
   }
 
-  /** Notes an announcement, without the abilities that only a later release knows. */
+  /** Records an announcement, ignoring the abilities that only a later release knows. */
   readonly onAnnounced = ({ boot, id }: Peer, announced: unknown): void => {
     if (this.#announced.size >= MAX_RUNS) {
       for (const run of this.#announced.keys()) if (this.#runOf(nodeOf(run)) !== run) this.#announced.delete(run)
     }
-    const theirs = asArray(announced)
-    this.#announced.set(sectionId(id, boot), ALL.filter((ability) => theirs.includes(ability)))
+    const peerAbilities = asArray(announced)
+    this.#announced.set(sectionId(id, boot), ALL_ABILITIES.filter((ability) => peerAbilities.includes(ability)))
   }
 
-  /** Whether a node has an ability; `undefined` until it has announced. */
+  /** Whether a node has an ability, or `undefined` until that node has announced its abilities. */
   can(node: string, ability: Ability): boolean | undefined {
     const run = this.#runOf(node)
     return run === undefined ? undefined : this.runCan(run, ability)
@@ -58,16 +64,19 @@ export class Peers {
     return this.#announced.get(run)?.includes(ability)
   }
 
-  /** Whether all these runs have `sleepingNames`; `undefined` while one has not answered, and no other is known to lack it. */
+  /**
+   * Whether all these runs have `sleepingNames`. The result is `undefined` if a run has not responded, and no other run
+   * is known to lack the option.
+   */
   allLetSleep(runs: ReadonlyArray<SectionId>, timeoutMs: number): Effect.Effect<boolean | undefined> {
     if (this.#options.letsSleep === undefined) return Exit.succeed(true)
-    const lets = (run: SectionId): Effect.Effect<boolean | undefined> =>
+    const hasSleepingNames = (run: SectionId): Effect.Effect<boolean | undefined> =>
       this.#announced.has(run)
         ? Exit.succeed(this.runCan(run, "sleepingNames"))
         : Effect.orElseSucceed(this.#ask(nodeOf(run), Method.letsSleep, {}, timeoutMs), () => undefined)
     return Effect.map(
-      Effect.forEach(runs, lets, { concurrency: "unbounded" }),
-      (answers) => answers.includes(false) ? false : answers.includes(undefined) ? undefined : true
+      Effect.forEach(runs, hasSleepingNames, { concurrency: "unbounded" }),
+      (responses) => responses.includes(false) ? false : responses.includes(undefined) ? undefined : true
     )
   }
 

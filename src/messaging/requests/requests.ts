@@ -1,9 +1,10 @@
 /**
- * Typed requests between nodes. From the caller down:
+ * Typed requests between nodes. These files are involved, from the caller downwards:
  *
- * - `table.ts` declares each request. This file encodes and decodes by it, so callers and handlers see only typed values.
- * - `peers.ts` knows what its receiver can do.
- * - `exchange.ts` delivers it, and its response, whatever is lost.
+ * - `table.ts` declares each request. This file encodes and decodes according to that table, so callers and handlers
+ *   see only typed values.
+ * - `peers.ts` tracks which requests each node supports.
+ * - `exchange.ts` delivers the request and its response, and resends lost frames.
  */
 import { Effect, Exit } from "effect"
 import { asArray } from "../../protocol/wire/reading.ts"
@@ -16,7 +17,7 @@ export { NoAnswer, type NoAnswerReason } from "./exchange.ts"
 
 export interface Requests {
   readonly ask: Ask
-  /** Sets the handler of a request. Of a defect, only the text is sent. */
+  /** Sets the handler of a request. If the handler dies, only the text of the defect is sent. */
   readonly answer: <Body, Reply>(
     kind: RequestKind<Body, Reply>,
     handler: (body: NoInfer<Body>, from: Peer) => Effect.Effect<NoInfer<Reply>>
@@ -43,19 +44,23 @@ export const makeRequests = (exchange: Exchange, options: PeersOptions): Request
   const peers = new Peers(ask, options)
   exchange.announce(peers.own, peers.onAnnounced)
 
-  /** The handlers of each number. One whose body has no constants comes last, and takes what the others leave. */
+  /**
+   * The handlers for each request number. A handler whose body has no constants comes last, and receives the requests
+   * that no other handler matches.
+   */
   const handlers = new Map<number, ReadonlyArray<TypedHandler>>()
   const answer: Requests["answer"] = ({ body: { decode, matches }, number, reply }, handler) => {
-    const own: TypedHandler = {
+    const typedHandler: TypedHandler = {
       matches,
       handle: (from, body) => Effect.mapEager(handler(decode(body), from), reply.encode)
     }
     const others = handlers.get(number) ?? []
-    const all = matches === undefined ? [...others, own] : [own, ...others]
-    handlers.set(number, all)
+    const candidates = matches === undefined ? [...others, typedHandler] : [typedHandler, ...others]
+    handlers.set(number, candidates)
     exchange.answer(
       number,
-      (from, body) => all.find(({ matches }) => matches?.(body) ?? true)?.handle(from, body) ?? unknownRequest(number)
+      (from, body) =>
+        candidates.find(({ matches }) => matches?.(body) ?? true)?.handle(from, body) ?? unknownRequest(number)
     )
   }
 

@@ -1,18 +1,18 @@
 /**
- * Dials other nodes by address. Only the handshake tells which node answers: a node may have several addresses
- * (`localhost`, 127.0.0.1), and an address several nodes (the name of a service). So an address that led to this node, or
- * to one already connected, is dialled again, at growing intervals.
+ * Dials other nodes by address. Only the handshake reveals which node is at an address: a node may have several
+ * addresses (`localhost`, 127.0.0.1), and an address may lead to several nodes (the name of a service). So an address
+ * that led to this node, or to a connected node, is dialled again, at growing intervals.
  */
 import { Effect } from "effect"
 import { TransportError } from "../../SwormError.ts"
 import type { Peer, Transport } from "../../Transport.ts"
 
-const MAX_TIMES = 32
-const MAX_LEADS = 1000
+const MAX_BACKOFF_FACTOR = 32
+const MAX_ADDRESSES = 1000
 
-/** Result of dialling an address that led to no new node. */
-interface Lead {
-  /** The connected node; `undefined` if it was this one. */
+/** The result of dialling an address that led to no new node. */
+interface DialResult {
+  /** The node that was reached, or `undefined` if the address led to this node. */
   readonly peer: string | undefined
   readonly restMs: number
   readonly untilMs: number
@@ -22,39 +22,42 @@ export class Dialler {
   readonly #transport: Transport
   readonly #now: () => number
   readonly #restMs: number
-  readonly #leads = new Map<string, Lead>()
+  readonly #results = new Map<string, DialResult>()
 
-  /** `restMs`: first interval for an address that led to no new node. */
+  /** `restMs` is the first backoff for an address that led to no new node. */
   constructor(transport: Transport, now: () => number, restMs: number) {
     this.#transport = transport
     this.#now = now
     this.#restMs = restMs
   }
 
-  /** Done when a node at the address is connected, or at once if it is too early for a retry. */
+  /** Completes when a node at the address is connected, or immediately if it is too early for a retry. */
   dial(address: string, limitMs: number): Effect.Effect<void, TransportError> {
     return Effect.suspend(() => {
       const connected = new Set(this.#transport.peers().map(({ id }) => id))
-      const lead = this.#leads.get(address)
-      // a node without peers retries sooner: a load balancer may lead to another node each time
-      const isKnown = lead !== undefined && (lead.peer === undefined ? connected.size > 0 : connected.has(lead.peer))
-      if (isKnown && this.#now() < lead.untilMs) return Effect.void
-      const note = (peer: string | undefined): void => this.#note(address, peer, isKnown ? lead.restMs : 0)
+      const lastResult = this.#results.get(address)
+      // A node without peers retries its own address without a backoff, because a load balancer may lead to another
+      // node each time.
+      const isKnown = lastResult !== undefined &&
+        (lastResult.peer === undefined ? connected.size > 0 : connected.has(lastResult.peer))
+      if (isKnown && this.#now() < lastResult.untilMs) return Effect.void
+      const record = (peer: string | undefined): void =>
+        this.#recordResult(address, peer, isKnown ? lastResult.restMs : 0)
       return Effect.matchEffect(this.#connect(address, limitMs), {
         onSuccess: ({ id }) =>
           Effect.sync(() => {
-            if (connected.has(id)) note(id)
-            else this.#leads.delete(address)
+            if (connected.has(id)) record(id)
+            else this.#results.delete(address)
           }),
-        onFailure: (error) => error.reason === "Self" ? Effect.sync(() => note(undefined)) : Effect.fail(error)
+        onFailure: (error) => error.reason === "Self" ? Effect.sync(() => record(undefined)) : Effect.fail(error)
       })
     })
   }
 
-  #note(address: string, peer: string | undefined, restedMs: number): void {
-    if (this.#leads.size >= MAX_LEADS) this.#leads.clear()
-    const restMs = Math.min(Math.max(2 * restedMs, this.#restMs), MAX_TIMES * this.#restMs)
-    this.#leads.set(address, { peer, restMs, untilMs: this.#now() + restMs })
+  #recordResult(address: string, peer: string | undefined, previousRestMs: number): void {
+    if (this.#results.size >= MAX_ADDRESSES) this.#results.clear()
+    const restMs = Math.min(Math.max(2 * previousRestMs, this.#restMs), MAX_BACKOFF_FACTOR * this.#restMs)
+    this.#results.set(address, { peer, restMs, untilMs: this.#now() + restMs })
   }
 
   #connect(address: string, limitMs: number): Effect.Effect<Peer, TransportError> {

@@ -1,4 +1,7 @@
-/** The connections of a virtual network: how they open and end, and what its weather and faults do to their frames. */
+/**
+ * The connections of a virtual network: how they open and end, and how simulated delays, losses and faults affect their
+ * frames.
+ */
 import { seededRandom } from "../../protocol/rules/random.ts"
 import { ALIVE_MS } from "../../protocol/rules/runs.ts"
 import type { Peer, TransportEvents } from "../../Transport.ts"
@@ -56,16 +59,19 @@ export type VirtualFrame = readonly [channel: number, body: Uint8Array]
 interface VirtualLink {
   readonly to: Station
   open: boolean
-  /** Set once its owner has dropped it: nothing gets through any more. */
+  /** Set once the owner has silently dropped the connection, after which no frame gets through. */
   isForgotten: boolean
-  /** Arrival time of the last frame in flight: later ones do not overtake it. */
+  /** The arrival time of the last frame in flight, which later frames must not overtake. */
   lastAt: number
   queue: Array<VirtualFrame>
 }
 
-/** Deliveries before timers and other tasks get their turn, as between messages of real sockets. */
-const WITHOUT_BREAK = 1024
-/** An address is this and the name of a host. */
+/**
+ * The number of deliveries after which timers and other tasks may run, as they would between the messages of real
+ * sockets.
+ */
+const DELIVERIES_PER_YIELD = 1024
+/** The prefix of a virtual address, which the name of the host follows. */
 export const SCHEME = "virtual:"
 
 export class VirtualLinks {
@@ -92,7 +98,7 @@ export class VirtualLinks {
 
   cut(from: string, to: string): void {
     this.#cuts.add(`${from}>${to}`)
-    this.#watch(from, to)
+    this.#armSilenceTimeouts(from, to)
   }
 
   /** Cuts both ways. */
@@ -112,7 +118,7 @@ export class VirtualLinks {
     const link = station === undefined ? undefined : this.#linkTo(station, to)
     if (link === undefined) return
     link.isForgotten = true
-    this.#watch(from, to)
+    this.#armSilenceTimeouts(from, to)
   }
 
   kill(host: string): void {
@@ -126,7 +132,7 @@ export class VirtualLinks {
   stall(host: string, isStalled: boolean): void {
     if (!isStalled) return void this.#stalled.delete(host)
     this.#stalled.add(host)
-    for (const { to } of this.stations.get(SCHEME + host)?.links.values() ?? []) this.#watch(to.host, host)
+    for (const { to } of this.stations.get(SCHEME + host)?.links.values() ?? []) this.#armSilenceTimeouts(to.host, host)
   }
 
   // ---- frames and connections
@@ -139,13 +145,13 @@ export class VirtualLinks {
     return this.isCut(from, to) || this.isCut(to, from) || this.#stalled.has(to)
   }
 
-  #happens(share: number | undefined): boolean {
-    return share !== undefined && share > 0 && this.#random() < share
+  #happens(probability: number | undefined): boolean {
+    return probability !== undefined && probability > 0 && this.#random() < probability
   }
 
-  notify(station: Station, tell: (events: TransportEvents) => void): void {
+  notify(station: Station, notifyListener: (events: TransportEvents) => void): void {
     this.pace.tell(station.host, () => {
-      for (const events of [...station.events]) tell(events)
+      for (const events of [...station.events]) notifyListener(events)
     })
   }
 
@@ -154,25 +160,25 @@ export class VirtualLinks {
     this.delivered++
     this.observe({ from: from.host, to: link.to.host, channel, body })
     try {
-      const take = link.to.takers.get(channel)
-      if (take !== undefined) return take(from.peer, body)
+      const receiver = link.to.takers.get(channel)
+      if (receiver !== undefined) return receiver(from.peer, body)
       for (const events of link.to.events) events.unreceived?.(from.peer, channel)
     } catch {
-      // disconnects a peer that breaks the protocol, as a socket does
+      // A peer that violates the protocol is disconnected, as on a socket.
       this.close(from, link.to)
     }
   }
 
   transmit(from: Station, link: VirtualLink, channel: number, body: Uint8Array): void {
     if (this.#happens(this.weather.loss)) return
-    // copied, as a wire would do
+    // The bytes are copied, as they would be on a real network.
     const frame: VirtualFrame = [channel, body.slice()]
     if (this.weather.delay === undefined) {
       link.queue.push(frame)
       if (link.queue.length > 1) return
-      const isDue = this.#options.pace === undefined && ++this.#deliveries % WITHOUT_BREAK === 0
-      // a real timer: the clock of a test may stand still
-      if (isDue) setTimeout(() => this.#drain(from, link), 0)
+      const mustYield = this.#options.pace === undefined && ++this.#deliveries % DELIVERIES_PER_YIELD === 0
+      // This is a real timer, because the clock of a test may stand still.
+      if (mustYield) setTimeout(() => this.#drain(from, link), 0)
       else queueMicrotask(() => this.#drain(from, link))
       return
     }
@@ -180,14 +186,14 @@ export class VirtualLinks {
     const now = this.pace.nowMs()
     const to = link.to.host
     for (let copies = this.#happens(this.weather.duplication) ? 2 : 1; copies > 0; copies--) {
-      const at = now + minMs + this.#random() * (maxMs - minMs)
+      const arrivalMs = now + minMs + this.#random() * (maxMs - minMs)
       if (copies > 1 || this.#happens(this.weather.reordering)) {
-        this.pace.later(to, at - now, () => this.#deliver(from, link, ...frame))
+        this.pace.later(to, arrivalMs - now, () => this.#deliver(from, link, ...frame))
         continue
       }
-      link.lastAt = Math.max(link.lastAt, at)
+      link.lastAt = Math.max(link.lastAt, arrivalMs)
       link.queue.push(frame)
-      // frames arrive in order, whichever timer fires first
+      // Frames are taken from the queue, so that they arrive in order whichever timer fires first.
       this.pace.later(to, link.lastAt - now, () => {
         const next = link.queue.shift()
         if (next !== undefined) this.#deliver(from, link, ...next)
@@ -212,13 +218,13 @@ export class VirtualLinks {
     if (this.stations.get(address) !== link.to) return false
     if (this.isDeaf(station.host, host)) {
       this.pace.later(station.host, ALIVE_MS, () => {
-        if (station.links.get(peer.id) === link && this.isDeaf(station.host, host)) this.#lose(station, link.to)
+        if (station.links.get(peer.id) === link && this.isDeaf(station.host, host)) this.#closeSide(station, link.to)
       })
     }
     return true
   }
 
-  /** Connects two stations, unless another run of one of them is connected; returns the id of that one. */
+  /** Connects two stations. If another run of either node is still connected, returns that node's id instead. */
   open(a: Station, b: Station): string | undefined {
     if (a.peer.id === b.peer.id) {
       const { hasJoined, peer: { boot } } = b
@@ -231,7 +237,9 @@ export class VirtualLinks {
       return a.peer.id
     }
     if (a.links.get(b.peer.id)?.open === true && b.links.get(a.peer.id)?.open === true) return undefined
-    for (const [one, other] of [[a, b], [b, a]] as const) this.#lose(one, one.links.get(other.peer.id)?.to ?? other)
+    for (const [one, other] of [[a, b], [b, a]] as const) {
+      this.#closeSide(one, one.links.get(other.peer.id)?.to ?? other)
+    }
     a.links.set(b.peer.id, { to: b, open: true, isForgotten: false, lastAt: 0, queue: [] })
     b.links.set(a.peer.id, { to: a, open: true, isForgotten: false, lastAt: 0, queue: [] })
     this.notify(a, (events) => events.up(b.peer))
@@ -239,8 +247,8 @@ export class VirtualLinks {
     return undefined
   }
 
-  /** Ends one side of a connection; the other may not notice. */
-  #lose(station: Station, other: Station): void {
+  /** Ends one side of a connection. The other side may not notice. */
+  #closeSide(station: Station, other: Station): void {
     const link = station.links.get(other.peer.id)
     if (link?.to !== other) return
     link.open = false
@@ -254,7 +262,7 @@ export class VirtualLinks {
   }
 
   /** Lets each side time out by itself, if nothing gets through for long enough. */
-  #watch(a: string, b: string): void {
+  #armSilenceTimeouts(a: string, b: string): void {
     const { silenceTimeoutMs } = this.#options
     if (silenceTimeoutMs === undefined) return
     for (const [id, other] of [[a, b], [b, a]] as const) {
@@ -262,23 +270,24 @@ export class VirtualLinks {
       const link = station === undefined ? undefined : this.#linkTo(station, other)
       if (station === undefined || link === undefined) continue
       this.pace.later(id, silenceTimeoutMs * (0.5 + 0.5 * this.#random()), () => {
-        const back = this.#linkTo(link.to, id)
-        const isSilent = this.isDeaf(id, other) || link.isForgotten || back?.isForgotten !== false || !back.open
+        const reverseLink = this.#linkTo(link.to, id)
+        const isSilent = this.isDeaf(id, other) || link.isForgotten || reverseLink?.isForgotten !== false ||
+          !reverseLink.open
         if (this.#linkTo(station, other) !== link || !isSilent) return
-        this.#lose(station, link.to)
-        // the end arrives there only if frames do
-        if (back !== undefined && !this.isCut(id, other) && !link.isForgotten) this.#lose(link.to, station)
-        else if (back !== undefined) back.open = false
+        this.#closeSide(station, link.to)
+        // The other side notices the close only if frames can reach it.
+        if (reverseLink !== undefined && !this.isCut(id, other) && !link.isForgotten) this.#closeSide(link.to, station)
+        else if (reverseLink !== undefined) reverseLink.open = false
       })
     }
   }
 
   close(a: Station, b: Station): void {
-    this.#lose(a, b)
-    this.#lose(b, a)
+    this.#closeSide(a, b)
+    this.#closeSide(b, a)
   }
 
-  /** Closes a connection as a socket does: frames sent before still arrive. */
+  /** Removes a station, and closes its connections as sockets do: the frames that were already sent still arrive. */
   depart(station: Station): void {
     if (this.stations.get(station.peer.address) !== station) return
     this.stations.delete(station.peer.address)

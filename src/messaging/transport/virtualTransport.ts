@@ -1,4 +1,4 @@
-/** The transport of one node on a virtual network. It dials as one on sockets does. */
+/** The transport of one node on a virtual network. It dials in the same way as a transport on sockets. */
 import { Effect, type Scope } from "effect"
 import type { Node } from "../../Node.ts"
 import { type Run, sameIdReason } from "../../protocol/rules/runs.ts"
@@ -39,20 +39,20 @@ const transportOf = (links: VirtualLinks, station: Station, maxFrameBytes: numbe
   const dial = (to: string): void => {
     const address = station.addresses.get(to) ?? SCHEME + to
     const target = links.stations.get(address)
-    const settle = (): void => {
+    const finishDial = (): void => {
       const frames = dialling.get(to) ?? []
       dialling.delete(to)
-      const there = links.stations.get(address)
+      const remote = links.stations.get(address)
       if (links.stations.get(peer.address) !== station) return
-      if (there === undefined || links.isDeaf(host, there.host) || links.open(station, there) !== undefined) {
-        return links.notify(station, (events) => events.unreachable(to, there === undefined))
+      if (remote === undefined || links.isDeaf(host, remote.host) || links.open(station, remote) !== undefined) {
+        return links.notify(station, (events) => events.unreachable(to, remote === undefined))
       }
       const link = station.links.get(to)
       if (link !== undefined) { for (const [channel, body] of frames) links.transmit(station, link, channel, body) }
     }
-    if (target !== undefined && links.isDeaf(host, target.host)) links.pace.later(host, DIAL_TIMEOUT_MS, settle)
-    else if (links.weather.delay === undefined) queueMicrotask(settle)
-    else links.pace.later(host, links.weather.delay.maxMs, settle)
+    if (target !== undefined && links.isDeaf(host, target.host)) links.pace.later(host, DIAL_TIMEOUT_MS, finishDial)
+    else if (links.weather.delay === undefined) queueMicrotask(finishDial)
+    else links.pace.later(host, links.weather.delay.maxMs, finishDial)
   }
   return {
     address: peer.address,
@@ -66,15 +66,15 @@ const transportOf = (links: VirtualLinks, station: Station, maxFrameBytes: numbe
         links.transmit(station, link, channel, body)
         return true
       }
-      const waiting = dialling.get(to)
-      if (waiting !== undefined) return waiting.push([channel, body]) > 0
+      const queuedFrames = dialling.get(to)
+      if (queuedFrames !== undefined) return queuedFrames.push([channel, body]) > 0
       dialling.set(to, [[channel, body]])
       dial(to)
       return true
     },
     connect: (address) => connect(links, station, address),
-    receive: (channel, take) => {
-      station.takers.set(channel, take)
+    receive: (channel, receiver) => {
+      station.takers.set(channel, receiver)
       return () => void station.takers.delete(channel)
     },
     subscribe: (events) => {
@@ -104,14 +104,14 @@ const connect = (links: VirtualLinks, station: Station, address: string): Effect
       Effect.fail(new TransportError({ reason, address, detail }))
     if (address === station.peer.address) return yield* fail("Self", "it is this node")
     yield* Effect.sleep(links.weather.delay?.maxMs ?? 0)
-    const there = links.stations.get(address)
-    if (there === undefined || links.stations.get(station.peer.address) !== station) {
+    const remote = links.stations.get(address)
+    if (remote === undefined || links.stations.get(station.peer.address) !== station) {
       return yield* fail("Refused", "nobody listens there")
     }
-    if (links.isDeaf(station.host, there.host)) {
+    if (links.isDeaf(station.host, remote.host)) {
       return yield* Effect.delay(fail("Timeout", "no answer"), DIAL_TIMEOUT_MS)
     }
-    const contested = links.open(station, there)
+    const contested = links.open(station, remote)
     if (contested !== undefined) return yield* fail("Handshake", sameIdReason(contested))
-    return there.peer
+    return remote.peer
   })

@@ -1,4 +1,7 @@
-/** The data of requests for the page and the command. Its fields are explained here, or at the types that these show. */
+/**
+ * The formats of the requests that the dashboard and the `sworm` command use. Each field is explained here, or at the
+ * type that presents the field.
+ */
 import { type HistoryReport, MAX_HISTORY_ENTRIES } from "../../../protocol/rules/history.ts"
 import { asArray, asMillis } from "../../../protocol/wire/reading.ts"
 import type { Parts } from "../../../process/recordedCalls.ts"
@@ -34,9 +37,9 @@ export const drainProgress = fields({
 
 // ---- health
 
-/** `busy` is sent as a share of `waiting`, so that the sum is right on nodes of releases that know only four parts. */
-export const parts: WireFormat<Parts> = format<Parts>("parts", (u) => {
-  const [waiting = 0, handler = 0, replicas = 0, store = 0, busy = 0] = asArray(u).slice(0, 5).map(asMillis)
+/** `busy` is included in `waiting`, so that the sum is right on nodes of releases that know only four parts. */
+export const parts: WireFormat<Parts> = format<Parts>("parts", (value) => {
+  const [waiting = 0, handler = 0, replicas = 0, store = 0, busy = 0] = asArray(value).slice(0, 5).map(asMillis)
   return { waiting: Math.max(0, waiting - busy), handler, replicas, store, busy }
 }, ({ busy, handler, replicas, store, waiting }) => [waiting + busy, handler, replicas, store, busy])
 
@@ -57,14 +60,14 @@ export type SentTimes = ValueOf<typeof nodeTimes>
 export const MAX_WARNINGS = 10
 
 export const condition = fields({
-  /** Processor time of its program since the start. */
+  /** The processor time that the node's program has used since it started. */
   cpuMs: count,
   memoryBytes: count,
   processes: count,
-  /** Messages in the mailboxes of its processes. */
+  /** The number of messages in the mailboxes of the node's processes. */
   waiting: count,
   busiest: list(fields({ ...named, waiting: count })),
-  /** Member statuses in its view. */
+  /** The status of each member, as this node sees it. */
   sees: mapped(
     list(pair(text, text)),
     (all): Readonly<Record<string, string>> => Object.fromEntries(all),
@@ -73,12 +76,12 @@ export const condition = fields({
   /** Memory use, relative to the limit: at 1 the node accepts no more processes. */
   memoryFull: omissible(millis),
   times: omissible(nodeTimes),
-  /** Missing unless they were requested. */
+  /** The node's problems, which are sent only on request. */
   problems: omissible(fields({
     obstacles: list(fields({ kind: text, count, text })),
     warnings: mapped(texts, (all): ReadonlyArray<string> => all.slice(-MAX_WARNINGS), (all) => all)
   })),
-  /** The open connections of web clients to its program. */
+  /** The open connections of web clients to the node's program. */
   webConnections: omissible(count)
 })
 
@@ -89,16 +92,16 @@ export type SentCondition = ValueOf<typeof condition>
 const STATUSES: ReadonlyArray<Child["status"]> = ["starting", "moving", "running", "restarting", "passive"]
 
 /** Later releases may add statuses, which count as missing. */
-const status = maybe(format("status", (u) => STATUSES.find((known) => known === u)))
+const status = maybe(format("status", (value) => STATUSES.find((known) => known === value)))
 
 const account = fields({ epoch: count, section: text, isEnd: flag, rank: count, atMs: millis, what: text })
-const latest = (accounts: ReadonlyArray<HistoryReport>): ReadonlyArray<HistoryReport> =>
+const latestAccounts = (accounts: ReadonlyArray<HistoryReport>): ReadonlyArray<HistoryReport> =>
   accounts.slice(-MAX_HISTORY_ENTRIES)
 
 export const testimony = fields({
   waiting: count,
   status,
-  accounts: mapped(list(account), latest, latest),
+  accounts: mapped(list(account), latestAccounts, latestAccounts),
   holdUp: omissible(text)
 })
 
@@ -112,13 +115,13 @@ export const inspection = fields({
   mailbox: list(fields({ message: text, from: nullable(text) })),
   views: texts,
   sends: omissible(fields({
-    /** The number of pending sends, and the oldest of them. */
+    /** The number of pending sends. `oldest` lists the oldest of them. */
     pending: count,
     oldest: list(fields({ ...named, message: text, ageMs: count, why: text })),
-    /** The number of senders on record, and the first of them. */
+    /** The number of senders on record. `firstSenders` lists the first of them. */
     senders: count,
     firstSenders: list(fields(named)),
-    /** Whether the process stays only for these. */
+    /** Whether the process has stopped, and remains only until its sends and senders are finished. */
     isEnding: flag
   }))
 })
@@ -137,13 +140,13 @@ export const claimSummary = fields({
 const latencies = list(millis)
 
 const point = fields({
-  /** The time of its begin since 1970, in units of `POINT_MS`. */
+  /** The start of the point's interval, in units of `POINT_MS` since 1970. */
   slot: count,
   calls: count,
   errors: count,
   latencies,
   processes: count,
-  /** Processes that came from other nodes, and that went there. */
+  /** The numbers of processes that have moved to this node and away from it. */
   arrived: count,
   departed: count,
   memoryBytes: count,
@@ -151,9 +154,9 @@ const point = fields({
 })
 
 const event = fields({
-  /** Number of the entry; those of one node rise. */
+  /** The number of the entry. The numbers of one node increase. */
   id: count,
-  /** Rises with each change of an entry. */
+  /** The version, which increases with each change of an entry. */
   version: count,
   /** A tag of `SupervisorEvent`, or one of those of `node/eventLog.ts`. */
   kind: text,
@@ -162,13 +165,13 @@ const event = fields({
   count,
   /** The sworm; empty for events of nodes. */
   sworm: text,
-  /** The other node, of a move; the node, for events of nodes. */
+  /** For a move, the other node. For an event of a node, that node. */
   node: text,
   names: texts,
   detail: text
 })
 
-/** How far a record goes: the node's section, the slot of its last point, and the version of its events. */
+/** A position in a node's record: the node's section, the slot of its last point, and the version of its events. */
 export const recordPosition = { section: text, slot: count, version: count }
 
 export const record = fields({ ...recordPosition, points: list(point), events: list(event) })
