@@ -54,7 +54,7 @@ const ofNames = (): ReadonlyArray<Limit> => [
   ["the id of a timer", bytes("src/process/timers/api.ts", "MAX_ID_BYTES")],
   ["the period of a timer", `at least ${time("src/protocol/rules/claimExtras.ts", "SHORTEST_PERIOD_MS")}`],
   ["processes in a link", count("src/services/supervisor.ts", "MAX_LINKED")],
-  ["permanently failed processes that a node records", count("src/supervisor/givenUp.ts", "MAX")],
+  ["permanently failed processes that a node records", count("src/supervisor/givenUp.ts", "MAX_RECORDS")],
   ["deletions recorded for one name", count("src/protocol/rules/transitions.ts", "MAX_ENDS")],
   [
     "changes, events or moves buffered for a slow reader",
@@ -68,7 +68,7 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   [
     "responses for idempotency keys that a process keeps in memory",
     `${count("src/protocol/rules/keyedAnswers.ts", "MAX_ANSWERS")}, and ` +
-    `${bytes("src/supervisor/processOwner.ts", "MAX_ANSWER_BYTES")} or a quarter of \`maxStateBytes\``
+    `${bytes("src/supervisor/processOwner.ts", "MAX_RESPONSE_BYTES")} or a quarter of \`maxStateBytes\``
   ],
   [
     "calls that wait for a busy node",
@@ -93,7 +93,7 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   ["chunks of a stream buffered for a slow reader", count("src/messaging/calls/streams.ts", "WINDOW")],
   [
     "how long a stream waits for an acknowledgement from the reader's node",
-    time("src/messaging/calls/streams.ts", "GONE_MS")
+    time("src/messaging/calls/streams.ts", "SILENCE_TIMEOUT_MS")
   ],
   [
     "nesting of a payload from the web, or to a process that stores each turn",
@@ -160,7 +160,7 @@ const ofStores = (): ReadonlyArray<Limit> => [
   ],
   [
     "failovers per node that read the snapshot store",
-    `${count("src/supervisor/takeoverLine.ts", "PLACES")} at a time, plus as many for processes with waiting callers`
+    `${count("src/supervisor/takeoverLine.ts", "PERMITS")} at a time, plus as many for processes with waiting callers`
   ],
   [
     "processes that a node wakes for timers and groups",
@@ -213,7 +213,7 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   ],
   [
     "how long a leaving node waits for a joining node, if no other node can take its processes",
-    time("src/handoff/leaving.ts", "TARGET_MS")
+    time("src/handoff/leaving.ts", "TARGET_WAIT_MS")
   ],
   [
     "nesting of a payload in `sworm call`, or of a state in `sworm state set`",

@@ -20,8 +20,8 @@ export class BalancedSworms {
    * process is found or their hosts change. Their inputs are recorded now, so that a change during the round is
    * noticed, too.
    */
-  begin(): ReadonlySet<string> {
-    this.refresh()
+  beginRound(): ReadonlySet<string> {
+    this.dropChanged()
     const balanced = new Set(this.#placementInputs.keys())
     for (const hosted of this.#core.parts.processes.sworms()) {
       this.#placementInputs.set(hosted.id, this.#inputsOf(hosted))
@@ -38,7 +38,7 @@ export class BalancedSworms {
   }
 
   /** Drops the sworms whose hosts or quorum have changed. */
-  refresh(): void {
+  dropChanged(): void {
     for (const [sworm, inputs] of this.#placementInputs) {
       const hosted = this.#core.parts.processes.hosted(sworm)
       if (hosted === undefined || this.#inputsOf(hosted) !== inputs) this.#placementInputs.delete(sworm)

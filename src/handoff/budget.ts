@@ -16,24 +16,24 @@ export class Budget {
     this.#core = core
   }
 
-  came(process: LocalProcess): void {
+  recordArrival(process: LocalProcess): void {
     const { nowMs, options } = this.#core.parts
     if (options.minResidenceMs > 0) this.#arrivalTimes.set(process, nowMs())
   }
 
   /** The time in ms until a process may be moved; 0 if it may move now. */
-  restOf(process: LocalProcess): number {
+  remainingResidenceMs(process: LocalProcess): number {
     const { nowMs, options } = this.#core.parts
     if (options.minResidenceMs === 0) return 0
     return Math.max(0, (this.#arrivalTimes.get(process) ?? -Infinity) + options.minResidenceMs - nowMs())
   }
 
-  get isPaced(): boolean {
+  get isRateLimited(): boolean {
     return this.#core.parts.options.movesPerSecond !== Infinity
   }
 
   /** Waits until the rate limit allows the next move. An interrupted wait does not count. */
-  readonly turn: Effect.Effect<void> = this.#mutex.withPermits(1)(Effect.suspend(() => {
+  readonly awaitNextMove: Effect.Effect<void> = this.#mutex.withPermits(1)(Effect.suspend(() => {
     const { nowMs, options } = this.#core.parts
     return later(Math.max(0, this.#nextMoveMs - nowMs()), () => {
       this.#nextMoveMs = Math.max(nowMs(), this.#nextMoveMs) + 1000 / options.movesPerSecond

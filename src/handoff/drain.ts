@@ -4,10 +4,10 @@ import type { DrainProgress, Stay } from "../Handoff.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import { whyHostsDropSends } from "../node/placement/sendHosts.ts"
-import { GROUP, inGroupsOf, moveGrouped } from "./grouping.ts"
+import { forEachBatch, MOVE_BATCH_SIZE, moveGrouped } from "./grouping.ts"
 import type { Mover } from "./source.ts"
 import { later } from "../util/alarms.ts"
-import { staying } from "./refusals.ts"
+import { declinedMove } from "./refusals.ts"
 
 /** Backoff between rounds in which nothing could be moved. */
 const RETRY_MIN_MS = 50
@@ -20,7 +20,7 @@ class Drain {
   readonly failures = new WeakMap<LocalProcess, string>()
   moved = 0
   /** The final progress, once the drain has ended. */
-  final: DrainProgress | undefined
+  finalProgress: DrainProgress | undefined
 }
 
 export class Draining {
@@ -37,9 +37,9 @@ export class Draining {
   begin(deadlineMs: number): void {
     const { fork, members } = this.#core.parts
     if (members.self().cordoned !== true) members.announce({ cordoned: true })
-    if (this.#latestDrain !== undefined && this.#latestDrain.final === undefined) return
+    if (this.#latestDrain !== undefined && this.#latestDrain.finalProgress === undefined) return
     const drain = this.#latestDrain = new Drain()
-    this.#mover.refusals.forget()
+    this.#mover.refusals.clear()
     // The deadline ends the drain immediately, even while moves in progress are still being rolled back.
     const deadline = later(deadlineMs, () => this.#end(drain, "no time was left for it"))
     fork(Effect.ensuring(
@@ -62,13 +62,13 @@ export class Draining {
       const drain = this.#latestDrain
       if (drain === undefined) return Effect.succeed(undefined)
       const waited = Effect.raceFirst(Deferred.await(drain.ended), Effect.sleep(waitMs))
-      return Effect.map(waited, () => drain.final ?? this.#readProgress(drain, undefined))
+      return Effect.map(waited, () => drain.finalProgress ?? this.#readProgress(drain, undefined))
     })
   }
 
   #end(drain: Drain, why: string): void {
-    if (drain.final !== undefined) return
-    drain.final = this.#readProgress(drain, why)
+    if (drain.finalProgress !== undefined) return
+    drain.finalProgress = this.#readProgress(drain, why)
     Deferred.doneUnsafe(drain.ended, Effect.void)
   }
 
@@ -92,7 +92,7 @@ export class Draining {
 
   /** The reason why a process never moves, if there is one. */
   #whyNeverMoves(process: LocalProcess): string | undefined {
-    return staying.has(process) ? "its process type answered ignore" : undefined
+    return declinedMove.has(process) ? "its process type answered ignore" : undefined
   }
 
   #shouldContinue(): boolean {
@@ -109,7 +109,7 @@ export class Draining {
       const movedBefore = drain.moved
       const pace = { concurrency: options.concurrentMoves }
       const targetOf = (process: LocalProcess): string | undefined => this.#target(drain, process)
-      yield* inGroupsOf(GROUP, this.#core, movable, pace, targetOf, (batch) => this.#move(drain, batch))
+      yield* forEachBatch(MOVE_BATCH_SIZE, this.#core, movable, pace, targetOf, (batch) => this.#move(drain, batch))
       waitMs = drain.moved > movedBefore ? RETRY_MIN_MS : Math.min(RETRY_MAX_MS, 2 * waitMs)
       if (drain.moved === movedBefore) yield* Effect.sleep(waitMs)
     }
@@ -132,13 +132,13 @@ export class Draining {
   #target(drain: Drain, process: LocalProcess): string | undefined {
     const { hosted, name, type } = process
     const { refusals } = this.#mover
-    const to = refusals.next(
+    const to = refusals.pickTarget(
       process,
       (excludedNodes) => this.#core.placing.elsewhere(hosted, name, type.name, excludedNodes)?.id
     )
     if (to === undefined) {
       const { hosts, parts: { directory, node } } = this.#core
-      const why = refusals.whyNot(process) ?? whyHostsDropSends(hosts, directory, process.sworm, name, node.id)
+      const why = refusals.permanentReason(process) ?? whyHostsDropSends(hosts, directory, process.sworm, name, node.id)
       drain.failures.set(process, why ?? "placement accepts no other node for it")
       return undefined
     }

@@ -4,13 +4,13 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffError } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
 import { inGroups } from "../util/slices.ts"
-import { inBatches, inTurn, type MovePace, paceOf } from "./pacing.ts"
-import { goesAtOnce, isLarge } from "./packing.ts"
+import { forEachPaced, inBatches, type MovePace, paceForBatches } from "./pacing.ts"
+import { isBatchable, isLarge } from "./packing.ts"
 import type { Mover } from "./source.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
 
 /** Maximum size of a batch. Each process is frozen until the whole batch is prepared. */
-export const GROUP = 32
+export const MOVE_BATCH_SIZE = 32
 
 /** The maximum number of concurrent moves of large states. A state is in memory twice while it moves. */
 const LARGE_MOVES = 4
@@ -26,7 +26,7 @@ interface MoveListener {
  * Calls `move` with batches of the processes. A process that is large, or would delay the others, gets a batch of its
  * own.
  */
-export const inGroupsOf = (
+export const forEachBatch = (
   size: number,
   core: Core,
   processes: ReadonlyArray<LocalProcess>,
@@ -38,16 +38,16 @@ export const inGroupsOf = (
   const slow: Array<LocalProcess> = []
   const large: Array<LocalProcess> = []
   for (const process of processes) {
-    const kind = isLarge(core, process) ? large : goesAtOnce(core, process) ? batchable : slow
+    const kind = isLarge(core, process) ? large : isBatchable(core, process) ? batchable : slow
     kind.push(process)
   }
   const batchSize = Math.min(size, pace.concurrency)
   return Effect.all([
-    inTurn(inBatches(batchable, batchSize, targetOf), paceOf(pace, batchSize), move),
-    inTurn(inGroups(large, 1), { concurrency: Math.min(LARGE_MOVES, pace.concurrency) }, move),
-    inTurn(inGroups(slow, 1), pace, move)
+    forEachPaced(inBatches(batchable, batchSize, targetOf), paceForBatches(pace, batchSize), move),
+    forEachPaced(inGroups(large, 1), { concurrency: Math.min(LARGE_MOVES, pace.concurrency) }, move),
+    forEachPaced(inGroups(slow, 1), pace, move)
     // A low concurrency limit applies to the three kinds together, so they run one after another.
-  ], { concurrency: pace.concurrency < GROUP ? 1 : "unbounded", discard: true })
+  ], { concurrency: pace.concurrency < MOVE_BATCH_SIZE ? 1 : "unbounded", discard: true })
 }
 
 /** Moves each process to its `targetOf`, if there is one, and reports the outcome. */

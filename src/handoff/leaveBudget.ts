@@ -16,9 +16,12 @@ export const MIN_STEP_MS = 100
  * `overtimeMs`, whichever is longer. A sworm that is stuck therefore leaves some time for the sworms that close after
  * it.
  */
-export type InTime = (step: (limitMs: number) => Effect.Effect<unknown>, overtimeMs?: number) => Effect.Effect<unknown>
+export type WithinLeaveBudget = (
+  step: (limitMs: number) => Effect.Effect<unknown>,
+  overtimeMs?: number
+) => Effect.Effect<unknown>
 
-export const makeLeaveBudget = ({ parts: { nowMs, options: { shutdownTimeoutMs } } }: Core): InTime => {
+export const makeLeaveBudget = ({ parts: { nowMs, options: { shutdownTimeoutMs } } }: Core): WithinLeaveBudget => {
   let [remainingMs, countedAtMs, activeSteps] = [shutdownTimeoutMs, nowMs(), 0]
   const updateBudget = (stepDelta: number): void => {
     remainingMs = Math.min(shutdownTimeoutMs, remainingMs + (activeSteps > 0 ? -1 : 1) * (nowMs() - countedAtMs))

@@ -4,17 +4,17 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import { sectionOf } from "../membership/views.ts"
 import type { Core } from "../node/core.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
-import { entrustAll } from "./unreadableStates.ts"
-import { DECLINED, reportLosses, warnOfUnfit } from "./losses.ts"
+import { replicateFinalStates } from "./unreadableStates.ts"
+import { DECLINED, reportLosses, warnOfUnencodableState } from "./losses.ts"
 import type { Mover } from "./source.ts"
 import { closeInOrder, SETTLE_MS } from "./stopping.ts"
-import type { Moving } from "./pacing.ts"
+import type { MoveOptions } from "./pacing.ts"
 import { passOn } from "../storage/snapshots/passOn.ts"
 import type { SnapshotTable } from "../protocol/rules/snapshots.ts"
-import { type InTime, MIN_STEP_MS } from "./leaveBudget.ts"
+import { MIN_STEP_MS, type WithinLeaveBudget } from "./leaveBudget.ts"
 import { backupOf } from "../storage/snapshots/backups.ts"
 import type { FinalStates } from "../storage/snapshots/finalStates.ts"
-import { evicted, refusedWithRun, staying } from "./refusals.ts"
+import { declinedDuringRun, declinedMove, forcedToLeave } from "./refusals.ts"
 
 /** The number of concurrent moves. More moves would freeze each process for longer, and would hardly finish sooner. */
 const LEAVING_MOVES = 64
@@ -55,31 +55,31 @@ const movePriority = ({ snapshots, type }: LocalProcess): number =>
   !type.hasState || snapshots?.isAtomic === true ? 0 : snapshots === undefined ? 2 : 1
 
 /** Hands off all processes of one sworm, or of all. Limited by `shutdownTimeout`. */
-export type GiveAway = (sworm?: string) => Effect.Effect<void>
+export type HandOffAll = (sworm?: string) => Effect.Effect<void>
 
 interface HandoffDependencies {
   readonly finalStates: FinalStates
   /** Sworms that are being handed off. */
-  readonly givenAway: Set<string>
-  readonly moveAll: (moving: ReadonlyArray<LocalProcess>, how: Moving) => Effect.Effect<number>
+  readonly swormsInHandoff: Set<string>
+  readonly moveAll: (moving: ReadonlyArray<LocalProcess>, how: MoveOptions) => Effect.Effect<number>
   /** The target for a process that can't stay. */
-  readonly next: (process: LocalProcess) => string | undefined
+  readonly nextTarget: (process: LocalProcess) => string | undefined
 }
 
 /** Marks a process that can't stay. If the process declined a move while `run` was active, it is asked again. */
 const evict = (process: LocalProcess): void => {
   if (process.type.implementation?.beginHandoff === undefined) return
-  evicted.add(process)
-  if (refusedWithRun.delete(process)) staying.delete(process)
+  forcedToLeave.add(process)
+  if (declinedDuringRun.delete(process)) declinedMove.delete(process)
 }
 
-export const givingAway = (
+export const makeHandOffAll = (
   core: Core,
   { refusals }: Mover,
-  withinBudget: InTime,
+  withinBudget: WithinLeaveBudget,
   dependencies: HandoffDependencies
-): GiveAway => {
-  const { finalStates, givenAway, moveAll, next } = dependencies
+): HandOffAll => {
+  const { finalStates, swormsInHandoff, moveAll, nextTarget } = dependencies
   /** Whether a move would save a state that has no backup. */
   const wouldLoseState = (process: LocalProcess): boolean =>
     process.options.handoff && backupOf(core, process) === "none"
@@ -93,7 +93,7 @@ export const givingAway = (
     > => [...(sworm === undefined ? processes.all() : processes.of(sworm))]
     const movable = (): Array<LocalProcess> =>
       remainingProcesses().filter((process) =>
-        !staying.has(process) && !unmovable.has(process) && next(process) !== undefined
+        !declinedMove.has(process) && !unmovable.has(process) && nextTarget(process) !== undefined
       )
         .filter((process) => !process.isPaused || !triedInPause.has(process))
         .sort((a, b) => movePriority(b) - movePriority(a))
@@ -101,7 +101,7 @@ export const givingAway = (
     const awaitsTarget = (): boolean =>
       hasNewMember(core) &&
       remainingProcesses().some((process) =>
-        !staying.has(process) && !unmovable.has(process) && wouldLoseState(process)
+        !declinedMove.has(process) && !unmovable.has(process) && wouldLoseState(process)
       )
     const rounds = Effect.fnUntraced(function* (limitMs: number) {
       // A move can't be abandoned while it waits for the `stop` hook, so no move begins once the overtime is used up.
@@ -123,13 +123,13 @@ export const givingAway = (
         const concurrency = Math.max(LEAVING_MOVES, options.concurrentMoves)
         const late = { afterMs: Math.max(0, lateAtMs - nowMs()), concurrency: LATE_MOVES }
         const pace = memory.fullness() < MAX_MEMORY_FULLNESS ? { concurrency, late } : { concurrency }
-        if ((yield* moveAll(moving, { pace, hopeless: unmovable })) === 0) yield* Effect.sleep(SETTLE_MS)
+        if ((yield* moveAll(moving, { pace, unmovable })) === 0) yield* Effect.sleep(SETTLE_MS)
       }
     })
     /** Whether an offer is pending or has got no response, and another node might take the process instead. */
     const hasSecondTarget = (): boolean =>
       stayingMembers(core).length > 1 &&
-      (refusals.silentMembers().length > 0 || remainingProcesses().some(({ lifecycle }) => lifecycle.isStopped))
+      (refusals.unresponsiveMembers().length > 0 || remainingProcesses().some(({ lifecycle }) => lifecycle.isStopped))
     /** Whether one of these members has gone. It may have blocked an offer that a remaining member would accept. */
     const hasLostTarget = (before: ReadonlyArray<MemberRecord>): boolean =>
       stayingMembers(core).length > 0 && before.some((member) => core.parts.members.isGone(sectionOf(member)))
@@ -141,16 +141,18 @@ export const givingAway = (
         yield* Effect.sleep(options.standstillMs)
       }
     })
-    if (sworm !== undefined) givenAway.add(sworm)
+    if (sworm !== undefined) swormsInHandoff.add(sworm)
     const moves = withinBudget((limitMs) => Effect.raceFirst(rounds(limitMs), standstill), MOVES_OVERTIME_MS)
-    yield* Effect.ensuring(moves, Effect.sync(() => sworm !== undefined && givenAway.delete(sworm)))
+    yield* Effect.ensuring(moves, Effect.sync(() => sworm !== undefined && swormsInHandoff.delete(sworm)))
     const leftBehind = remainingProcesses()
     const isLastNode = stayingMembers(core).length === 0
     const obstacles = new Map<string, { readonly why: string }>([...unmovable].map(([{ key }, why]) => [key, { why }]))
-    for (const process of leftBehind) if (staying.has(process)) obstacles.set(process.key, DECLINED)
-    const willingProcesses = leftBehind.filter((process) => !staying.has(process))
-    const undecodable = willingProcesses.filter((process) => refusals.whyNot(process) !== undefined)
-    yield* isLastNode ? warnOfUnfit(willingProcesses) : withinBudget(() => entrustAll(core, undecodable))
+    for (const process of leftBehind) if (declinedMove.has(process)) obstacles.set(process.key, DECLINED)
+    const willingProcesses = leftBehind.filter((process) => !declinedMove.has(process))
+    const undecodable = willingProcesses.filter((process) => refusals.permanentReason(process) !== undefined)
+    yield* isLastNode
+      ? warnOfUnencodableState(willingProcesses)
+      : withinBudget(() => replicateFinalStates(core, undecodable))
     // The wait is limited here, because a process may have no time limit of its own for closing.
     const closed = Effect.andThen(closeInOrder(core, finalStates, leftBehind), core.closings.over(sworm))
     yield* withinBudget(() => Effect.timeoutOption(closed, options.standstillMs))
@@ -165,8 +167,8 @@ export const givingAway = (
  */
 export const makeLeave = (
   core: Core,
-  giveAway: GiveAway,
-  withinBudget: InTime,
+  handOffAll: HandOffAll,
+  withinBudget: WithinLeaveBudget,
   heldSnapshots: SnapshotTable
 ): Effect.Effect<void> => {
   const { members, sections } = core.parts
@@ -177,7 +179,7 @@ export const makeLeave = (
     isLeaving = true
     members.announce({ status: "leaving" })
     yield* withinBudget(() =>
-      giveAway().pipe(Effect.andThen(passOn(core, heldSnapshots)), Effect.andThen(awaitLastWrites))
+      handOffAll().pipe(Effect.andThen(passOn(core, heldSnapshots)), Effect.andThen(awaitLastWrites))
     )
     members.announce({ status: "left" })
   })

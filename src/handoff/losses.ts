@@ -72,7 +72,7 @@ const lossLine = (count: number, lost: ReadonlyArray<Loss>): string => {
  * Warns if a state does not fit its schema. The last node of a cluster attempts no moves, which would otherwise reveal
  * the problem.
  */
-export const warnOfUnfit = (processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
+export const warnOfUnencodableState = (processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
   const withState = processes.filter(({ image, lifecycle, type }) =>
     type.hasState && lifecycle.hasServed && !image.awaitsInit
   )

@@ -10,14 +10,14 @@ export interface MovePace {
   readonly late?: { readonly afterMs: number; readonly concurrency: number }
 }
 
-export interface Moving {
+export interface MoveOptions {
   /** Evaluated before each batch. If the result is `false`, the batch is skipped. */
-  readonly mayGo?: Effect.Effect<boolean>
+  readonly mayProceed?: Effect.Effect<boolean>
   /** The processes move because this node has more than its share. */
   readonly isExcess?: boolean
   readonly pace?: MovePace
   /** The move adds the processes for which a retry is useless to this map, each with the reason. */
-  readonly hopeless?: Map<LocalProcess, string>
+  readonly unmovable?: Map<LocalProcess, string>
 }
 
 /**
@@ -46,13 +46,13 @@ export const inBatches = <A>(
 }
 
 /** Converts a limit on concurrent processes into a limit on concurrent batches of `size` processes. */
-export const paceOf = ({ concurrency, late }: MovePace, size: number): MovePace => ({
+export const paceForBatches = ({ concurrency, late }: MovePace, size: number): MovePace => ({
   concurrency: Math.ceil(concurrency / size),
   ...late === undefined ? {} : { late: { ...late, concurrency: Math.ceil(late.concurrency / size) } }
 })
 
 /** Like `Effect.forEach`, with a concurrency that rises after a delay. */
-export const inTurn = <A>(
+export const forEachPaced = <A>(
   items: Iterable<A>,
   { concurrency, late }: MovePace,
   work: (item: A) => Effect.Effect<void>

@@ -14,7 +14,7 @@ import { inContext } from "../util/asyncContext.ts"
 import { describe } from "../util/describe.ts"
 import { attempted, isDone } from "../util/done.ts"
 import { withOwnServices } from "../util/ownServices.ts"
-import { evicted, refusedWithRun, staying } from "./refusals.ts"
+import { declinedDuringRun, declinedMove, forcedToLeave } from "./refusals.ts"
 
 export interface Packed {
   readonly withState: boolean
@@ -23,7 +23,7 @@ export interface Packed {
   readonly version: number
 }
 
-export const failed = (
+export const handoffError = (
   { name }: { readonly name: string },
   node: string,
   reason: HandoffFailure,
@@ -38,7 +38,7 @@ export const pack = (core: Core, process: LocalProcess, target: string): Effect.
   const begin = (): Effect.Effect<Packed, HandoffError> =>
     Effect.flatMapEager(consultDuringRun(core, process), (earlyAnswer) => {
       if (earlyAnswer?._tag !== "Ignore") return freezeAndEncode(core, process, target, earlyAnswer)
-      refusedWithRun.add(process)
+      declinedDuringRun.add(process)
       return encode(core, process, target, earlyAnswer)
     })
   const { context, inLayer } = process.type
@@ -46,12 +46,14 @@ export const pack = (core: Core, process: LocalProcess, target: string): Effect.
     ? attempted(begin)
     : Effect.timeoutOrElse(withOwnServices(inContext(inLayer, Effect.suspend(begin)), context), {
       duration: core.parts.options.handoffTimeoutMs,
-      orElse: () => Effect.fail(failed(process, target, "Busy", `${awaitedCode(process)} took too long`))
+      orElse: () => Effect.fail(handoffError(process, target, "Busy", `${awaitedCode(process)} took too long`))
     })
   if (isDone(packed)) return packed
   const failedStep = usableHandoffHook(process) === undefined ? "encoding its state failed" : "beginHandoff died"
   return packed.pipe(
-    Effect.catchDefect((defect) => Effect.fail(failed(process, target, "Died", `${failedStep}: ${textOf(defect)}`))),
+    Effect.catchDefect((defect) =>
+      Effect.fail(handoffError(process, target, "Died", `${failedStep}: ${textOf(defect)}`))
+    ),
     Effect.onError(() => Effect.sync(() => process.lifecycle.resume()))
   )
 }
@@ -66,7 +68,7 @@ const awaitedCode = ({ lifecycle }: LocalProcess): string =>
 const consultDuringRun = (core: Core, process: LocalProcess): Effect.Effect<HandoffAnswer<unknown> | undefined> => {
   const { lifecycle } = process
   const hook = lifecycle.endsBackgroundWork(freezeCauseOf(core, process)) ? usableHandoffHook(process) : undefined
-  if (hook === undefined || evicted.has(process)) return Effect.undefined
+  if (hook === undefined || forcedToLeave.has(process)) return Effect.undefined
   const answer = () => getEarlyAnswer(process, hook, core.parts.options.handoffTimeoutMs)
   return Effect.flatMap(lifecycle.freeze("consult"), () => isReady(process) ? answer() : Effect.undefined)
 }
@@ -84,9 +86,11 @@ const freezeAndEncode = (
     : process.lifecycle.freeze(freezeCauseOf(core, process))
   return Effect.flatMapEager(frozen, (): Effect.Effect<Packed, HandoffError> => {
     const whyNotRunning = process.isFrozen ? "it ends" : "it crashed with its current message"
-    if (!isReady(process)) return Exit.fail(failed(process, target, "NotRunning", whyNotRunning))
+    if (!isReady(process)) return Exit.fail(handoffError(process, target, "NotRunning", whyNotRunning))
     if (process.snapshots?.isStoreUnread === true) {
-      return Exit.fail(failed(process, target, "Busy", "it has yet to read the snapshot store, which was unavailable"))
+      return Exit.fail(
+        handoffError(process, target, "Busy", "it has yet to read the snapshot store, which was unavailable")
+      )
     }
     // Streams continue during `beginHandoff`, which may answer with the state as it is now.
     process.lifecycle.noteFinalImage()
@@ -106,31 +110,31 @@ const encode = (
 ): Exit.Exit<Packed, HandoffError> => {
   const { maxStateBytes } = core.parts.options
   if (answer._tag === "Ignore") {
-    staying.add(process)
-    return Exit.fail(failed(process, target, "Ignored", "its process type answered ignore"))
+    declinedMove.add(process)
+    return Exit.fail(handoffError(process, target, "Ignored", "its process type answered ignore"))
   }
   // Unstored collection entries are not part of the image, so a move would lose them.
   if (answer._tag === "Resume" && isPending(process.image.parts.lastWrite)) {
-    return Exit.fail(failed(process, target, "Busy", "a stream has unstored writes"))
+    return Exit.fail(handoffError(process, target, "Busy", "a stream has unstored writes"))
   }
   const { version } = process.image.history
   if (answer._tag === "Restart") return Exit.succeed({ withState: false, state: undefined, version })
   const encoded = encodeState(process.type, { ...process.image.capture(), state: answer.state })
   if (encoded._tag === "Failure") {
     const detail = `its state does not encode: ${describe(encoded)}`
-    return Exit.fail(failed(process, target, "Encoding", detail))
+    return Exit.fail(handoffError(process, target, "Encoding", detail))
   }
   const bytes = bytesAbove(encoded.value, maxStateBytes)
   if (bytes !== undefined) {
     const detail = `its state takes ${bytes} bytes, more than maxStateBytes (${maxStateBytes})`
-    return Exit.fail(failed(process, target, "StateTooLarge", detail))
+    return Exit.fail(handoffError(process, target, "StateTooLarge", detail))
   }
   if (Object.is(answer.state, Ref.getUnsafe(process.state))) process.lifecycle.noteFinalImage()
   return Exit.succeed({ withState: true, state: encoded.value, version })
 }
 
 /** Whether the process can move in a batch: a message being handled, or a slow `init`, would delay the others. */
-export const goesAtOnce = (core: Core, process: LocalProcess): boolean =>
+export const isBatchable = (core: Core, process: LocalProcess): boolean =>
   process.isMovable && packsSynchronously(core, process) && process.lifecycle.closesAtOnce &&
   !core.launcher.slow.has(process.type)
 

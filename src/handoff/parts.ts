@@ -30,6 +30,6 @@ export const makeHandoff = (core: Core, { finalStates, heldReplicas }: SnapshotP
     budget,
     redistribution,
     draining: new Draining(core, mover),
-    leave: makeLeave(core, redistribution.giveAway, withinBudget, heldReplicas.table)
+    leave: makeLeave(core, redistribution.handOffAll, withinBudget, heldReplicas.table)
   }
 }

@@ -13,13 +13,13 @@ import { about, debug, warn } from "../util/log.ts"
 import { inGroups, inSlices } from "../util/slices.ts"
 import { BalancedSworms } from "./balancedSworms.ts"
 import type { Budget } from "./budget.ts"
-import { GROUP, inGroupsOf, moveGrouped } from "./grouping.ts"
-import type { InTime } from "./leaveBudget.ts"
-import { type GiveAway, givingAway } from "./leaving.ts"
-import type { Moving } from "./pacing.ts"
+import { forEachBatch, MOVE_BATCH_SIZE, moveGrouped } from "./grouping.ts"
+import type { WithinLeaveBudget } from "./leaveBudget.ts"
+import { type HandOffAll, makeHandOffAll } from "./leaving.ts"
+import type { MoveOptions } from "./pacing.ts"
 import type { Mover } from "./source.ts"
 import { minorityOf, SETTLE_MS } from "./stopping.ts"
-import { staying } from "./refusals.ts"
+import { declinedMove } from "./refusals.ts"
 
 /** The delay before a process that has a second live instance is checked again. */
 const CONFLICT_RECHECK_MS = 100
@@ -33,16 +33,16 @@ const PERMANENT_FAILURES: ReadonlyArray<HandoffFailure> = ["Encoding", "StateToo
 
 export interface Redistribution {
   /** Runs the rounds until the scope closes. */
-  readonly drive: Effect.Effect<void, never, Scope.Scope>
+  readonly runRounds: Effect.Effect<void, never, Scope.Scope>
   /** Schedules a round after a change of members, hosts or quorum. */
   readonly clusterChanged: () => void
   /** Schedules a round that checks all processes, even in sworms that count as balanced. */
-  readonly look: () => void
+  readonly recheckAll: () => void
   /** Called when a process begins to serve here: its placement may have changed while it could not be moved. */
-  readonly arrived: (process: LocalProcess, how: "started" | "moved") => void
+  readonly onArrived: (process: LocalProcess, how: "started" | "moved") => void
   /** Called whenever a process begins to serve. A move that had to be postponed is due now. */
-  readonly serves: (process: LocalProcess) => void
-  readonly giveAway: GiveAway
+  readonly onServing: (process: LocalProcess) => void
+  readonly handOffAll: HandOffAll
   /** The node to which a process is about to move, if any. */
   readonly target: (process: LocalProcess) => string | undefined
 }
@@ -51,7 +51,7 @@ export const makeRedistribution = (
   core: Core,
   mover: Mover,
   budget: Budget,
-  withinBudget: InTime,
+  withinBudget: WithinLeaveBudget,
   finalStates: FinalStates
 ): Redistribution => {
   const { members, node, options, processes } = core.parts
@@ -74,7 +74,9 @@ export const makeRedistribution = (
     // next node that has room.
     if (hosted.placement.isSticky !== true && mayStay) {
       const home = core.placing.home(hosted, name, type.name, excludedNodes)?.id
-      return home === undefined || home === node.id || mover.refusals.isUnopened(process, home) ? undefined : home
+      return home === undefined || home === node.id || mover.refusals.hasFailedToAcquire(process, home)
+        ? undefined
+        : home
     }
     if (mayStay && !isExcess) return undefined
     const to = core.placing.target(hosted, name, type.name, "", excludedNodes)?.id
@@ -84,9 +86,9 @@ export const makeRedistribution = (
   /**
    * Returns the next node to try. A process that can't stay tries other nodes after the preferred node has rejected it.
    */
-  const next = (process: LocalProcess, isExcess = false): string | undefined =>
+  const nextTarget = (process: LocalProcess, isExcess = false): string | undefined =>
     core.hosts.own(process.sworm, process.type.name) === undefined
-      ? mover.refusals.next(process, (excludedNodes) => target(process, isExcess, excludedNodes))
+      ? mover.refusals.pickTarget(process, (excludedNodes) => target(process, isExcess, excludedNodes))
       : target(process, isExcess)
 
   /** Whether the target has no room; checked before the process is frozen. */
@@ -97,44 +99,50 @@ export const makeRedistribution = (
    * restarts the round.
    */
   const turn: Effect.Effect<boolean> = Effect.suspend(() =>
-    !budget.isPaced ? Effect.succeed(!budget.isPaused) : Effect.map(
-      Effect.raceFirst(budget.turn, roundRequested.await),
+    !budget.isRateLimited ? Effect.succeed(!budget.isPaused) : Effect.map(
+      Effect.raceFirst(budget.awaitNextMove, roundRequested.await),
       () => !budget.isPaused && !roundRequested.isOpen()
     )
   )
 
-  const moveAll = (moving: ReadonlyArray<LocalProcess>, how: Moving): Effect.Effect<number> => {
-    const { hopeless, isExcess = false, mayGo, pace = { concurrency: options.concurrentMoves } } = how
+  const moveAll = (moving: ReadonlyArray<LocalProcess>, how: MoveOptions): Effect.Effect<number> => {
+    const {
+      unmovable,
+      isExcess = false,
+      mayProceed,
+      pace = { concurrency: options.concurrentMoves }
+    } = how
     let moved = 0
     const targetOf = (process: LocalProcess): string | undefined => {
-      const to = next(process, isExcess)
+      const to = nextTarget(process, isExcess)
       return to === undefined || isFull(process, to) ? undefined : to
     }
     const moveBatch = (batch: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
       moveGrouped(core, mover, batch, targetOf, {
         moved: () => void moved++,
         failed: (process, to, { detail, message, reason }) => {
-          const isCausedByProcess = PERMANENT_FAILURES.includes(reason) && !mover.refusals.by(process).includes(to)
-          if (isCausedByProcess) hopeless?.set(process, detail)
+          const isCausedByProcess = PERMANENT_FAILURES.includes(reason) &&
+            !mover.refusals.rejectingMembers(process).includes(to)
+          if (isCausedByProcess) unmovable?.set(process, detail)
           return about(process, debug(message))
         }
       })
     const move = (batch: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
-      mayGo === undefined
+      mayProceed === undefined
         ? moveBatch(batch)
-        : Effect.flatMap(mayGo, (isAllowed) => isAllowed ? moveBatch(batch) : Effect.void)
+        : Effect.flatMap(mayProceed, (isAllowed) => isAllowed ? moveBatch(batch) : Effect.void)
     // Processes move singly under a rate limit, and also when each move changes the load that decides the next move.
-    const size = isExcess || (mayGo !== undefined && budget.isPaced) ? 1 : GROUP
-    return Effect.map(inGroupsOf(size, core, moving, pace, targetOf, move), () => moved)
+    const size = isExcess || (mayProceed !== undefined && budget.isRateLimited) ? 1 : MOVE_BATCH_SIZE
+    return Effect.map(forEachBatch(size, core, moving, pace, targetOf, move), () => moved)
   }
 
   /** Sworms that are being handed off. Rounds skip them, or two moves of one process would compete. */
-  const givenAway = new Set<string>()
+  const swormsInHandoff = new Set<string>()
 
   const mayMove = (process: LocalProcess): boolean =>
     // A paused process doesn't count as movable, because each attempt would end its pause.
-    process.isMovable && !givenAway.has(process.sworm) &&
-    process.hosted.redistribution === "active" && !staying.has(process)
+    process.isMovable && !swormsInHandoff.has(process.sworm) &&
+    process.hosted.redistribution === "active" && !declinedMove.has(process)
 
   /** Misplaced processes that the last round has skipped, since they were starting, restarting or frozen. */
   const skippedProcesses = new WeakSet<LocalProcess>()
@@ -157,7 +165,7 @@ export const makeRedistribution = (
    * Checks the placement of a new process, because its registrar may have used an old list of hosts. A moved process
    * stays until a later round, because its source may have had a newer view of the cluster than this node.
    */
-  const arrived: Redistribution["arrived"] = (process, how) => {
+  const onArrived: Redistribution["onArrived"] = (process, how) => {
     // An instance that has waited for its source or its claim may have outlasted the quorum, and has to stop now.
     if (!core.quorum.holds(process.hosted)) return void clusterChange.openUnsafe()
     if (isOnlyHost(process.sworm) || process.hosted.redistribution !== "active") return
@@ -169,7 +177,8 @@ export const makeRedistribution = (
     else roundRequested.openUnsafe()
   }
 
-  const serves = (process: LocalProcess): void => void (skippedProcesses.delete(process) && roundRequested.openUnsafe())
+  const onServing = (process: LocalProcess): void =>
+    void (skippedProcesses.delete(process) && roundRequested.openUnsafe())
 
   let isLateRoundScheduled = false
   /** Schedules a round for processes whose home is full, or that have just arrived away from it. */
@@ -226,16 +235,16 @@ export const makeRedistribution = (
   ): Effect.Effect<readonly [Array<LocalProcess>, waitMs: number]> => {
     const now: Array<LocalProcess> = []
     let waitMs = Infinity
-    const look = inSlices(moving, (process) => {
-      const rest = Math.max(budget.restOf(process), isContested(process) ? CONFLICT_RECHECK_MS : 0)
+    const recheckAll = inSlices(moving, (process) => {
+      const rest = Math.max(budget.remainingResidenceMs(process), isContested(process) ? CONFLICT_RECHECK_MS : 0)
       if (rest === 0) now.push(process)
       else waitMs = Math.min(waitMs, rest)
     })
-    return Effect.map(look, () => [now, waitMs])
+    return Effect.map(recheckAll, () => [now, waitMs])
   }
 
   /** Moves the processes in chunks, because choosing their targets blocks the event loop. */
-  const moveInChunks = Effect.fnUntraced(function* (moving: ReadonlyArray<LocalProcess>, how: Moving) {
+  const moveInChunks = Effect.fnUntraced(function* (moving: ReadonlyArray<LocalProcess>, how: MoveOptions) {
     let moved = 0
     for (const [turn, batch] of inGroups(moving, CHUNK_SIZE).entries()) {
       // The earlier chunks may have taken a long time, so the processes of later chunks are checked again.
@@ -244,28 +253,28 @@ export const makeRedistribution = (
     return moved
   })
 
-  const { endAway, endLastCommits, stopMinority } = minorityOf(core, finalStates)
+  const { closeReassigned, abandonLastCommits, stopMinority } = minorityOf(core, finalStates)
 
   let failures = 0
   const clusterChanged = (): void => {
     failures = 0
-    balanced.refresh()
+    balanced.dropChanged()
     // The processes stop immediately, because the store has given their names away, even if it accepts this node again
     // a moment later.
-    if (core.parts.authority?.holds() === false) endAway()
-    endLastCommits()
+    if (core.parts.authority?.holds() === false) closeReassigned()
+    abandonLastCommits()
     clusterChange.openUnsafe()
     roundRequested.openUnsafe()
   }
 
-  const look = (): void => {
+  const recheckAll = (): void => {
     balanced.clear()
     clusterChanged()
   }
 
   /** The processes that have to move, of the sworms that are not known to be balanced. */
   const allMisplaced: Effect.Effect<ReadonlyArray<LocalProcess>> = Effect.suspend(() => {
-    const skipped = balanced.begin()
+    const skipped = balanced.beginRound()
     const all: Array<LocalProcess> = []
     const search = inSlices(processes.all((sworm) => skipped.has(sworm) || isOnlyHost(sworm)), (process) => {
       if (checkMisplaced(process)) all.push(process)
@@ -283,8 +292,8 @@ export const makeRedistribution = (
     const all = yield* allMisplaced
     const [moving, restMs] = yield* readyToMove(all)
     const [excess, excessRestMs] = yield* readyToMove(all.length > 0 ? [] : yield* surplus)
-    const moved = (yield* moveInChunks(moving, { mayGo: turn })) +
-      (yield* moveInChunks(excess, { mayGo: turn, isExcess: true }))
+    const moved = (yield* moveInChunks(moving, { mayProceed: turn })) +
+      (yield* moveInChunks(excess, { mayProceed: turn, isExcess: true }))
     const retryMs = moved >= moving.length + excess.length
       ? Infinity
       : Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** Math.min(failures++, 8))
@@ -312,7 +321,20 @@ export const makeRedistribution = (
       )
     ))
 
-  const drive = Effect.forEach([round, stopWithoutQuorum], forkLoop, { discard: true })
-  const giveAway = givingAway(core, mover, withinBudget, { finalStates, givenAway, moveAll, next })
-  return { drive, clusterChanged, look, arrived, serves, giveAway, target }
+  const runRounds = Effect.forEach([round, stopWithoutQuorum], forkLoop, { discard: true })
+  const handOffAll = makeHandOffAll(core, mover, withinBudget, {
+    finalStates,
+    swormsInHandoff,
+    moveAll,
+    nextTarget
+  })
+  return {
+    runRounds,
+    clusterChanged,
+    recheckAll,
+    onArrived,
+    onServing,
+    handOffAll,
+    target
+  }
 }

@@ -17,7 +17,7 @@ const PERMANENT_REASONS: ReadonlyArray<HandoffFailure> = ["Encoding", "StateTooL
 const TEMPORARY_REASONS: ReadonlyArray<HandoffFailure> = ["Refused", "Unreachable"]
 
 interface MoveRefusal {
-  readonly isLasting: boolean
+  readonly isPermanent: boolean
   readonly detail: string
 }
 
@@ -27,11 +27,11 @@ const AVOID_UNRESPONSIVE_MS = 20_000
 const NO_MEMBERS: ReadonlyArray<string> = []
 
 /** Processes whose `beginHandoff` has declined a move. */
-export const staying: WeakSet<LocalProcess> = new WeakSet()
+export const declinedMove: WeakSet<LocalProcess> = new WeakSet()
 /** The processes that have declined a move while their `run` was active. They may agree once `run` has ended. */
-export const refusedWithRun: WeakSet<LocalProcess> = new WeakSet()
+export const declinedDuringRun: WeakSet<LocalProcess> = new WeakSet()
 /** Processes that end here unless they move, so their `run` is interrupted before they are asked. */
-export const evicted: WeakSet<LocalProcess> = new WeakSet()
+export const forcedToLeave: WeakSet<LocalProcess> = new WeakSet()
 
 export class Refusals {
   readonly #core: Core
@@ -53,10 +53,10 @@ export class Refusals {
     return this.#core.parts.members.view().present.filter((member) => matches(sectionOf(member))).map(({ id }) => id)
   }
 
-  note(process: LocalProcess, by: SectionId, reason: HandoffFailure, detail: string): void {
-    const isLasting = PERMANENT_REASONS.includes(reason)
-    if (!isLasting && !TEMPORARY_REASONS.includes(reason)) return
-    getOrInsert(this.#rejections, process, () => new Map()).set(by, { isLasting, detail })
+  record(process: LocalProcess, by: SectionId, reason: HandoffFailure, detail: string): void {
+    const isPermanent = PERMANENT_REASONS.includes(reason)
+    if (!isPermanent && !TEMPORARY_REASONS.includes(reason)) return
+    getOrInsert(this.#rejections, process, () => new Map()).set(by, { isPermanent, detail })
     if (reason !== "Unreachable") return
     for (const section of this.#unresponsiveUntil.keys()) {
       if (!this.#isUnresponsive(section)) this.#unresponsiveUntil.delete(section)
@@ -65,7 +65,7 @@ export class Refusals {
   }
 
   /** Forgets all rejections, since an operator may have removed their causes. */
-  forget(): void {
+  clear(): void {
     this.#rejections = new WeakMap()
   }
 
@@ -74,30 +74,32 @@ export class Refusals {
   }
 
   /** Members that have recently left an offer unanswered. */
-  silentMembers(): ReadonlyArray<string> {
+  unresponsiveMembers(): ReadonlyArray<string> {
     return this.#unresponsiveUntil.size === 0 ? NO_MEMBERS : this.#memberIds((section) => this.#isUnresponsive(section))
   }
 
-  noteUnopened(process: LocalProcess, by: ReadonlyArray<string>): void {
+  recordAcquireFailures(process: LocalProcess, by: ReadonlyArray<string>): void {
     const members = this.#core.parts.members.view().present.filter(({ id }) => by.includes(id))
     if (members.length > 0) this.#acquireFailures.set(process, members.map(sectionOf))
   }
 
   /** Whether that member, in its current incarnation, could not acquire the resource of the process. */
-  isUnopened(process: LocalProcess, id: string): boolean {
+  hasFailedToAcquire(process: LocalProcess, id: string): boolean {
     const failedSections = this.#acquireFailures.get(process)
     return failedSections !== undefined && this.#memberIds((section) => failedSections.includes(section)).includes(id)
   }
 
   /** Returns the members that have rejected the process since they started. */
-  by(process: LocalProcess): ReadonlyArray<string> {
+  rejectingMembers(process: LocalProcess): ReadonlyArray<string> {
     const rejections = this.#rejections.get(process)
     return rejections === undefined ? NO_MEMBERS : this.#memberIds((section) => rejections.has(section))
   }
 
   /** Returns the reason for a permanent rejection, if any member has given such a reason. */
-  whyNot(process: LocalProcess): string | undefined {
-    for (const { detail, isLasting } of this.#rejections.get(process)?.values() ?? []) if (isLasting) return detail
+  permanentReason(process: LocalProcess): string | undefined {
+    for (const { detail, isPermanent } of this.#rejections.get(process)?.values() ?? []) {
+      if (isPermanent) return detail
+    }
     return undefined
   }
 
@@ -106,20 +108,25 @@ export class Refusals {
    * member. If the other members are merely full, a drain retries only the unresponsive members, because its process
    * can stay here.
    */
-  next(process: LocalProcess, pick: (excludedNodes: ReadonlyArray<string>) => string | undefined): string | undefined {
+  pickTarget(
+    process: LocalProcess,
+    pick: (excludedNodes: ReadonlyArray<string>) => string | undefined
+  ): string | undefined {
     const hasRoom = (id: string | undefined): boolean =>
       id !== undefined && this.#core.hosts.at(process.sworm, id)?.hasRoom !== false
-    const unresponsive = this.silentMembers()
-    const responsive = unresponsive.length === 0 ? undefined : pick([...this.by(process), ...unresponsive])
+    const unresponsive = this.unresponsiveMembers()
+    const responsive = unresponsive.length === 0
+      ? undefined
+      : pick([...this.rejectingMembers(process), ...unresponsive])
     if (hasRoom(responsive)) return responsive
-    const to = pick(this.by(process))
+    const to = pick(this.rejectingMembers(process))
     const rejections = this.#rejections.get(process)
     if (rejections === undefined || hasRoom(to)) return to
     const triesAll = to === undefined || this.#core.hosts.own(process.sworm, process.type.name) === undefined
     const sizeBefore = rejections.size
-    for (const [section, { isLasting }] of rejections) {
-      if (!isLasting && (triesAll || this.#isUnresponsive(section))) rejections.delete(section)
+    for (const [section, { isPermanent }] of rejections) {
+      if (!isPermanent && (triesAll || this.#isUnresponsive(section))) rejections.delete(section)
     }
-    return rejections.size === sizeBefore ? to : pick(this.by(process))
+    return rejections.size === sizeBefore ? to : pick(this.rejectingMembers(process))
   }
 }

@@ -37,12 +37,12 @@ const skipFirstWrites = (processes: Processes): ReadonlySet<LocalProcess> => {
 
 interface Minority {
   /** Begins to close processes whose names the store has given to other nodes, in the background. */
-  readonly endAway: () => void
+  readonly closeReassigned: () => void
   /**
    * Abandons the last commits in sworms that are no longer deserted. A commit is abandoned if another side of a
    * partition could start the name, or if the returning quorum would commit a turn whose calls were rejected.
    */
-  readonly endLastCommits: () => void
+  readonly abandonLastCommits: () => void
   readonly stopMinority: Effect.Effect<void>
 }
 
@@ -96,7 +96,7 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
     fork(forkInSlices(stored, shutDown, quorum.withhold(hosted)))
   }
 
-  const endLastCommits = (): void => {
+  const abandonLastCommits = (): void => {
     if (committingProcesses.size === 0) return
     for (const hosted of [...processes.sworms()].filter((hosted) => !quorum.isDeserted(hosted))) {
       const waiting = [...committingProcesses].filter((process) => process.hosted === hosted)
@@ -118,7 +118,7 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
   /**
    * Closes all processes without yielding, because no process may still respond when the store accepts this node again.
    */
-  const endAway = (): void => {
+  const closeReassigned = (): void => {
     const sworms = swormsWithoutQuorum()
     sworms.forEach(shutDownIfDeserted)
     for (const process of sworms.flatMap((hosted) => [...closableProcesses(hosted)])) {
@@ -137,10 +137,10 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
   const stopMinority = Effect.suspend(() =>
     authority === undefined
       ? Effect.forEach(swormsWithoutQuorum(), stop, { concurrency: "unbounded", discard: true })
-      : Effect.sync(endAway)
+      : Effect.sync(closeReassigned)
   )
 
-  return { endAway, endLastCommits, stopMinority }
+  return { closeReassigned, abandonLastCommits, stopMinority }
 }
 
 /**

@@ -52,7 +52,7 @@ const replicateFinalState = (core: Core, sender: SnapshotSender, process: LocalP
   return Effect.andThen(process.lifecycle.freeze("eviction"), replicate)
 }
 
-export const entrustAll = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<unknown> => {
+export const replicateFinalStates = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<unknown> => {
   const sender = new SnapshotSender(core.parts.requests)
   const all = Effect.forEach(processes, (process) => replicateFinalState(core, sender, process), {
     concurrency: CONCURRENCY

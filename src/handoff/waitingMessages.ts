@@ -11,7 +11,7 @@ export interface Part {
 }
 
 /** Splits waiting messages into parts that fit a frame each. There is at least one part, so that there is a commit. */
-export const inParts = (
+export const splitIntoParts = (
   messages: ReadonlyArray<Forwarded>,
   maxBytes: number
 ): ReadonlyArray<Part> => {
@@ -30,7 +30,7 @@ export const inParts = (
 }
 
 /** Converts a message's deadline into the remaining time, because the clocks of two nodes differ. */
-export const departing = (
+export const toMovedMessage = (
   { cast, deadlineMs, isHanded = false, ...message }: Forwarded,
   nowMs: number
 ): MovedMessage => ({
@@ -39,7 +39,7 @@ export const departing = (
   cast: cast === undefined ? undefined : { ...cast, isHanded }
 })
 
-export const arriving = ({ cast, remainingMs, ...message }: MovedMessage, nowMs: number): Forwarded => ({
+export const fromMovedMessage = ({ cast, remainingMs, ...message }: MovedMessage, nowMs: number): Forwarded => ({
   ...message,
   deadlineMs: nowMs + remainingMs,
   cast,

@@ -18,7 +18,7 @@ import { registrarOf } from "./registrarOf.ts"
 import { sectionOf } from "../membership/views.ts"
 import type { Changes } from "./changes.ts"
 import type { Lookups } from "./lookups.ts"
-import { beginEachAsked, type Grouping, type Responded, type Single } from "../messaging/requests/grouped.ts"
+import { beginEachAsked, type Grouping, type Responded, type SingleRequest } from "../messaging/requests/grouped.ts"
 import type { NoAnswer } from "../messaging/requests/requests.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { HolderAnswer, ToEnd } from "../messaging/requests/messages/registration.ts"
@@ -51,8 +51,8 @@ interface Ending {
 }
 
 const grouping: Grouping<ToEnd, HolderAnswer> = {
-  alone: Method.unregister,
-  together: Method.unregisterAll,
+  single: Method.unregister,
+  batch: Method.unregisterAll,
   bytes: () => 0
 }
 
@@ -244,7 +244,7 @@ export class Unregistering {
   }
 
   /** The first request for a name, if another node is known to hold it. */
-  #requestOf(ending: Ending): Single<ToEnd> | undefined {
+  #requestOf(ending: Ending): SingleRequest<ToEnd> | undefined {
     const { authority, directory, node } = this.#core.parts
     // with an external store, each name may take its own time
     if (authority !== undefined || isDeadlocked(ending)) return undefined

@@ -116,7 +116,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     ...registration,
     ...handoff,
     ...supervision,
-    names: new NamesInStore(core, durable.durable, durable.waking, handoff.redistribution.giveAway, eraseRow),
+    names: new NamesInStore(core, durable.durable, durable.waking, handoff.redistribution.handOffAll, eraseRow),
     sends,
     indexing: new Indexing(core, { ...durable, ...snapshots }),
     erasure,
@@ -151,7 +151,7 @@ const startBackgroundTasks = Effect.fnUntraced(function* (
   const { isAlone, memory, options } = core.parts
   yield* residency.drive(isAlone)
   yield* leases.drive(core, (sworm, name, lease) => ends.expire(sworm, name, lease))
-  yield* redistribution.drive
+  yield* redistribution.runRounds
   yield* core.quorum.drive
   if (memory.isWatched) yield* Effect.forkScoped(memory.watch)
   else if ((options.maxMemoryBytes ?? Infinity) < Infinity) yield* warn(UNWATCHED)

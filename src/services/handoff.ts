@@ -120,7 +120,7 @@ const executeCommand = (
       case "pause":
       case "resume":
         budget.isPaused = command === "pause"
-        redistribution.look()
+        redistribution.recheckAll()
         return Effect.undefined
       case "drain":
         draining.begin(deadlineMs === 0 ? options.shutdownTimeoutMs : deadlineMs)

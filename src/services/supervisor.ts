@@ -85,7 +85,7 @@ const unhost = ({ core: { parts }, names, redistribution }: EngineParts, sworm: 
     names.unhost(sworm)
     parts.processes.unhost(sworm)
   })
-  return parts.closingSworms.close([sworm], Effect.ensuring(redistribution.giveAway(sworm), stopHosting))
+  return parts.closingSworms.close([sworm], Effect.ensuring(redistribution.handOffAll(sworm), stopHosting))
 }
 
 const start = (registering: Registering, request: StartRequest): Effect.Effect<ProcessRef, RegisterError> => {

@@ -18,7 +18,7 @@ type IsHome = (sworm: string, name: string, type: string) => boolean
 
 interface OrphanSearch {
   /** The search has examined the names up to this version. */
-  after: number
+  afterVersion: number
   /**
    * Whether members or hosts have changed since the search began. If so, the search runs again, because homes may have
    * changed.
@@ -41,14 +41,14 @@ export class ColdOrphans {
   }
 
   /** Starts a search of each dead node's names. Called after a change of members or hosts. */
-  look(): void {
+  search(): void {
     const { members, sections } = this.#core.parts
     if (sections.replica.coldSize === 0) return
     for (const section of sections.replica.sections()) {
       // No node takes over the names of a dead node before that node's last writes have arrived.
       if (!members.isGone(section) || !sections.isSettled(section)) continue
       const search = this.#searches.get(section)
-      if (search === undefined) this.#searches.set(section, { after: 0, isOutdated: false })
+      if (search === undefined) this.#searches.set(section, { afterVersion: 0, isOutdated: false })
       else search.isOutdated = true
     }
     if (!this.#isSearching) this.#continueSearch()
@@ -65,13 +65,13 @@ export class ColdOrphans {
   /** Searches the next batch of a section, and returns whether more names may follow. */
   #searchBatch(section: SectionId, search: OrphanSearch): boolean {
     const { directory, members, sections: { replica } } = this.#core.parts
-    const keys = members.isGone(section) ? replica.coldKeys(section, search.after, BATCH_SIZE) : []
+    const keys = members.isGone(section) ? replica.coldKeys(section, search.afterVersion, BATCH_SIZE) : []
     for (const { name, sworm, type } of keys) {
       const slot = this.#isHome(sworm, name, type) ? directory.slot(sworm, name) : undefined
       if (slot !== undefined) this.#onFound(slot)
     }
-    if (keys.length === BATCH_SIZE) search.after = keys.at(-1)!.version
-    else if (search.isOutdated) this.#searches.set(section, { after: 0, isOutdated: false })
+    if (keys.length === BATCH_SIZE) search.afterVersion = keys.at(-1)!.version
+    else if (search.isOutdated) this.#searches.set(section, { afterVersion: 0, isOutdated: false })
     else this.#searches.delete(section)
     return this.#searches.has(section)
   }

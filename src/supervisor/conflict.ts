@@ -40,7 +40,7 @@ import type { Slot } from "../node/directory/nameEntries.ts"
 import { isBlank } from "../storage/snapshots/mergeInto.ts"
 import type { SnapshotMerger } from "../storage/snapshots/snapshotMerger.ts"
 import { inGroups } from "../util/slices.ts"
-import { Merging } from "./merging.ts"
+import { ConflictMerger } from "./merging.ts"
 import type { StoreSharing } from "../storage/snapshots/storeSharing.ts"
 
 /** The limits of the backoff between attempts. They are short, because the instance is frozen meanwhile. */
@@ -72,7 +72,7 @@ interface SupersededState extends SupersededInstance {
    * Whether the instance closes without handing over its state, because the state could not be sent within
    * `settleTimeout`.
    */
-  readonly isGivenUp: boolean
+  readonly hasTimedOut: boolean
 }
 
 /**
@@ -103,7 +103,7 @@ export class ConflictResolver {
       ({ survivor, ...instance }) =>
         Effect.orElseSucceed(requests.ask(survivor, Method.settle, instance, options.handoffTimeoutMs), () => undefined)
     )
-    new Merging(core, this.#raisedAbove, merger, sharing)
+    new ConflictMerger(core, this.#raisedAbove, merger, sharing)
   }
 
   /** Begins to resolve a conflict in which this node's instance is superseded. */
@@ -152,7 +152,7 @@ export class ConflictResolver {
       discard: true
     })
     return Effect.suspend(() => {
-      const states = instances.map((instance) => ({ ...instance, isGivenUp: this.#hasTimedOut(instance.process) }))
+      const states = instances.map((instance) => ({ ...instance, hasTimedOut: this.#hasTimedOut(instance.process) }))
       return Effect.andThen(freeze, Effect.suspend(() => this.#merge(survivor, states)))
     }).pipe(
       Effect.catchCause(() => Effect.succeed(false)),
@@ -251,12 +251,12 @@ export class ConflictResolver {
    * this instance has become the survivor, and `undefined` if its state has to be sent again.
    */
   #handleReply(
-    { isGivenUp, process }: SupersededState,
+    { hasTimedOut, process }: SupersededState,
     survivor: SectionId,
     { isRecalled, ok, undecodable, version }: MergeReply
   ): number | undefined {
     if (ok) {
-      if (process !== undefined) this.#finish(process, isGivenUp, isRecalled === true)
+      if (process !== undefined) this.#finish(process, hasTimedOut, isRecalled === true)
       return version
     }
     if (process === undefined || undecodable === undefined) return undefined
@@ -268,12 +268,12 @@ export class ConflictResolver {
    * Ends conflict resolution, and reports the state if it was not sent. `isRecalled` says that the survivor has merged
    * the last snapshot instead.
    */
-  #finish(process: LocalProcess, isGivenUp: boolean, isRecalled: boolean): void {
+  #finish(process: LocalProcess, hasTimedOut: boolean, isRecalled: boolean): void {
     this.#firstAttempts.delete(process)
-    if (!hasState(process) || (!isGivenUp && !this.#unencodable.has(process))) return
+    if (!hasState(process) || (!hasTimedOut && !this.#unencodable.has(process))) return
     if (isRecalled && process.snapshots?.current !== undefined) return
     const { ref } = process
-    const why = isGivenUp
+    const why = hasTimedOut
       ? "it could not be handed to the surviving instance within settleTimeout"
       : "it does not fit its schema, and could not be handed to the surviving instance"
     this.#core.reports.emit(
@@ -285,7 +285,7 @@ export class ConflictResolver {
 
   /** Returns the request for one instance, or `undefined` while the instance can't be sent. */
   #pack(
-    { isGivenUp, process, slot: { name, sworm } }: SupersededState,
+    { hasTimedOut, process, slot: { name, sworm } }: SupersededState,
     survivor: SectionId,
     floors: Floors
   ): SupersededImage | undefined {
@@ -294,7 +294,7 @@ export class ConflictResolver {
     if (claim === undefined) return undefined
     // The state is not final while the instance restarts or wakes.
     if (process !== undefined && !process.lifecycle.isStopped) return undefined
-    const encoded = process !== undefined && hasState(process) && !isGivenUp
+    const encoded = process !== undefined && hasState(process) && !hasTimedOut
       ? encodeState(process.type, process.image.capture())
       : undefined
     const isEncoded = encoded?._tag === "Success"

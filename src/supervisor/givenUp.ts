@@ -15,7 +15,7 @@ import type { Slot } from "../node/directory/nameEntries.ts"
 /** The maximum number of records on one node, for all its sworms together. The oldest records are dropped first. */
 const MAX_RECORDS = 1000
 
-export class GivenUps {
+export class PermanentFailures {
   readonly #core: Core
   /** The epochs of the records in this node's section, oldest first. They include the records that it has copied from dead nodes. */
   readonly #ownRecordEpochs = new Map<string, number>()
@@ -24,7 +24,7 @@ export class GivenUps {
     this.#core = core
   }
 
-  note(sworm: string, name: string, claim: Claim, detail: string): void {
+  record(sworm: string, name: string, claim: Claim, detail: string): void {
     const { epoch, groups, metadata, spec } = claim
     if (spec === undefined) return
     const { sections } = this.#core.parts
@@ -44,7 +44,7 @@ export class GivenUps {
     if (epoch !== undefined) this.#ownRecordEpochs.set(key, epoch)
   }
 
-  get isAny(): boolean {
+  get hasRecords(): boolean {
     return this.#ownRecordEpochs.size > 0
   }
 
@@ -53,7 +53,7 @@ export class GivenUps {
   }
 
   /** Drops the record of a name that has been registered again or unregistered since. */
-  look(slot: Slot): void {
+  dropIfObsolete(slot: Slot): void {
     if (this.#ownRecordEpochs.size === 0) return
     const key = givenUpKey(slot.sworm, slot.name)
     const epoch = this.#ownRecordEpochs.get(key)

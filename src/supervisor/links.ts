@@ -21,18 +21,18 @@ export class Links {
   }
 
   /** Restarts processes that are linked to a name whose claim has changed. */
-  look({ sworm, view }: Slot): void {
+  onClaimChanged({ sworm, view }: Slot): void {
     const link = view.claims[0]?.claim.extras?.link
     if (link !== undefined) this.#scheduleCheck(sworm, link.names)
   }
 
   /** Called when a process serves again, to perform the restarts that had to wait while the process was busy. */
-  serves(process: LocalProcess): void {
+  onServing(process: LocalProcess): void {
     if (this.#linkOf(process) !== undefined) this.#scheduleCheck(process.sworm, [process.name])
   }
 
   /** Called when a process on any node has exceeded its restart limit. The processes that are linked to it end, too. */
-  givenUp(sworm: string, name: string): void {
+  onPermanentFailure(sworm: string, name: string): void {
     if (this.#core.parts.directory.mayContinue(sworm, name)) {
       return void this.#undecidedFailures.set(keyOf(sworm, name), { sworm, name })
     }
@@ -46,13 +46,13 @@ export class Links {
    * Checks again a name that failed permanently while another instance could still continue. Without an argument,
    * checks all such names.
    */
-  lookAtUndecided(changed?: Pick<Slot, "name" | "sworm">): void {
+  recheckUndecided(changed?: Pick<Slot, "name" | "sworm">): void {
     if (
       this.#undecidedFailures.size === 0 ||
       (changed && !this.#undecidedFailures.has(keyOf(changed.sworm, changed.name)))
     ) return
     for (const { name, sworm } of changed ? [changed] : [...this.#undecidedFailures.values()]) {
-      queueMicrotask(() => this.givenUp(sworm, name))
+      queueMicrotask(() => this.onPermanentFailure(sworm, name))
     }
   }
 

@@ -51,12 +51,12 @@ export class LongWaits {
     this.#logLimit = new RateLimit(LOG_INTERVAL_MS, core.parts.nowMs)
   }
 
-  get isAny(): boolean {
+  get hasWaits(): boolean {
     return this.#nameWaits.size > 0 || this.#sectionWaits.size > 0
   }
 
   /** Starts or stops tracking a name after its claims have changed. */
-  note({ first, name, sworm }: Slot): void {
+  track({ first, name, sworm }: Slot): void {
     if (!isBetweenNodes(first)) {
       if (this.#nameWaits.size > 0) this.#nameWaits.delete(keyOf(sworm, name))
       return
@@ -66,7 +66,7 @@ export class LongWaits {
   }
 
   /** Logs the waits that have become too long. Called periodically. */
-  look(): void {
+  logOverdue(): void {
     this.#countOrphans()
     const cutoffMs = this.#core.parts.nowMs() - LONG_WAIT_MS
     for (const waits of [this.#nameWaits, this.#sectionWaits]) {

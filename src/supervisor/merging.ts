@@ -27,7 +27,7 @@ import type { MergeReply, SupersededImage } from "../messaging/requests/messages
 import { STORED } from "../process/storage.ts"
 import type { StoreSharing } from "../storage/snapshots/storeSharing.ts"
 
-export const settled = Metric.counter("sworm_conflicts_settled", {
+export const resolvedConflicts = Metric.counter("sworm_conflicts_settled", {
   description: "Names that ran twice after a split, and whose other copy was merged into this node's",
   incremental: true
 })
@@ -44,11 +44,11 @@ const RETRY_LATER: MergeReply = { ok: false, version: 0 }
 /**
  * The instances that survive because other nodes could not decode their state, each with the sections of those nodes.
  */
-export type Raised = WeakMap<LocalProcess, Set<SectionId>>
+export type RaisedInstances = WeakMap<LocalProcess, Set<SectionId>>
 
-export class Merging {
+export class ConflictMerger {
   readonly #core: Core
-  readonly #raisedAbove: Raised
+  readonly #raisedAbove: RaisedInstances
   readonly #merger: SnapshotMerger
   readonly #sharing: StoreSharing
   /**
@@ -57,7 +57,7 @@ export class Merging {
    */
   readonly #snapshotSearches = new WeakMap<LocalProcess, Map<ClaimId, boolean>>()
 
-  constructor(core: Core, raised: Raised, merger: SnapshotMerger, sharing: StoreSharing) {
+  constructor(core: Core, raised: RaisedInstances, merger: SnapshotMerger, sharing: StoreSharing) {
     this.#sharing = sharing
     this.#merger = merger
     this.#core = core
@@ -146,7 +146,7 @@ export class Merging {
         applyHandled(core.parts, sworm, name, process, handled, { isAll: false, withAnswers: merged !== "mine" })
         const epoch = Math.max(core.names.nextEpoch(sworm, name), theirs.claim.epoch + 1)
         if (process !== undefined) this.#raisedAbove.get(process)?.delete(theirs.section)
-        core.parts.fork(Metric.update(settled, 1))
+        core.parts.fork(Metric.update(resolvedConflicts, 1))
         core.reports.log.add("Conflict", sworm, name, nodeOf(theirs.section))
         const combinedClaim = isCached && hasDetailsInRow(process, claim, theirs.claim)
           ? withExtras(claim, { link: extrasOf(claim).link ?? extrasOf(theirs.claim).link })

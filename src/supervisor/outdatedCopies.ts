@@ -48,7 +48,7 @@ interface OutdatedInstance {
   /** The registrations of the claim that was rejected. The name may have ended and been registered again since. */
   readonly registrations: ReadonlyArray<string>
   /** The other instance's last snapshot, and when this node first saw that snapshot. */
-  quiet: { readonly snapshot: string; readonly sinceMs: number } | undefined
+  otherSnapshot: { readonly snapshot: string; readonly sinceMs: number } | undefined
 }
 
 /**
@@ -59,7 +59,7 @@ const rivalOf = ({ registrations, stored }: OutdatedInstance, claim: Claim | und
     ? stored.claim
     : undefined
 
-export class OutdatedCopies {
+export class OutdatedInstances {
   readonly #core: Core
   readonly #ends: Ends
   readonly #merger: SnapshotParts["merger"]
@@ -80,7 +80,7 @@ export class OutdatedCopies {
   }
 
   /** Called when the name store has rejected this node's claim in favour of `stored`. */
-  refused(sworm: string, name: string, outcome: Exclude<WriteOutcome, "written">, stored: DurableName): void {
+  onClaimRejected(sworm: string, name: string, outcome: Exclude<WriteOutcome, "written">, stored: DurableName): void {
     const claim = this.#claimOf(sworm, name)
     if (claim === undefined) return
     if (outcome === "outdated") this.#track(sworm, name, stored, true)
@@ -141,7 +141,14 @@ export class OutdatedCopies {
   #track(sworm: string, name: string, stored: DurableName, isRecord: boolean): void {
     const key = keyOf(sworm, name)
     const { registrations } = this.#claimOf(sworm, name)!
-    this.#instances.set(key, { sworm, name, stored, isRecord, registrations, quiet: this.#instances.get(key)?.quiet })
+    this.#instances.set(key, {
+      sworm,
+      name,
+      stored,
+      isRecord,
+      registrations,
+      otherSnapshot: this.#instances.get(key)?.otherSnapshot
+    })
     this.#poll(this.#core.parts.fork)
   }
 
@@ -208,20 +215,22 @@ export class OutdatedCopies {
   }
 
   #isOtherQuiet(instance: OutdatedInstance): Effect.Effect<boolean> {
-    const { name, quiet, sworm } = instance
+    const { name, otherSnapshot, sworm } = instance
     const { node, nowMs, processes } = this.#core.parts
     const isSafe = this.#rows?.isFenced === true && processes.get(sworm, name)?.isAtomic === true
-    if (!isSafe || (quiet !== undefined && nowMs() - quiet.sinceMs < QUIET_MS)) return Effect.succeed(false)
+    if (!isSafe || (otherSnapshot !== undefined && nowMs() - otherSnapshot.sinceMs < QUIET_MS)) {
+      return Effect.succeed(false)
+    }
     return Effect.match(this.#rows!.read(instance), {
       onFailure: () => false,
       onSuccess: (last) => {
         // If only the name store rejects this instance, it continues to write snapshots, which must not count as
         // activity of the other instance.
         const snapshot = last?.holder === node.section ? "own" : `${last?.holder} ${last?.epoch} ${last?.seq}`
-        if (snapshot === quiet?.snapshot) return true
+        if (snapshot === otherSnapshot?.snapshot) return true
         // The entry is looked up again, because each rejection replaces it.
         const current = this.#instances.get(keyOf(sworm, name))
-        if (current !== undefined) current.quiet = { snapshot, sinceMs: nowMs() }
+        if (current !== undefined) current.otherSnapshot = { snapshot, sinceMs: nowMs() }
         return false
       }
     })

@@ -8,9 +8,9 @@ import * as TimerQueues from "../process/timers/queue.ts"
 import type { RegistrationParts } from "../registry/parts.ts"
 import type { SnapshotParts } from "../storage/snapshots/parts.ts"
 import { ConflictResolver } from "./conflict.ts"
-import { GivenUps } from "./givenUp.ts"
+import { PermanentFailures } from "./givenUp.ts"
 import { Links } from "./links.ts"
-import { OutdatedCopies } from "./outdatedCopies.ts"
+import { OutdatedInstances } from "./outdatedCopies.ts"
 import { Reconciler } from "./reconciler.ts"
 import { Resetting } from "./resetting.ts"
 import type { Takeovers } from "./takeover.ts"
@@ -18,9 +18,9 @@ import type { Takeovers } from "./takeover.ts"
 export interface SupervisionParts {
   readonly reconciler: Reconciler
   readonly takeovers: Takeovers
-  readonly outdated: OutdatedCopies
+  readonly outdated: OutdatedInstances
   readonly links: Links
-  readonly givenUps: GivenUps
+  readonly givenUps: PermanentFailures
   readonly resetting: Resetting
   readonly timers: TimerQueues.TimerQueue
   readonly snapshotQueue: SnapshotQueues.SnapshotQueue
@@ -34,13 +34,13 @@ export const makeSupervision = Effect.fnUntraced(function* (
   { changes, ends, leases, registering }: Pick<RegistrationParts, "changes" | "ends" | "leases" | "registering">
 ): Effect.fn.Return<SupervisionParts, never, Scope.Scope> {
   const { merger, rows, sharing } = snapshots
-  const outdated = new OutdatedCopies(core, ends, snapshots, durable)
-  durable.onRefusal.connect((sworm, name, outcome, stored) => outdated.refused(sworm, name, outcome, stored))
+  const outdated = new OutdatedInstances(core, ends, snapshots, durable)
+  durable.onRefusal.connect((sworm, name, outcome, stored) => outdated.onClaimRejected(sworm, name, outcome, stored))
   const resolver = new ConflictResolver(core, merger, sharing)
   const reconciler = new Reconciler({ ...snapshots, core, resolver, leases, durable })
   const { takeovers } = reconciler
   waking.starter.connect((sworm, name) => takeovers.startWoken(sworm, name))
-  const givenUps = new GivenUps(core)
+  const givenUps = new PermanentFailures(core)
   return {
     reconciler,
     takeovers,

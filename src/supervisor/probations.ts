@@ -15,7 +15,7 @@ import type { DurableNames } from "../storage/names/durableNames.ts"
 import { type Alarm, Alarms, later } from "../util/alarms.ts"
 import { about, logWarning } from "../util/log.ts"
 import { within } from "../util/timeLimit.ts"
-import { type Suspect, SuspectLine } from "./suspectLine.ts"
+import { type Suspect, SuspectQueue } from "./suspectLine.ts"
 
 /**
  * Attempts are marked for at most this long after a takeover. That is enough, because overdue work is retried
@@ -54,7 +54,7 @@ export const countTakeover = (core: Core, process: LocalProcess, claim: Claim): 
 interface ProbationParts {
   readonly core: Core
   readonly durable: DurableNames
-  readonly line: SuspectLine
+  readonly suspectQueue: SuspectQueue
   readonly alarms: Alarms
 }
 
@@ -64,7 +64,12 @@ export const makeProbations = (
   durable: DurableNames
 ): (process: LocalProcess, isMoved: boolean) => Probation | undefined => {
   const { fork, nowMs } = core.parts
-  const parts = { core, durable, line: new SuspectLine(), alarms: new Alarms(nowMs, (ms, run) => fork(later(ms, run))) }
+  const parts = {
+    core,
+    durable,
+    suspectQueue: new SuspectQueue(),
+    alarms: new Alarms(nowMs, (ms, run) => fork(later(ms, run)))
+  }
   return (process, isMoved) => {
     const suspicion = core.names.extras(process.sworm, process.name)?.suspicion
     if (suspicion === undefined || (isMoved && !Rules.needsMarks(suspicion))) return undefined
@@ -77,10 +82,10 @@ export const makeProbations = (
  * `run`.
  */
 interface Trial extends Suspect {
-  readonly first: Attempt
+  readonly firstAttempt: Attempt
   markedMs: number | undefined
   /** The alarm that ends the trial. It is set once the attempts have begun. */
-  limit: Alarm | undefined
+  endAlarm: Alarm | undefined
 }
 
 class ProcessProbation implements Probation {
@@ -125,7 +130,7 @@ class ProcessProbation implements Probation {
     const why = this.quarantine
     if (why !== undefined && attempt.quarantined !== undefined) return attempt.quarantined(why, () => this.release())
     const isMarked = this.#isWatched(attempt)
-    const isBesideRun = this.#trial?.limit !== undefined && this.#trial.first.isOver !== undefined
+    const isBesideRun = this.#trial?.endAlarm !== undefined && this.#trial.firstAttempt.isOver !== undefined
     if (why === undefined && (isMarked ? isBesideRun : this.#claimStatus === "stored")) return attempt.begin(() => {})
     const replaced = this.#waitingAttempts.find(({ label }) => label === attempt.label)
     this.#waitingAttempts = [...this.#waitingAttempts.filter((other) => other !== replaced), attempt]
@@ -185,16 +190,16 @@ class ProcessProbation implements Probation {
     this.#retryWaiting()
   }
 
-  #awaitTrial(first: Attempt): void {
+  #awaitTrial(firstAttempt: Attempt): void {
     if (this.#trial !== undefined) return
-    const { core, line } = this.#parts
+    const { core, suspectQueue } = this.#parts
     // The trial begins after a yield, because the previous trial may end in the middle of a change to its claim.
     const begin = (isApart: boolean): void =>
       core.parts.fork(Effect.map(Effect.yieldNow, () => this.#markAndBegin(trial, isApart)))
-    const trial: Trial = this.#trial = { first, begin, markedMs: undefined, limit: undefined }
-    const deaths = Rules.deathsFor(this.#suspicion, first.label)
+    const trial: Trial = this.#trial = { firstAttempt, begin, markedMs: undefined, endAlarm: undefined }
+    const deaths = Rules.deathsFor(this.#suspicion, firstAttempt.label)
     if (deaths === 0) return begin(false)
-    if (line.join(trial, this.#suspicion.deathsApart > 0 ? Infinity : deaths)) return
+    if (suspectQueue.join(trial, this.#suspicion.deathsApart > 0 ? Infinity : deaths)) return
     const { name, sworm } = this.#process
     const why = Rules.whySuspected(this.#suspicion)
     core.reports.warnAbout(
@@ -206,13 +211,13 @@ class ProcessProbation implements Probation {
 
   #markAndBegin(trial: Trial, isApart: boolean): void {
     if (this.#trial !== trial) return
-    const { isEndless = false, label } = trial.first
+    const { isEndless = false, label } = trial.firstAttempt
     trial.markedMs = this.#process.nowMs()
     this.#writeSuspicion({ ...this.#suspicion, atMs: this.#process.wallMs(), mark: { attempt: label, isApart } })
     this.#onceStored(() => {
       if (this.#trial !== trial) return
       const pass = (isUntried?: boolean): void => this.#passTrial(trial, isUntried === true)
-      trial.limit = this.#parts.alarms.in(
+      trial.endAlarm = this.#parts.alarms.in(
         Math.min(this.#suspicion.trialMs, isEndless ? ENDLESS_TRIAL_MS : Infinity),
         pass
       )
@@ -233,20 +238,20 @@ class ProcessProbation implements Probation {
   }
 
   #endTrial(trial: Trial, suspicion: Rules.Suspicion): void {
-    const { alarms, core: { parts: { authority, workload } }, line } = this.#parts
+    const { alarms, core: { parts: { authority, workload } }, suspectQueue } = this.#parts
     this.#trial = undefined
-    if (trial.limit !== undefined) alarms.cancel(trial.limit)
+    if (trial.endAlarm !== undefined) alarms.cancel(trial.endAlarm)
     const { markedMs } = trial
     // A stall that has cost the node its lease counts as a death, so the mark stays. An outage of the store doesn't
     // count.
     const hasStalled = authority?.holds() === false && workload.stallEndedMs > (markedMs ?? 0)
     if (markedMs !== undefined && !hasStalled) this.#writeSuspicion(suspicion)
-    line.leave(trial)
+    suspectQueue.leave(trial)
   }
 
   stored(): void {
     const trial = this.#trial
-    if (trial?.limit !== undefined && trial.first.isOver?.() === true) this.#passTrial(trial)
+    if (trial?.endAlarm !== undefined && trial.firstAttempt.isOver?.() === true) this.#passTrial(trial)
   }
 
   ceased(): void {

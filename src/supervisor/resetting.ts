@@ -5,7 +5,7 @@ import type { Core } from "../node/core.ts"
 import { Method, type ReplyOf } from "../messaging/requests/table.ts"
 import type { ResetOptions } from "../Supervisor.ts"
 import { NotRegistered, type ProcessRef, type RegisterError, Unavailable } from "../SwormError.ts"
-import type { GivenUps } from "./givenUp.ts"
+import type { PermanentFailures } from "./givenUp.ts"
 import type { Takeovers } from "./takeover.ts"
 import { erase } from "../storage/snapshots/rowEnds.ts"
 import type { RowStore } from "../storage/snapshots/rowStore.ts"
@@ -22,7 +22,7 @@ const START_TIMEOUT_MS = 30_000
 export interface ResetParts
   extends Pick<DurableParts, "durable" | "waking">, Pick<RegistrationParts, "changes" | "registering"> {
   readonly core: Core
-  readonly givenUps: GivenUps
+  readonly givenUps: PermanentFailures
   readonly takeovers: Takeovers
   readonly rows: RowStore | undefined
 }

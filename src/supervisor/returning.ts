@@ -53,7 +53,7 @@ interface KnownName {
  */
 export type ReturnMode = "register" | "stop" | "merge"
 
-export const comeBack = (
+export const rejoinCluster = (
   core: Core,
   finalStates: FinalStates,
   convergence: Convergence,

@@ -21,7 +21,7 @@ interface Rank {
   peak: number
 }
 
-export class SuspectLine {
+export class SuspectQueue {
   readonly #ranks = new Map<number, Rank>()
   readonly #running = new Set<Suspect>()
   /** The rank of the running suspects, or `undefined` if a suspect runs in isolation. */

@@ -46,7 +46,7 @@ import { isDone } from "../util/done.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { countTakeover } from "./probations.ts"
 import { UnreachableStates } from "./unreachableStates.ts"
-import { storeTrouble, UndecodableNames } from "./unreadable.ts"
+import { storeOutageReason, UndecodableNames } from "./unreadable.ts"
 
 const RETRY_MIN_MS = 200
 export const RETRY_MAX_MS = 10_000
@@ -71,12 +71,12 @@ const UNSEEN_RESTARTS = 100_000
 export type TakeOver = Decision & { readonly _tag: "TakeOver" }
 
 /** The parts of the reconciler that failover needs. */
-export interface Care extends Pick<SnapshotParts, "recall" | "rows"> {
+export interface TakeoverParts extends Pick<SnapshotParts, "recall" | "rows"> {
   readonly core: Core
   readonly decide: (slot: Slot, isHome?: () => boolean) => Decision | undefined
   readonly mayStart: () => boolean
   /** Schedules another decision about the name. */
-  readonly look: (slot: Slot) => void
+  readonly scheduleDecision: (slot: Slot) => void
   readonly durable: DurableNames
 }
 
@@ -108,13 +108,13 @@ type DecodingError = string | undefined
 
 export class Takeovers {
   readonly #core: Core
-  readonly #parts: Care
+  readonly #parts: TakeoverParts
   readonly #undecodable: UndecodableNames
   readonly #unreachable: UnreachableStates
   /** Backoff of names that could not be started. */
   readonly #backoffs = new Map<string, Backoff>()
 
-  constructor(reconcilerParts: Care) {
+  constructor(reconcilerParts: TakeoverParts) {
     const core = this.#core = reconcilerParts.core
     this.#parts = reconcilerParts
     this.#undecodable = new UndecodableNames(core)
@@ -139,9 +139,9 @@ export class Takeovers {
   }
 
   /** Clears the backoff of a name that this node need not start any more. */
-  forget(slot: Slot): void {
+  clearBackoff(slot: Slot): void {
     if (this.#backoffs.size > 0) this.#backoffs.delete(keyOf(slot.sworm, slot.name))
-    this.#undecodable.look(slot)
+    this.#undecodable.withdrawIfResolved(slot)
   }
 
   /** Schedules a retry with exponential backoff. The name can be unregistered meanwhile. */
@@ -162,7 +162,10 @@ export class Takeovers {
       this.#backoffs.set(key, backoff)
       // The retry is skipped if a later failure has scheduled its own retry.
       return void fork(
-        Effect.delay(Effect.sync(() => this.#backoffs.get(key) === backoff && this.#parts.look(slot)), waitMs)
+        Effect.delay(
+          Effect.sync(() => this.#backoffs.get(key) === backoff && this.#parts.scheduleDecision(slot)),
+          waitMs
+        )
       )
     })
   }
@@ -224,7 +227,7 @@ export class Takeovers {
       })
     return Effect.flatMap(tryNextHost([node.id]), (isTaken) => {
       if (isTaken) return this.#awaitNewClaim(slot)
-      this.#undecodable.note(slot, why)
+      this.#undecodable.publishUndecodable(slot, why)
       return this.#retryLater(slot, undefined, RETRY_MAX_MS, hasUntriedHost ? undefined : hosts)
     })
   }
@@ -242,7 +245,7 @@ export class Takeovers {
   reset(sworm: string, nameOrAlias: string): Effect.Effect<ProcessRef, Unavailable> | undefined {
     const { directory, node, requests } = this.#core.parts
     const why = directory.whyNot(sworm, nameOrAlias)
-    if (why === undefined || storeTrouble(why) !== undefined) return undefined
+    if (why === undefined || storeOutageReason(why) !== undefined) return undefined
     const name = directory.resolve(sworm, nameOrAlias)?.name ?? nameOrAlias
     const attempt = Effect.suspend((): Effect.Effect<ProcessRef | typeof AGAIN> => {
       const ref = directory.ref(sworm, name)
@@ -402,7 +405,7 @@ export class Takeovers {
         return Effect.undefined
       }
       if (isUnread(found)) {
-        this.#undecodable.noteUnread(slot, found.unread)
+        this.#undecodable.publishStoreOutage(slot, found.unread)
         return this.#retryLater(slot, found.unread, STORE_RETRY_MAX_MS)
       }
       if (isAnew && isUndecodable(found)) dropped = found.found

@@ -23,7 +23,7 @@ const POLL_MS = 500
 
 type Name = readonly [sworm: string, name: string]
 
-export class TakeoverLine {
+export class TakeoverQueue {
   readonly #parts: Pick<CoreParts, "fork" | "nowMs">
   readonly #onTurn: (sworm: string, name: string) => void
   readonly #queue = new OrderedMap<string, Name>()
@@ -45,7 +45,7 @@ export class TakeoverLine {
   }
 
   /** Queues a name unless its failover may begin immediately. Returns whether the name has to wait. */
-  holdsBack(sworm: string, name: string): boolean {
+  enqueueIfBusy(sworm: string, name: string): boolean {
     if (this.#isEmpty && this.#permits.size < PERMITS) return false
     const key = keyOf(sworm, name)
     if (!this.#priorityQueue.has(key) && !this.#queue.has(key)) this.#queue.set(key, [sworm, name])
@@ -54,19 +54,19 @@ export class TakeoverLine {
   }
 
   /** Moves a name to the front, if it waits. */
-  prefer(sworm: string, name: string): void {
+  prioritize(sworm: string, name: string): void {
     const key = keyOf(sworm, name)
     if (!this.#queue.delete(key)) return
     this.#priorityQueue.set(key, [sworm, name])
     this.#advanceSoon()
   }
 
-  take(sworm: string, name: string): void {
+  takePermit(sworm: string, name: string): void {
     this.#permits.set(keyOf(sworm, name), this.#parts.nowMs())
   }
 
   /** Releases the permit of a name, if the name holds a permit. */
-  free(sworm: string, name: string): void {
+  releasePermit(sworm: string, name: string): void {
     if (this.#permits.size > 0 && this.#permits.delete(keyOf(sworm, name))) this.#advanceSoon()
   }
 

@@ -18,7 +18,7 @@ const REMEDIES =
   "A reset of the name deletes the state, and starts the process from its args"
 
 /** Returns `why` if it says that the name waits for the store, and otherwise `undefined`. */
-export const storeTrouble = (why: string | undefined): string | undefined =>
+export const storeOutageReason = (why: string | undefined): string | undefined =>
   why?.startsWith(STORE_UNAVAILABLE) ? why : undefined
 
 export class UndecodableNames {
@@ -30,14 +30,14 @@ export class UndecodableNames {
     this.#core = core
   }
 
-  note(slot: Slot, why: string): void {
+  publishUndecodable(slot: Slot, why: string): void {
     this.#publish(slot, `no node can continue "${slot.name}": ${why}. ${REMEDIES}`)
   }
 
   /** Publishes that a name waits for the store, which logs its own failures. */
-  noteUnread(slot: Slot, why: string): void {
+  publishStoreOutage(slot: Slot, why: string): void {
     const { name, sworm } = slot
-    if (storeTrouble(this.#core.parts.directory.whyNot(sworm, name)) !== undefined) return
+    if (storeOutageReason(this.#core.parts.directory.whyNot(sworm, name)) !== undefined) return
     this.#publish(slot, `"${name}" can't start yet: ${STORE_UNAVAILABLE}${why}`, STORE_UNAVAILABLE + why)
   }
 
@@ -48,7 +48,7 @@ export class UndecodableNames {
   }
 
   /** Withdraws the reason once the name runs again or has ended. */
-  look(slot: Slot): void {
+  withdrawIfResolved(slot: Slot): void {
     const { name, sworm } = slot
     if (this.#publishedNames.size === 0 || !this.#publishedNames.has(keyOf(sworm, name))) return
     const top = slot.view.claims[0]

@@ -16,7 +16,7 @@ export class UnsettledNames {
   }
 
   /** Updates the index after a change of the name. */
-  note(slot: Slot): void {
+  update(slot: Slot): void {
     if (!this.#isSteady(slot)) this.#slots.add(slot)
     else if (this.#slots.size > 0) this.#slots.delete(slot)
   }

@@ -79,7 +79,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "move-target-uncounted",
     what: "a node that is lost with a call doesn't count if a move has brought the call there",
     rule: "H21",
-    edits: edit("src/messaging/calls/caller.ts", "this.#pending.noteMovesTo(node, this.#parts.directory)", ""),
+    edits: edit("src/messaging/calls/caller.ts", "this.#pending.recordMovesTo(node, this.#parts.directory)", ""),
     test: ["test/engine/messaging/deadlyCalls.test.ts", "kills two nodes at most"]
   },
   {
@@ -102,8 +102,8 @@ export const callMutants: ReadonlyArray<Mutant> = [
     rule: "H21",
     edits: edit(
       "src/messaging/calls/pendingCalls.ts",
-      "++call.misses >= call.sent",
-      "++call.misses >= 1"
+      "++call.rejectedFrames >= call.sentFrames",
+      "++call.rejectedFrames >= 1"
     ),
     test: ["test/engine/messaging/pendingCalls.test.ts", "fail as not executed if each copy was refused"]
   },
@@ -118,7 +118,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "copies-count-as-work",
     what: "copies of a waiting call count as additional work, and the call is refused with them",
     rule: "H21",
-    edits: edit("src/messaging/calls/receiver.ts", "    if (this.inbox.addCopy(caller, frame)) return\n", ""),
+    edits: edit("src/messaging/calls/receiver.ts", "    if (this.inbox.addDuplicate(caller, frame)) return\n", ""),
     test: [
       "test/engine/messaging/refusals.long.test.ts",
       "[H21] calls that were refused after the node stood still aren't executed, though their callers had sent them again"

@@ -358,7 +358,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "long-wait-silent",
     what: "released names that wait for a minute are left out of the log",
     rule: "R4",
-    edits: edit("src/supervisor/reconciler.ts", "      this.longWaits.note(slot)\n", ""),
+    edits: edit("src/supervisor/reconciler.ts", "      this.longWaits.track(slot)\n", ""),
     test: ["test/engine/supervisor/longWaits.test.ts", "for a quorum are counted in one line"]
   },
   {

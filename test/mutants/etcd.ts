@@ -23,7 +23,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     rule: "etcd",
     edits: edit(
       "src/handoff/redistribution.ts",
-      "    if (core.parts.authority?.holds() === false) endAway()\n",
+      "    if (core.parts.authority?.holds() === false) closeReassigned()\n",
       ""
     ),
     test: ["test/etcd/leaseRegained.test.ts", "starts its processes again at higher epochs"]

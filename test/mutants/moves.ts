@@ -522,7 +522,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "drain-remembers-rejections",
     what: "a second drain skips a node that has rejected a move in the first",
     rule: "R6",
-    edits: edit("src/handoff/drain.ts", "this.#mover.refusals.forget()", ""),
+    edits: edit("src/handoff/drain.ts", "this.#mover.refusals.clear()", ""),
     test: ["test/engine/handoff/secondDrain.test.ts", "a second drain"]
   }
 ]

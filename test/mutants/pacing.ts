@@ -8,7 +8,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     rule: "pacing",
     edits: edit(
       "src/supervisor/reconciler.ts",
-      "this.#readsStore(slot, decision) && this.line.holdsBack(sworm, name)",
+      "this.#readsStore(slot, decision) && this.takeoverQueue.enqueueIfBusy(sworm, name)",
       "false"
     ),
     test: ["test/engine/storage/names/paced.long.test.ts", "read their states a few at a time"]
@@ -17,7 +17,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     id: "init-holds-place",
     what: "a failover keeps its place in line during `init`",
     rule: "pacing",
-    edits: edit("src/services/listeners.ts", "reconciler.line.free(process.sworm, process.name)", ""),
+    edits: edit("src/services/listeners.ts", "reconciler.takeoverQueue.releasePermit(process.sworm, process.name)", ""),
     test: ["test/engine/storage/names/paced.long.test.ts", "wait for each other's init"]
   },
   {

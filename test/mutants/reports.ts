@@ -20,7 +20,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "early-refusal-binds",
     what: "a refusal during `run` keeps a process on a node that leaves",
     rule: "R6",
-    edits: edit("src/handoff/leaving.ts", "if (refusedWithRun.delete(process)) staying.delete(process)", ""),
+    edits: edit("src/handoff/leaving.ts", "if (declinedDuringRun.delete(process)) declinedMove.delete(process)", ""),
     test: ["test/engine/handoff/refusedMoves.test.ts", "when its node leaves"]
   },
   {
@@ -103,8 +103,8 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     rule: "reports",
     edits: edit(
       "src/services/inspection/problems.ts",
-      "why === undefined || storeTrouble",
-      "why !== undefined || storeTrouble"
+      "why === undefined || storeOutageReason",
+      "why !== undefined || storeOutageReason"
     ),
     test: ["test/engine/process/turns/operating.test.ts", "is reported by every node"]
   },

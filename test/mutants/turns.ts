@@ -384,7 +384,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "outdated-for-ever",
     what: "an outdated copy waits for a side that is lost",
     rule: "rule 5",
-    edits: edit("src/supervisor/outdatedCopies.ts", "if (snapshot === quiet?.snapshot) return true", ""),
+    edits: edit("src/supervisor/outdatedCopies.ts", "if (snapshot === otherSnapshot?.snapshot) return true", ""),
     test: ["test/engine/process/turns/ordered.long.test.ts", "goes on from the store if the other side is lost"]
   },
   {

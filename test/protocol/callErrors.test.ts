@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Equal, Exit, Schedule, Schema } from "effect"
 import { SwormError } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
-import { readAnswer } from "../../src/messaging/calls/responses.ts"
+import { decodeResponse } from "../../src/messaging/calls/responses.ts"
 import { OwnTurn } from "../../src/process/ownTurns.ts"
 import { CALL_ERROR } from "../../src/protocol/wire/callFrames.ts"
 import { errorOf } from "../../src/util/done.ts"
@@ -34,7 +34,7 @@ it("a subclass inherits the code, or keeps its own", () => {
 
 it("a response of 0.2.0 may have run, and a future code is kept", () => {
   const read = (...value: ReadonlyArray<unknown>) =>
-    errorOf(readAnswer("a", OwnTurn, { kind: CALL_ERROR, value })) as object
+    errorOf(decodeResponse("a", OwnTurn, { kind: CALL_ERROR, value })) as object
   assert.include(read("Reentrant", ""), { code: "Reentrant", mayHaveRun: true })
   assert.include(read("MailboxFull", "", "Overloaded", true), { code: "Overloaded", mayHaveRun: true })
   assert.include(read("MailboxFull", "", "Quota", true, false), { code: "Quota", mayHaveRun: false })

@@ -7,7 +7,7 @@ import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 import type { TransportError } from "../../../src/SwormError.ts"
 import { DialFailures } from "../../../src/messaging/transport/dialFailures.ts"
 import type { Dialler } from "../../../src/messaging/transport/dialler.ts"
-import { Sharing } from "../../../src/messaging/transport/sharedAddresses.ts"
+import { SharedAddresses } from "../../../src/messaging/transport/sharedAddresses.ts"
 import type { Transport } from "../../../src/Transport.ts"
 import { info, warn } from "../../../src/util/log.ts"
 import { hasFamily, unusedFamily } from "./addressFamilies.ts"
@@ -34,7 +34,7 @@ export interface DiallingParts {
 export const makeDial = (
   { onConnectedPeer, dialler, discovery, members, now, redialIntervalMs, self, transport }: DiallingParts
 ): Effect.Effect<void> => {
-  const sharedAddresses = new Sharing()
+  const sharedAddresses = new SharedAddresses()
   let loggedUnusedFamily: string | undefined
   const failureLog = new DialFailures(now)
   // A refused connection is logged only if the next round is refused too, because the node may be about to start.
@@ -53,7 +53,7 @@ export const makeDial = (
       const isExpected = member.id !== self && member.status !== "left" && member.address !== ""
       if (isExpected && !connectedIds.has(member.id)) addresses.add(member.address)
     }
-    for (const line of sharedAddresses.look(knownMembers, connectedIds.add(self), now())) yield* warn(line)
+    for (const line of sharedAddresses.detect(knownMembers, connectedIds.add(self), now())) yield* warn(line)
     const failures = new Map<string, TransportError>()
     yield* Effect.forEach(
       addresses,

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { CHECK_ADDRESS, DialFailures, MEMBER_PATIENCE_MS } from "../../messaging/transport/dialFailures.ts"
 import { Dialler } from "../../messaging/transport/dialler.ts"
-import { Sharing } from "../../messaging/transport/sharedAddresses.ts"
+import { SharedAddresses } from "../../messaging/transport/sharedAddresses.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 import type { Transport } from "../../Transport.ts"
 import { warn } from "../../util/log.ts"
@@ -14,7 +14,7 @@ const DIAL_TIMEOUT_MS = 2000
 /** Returns an effect that dials every member to which this node has no connection. */
 export const makeDial = (transport: Transport, members: Members, nowMs: () => number): Effect.Effect<void> => {
   const dialler = new Dialler(transport, nowMs, REDIAL_MS)
-  const sharing = new Sharing()
+  const sharing = new SharedAddresses()
   const failures = new DialFailures(nowMs)
 
   const dial = ({ address, id }: MemberRecord): Effect.Effect<void> => {
@@ -30,7 +30,7 @@ export const makeDial = (transport: Transport, members: Members, nowMs: () => nu
     const peers = transport.peers()
     for (const { address } of peers) failures.reached(address)
     const connectedIds = new Set(peers.map(({ id }) => id)).add(members.self().id)
-    for (const line of sharing.look(present, connectedIds, nowMs())) yield* warn(line)
+    for (const line of sharing.detect(present, connectedIds, nowMs())) yield* warn(line)
     const missing = present.filter(({ address, id }) => address !== "" && !connectedIds.has(id))
     yield* Effect.forEach(missing, dial, { concurrency: 16, discard: true })
   })

@@ -13,7 +13,7 @@ import { errorOf } from "../../util/done.ts"
 import { CastsToWake } from "./castsToWake.ts"
 import type { DroppedCasts } from "./droppedCasts.ts"
 import { decodeHeaders } from "../../util/decodeHeaders.ts"
-import { laterFields } from "./headers.ts"
+import { trailingFields } from "./headers.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { isOpen } from "../../process/status.ts"
 import { decodeSpan } from "../../process/tracing.ts"
@@ -28,7 +28,7 @@ export interface CastReceiverParts extends RoutingParts {
   /** Runs an effect in the background, while the node lives. */
   readonly fork: (effect: Effect.Effect<void>) => void
   /** Hands a message to its process. */
-  readonly hand: (process: LocalProcess, cast: Numbered) => void
+  readonly deliver: (process: LocalProcess, cast: Numbered) => void
 }
 
 export class CastReceiver {
@@ -51,7 +51,7 @@ export class CastReceiver {
   // ---- receiving
 
   /** Receives a cast frame from its sender, or from a node that forwards it. */
-  take(from: SectionId, frame: ReadonlyArray<unknown>): void {
+  receiveFrame(from: SectionId, frame: ReadonlyArray<unknown>): void {
     this.#route(asText(frame[2]), asText(frame[3]), asCount(frame[1]), {
       caller: optional(frame[7], asText) ?? from,
       seq: undefined,
@@ -89,7 +89,7 @@ export class CastReceiver {
     const sender = caller === node.section ? null : caller
     const { first, number, series } = cast
     const frame = [CAST, hops, sworm, name, type, tag, payload, sender, series, number, first]
-    if (span !== undefined || headers !== undefined) frame.push(...laterFields(span, headers))
+    if (span !== undefined || headers !== undefined) frame.push(...trailingFields(span, headers))
     return transport.send(to, Channel.call, msgpack.encode(frame), "user")
   }
 
@@ -125,7 +125,7 @@ export class CastReceiver {
     sender?: SectionId
   ): void {
     for (let message = first; message !== undefined; message = log.next(nowMs, sender)) {
-      this.#parts.hand(process, message)
+      this.#parts.deliver(process, message)
     }
     if (log.lost > 0) this.#parts.drops.addMissed(process.sworm, process.name, log.takeLost())
     if (!log.hasEarly) return
@@ -145,7 +145,7 @@ export class CastReceiver {
    * Called with the outcome of a cast. If the process closed before it handled the cast, the cast is forwarded to the
    * current holder: the survivor of a conflict, or the source of a cancelled move.
    */
-  answered(process: LocalProcess, tag: string, exit: Exit.Exit<unknown, unknown>, forward: () => Forwarded): void {
+  onOutcome(process: LocalProcess, tag: string, exit: Exit.Exit<unknown, unknown>, forward: () => Forwarded): void {
     const error = errorOf(exit)
     if (!(error instanceof CallError) || error.name !== process.name) return
     const drop = (why: string): void => this.#parts.drops.add(process.sworm, process.name, tag, why)

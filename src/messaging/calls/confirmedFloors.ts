@@ -25,7 +25,7 @@ export class ConfirmedFloors {
   }
 
   /** Records that a node has confirmed these floors. */
-  know(target: SectionId, floors: Floors): void {
+  confirm(target: SectionId, floors: Floors): void {
     if (floors.length === 0) return
     if (!this.#confirmed.has(target) && this.#confirmed.size >= MAX_TARGETS) this.#confirmed.clear()
     const confirmed = getOrInsert(this.#confirmed, target, () => new Map())

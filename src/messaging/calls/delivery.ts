@@ -26,10 +26,10 @@ import { CastReceiver, type CastReceiverParts } from "./castReceiver.ts"
 import { encodeExit, encodeReply } from "./responses.ts"
 import { findSendMessage } from "./sendMessages.ts"
 import { type ForkStream, OutboundStreams } from "./streams.ts"
-import { type OnceStored, UnstoredAnswers } from "./unstoredAnswers.ts"
+import { type OnceStored, UnstoredResponses } from "./unstoredAnswers.ts"
 import type { rareWarnings } from "../../util/log.ts"
 
-export interface DeliveryParts extends Omit<CastReceiverParts, "hand"> {
+export interface DeliveryParts extends Omit<CastReceiverParts, "deliver"> {
   readonly forkStream: ForkStream
   /** Logs a warning, rate-limited by kind. */
   readonly warn: ReturnType<typeof rareWarnings>
@@ -48,7 +48,7 @@ interface RunningCall {
    * The number of duplicates that have arrived meanwhile. The caller expects one "not here" response for each frame
    * that it has sent.
    */
-  repeats: number
+  duplicates: number
   /**
    * When this node cancels the call, in case the caller has died or is unreachable. `Infinity` once the call is
    * cancelled.
@@ -70,7 +70,7 @@ export class CallDelivery {
   readonly #parts: DeliveryParts
   /** Calls that wait or run here, by caller and number. */
   readonly #running = new Map<SectionId, Map<number, RunningCall>>()
-  readonly #heldResponses = new UnstoredAnswers(({ caller, reply, seq }, isAwaited) => {
+  readonly #heldResponses = new UnstoredResponses(({ caller, reply, seq }, isAwaited) => {
     this.calls.recordResponse(caller, seq, reply)
     if (isAwaited) this.reply(caller, seq, ...reply as Frame.EncodedResponse)
   })
@@ -80,7 +80,7 @@ export class CallDelivery {
     const { forkStream, nowMs, transmit, transport } = parts
     this.casts = new CastReceiver({
       ...parts,
-      hand: (process, cast) => this.#passToProcess(process, cast, NO_CHAIN, false, 0)
+      deliver: (process, cast) => this.#passToProcess(process, cast, NO_CHAIN, false, 0)
     })
     this.streams = new OutboundStreams(transmit, nowMs, transport.maxFrameBytes, forkStream)
   }
@@ -120,7 +120,7 @@ export class CallDelivery {
       }
       if (record !== undefined) {
         const running = this.#running.get(caller)?.get(seq)
-        if (running !== undefined) running.repeats++
+        if (running !== undefined) running.duplicates++
         return
       }
     }
@@ -151,7 +151,7 @@ export class CallDelivery {
       chain,
       answer: (exit) => {
         if (seq !== undefined) this.#onHandled(process, message, caller, seq, exit)
-        else this.casts.answered(process, tag, exit, () => forwarded)
+        else this.casts.onOutcome(process, tag, exit, () => forwarded)
       },
       forward: () => {
         if (seq !== undefined) {
@@ -179,7 +179,7 @@ export class CallDelivery {
     }
     if (seq !== undefined) {
       const cancelAtMs = forwarded.deadlineMs + CANCEL_GRACE_MS
-      getOrInsert(this.#running, caller, () => new Map()).set(seq, { process, envelope, repeats: 0, cancelAtMs })
+      getOrInsert(this.#running, caller, () => new Map()).set(seq, { process, envelope, duplicates: 0, cancelAtMs })
     }
     // All followers on a node share one stream of a view without middleware. That stream opens again after each move.
     const isShared = message.view !== undefined && message.view.middleware === undefined
@@ -251,7 +251,7 @@ export class CallDelivery {
   }
 
   #onHandled(process: LocalProcess, message: Message, caller: SectionId, seq: number, exit: CallExit): void {
-    const repeats = this.#running.get(caller)?.get(seq)?.repeats ?? 0
+    const repeats = this.#running.get(caller)?.get(seq)?.duplicates ?? 0
     this.#removeRunning(caller, seq)
     if (message.isStream && exit._tag === "Success") {
       this.calls.recordResponse(caller, seq, [Frame.STREAM, null])

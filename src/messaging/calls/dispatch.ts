@@ -102,7 +102,7 @@ export const make = Effect.fnUntraced(function* (
       })
   })
 
-  const stopReceiving = transport.receive(Channel.call, receiver.take)
+  const stopReceiving = transport.receive(Channel.call, receiver.receive)
   // The peers whose connection has ended. Calls to them are retried immediately, but streams continue if a new
   // connection opens soon.
   const disconnectedPeers = new Map<string, Peer>()
@@ -119,7 +119,7 @@ export const make = Effect.fnUntraced(function* (
       disconnectedPeers.delete(id)
     },
     down: (peer) => {
-      caller.lose(peer.id, { _tag: "Lost" })
+      caller.onNodeLost(peer.id, { _tag: "Lost" })
       views.disconnected(peer.id)
       if (caller.streams.size + delivery.streams.size === 0) return
       disconnectedPeers.set(peer.id, peer)
@@ -128,7 +128,7 @@ export const make = Effect.fnUntraced(function* (
       })
     },
     unreachable: (id) => {
-      caller.lose(id, { _tag: "NotHere" })
+      caller.onNodeLost(id, { _tag: "NotHere" })
       loseStreams(id)
     }
   })
@@ -252,10 +252,10 @@ export const make = Effect.fnUntraced(function* (
   const isHere = (sworm: string, name: string): boolean => processes.answering(sworm, name) !== undefined
   const localMessages = yield* LocalMessages
   const observing = makeObserving()
-  const { call, cast } = sendingAs(localMessages, direct(closing.watching(observing.of(begin))), { isHere, warn })
+  const { call, cast } = sendingAs(localMessages, direct(closing.watching(observing.wrap(begin))), { isHere, warn })
   // The attempts of `ensure` bypass the observer, so that it sees `ensure` as a single call.
   const { call: attempt } = sendingAs(localMessages, direct(begin), { isHere, warn })
-  const beginEnsured = closing.watching(observing.of((callee: EnsuredCallee, message, input) => {
+  const beginEnsured = closing.watching(observing.wrap((callee: EnsuredCallee, message, input) => {
     const callOnce = (to: Callee) => attempt(to, message, input)
     if (!isHere(callee.sworm, callee.name)) return ensured(callee, callOnce, nowMs)
     const firstAttempt = beginEagerly(callOnce(callee))
@@ -286,7 +286,7 @@ export const make = Effect.fnUntraced(function* (
     absorb: delivery.absorb,
     casts: delivery.casts,
     underWay: () => ({
-      calls: caller.waiting + delivery.running + delivery.calls.size,
+      calls: caller.pendingCount + delivery.running + delivery.calls.size,
       casts: caster.numbers.size + delivery.casts.size,
       streams: caller.streams.size + delivery.streams.size
     })

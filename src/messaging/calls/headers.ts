@@ -14,7 +14,7 @@ import type { OpenCalls } from "../../protocol/rules/openCalls.ts"
 export const currentHeaders = ({ middleware }: Message): Headers.Headers | undefined =>
   middleware === undefined ? undefined : Fiber.getCurrent()!.getRef(RpcClient.CurrentHeaders)
 
-export const laterFields = (
+export const trailingFields = (
   span: SpanId | undefined,
   headers: Forwarded["headers"],
   open?: OpenCalls

@@ -24,7 +24,7 @@ export interface InboxParts {
   /** Rejects a call that would miss its deadline. */
   readonly refuse: (caller: SectionId, frame: CallFrame, why: string, copies: number) => void
   /** Called if a message turns out to break the protocol. */
-  readonly broke: (caller: SectionId, error: unknown) => void
+  readonly onProtocolViolation: (caller: SectionId, error: unknown) => void
 }
 
 export class Inbox {
@@ -40,7 +40,7 @@ export class Inbox {
    * Counts a duplicate of a waiting call, which shares the outcome of that call. Duplicates arrive because callers
    * resend a call that has no response. Returns `false` if no such call is waiting.
    */
-  addCopy(caller: SectionId, frame: CallFrame): boolean {
+  addDuplicate(caller: SectionId, frame: CallFrame): boolean {
     const waiting = this.#calls.size === 0 ? undefined : this.#calls.get(caller)?.get(frame[1] as number)
     if (waiting === undefined) return false
     waiting.copies++
@@ -91,7 +91,7 @@ export class Inbox {
     try {
       action()
     } catch (error) {
-      this.#parts.broke(caller, error)
+      this.#parts.onProtocolViolation(caller, error)
     }
   }
 }

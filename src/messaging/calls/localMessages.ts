@@ -10,7 +10,7 @@ import { CallError } from "../../SwormError.ts"
 import { describeDifference } from "../../model/schemas/arrivals.ts"
 import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
-import { encodeExit, encodingError, readAnswer } from "./responses.ts"
+import { decodeResponse, encodeExit, encodingError } from "./responses.ts"
 import { notRun, wasUntaken } from "../../process/untaken.ts"
 import { catchAsFailure } from "../../util/done.ts"
 import { asRepeatable } from "./repeatable.ts"
@@ -89,7 +89,7 @@ const roundTripResponse = (
   }
   if (wasUntaken(exit) || (exit._tag === "Failure" && exit.cause.reasons[0]?._tag !== "Fail")) return exit
   const [kind, value] = encodeExit(name, message, exit)
-  const arrived = readAnswer(name, message, { kind, value: msgpack.decode(msgpack.encode(value)) })
+  const arrived = decodeResponse(name, message, { kind, value: msgpack.decode(msgpack.encode(value)) })
   return message.hasKey === true ? Exit.mapError(arrived, asRepeatable) : arrived
 }
 

@@ -37,7 +37,7 @@ const SAMPLE_INTERVAL = 64
 export interface Observing {
   readonly set: (observer: CallObserver | undefined) => void
   /** Wraps the function that begins calls, so that the observer is notified of the end of each call. */
-  readonly of: <C extends Callee>(begin: BeginCall<C>) => BeginCall<C>
+  readonly wrap: <C extends Callee>(begin: BeginCall<C>) => BeginCall<C>
 }
 
 export const makeObserving = (): Observing => {
@@ -56,7 +56,7 @@ export const makeObserving = (): Observing => {
       observer = next
       lastMessage = undefined
     },
-    of: (begin) => (callee, message, input) => {
+    wrap: (begin) => (callee, message, input) => {
       const beganMs = observer !== undefined && --callsUntilSample === 0 ? beginSample() : 0
       const call = begin(callee, message, input)
       if (observer === undefined) return call

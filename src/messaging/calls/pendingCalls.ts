@@ -30,8 +30,8 @@ interface PendingCall extends CallAttempt {
   /**
    * `sentFrames` counts the frames sent to `node`, and `rejectedFrames` counts those that got the response "not here".
    */
-  sent: number
-  misses: number
+  sentFrames: number
+  rejectedFrames: number
   answer?: Extract<Reply, { _tag: "Answer" }>
 }
 
@@ -72,12 +72,29 @@ export class PendingCalls {
 
   /** Registers a call before it is sent, so that no other call reports its number as settled. */
   reserve(seq: number, name: string): void {
-    this.#add(seq, { name, node: "", resume: () => {}, resend: () => {}, resendAtMs: Infinity, sent: 0, misses: 0 })
+    this.#add(seq, {
+      name,
+      node: "",
+      resume: () => {},
+      resend: () => {},
+      resendAtMs: Infinity,
+      sentFrames: 0,
+      rejectedFrames: 0
+    })
   }
 
   /** Registers an attempt. */
   set(seq: number, { name, node, resend, resume, sworm }: CallAttempt): void {
-    this.#add(seq, { sworm, name, node, resume, resend, resendAtMs: this.#nowMs() + RESEND_MS, sent: 1, misses: 0 })
+    this.#add(seq, {
+      sworm,
+      name,
+      node,
+      resume,
+      resend,
+      resendAtMs: this.#nowMs() + RESEND_MS,
+      sentFrames: 1,
+      rejectedFrames: 0
+    })
   }
 
   #add(seq: number, call: PendingCall): void {
@@ -96,7 +113,7 @@ export class PendingCalls {
     const name = this.#calls.get(seq)?.name
     if (name === undefined) return
     this.#calls.delete(seq)
-    // An empty set stays, since deleting and adding one key repeatedly is slow in a large `Map`. `openTo` rebuilds the
+    // An empty set stays, since deleting and adding one key repeatedly is slow in a large `Map`. `openCallsTo` rebuilds the
     // index without the empty sets.
     this.#byName.get(name)!.delete(seq)
     if (this.#byName.size > 2 * this.#calls.size) this.#byName = undefined
@@ -105,7 +122,7 @@ export class PendingCalls {
   /**
    * Returns the watermark of a name, as a list of its open calls. Returns `undefined` while `floor` is recent enough.
    */
-  openTo(name: string, floor: number): OpenCalls | undefined {
+  openCallsTo(name: string, floor: number): OpenCalls | undefined {
     if (this.#lastSeq - floor - this.#calls.size < MAX_LAG) {
       // The index is not dropped immediately, because rebuilding it takes a step for each pending call.
       if (this.#lastSeq - this.#indexUsedAtSeq > this.#calls.size) this.#byName = undefined
@@ -134,18 +151,18 @@ export class PendingCalls {
     if (reply._tag === "Answer") call.answer = reply
     // One frame of a call may be rejected while another is executed, so a rejection counts only once all frames are
     // rejected.
-    if (reply._tag === "Answer" || ++call.misses >= call.sent) return call.resume(reply)
+    if (reply._tag === "Answer" || ++call.rejectedFrames >= call.sentFrames) return call.resume(reply)
     call.resendAtMs = this.#nowMs() + RESEND_MS
   }
 
   /** The response that has arrived between two attempts, if any. */
-  lateAnswer(seq: number): PendingCall["answer"] {
+  lateResponse(seq: number): PendingCall["answer"] {
     return this.#calls.get(seq)?.answer
   }
 
   /** Whether the call was resent and some of its frames have no response. Such a frame may have been executed. */
   isUncertain(seq: number): boolean {
-    const { misses = 0, sent = 1 } = this.#calls.get(seq) ?? {}
+    const { rejectedFrames: misses = 0, sentFrames: sent = 1 } = this.#calls.get(seq) ?? {}
     return sent > 1 && misses < sent
   }
 
@@ -159,7 +176,7 @@ export class PendingCalls {
    * Adds a node to the possible holders of each call whose process now runs there, because a move may have taken the
    * call along.
    */
-  noteMovesTo(node: string, directory: Locator): void {
+  recordMovesTo(node: string, directory: Locator): void {
     for (const [seq, { name, node: sentTo, sworm }] of this.#calls) {
       const location = sworm === undefined || sentTo === node ? undefined : directory.find(sworm, name)
       if (location !== undefined && nodeOf(location.section) === node) this.holders(seq).add(location.section)
@@ -167,7 +184,7 @@ export class PendingCalls {
   }
 
   /** Resumes all calls to an unreachable node with `reply`. */
-  lose(node: string, reply: Reply): void {
+  onNodeLost(node: string, reply: Reply): void {
     for (const call of [...this.#calls.values()]) if (call.node === node) call.resume(reply)
   }
 
@@ -181,11 +198,11 @@ export class PendingCalls {
     for (const call of this.#calls.values()) {
       if (call.resendAtMs > now) continue
       call.resendAtMs = now + RESEND_MS
-      if (call.misses > 0) {
+      if (call.rejectedFrames > 0) {
         call.resume({ _tag: "NotHere" })
         continue
       }
-      call.sent++
+      call.sentFrames++
       call.resend()
     }
   }

@@ -56,7 +56,7 @@ const subclasses = new Map<string | undefined, typeof CallError>([
 ])
 
 /** Decodes a response. */
-export const readAnswer = (
+export const decodeResponse = (
   name: string,
   message: Message,
   response: Frame.ReceivedResponse

@@ -20,7 +20,7 @@ import {
 } from "../../protocol/wire/callFrames.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
-import { encodingError, readAnswer } from "./responses.ts"
+import { decodeResponse, encodingError } from "./responses.ts"
 
 /** The maximum number of chunks that are in flight or waiting for the reader. */
 const WINDOW = 16
@@ -49,12 +49,12 @@ interface Outbound {
   readonly seq: number
   /** Unconfirmed frames, by number. */
   readonly unconfirmed: Map<number, ReadonlyArray<unknown>>
-  next: number
+  nextIndex: number
   taken: number
   resendAtMs: number
   /** When the caller last sent a confirmation. */
-  heardAtMs: number
-  readonly room: Latch.Latch
+  lastAckMs: number
+  readonly windowOpen: Latch.Latch
   fiber: Fiber.Fiber<unknown, unknown> | undefined
   isCancelled: boolean
 }
@@ -89,11 +89,11 @@ export class OutboundStreams {
       caller,
       seq,
       unconfirmed: new Map(),
-      next: 0,
+      nextIndex: 0,
       taken: 0,
       resendAtMs: Infinity,
-      heardAtMs: this.#nowMs(),
-      room: Latch.makeUnsafe(true),
+      lastAckMs: this.#nowMs(),
+      windowOpen: Latch.makeUnsafe(true),
       fiber: undefined,
       isCancelled: false
     }
@@ -148,14 +148,14 @@ export class OutboundStreams {
   }
 
   #sendChunk(outbound: Outbound, items: ReadonlyArray<unknown>): Effect.Effect<void> {
-    return Effect.map(outbound.room.await, () => {
+    return Effect.map(outbound.windowOpen.await, () => {
       this.#transmit(outbound, (index) => [CHUNK, outbound.seq, index, items])
-      if (outbound.next - outbound.taken >= WINDOW) outbound.room.closeUnsafe()
+      if (outbound.nextIndex - outbound.taken >= WINDOW) outbound.windowOpen.closeUnsafe()
     })
   }
 
   #transmit(outbound: Outbound, frameOf: (index: number) => ReadonlyArray<unknown>): void {
-    const index = outbound.next++
+    const index = outbound.nextIndex++
     const frame = frameOf(index)
     if (outbound.unconfirmed.size === 0) outbound.resendAtMs = this.#nowMs() + RESEND_MS
     outbound.unconfirmed.set(index, frame)
@@ -163,7 +163,7 @@ export class OutboundStreams {
   }
 
   /** Handles an acknowledgement. Returns `false` if there is no such stream. */
-  more(caller: SectionId, seq: number, received: number, taken: number): boolean {
+  onAcknowledgement(caller: SectionId, seq: number, received: number, taken: number): boolean {
     const key = `${caller}:${seq}`
     const outbound = this.#streams.get(key)
     if (outbound === undefined) return false
@@ -171,10 +171,10 @@ export class OutboundStreams {
       if (index >= received) break
       outbound.unconfirmed.delete(index)
     }
-    outbound.heardAtMs = this.#nowMs()
-    outbound.resendAtMs = outbound.heardAtMs + RESEND_MS
+    outbound.lastAckMs = this.#nowMs()
+    outbound.resendAtMs = outbound.lastAckMs + RESEND_MS
     outbound.taken = Math.max(outbound.taken, taken)
-    if (outbound.next - outbound.taken < WINDOW) outbound.room.openUnsafe()
+    if (outbound.nextIndex - outbound.taken < WINDOW) outbound.windowOpen.openUnsafe()
     if (outbound.unconfirmed.size === 0 && outbound.fiber?.pollUnsafe() !== undefined) this.#streams.delete(key)
     return true
   }
@@ -197,7 +197,7 @@ export class OutboundStreams {
   resend(): void {
     const now = this.#nowMs()
     for (const outbound of [...this.#streams.values()]) {
-      const silentMs = now - outbound.heardAtMs
+      const silentMs = now - outbound.lastAckMs
       if (silentMs > SILENCE_TIMEOUT_MS) this.cancel(outbound.caller, outbound.seq)
       else if (outbound.unconfirmed.size > 0) {
         if (outbound.resendAtMs > now) continue
@@ -212,7 +212,7 @@ export class OutboundStreams {
    * otherwise.
    */
   #probe(outbound: Outbound): void {
-    if (outbound.next === 0) this.#transmit(outbound, (index) => [CHUNK, outbound.seq, index, []])
+    if (outbound.nextIndex === 0) this.#transmit(outbound, (index) => [CHUNK, outbound.seq, index, []])
     else this.#send(outbound.caller, [CHUNK, outbound.seq, 0, []])
   }
 }
@@ -268,7 +268,7 @@ export class InboundStreams {
   /** Receives the end of a stream, which is encoded like a response. */
   end(from: string, seq: number, index: number, kind: number, value: unknown): void {
     this.#onFrame(from, seq, index, (inbound) => {
-      inbound.end = kind === SUCCESS ? Exit.void : readAnswer(inbound.name, inbound.message, { kind, value })
+      inbound.end = kind === SUCCESS ? Exit.void : decodeResponse(inbound.name, inbound.message, { kind, value })
     })
   }
 

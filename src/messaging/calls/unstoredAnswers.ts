@@ -17,7 +17,7 @@ const OUTCOME_UNKNOWN = [CALL_ERROR, [
 
 const keyOf = (caller: SectionId, seq: number): string => `${caller} ${seq}`
 
-export class UnstoredAnswers {
+export class UnstoredResponses {
   readonly #settle: (call: MovedCall, isAwaited: boolean) => void
   /** The held responses. The value says whether the caller has retried the call meanwhile, and is waiting. */
   readonly #held = new Map<string, boolean>()

@@ -69,20 +69,20 @@ interface OutgoingMessage {
   readonly count: number
   readonly deadlineMs: number
   readonly onRefused: (refusal: SendFailure) => void
-  readonly underWay: Map<number, Chunk>
+  readonly inFlight: Map<number, Chunk>
   /** Index of the next chunk to send. */
-  next: number
+  nextIndex: number
 }
 
 interface ChunkReceiver {
   /** The messages to this node, in sending order. */
   readonly messages: Map<number, OutgoingMessage>
   /** Round-trip time of chunks: a moving average, and the minimum. */
-  tookMs: number
+  averageMs: number
   fastestMs: number
   window: number
   /** Number of chunks in a row that have not queued. */
-  inTime: number
+  unqueuedStreak: number
 }
 
 /** The sending side. */
@@ -112,7 +112,7 @@ export class OutgoingChunks {
   ): void {
     let receiver = this.#receivers.get(to)
     if (receiver === undefined) {
-      receiver = { messages: new Map(), tookMs: 0, fastestMs: Infinity, window: 1, inTime: 0 }
+      receiver = { messages: new Map(), averageMs: 0, fastestMs: Infinity, window: 1, unqueuedStreak: 0 }
       this.#receivers.set(to, receiver)
     }
     if (receiver.messages.has(key)) return
@@ -120,26 +120,26 @@ export class OutgoingChunks {
     for (const message of receiver.messages.values()) queuedBytes += message.bytes.byteLength
     if (queuedBytes > 2 * this.#options.limitBytes) return onRefused("TooMuch")
     const count = Math.ceil(bytes.byteLength / this.#options.chunkBytes)
-    receiver.messages.set(key, { bytes, count, deadlineMs, onRefused, underWay: new Map(), next: 0 })
+    receiver.messages.set(key, { bytes, count, deadlineMs, onRefused, inFlight: new Map(), nextIndex: 0 })
     this.#pump(to, receiver)
   }
 
   #pump(to: string, receiver: ChunkReceiver): void {
-    let underWay = 0
+    let inFlightCount = 0
     let bytesSoFar = 0
-    for (const { underWay: chunks } of receiver.messages.values()) underWay += chunks.size
+    for (const { inFlight: chunks } of receiver.messages.values()) inFlightCount += chunks.size
     for (const [key, message] of receiver.messages) {
       bytesSoFar += message.bytes.byteLength
       // A message that the receiver has no room to buffer waits for the earlier messages.
       if (bytesSoFar > message.bytes.byteLength && bytesSoFar > this.#options.limitBytes) return
-      while (message.next < message.count) {
-        if (underWay >= receiver.window) return
-        if (!this.#sendChunk(to, key, message, message.next)) {
-          if (underWay === 0) this.#failMessage(to, key, "Unreachable")
+      while (message.nextIndex < message.count) {
+        if (inFlightCount >= receiver.window) return
+        if (!this.#sendChunk(to, key, message, message.nextIndex)) {
+          if (inFlightCount === 0) this.#failMessage(to, key, "Unreachable")
           return
         }
-        message.underWay.set(message.next++, { sentAtMs: this.#options.nowMs(), attempts: 0 })
-        underWay++
+        message.inFlight.set(message.nextIndex++, { sentAtMs: this.#options.nowMs(), attempts: 0 })
+        inFlightCount++
       }
     }
   }
@@ -158,7 +158,7 @@ export class OutgoingChunks {
   }
 
   /** Handles a peer's acknowledgement or rejection of a chunk. */
-  answered(from: string, frame: ReadonlyArray<unknown>): void {
+  onAcknowledgement(from: string, frame: ReadonlyArray<unknown>): void {
     const key = asCount(frame[1])
     const receiver = this.#receivers.get(from)
     const message = receiver?.messages.get(key)
@@ -169,23 +169,23 @@ export class OutgoingChunks {
       return this.#pump(from, receiver)
     }
     const index = asCount(frame[2])
-    const chunk = message.underWay.get(index)
+    const chunk = message.inFlight.get(index)
     if (chunk === undefined) return
-    message.underWay.delete(index)
+    message.inFlight.delete(index)
     if (chunk.attempts === 0) this.#adaptWindow(receiver, this.#options.nowMs() - chunk.sentAtMs)
-    if (message.next === message.count && message.underWay.size === 0) receiver.messages.delete(key)
+    if (message.nextIndex === message.count && message.inFlight.size === 0) receiver.messages.delete(key)
     this.#pump(from, receiver)
   }
 
   /** Adapts the window to the link, because chunks would queue on a slow link and delay all other messages. */
   #adaptWindow(receiver: ChunkReceiver, tookMs: number): void {
-    receiver.tookMs = (receiver.tookMs + tookMs) / 2
+    receiver.averageMs = (receiver.averageMs + tookMs) / 2
     receiver.fastestMs = Math.min(receiver.fastestMs, tookMs)
     const hasQueued = tookMs > QUEUEING_FACTOR * receiver.fastestMs + QUEUEING_MS
-    receiver.inTime = hasQueued ? 0 : receiver.inTime + 1
+    receiver.unqueuedStreak = hasQueued ? 0 : receiver.unqueuedStreak + 1
     if (hasQueued) receiver.window = 1
-    if (receiver.inTime < receiver.window) return
-    receiver.inTime = 0
+    if (receiver.unqueuedStreak < receiver.window) return
+    receiver.unqueuedStreak = 0
     receiver.window = Math.min(MAX_WINDOW, receiver.window + 1)
   }
 
@@ -210,10 +210,10 @@ export class OutgoingChunks {
           receiver.messages.delete(key)
           continue
         }
-        for (const [index, chunk] of message.underWay) {
+        for (const [index, chunk] of message.inFlight) {
           const resendAfterMs = Math.max(
             RESEND_MS * 2 ** Math.min(chunk.attempts, MAX_DOUBLINGS),
-            RESEND_MS + 2 * receiver.tookMs
+            RESEND_MS + 2 * receiver.averageMs
           )
           if (nowMs - chunk.sentAtMs < resendAfterMs) continue
           chunk.sentAtMs = nowMs

@@ -11,21 +11,21 @@ import type { RequestKind } from "./table.ts"
 
 /** A kind of request for one name, and the kind that batches it. */
 export interface Grouping<Body, Reply> {
-  readonly alone: RequestKind<Body, Reply>
-  readonly together: RequestKind<ReadonlyArray<Body>, ReadonlyArray<Reply>>
+  readonly single: RequestKind<Body, Reply>
+  readonly batch: RequestKind<ReadonlyArray<Body>, ReadonlyArray<Reply>>
   /** Size of the user's data in the request. */
   readonly bytes: (body: Body) => number
 }
 
 /** A request about one name. */
-export interface Single<Body> {
+export interface SingleRequest<Body> {
   readonly node: string
   readonly body: Body
   readonly timeoutMs: number
 }
 
 /** A request about one name, with its response. */
-export interface Responded<Body, Reply> extends Single<Body> {
+export interface Responded<Body, Reply> extends SingleRequest<Body> {
   readonly response: Exit.Exit<Reply, NoAnswer>
 }
 
@@ -40,11 +40,11 @@ const MAX_REQUESTS = 8
 const sendBatch = <Body, Reply>(
   requests: Requests,
   grouping: Grouping<Body, Reply>,
-  singles: ReadonlyArray<Single<Body>>
+  singles: ReadonlyArray<SingleRequest<Body>>
 ): Effect.Effect<ReadonlyArray<Exit.Exit<Reply, NoAnswer>>> => {
   const oneByOne = Effect.forEach(
     singles,
-    ({ body, node, timeoutMs }) => Effect.exit(requests.ask(node, grouping.alone, body, timeoutMs)),
+    ({ body, node, timeoutMs }) => Effect.exit(requests.ask(node, grouping.single, body, timeoutMs)),
     {
       concurrency: "unbounded"
     }
@@ -52,7 +52,7 @@ const sendBatch = <Body, Reply>(
   if (singles.length === 1) return oneByOne
   const bodies = singles.map(({ body }) => body)
   const timeoutMs = Math.max(...singles.map((single) => single.timeoutMs))
-  return Effect.matchEffect(requests.ask(singles[0]!.node, grouping.together, bodies, timeoutMs), {
+  return Effect.matchEffect(requests.ask(singles[0]!.node, grouping.batch, bodies, timeoutMs), {
     onSuccess: (replies) => Effect.succeed(replies.map((reply) => Exit.succeed(reply))),
     // After these two errors, the node may have executed the batch, so each name must check its result. After any other
     // error, the node has done nothing.
@@ -71,7 +71,7 @@ export const beginEachAsked = <Item, Body, Reply, A, E>(
   requests: Requests,
   grouping: Grouping<Body, Reply>,
   items: ReadonlyArray<Item>,
-  requestOf: (item: Item) => Single<Body> | undefined,
+  requestOf: (item: Item) => SingleRequest<Body> | undefined,
   begin: (item: Item, responded?: Responded<Body, Reply>) => Effect.Effect<A, E>
 ): Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>> =>
   Effect.flatMap(mapInSlices(items, requestOf), (singles) => {
@@ -103,7 +103,7 @@ export const beginEachAsked = <Item, Body, Reply, A, E>(
 
 /** Returns the indexes of the items in each batch, and of those without a request. */
 const splitIntoBatches = <Body, Reply>(
-  singles: ReadonlyArray<Single<Body> | undefined>,
+  singles: ReadonlyArray<SingleRequest<Body> | undefined>,
   grouping: Grouping<Body, Reply>
 ) => {
   const rest: Array<number> = []

@@ -7,12 +7,12 @@ import type { MemberRecord } from "../../protocol/rules/members.ts"
  */
 const GRACE_MS = 30_000
 
-export class Sharing {
+export class SharedAddresses {
   /** When each member became unreachable for this reason, or `undefined` once that has been reported. */
   readonly #shadowedSince = new Map<string, number | undefined>()
 
   /** Returns a warning for each newly detected member. `reachable` contains this node and its connected peers. */
-  look(members: ReadonlyArray<MemberRecord>, reachable: ReadonlySet<string>, nowMs: number): ReadonlyArray<string> {
+  detect(members: ReadonlyArray<MemberRecord>, reachable: ReadonlySet<string>, nowMs: number): ReadonlyArray<string> {
     const reachableByAddress = new Map(
       members.filter(({ id }) => reachable.has(id)).map(({ address, id }) => [address, id])
     )

@@ -48,7 +48,7 @@ export interface Station {
   hasJoined: boolean
   /** Addresses that this node has learned. */
   readonly addresses: Map<string, string>
-  readonly takers: Map<number, (from: Peer, body: Uint8Array) => void>
+  readonly receivers: Map<number, (from: Peer, body: Uint8Array) => void>
   readonly events: Set<TransportEvents>
   readonly links: Map<string, VirtualLink>
 }
@@ -62,7 +62,7 @@ interface VirtualLink {
   /** Set once the owner has silently dropped the connection, after which no frame gets through. */
   isForgotten: boolean
   /** The arrival time of the last frame in flight, which later frames must not overtake. */
-  lastAt: number
+  lastArrivalMs: number
   queue: Array<VirtualFrame>
 }
 
@@ -141,7 +141,7 @@ export class VirtualLinks {
     return this.#cuts.has(`${from}>${to}`)
   }
 
-  isDeaf(from: string, to: string): boolean {
+  isUnreachable(from: string, to: string): boolean {
     return this.isCut(from, to) || this.isCut(to, from) || this.#stalled.has(to)
   }
 
@@ -160,7 +160,7 @@ export class VirtualLinks {
     this.delivered++
     this.observe({ from: from.host, to: link.to.host, channel, body })
     try {
-      const receiver = link.to.takers.get(channel)
+      const receiver = link.to.receivers.get(channel)
       if (receiver !== undefined) return receiver(from.peer, body)
       for (const events of link.to.events) events.unreceived?.(from.peer, channel)
     } catch {
@@ -191,10 +191,10 @@ export class VirtualLinks {
         this.pace.later(to, arrivalMs - now, () => this.#deliver(from, link, ...frame))
         continue
       }
-      link.lastAt = Math.max(link.lastAt, arrivalMs)
+      link.lastArrivalMs = Math.max(link.lastArrivalMs, arrivalMs)
       link.queue.push(frame)
       // Frames are taken from the queue, so that they arrive in order whichever timer fires first.
-      this.pace.later(to, link.lastAt - now, () => {
+      this.pace.later(to, link.lastArrivalMs - now, () => {
         const next = link.queue.shift()
         if (next !== undefined) this.#deliver(from, link, ...next)
       })
@@ -216,9 +216,11 @@ export class VirtualLinks {
     if (link === undefined || !link.open || link.to.peer.boot === peer.boot) return false
     const { host, peer: { address } } = link.to
     if (this.stations.get(address) !== link.to) return false
-    if (this.isDeaf(station.host, host)) {
+    if (this.isUnreachable(station.host, host)) {
       this.pace.later(station.host, ALIVE_MS, () => {
-        if (station.links.get(peer.id) === link && this.isDeaf(station.host, host)) this.#closeSide(station, link.to)
+        if (station.links.get(peer.id) === link && this.isUnreachable(station.host, host)) {
+          this.#closeSide(station, link.to)
+        }
       })
     }
     return true
@@ -240,8 +242,8 @@ export class VirtualLinks {
     for (const [one, other] of [[a, b], [b, a]] as const) {
       this.#closeSide(one, one.links.get(other.peer.id)?.to ?? other)
     }
-    a.links.set(b.peer.id, { to: b, open: true, isForgotten: false, lastAt: 0, queue: [] })
-    b.links.set(a.peer.id, { to: a, open: true, isForgotten: false, lastAt: 0, queue: [] })
+    a.links.set(b.peer.id, { to: b, open: true, isForgotten: false, lastArrivalMs: 0, queue: [] })
+    b.links.set(a.peer.id, { to: a, open: true, isForgotten: false, lastArrivalMs: 0, queue: [] })
     this.notify(a, (events) => events.up(b.peer))
     this.notify(b, (events) => events.up(a.peer))
     return undefined
@@ -271,7 +273,7 @@ export class VirtualLinks {
       if (station === undefined || link === undefined) continue
       this.pace.later(id, silenceTimeoutMs * (0.5 + 0.5 * this.#random()), () => {
         const reverseLink = this.#linkTo(link.to, id)
-        const isSilent = this.isDeaf(id, other) || link.isForgotten || reverseLink?.isForgotten !== false ||
+        const isSilent = this.isUnreachable(id, other) || link.isForgotten || reverseLink?.isForgotten !== false ||
           !reverseLink.open
         if (this.#linkTo(station, other) !== link || !isSilent) return
         this.#closeSide(station, link.to)
@@ -297,7 +299,7 @@ export class VirtualLinks {
       const end = (): void => {
         if (station.links.get(link.to.peer.id) === link) this.close(station, link.to)
       }
-      if (link.lastAt > now) this.pace.later(link.to.host, link.lastAt - now + 1, end)
+      if (link.lastArrivalMs > now) this.pace.later(link.to.host, link.lastArrivalMs - now + 1, end)
       else end()
     }
   }

@@ -23,7 +23,7 @@ export const attach = (
         peer,
         hasJoined: true,
         addresses: new Map(),
-        takers: new Map(),
+        receivers: new Map(),
         events: new Set(),
         links: new Map()
       }
@@ -44,14 +44,15 @@ const transportOf = (links: VirtualLinks, station: Station, maxFrameBytes: numbe
       dialling.delete(to)
       const remote = links.stations.get(address)
       if (links.stations.get(peer.address) !== station) return
-      if (remote === undefined || links.isDeaf(host, remote.host) || links.open(station, remote) !== undefined) {
+      if (remote === undefined || links.isUnreachable(host, remote.host) || links.open(station, remote) !== undefined) {
         return links.notify(station, (events) => events.unreachable(to, remote === undefined))
       }
       const link = station.links.get(to)
       if (link !== undefined) { for (const [channel, body] of frames) links.transmit(station, link, channel, body) }
     }
-    if (target !== undefined && links.isDeaf(host, target.host)) links.pace.later(host, DIAL_TIMEOUT_MS, finishDial)
-    else if (links.weather.delay === undefined) queueMicrotask(finishDial)
+    if (target !== undefined && links.isUnreachable(host, target.host)) {
+      links.pace.later(host, DIAL_TIMEOUT_MS, finishDial)
+    } else if (links.weather.delay === undefined) queueMicrotask(finishDial)
     else links.pace.later(host, links.weather.delay.maxMs, finishDial)
   }
   return {
@@ -74,8 +75,8 @@ const transportOf = (links: VirtualLinks, station: Station, maxFrameBytes: numbe
     },
     connect: (address) => connect(links, station, address),
     receive: (channel, receiver) => {
-      station.takers.set(channel, receiver)
-      return () => void station.takers.delete(channel)
+      station.receivers.set(channel, receiver)
+      return () => void station.receivers.delete(channel)
     },
     subscribe: (events) => {
       station.events.add(events)
@@ -108,7 +109,7 @@ const connect = (links: VirtualLinks, station: Station, address: string): Effect
     if (remote === undefined || links.stations.get(station.peer.address) !== station) {
       return yield* fail("Refused", "nobody listens there")
     }
-    if (links.isDeaf(station.host, remote.host)) {
+    if (links.isUnreachable(station.host, remote.host)) {
       return yield* Effect.delay(fail("Timeout", "no answer"), DIAL_TIMEOUT_MS)
     }
     const contested = links.open(station, remote)

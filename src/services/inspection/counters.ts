@@ -4,7 +4,7 @@ import { dropped, lost } from "../../messaging/calls/droppedCasts.ts"
 import { overloaded } from "../../process/workload.ts"
 import { eventCounters } from "../../node/reports.ts"
 import { notReplicated } from "../../storage/snapshots/replication.ts"
-import { settled } from "../../supervisor/merging.ts"
+import { resolvedConflicts } from "../../supervisor/merging.ts"
 import { refused } from "../../messaging/transport/refusing.ts"
 
 export const counters: ReadonlyArray<Metric.Counter<number>> = [
@@ -13,6 +13,6 @@ export const counters: ReadonlyArray<Metric.Counter<number>> = [
   overloaded,
   ...Object.values(eventCounters),
   notReplicated,
-  settled,
+  resolvedConflicts,
   refused
 ]

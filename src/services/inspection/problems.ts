@@ -3,7 +3,7 @@
  */
 import type { Envelope } from "../../process/envelope.ts"
 import { stuckTimersOf } from "../../process/timers/retries.ts"
-import { storeTrouble } from "../../supervisor/unreadable.ts"
+import { storeOutageReason } from "../../supervisor/unreadable.ts"
 import { lastWarnings, type Warning } from "../../util/log.ts"
 import { MAX_WARNINGS } from "../../messaging/requests/messages/reports.ts"
 import type { InspectedParts } from "./parts.ts"
@@ -97,7 +97,7 @@ export const obstaclesOf = (
   for (const sworm of directory.sworms()) {
     for (const name of directory.undecodable.names(sworm)) {
       const why = directory.isClaimed(sworm, name) ? directory.whyNot(sworm, name) : undefined
-      if (why === undefined || storeTrouble(why) !== undefined) continue
+      if (why === undefined || storeOutageReason(why) !== undefined) continue
       add("unreadable state", `"${name}" of "${sworm}" waits with a state that no node can read`)
     }
   }

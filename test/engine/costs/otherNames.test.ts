@@ -94,11 +94,11 @@ const cases: Record<string, (names: ReadonlyArray<string>) => () => void> = {
   "a call beside slow calls": (names) => {
     const calls = new PendingCalls(() => 0)
     for (const name of names) calls.reserve(calls.next(), name)
-    while (calls.openTo("busy", calls.floor()) === undefined) calls.next()
+    while (calls.openCallsTo("busy", calls.floor()) === undefined) calls.next()
     return () => {
       const seq = calls.next()
       calls.reserve(seq, "busy")
-      calls.openTo("busy", calls.floor())
+      calls.openCallsTo("busy", calls.floor())
       calls.delete(seq)
     }
   },

@@ -1,7 +1,7 @@
 // The lines in which suspects, calls and registrations wait.
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
-import { type Suspect, SuspectLine } from "../../../src/supervisor/suspectLine.ts"
+import { type Suspect, SuspectQueue } from "../../../src/supervisor/suspectLine.ts"
 import { Backlog } from "../../../src/util/backlog.ts"
 import { StallSemaphore } from "../../../src/util/stallSemaphore.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
@@ -11,7 +11,7 @@ it.each([
   [Array(16).fill(1), Array(8).fill("1 1")],
   [Array(9).fill(Infinity), Array(9).fill("Infinity apart")]
 ])("suspects of the ranks %j run as %j", (ranks, expected) => {
-  const line = new SuspectLine()
+  const line = new SuspectQueue()
   const running = new Map<Suspect, string>()
   for (const rank of [Infinity, ...ranks]) {
     const suspect: Suspect = { begin: (isApart) => void running.set(suspect, `${rank}${isApart ? " apart" : ""}`) }

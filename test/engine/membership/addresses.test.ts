@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Dialler } from "../../../src/messaging/transport/dialler.ts"
-import { Sharing } from "../../../src/messaging/transport/sharedAddresses.ts"
+import { SharedAddresses } from "../../../src/messaging/transport/sharedAddresses.ts"
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 import { TransportError } from "../../../src/SwormError.ts"
 import type { Transport } from "../../../src/Transport.ts"
@@ -89,8 +89,8 @@ describe("nodes with the same address", () => {
   const shared = [member("one", "service"), member("two", "service"), member("three", "service")]
 
   it("are reported once by nodes that can't reach them, except after a restart", () => {
-    const sharing = new Sharing()
-    const look = (atMs: number, members = shared) => sharing.look(members, new Set(["two", "one"]), atMs)
+    const sharing = new SharedAddresses()
+    const look = (atMs: number, members = shared) => sharing.detect(members, new Set(["two", "one"]), atMs)
     assert.deepStrictEqual([look(0), look(10_000)], [[], []])
     const [line, ...more] = look(40_000)
     assert.match(line!, /"three".*"service".*advertise/)
@@ -98,12 +98,12 @@ describe("nodes with the same address", () => {
   })
 
   it("aren't reported while all are connected, or if one is an earlier boot of the other", () => {
-    const sharing = new Sharing()
+    const sharing = new SharedAddresses()
     const all = new Set(["one", "two", "three"])
-    for (const atMs of [0, 100_000]) assert.deepStrictEqual(sharing.look(shared, all, atMs), [])
+    for (const atMs of [0, 100_000]) assert.deepStrictEqual(sharing.detect(shared, all, atMs), [])
     const restarted = [member("one", "service"), member("before", "service")]
     const buried = [member("one", "service"), member("before", "service", "dead")]
-    assert.deepStrictEqual(sharing.look(restarted, new Set(["one"]), 0), [])
-    for (const atMs of [3000, 100_000]) assert.deepStrictEqual(sharing.look(buried, new Set(["one"]), atMs), [])
+    assert.deepStrictEqual(sharing.detect(restarted, new Set(["one"]), 0), [])
+    for (const atMs of [3000, 100_000]) assert.deepStrictEqual(sharing.detect(buried, new Set(["one"]), atMs), [])
   })
 })

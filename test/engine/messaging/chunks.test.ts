@@ -63,7 +63,7 @@ class Post {
       for (const frames of [toA, toB]) if (turned()) frames.reverse()
       for (const bytes of toB) for (let i = copies(); i > 0; i--) this.take(bytes)
       for (const bytes of toA) {
-        for (let i = copies(); i > 0; i--) this.out.answered("b", asArray(msgpack.decode(bytes)))
+        for (let i = copies(); i > 0; i--) this.out.onAcknowledgement("b", asArray(msgpack.decode(bytes)))
       }
     }
   }
@@ -94,7 +94,7 @@ describe("a message in chunks", () => {
       if (i >= 10) most = Math.max(most, post.toB.length)
       post.nowMs += tookMs(post.toB.length)
       post.take(post.toB.shift()!)
-      post.out.answered("b", asArray(msgpack.decode(post.toA.shift()!)))
+      post.out.onAcknowledgement("b", asArray(msgpack.decode(post.toA.shift()!)))
     }
     return most
   }

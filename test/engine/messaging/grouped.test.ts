@@ -22,8 +22,8 @@ const kindOf = <Body, Reply>(number: number, encode: (body: Body) => unknown): R
 })
 
 const grouping: Grouping<ToDo, unknown> = {
-  alone: kindOf(ALONE, ({ name }) => name),
-  together: kindOf(TOGETHER, (all) => all.map(({ name }) => name)),
+  single: kindOf(ALONE, ({ name }) => name),
+  batch: kindOf(TOGETHER, (all) => all.map(({ name }) => name)),
   bytes: ({ bytes = 0 }) => bytes
 }
 

@@ -24,7 +24,7 @@ const makeNode = (takesMs: () => number) => {
   const inbox = new Inbox({
     nowMs: () => Math.floor(now),
     pacer,
-    broke: (caller) => void broke.push(caller),
+    onProtocolViolation: (caller) => void broke.push(caller),
     refuse: (_, frame, __, times) => {
       refused.push(frame[1] as number)
       copies.set(frame[1] as number, times)
@@ -45,7 +45,7 @@ const makeNode = (takesMs: () => number) => {
   const frameOf = (seq: number, timeoutMs: number) => [CALL, seq, 0, "", "", "", "", null, timeoutMs]
   const call = (seq: number, timeoutMs = 5000): void => inbox.take("5/a", frameOf(seq, timeoutMs))
   /** Sends another copy of the call; returns whether it shares the outcome of the first. */
-  const again = (seq: number, timeoutMs = 5000): boolean => inbox.addCopy("5/a", frameOf(seq, timeoutMs))
+  const again = (seq: number, timeoutMs = 5000): boolean => inbox.addDuplicate("5/a", frameOf(seq, timeoutMs))
   return { inbox, lane: pacer.messages, handled, refused, broke, due, turn, call, again, copies, nowMs: () => now }
 }
 
@@ -142,7 +142,7 @@ describe("messages from other nodes", () => {
     const inbox = new Inbox({
       nowMs: () => Math.floor(now),
       pacer,
-      broke: () => {},
+      onProtocolViolation: () => {},
       refuse: () => {},
       handle: (_, frame) => {
         measured(pacer, () => work(2))

@@ -111,9 +111,9 @@ describe("pending calls", () => {
 
   it("to a lost node fail as possibly executed, and others continue", () => {
     const { calls, replies, seq } = calling()
-    calls.lose("a", { _tag: "Lost" })
+    calls.onNodeLost("a", { _tag: "Lost" })
     assert.deepStrictEqual(replies, [])
-    calls.lose("b", { _tag: "Lost" })
+    calls.onNodeLost("b", { _tag: "Lost" })
     assert.deepStrictEqual(replies, [{ _tag: "Lost" }])
     calls.delete(seq)
     assert.strictEqual(calls.floor(), seq + 1)

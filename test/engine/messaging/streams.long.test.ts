@@ -59,7 +59,7 @@ const setup = ({ doubled = 0, lost = 0, overtaken = 0, seed = 1 }: Faults = {}) 
     if (to === "holder" && kind === CANCEL) return outbound.cancel(CALLER, number)
     assert.deepStrictEqual([to, kind], ["holder", MORE])
     // the response of a receiver that doesn't have the stream
-    if (!outbound.more(CALLER, number, at, rest[0] as number)) {
+    if (!outbound.onAcknowledgement(CALLER, number, at, rest[0] as number)) {
       send("caller")(CALLER, [END, number, at, CALL_ERROR, ["Stopped", ""]])
     }
   }
@@ -373,7 +373,7 @@ describe("the end of a stream", () => {
     inbound.chunk(HOLDER, 1, 0, [1])
     inbound.end(HOLDER, 2, 5, SUCCESS, null)
     settle()
-    assert.isFalse(outbound.more(CALLER, 3, 4, 2))
+    assert.isFalse(outbound.onAcknowledgement(CALLER, 3, 4, 2))
     waiting.push(["holder", [MORE, 4, 3, 1]], ["holder", [CANCEL, 5]])
     settle()
     assert.deepStrictEqual([inbound.size, outbound.size], [0, 0])
@@ -404,7 +404,7 @@ describe("the end of a stream", () => {
       outbound.resend()
       assert.deepStrictEqual(sent(), all)
       clock.nowMs += 200
-      assert.isTrue(outbound.more(CALLER, 1, 3, 0))
+      assert.isTrue(outbound.onAcknowledgement(CALLER, 1, 3, 0))
       clock.nowMs += RESEND_MS - 1
       outbound.resend()
       assert.deepStrictEqual(sent(), [])
@@ -412,12 +412,12 @@ describe("the end of a stream", () => {
       outbound.resend()
       assert.deepStrictEqual(sent(), [[CHUNK, 3], [END, 4]])
       // an older word, come late, takes nothing back
-      assert.isTrue(outbound.more(CALLER, 1, 1, 0))
+      assert.isTrue(outbound.onAcknowledgement(CALLER, 1, 1, 0))
       clock.nowMs += RESEND_MS
       outbound.resend()
       assert.deepStrictEqual(sent(), [[CHUNK, 3], [END, 4]])
-      assert.isTrue(outbound.more(CALLER, 1, 5, 0))
-      assert.isFalse(outbound.more(CALLER, 1, 5, 0))
+      assert.isTrue(outbound.onAcknowledgement(CALLER, 1, 5, 0))
+      assert.isFalse(outbound.onAcknowledgement(CALLER, 1, 5, 0))
       yield* until(() => outbound.size === 0)
     }))
 })
