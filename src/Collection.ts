@@ -100,7 +100,7 @@ export interface CollectionEntry<Key, Value> {
 /** The entries that one `list` returns, and the options that read the next page. */
 export interface CollectionPage<Key, Value> {
   readonly entries: ReadonlyArray<CollectionEntry<Key, Value>>
-  /** The options for the next page; `undefined` on the last. */
+  /** The options for the next page; `undefined` on the last page. */
   readonly next: ListOptions<Key> | undefined
 }
 
@@ -176,8 +176,11 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
   const coder = new EntryCoder(declared)
   const scans = new WeakMap<ListOptions, EntryScan>()
 
-  /** Runs an operation whose encoding or decoding may throw. Its errors are not the handler's: they undo its turn. */
-  const checked = <A>(self: object, use: (entries: EntryAccess) => Effect.Effect<A>): Effect.Effect<A> => {
+  /**
+   * Runs an operation whose encoding or decoding may throw. Such an error is not passed to the handler, and rolls the
+   * turn back.
+   */
+  const withEntries = <A>(self: object, use: (entries: EntryAccess) => Effect.Effect<A>): Effect.Effect<A> => {
     const { entries } = internalsOf(self) as CollectingInternals
     return Effect.catchDefect(
       Effect.suspend(() =>
@@ -189,29 +192,35 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     )
   }
   const getAll = (self: object, keys: ReadonlyArray<EntryKey>) =>
-    checked(self, (entries) => {
-      const decode = (bytes: Uint8Array | undefined, at: number) =>
-        bytes === undefined ? Option.none() : Option.some(coder.decode(keys[at]!, bytes, entries.owner))
+    withEntries(self, (entries) => {
+      const decode = (bytes: Uint8Array | undefined, index: number) =>
+        bytes === undefined ? Option.none() : Option.some(coder.decode(keys[index]!, bytes, entries.owner))
       const read = entries.get(name, coder.keys(keys))
       return Effect.flatMap(read, (values) => entries.decode(values, (bytes) => bytes?.length ?? 0, decode))
     })
-  const list = Effect.fnUntraced(function* (access: EntryAccess, given: ListOptions) {
-    const { limit, ...range } = coder.range(reportOptions("list", Known.list, given))
-    const scan = { ...scans.get(given) }
+  const list = Effect.fnUntraced(function* (access: EntryAccess, listOptions: ListOptions) {
+    const { limit, ...range } = coder.range(reportOptions("list", Known.list, listOptions))
+    const scan = { ...scans.get(listOptions) }
     const found = yield* access.list(name, { ...range, limit: limit + 1 }, scan)
     const page = found.slice(0, limit)
-    const entries = yield* access.decode(page, ([, bytes]) => bytes.length, (one) => coder.entry(one, access.owner))
-    const bound = given.reverse === true ? "before" : "after"
-    const next = found.length > limit ? { ...given, [bound]: entries.at(-1)!.key } : undefined
+    const entries = yield* access.decode(
+      page,
+      ([, bytes]) => bytes.length,
+      (stored) => coder.entry(stored, access.owner)
+    )
+    const bound = listOptions.reverse === true ? "before" : "after"
+    const next = found.length > limit ? { ...listOptions, [bound]: entries.at(-1)!.key } : undefined
     if (next !== undefined) scans.set(next, scan)
     return { entries, next }
   })
-  const removeRange = Effect.fnUntraced(function* (access: EntryAccess, given: ListOptions) {
-    if (Object(given) !== given) return yield* access.reject("removeRange takes options, such as { before: key }")
-    // a misspelt bound would remove entries outside the range
-    const mistake = errorForMistakes(mistakesIn("removeRange", Known.list, given))
+  const removeRange = Effect.fnUntraced(function* (access: EntryAccess, listOptions: ListOptions) {
+    if (Object(listOptions) !== listOptions) {
+      return yield* access.reject("removeRange takes options, such as { before: key }")
+    }
+    // Unknown options are rejected, because a misspelt bound would remove entries outside the range.
+    const mistake = errorForMistakes(mistakesIn("removeRange", Known.list, listOptions))
     if (mistake !== undefined) return yield* access.reject(mistake.message)
-    const { limit, ...range } = coder.range(given)
+    const { limit, ...range } = coder.range(listOptions)
     const found = yield* access.list(name, { ...range, limit: limit + 1 }, {})
     for (const [key] of found.slice(0, limit)) yield* access.write(name, key)
     return { removed: Math.min(limit, found.length), hasMore: found.length > limit }
@@ -222,14 +231,17 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     name,
     getAll,
     get: (self, key) => Effect.map(getAll(self, [key]), ([found]) => found!),
-    list: (self, given = {}) => checked(self, (access) => list(access, given)),
+    list: (self, listOptions = {}) => withEntries(self, (access) => list(access, listOptions)),
     set: (self, key, value) =>
-      checked(self, (entries) => entries.write(name, coder.key(key), coder.encode(key, value, entries.owner))),
-    remove: (self, key) => checked(self, (entries) => entries.write(name, coder.key(key))),
-    count: (self, given = {}) =>
-      checked(self, (access) => count(access, name, coder.range(reportOptions("count", Known.keyRange, given)))),
-    removeRange: (self, given) => checked(self, (access) => removeRange(access, given)),
-    clear: (self) => checked(self, (entries) => entries.write(name))
+      withEntries(self, (entries) => entries.write(name, coder.key(key), coder.encode(key, value, entries.owner))),
+    remove: (self, key) => withEntries(self, (entries) => entries.write(name, coder.key(key))),
+    count: (self, listOptions = {}) =>
+      withEntries(
+        self,
+        (access) => count(access, name, coder.range(reportOptions("count", Known.keyRange, listOptions)))
+      ),
+    removeRange: (self, listOptions) => withEntries(self, (access) => removeRange(access, listOptions)),
+    clear: (self) => withEntries(self, (entries) => entries.write(name))
   }
   return collection as never
 }

@@ -58,8 +58,8 @@ export interface DaemonsOptions extends DaemonOptions {
   readonly size: number | "each node"
 }
 
-/** Retry interval of a registration that failed or was lost, and of a daemon whose backoff has ended. */
-const LOOK_EVERY: Duration.Input = "1 second"
+/** The retry interval for a registration that failed or was lost, and for a daemon whose backoff schedule has ended. */
+const RETRY_INTERVAL: Duration.Input = "1 second"
 
 const defaultBackoff: Schedule.Schedule<unknown> = Schedule.min([
   Schedule.exponential("100 millis"),
@@ -166,7 +166,7 @@ export const daemons = <E, R>(
 }
 
 /** Returns the timeout as the options of a process. An invalid timeout is reported and left out. */
-const checked = (
+const shutdownOptionsOf = (
   sworm: string,
   shutdownTimeout: DaemonOptions["shutdownTimeout"]
 ): Effect.Effect<Process.ProcessOptions> => {
@@ -174,7 +174,10 @@ const checked = (
   return Effect.as(Effect.forEach(warnings, warnOfMistake), { shutdownTimeout: options.shutdownTimeout })
 }
 
-/** Runs the instances as processes of a sworm of its own. Every node that has the layer makes sure that all exist. */
+/**
+ * Runs the instances as the processes of a dedicated sworm. Every node that has the layer makes sure that all instances
+ * exist.
+ */
 const pool = <E, R>(
   sworm: string,
   size: number,
@@ -189,16 +192,16 @@ const pool = <E, R>(
     const implementation: ErasedImplementation = {
       init: ({ args }) => Effect.succeed(args),
       handlers: {},
-      // an end restarts the daemon, like a failure
+      // If the effect returns, the daemon restarts as it does after a failure.
       run: (self) => {
         const index = Number(self.name)
-        // surplus instances come from nodes of a program version with a larger size
+        // A surplus instance was registered by another version of the program with a larger `size`.
         if (index >= size) return registry.unregister(sworm, self.name)
         const daemon = run({ index, node: self.node }) as Effect.Effect<unknown, unknown>
         return Effect.andThen(daemon, self.stop)
       }
     }
-    const options = yield* checked(sworm, shutdownTimeout)
+    const options = yield* shutdownOptionsOf(sworm, shutdownTimeout)
     const type = compileType(DaemonType, { ...options, backoff }, implementation, context)
     yield* supervisor.host({
       id: sworm,
@@ -213,12 +216,15 @@ const pool = <E, R>(
         Option.isSome(found) ? Effect.void : Effect.ignore(
           supervisor.start({ sworm, name: String(index), type: type.name, args: { index }, restart: "permanent" })
         )), { concurrency: 16, discard: true })
-    yield* Effect.forkScoped(Effect.forever(Effect.andThen(ensureDaemons, Effect.sleep(LOOK_EVERY))))
+    yield* Effect.forkScoped(Effect.forever(Effect.andThen(ensureDaemons, Effect.sleep(RETRY_INTERVAL))))
   }))
 
 const LONG_RUN_NANOS = 60_000_000_000n
 
-/** An adopted name, supervised here: it ends with its node, and no other node takes it over. */
+/**
+ * Runs one instance on this node, under an adopted name. The instance ends with its node, and no other node takes it
+ * over.
+ */
 const onEachNode = <E, R>(
   sworm: string,
   run: (daemon: Daemon) => Effect.Effect<unknown, E, R>,
@@ -231,29 +237,30 @@ const onEachNode = <E, R>(
     const subject = { sworm, name: id, node: id }
     const report = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
       Effect.annotateLogs(warn(`"${sworm}" failed`, cause), subject)
-    const once = Effect.scoped(Effect.gen(function* () {
+    const runOnce = Effect.scoped(Effect.gen(function* () {
       yield* registry.adopt(sworm, id)
-      // restarts if the name is lost, and registers again
-      const isGone = registry.watch(sworm, { name: id }).pipe(
+      // If the name is lost, the daemon restarts and registers the name again.
+      const awaitNameLost = registry.watch(sworm, { name: id }).pipe(
         Stream.filter(({ _tag }) => _tag === "Unregistered"),
         Stream.take(1),
         Stream.runDrain
       )
-      yield* Effect.catchCause(Effect.raceFirst(run({ index: 0, node: id }), isGone), report)
+      yield* Effect.catchCause(Effect.raceFirst(run({ index: 0, node: id }), awaitNameLost), report)
     }))
     const loop = Effect.gen(function* () {
       while (true) {
         const wait = yield* Schedule.toStepWithSleep(backoff)
-        for (let isLong = false; !isLong;) {
-          const begun = yield* Clock.monotonicTimeNanos
-          // `run` may throw before it returns an effect, and its finalizers may die
-          yield* Effect.catchCause(Effect.ignore(once), report)
-          isLong = (yield* Clock.monotonicTimeNanos) - begun > LONG_RUN_NANOS
-          yield* Effect.catch(wait(undefined), () => Effect.sleep(LOOK_EVERY))
+        for (let wasLongRun = false; !wasLongRun;) {
+          const startNanos = yield* Clock.monotonicTimeNanos
+          // Defects are caught here too, because `run` may throw before it returns an effect, and its finalizers may
+          // die.
+          yield* Effect.catchCause(Effect.ignore(runOnce), report)
+          wasLongRun = (yield* Clock.monotonicTimeNanos) - startNanos > LONG_RUN_NANOS
+          yield* Effect.catch(wait(undefined), () => Effect.sleep(RETRY_INTERVAL))
         }
       }
     })
-    const options = yield* checked(sworm, shutdownTimeout)
+    const options = yield* shutdownOptionsOf(sworm, shutdownTimeout)
     const duration = resolveOptions(options, { shutdownTimeout: "infinite" }).shutdownTimeoutMs
     const overdue = `"${sworm}" has not ended within ${duration} ms. To wait longer, raise its shutdownTimeout`
     const orElse = () => duration === 0 ? Effect.void : Effect.annotateLogs(warn(overdue), subject)

@@ -23,7 +23,7 @@ export interface Discovery {
 /** The service from which the gossip backend gets the addresses of peers. */
 export const Discovery: Context.Service<Discovery, Discovery> = Context.Service<Discovery>("sworm/Discovery")
 
-/** This node, for a discovery that announces it to others. Provided together with the node's transport. */
+/** Describes this node to a discovery that announces it to other nodes. The node's transport layer provides it. */
 export interface Self {
   readonly cluster: string
   /**
@@ -47,7 +47,7 @@ export const seeds = (addresses: ReadonlyArray<string>): Discovery => ({
   addresses: Effect.succeed(addresses.map((address) => address.trim()))
 })
 
-/** No peers to find: the node forms a cluster by itself and waits to be found. */
+/** A discovery without peers. The node forms a cluster by itself, and waits for other nodes to connect. */
 export const none: Discovery = seeds([])
 
 /** Provides a discovery, such as `seeds([…])`, as the service. */

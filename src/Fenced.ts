@@ -70,7 +70,7 @@ export interface FencedStore {
 /** The service in which `Fenced.make` keeps its values. */
 export const FencedStore: Context.Service<FencedStore, FencedStore> = Context.Service<FencedStore>("sworm/FencedStore")
 
-/** Whether two tokens belong to the same copy of a process. @internal */
+/** Whether two tokens belong to the same instance of a process. @internal */
 export const isSame = (a: FencingToken, b: FencingToken): boolean =>
   a.epoch === b.epoch && a.node === b.node && a.boot === b.boot
 
@@ -110,7 +110,7 @@ export interface Fenced<A> {
 
 const seenBy = Function.memoize((_holder: object) => new SeenTokens<FencingToken | undefined>())
 
-const failing = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, FencedStoreError> =>
+const toStoreError = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, FencedStoreError> =>
   Effect.mapError(effect, (error) => new FencedStoreError({ detail: textOf(error) }))
 
 /** Creates a fenced value, stored under the process's sworm and name. Pass a `key` if the process has several values. */
@@ -120,59 +120,64 @@ export const make = <A>(
   key = ""
 ): Effect.Effect<Fenced<A>, never, FencedStore> =>
   Effect.map(FencedStore, (store) => {
-    // read with each write, since the epoch may rise
+    // The token is read again for each write, because the epoch may rise.
     const { name, sworm } = self
-    const at = storageKey(sworm, name, key)
+    const storedKey = storageKey(sworm, name, key)
     const json = plainSchema(schema)
     const decode = (written: Written | undefined): Effect.Effect<A | undefined, FencedStoreError> =>
       written?.value === undefined
         ? Effect.succeed(undefined)
-        : failing(Schema.decodeUnknownEffect(json)(written.value))
-    // `undefined` for a token that belongs to no process
+        : toStoreError(Schema.decodeUnknownEffect(json)(written.value))
+    // The result is `undefined` for a token that belongs to no process.
     const process = holderOf(self.token)
     const seen = process && seenBy(process)
     const put = (written: Written): Effect.Effect<Written, StaleToken | FencedStoreError> =>
-      Effect.flatMap(store.write(at, written), (after) => {
+      Effect.flatMap(store.write(storedKey, written), (after) => {
         if (!isSame(after.token, written.token)) {
           return Effect.fail(new StaleToken({ name, token: written.token, newer: after.token }))
         }
         seen?.note(key, after.token)
         return Effect.succeed(after)
       })
-    /** Repeats a refused write once, at a higher epoch, if this is the only copy and `isCurrent` accepts the stored token. */
+    /**
+     * Retries a rejected write once at a higher epoch, if this is the only instance and `isCurrent` accepts the stored
+     * token.
+     */
     const orOvertaking = (
       attempt: (token: FencingToken) => Effect.Effect<Written, StaleToken | FencedStoreError>,
       isCurrent: (stored: FencingToken) => boolean
     ): Effect.Effect<Written, StaleToken | FencedStoreError> =>
       Effect.suspend(() => {
         const { token } = self
-        return Effect.catchTag(attempt(token), "StaleToken", (refusal) => {
+        return Effect.catchTag(attempt(token), "StaleToken", (rejection) => {
           const holder = holderOf(token)
-          if (holder?.overtake === undefined || !isCurrent(refusal.newer)) return Effect.fail(refusal)
+          if (holder?.overtake === undefined || !isCurrent(rejection.newer)) return Effect.fail(rejection)
           return Effect.flatMap(
-            holder.overtake(refusal.newer),
-            (isAbove) => isAbove ? attempt(self.token) : Effect.fail(refusal)
+            holder.overtake(rejection.newer),
+            (isAbove) => isAbove ? attempt(self.token) : Effect.fail(rejection)
           )
         })
       })
     const write = (token: FencingToken, value: A): Effect.Effect<Written, StaleToken | FencedStoreError> =>
-      Effect.flatMap(failing(Schema.encodeUnknownEffect(json)(value)), (plain) => put({ token, value: plain }))
-    // a value that rests on an earlier one would overwrite what the other copy has written since
+      Effect.flatMap(toStoreError(Schema.encodeUnknownEffect(json)(value)), (plain) => put({ token, value: plain }))
+    // A write may overtake only a token that this instance has seen. Otherwise it would overwrite what the other
+    // instance has written since.
     const hasSeen = (stored: FencingToken): boolean =>
       seen?.isCurrent(key, (last) => last !== undefined && isSame(last, stored)) === true
     return {
-      read: Effect.flatMap(store.read(at), (found) => {
+      read: Effect.flatMap(store.read(storedKey), (found) => {
         seen?.note(key, found?.token)
         return decode(found)
       }),
       write: (value) => Effect.asVoid(orOvertaking((token) => write(token, value), hasSeen)),
       update: (change) =>
         Effect.gen(function* () {
-          const found = yield* store.read(at)
+          const found = yield* store.read(storedKey)
           const isOurs = found !== undefined && isSame(found.token, self.token)
           const before = isOurs ? found : yield* orOvertaking((token) => put({ token }), () => true)
           const after = change(yield* decode(before))
-          // with the same token: an epoch that rises in between has not locked out earlier copies
+          // The write uses the token of the read, because an epoch that has risen in between has not locked out earlier
+          // instances.
           yield* write(before.token, after)
           return after
         })
@@ -209,20 +214,22 @@ export const layerKeyValueStore: Layer.Layer<FencedStore, never, KeyValueStore.K
 )(
   Effect.gen(function* () {
     const store = yield* KeyValueStore.KeyValueStore
-    const turn = yield* Semaphore.make(1)
+    const mutex = yield* Semaphore.make(1)
     const read = (key: string): Effect.Effect<Written | undefined, FencedStoreError> =>
-      failing(
+      toStoreError(
         Effect.flatMap(store.get(key), (text) =>
           text === undefined ? Effect.succeed(undefined) : Schema.decodeUnknownEffect(WrittenJson)(text))
       )
     return {
       read,
       write: (key, written) =>
-        turn.withPermits(1)(Effect.gen(function* () {
+        mutex.withPermits(1)(Effect.gen(function* () {
           const before = yield* read(key)
           if (before !== undefined && !mayReplace(written.token, before.token)) return before
           const after = replaced(written, before)
-          yield* failing(Effect.flatMap(Schema.encodeUnknownEffect(WrittenJson)(after), (text) => store.set(key, text)))
+          yield* toStoreError(
+            Effect.flatMap(Schema.encodeUnknownEffect(WrittenJson)(after), (text) => store.set(key, text))
+          )
           return after
         }))
     }

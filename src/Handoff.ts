@@ -178,9 +178,9 @@ export const Handoff: Context.Service<Handoff, Handoff> = backendServiceKey<Hand
  * @internal
  */
 export interface RetriedWork {
-  /** Whether its outcome will be ignored, so that even uninterruptible code may get the error. */
+  /** Whether the outcome of the work will be ignored, so that even uninterruptible code may receive the error. */
   readonly isAbandoned: () => boolean
-  /** Called when one of its calls begins or ceases to wait. */
+  /** Called when a call of the work starts or stops waiting. */
   readonly countWaiting: (change: 1 | -1) => void
 }
 

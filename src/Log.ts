@@ -104,14 +104,14 @@ export interface LogOf<State> {
 type LogFields<State> = { [Key in keyof State]: State[Key] extends Log ? Key : never }[keyof State] & string
 
 const CONCURRENCY = { concurrency: 16 }
-/** About 512 KiB, unless single entries are larger than a part. */
+/** The number of parts in one request, which makes about 512 KiB unless single entries are larger than a part. */
 const PARTS_PER_REQUEST = 64
 
-/** Drops the entries from the state that are stored in parts. */
-const sealed = (log: Log, stored: ReadonlyArray<string>): Log =>
+/** Removes the entries that are already stored in parts from the log's tail. */
+const withoutStoredEntries = (log: Log, stored: ReadonlyArray<string>): Log =>
   stored.length === 0
     ? log
-    : withParts(log, fullParts(log).filter((_, at) => stored.includes(partKey(log, log.parts + at))))
+    : withParts(log, fullParts(log).filter((_, index) => stored.includes(partKey(log, log.parts + index))))
 
 const readParts = Effect.fnUntraced(function* (store: LogParts, name: string, keys: ReadonlyArray<string>) {
   const found = yield* store.getMany(keys)
@@ -119,13 +119,13 @@ const readParts = Effect.fnUntraced(function* (store: LogParts, name: string, ke
   return yield* Effect.forEach(keys, (key) => readPart({ get }, name, key), CONCURRENCY)
 })
 
-/** Reads parts from the last one backwards, until it has the entries from an index on. */
+/** Reads the parts backwards from the last part, until all entries from the index `from` onwards have been read. */
 const readFrom = Effect.fnUntraced(function* (store: LogParts, name: string, log: Log, from: number) {
   let [entries, first, unread] = [log.tail, log.sealed, log.parts]
   while (first > from && unread > 0) {
     const count = Math.ceil((first - from) / first * unread)
     unread -= count
-    const keys = Array.from({ length: count }, (_, at) => partKey(log, unread + at))
+    const keys = Array.from({ length: count }, (_, index) => partKey(log, unread + index))
     const groups = inGroups(keys, PARTS_PER_REQUEST)
     const found = (yield* Effect.forEach(groups, (group) => readParts(store, name, group))).flat(2)
     entries = found.concat(entries)
@@ -153,7 +153,7 @@ export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["
         }
         if (entries.length === 0) return Effect.void
         const { logParts, storedParts = [] } = internalsOf(self)
-        const log = sealed(get(self), storedParts)
+        const log = withoutStoredEntries(get(self), storedParts)
         return set(self, { ...log, id: log.id || logParts!.newId(), tail: [...log.tail, ...entries] })
       }),
     read: (self, from = 0) =>
@@ -169,10 +169,10 @@ export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["
         ...CONCURRENCY,
         discard: true
       })
-      const isLeft = (one: PartsOfLog): boolean => !cleared.some(({ id }) => id === one.id)
+      const remains = (parts: PartsOfLog): boolean => !cleared.some(({ id }) => id === parts.id)
       yield* Process.commit(
         self,
-        Effect.suspend(() => set(self, { ...get(self), cleared: get(self).cleared.filter(isLeft) }))
+        Effect.suspend(() => set(self, { ...get(self), cleared: get(self).cleared.filter(remains) }))
       )
     })
   }

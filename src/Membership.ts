@@ -52,7 +52,10 @@ export interface MemberChange {
 
 /** A setting that differs between this node and others, and should not. */
 export interface Difference {
-  /** An option, or a part of a sworm's or a process type's declaration: `"placement"`, `"state"`. */
+  /**
+   * The name of an option, or of a part of a sworm's or a process type's declaration, such as `"placement"` or
+   * `"state"`.
+   */
   readonly option: string
   /** The sworm, process type and message that the setting belongs to. Empty for a node option. */
   readonly of: ReadonlyArray<string>

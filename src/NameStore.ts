@@ -22,7 +22,7 @@ export interface StoredName {
   readonly revision: number
   /** The content, in Sworm's own format. */
   readonly data: Uint8Array
-  // ---- what records are found by
+  // ---- the indexed fields
   readonly aliases: ReadonlyArray<string>
   readonly groups: ReadonlyArray<string>
   /** When the next timer fires or the lease expires, in ms since 1970. */
@@ -47,7 +47,7 @@ export interface NameQuery {
   readonly prefix?: string | undefined
   readonly group?: string | undefined
   readonly limit: number
-  /** Lets the store end the page early for its size, after at least one record. @internal */
+  /** Lets the store end a page early if the page gets too large, after at least one record. @internal */
   readonly isBounded?: boolean | undefined
 }
 
@@ -103,7 +103,7 @@ export const NameStore: Context.Service<NameStore, NameStore> = Context.Service<
 /** Stores names in memory: for tests, and for clusters within one program. */
 export const makeMemory = (id: string = crypto.randomUUID()): NameStore => {
   const records = new Map<string, StoredName>()
-  /** The living names of each sworm, and those of each group, so that a page needs no scan. */
+  /** The sorted names of each sworm and of each group, without deleted processes, so that a page needs no scan. */
   const orders = new Map<string, SortedKeys>()
   const reorder = (before: StoredName | undefined, after: StoredName): void => {
     for (const key of orderKeysOf(before)) {
@@ -112,12 +112,12 @@ export const makeMemory = (id: string = crypto.randomUUID()): NameStore => {
     }
     for (const key of orderKeysOf(after)) getOrInsert(orders, key, () => new SortedKeys()).add(after.name)
   }
-  const living = (sworm: string): Array<StoredName> =>
-    [...records.values()].filter((one) => one.sworm === sworm && one.endedMs === undefined)
+  const liveRecords = (sworm: string): Array<StoredName> =>
+    [...records.values()].filter((entry) => entry.sworm === sworm && entry.endedMs === undefined)
   return markInMemory<NameStore>({
     id,
     read: (sworm, names) => Effect.sync(() => names.map((name) => records.get(storageKey(sworm, name)))),
-    withAlias: (sworm, alias) => Effect.sync(() => living(sworm).find(({ aliases }) => aliases.includes(alias))),
+    withAlias: (sworm, alias) => Effect.sync(() => liveRecords(sworm).find(({ aliases }) => aliases.includes(alias))),
     write: (written) =>
       Effect.sync(() =>
         written.map(({ hasSameKeys: _, ...record }) => {
@@ -135,8 +135,8 @@ export const makeMemory = (id: string = crypto.randomUUID()): NameStore => {
       }),
     due: (sworm, { after, limit, untilMs }) =>
       Effect.sync(() =>
-        living(sworm)
-          .filter((one) => one.dueMs !== undefined && one.dueMs <= untilMs && compareDue(one, after) > 0)
+        liveRecords(sworm)
+          .filter((entry) => entry.dueMs !== undefined && entry.dueMs <= untilMs && compareDue(entry, after) > 0)
           .sort(compareDue)
           .slice(0, limit)
       ),

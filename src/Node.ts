@@ -43,7 +43,7 @@ export interface NodeOptions {
   readonly cluster?: string | undefined
   /** The labels that placements use to select nodes, such as `{ zone: "a" }`. Default: none. */
   readonly labels?: Readonly<Record<string, string>> | undefined
-  /** Prefix of a random id; adapters pass the host's name. Default `"node"`. */
+  /** The prefix of a random id. Adapters pass the hostname. Default `"node"`. */
   readonly host?: string | undefined
 }
 
@@ -55,7 +55,7 @@ const randomSuffix: Effect.Effect<string> = Effect.gen(function* () {
   return suffix
 })
 
-/** Ids of nodes and names of clusters: 1 to 128 visible ASCII characters. @internal */
+/** Whether a string is a valid node id or cluster name, which has 1 to 128 visible ASCII characters. @internal */
 export const isNodeId = (id: string): boolean => /^[\x21-\x7e]{1,128}$/.test(id)
 
 const checkId = (id: string): Effect.Effect<string, InvalidInput> =>
@@ -66,8 +66,8 @@ const checkId = (id: string): Effect.Effect<string, InvalidInput> =>
 const OLDEST_NODE = 20
 
 /**
- * An older Node lacks functions that are used here. Deno and Bun report the release of Node that they are compatible
- * with.
+ * Rejects old versions of Node.js, which lack functions that Sworm uses. Deno and Bun report the version of Node.js
+ * that they are compatible with.
  */
 const checkRuntime: Effect.Effect<void, InvalidInput> = Effect.suspend(() => {
   const { process } = globalThis as { readonly process?: { readonly versions?: { readonly node?: string } } }
@@ -86,7 +86,7 @@ export const make: (options?: NodeOptions) => Effect.Effect<Node, InvalidInput> 
     yield* checkRuntime
     const id = yield* checkId(options.id ?? `${options.host ?? "node"}-${yield* randomSuffix}`)
     const cluster = yield* checkId(options.cluster ?? "default")
-    // a section id needs a boot above 0, where a TestClock begins
+    // A section id needs a boot above 0, but a `TestClock` begins at 0.
     const boot = Math.max(1, yield* Clock.currentTimeMillis)
     return { id, boot, cluster, labels: options.labels ?? {}, section: sectionId(id, boot) }
   }

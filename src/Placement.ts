@@ -103,27 +103,27 @@ export const rendezvous: Placement = {
   pick: (key, candidates) => pickByScore(hash32(key), candidates)
 }
 
-const best = (
+const highestScoring = (
   candidates: ReadonlyArray<Candidate>,
   scoreOf: (candidate: Candidate) => number
 ): Candidate | undefined => {
   let winner: Candidate | undefined
   let highest = -Infinity
   for (const candidate of candidates) {
-    const s = scoreOf(candidate)
-    if (winner === undefined || s > highest || (s === highest && candidate.id < winner.id)) {
+    const candidateScore = scoreOf(candidate)
+    if (winner === undefined || candidateScore > highest || (candidateScore === highest && candidate.id < winner.id)) {
       winner = candidate
-      highest = s
+      highest = candidateScore
     }
   }
   return winner
 }
 
 const MAX_WEIGHT = 1e9
-/** Limit of points for one node on a ring, whatever its weight. */
+/** The maximum number of points for one node on a ring, regardless of its weight. */
 const MAX_POINTS = 100_000
 
-/** The weight of a node: its label `weight`, a number from 0 to 1e9; 1 without one. */
+/** Returns the `weight` label of a node as a number from 0 to 1e9, or 1 if the label is missing or invalid. */
 const labelledWeight = ({ labels }: Candidate): number => {
   const label = labels["weight"]?.trim() ?? ""
   const weight = label === "" ? 1 : Number(label)
@@ -143,8 +143,8 @@ export const weighted = (
   name: `weighted/${name}/${HASH_ID}`,
   pick: (key, candidates) => {
     const hash = hash32(key)
-    const able = candidates.filter((candidate) => weightOf(candidate) > 0)
-    return best(able, (candidate) => weightedScore(hash, candidate.hash, weightOf(candidate)))
+    const eligible = candidates.filter((candidate) => weightOf(candidate) > 0)
+    return highestScoring(eligible, (candidate) => weightedScore(hash, candidate.hash, weightOf(candidate)))
   },
   allows: (_, candidate) => weightOf(candidate) > 0
 })
@@ -173,7 +173,7 @@ export const ring = ({ points = 128 }: { readonly points?: number } = {}): Place
   if (!Number.isSafeInteger(points) || points < 1 || points > 10_000) {
     throw new RangeError(`Placement.ring: ${String(points)} points: give an integer from 1 to 10,000`)
   }
-  // a backend passes the same array while its members stay the same: the ring is cached for each
+  // A backend passes the same array for as long as its members don't change, so the ring is cached by that array.
   const ringOf = Function.memoize((candidates: ReadonlyArray<Candidate>) => makeRing(candidates, points))
   return {
     name: `ring/${points}/${HASH_ID}`,
@@ -195,7 +195,7 @@ export const ring = ({ points = 128 }: { readonly points?: number } = {}): Place
 
 // ---- by load, at random, or by the requesting node
 
-const total = (candidates: ReadonlyArray<Candidate>): number => candidates.reduce((sum, { load }) => sum + load, 0)
+const totalLoad = (candidates: ReadonlyArray<Candidate>): number => candidates.reduce((sum, { load }) => sum + load, 0)
 
 /**
  * Rendezvous hashing with bounded loads (after Mirrokni, Thorup and Zadimoghaddam, 2016). A process goes to the
@@ -207,7 +207,7 @@ export const boundedLoads = ({ epsilon = 0.25 }: { readonly epsilon?: number } =
     throw new RangeError(`Placement.boundedLoads: an epsilon of ${String(epsilon)}: give a number of at least 0`)
   }
   const limit = (_: unknown, candidates: ReadonlyArray<Candidate>): number =>
-    Math.ceil((1 + epsilon) * (total(candidates) + 1) / Math.max(1, candidates.length))
+    Math.ceil((1 + epsilon) * (totalLoad(candidates) + 1) / Math.max(1, candidates.length))
   return {
     name: `bounded-loads/${epsilon}/${HASH_ID}`,
     isSticky: true,
@@ -227,17 +227,17 @@ export const leastLoaded: Placement = {
   name: `least-loaded/${HASH_ID}`,
   isSticky: true,
   limit: (candidate, candidates) => {
-    const weights = candidates.reduce((sum, one) => sum + labelledWeight(one), 0)
-    const share = Math.ceil(total(candidates) * labelledWeight(candidate) / Math.max(weights, Number.MIN_VALUE))
+    const weights = candidates.reduce((sum, item) => sum + labelledWeight(item), 0)
+    const share = Math.ceil(totalLoad(candidates) * labelledWeight(candidate) / Math.max(weights, Number.MIN_VALUE))
     return share + Math.max(1, Math.ceil(share / 10))
   },
   allows: hasWeight,
   pick: (key, candidates) => {
     const hash = hash32(key)
-    const able = candidates.filter((candidate) => labelledWeight(candidate) > 0)
+    const eligible = candidates.filter((candidate) => labelledWeight(candidate) > 0)
     const relative = (candidate: Candidate): number => candidate.load / labelledWeight(candidate)
-    const lowest = Math.min(...able.map(relative))
-    return pickByScore(hash, able.filter((candidate) => relative(candidate) === lowest))
+    const lowest = Math.min(...eligible.map(relative))
+    return pickByScore(hash, eligible.filter((candidate) => relative(candidate) === lowest))
   }
 }
 
@@ -256,8 +256,8 @@ export const random: Placement = {
 const isAllowed = ({ allows }: Placement, key: string, candidate: Candidate): boolean =>
   allows?.(key, candidate) ?? true
 
-/** Copies `then` with some fields replaced. Its quorum is checked first. */
-const over = (then: Placement, change: Omit<Placement, "quorum">): Placement => {
+/** Returns a copy of `then` with some fields replaced. The copy checks the quorum of `then` before it picks a node. */
+const derive = (then: Placement, change: Omit<Placement, "quorum">): Placement => {
   const { quorum = 0 } = then
   const { pick } = change
   const gated: Placement["pick"] = (key, candidates, context) =>
@@ -272,11 +272,11 @@ const over = (then: Placement, change: Omit<Placement, "quorum">): Placement => 
 
 /** Selects the node that registers the process, if that node is eligible. Otherwise falls back to `then`. */
 export const preferLocal = (then: Placement = rendezvous): Placement =>
-  over(then, {
+  derive(then, {
     name: "prefer-local",
     isSticky: true,
     pick: (key, candidates, context) =>
-      candidates.find((one) => one.id === context?.caller && isAllowed(then, key, one)) ??
+      candidates.find((item) => item.id === context?.caller && isAllowed(then, key, item)) ??
         pickOf(then)(key, candidates, context)
   })
 
@@ -288,7 +288,7 @@ export const where = (
   allows: (candidate: Candidate, key: string) => boolean,
   then: Placement = rendezvous
 ): Placement =>
-  over(then, {
+  derive(then, {
     name: `where/${name}`,
     pick: (key, candidates, context) =>
       pickOf(then)(key, candidates.filter((candidate) => allows(candidate, key)), context),
@@ -296,17 +296,17 @@ export const where = (
   })
 
 /**
- * Like `where`, for a filter that does not depend on the name: applied once to each set of candidates, so that their
- * rings stay cached.
+ * Like `where`, for a filter that does not depend on the name. The filter runs once for each set of candidates, so that
+ * the ring of the filtered set stays cached.
  */
-const only = (name: string, allows: (candidate: Candidate) => boolean, then: Placement): Placement => {
+const filtered = (name: string, allows: (candidate: Candidate) => boolean, then: Placement): Placement => {
   const allowed = Function.memoize((candidates: ReadonlyArray<Candidate>) => candidates.filter(allows))
   const { limit } = then
-  return over(then, {
+  return derive(then, {
     name,
     pick: (key, candidates, context) => pickOf(then)(key, allowed(candidates), context),
     allows: (key, candidate) => allows(candidate) && isAllowed(then, key, candidate),
-    // the average of those that share the names
+    // The limit is based on the average load of the allowed nodes only.
     limit: limit === undefined ? undefined : (candidate, candidates) => limit(candidate, allowed(candidates))
   })
 }
@@ -326,7 +326,7 @@ const labelsName = (wanted: Labels): string =>
 
 /** Restricts the placement `then` to nodes with these labels, such as a role, a zone or a machine type. */
 export const labels = (wanted: Labels, then: Placement = rendezvous): Placement =>
-  only(`labels/${labelsName(wanted)}`, (candidate) => hasLabels(candidate, wanted), then)
+  filtered(`labels/${labelsName(wanted)}`, (candidate) => hasLabels(candidate, wanted), then)
 
 /**
  * Restricts the placement `then` to nodes on which a label has this value.
@@ -341,7 +341,7 @@ export type NodePattern = string | RegExp | Labels
 
 const isMatch = (candidate: Candidate, pattern: NodePattern): boolean => {
   if (typeof pattern === "string") return globOf(pattern).test(candidate.id)
-  // a global expression remembers where it stopped: asked anew each time
+  // A global or sticky expression remembers its last position, so the test uses a copy without those flags.
   return pattern instanceof RegExp
     ? new RegExp(pattern.source, pattern.flags.replace(/[gy]/g, "")).test(candidate.id)
     : hasLabels(candidate, pattern)
@@ -358,11 +358,11 @@ const patternsName = (patterns: ReadonlyArray<NodePattern>): string =>
 
 /** Restricts the placement `then` to nodes that match one of the patterns. */
 export const allow = (patterns: ReadonlyArray<NodePattern>, then: Placement = rendezvous): Placement =>
-  only(`allow/${patternsName(patterns)}`, (candidate) => patterns.some((one) => isMatch(candidate, one)), then)
+  filtered(`allow/${patternsName(patterns)}`, (candidate) => patterns.some((item) => isMatch(candidate, item)), then)
 
 /** Restricts the placement `then` to nodes that match none of the patterns. */
 export const deny = (patterns: ReadonlyArray<NodePattern>, then: Placement = rendezvous): Placement =>
-  only(`deny/${patternsName(patterns)}`, (candidate) => !patterns.some((one) => isMatch(candidate, one)), then)
+  filtered(`deny/${patternsName(patterns)}`, (candidate) => !patterns.some((item) => isMatch(candidate, item)), then)
 
 /**
  * Runs processes only while at least `size` members host the sworm, so that the minority side of a network partition
@@ -376,7 +376,7 @@ export const quorum = (size: number, then: Placement = rendezvous): Placement =>
   if (!Number.isSafeInteger(size) || size < 1) {
     throw new RangeError(`Placement.quorum: ${String(size)} is not a number of nodes: give an integer of at least 1`)
   }
-  return over({ ...then, quorum: Math.max(size, then.quorum ?? 0) }, { name: `quorum/${size}`, pick: pickOf(then) })
+  return derive({ ...then, quorum: Math.max(size, then.quorum ?? 0) }, { name: `quorum/${size}`, pick: pickOf(then) })
 }
 
 /**
@@ -392,8 +392,8 @@ export type SplitPolicy = (
   all: ReadonlyArray<{ readonly id: string; readonly boot: number }>
 ) => boolean
 
-const surviving = (name: string, survives: SplitPolicy, then: Placement): Placement =>
-  over({ ...then, survives: (side, all) => survives(side, all) && (then.survives?.(side, all) ?? true) }, {
+const withSplitPolicy = (name: string, survives: SplitPolicy, then: Placement): Placement =>
+  derive({ ...then, survives: (side, all) => survives(side, all) && (then.survives?.(side, all) ?? true) }, {
     name,
     pick: pickOf(then)
   })
@@ -406,9 +406,9 @@ const lowestId = (ids: ReadonlyArray<string>): string => ids.reduce((a, b) => a 
  * that left gracefully don't count. On PostgreSQL and etcd, a member counts only while it has a lease.
  */
 export const keepMajority = (then: Placement = rendezvous): Placement =>
-  surviving("keep-majority", (side, all) => {
-    const here = all.filter(({ id }) => side.has(id)).length
-    return here * 2 > all.length || (here * 2 === all.length && side.has(lowestId(all.map(({ id }) => id))))
+  withSplitPolicy("keep-majority", (side, all) => {
+    const sideSize = all.filter(({ id }) => side.has(id)).length
+    return sideSize * 2 > all.length || (sideSize * 2 === all.length && side.has(lowestId(all.map(({ id }) => id))))
   }, then)
 
 /**
@@ -417,7 +417,7 @@ export const keepMajority = (then: Placement = rendezvous): Placement =>
  * running instead, unless the cluster has only two members.
  */
 export const keepOldest = (then: Placement = rendezvous): Placement =>
-  surviving("keep-oldest", (side, all) => {
+  withSplitPolicy("keep-oldest", (side, all) => {
     const [oldest] = [...all].sort((a, b) => a.boot - b.boot || (a.id < b.id ? -1 : 1))
     if (oldest === undefined) return true
     if (side.has(oldest.id)) return side.size > 1 || all.length <= 2
@@ -430,7 +430,7 @@ export const keepOldest = (then: Placement = rendezvous): Placement =>
  * lease.
  */
 export const downAll = (then: Placement = rendezvous): Placement =>
-  surviving("down-all", (side, all) => all.every(({ id }) => side.has(id)), then)
+  withSplitPolicy("down-all", (side, all) => all.every(({ id }) => side.has(id)), then)
 
 // ---- anti-affinity
 
@@ -452,28 +452,32 @@ export const spread = (options: SpreadOptions, then: Placement = rendezvous): Pl
   spreading(reportOptions("Placement.spread", Known.spread, options), then)
 
 const spreading = ({ across, of }: SpreadOptions, then: Placement): Placement =>
-  over(then, {
+  derive(then, {
     name: `spread/${across ?? "node"}`,
     pick: (name, candidates, context) => {
       const { index, key } = of(name)
       const valueOf = (candidate: Candidate): string =>
         across === undefined ? candidate.id : candidate.labels[across] ?? ""
-      const able = candidates.filter((one) => isAllowed(then, name, one))
-      const free = new Set(able.map(valueOf))
-      const full = (context?.full ?? []).filter((one) => isAllowed(then, name, one)).map(valueOf)
+      const eligible = candidates.filter((item) => isAllowed(then, name, item))
+      const free = new Set(eligible.map(valueOf))
+      const full = (context?.full ?? []).filter((item) => isAllowed(then, name, item)).map(valueOf)
       const values = [...new Set([...free, ...full])]
       const hash = hash32(key)
-      // ordered by rendezvous score, so that a value that comes or goes changes the order of no other two
+      // The values are ordered by rendezvous score, so that adding or removing a value doesn't reorder the other
+      // values.
       const ordered = values.map((value) => ({ value, score: score(hash, hash32(value)) }))
         .sort((a, b) => b.score - a.score || compareText(a.value, b.value))
-      const at = Number.isFinite(index) ? Math.abs(Math.trunc(index)) : 0
-      const turn = at % Math.max(1, ordered.length)
-      const own = ordered[turn]?.value
-      const rest = ordered.filter(({ value }) => free.has(value))
-      // names whose value is full are spread from the end of the order, each to a value of its own
-      const before = ordered.slice(0, turn).filter(({ value }) => !free.has(value)).length
-      const chosen = own === undefined || free.has(own) ? own : rest.at(-1 - before % Math.max(1, rest.length))?.value
-      return pickOf(then)(name, able.filter((candidate) => valueOf(candidate) === chosen), context)
+      const position = Number.isFinite(index) ? Math.abs(Math.trunc(index)) : 0
+      const slot = position % Math.max(1, ordered.length)
+      const preferredValue = ordered[slot]?.value
+      const valuesWithRoom = ordered.filter(({ value }) => free.has(value))
+      // A name whose label value has only full nodes gets another value. Such names take distinct values from the end
+      // of the order.
+      const fullValuesBefore = ordered.slice(0, slot).filter(({ value }) => !free.has(value)).length
+      const chosen = preferredValue === undefined || free.has(preferredValue)
+        ? preferredValue
+        : valuesWithRoom.at(-1 - fullValuesBefore % Math.max(1, valuesWithRoom.length))?.value
+      return pickOf(then)(name, eligible.filter((candidate) => valueOf(candidate) === chosen), context)
     }
   })
 
@@ -482,11 +486,11 @@ const spreading = ({ across, of }: SpreadOptions, then: Placement): Placement =>
  * process. While its node is unavailable, a pinned process waits instead of failing over.
  */
 export const pin = (nodeOf: (name: string) => string | undefined, then: Placement = rendezvous): Placement =>
-  over(then, {
+  derive(then, {
     name: "pin",
     pick: (name, candidates, context) => {
       const id = nodeOf(name)
-      return id === undefined ? pickOf(then)(name, candidates, context) : candidates.find((one) => one.id === id)
+      return id === undefined ? pickOf(then)(name, candidates, context) : candidates.find((item) => item.id === id)
     },
     allows: (name, candidate) => {
       const id = nodeOf(name)

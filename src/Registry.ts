@@ -70,16 +70,16 @@ export interface DurableEntry<Metadata = unknown> extends Omit<Entry<Metadata>, 
 }
 
 /**
- * Selects stored names, in the order of their UTF-8.
+ * Selects stored names, in UTF-8 byte order.
  *
  * @internal
  */
 export interface StoredQuery {
-  /** Only names after this one. */
+  /** Selects names after this name. */
   readonly after?: string | undefined
   readonly prefix?: string | undefined
   readonly group?: string | undefined
-  /** Default and maximum: 200. */
+  /** The size of a page. The default and the maximum are 200. */
   readonly limit?: number | undefined
 }
 
@@ -103,7 +103,7 @@ export type WakeOutcome =
   | { readonly _tag: "Running" }
   /** The process has been deleted. */
   | { readonly _tag: "Absent" }
-  /** `isLasting`: further attempts fail, too, until an operator acts. */
+  /** The process could not be woken. If `isLasting` is set, further attempts fail, too, until an operator acts. */
   | { readonly _tag: "Failed"; readonly why: string; readonly isLasting: boolean }
 
 /**
@@ -123,19 +123,19 @@ export interface GroupMembers {
  * @internal
  */
 export interface StoredNames {
-  /** Declares that the names of a sworm are durable: calls wait for a node that hosts it. */
+  /** Declares that a sworm is durable, so that calls wait for a node that hosts the sworm. */
   readonly declare: (sworm: string) => Effect.Effect<void>
   /** Returns the next stored names. */
   readonly page: (sworm: string, query?: StoredQuery) => Effect.Effect<ReadonlyArray<DurableEntry>, Unavailable>
-  /** Returns all stored names after `after`. On a strict backend this is much faster than asking for each page. */
+  /** Returns all stored names after `after`. On a strict backend this is much faster than requesting each page. */
   readonly all: (sworm: string, query?: Omit<StoredQuery, "limit">) => Stream.Stream<DurableEntry, Unavailable>
   /** Lists all members of a group, whether they run or not. For a durable sworm, it waits a limited time if the store is unavailable. */
   readonly members: (sworm: string, group: string, isDurable: boolean) => Effect.Effect<GroupMembers>
   /** Logs that `publish` has skipped members, and emits `CastDropped` for each. An empty name stands for all unlisted members. */
   readonly skipped: (sworm: string, names: ReadonlyArray<string>, message: string, detail: string) => void
   /**
-   * Wakes names, a bounded number at a time, and runs `use` with the outcome of each as soon as it is known. `isUrgent`:
-   * they start before other names that wait, as for a call.
+   * Wakes processes, a bounded number at a time, and runs `use` with the outcome of each as soon as it is known. With
+   * `isUrgent`, they start before other waiting processes, as they would for a call.
    */
   readonly wakeEach: <E>(
     sworm: string,
@@ -366,7 +366,7 @@ export interface Registry {
    */
   readonly monitor: (sworm: string, name: string) => Stream.Stream<MonitorEvent>
   /**
-   * Names that outlive all nodes, where the backend keeps any.
+   * The operations on stored names, if the backend supports durable processes.
    *
    * @internal
    */
@@ -381,8 +381,8 @@ export interface Registry {
 export type EnsureOutcome = Exit.Exit<ProcessRef, Exclude<RegisterError, NameTaken>>
 
 /**
- * Repeats `find` for the names whose processes are ending. That returns for each name the process that has it, or else the
- * outcome of its registration.
+ * Runs `find` again for the names whose processes are being deleted. For each name, `find` returns the existing
+ * process, or otherwise the outcome of the registration.
  *
  * @internal
  */
@@ -405,20 +405,26 @@ export interface RegistryTables {
   readonly keys: number
   /** The tombstones of deleted registrations. Each is kept until every node has received it, and for at least `tombAge`. */
   readonly tombs: number
-  /** Marks of keys that this node has erased, kept until every node has them. */
+  /** The markers of keys that this node has erased. Each marker is retained until every node has received it. */
   readonly erased: number
-  /** Marks of sections that this node has dropped, kept while another may still have them. */
+  /**
+   * The markers of sections that this node has dropped. Each marker is retained while another node may still have the
+   * section.
+   */
   readonly buried: number
-  /** Snapshots that this node keeps for others, and how many bytes they take. */
+  /** The number of snapshots that this node holds as a replica. `snapshotBytes` is their total size. */
   readonly snapshots: number
   readonly snapshotBytes: number
   /** The calls to and from other nodes that are in flight, or so recent that they may still be retried. */
   readonly calls: number
-  /** Names on other nodes that this node has recently sent casts to, and processes here that have received some. */
+  /**
+   * The names on other nodes to which this node has recently sent casts, plus the local processes that have recently
+   * received casts.
+   */
   readonly casts: number
   /** The response streams between this node and other nodes, in both directions. */
   readonly streams: number
-  /** Requests between nodes for the protocol, counted like calls. */
+  /** The internal requests between nodes, counted in the same way as `calls`. */
   readonly questions: number
 }
 

@@ -46,7 +46,7 @@ import type * as Process from "./Process.ts"
 export interface Receiver<out Type extends Process.Any, in out Key> {
   readonly sworm: string
   readonly type: Type
-  /** The type of the sworm's names. Has no value. */
+  /** The type of the sworm's names. This field exists only at compile time. */
   readonly "~key"?: Key
 }
 
@@ -145,8 +145,9 @@ type ReturnedMessage<Type, Key, Message extends Rpc.Any> = Message extends unkno
       /** The reason in words. */
       readonly detail: string
       /**
-       * Whether the sender has called `stop`, or is being unregistered, so that its state is about to be deleted. Pass a refund on
-       * by another send then: a change of the state is reported as `SendsDropped`.
+       * Whether the sender has called `stop`, or is being unregistered, so that its state is about to be deleted. In
+       * that case, pass a refund on with another send, because a change of the state would be lost and reported as
+       * `SendsDropped`.
        */
       readonly isEnding: boolean
     }

@@ -100,7 +100,8 @@ export const makeMemory = (): SnapshotStore => {
 
 /** Stores snapshots in memory: for tests, and for clusters within one program. */
 export const layerMemory: Layer.Layer<SnapshotStore> = Layer.sync(SnapshotStore)(() => {
-  // without `fenced`: programs replace `put` of this store by one of their own
+  // The store omits `fenced`, because programs replace its `put` with their own, and conditional writes would bypass
+  // that replacement.
   const { get, put, remove } = makeMemory()
   return markInMemory({ get, put, remove })
 })
@@ -118,13 +119,13 @@ export const layerKeyValueStore = (
   Layer.effect(SnapshotStore)(Effect.map(KeyValueStore.KeyValueStore, (store) => {
     const { prefix = "sworm/" } = reportOptions("layerKeyValueStore", { prefix: {} }, options)
     const key = (sworm: string, name: string): string => prefix + storageKey(sworm, name)
-    const failing = <A>(
+    const toStoreError = <A>(
       effect: Effect.Effect<A, KeyValueStore.KeyValueStoreError>
     ): Effect.Effect<A, SnapshotStoreError> =>
       Effect.mapError(effect, (error) => new SnapshotStoreError({ detail: error.message }))
     return {
-      put: (sworm, name, snapshot) => failing(store.set(key(sworm, name), snapshot)),
-      get: (sworm, name) => failing(store.getUint8Array(key(sworm, name))),
-      remove: (sworm, name) => failing(store.remove(key(sworm, name)))
+      put: (sworm, name, snapshot) => toStoreError(store.set(key(sworm, name), snapshot)),
+      get: (sworm, name) => toStoreError(store.getUint8Array(key(sworm, name))),
+      remove: (sworm, name) => toStoreError(store.remove(key(sworm, name)))
     }
   }))

@@ -74,7 +74,7 @@ export interface UnreadableData {
 
 /** The result of `States.check`: how much it has read, and what it could not decode. */
 export interface CheckResult {
-  /** How many states and entries were looked at. */
+  /** The number of states that were checked. `entries` is the number of collection entries. */
   readonly states: number
   readonly entries: number
   readonly failures: number
@@ -180,10 +180,12 @@ export const check = (
         for (const detail of yield* unreadableInRow(checked, { name, row })) fail({ name, detail })
         const type = typeOf(sworm, row?.type)
         if (type !== undefined) {
-          yield* Effect.forEach(collectionsIn(row!), (one) => checkEntries({ name, row }, type, one))
+          yield* Effect.forEach(collectionsIn(row!), (collectionName) =>
+            checkEntries({ name, row }, type, collectionName))
         }
       })
     )
-    yield* Stream.runForEach(unreadableInRecords(checked, prefix), (failure) => Effect.sync(() => fail(failure)))
+    yield* Stream.runForEach(unreadableInRecords(checked, prefix), (failure) =>
+      Effect.sync(() => fail(failure)))
     return result
   })

@@ -39,7 +39,10 @@ import { declaredSworms } from "./model/hosted/collections.ts"
 /** The services that a sworm needs. A backend provides them. */
 export type Backend = Registry | Supervisor | Dispatch
 
-/** Rules of a sworm's own options. `checkOptions` checks its defaults for processes. */
+/**
+ * The validation rules for a sworm's own options. `checkOptions` checks the options that are defaults for its
+ * processes.
+ */
 const rules: Rules<Omit<SwormOptions<[]>, keyof Process.ProcessOptions>> = {
   maxChildren: atLeast(0),
   maxResident: atLeast(0)
@@ -226,18 +229,18 @@ export interface ServiceClass<
 
 // ---- implementations, found by the sworm's layer
 
-interface Bound {
+interface BoundImplementation {
   readonly implementation: ErasedImplementation
   readonly context: Context.Context<never>
 }
 
-const boundKey = (sworm: string, type: string): Context.Service<Bound, Bound> =>
-  Context.Service<Bound>(`sworm/Implemented/${sworm}/${type}`)
+const boundKey = (sworm: string, type: string): Context.Service<BoundImplementation, BoundImplementation> =>
+  Context.Service<BoundImplementation>(`sworm/Implemented/${sworm}/${type}`)
 
-/** The receivers that `receiver` has returned, compiled. */
+/** The compiled form of each receiver that `receiver` has returned. */
 const receivers = new WeakMap<Sends.Declared, HostedReceiver>()
 
-const SECOND_EFFECT =
+const DUPLICATE_EFFECT_PACKAGE =
   "The program and Sworm use two copies of the package effect, whose schemas and services may not fit " +
   "each other. Keep one: npm ls effect shows them, and a clone of Sworm may have its own in node_modules"
 
@@ -255,7 +258,7 @@ const mistakesOfImplementation = (
   )
 ]
 
-/** Warns of what a message declares and does not get on this node. */
+/** Warns if a message declares something that is not available on this node, such as a middleware without a layer. */
 const warnOfDeclaration = (message: Message, context: Context.Context<never>): Effect.Effect<void> => {
   const { rpc, tag, type } = message
   const missing = missingMiddleware(message, context).map((key) =>
@@ -308,10 +311,10 @@ export const Service = <Self>() =>
       ? [`Option names: "memory" of sworm "${id}" contradicts durable: true`]
       : []
   ])
-  if (options.processes.some(isOfOtherEffect)) reportMistake(SECOND_EFFECT)
-  const own = check(`sworm "${id}"`, options, rules)
+  if (options.processes.some(isOfOtherEffect)) reportMistake(DUPLICATE_EFFECT_PACKAGE)
+  const checkedOptions = check(`sworm "${id}"`, options, rules)
   const warnings = [
-    ...own.warnings,
+    ...checkedOptions.warnings,
     ...checkOptions(`sworm "${id}"`, defaults).warnings,
     ...options.processes.flatMap((type) => checkOptions(`process type "${type.name}"`, type.options).warnings)
   ]
@@ -361,7 +364,7 @@ export const Service = <Self>() =>
       const compiled = compileType(type, defaults, implementation, provided)
       const views = [...type.views.values()].map((view) => viewMessage(type.name, view))
       for (const message of [...compiled.messages.values(), ...views]) yield* warnOfDeclaration(message, provided)
-      const declared = implementation.sends?.map((one) => receivers.get(one) ?? receiverOf(one as Process.Any))
+      const declared = implementation.sends?.map((target) => receivers.get(target) ?? receiverOf(target as Process.Any))
       types.set(type.name, declared === undefined ? compiled : { ...compiled, receivers: declared })
     }
     yield* Effect.forEach(unusedOptions(id, defaults, [...types.values()]), warnOfMistake, { discard: true })
@@ -370,8 +373,8 @@ export const Service = <Self>() =>
       types,
       placement: options.placement ?? Placement.rendezvous,
       redistribution: options.redistribution ?? "active",
-      maxChildren: own.options.maxChildren ?? Infinity,
-      maxResident: own.options.maxResident ?? Infinity,
+      maxChildren: checkedOptions.options.maxChildren ?? Infinity,
+      maxResident: checkedOptions.options.maxResident ?? Infinity,
       durable,
       names,
       client: made,
@@ -388,7 +391,7 @@ export const Service = <Self>() =>
     report(mistakesOfImplementation(type, rest.length === 1 ? rest[0] : rest[1]))
     const given = rest.length === 1 ? rest[0] : { ...rest[1], acquire: rest[0] }
     const { sends } = type as Partial<Sends.Sending<ReadonlyArray<Sends.Declared>>>
-    for (const one of sends ?? []) if (receivers.has(one)) sendsTo.add(receivers.get(one)!)
+    for (const target of sends ?? []) if (receivers.has(target)) sendsTo.add(receivers.get(target)!)
     const implementation = sends === undefined ? given : { ...given, sends }
     return Layer.effect(boundKey(id, type.name))(
       Effect.map(Effect.context<never>(), (context) => ({ implementation, context }))

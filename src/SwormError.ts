@@ -247,7 +247,7 @@ export class CallError extends CallErrorBase {
     registerClass(this, "CallError")
   }
 
-  /** The code of a subclass that is more exact than its reason. @internal */
+  /** The code of a subclass, which is more specific than its reason. @internal */
   static readonly defaultCode: CallCode | undefined
   /** The exact cause. A newer node may send a code that this release doesn't know. In that case, use `reason`. */
   declare readonly code: CallCode | (string & Record<never, never>)
@@ -294,11 +294,15 @@ export class CallError extends CallErrorBase {
     return Hash.string(this.message)
   }
 
-  /** The result has one of Sworm's classes, since a program's subclass may have any constructor. @internal */
+  /**
+   * Returns a copy with `mayHaveRun: true`. The copy has one of Sworm's classes, since a program's subclass may have
+   * any constructor.
+   * @internal
+   */
   [withMayHaveRun](): CallError {
     const subclasses = [Overloaded, StoreUnavailable, Forbidden, KeyReused, Repeatable]
     const { code, detail, name, reason } = this
-    return new (subclasses.find((one) => this instanceof one) ?? CallError)({ name, reason, detail, code })
+    return new (subclasses.find((subclass) => this instanceof subclass) ?? CallError)({ name, reason, detail, code })
   }
 
   override get message(): string {

@@ -32,30 +32,30 @@ export const empty: Tally = {}
  * the number of moves.
  */
 export const add = (token: FencingToken, by: number) => (tally: Tally): Tally => {
-  const copy = copyOf(token)
-  const [added, taken] = tally[copy] ?? [0, 0]
-  return { ...tally, [copy]: by < 0 ? [added, taken - by] : [added + by, taken] }
+  const entryKey = entryKeyOf(token)
+  const [added, subtracted] = tally[entryKey] ?? [0, 0]
+  return { ...tally, [entryKey]: by < 0 ? [added, subtracted - by] : [added + by, subtracted] }
 }
 
 /**
- * Names a copy by its state lineage, or by its epoch where that is unknown, as earlier releases do. The prefix keeps
- * both kinds apart.
+ * Returns the key of an instance's entry: its state lineage, or its epoch if the lineage is unknown, as in earlier
+ * releases. The prefix keeps the two kinds of key apart.
  */
-const copyOf = (token: FencingToken): string => {
+const entryKeyOf = (token: FencingToken): string => {
   const since = continuityOf(token)
   return `${since === undefined ? token.epoch : `since ${since}`}/${token.boot}/${token.node}`
 }
 
 /** Returns the value of a tally: all additions minus all subtractions. */
 export const total = (tally: Tally): number =>
-  Object.values(tally).reduce((sum, [added, taken]) => sum + added - taken, 0)
+  Object.values(tally).reduce((sum, [added, subtracted]) => sum + added - subtracted, 0)
 
 /** Merges two tallies. Use this function as `resolveConflict`. */
 export const merge = (mine: Tally, theirs: Tally): Tally => {
   const merged: Record<string, readonly [number, number]> = { ...mine }
-  for (const [copy, [added, taken]] of Object.entries(theirs)) {
-    const [a, t] = mine[copy] ?? [0, 0]
-    merged[copy] = [Math.max(a, added), Math.max(t, taken)]
+  for (const [entryKey, [added, subtracted]] of Object.entries(theirs)) {
+    const [myAdded, mySubtracted] = mine[entryKey] ?? [0, 0]
+    merged[entryKey] = [Math.max(myAdded, added), Math.max(mySubtracted, subtracted)]
   }
   return merged
 }

@@ -48,7 +48,7 @@ export interface VirtualNetwork {
   readonly forget: (from: string, to: string) => void
   /** Whether nodes that can't connect relay through others. */
   readonly isRelaying: boolean
-  /** Whether frames get through, both ways. */
+  /** Whether frames get through between two nodes in both directions. */
   readonly isLinked: (a: string, b: string) => boolean
   /** Restores the links between two nodes, or all links if you pass no nodes. */
   readonly heal: (a?: string, b?: string) => void
@@ -60,7 +60,7 @@ export interface VirtualNetwork {
   readonly stall: (node: string, isStalled: boolean) => void
   /** Changes the behaviour of links from now on. */
   readonly change: (weather: Weather) => void
-  /** Frames delivered so far. */
+  /** Returns the number of frames that have been delivered so far. */
   readonly delivered: () => number
   /** Calls a function with each delivered frame, replacing any previous trace function. */
   readonly trace: (observe: (delivery: Delivery) => void) => void
