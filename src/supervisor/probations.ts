@@ -81,7 +81,7 @@ export const makeProbations = (
  * A trial: the time during which a process is marked. Attempts that run concurrently with `run` share the trial of
  * `run`.
  */
-interface Trial extends Suspect {
+interface ProbationTrial extends Suspect {
   readonly firstAttempt: Attempt
   markedMs: number | undefined
   /** The alarm that ends the trial. It is set once the attempts have begun. */
@@ -96,7 +96,7 @@ class ProcessProbation implements Probation {
   /** The attempts that wait for a trial, for the stored claim, or for the end of the quarantine. */
   #waitingAttempts: ReadonlyArray<Attempt> = []
   #claimStatus: "unknown" | "awaited" | "stored" = "unknown"
-  #trial: Trial | undefined
+  #trial: ProbationTrial | undefined
   #quarantineAlarm: Alarm | undefined
 
   constructor(parts: ProbationParts, process: LocalProcess, suspicion: Rules.Suspicion) {
@@ -196,7 +196,7 @@ class ProcessProbation implements Probation {
     // The trial begins after a yield, because the previous trial may end in the middle of a change to its claim.
     const begin = (isApart: boolean): void =>
       core.parts.fork(Effect.map(Effect.yieldNow, () => this.#markAndBegin(trial, isApart)))
-    const trial: Trial = this.#trial = { firstAttempt, begin, markedMs: undefined, endAlarm: undefined }
+    const trial: ProbationTrial = this.#trial = { firstAttempt, begin, markedMs: undefined, endAlarm: undefined }
     const deaths = Rules.deathsFor(this.#suspicion, firstAttempt.label)
     if (deaths === 0) return begin(false)
     if (suspectQueue.join(trial, this.#suspicion.deathsApart > 0 ? Infinity : deaths)) return
@@ -209,7 +209,7 @@ class ProcessProbation implements Probation {
     )
   }
 
-  #markAndBegin(trial: Trial, isApart: boolean): void {
+  #markAndBegin(trial: ProbationTrial, isApart: boolean): void {
     if (this.#trial !== trial) return
     const { isEndless = false, label } = trial.firstAttempt
     trial.markedMs = this.#process.nowMs()
@@ -231,13 +231,13 @@ class ProcessProbation implements Probation {
     })
   }
 
-  #passTrial(trial: Trial, isUntried = false): void {
+  #passTrial(trial: ProbationTrial, isUntried = false): void {
     if (this.#trial !== trial) return
     this.#endTrial(trial, isUntried ? { ...this.#suspicion, mark: undefined } : Rules.afterPass(this.#suspicion))
     this.#retryWaiting()
   }
 
-  #endTrial(trial: Trial, suspicion: Rules.Suspicion): void {
+  #endTrial(trial: ProbationTrial, suspicion: Rules.Suspicion): void {
     const { alarms, core: { parts: { authority, workload } }, suspectQueue } = this.#parts
     this.#trial = undefined
     if (trial.endAlarm !== undefined) alarms.cancel(trial.endAlarm)

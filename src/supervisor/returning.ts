@@ -37,7 +37,7 @@ interface OwnName {
 type OwnNames = ReadonlyArray<OwnName>
 
 /** The last known state of a name. */
-interface KnownName {
+interface LastKnownName {
   readonly sworm: string
   readonly name: string
   readonly epoch: number
@@ -109,7 +109,7 @@ const isServing = ({ mode }: Claim): boolean => mode === "live" || mode === "ado
  */
 const preserveNamesOfOthers = (
   core: Core,
-  knownNames: ReadonlyArray<KnownName>,
+  knownNames: ReadonlyArray<LastKnownName>,
   hasLostClaims: (section: SectionId) => boolean
 ): void => {
   const { directory, node } = core.parts
@@ -127,9 +127,9 @@ const preserveNamesOfOthers = (
 const isWaiting = ({ mode, successor }: Claim, holder?: SectionId): boolean =>
   mode === "released" && (successor === undefined || successor === holder)
 
-const knownNamesOf = (core: Core, convergence: Convergence): ReadonlyArray<KnownName> => {
+const knownNamesOf = (core: Core, convergence: Convergence): ReadonlyArray<LastKnownName> => {
   const { directory } = core.parts
-  const knownNames: Array<KnownName> = []
+  const knownNames: Array<LastKnownName> = []
   for (const { name, sworm, view } of directory.slots()) {
     const { claims, endReason: reason = "Unregistered", highestEpoch: epoch, tombed } = view
     knownNames.push({ sworm, name, epoch, top: claims[0], ended: asTombstoneEntries(view, tombed), reason })
@@ -142,7 +142,7 @@ const knownNamesOf = (core: Core, convergence: Convergence): ReadonlyArray<Known
  * Publishes what ended in this node's partition (R2). Other nodes may also have seen epochs that were used there, so an
  * empty tombstone makes the holder continue above them (H5).
  */
-const publishEnds = (core: Core, knownNames: ReadonlyArray<KnownName>): void => {
+const publishEnds = (core: Core, knownNames: ReadonlyArray<LastKnownName>): void => {
   for (const { ended, epoch, name, reason, sworm, top: before } of knownNames) {
     const { claims } = core.parts.directory.view(sworm, name)
     const [top] = claims

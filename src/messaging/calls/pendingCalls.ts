@@ -25,7 +25,7 @@ export interface CallAttempt {
   readonly resend: () => void
 }
 
-interface PendingCall extends CallAttempt {
+interface PendingAttempt extends CallAttempt {
   resendAtMs: number
   /**
    * `sentFrames` counts the frames sent to `node`, and `rejectedFrames` counts those that got the response "not here".
@@ -37,7 +37,7 @@ interface PendingCall extends CallAttempt {
 
 export class PendingCalls {
   readonly #nowMs: () => number
-  readonly #calls = new Map<number, PendingCall>()
+  readonly #calls = new Map<number, PendingAttempt>()
   /**
    * The numbers of the calls to each name, in rising order. The index exists only while a slow call makes watermarks
    * necessary.
@@ -97,13 +97,13 @@ export class PendingCalls {
     })
   }
 
-  #add(seq: number, call: PendingCall): void {
+  #add(seq: number, call: PendingAttempt): void {
     if (this.#calls.size === 0 || seq < this.#floor) this.#floor = seq
     this.#calls.set(seq, call)
     this.#index(seq, call)
   }
 
-  #index(seq: number, { name }: PendingCall): void {
+  #index(seq: number, { name }: PendingAttempt): void {
     this.#byName?.set(name, (this.#byName.get(name) ?? new Set<number>()).add(seq))
   }
 
@@ -156,7 +156,7 @@ export class PendingCalls {
   }
 
   /** The response that has arrived between two attempts, if any. */
-  lateResponse(seq: number): PendingCall["answer"] {
+  lateResponse(seq: number): PendingAttempt["answer"] {
     return this.#calls.get(seq)?.answer
   }
 

@@ -64,7 +64,7 @@ interface Chunk {
   attempts: number
 }
 
-interface OutgoingMessage {
+interface MessageInChunks {
   readonly bytes: Uint8Array
   readonly count: number
   readonly deadlineMs: number
@@ -76,7 +76,7 @@ interface OutgoingMessage {
 
 interface ChunkReceiver {
   /** The messages to this node, in sending order. */
-  readonly messages: Map<number, OutgoingMessage>
+  readonly messages: Map<number, MessageInChunks>
   /** Round-trip time of chunks: a moving average, and the minimum. */
   averageMs: number
   fastestMs: number
@@ -144,7 +144,7 @@ export class OutgoingChunks {
     }
   }
 
-  #sendChunk(to: string, key: number, { bytes, count, deadlineMs }: OutgoingMessage, index: number): boolean {
+  #sendChunk(to: string, key: number, { bytes, count, deadlineMs }: MessageInChunks, index: number): boolean {
     const { chunkBytes, nowMs, sendNow } = this.#options
     const leftMs = Math.max(0, Math.ceil(deadlineMs - nowMs()))
     const part = bytes.subarray(index * chunkBytes, (index + 1) * chunkBytes)
