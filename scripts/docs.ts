@@ -1,9 +1,19 @@
 // The site: `build` writes the pages that are made, builds docs/.vitepress/dist and looks for links that lead nowhere; `dev`
-// serves it and follows changes.
+// serves it and follows changes. `SITE_BASE` sets the path under which the site is served.
+import { join } from "node:path"
 import process from "node:process"
 import { badSiteLinks } from "./links.ts"
 import { writePages } from "./pages.ts"
-import { runTool } from "./run.ts"
+import { type Outcome, root, run, toolRuntime } from "./run.ts"
+import { siteBase } from "./siteBase.ts"
+
+/** The tools allocate gigabytes, and Node's default heap would spend a fifth of their time on garbage collection. */
+const HEAP_FLAGS = ["--max-semi-space-size=128", "--initial-old-space-size=2048"]
+
+const runTool = (path: string, args: ReadonlyArray<string>): Promise<Outcome> => {
+  const { argsFor, command, name } = toolRuntime()
+  return run(command, [...name === "node" ? HEAP_FLAGS : [], ...argsFor(join(root, "node_modules", path), args)])
+}
 
 const mode = process.argv[2] === "dev" ? "dev" : "build"
 const api = await runTool("typedoc/bin/typedoc", ["--options", "docs/typedoc.json", "--logLevel", "Error"])
@@ -12,7 +22,7 @@ writePages()
 const site = await runTool("vitepress/bin/vitepress.js", [mode, "docs", ...process.argv.slice(3)])
 process.exitCode = site.code
 if (mode === "build" && site.code === 0) {
-  const bad = badSiteLinks()
+  const bad = badSiteLinks(join(root, "docs/.vitepress/dist"), siteBase)
   for (const link of bad) console.error(`leads nowhere: ${link}`)
   if (bad.length > 0) process.exitCode = 1
 }

@@ -1,5 +1,5 @@
 // Finds broken links: in the pages of the repository, and in the built site.
-import { existsSync, readdirSync, readFileSync } from "node:fs"
+import { readdirSync, readFileSync, statSync } from "node:fs"
 import { join } from "node:path"
 import { dirname, join as joinPath, normalize } from "node:path/posix"
 import { anchorOf } from "./anchors.ts"
@@ -52,28 +52,38 @@ export const readPages = (): ReadonlyMap<string, string> => {
   return new Map([...others, ...pagesIn("docs")].map((path) => [path, readFileSync(join(root, path), "utf8")]))
 }
 
-const SITE = join(root, "docs/.vitepress/dist")
+/** The addresses in a file of the built site: links, scripts, styles and images. */
+const addressesIn = (path: string, text: string): ReadonlySet<string> => {
+  const found = path.endsWith(".html")
+    ? text.matchAll(/<(?:a|img|link|script) (?:[^>]* )?(?:href|src)="([^"]*)"/g)
+    : withoutCode(text).matchAll(/\]\(([^)\s]*)\)/g)
+  return new Set([...found].map(([, address = ""]) => address).filter((address) => !/^\w+:/.test(address)))
+}
 
-/** Broken links of the built site: missing pages and missing anchors. */
-export const badSiteLinks = (): Array<string> => {
-  const files = readdirSync(SITE, { recursive: true, encoding: "utf8" }).map((path) => path.replaceAll("\\", "/"))
+/** Broken links of the site in `folder`, which is served under `base`: missing files and anchors, and paths outside `base`. */
+export const badSiteLinks = (folder: string, base: string): Array<string> => {
+  const files = new Set(
+    readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) => statSync(join(folder, path)).isFile())
+      .map((path) => path.replaceAll("\\", "/"))
+  )
   const pages = new Map(
-    files.filter((path) => path.endsWith(".html")).map((path) => [path, readFileSync(join(SITE, path), "utf8")])
+    [...files].filter((path) => /\.(html|md|txt)$/.test(path))
+      .map((path) => [path, readFileSync(join(folder, path), "utf8")])
   )
-  const ids = new Map(
-    [...pages].map(([path, html]) => [path, new Set([...html.matchAll(/ id="([^"]+)"/g)].map(([, id]) => id))] as const)
-  )
-  const fileOf = (path: string): string | undefined =>
-    [path, `${path}.html`, joinPath(path, "index.html")].map((one) => normalize(one).replace(/^\//, ""))
-      .find((one) => existsSync(join(SITE, one)) && !one.endsWith("/") && /\.\w+$/.test(one))
-  return [...pages].flatMap(([path, html]) =>
-    [...new Set([...html.matchAll(/<a [^>]*href="([^"]*)"/g)].map(([, href = ""]) => href))]
-      .filter((href) => !/^\w+:/.test(href))
-      .filter((href) => {
-        const [target = "", anchor] = decodeURI(href).split("#")
-        const file = target === "" ? path : fileOf(target.startsWith("/") ? target : joinPath(dirname(path), target))
-        return file === undefined || anchor === "" || (anchor !== undefined && !ids.get(file)?.has(anchor))
-      })
-      .map((href) => `${path}: ${href}`)
+  const anchorsIn = (path: string, text: string): ReadonlySet<string | undefined> =>
+    path.endsWith(".html") ? new Set([...text.matchAll(/ id="([^"]+)"/g)].map(([, id]) => id)) : anchorsOf(text)
+  const anchors = new Map([...pages].map(([path, text]) => [path, anchorsIn(path, text)]))
+  const fileOf = (from: string, target: string): string | undefined => {
+    const address = target.startsWith("/") ? target : joinPath(base, dirname(from), target)
+    if (!address.startsWith(base)) return undefined
+    const path = address.slice(base.length)
+    return [path, `${path}.html`, joinPath(path, "index.html")].find((one) => files.has(one))
+  }
+  return [...pages].flatMap(([path, text]) =>
+    [...addressesIn(path, text)].filter((address) => {
+      const [target = "", anchor] = decodeURI(address).split("#")
+      const file = target === "" ? path : fileOf(path, target)
+      return file === undefined || (anchor !== undefined && !anchors.get(file)?.has(anchor))
+    }).map((address) => `${path}: ${address}`)
   )
 }

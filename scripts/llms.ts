@@ -1,8 +1,10 @@
 // Writes llms.txt into the built site: the table of contents for language models, with links to the pages as Markdown.
-import { writeFileSync } from "node:fs"
+import { cpSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { contents, textOf, titleOf } from "./manual.ts"
 import { withProjectLinks } from "./pages.ts"
+import { root } from "./run.ts"
+import { siteBase } from "./siteBase.ts"
 
 const INTRODUCTION =
   "Sworm needs Effect 4, whose API differs from that of Effect 3. Declare a sworm with `durable: true`, " +
@@ -14,14 +16,18 @@ const itemOf = (page: string): string => {
   return `- [${titleOf(page)}](/${page}.md)${headings.length === 0 ? "" : `: ${headings.join("; ")}`}`
 }
 
+const write = (file: string, markdown: string): void => writeFileSync(file, markdown.replaceAll("](/", `](${siteBase}`))
+
 export const writeLlmsText = (folder: string, description: string): void => {
   const sections = Object.entries(contents).flatMap(([title, pages]) => [`## ${title}`, pages.map(itemOf).join("\n")])
   const optional = ["## Optional", "- [API reference](/api/)\n- [Examples](/project/examples/)"]
   const blocks = ["# Sworm", `> ${description}`, INTRODUCTION, ...sections, ...optional]
-  writeFileSync(join(folder, "llms.txt"), blocks.join("\n\n") + "\n")
+  write(join(folder, "llms.txt"), blocks.join("\n\n") + "\n")
   for (const page of Object.values(contents).flat()) {
-    // only the manual is there as Markdown
-    const text = textOf(page).replace(/(\]\(\.\/internals\/\w+)\.md/g, "$1")
-    writeFileSync(join(folder, `${page}.md`), withProjectLinks(`docs/${page}.md`, text))
+    // Only the manual is there as Markdown, and the files of `public` are at the top of the site.
+    const text = textOf(page).replace(/(\]\(\.\/internals\/\w+)\.md/g, "$1").replaceAll("](./public/", "](./")
+    write(join(folder, `${page}.md`), withProjectLinks(`docs/${page}.md`, text))
   }
+  // The site has these charts only under hashed names, or inlined.
+  cpSync(join(root, "docs/scale"), join(folder, "scale"), { recursive: true })
 }

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { root } from "./run.ts"
+import { siteBase } from "./siteBase.ts"
 
 /** The new addresses of an old page, by its anchors with their `#`; `""` stands for the page itself. */
 export type Targets = Readonly<Record<string, string>>
@@ -16,7 +17,7 @@ export const targetsByPage = (): ReadonlyMap<string, Targets> => {
   for (const [from, to] of readMoves()) {
     const page = from.split("#")[0]!
     // the file is named in full: a host may take `/recipes` for the folder of old pages, which would lead back here
-    pages.set(page, { ...pages.get(page), [from.slice(page.length)]: `/${to.replace(/#|$/, ".html$&")}` })
+    pages.set(page, { ...pages.get(page), [from.slice(page.length)]: siteBase + to.replace(/#|$/, ".html$&") })
   }
   return pages
 }
@@ -30,7 +31,7 @@ if (to !== undefined) location.replace(to) }`
 const pageOf = (targets: Targets): string =>
   `<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>Moved</title><meta name="robots" content="noindex">
-<link rel="icon" href="/favicon.svg"><script>${scriptOf(targets)}</script>
+<link rel="icon" href="${siteBase}favicon.svg"><script>${scriptOf(targets)}</script>
 <noscript><meta http-equiv="refresh" content="0; url=${targets[""]}"></noscript>
 <p>This page has <a href="${targets[""]}">moved</a>.</p></html>
 `

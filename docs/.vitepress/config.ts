@@ -1,11 +1,13 @@
 import { existsSync, readFileSync } from "node:fs"
-import { type DefaultTheme, defineConfig } from "vitepress"
+import { type DefaultTheme, defineConfig, type Plugin } from "vitepress"
 import { anchorOf } from "../../scripts/anchors.ts"
 import { writeLlmsText } from "../../scripts/llms.ts"
 import { contents, mainPath, titleOf } from "../../scripts/manual.ts"
 import { withProjectLinks } from "../../scripts/pages.ts"
 import { scriptOf, targetsByPage, writeRedirects } from "../../scripts/redirects.ts"
-import { enrichGuide, typeHovers } from "./guides.ts"
+import { siteBase } from "../../scripts/siteBase.ts"
+import { enrichGuide } from "./guides.ts"
+import { releaseTypes, typeHovers } from "./hovers.ts"
 
 type Item = DefaultTheme.SidebarItem
 
@@ -67,7 +69,7 @@ const workingPaths = ["/project/contributing", "/project/bench", "/internals/"]
  * Ranks the guides first, then the reference, and last the pages that use the same words for other things. It is sent to
  * the browser as text, so it uses nothing from here.
  */
-const boostDocument = (id: string): number =>
+const boostOf = (id: string): number =>
   /^\/(internals|coming-from|project\/(contributing|bench))\b/.test(id)
     ? 0.05
     : id.startsWith("/project/")
@@ -75,6 +77,28 @@ const boostDocument = (id: string): number =>
     : id.startsWith("/api/") && !id.endsWith("/Process#make")
     ? 0.4
     : 1
+
+/** The ids of the search index begin with the site's base, whose length has to be part of the function's text. */
+const boostDocument = new Function("id", `return (${boostOf})(id.slice(${siteBase.length - 1}))`) as typeof boostOf
+
+const asPlainCode = (code: string): string =>
+  `<pre><code>${code.trimEnd().replaceAll("&", "&#x26;").replaceAll("<", "&#x3C;")}</code></pre>`
+
+/** The search index needs only the text of an example. The pages share the renderer, so its highlighter is restored. */
+const renderForSearch: NonNullable<DefaultTheme.LocalSearchOptions["_render"]> = (source, env, markdown) => {
+  const { highlight } = markdown.options
+  try {
+    return markdown.set({ highlight: asPlainCode }).render(source, { ...env, isForSearch: true })
+  } finally {
+    markdown.set({ highlight })
+  }
+}
+
+/** A compiled page has no unused code, and Rollup's search for such code is slow in the nested calls of hovers. */
+const withoutTreeShakingOfPages: Plugin = {
+  name: "pages-without-tree-shaking",
+  transform: (_, id) => id.endsWith(".md") ? { moduleSideEffects: "no-treeshake" } : undefined
+}
 
 const moved = targetsByPage()
 
@@ -85,13 +109,14 @@ const sources = (typeof repository === "string" ? repository : repository?.url)?
 export default defineConfig({
   title: "Sworm",
   description: "A distributed process registry and supervisor for Effect programs in Deno, Bun and Node",
-  head: [["link", { rel: "icon", type: "image/svg+xml", href: "/favicon.svg" }]],
+  base: siteBase,
+  head: [["link", { rel: "icon", type: "image/svg+xml", href: `${siteBase}favicon.svg` }]],
   cleanUrls: true,
   // a link to a page that is not there fails the build; examples may name servers on this machine
   ignoreDeadLinks: "localhostLinks",
   markdown: {
     anchor: { slugify: anchorOf },
-    codeTransformers: [typeHovers],
+    codeTransformers: typeHovers,
     config: (markdown) => {
       markdown.core.ruler.push("guides", enrichGuide)
       markdown.core.ruler.before("block", "project-links", (state) => {
@@ -99,6 +124,7 @@ export default defineConfig({
       })
     }
   },
+  vite: { plugins: [withoutTreeShakingOfPages, { name: "release-types", buildEnd: releaseTypes }] },
   transformPageData: ({ frontmatter, relativePath }) => {
     if (relativePath.startsWith("api/")) frontmatter["pageClass"] = "reference"
     if (/^(project|internals)\//.test(relativePath)) frontmatter["pageClass"] = "sources"
@@ -117,7 +143,7 @@ export default defineConfig({
     search: {
       provider: "local",
       options: {
-        _render: (source, env, markdown) => markdown.render(source, { ...env, isForSearch: true }),
+        _render: renderForSearch,
         miniSearch: { searchOptions: { boostDocument } }
       }
     },

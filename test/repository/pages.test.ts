@@ -1,11 +1,13 @@
 // Checks of the pages: links, the width of code, and a line in troubleshooting for every error.
 import { assert, describe, it } from "@effect/vitest"
-import { existsSync, readdirSync, readFileSync } from "node:fs"
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { EtcdError } from "../../adapters/etcd/mod.ts"
-import { badLinks, readPages } from "../../scripts/links.ts"
+import { badLinks, badSiteLinks, readPages } from "../../scripts/links.ts"
 import { asSitePage, purposeOf, withProjectLinks } from "../../scripts/pages.ts"
 import { root } from "../../scripts/run.ts"
+import { baseOf } from "../../scripts/siteBase.ts"
 import * as SwormError from "../../src/SwormError.ts"
 
 const pages = readPages()
@@ -37,6 +39,37 @@ describe("the links of the pages", () => {
   it("from docs to the changelog lead to the site's copy, and others stay", () => {
     const made = withProjectLinks("docs/a.md", "[a](../CHANGELOG.md#x) [b](./start.md) ![c](./scale/c.svg)")
     assert.strictEqual(made, "[a](/project/changelog#x) [b](./start.md) ![c](./scale/c.svg)")
+  })
+})
+
+describe("the site's base", () => {
+  it("has one slash at each end, and is not a URL", () => {
+    assert.deepStrictEqual(["", "/", "sworm", "/sworm", "/a/b/"].map(baseOf), ["/", "/", "/sworm/", "/sworm/", "/a/b/"])
+    assert.throws(() => baseOf("https://example.com/sworm"), "SITE_BASE must be a path")
+  })
+
+  it("is required in each link and asset of the built site", ({ onTestFinished }) => {
+    const folder = mkdtempSync(join(tmpdir(), "sworm-site-"))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    mkdirSync(join(folder, "api"))
+    const files = {
+      "icon.svg": "",
+      "start.md": "# Start",
+      "start.html":
+        '<h1 id="top"><a href="/sworm/api/"><a href="/api/"><a href="#no"><link rel="icon" href="/icon.svg">',
+      "api/index.html":
+        '<a href="../start#top"><a href="../../start"><img src="/sworm/icon.svg"><img src="./icon.svg">',
+      "llms.txt": "[a](/sworm/start.md#start) [b](/start.md) [c](https://example.com)"
+    }
+    for (const [path, text] of Object.entries(files)) writeFileSync(join(folder, path), text)
+    assert.deepStrictEqual(badSiteLinks(folder, "/sworm/").sort(), [
+      "api/index.html: ../../start",
+      "api/index.html: ./icon.svg",
+      "llms.txt: /start.md",
+      "start.html: #no",
+      "start.html: /api/",
+      "start.html: /icon.svg"
+    ])
   })
 })
 

@@ -1,18 +1,19 @@
 // The built site in a real Chromium: each page on a wide screen and on a phone, light and dark; its search, its
-// reference and its old addresses. The build fails for broken links.
+// reference and its old addresses. The site is served under a sub-path. The build fails for broken links.
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs"
 import { createServer, type Server } from "node:http"
 import type { AddressInfo } from "node:net"
 import { extname, join } from "node:path"
 import { runInNewContext } from "node:vm"
 import { afterAll, assert, beforeAll, it } from "vitest"
-import { contents, titleOf } from "../../scripts/manual.ts"
+import { contents, mainPath, textOf, titleOf } from "../../scripts/manual.ts"
 import { readMoves, targetsByPage } from "../../scripts/redirects.ts"
 import { root, runScript } from "../../scripts/run.ts"
 import { Browser, chromium, type Page, withChromium } from "../support/browser.ts"
 import { needing, onNode } from "../support/needs.ts"
 
 const SITE = join(root, "docs/.vitepress/dist")
+const BASE = "/docs/sworm"
 const BUILD_MS = 900_000
 const LOOK_MS = 600_000
 
@@ -47,10 +48,12 @@ const redirectOf = (address: string): string | undefined => {
   return target
 }
 
-/** Serves the files as a host of pages does: `/start` is `start.html`. */
+/** Serves the files as a host of pages does: `/start` below `BASE` is `start.html`, and nothing exists elsewhere. */
 const serve = async (): Promise<Server> => {
   const server = createServer((request, response) => {
-    const path = decodeURI(new URL(request.url ?? "/", "http://site").pathname)
+    const address = decodeURI(new URL(request.url ?? "/", "http://site").pathname)
+    if (!address.startsWith(`${BASE}/`)) return void response.writeHead(404).end()
+    const path = address.slice(BASE.length)
     const file = [path, `${path}.html`, `${path}/index.html`].map((one) => join(SITE, one))
       .find((one) => existsSync(one) && statSync(one).isFile())
     if (file === undefined) return void response.writeHead(404).end()
@@ -64,11 +67,11 @@ const serve = async (): Promise<Server> => {
 needing(onNode).describe("the site", () => {
   let server: Server
   let browser: Browser | undefined
-  const open = (path: string, view: Parameters<Browser["open"]>[1]): Promise<Page> =>
-    browser!.open(`http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`, view)
+  const urlOf = (path: string): string => `http://127.0.0.1:${(server.address() as AddressInfo).port}${BASE}${path}`
+  const open = (path: string, view: Parameters<Browser["open"]>[1]): Promise<Page> => browser!.open(urlOf(path), view)
 
   beforeAll(async () => {
-    const { code, output } = await runScript("scripts/docs.ts", ["build"], { capture: true })
+    const { code, output } = await runScript("scripts/docs.ts", ["build"], { capture: true, env: { SITE_BASE: BASE } })
     assert.strictEqual(code, 0, output)
     server = await serve()
     if (chromium !== undefined) browser = await Browser.start()
@@ -91,14 +94,14 @@ needing(onNode).describe("the site", () => {
   it("has each guide in the sidebar", () => {
     const guides = readdirSync(join(root, "docs")).filter((file) => file.endsWith(".md") && file !== "index.md")
     const [sidebar = ""] = /<aside class="VPSidebar"[^]*?<\/aside>/.exec(built("start")) ?? []
-    assert.deepStrictEqual(guides.filter((file) => !sidebar.includes(`href="/${file.slice(0, -3)}"`)), [])
+    assert.deepStrictEqual(guides.filter((file) => !sidebar.includes(`href="${BASE}/${file.slice(0, -3)}"`)), [])
   })
 
   it("has llms.txt, which leads to each page of the manual as Markdown", () => {
     const text = readFileSync(join(SITE, "llms.txt"), "utf8")
     assert.match(text, /^# Sworm\n\n> \w/)
     for (const page of manual) {
-      assert.include(text, `- [${titleOf(page)}](/${page}.md)`)
+      assert.include(text, `- [${titleOf(page)}](${BASE}/${page}.md)`)
       assert.include(readFileSync(join(SITE, `${page}.md`), "utf8"), `# ${titleOf(page)}\n`)
     }
   })
@@ -106,14 +109,13 @@ needing(onNode).describe("the site", () => {
   it("leads from each old address to a page and heading that it has", () => {
     for (const [from, to] of readMoves()) {
       const [page = "", anchor] = to.split("#")
-      assert.strictEqual(redirectOf(from)?.replace(".html", ""), `/${to}`, from)
+      assert.strictEqual(redirectOf(from)?.replace(".html", ""), `${BASE}/${to}`, from)
       assert.include(built(page), anchor === undefined ? "<h1" : ` id="${anchor}"`, to)
     }
   })
 
   needing(withChromium).it("takes a browser from an old address to the new one", async () => {
     const page = await open("/", {})
-    const origin = await page.evaluate<string>("location.origin")
     for (
       const [from, to] of [
         ["/consistency", "/guarantees"],
@@ -129,9 +131,10 @@ needing(onNode).describe("the site", () => {
         ["/recipes#cron-jobs", "/timers#cron-jobs"]
       ]
     ) {
-      await page.goto(origin + from)
-      await page.until(`${isAlive} && location.pathname.replace(".html", "") + location.hash === "${to}"`)
+      await page.goto(urlOf(from!))
+      await page.until(`${isAlive} && location.pathname.replace(".html", "") + location.hash === "${BASE}${to}"`)
     }
+    assert.deepStrictEqual(page.errors, [])
   }, LOOK_MS)
 
   for (
@@ -169,9 +172,43 @@ needing(onNode).describe("the site", () => {
   })
 
   it("links the names in a guide to the API reference", () => {
-    assert.include(built("processes"), 'href="/api/sworm/namespaces/Process#make"')
-    assert.include(built("essentials"), 'href="/api/sworm/namespaces/SwormClient#ensure"')
+    assert.include(built("processes"), `href="${BASE}/api/sworm/namespaces/Process#make"`)
+    assert.include(built("essentials"), `href="${BASE}/api/sworm/namespaces/SwormClient#ensure"`)
   })
+
+  it("has type hovers on the main path, and in no other page of the manual", () => {
+    const withExamples = mainPath.filter((page) => textOf(page).includes("```ts"))
+    assert.deepStrictEqual(manual.filter((page) => built(page).includes("twoslash-hover")), withExamples)
+  })
+
+  needing(withChromium).it("shows the type of a name that an example imports from another example", async () => {
+    const page = await open("/calls", {})
+    await page.until(isAlive)
+    await page.evaluate(`[...document.querySelectorAll(".twoslash-hover")].find((one) => one.innerText === "todo")
+      .firstElementChild.dispatchEvent(new MouseEvent("mouseenter"))`)
+    await page.until(`/const todo: .*"Append"/s.test(document.querySelector(".v-popper__popper--shown")?.innerText)`)
+  }, LOOK_MS)
+
+  needing(withChromium).it("stays under its sub-path when a reader follows links", async () => {
+    const page = await open("/", {})
+    await page.until(isAlive)
+    for (
+      const [link, title] of [
+        ["/start", "Getting started"],
+        ["/sends", "Sends"],
+        ["/api/sworm/namespaces/Sends#from", "Sends"],
+        ["/project/examples/", "Examples"]
+      ]
+    ) {
+      await page.evaluate(`document.querySelector('a[href="${BASE}${link}"]').click()`)
+      await page.until(
+        `location.href === "${urlOf(link!)}" && document.querySelector("h1")?.innerText.includes("${title}")`
+      )
+      await page.until(`[...document.images].every((image) => image.complete && image.naturalWidth > 0)`)
+    }
+    assert.deepStrictEqual(page.errors, [])
+    assert.deepStrictEqual(page.requests.filter((url) => !url.startsWith(urlOf("/")) && !url.startsWith("data:")), [])
+  }, LOOK_MS)
 
   needing(withChromium).it("shows the type of a name in an example when the pointer is over it", async () => {
     const page = await open("/", {})
@@ -190,10 +227,9 @@ needing(onNode).describe("the site", () => {
     // the reference is made by one template: some of its pages stand for all
     const looked = paths.filter((path, at) => !path.startsWith("/api/") || at % 10 === 0)
     const page = await open("/", {})
-    const origin = await page.evaluate<string>("location.origin")
     const wrong: Array<string> = []
     for (const [at, path] of looked.entries()) {
-      await page.goto(origin + path)
+      await page.goto(urlOf(path))
       await page.until(isAlive)
       await page.show({})
       const height = await page.evaluate<number>("document.documentElement.scrollHeight")
@@ -214,10 +250,9 @@ needing(onNode).describe("the site", () => {
     const withCode = ["index", ...manual, ...api].filter((name) => built(name).includes("<pre"))
     assert.isAbove(withCode.length, 60)
     const page = await open("/", { width: 1366 })
-    const origin = await page.evaluate<string>("location.origin")
     const wide: Array<string> = []
     for (const name of withCode) {
-      await page.goto(`${origin}/${name}`)
+      await page.goto(urlOf(`/${name}`))
       await page.until(isAlive)
       wide.push(...(await page.evaluate<ReadonlyArray<string>>(wideCode)).map((code) => `${name}: ${code}`))
     }
@@ -231,9 +266,11 @@ needing(onNode).describe("the site", () => {
     await page.until(`document.activeElement?.matches(".VPLocalSearchBox input")`)
     await page.type(words)
     await page.until(`document.querySelector(".VPLocalSearchBox .result")`)
-    return page.evaluate(
+    const links = await page.evaluate<ReadonlyArray<string>>(
       `[...document.querySelectorAll(".VPLocalSearchBox .result")].slice(0, 5).map((one) => one.getAttribute("href"))`
     )
+    assert.deepStrictEqual(links.filter((link) => !link.startsWith(`${BASE}/`)), [])
+    return links.map((link) => link.slice(BASE.length))
   }
 
   const names = [
