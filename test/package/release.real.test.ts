@@ -75,7 +75,7 @@ describe("a release", () => {
   })
 })
 
-it.each(["ci", "nightly", "release"])("the workflow %s calls scripts that exist", (name) => {
+it.each(["ci", "nightly", "release", "site"])("the workflow %s calls scripts that exist", (name) => {
   const { scripts } = JSON.parse(read("package.json"))
   const workflow = read(`.github/workflows/${name}.yml`)
   const matrix: Array<string> = JSON.parse(/script: (\[.*\])/.exec(workflow)?.[1] ?? "[]")
