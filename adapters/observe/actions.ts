@@ -1,6 +1,6 @@
 /**
- * HTTP endpoints that change something: moves, restarts, cordons, drains and calls, for operators. Programs can do the
- * same through the services.
+ * The HTTP endpoints by which operators modify the cluster: moves, restarts, cordons, drains and calls. Programs can do
+ * the same through the services.
  */
 import { Cause, Duration, Effect, Exit, Layer, Schema, Stream } from "effect"
 import { HttpRouter, HttpServerRequest, type HttpServerResponse } from "effect/http"
@@ -14,9 +14,9 @@ import { SWORM_PREFIX } from "../workflow/sworms.ts"
 import { whyTooDeep } from "./nesting.ts"
 import { json, refuse, streamed, toJsonText } from "./routes.ts"
 
-const text = Schema.String.check(Schema.isMaxLength(512))
-const named = { sworm: text, name: text }
-const NodeBody = Schema.Struct({ node: Schema.optionalKey(text) })
+const ShortText = Schema.String.check(Schema.isMaxLength(512))
+const processFields = { sworm: ShortText, name: ShortText }
+const NodeBody = Schema.Struct({ node: Schema.optionalKey(ShortText) })
 
 type ResponseEffect = Effect.Effect<HttpServerResponse.HttpServerResponse>
 
@@ -26,67 +26,67 @@ const checkDepth = Effect.gen(function* () {
 })
 
 /** Handles a request whose JSON body matches the schema. */
-export const withBody = <A, I>(schema: Schema.Codec<A, I>, act: (given: A) => ResponseEffect): Effect.Effect<
+export const withBody = <A, I>(schema: Schema.Codec<A, I>, respond: (body: A) => ResponseEffect): Effect.Effect<
   HttpServerResponse.HttpServerResponse,
   never,
   HttpServerRequest.HttpServerRequest
 > =>
   Effect.matchEffect(Effect.andThen(checkDepth, HttpServerRequest.schemaBodyJson(schema)), {
     onFailure: (error) => Effect.succeed(refuse(error.message)),
-    onSuccess: act
+    onSuccess: respond
   })
 
 const reasonOf = (error: unknown): string =>
   error instanceof Error && error.message !== "" ? error.message : typeof error === "string" ? error : toJsonText(error)
 
 /** Responds with the result of an action, or with the reason of its failure. */
-const done = <A>(action: Effect.Effect<A, unknown>): ResponseEffect =>
+const respondWithOutcome = <A>(action: Effect.Effect<A, unknown>): ResponseEffect =>
   Effect.match(action, {
     onFailure: (error) => refuse(reasonOf(error), 409),
     onSuccess: (value) => json({ done: value ?? true })
   })
 
-const CallBody = Schema.Struct({ ...named, message: text, payload: Schema.optionalKey(Schema.Unknown) })
+const CallBody = Schema.Struct({ ...processFields, message: ShortText, payload: Schema.optionalKey(Schema.Unknown) })
 
-const call = (inside: Inside | undefined, dispatch: Dispatch) =>
-  withBody(CallBody, (given) =>
+const callHandler = (inside: Inside | undefined, dispatch: Dispatch) =>
+  withBody(CallBody, (body) =>
     Effect.matchEffect(
-      inside?.message(given.sworm, given.name, given.message) ?? Effect.fail(`use a node that hosts "${given.sworm}"`),
+      inside?.message(body.sworm, body.name, body.message) ?? Effect.fail(`use a node that hosts "${body.sworm}"`),
       {
         onFailure: (why) => Effect.succeed(refuse(why, 404)),
-        onSuccess: (message) => callWith(dispatch, message, given)
+        onSuccess: (message) => callProcess(dispatch, message, body)
       }
     ))
 
-const callWith = (
+const callProcess = (
   dispatch: Dispatch,
   message: Message,
   { message: tag, name, payload, sworm }: typeof CallBody.Type
 ): ResponseEffect => {
   if (message.isStream) return Effect.succeed(refuse("the reply is a stream, which only a program can read"))
-  // a call could ask for values that `states` keeps private
+  // The timeline contains values that are private unless the option `states` is set.
   if (sworm.startsWith(SWORM_PREFIX) && tag === "Timeline") return Effect.succeed(refuse("use /timeline", 403))
   const decoded = payload === undefined ? Exit.succeed(undefined) : message.payload.decode(payload)
   if (Exit.isFailure(decoded)) return Effect.succeed(refuse(reasonOf(Cause.squash(decoded.cause))))
-  const altered = payload === undefined ? undefined : whyPayloadIsAltered(message.payload, payload, decoded.value)
-  if (altered !== undefined) return Effect.succeed(refuse(altered))
-  const answer = Effect.flatMap(
+  const whyAltered = payload === undefined ? undefined : whyPayloadIsAltered(message.payload, payload, decoded.value)
+  if (whyAltered !== undefined) return Effect.succeed(refuse(whyAltered))
+  const encodedResponse = Effect.flatMap(
     dispatch.call({ sworm, name, timeoutMs: dispatch.timeoutMs ?? DEFAULT_TIMEOUT_MS }, message, decoded.value),
     message.success.encode
   )
-  return Effect.match(answer, {
+  return Effect.match(encodedResponse, {
     onFailure: (error) => refuse(reasonOf(error), 409),
     onSuccess: (value) => json({ answer: value ?? null })
   })
 }
 
-const drain = ({ drain }: Handoff) =>
+const drainHandler = ({ drain: drainHandler }: Handoff) =>
   withBody(
-    Schema.Struct({ node: Schema.optionalKey(text), seconds: Schema.optionalKey(Schema.Finite) }),
+    Schema.Struct({ node: Schema.optionalKey(ShortText), seconds: Schema.optionalKey(Schema.Finite) }),
     ({ node, seconds }) =>
       Effect.sync(() => {
         const deadline = seconds === undefined ? undefined : Duration.seconds(seconds)
-        const lines = drain({ node, deadline }).pipe(
+        const lines = drainHandler({ node, deadline }).pipe(
           Stream.map((progress) => `${JSON.stringify(progress)}\n`),
           Stream.catchCause((cause) => Stream.make(`${JSON.stringify({ error: reasonOf(Cause.squash(cause)) })}\n`))
         )
@@ -94,6 +94,7 @@ const drain = ({ drain }: Handoff) =>
       })
   )
 
+/** Adds the routes that modify the cluster. */
 export const actions = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const [handoff, registry, dispatch] = [yield* Handoff, yield* Registry, yield* Dispatch]
@@ -101,32 +102,36 @@ export const actions = Layer.effectDiscard(Effect.gen(function* () {
   yield* add(
     "POST",
     "/move",
-    withBody(Schema.Struct({ ...named, node: text }), ({ name, node, sworm }) => done(handoff.move(sworm, name, node)))
+    withBody(
+      Schema.Struct({ ...processFields, node: ShortText }),
+      ({ name, node, sworm }) => respondWithOutcome(handoff.move(sworm, name, node))
+    )
   )
   yield* add(
     "POST",
     "/restart",
     withBody(
-      Schema.Struct(named),
+      Schema.Struct(processFields),
       ({ name, sworm }) =>
-        done(inside?.restart(sworm, name) ?? Effect.fail("this backend does not support the operation"))
+        respondWithOutcome(inside?.restart(sworm, name) ?? Effect.fail("this backend does not support the operation"))
     )
   )
   yield* add(
     "POST",
     "/end",
-    withBody(Schema.Struct(named), ({ name, sworm }) => done(registry.unregister(sworm, name)))
+    withBody(Schema.Struct(processFields), ({ name, sworm }) => respondWithOutcome(registry.unregister(sworm, name)))
   )
-  yield* add("POST", "/cordon", withBody(NodeBody, ({ node }) => done(handoff.cordon(node))))
-  yield* add("POST", "/uncordon", withBody(NodeBody, ({ node }) => done(handoff.uncordon(node))))
+  yield* add("POST", "/cordon", withBody(NodeBody, ({ node }) => respondWithOutcome(handoff.cordon(node))))
+  yield* add("POST", "/uncordon", withBody(NodeBody, ({ node }) => respondWithOutcome(handoff.uncordon(node))))
   yield* add(
     "POST",
     "/forget",
     withBody(
-      Schema.Struct({ node: text }),
-      ({ node }) => done(inside?.forget(node) ?? Effect.fail("this backend does not support the operation"))
+      Schema.Struct({ node: ShortText }),
+      ({ node }) =>
+        respondWithOutcome(inside?.forget(node) ?? Effect.fail("this backend does not support the operation"))
     )
   )
-  yield* add("POST", "/drain", drain(handoff))
-  yield* add("POST", "/call", call(inside, dispatch))
+  yield* add("POST", "/drain", drainHandler(handoff))
+  yield* add("POST", "/call", callHandler(inside, dispatch))
 }))

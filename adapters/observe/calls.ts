@@ -1,6 +1,6 @@
 /**
- * Metrics of the calls that this node makes. They are counted in plain numbers and published to the metrics
- * periodically, since there may be a million per second.
+ * Metrics of the calls that this node makes. A node may make a million calls per second, so the calls are counted in
+ * plain numbers, which are published to the metrics periodically.
  */
 import { type Context, Effect, Exit, Metric } from "effect"
 import type { CallCounts, CallObserver } from "../../src/messaging/calls/observing.ts"
@@ -19,14 +19,15 @@ import {
 } from "../../src/SwormError.ts"
 import { addCount } from "../../src/util/addCount.ts"
 
-const calls = Metric.counter("sworm_calls", {
+const callsMetric = Metric.counter("sworm_calls", {
   description: "Calls that this node has made, by message and outcome",
   incremental: true
 })
 
 /**
- * From 16 µs to 17 s in powers of four: a local call takes a microsecond, one over the network a thousand times that.
- * Each sworm has its own histogram, since `withAttributes` would look it up with each value.
+ * Creates the histogram of a sworm's call durations. Its buckets range from 16 µs to 17 s in powers of four, because a
+ * local call takes a microsecond and a remote call a millisecond. Each sworm has its own histogram, since
+ * `withAttributes` would look up the series for every value.
  */
 const durationsOf = (sworm: string): Metric.Histogram<number> =>
   Metric.histogram("sworm_call_seconds", {
@@ -35,11 +36,11 @@ const durationsOf = (sworm: string): Metric.Histogram<number> =>
     boundaries: Metric.exponentialBoundaries({ start: 0.000016, factor: 4, count: 11 })
   })
 
-/** Errors of a call by `ensure` whose process could not be started. */
-const NOT_STARTED = [InvalidInput, NameTaken, StartFailed, TooManyProcesses, Unavailable, Unregistered]
+/** The errors with which a call through `ensure` fails if its process can't be started. */
+const START_ERRORS = [InvalidInput, NameTaken, StartFailed, TooManyProcesses, Unavailable, Unregistered]
 
-const isNotStarted = (error: unknown): error is { readonly _tag: string } =>
-  NOT_STARTED.some((reason) => error instanceof reason)
+const isStartError = (error: unknown): error is { readonly _tag: string } =>
+  START_ERRORS.some((reason) => error instanceof reason)
 
 const outcomeOf = (exit: Exit.Failure<unknown, unknown>): string => {
   const reason = exit.cause.reasons[0]
@@ -49,12 +50,12 @@ const outcomeOf = (exit: Exit.Failure<unknown, unknown>): string => {
   if (error instanceof Forbidden) return "Forbidden"
   if (error instanceof KeyReused) return "KeyReused"
   if (error instanceof CallError) return error.reason
-  // an error that the message declares is a regular response
-  return isNotStarted(error) ? error._tag : "Declared"
+  // An error that the message's schema declares is a regular response, not a failure.
+  return isStartError(error) ? error._tag : "Declared"
 }
 
-/** Outcomes that a healthy cluster has, too: the program or its caller has decided them. */
-const REGULAR: ReadonlySet<string> = new Set([
+/** These outcomes don't count as failures: the program or its caller causes them, even in a healthy cluster. */
+const EXPECTED_OUTCOMES: ReadonlySet<string> = new Set([
   "Declared",
   "Interrupted",
   "Forbidden",
@@ -67,7 +68,7 @@ const REGULAR: ReadonlySet<string> = new Set([
 
 type MessageLabels = Readonly<Record<"sworm" | "type" | "message", string>>
 
-/** The calls with one message since the start of the node. */
+/** The numbers of calls and failures of one message since the node started. */
 export interface MessageTotals extends MessageLabels {
   readonly calls: number
   readonly failures: number
@@ -75,25 +76,25 @@ export interface MessageTotals extends MessageLabels {
   readonly lastFailure: string
 }
 
-class Counts implements CallCounts {
+class MessageCounts implements CallCounts {
   answered = 0
   readonly took: CallCounts["took"]
   readonly #labels: MessageLabels
-  /** The totals of the other outcomes. */
+  /** The number of calls for each outcome other than success. */
   readonly #outcomes = new Map<string, number>()
-  readonly #published = new Map<string, number>()
+  readonly #publishedTotals = new Map<string, number>()
   #failures = 0
   #lastFailure = ""
 
-  constructor(labels: MessageLabels, took: CallCounts["took"]) {
+  constructor(labels: MessageLabels, recordDuration: CallCounts["took"]) {
     this.#labels = labels
-    this.took = took
+    this.took = recordDuration
   }
 
   readonly failed = (exit: Exit.Failure<unknown, unknown>): void => {
     const outcome = outcomeOf(exit)
     addCount(this.#outcomes, outcome, 1)
-    if (REGULAR.has(outcome)) return
+    if (EXPECTED_OUTCOMES.has(outcome)) return
     this.#failures++
     this.#lastFailure = outcome
   }
@@ -106,38 +107,39 @@ class Counts implements CallCounts {
   /** Publishes what was counted since the last flush. */
   flush(context: Context.Context<never>): void {
     for (const [outcome, total] of [...this.#outcomes, ["answered", this.answered] as const]) {
-      const count = total - (this.#published.get(outcome) ?? 0)
-      if (count > 0) Metric.withAttributes(calls, { ...this.#labels, outcome }).updateUnsafe(count, context)
-      this.#published.set(outcome, total)
+      const count = total - (this.#publishedTotals.get(outcome) ?? 0)
+      if (count > 0) Metric.withAttributes(callsMetric, { ...this.#labels, outcome }).updateUnsafe(count, context)
+      this.#publishedTotals.set(outcome, total)
     }
   }
 }
 
+/** Counts the calls that this node makes, by message and outcome. */
 export class CallCounter implements CallObserver {
-  /** The context of the metrics; without one, calls are only counted. */
+  /** The context in which the metrics are updated. While it is undefined, calls are counted but not published. */
   context: Context.Context<never> | undefined
-  readonly #counts = new Map<Message, Counts>()
+  readonly #countsByMessage = new Map<Message, MessageCounts>()
 
   readonly countsOf = (sworm: string, message: Message): CallCounts => {
-    const known = this.#counts.get(message)
-    if (known !== undefined) return known
+    const existingCounts = this.#countsByMessage.get(message)
+    if (existingCounts !== undefined) return existingCounts
     const durations = durationsOf(sworm)
-    const took = (ms: number): void => this.context && durations.updateUnsafe(ms / 1000, this.context)
-    const counts = new Counts({ sworm, type: message.type, message: message.tag }, took)
-    this.#counts.set(message, counts)
+    const recordDuration = (ms: number): void => this.context && durations.updateUnsafe(ms / 1000, this.context)
+    const counts = new MessageCounts({ sworm, type: message.type, message: message.tag }, recordDuration)
+    this.#countsByMessage.set(message, counts)
     return counts
   }
 
   /**
-   * The program's messages, in the order in which they were first used. The internal calls of sends are left out: Sworm retries
-   * them, and reports a send that stays pending.
+   * The totals of the program's messages, in the order of their first use. The internal calls that deliver sends are
+   * omitted, because Sworm retries those calls and has a separate report for a send that stays pending.
    */
   get totals(): ReadonlyArray<MessageTotals> {
-    return [...this.#counts].flatMap(([{ isOfSends }, { totals }]) => isOfSends === true ? [] : [totals])
+    return [...this.#countsByMessage].flatMap(([{ isOfSends }, { totals }]) => isOfSends === true ? [] : [totals])
   }
 
   readonly flush: Effect.Effect<void> = Effect.sync(() => {
     if (this.context === undefined) return
-    for (const counts of this.#counts.values()) counts.flush(this.context)
+    for (const counts of this.#countsByMessage.values()) counts.flush(this.context)
   })
 }

@@ -1,9 +1,9 @@
-/** The state of the cluster in one line, from the findings of `/doctor`. */
+/** Summarizes the findings of `/doctor` as one line about the health of the cluster. */
 import type { Finding } from "./finding.ts"
 import type { ClusterHealth } from "./responses.ts"
 
-/** Findings by importance: what stops processes comes first. */
-const ORDER: ReadonlyArray<Finding["of"]> = [
+/** The subjects of findings in order of importance. Problems that stop processes come first. */
+const SUBJECT_ORDER: ReadonlyArray<Finding["of"]> = [
   "cluster",
   "store",
   "processes",
@@ -14,14 +14,16 @@ const ORDER: ReadonlyArray<Finding["of"]> = [
   "log"
 ]
 
-const rank = ({ isCritical, of }: Finding): number => (isCritical === true ? 0 : ORDER.length) + ORDER.indexOf(of)
+const rank = ({ isCritical, of }: Finding): number =>
+  (isCritical === true ? 0 : SUBJECT_ORDER.length) + SUBJECT_ORDER.indexOf(of)
 
-export const clusterHealthOf = (all: ReadonlyArray<Finding>): ClusterHealth => {
-  const findings = all.filter(({ isWell }) => !isWell).toSorted((a, b) => rank(a) - rank(b))
+/** Returns the level and the text of the worst problem, together with all problems in order of importance. */
+export const clusterHealthOf = (allFindings: ReadonlyArray<Finding>): ClusterHealth => {
+  const findings = allFindings.filter(({ isWell }) => !isWell).toSorted((a, b) => rank(a) - rank(b))
   const [worst] = findings
   if (worst === undefined) return { level: "ok", text: "All is well", findings }
-  // warnings of the log may be about something that is over
+  // A logged warning may describe a problem that has already ended, so it doesn't lower the level.
   if (worst.of === "log") return { level: "ok", text: "All is well, with warnings in the log", findings }
-  const more = findings.length === 1 ? "" : `, and ${findings.length - 1} more`
-  return { level: worst.isCritical === true ? "critical" : "warning", text: `${worst.text}${more}`, findings }
+  const suffix = findings.length === 1 ? "" : `, and ${findings.length - 1} more`
+  return { level: worst.isCritical === true ? "critical" : "warning", text: `${worst.text}${suffix}`, findings }
 }

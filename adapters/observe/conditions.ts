@@ -7,14 +7,17 @@ import type { Obstacle, ObstacleKind } from "../../src/services/inspection/probl
 import type { Finding } from "./finding.ts"
 
 interface ConditionRule {
-  /** `sworm status` shows only the findings of these two subjects. */
+  /** The subject of the condition's findings. `sworm status` shows only findings with one of these two subjects. */
   readonly of: "store" | "processes"
   readonly isCritical?: true
   /** The kinds of obstacles that cause the condition, with the advice for each. */
   readonly advice: Readonly<Partial<Record<ObstacleKind | "failing calls" | "stuck execution", string>>>
 }
 
-/** Causes come before their effects: the dashboard's line of health shows the first. */
+/**
+ * The names of all conditions. Causes precede their effects, because the dashboard's health line shows the first
+ * condition that holds.
+ */
 export const CONDITIONS = [
   "StoreFails",
   "LeaseLost",
@@ -109,8 +112,8 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
   }
 }
 
-/** All nodes report the same cases of these kinds, so their counts are not added. */
-const SHARED_KINDS: ReadonlyArray<string> = ["unreadable state", "waiting name", "dead member"]
+/** Every node reports the same cases for these kinds of obstacle, so adding the nodes' counts would overcount. */
+const CLUSTER_WIDE_KINDS: ReadonlyArray<string> = ["unreadable state", "waiting name", "dead member"]
 
 /** The obstacles that one node reports. */
 export interface NodeObstacles {
@@ -118,42 +121,56 @@ export interface NodeObstacles {
   readonly obstacles: ReadonlyArray<Obstacle>
 }
 
-/** A condition that holds. */
+/** A finding which reports that the cluster currently has a condition. */
 export interface ConditionFinding extends Finding {
   readonly condition: ConditionName
   readonly advice: string
 }
 
+/** Formats node ids as a comma-separated list in quotes. */
 export const quoted = (nodes: ReadonlyArray<string>): string => nodes.map((node) => `"${node}"`).join(", ")
 
+/** Extracts the obstacles from each node's report. A node that hasn't responded has no obstacles. */
 export const obstaclesIn = (reports: NodeReports): ReadonlyArray<NodeObstacles> =>
-  reports.map((one) => ({ node: one.node, obstacles: "error" in one ? [] : one.problems?.obstacles ?? [] }))
+  reports.map((report) => ({ node: report.node, obstacles: "error" in report ? [] : report.problems?.obstacles ?? [] }))
 
+/** Whether the node reports that its snapshot store or its name store fails. */
 export const hasFailingStore = ({ obstacles }: NodeObstacles): boolean =>
   obstacles.some(({ kind }) => Object.hasOwn(rules.StoreFails.advice, kind))
 
-/** Describes the first case, and says where a store has the obstacle, or how many other cases there are. */
+/**
+ * Describes the first obstacle. The text adds the affected nodes for a store's problem, and otherwise the number of
+ * similar cases.
+ */
 const summaryOf = (
   { of }: ConditionRule,
-  found: ReadonlyArray<Obstacle & { readonly node: string }>
+  obstaclesOfKind: ReadonlyArray<Obstacle & { readonly node: string }>
 ): string => {
-  const { kind, text } = found[0]!
-  if (of === "store") return `${text} (seen on ${quoted(found.map(({ node }) => node))} in the last minute)`
-  const counts = found.map(({ count }) => count)
-  const others = (SHARED_KINDS.includes(kind) ? Math.max(...counts) : counts.reduce((sum, count) => sum + count)) - 1
-  return others === 0 ? text : `${text} (and ${others} more like this)`
+  const { kind, text } = obstaclesOfKind[0]!
+  if (of === "store") return `${text} (seen on ${quoted(obstaclesOfKind.map(({ node }) => node))} in the last minute)`
+  const counts = obstaclesOfKind.map(({ count }) => count)
+  const otherCases =
+    (CLUSTER_WIDE_KINDS.includes(kind) ? Math.max(...counts) : counts.reduce((sum, count) => sum + count)) - 1
+  return otherCases === 0 ? text : `${text} (and ${otherCases} more like this)`
 }
 
-/** Returns one finding for each kind of obstacle, however many nodes and names have it. */
+/** Returns one finding for each kind of obstacle, regardless of how many nodes and processes are affected. */
 export const conditionsOf = (nodes: ReadonlyArray<NodeObstacles>): ReadonlyArray<ConditionFinding> => {
-  const all = nodes.flatMap(({ node, obstacles }) => obstacles.map((one) => ({ ...one, node })))
+  const allObstacles = nodes.flatMap(({ node, obstacles }) => obstacles.map((obstacle) => ({ ...obstacle, node })))
   return CONDITIONS.flatMap((condition) => {
     const rule = rules[condition]
     const { isCritical, of } = rule
     return Object.entries(rule.advice).flatMap(([kind, advice]) => {
-      const found = all.filter((one) => one.kind === kind)
-      if (found.length === 0) return []
-      return { condition, of, isWell: false, ...isCritical && { isCritical }, text: summaryOf(rule, found), advice }
+      const obstaclesOfKind = allObstacles.filter((obstacle) => obstacle.kind === kind)
+      if (obstaclesOfKind.length === 0) return []
+      return {
+        condition,
+        of,
+        isWell: false,
+        ...isCritical && { isCritical },
+        text: summaryOf(rule, obstaclesOfKind),
+        advice
+      }
     })
   })
 }

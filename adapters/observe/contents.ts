@@ -1,4 +1,7 @@
-/** The endpoint by which the page shows the stored state of a process, and one page of a collection. It wakes nothing. */
+/**
+ * The endpoint that gives the dashboard the stored state of a process and one page of a collection. Reading them
+ * doesn't wake a sleeping process.
+ */
 import { Effect, Schema, Stream } from "effect"
 import type { StateReading } from "../../src/services/inspection/storedStates.ts"
 import type { ContentsResponse } from "./responses.ts"
@@ -10,26 +13,29 @@ const ContentsQuery = Schema.Struct({
   sworm: text,
   name: text,
   collection: Schema.optionalKey(text),
-  /** A key as JSON, since `1` and `"1"` are two keys. */
+  /** The key after which the page begins. It is encoded as JSON, since `1` and `"1"` are different keys. */
   after: Schema.optionalKey(Schema.fromJsonString(Schema.Union([Schema.String, Schema.Int])))
 })
 
-const read = Effect.fnUntraced(function* (
+const readContents = Effect.fnUntraced(function* (
   states: StateReading,
-  { after, collection: asked, name, sworm }: typeof ContentsQuery.Type
+  { after, collection: requestedCollection, name, sworm }: typeof ContentsQuery.Type
 ): Effect.fn.Return<ContentsResponse, string> {
   const { collections, entries, shown: { state, unreadable } } = yield* states.open(sworm, name)
-  const collection = asked ?? collections[0]
-  const found = collection === undefined
+  const collection = requestedCollection ?? collections[0]
+  const fetchedEntries = collection === undefined
     ? []
     : yield* Stream.runCollect(Stream.take(entries(collection, after), ENTRIES_PER_PAGE + 1))
-  const hasMore = found.length > ENTRIES_PER_PAGE
-  return { state, unreadable, collections, collection, entries: found.slice(0, ENTRIES_PER_PAGE), hasMore }
+  const hasMore = fetchedEntries.length > ENTRIES_PER_PAGE
+  return { state, unreadable, collections, collection, entries: fetchedEntries.slice(0, ENTRIES_PER_PAGE), hasMore }
 })
 
-/** Many processes have no stored state, so that is a regular response. */
+/**
+ * Handles `/contents`. Many processes have no stored state, so a missing state gets a regular response with the reason,
+ * and no error status.
+ */
 export const contents = (states: StateReading) =>
   withQuery(
     ContentsQuery,
-    (query) => Effect.match(read(states, query), { onFailure: (whyNot) => json({ whyNot }), onSuccess: json })
+    (query) => Effect.match(readContents(states, query), { onFailure: (whyNot) => json({ whyNot }), onSuccess: json })
   )

@@ -1,4 +1,7 @@
-/** The endpoints of the page's dashboard. All pages that are open share what other nodes respond. */
+/**
+ * The endpoints behind the dashboard's charts and events. Responses are cached briefly, so that more open browser tabs
+ * don't cause more requests to other nodes.
+ */
 import { Clock, Effect, Layer, Schema } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import type { ClusterRecord } from "../../src/services/inspection/clusterRecord.ts"
@@ -12,35 +15,35 @@ import { emptySeries, SharedCharts } from "./overview.ts"
 import type { OverviewResponse } from "./responses.ts"
 import { count, json, text, withQuery } from "./routes.ts"
 
-const SHARED_FOR = "1 second"
-const EVENTS_SHARED_FOR = "2 seconds"
-/** Responses for other periods replace the oldest of these. */
-const MAX_SHARED = 4
+const RESPONSE_TTL = "1 second"
+const EVENTS_TTL = "2 seconds"
+/** The number of periods whose responses are cached. A request for a further period evicts the oldest response. */
+const MAX_CACHED_PERIODS = 4
 const DEFAULT_MINUTES = 15
 const MAX_EVENTS = 500
 
-const minutes = Schema.NumberFromString.check(Schema.isInt(), Schema.isBetween({ minimum: 1, maximum: 60 }))
+const MinutesParameter = Schema.NumberFromString.check(Schema.isInt(), Schema.isBetween({ minimum: 1, maximum: 60 }))
 
-/** A visitor has no record. */
-const NOTHING: ClusterRecord = { slot: () => 0, nodes: Effect.succeed([]), messages: () => Effect.succeed([]) }
+/** This empty record stands in on a visitor, which records no measurements. */
+const EMPTY_RECORD: ClusterRecord = { slot: () => 0, nodes: Effect.succeed([]), messages: () => Effect.succeed([]) }
 
 const encode = (response: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(response))
 
-/** Shares the encoded response for the same period among all requests within a second. */
-const sharedByMinutes = (respond: (minutes: number) => Effect.Effect<unknown>) => {
-  const shared = new Map<number, Effect.Effect<Uint8Array>>()
-  const find = (minutes: number): Effect.Effect<Uint8Array> => {
-    const known = shared.get(minutes)
-    if (known !== undefined) return known
-    const made = Effect.runSync(Effect.cachedWithTTL(Effect.map(respond(minutes), encode), SHARED_FOR))
-    shared.set(minutes, made)
-    for (const first of shared.keys()) if (shared.size > MAX_SHARED) shared.delete(first)
-    return made
+/** Returns a handler that caches the encoded response for each period for one second. */
+const cachedByMinutes = (respond: (minutes: number) => Effect.Effect<unknown>) => {
+  const cache = new Map<number, Effect.Effect<Uint8Array>>()
+  const bodyFor = (minutes: number): Effect.Effect<Uint8Array> => {
+    const cachedBody = cache.get(minutes)
+    if (cachedBody !== undefined) return cachedBody
+    const newBody = Effect.runSync(Effect.cachedWithTTL(Effect.map(respond(minutes), encode), RESPONSE_TTL))
+    cache.set(minutes, newBody)
+    for (const oldest of cache.keys()) if (cache.size > MAX_CACHED_PERIODS) cache.delete(oldest)
+    return newBody
   }
   return withQuery(
-    Schema.Struct({ minutes: Schema.optionalKey(minutes) }),
+    Schema.Struct({ minutes: Schema.optionalKey(MinutesParameter) }),
     ({ minutes = DEFAULT_MINUTES }) =>
-      Effect.map(find(minutes), (body) =>
+      Effect.map(bodyFor(minutes), (body) =>
         HttpServerResponse.uint8Array(body, {
           contentType: "application/json",
           headers: { "cache-control": "no-store" }
@@ -48,21 +51,22 @@ const sharedByMinutes = (respond: (minutes: number) => Effect.Effect<unknown>) =
   )
 }
 
+/** Adds the routes `/overview`, `/messages` and `/happened`. */
 export const dashboard = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const [membership, refresh] = [yield* inspectedMembership, yield* MetricsRefresh]
   const inside = lookInside(membership)
-  const record = inside?.record ?? NOTHING
+  const record = inside?.record ?? EMPTY_RECORD
   const diagnosis = makeDiagnosis(membership, refresh)
 
-  const shared = new SharedCharts()
+  const chartCache = new SharedCharts()
   const overview = (minutes: number): Effect.Effect<OverviewResponse> =>
     Effect.gen(function* () {
       const [nodes, findings] = yield* Effect.all([record.nodes, diagnosis], { concurrency: "unbounded" })
-      const charts = shared.of(nodes, minutes, record.slot())
-      const replaced = new Set(yield* refresh.replaced)
-      const silent = new Set(nodes.flatMap(({ isSilent, node }) => isSilent ? [node] : []))
-      const [members, names] = [yield* membership.members, inside?.loads() ?? {}]
+      const charts = chartCache.of(nodes, minutes, record.slot())
+      const replacedNodes = new Set(yield* refresh.replaced)
+      const silentNodes = new Set(nodes.flatMap(({ isSilent, node }) => isSilent ? [node] : []))
+      const [members, namesByNode] = [yield* membership.members, inside?.loads() ?? {}]
       return {
         self: (yield* membership.self).id,
         fromMs: charts.fromMs,
@@ -70,28 +74,28 @@ export const dashboard = Layer.effectDiscard(Effect.gen(function* () {
         nowMs: yield* Clock.currentTimeMillis,
         health: clusterHealthOf(findings),
         cluster: charts.cluster,
-        nodes: members.filter(({ id, status }) => status !== "left" && !replaced.has(id)).map((member) => {
+        nodes: members.filter(({ id, status }) => status !== "left" && !replacedNodes.has(id)).map((member) => {
           const { cordoned, id, status } = member
           const series = charts.nodes.get(id)
           return {
             node: id,
             status,
             cordoned,
-            names: names[id] ?? 0,
-            isSilent: series === undefined || silent.has(id),
+            names: namesByNode[id] ?? 0,
+            isSilent: series === undefined || silentNodes.has(id),
             series: series ?? emptySeries(charts)
           }
         })
       }
     })
-  yield* add("GET", "/overview", sharedByMinutes(overview))
+  yield* add("GET", "/overview", cachedByMinutes(overview))
   yield* add(
     "GET",
     "/messages",
-    sharedByMinutes((minutes) => Effect.map(record.messages(minutes), (nodes) => messagesOf(nodes, minutes)))
+    cachedByMinutes((minutes) => Effect.map(record.messages(minutes), (nodes) => messagesOf(nodes, minutes)))
   )
 
-  const events = yield* Effect.cachedWithTTL(Effect.map(record.nodes, mergeEvents), EVENTS_SHARED_FOR)
+  const events = yield* Effect.cachedWithTTL(Effect.map(record.nodes, mergeEvents), EVENTS_TTL)
   yield* add(
     "GET",
     "/happened",
@@ -102,8 +106,8 @@ export const dashboard = Layer.effectDiscard(Effect.gen(function* () {
         limit: Schema.optionalKey(count)
       }),
       ({ before = Infinity, kinds = "", limit = 100 }) =>
-        Effect.map(events, (all) =>
-          json(pageOf(all, {
+        Effect.map(events, (allEvents) =>
+          json(pageOf(allEvents, {
             kinds: kinds === "" ? undefined : new Set(kinds.split(",")),
             before,
             limit: Math.min(Math.max(1, limit), MAX_EVENTS)

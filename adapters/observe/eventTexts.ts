@@ -1,15 +1,16 @@
-/** Events in words, for the page. */
+/** The texts with which the dashboard describes events. */
 import type { HappenedEvent } from "./responses.ts"
 
+/** The level and the wording of one kind of event. */
 export interface EventWords {
   readonly level: HappenedEvent["level"]
-  /** The text for one process or node, after its name. */
+  /** The text that follows the name of a single process or node. */
   readonly one: string
-  /** The same of several. Default: `one`. */
+  /** The text for several processes. Default: `singular`. */
   readonly many?: string
 }
 
-/** By kind: the tags of `SupervisorEvent`, and those that nodes log besides. */
+/** The wording by kind of event. The kinds are the tags of `SupervisorEvent`, and the further kinds that nodes log. */
 const eventWords: Readonly<Record<string, EventWords>> = {
   Started: { level: "info", one: "started" },
   Stopped: { level: "info", one: "ended" },
@@ -55,19 +56,22 @@ interface DescribedEvent {
   readonly detail: string
 }
 
-/** Later releases may have other kinds. */
+/**
+ * Returns the wording of a kind of event. A node of a later release may report unknown kinds, which get a generic text.
+ */
 export const wordsOf = (kind: string): EventWords => eventWords[kind] ?? { level: "info", one: `reported "${kind}"` }
 
+/** Returns the sentence that describes an event, such as `"a" of "counters" crashed, 3 times`. */
 export const textOf = ({ count, detail, kind, names, node, sworm }: DescribedEvent): string => {
   const { many, one } = wordsOf(kind)
-  const isOne = names.length < 2 && (count === 1 || names.length === 1)
-  const who = sworm === ""
+  const isSingular = names.length < 2 && (count === 1 || names.length === 1)
+  const subject = sworm === ""
     ? `"${node}"`
-    : isOne && names.length === 1
+    : isSingular && names.length === 1
     ? `"${names[0]}" of "${sworm}"`
     : `${count} processes of "${sworm}"`
-  const what = isOne || sworm === "" ? one : many ?? one
-  const where = kind === "Moved" ? ` to "${node}"` : ""
-  const times = isOne && count > 1 ? `, ${count} times` : ""
-  return `${who} ${what}${where}${times}${detail === "" ? "" : `: ${detail}`}`
+  const predicate = isSingular || sworm === "" ? one : many ?? one
+  const destination = kind === "Moved" ? ` to "${node}"` : ""
+  const repetitions = isSingular && count > 1 ? `, ${count} times` : ""
+  return `${subject} ${predicate}${destination}${repetitions}${detail === "" ? "" : `: ${detail}`}`
 }

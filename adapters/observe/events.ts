@@ -1,6 +1,6 @@
 /**
- * A live feed of events for the page and the command: changes of members, of this node's processes, and moves of
- * processes.
+ * A live feed of events for the dashboard and the command-line tool. It reports changes of members, events of this
+ * node's processes, and moves.
  */
 import { Effect, type Scope, Stream } from "effect"
 import { Handoff } from "../../src/Handoff.ts"
@@ -8,10 +8,10 @@ import { Membership } from "../../src/Membership.ts"
 import { Registry } from "../../src/Registry.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
 
-/** Number of recent events kept for new readers. */
+/** The number of recent events that are retained for new readers. */
 const MAX_RECENT_EVENTS = 200
-/** Maximum number of move events per second; thousands of processes may move at once. */
-const MAX_MOVES = 50
+/** Move events are rate-limited, because thousands of processes may move at the same time. */
+const MAX_MOVES_PER_SECOND = 50
 
 export interface ObservedEvent {
   readonly atMs: number
@@ -20,19 +20,20 @@ export interface ObservedEvent {
 }
 
 export interface EventFeed {
-  /** New events, with the moves between all nodes. */
+  /** Emits new events, including the moves between any two nodes. */
   readonly all: Stream.Stream<ObservedEvent>
-  /** Recent events, oldest first, with the moves from this node only. */
+  /** Returns the recent events, oldest first. They include only those moves that started on this node. */
   readonly lately: () => ReadonlyArray<ObservedEvent>
 }
 
+/** Creates the feed, which records recent events until the scope closes. */
 export const watch: Effect.Effect<EventFeed, never, Membership | Supervisor | Registry | Handoff | Scope.Scope> = Effect
   .gen(function* () {
     const [membership, supervisor] = [yield* Membership, yield* Supervisor]
     const [registry, handoff] = [yield* Registry, yield* Handoff]
     const makeEvent = (event: ObservedEvent["event"]) => (data: unknown): Effect.Effect<ObservedEvent> =>
       Effect.clockWith((clock) => Effect.succeed({ atMs: clock.currentTimeMillisUnsafe(), event, data }))
-    const common = Stream.merge(
+    const memberAndProcessEvents = Stream.merge(
       Stream.mapEffect(
         membership.changes,
         ({ before, member: { cordoned, id, status } }) =>
@@ -40,11 +41,11 @@ export const watch: Effect.Effect<EventFeed, never, Membership | Supervisor | Re
       ),
       Stream.mapEffect(supervisor.events, makeEvent("process"))
     )
-    let second = { at: 0, moves: 0 }
+    let rateWindow = { at: 0, moves: 0 }
     const isWithinLimit = (): boolean => {
       const at = Math.floor(performance.now() / 1000)
-      if (second.at !== at) second = { at, moves: 0 }
-      return ++second.moves <= MAX_MOVES
+      if (rateWindow.at !== at) rateWindow = { at, moves: 0 }
+      return ++rateWindow.moves <= MAX_MOVES_PER_SECOND
     }
     const moves = Stream.mapEffect(
       Stream.filter(
@@ -57,11 +58,13 @@ export const watch: Effect.Effect<EventFeed, never, Membership | Supervisor | Re
       handoff.moves,
       ({ from, name, sworm, to }) => makeEvent("move")({ sworm, name, from, to })
     )
-    const recent: Array<ObservedEvent> = []
-    yield* Effect.forkScoped(Stream.runForEach(Stream.merge(common, ownMoves), (one) =>
-      Effect.sync(() => {
-        recent.push(one)
-        if (recent.length > MAX_RECENT_EVENTS) recent.shift()
-      })))
-    return { all: Stream.merge(common, moves), lately: () => recent }
+    const recentEvents: Array<ObservedEvent> = []
+    yield* Effect.forkScoped(
+      Stream.runForEach(Stream.merge(memberAndProcessEvents, ownMoves), (event) =>
+        Effect.sync(() => {
+          recentEvents.push(event)
+          if (recentEvents.length > MAX_RECENT_EVENTS) recentEvents.shift()
+        }))
+    )
+    return { all: Stream.merge(memberAndProcessEvents, moves), lately: () => recentEvents }
   })

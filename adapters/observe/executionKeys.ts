@@ -5,18 +5,22 @@ import type { Unavailable } from "../../src/SwormError.ts"
 import { type ExecutionEntry, executionEntryOf } from "../workflow/Executions.ts"
 import type { WorkflowClient } from "../workflow/sworms.ts"
 
-/** The id that effect gives to an execution. Computed here, since its workflow module needs a later effect than this entry. */
+/**
+ * Computes the id that Effect gives to an execution. Effect's own function isn't imported, because its workflow module
+ * needs a later version of Effect than this entry point does.
+ */
 const idOf = (workflow: string, key: string): string =>
   createHash("sha256").update(`${workflow.length}:${workflow}:${key}`).digest("hex").slice(0, 32)
 
+/** Looks `idOrKey` up as an id first, and then as an idempotency key. */
 export const findExecution = Effect.fnUntraced(function* (
   sworm: WorkflowClient,
   workflow: string,
   idOrKey: string
 ): Effect.fn.Return<ExecutionEntry | undefined, Unavailable> {
   for (const id of [idOrKey, idOf(workflow, idOrKey)]) {
-    const found = Option.getOrUndefined(yield* Stream.runHead(sworm.stored({ prefix: id })))
-    if (found?.name === id) return executionEntryOf(id, found.metadata)
+    const entry = Option.getOrUndefined(yield* Stream.runHead(sworm.stored({ prefix: id })))
+    if (entry?.name === id) return executionEntryOf(id, entry.metadata)
   }
   return undefined
 })

@@ -1,6 +1,7 @@
 /**
- * Summaries of the executions of all workflows, which are read from memory. A paced scan of the stored names finds those that
- * sleep. The registry reports changes between two scans, since an execution is awake when its status changes.
+ * Maintains an in-memory summary of each workflow's executions. A rate-limited scan of the stored names finds the
+ * sleeping executions. Between scans, the registry reports every change, since an execution is awake when its status
+ * changes.
  */
 import { Duration, Effect, FiberMap, Latch, Option, Schedule, Schema, type Scope, Stream } from "effect"
 import { Membership } from "../../src/Membership.ts"
@@ -12,32 +13,32 @@ import { type ExecutionEntry, executionEntryOf } from "../workflow/Executions.ts
 import { SWORM_PREFIX, workflowsIn } from "../workflow/sworms.ts"
 import { ExecutionTally, type StatusCounts } from "./executionTally.ts"
 
-/** The pause for each name that was read: a scan reads at most 2,000 a second. */
+/** The scan pauses this long for each name, so it reads at most 2,000 names per second. */
 const PAUSE_PER_NAME_MS = 0.5
-/** The rest after a scan is this many times as long as the scan, within the limits below. */
-const REST_FACTOR = 20
-const MIN_REST_MS = 60_000
-const MAX_REST_MS = 60 * 60_000
+/** The pause between two scans is this multiple of the last scan's duration, within the limits below. */
+const SCAN_PAUSE_FACTOR = 20
+const MIN_SCAN_PAUSE_MS = 60_000
+const MAX_SCAN_PAUSE_MS = 60 * 60_000
 const RETRY_MS = 5000
 const FIND_WORKFLOWS_EVERY_MS = 1000
-/** Limit of the changes that are remembered while a page is read. The next scan finds the others. */
-const MAX_OVERTAKING = 10_000
+/** The most changes that are buffered while a page is being read. The next scan finds any further changes. */
+const MAX_BUFFERED_CHANGES = 10_000
 
 export interface WorkflowSummary {
   readonly workflow: string
   readonly counts: StatusCounts
-  /** Whether a scan has ended. Until then the counts may be too low. */
+  /** Whether the first scan has finished. Until then, the counts may be too low. */
   readonly isComplete: boolean
-  /** Why the scan waits. */
+  /** The store's error, while the scan is waiting to retry. */
   readonly error: string | undefined
-  /** The executions that were started last, the newest first. */
+  /** Returns the most recently started executions, newest first. */
   readonly newest: (status?: ExecutionStatus) => ReadonlyArray<ExecutionEntry>
 }
 
 export interface ExecutionScan {
-  /** One for each workflow. It reads no store, and asks no node. */
+  /** Returns the summary of each workflow from memory, without a request to a store or another node. */
   readonly summaries: () => ReadonlyArray<WorkflowSummary>
-  /** Waits until each workflow has been scanned once, but no longer than this. */
+  /** Waits until each workflow has been scanned once, but no longer than `limit`. */
   readonly awaitFirst: (limit: Duration.Input) => Effect.Effect<void>
 }
 
@@ -50,7 +51,10 @@ interface ScanProgress {
   readonly tally: ExecutionTally
   /** The last id that was read. */
   after: string | undefined
-  /** Changes of later ids since the last page. The page that is being read may lack them. */
+  /**
+   * The changes to executions that the scan hasn't reached yet. The page that is being read may predate these changes,
+   * so they are applied after that page.
+   */
   readonly overtaking: Map<string, readonly [before: ExecutionEntry, after: ExecutionEntry | undefined]>
 }
 
@@ -61,8 +65,8 @@ class WorkflowScan {
   readonly #workflow: string
   readonly #sworm: string
   readonly #registry: Registry
-  readonly #stored: StoredNames
-  #shown = new ExecutionTally()
+  readonly #storedNames: StoredNames
+  #publishedTally = new ExecutionTally()
   #progress: ScanProgress | undefined
   #error: string | undefined
 
@@ -70,76 +74,80 @@ class WorkflowScan {
     this.#workflow = workflow
     this.#sworm = SWORM_PREFIX + workflow
     this.#registry = registry
-    this.#stored = stored
+    this.#storedNames = stored
   }
 
   get summary(): WorkflowSummary {
     return {
       workflow: this.#workflow,
-      counts: this.#shown.counts,
+      counts: this.#publishedTally.counts,
       isComplete: this.scanned.isOpen(),
       error: this.#error,
-      newest: (status) => this.#shown.newest(status)
+      newest: (status) => this.#publishedTally.newest(status)
     }
   }
 
   readonly run: Effect.Effect<never> = Effect.gen({ self: this }, function* () {
     const events = this.#registry.watch(this.#sworm, "everything")
-    yield* Effect.forkChild(Stream.runForEach(events, (event) => Effect.sync(() => this.#see(event))))
+    yield* Effect.forkChild(Stream.runForEach(events, (event) => Effect.sync(() => this.#onRegistryEvent(event))))
     while (true) {
-      const [took] = yield* Effect.timed(this.#scan())
-      yield* Effect.sleep(Math.min(MAX_REST_MS, Math.max(MIN_REST_MS, REST_FACTOR * Duration.toMillis(took))))
+      const [scanDuration] = yield* Effect.timed(this.#scan())
+      yield* Effect.sleep(
+        Math.min(MAX_SCAN_PAUSE_MS, Math.max(MIN_SCAN_PAUSE_MS, SCAN_PAUSE_FACTOR * Duration.toMillis(scanDuration)))
+      )
     }
   })
 
-  #see(event: WatchEvent): void {
+  #onRegistryEvent(event: WatchEvent): void {
     switch (event._tag) {
       case "Present":
-        return event.entries.forEach((entry) => this.#change(entry, entry))
+        return event.entries.forEach((entry) => this.#applyChange(entry, entry))
       case "Registered":
-        return this.#change(event.entry, event.entry)
+        return this.#applyChange(event.entry, event.entry)
       case "Updated":
-        return this.#change(event.before, event.entry)
+        return this.#applyChange(event.before, event.entry)
       case "Unregistered":
-        if (event.isTemporary !== true) this.#change(event.before, undefined)
+        if (event.isTemporary !== true) this.#applyChange(event.before, undefined)
     }
   }
 
-  #change({ metadata, ref: { name: id } }: Entry, now: Entry | undefined): void {
-    const [before, after] = [entryOf(id, metadata), now && entryOf(id, now.metadata)]
-    this.#shown.change(before, after)
+  #applyChange({ metadata, ref: { name: id } }: Entry, currentEntry: Entry | undefined): void {
+    const [before, after] = [entryOf(id, metadata), currentEntry && entryOf(id, currentEntry.metadata)]
+    this.#publishedTally.change(before, after)
     const progress = this.#progress
     if (progress === undefined) return
     if (hasPassed(progress, id)) progress.tally.change(before, after)
-    else if (progress.overtaking.size < MAX_OVERTAKING) progress.overtaking.set(id, [after ?? before, after])
+    else if (progress.overtaking.size < MAX_BUFFERED_CHANGES) progress.overtaking.set(id, [after ?? before, after])
   }
 
   readonly #scan = Effect.fnUntraced({ self: this }, function* (this: WorkflowScan) {
     const progress: ScanProgress = { tally: new ExecutionTally(), after: undefined, overtaking: new Map() }
     this.#progress = progress
-    yield* Stream.suspend(() => this.#stored.all(this.#sworm, { after: progress.after })).pipe(
-      Stream.runForEachArray((page) => this.#count(progress, page)),
+    yield* Stream.suspend(() => this.#storedNames.all(this.#sworm, { after: progress.after })).pipe(
+      Stream.runForEachArray((page) => this.#countPage(progress, page)),
       Effect.tapError(({ message }) => Effect.sync(() => this.#error = message)),
       Effect.retry(Schedule.spaced(RETRY_MS)),
       Effect.orDie
     )
     for (const change of progress.overtaking.values()) progress.tally.change(...change)
-    this.#shown = progress.tally
+    this.#publishedTally = progress.tally
     this.#progress = this.#error = undefined
     yield* this.scanned.open
   })
 
-  readonly #count = Effect.fnUntraced(
+  readonly #countPage = Effect.fnUntraced(
     { self: this },
     function* (this: WorkflowScan, progress: ScanProgress, page: ReadonlyArray<DurableEntry>) {
       this.#error = undefined
       for (const { isAsleep, metadata, name } of page) {
-        // the registry may be ahead of the store
-        const awake = isAsleep ? undefined : Option.getOrUndefined(yield* this.#registry.entry(this.#sworm, name))
-        const entry = entryOf(name, awake?.metadata ?? metadata)
+        // The metadata in the registry may be newer than the metadata in the store.
+        const registryEntry = isAsleep
+          ? undefined
+          : Option.getOrUndefined(yield* this.#registry.entry(this.#sworm, name))
+        const entry = entryOf(name, registryEntry?.metadata ?? metadata)
         progress.tally.add(entry)
         progress.after = name
-        if (!this.scanned.isOpen()) this.#shown.add(entry)
+        if (!this.scanned.isOpen()) this.#publishedTally.add(entry)
       }
       for (const [id, change] of progress.overtaking) if (hasPassed(progress, id)) progress.tally.change(...change)
       progress.overtaking.clear()
@@ -148,7 +156,7 @@ class WorkflowScan {
   )
 }
 
-/** Scans the workflows that any node has, until the scope closes. */
+/** Scans the executions of every workflow in the cluster, until the scope closes. */
 export const makeExecutionScan: Effect.Effect<ExecutionScan, never, Membership | Registry | Scope.Scope> = Effect.gen(
   function* () {
     const [inside, registry] = [lookInside(yield* inspectedMembership), yield* Registry]
@@ -158,21 +166,21 @@ export const makeExecutionScan: Effect.Effect<ExecutionScan, never, Membership |
     const findWorkflows = Effect.gen(function* () {
       if (inside === undefined || registry.stored === undefined) return
       const workflows = workflowsIn(inside.sworms())
-      for (const workflow of workflows.filter((one) => !scans.has(one))) {
+      for (const workflow of workflows.filter((workflow) => !scans.has(workflow))) {
         const scan = new WorkflowScan(workflow, registry, registry.stored)
         scans.set(workflow, scan)
         fork(workflow, Effect.withTracerEnabled(scan.run, false))
       }
-      for (const gone of [...scans.keys()].filter((one) => !workflows.includes(one))) {
-        scans.delete(gone)
-        yield* FiberMap.remove(fibers, gone)
+      for (const removedWorkflow of [...scans.keys()].filter((workflow) => !workflows.includes(workflow))) {
+        scans.delete(removedWorkflow)
+        yield* FiberMap.remove(fibers, removedWorkflow)
       }
     })
     yield* Effect.forkScoped(Effect.repeat(findWorkflows, Schedule.spaced(FIND_WORKFLOWS_EVERY_MS)))
-    const scanned = Effect.suspend(() => Effect.forEach([...scans.values()], (scan) => scan.scanned.await))
+    const awaitFirstScans = Effect.suspend(() => Effect.forEach([...scans.values()], (scan) => scan.scanned.await))
     return {
       summaries: () => [...scans.keys()].sort().map((workflow) => scans.get(workflow)!.summary),
-      awaitFirst: (limit) => Effect.andThen(findWorkflows, Effect.asVoid(Effect.timeoutOption(scanned, limit)))
+      awaitFirst: (limit) => Effect.andThen(findWorkflows, Effect.asVoid(Effect.timeoutOption(awaitFirstScans, limit)))
     }
   }
 )

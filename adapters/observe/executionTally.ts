@@ -1,8 +1,13 @@
-/** Counts the executions of one workflow by status, and keeps the newest of each status. Its memory is bounded. */
+/**
+ * Counts the executions of one workflow by status. Only the newest executions of each status are retained, so that
+ * memory is bounded.
+ */
 import { type ExecutionStatus, statuses } from "../workflow/execution.ts"
 import type { ExecutionEntry } from "../workflow/Executions.ts"
 
-/** Executions that are listed for each status. Up to twice as many are kept, so that sorting is rare. */
+/**
+ * The number of executions that are listed for each status. Up to twice as many are retained, so that sorting is rare.
+ */
 export const MAX_NEWEST = 500
 
 export type StatusCounts = Readonly<Record<ExecutionStatus, number>>
@@ -17,17 +22,17 @@ const byStatus = <A>(make: (status: ExecutionStatus) => A): Record<ExecutionStat
 /** The executions with one status. */
 class StatusGroup {
   readonly newestEntries: Map<string, ExecutionEntry> = new Map()
-  /** The number of those that are counted but not kept, and the latest start among them. */
+  /** The number of executions that are counted but not retained, and the latest start time among them. */
   readonly older = { count: 0, startedMs: -Infinity }
 
   add(entry: ExecutionEntry): void {
     const { newestEntries, older } = this
     newestEntries.set(entry.id, entry)
     if (newestEntries.size < 2 * MAX_NEWEST) return
-    for (const dropped of [...newestEntries.values()].sort(newestFirst).slice(MAX_NEWEST)) {
-      newestEntries.delete(dropped.id)
+    for (const droppedEntry of [...newestEntries.values()].sort(newestFirst).slice(MAX_NEWEST)) {
+      newestEntries.delete(droppedEntry.id)
       older.count++
-      older.startedMs = Math.max(older.startedMs, startOf(dropped))
+      older.startedMs = Math.max(older.startedMs, startOf(droppedEntry))
     }
   }
 }
@@ -35,13 +40,16 @@ class StatusGroup {
 export class ExecutionTally {
   readonly #groups = byStatus(() => new StatusGroup())
 
-  /** Counts an execution, in place of its entry if that is kept. */
+  /** Counts an execution. If the execution is already retained, the new entry replaces the old one. */
   add(entry: ExecutionEntry): void {
     this.#removeFromNewest(entry.id)
     this.#groups[entry.status].add(entry)
   }
 
-  /** Replaces or removes an execution. One that isn't kept is assumed to be counted, unless it is too new for that. */
+  /**
+   * Replaces or removes an execution. An execution that isn't retained is assumed to be among the `older` ones, unless
+   * it started after all of them.
+   */
   change(before: ExecutionEntry, after: ExecutionEntry | undefined): void {
     const { older } = this.#groups[before.status]
     if (!this.#removeFromNewest(before.id) && older.count > 0 && startOf(before) <= older.startedMs) older.count--
@@ -58,8 +66,8 @@ export class ExecutionTally {
 
   newest(status?: ExecutionStatus): ReadonlyArray<ExecutionEntry> {
     const newestEntries = (status === undefined ? statuses : [status]).flatMap((
-      one
-    ) => [...this.#groups[one].newestEntries.values()])
+      listedStatus
+    ) => [...this.#groups[listedStatus].newestEntries.values()])
     return newestEntries.sort(newestFirst).slice(0, MAX_NEWEST)
   }
 }

@@ -1,4 +1,4 @@
-/** Asks an execution for its timeline. */
+/** Requests the timeline of an execution. */
 import { Clock, Effect } from "effect"
 import { Execution } from "../workflow/execution.ts"
 import type { ExecutionEntry } from "../workflow/Executions.ts"
@@ -6,6 +6,7 @@ import type { WorkflowClient } from "../workflow/sworms.ts"
 import { STEPS_PER_PAGE, type TimelineQuery } from "../workflow/timelineSchema.ts"
 import type { TimelineResponse } from "./responses.ts"
 
+/** Calls the execution's process, and builds the response of `/timeline`. */
 export const askTimeline = Effect.fnUntraced(function* (
   sworm: WorkflowClient,
   entry: ExecutionEntry,

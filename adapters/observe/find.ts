@@ -1,13 +1,13 @@
-/** The endpoint for the page's search field: finds processes in all sworms. */
+/** The endpoint behind the dashboard's search field, which finds processes in all sworms. */
 import { Effect, Layer, Schema } from "effect"
 import { HttpRouter } from "effect/http"
 import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import type { FindResponse } from "./responses.ts"
 import { count, json, refuse, text, withQuery } from "./routes.ts"
 
-const MAX_FOUND = 500
-/** Limit for the names examined. */
-const MAX_LOOKED = 200_000
+const MAX_RESULTS = 500
+/** One search examines at most this many names. */
+const MAX_EXAMINED_NAMES = 200_000
 
 const Query = Schema.Struct({
   text: Schema.optionalKey(text),
@@ -15,6 +15,7 @@ const Query = Schema.Struct({
   limit: Schema.optionalKey(count)
 })
 
+/** Adds the route `/find`. */
 export const find = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const inside = lookInside(yield* inspectedMembership)
@@ -23,10 +24,10 @@ export const find = Layer.effectDiscard(Effect.gen(function* () {
     "/find",
     withQuery(Query, ({ limit = 100, sworm, text = "" }) => {
       if (inside === undefined) return Effect.succeed(refuse("this backend does not support searching", 501))
-      const limits = { maxResults: Math.min(Math.max(1, limit), MAX_FOUND), maxExamined: MAX_LOOKED }
-      return Effect.map(inside.find(text, sworm, limits), ({ names, ...found }) => {
+      const limits = { maxResults: Math.min(Math.max(1, limit), MAX_RESULTS), maxExamined: MAX_EXAMINED_NAMES }
+      return Effect.map(inside.find(text, sworm, limits), ({ names, ...searchSummary }) => {
         const response: FindResponse = {
-          ...found,
+          ...searchSummary,
           names: names.map(({ ref: { name, node, sworm }, type }) => ({ sworm, name, node, type }))
         }
         return json(response)

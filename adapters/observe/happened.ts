@@ -1,38 +1,43 @@
-/** The events of all nodes, for `/happened`. */
+/** Merges and pages the events of all nodes, for `/happened`. */
 import type { LoggedEvent, NodeRecord } from "../../src/services/inspection/clusterRecord.ts"
 import { textOf, wordsOf } from "./eventTexts.ts"
 import type { HappenedEvent, HappenedResponse } from "./responses.ts"
 
-/** Reports of one event of a node by several others differ by less. */
-const SAME_MS = 60_000
+/** Several nodes report the same event about a member. Reports that are closer than this count as duplicates. */
+const DUPLICATE_WINDOW_MS = 60_000
 
-const happenedOn = (node: string, event: LoggedEvent): HappenedEvent => {
+const describeEvent = (node: string, event: LoggedEvent): HappenedEvent => {
   const { atMs, count, kind, names, sworm, untilMs } = event
-  const of = sworm === "" ? { node: event.node } : { node, sworm }
-  return { atMs, untilMs, kind, level: wordsOf(kind).level, count, text: textOf(event), names, ...of }
+  const subject = sworm === "" ? { node: event.node } : { node, sworm }
+  return { atMs, untilMs, kind, level: wordsOf(kind).level, count, text: textOf(event), names, ...subject }
 }
 
-/** The events of each node in words, while the node has no new ones. */
-const described = new WeakMap<ReadonlyArray<LoggedEvent>, ReadonlyArray<HappenedEvent>>()
+/** Caches the described events of each node until that node has new events. */
+const descriptionCache = new WeakMap<ReadonlyArray<LoggedEvent>, ReadonlyArray<HappenedEvent>>()
 
-const describe = ({ events, node }: NodeRecord): ReadonlyArray<HappenedEvent> => {
-  let found = described.get(events)
-  if (found === undefined) described.set(events, found = events.map((event) => happenedOn(node, event)))
-  return found
+const describeEvents = ({ events, node }: NodeRecord): ReadonlyArray<HappenedEvent> => {
+  let descriptions = descriptionCache.get(events)
+  if (descriptions === undefined) {
+    descriptionCache.set(
+      events,
+      descriptions = events.map((event) => describeEvent(node, event))
+    )
+  }
+  return descriptions
 }
 
 /** Merges the events of all nodes, the newest first. */
 export const mergeEvents = (nodes: ReadonlyArray<NodeRecord>): ReadonlyArray<HappenedEvent> => {
-  const reported = new Map<string, number>()
-  const isNews = ({ atMs, kind, node, sworm }: HappenedEvent): boolean => {
+  const reportTimes = new Map<string, number>()
+  const isFirstReport = ({ atMs, kind, node, sworm }: HappenedEvent): boolean => {
     if (sworm !== undefined) return true
     const key = `${kind} ${node}`
-    const before = reported.get(key)
-    if (before !== undefined && Math.abs(before - atMs) < SAME_MS) return false
-    reported.set(key, atMs)
+    const previousMs = reportTimes.get(key)
+    if (previousMs !== undefined && Math.abs(previousMs - atMs) < DUPLICATE_WINDOW_MS) return false
+    reportTimes.set(key, atMs)
     return true
   }
-  return nodes.flatMap((node) => describe(node).filter(isNews)).sort((a, b) => b.untilMs - a.untilMs)
+  return nodes.flatMap((node) => describeEvents(node).filter(isFirstReport)).sort((a, b) => b.untilMs - a.untilMs)
 }
 
 export interface HappenedQuery {
@@ -41,16 +46,16 @@ export interface HappenedQuery {
   readonly limit: number
 }
 
-/** A page of events. Those of the same millisecond are never divided. */
+/** Returns a page of events. Events of the same millisecond stay on one page, because the cursor is a time. */
 export const pageOf = (
-  all: ReadonlyArray<HappenedEvent>,
+  allEvents: ReadonlyArray<HappenedEvent>,
   { before, kinds, limit }: HappenedQuery
 ): HappenedResponse => {
   const events: Array<HappenedEvent> = []
-  for (const event of all) {
+  for (const event of allEvents) {
     if (event.untilMs >= before || kinds?.has(event.kind) === false) continue
-    const last = events.at(-1)?.untilMs
-    if (events.length >= limit && event.untilMs !== last) return { events, next: last }
+    const lastMs = events.at(-1)?.untilMs
+    if (events.length >= limit && event.untilMs !== lastMs) return { events, next: lastMs }
     events.push(event)
   }
   return { events }

@@ -1,5 +1,5 @@
 /**
- * Health checks for liveness, startup and readiness probes. A node passes them also while others are away.
+ * Health checks for liveness, startup and readiness probes. A node passes them even while other nodes are unreachable.
  */
 import { Effect, Stream } from "effect"
 import { type Member, Membership } from "../../src/Membership.ts"
@@ -12,41 +12,44 @@ export interface Health {
   readonly why: string
 }
 
-const well = (why: string): Health => ({ isWell: true, why })
-const not = (why: string): Health => ({ isWell: false, why })
+const healthy = (why: string): Health => ({ isWell: true, why })
+const unhealthy = (why: string): Health => ({ isWell: false, why })
 
 /**
  * The liveness check, which passes whenever the node can respond. It also passes on a node that has lost all its peers,
  * because a restart would not help.
  */
-export const live: Effect.Effect<Health> = Effect.succeed(well("the node answers"))
+export const live: Effect.Effect<Health> = Effect.succeed(healthy("the node answers"))
 
-const startedOf = (membership: Membership, { synced }: Member): Health => {
-  if (synced) return well("the node knows the cluster")
-  const outside = lookInside(membership)?.outside()
-  return not(outside ?? "the node is still joining its cluster")
+const checkStartup = (membership: Membership, { synced }: Member): Health => {
+  if (synced) return healthy("the node knows the cluster")
+  const whyNotJoined = lookInside(membership)?.outside()
+  return unhealthy(whyNotJoined ?? "the node is still joining its cluster")
 }
 
 /** The startup check, which passes once the node has joined its cluster. */
 export const started: Effect.Effect<Health, never, Membership> = Effect.flatMap(
   inspectedMembership,
-  (membership) => Effect.map(membership.self, (self) => startedOf(membership, self))
+  (membership) => Effect.map(membership.self, (self) => checkStartup(membership, self))
 )
 
-/** How long a check waits for an announcement that is under way: half of the default timeout of Kubernetes' probes. */
-const ANNOUNCED_WITHIN = "500 millis"
+/**
+ * How long the readiness check waits for the node's announcement to reach all members. This is half of the default
+ * timeout of a Kubernetes probe.
+ */
+const ANNOUNCEMENT_TIMEOUT = "500 millis"
 
-const UNANNOUNCED = not("the other nodes do not know this one yet")
+const UNANNOUNCED = unhealthy("the other nodes do not know this one yet")
 
-const readyNow = (membership: Membership): Effect.Effect<Health> =>
+const checkReadiness = (membership: Membership): Effect.Effect<Health> =>
   Effect.map(membership.self, (self) => {
-    if (self.status === "leaving" || self.status === "left") return not("the node is leaving the cluster")
-    if (self.cordoned) return not("the node is cordoned, or was drained")
-    // the cause is for `sworm doctor`: this route needs no token
+    if (self.status === "leaving" || self.status === "left") return unhealthy("the node is leaving the cluster")
+    if (self.cordoned) return unhealthy("the node is cordoned, or was drained")
+    // This route needs no token, so it doesn't reveal the cause. `sworm doctor` shows the cause.
     if (lookInside(membership)?.whyFailing() !== undefined) {
-      return not("no process starts on the node; see sworm doctor")
+      return unhealthy("no process starts on the node; see sworm doctor")
     }
-    return self.synced && lookInside(membership)?.isReady() === false ? UNANNOUNCED : startedOf(membership, self)
+    return self.synced && lookInside(membership)?.isReady() === false ? UNANNOUNCED : checkStartup(membership, self)
   })
 
 /**
@@ -57,17 +60,17 @@ const readyNow = (membership: Membership): Effect.Effect<Health> =>
 export const ready: Effect.Effect<Health, never, Membership> = Effect.flatMap(
   inspectedMembership,
   (membership) =>
-    Effect.flatMap(readyNow(membership), (health) => {
+    Effect.flatMap(checkReadiness(membership), (health) => {
       if (health !== UNANNOUNCED) return Effect.succeed(health)
-      // without `announceOnEachJoin`, this check itself has begun the announcement
-      const announced = Effect.ignore(Effect.timeout(membership.awaitSynced, ANNOUNCED_WITHIN))
-      return Effect.andThen(announced, readyNow(membership))
+      // Unless `announceOnEachJoin` runs, this check has only just started the announcement, so it waits briefly.
+      const awaitAnnouncement = Effect.ignore(Effect.timeout(membership.awaitSynced, ANNOUNCEMENT_TIMEOUT))
+      return Effect.andThen(awaitAnnouncement, checkReadiness(membership))
     })
 )
 
 /**
- * Announces the node to all members whenever it has joined or rejoined. Otherwise a check would begin that, and a silent
- * member delays it for longer than a check can wait.
+ * Announces the node to all members whenever the node has joined or rejoined. Otherwise the first readiness check would
+ * start the announcement, and an unresponsive member could delay it beyond the check's timeout.
  */
 export const announceOnEachJoin = (membership: Membership): Effect.Effect<void> => {
   const announce = Effect.sync(() => void lookInside(membership)?.isReady())

@@ -1,4 +1,4 @@
-/** Times of calls by message, merged from all nodes, for `/messages`. */
+/** Merges the call durations of all nodes by message, for `/messages`. */
 import { noParts, PARTS } from "../../src/services/inspection/callTimes.ts"
 import type { NodeMessages, RecordedMessage } from "../../src/services/inspection/clusterRecord.ts"
 import { addSparse, makeLatencies, percentile } from "../../src/util/latencies.ts"
@@ -6,48 +6,49 @@ import type { MessagesResponse, MessageTimes } from "./responses.ts"
 
 const MAX_MESSAGES = 500
 
-const rounded = (ms: number): number => Math.round(ms * 1000) / 1000
+const roundToMicroseconds = (ms: number): number => Math.round(ms * 1000) / 1000
 
 const timesOf = (recorded: ReadonlyArray<RecordedMessage>): MessageTimes => {
   const latencies = makeLatencies()
   const parts = noParts()
   let [calls, errors] = [0, 0]
-  for (const one of recorded) {
-    calls += one.calls
-    errors += one.errors
-    addSparse(latencies, one.latencies)
-    for (const part of PARTS) parts[part] += one.parts[part]
+  for (const record of recorded) {
+    calls += record.calls
+    errors += record.errors
+    addSparse(latencies, record.latencies)
+    for (const part of PARTS) parts[part] += record.parts[part]
   }
-  for (const part of PARTS) parts[part] = rounded(parts[part] / Math.max(1, calls))
+  for (const part of PARTS) parts[part] = roundToMicroseconds(parts[part] / Math.max(1, calls))
   return {
     calls,
     errors,
-    mean: rounded(PARTS.reduce((sum, part) => sum + parts[part], 0)),
-    p99: rounded(percentile(latencies, 0.99) ?? 0),
+    mean: roundToMicroseconds(PARTS.reduce((sum, part) => sum + parts[part], 0)),
+    p99: roundToMicroseconds(percentile(latencies, 0.99) ?? 0),
     parts,
     mostly: PARTS.reduce((most, part) => parts[part] > parts[most] ? part : most)
   }
 }
 
-interface OnNode {
+interface NodeMessageRecord {
   readonly node: string
   readonly recorded: RecordedMessage
 }
 
+/** Builds the response of `/messages`, in which the messages with the most total time come first. */
 export const messagesOf = (nodes: ReadonlyArray<NodeMessages>, minutes: number): MessagesResponse => {
-  const byMessage = new Map<string, Array<OnNode>>()
+  const byMessage = new Map<string, Array<NodeMessageRecord>>()
   for (const { messages = [], node } of nodes) {
     for (const recorded of messages) {
       const key = `${recorded.sworm}\n${recorded.type}\n${recorded.message}`
-      const known = byMessage.get(key)
-      if (known === undefined) byMessage.set(key, [{ node, recorded }])
-      else known.push({ node, recorded })
+      const group = byMessage.get(key)
+      if (group === undefined) byMessage.set(key, [{ node, recorded }])
+      else group.push({ node, recorded })
     }
   }
-  const messages = Array.from(byMessage.values(), (all) => {
-    const { message, sworm, type } = all[0]!.recorded
-    const times = timesOf(all.map(({ recorded }) => recorded))
-    const nodes = all.map(({ node, recorded }) => ({ node, ...timesOf([recorded]) }))
+  const messages = Array.from(byMessage.values(), (nodeRecords) => {
+    const { message, sworm, type } = nodeRecords[0]!.recorded
+    const times = timesOf(nodeRecords.map(({ recorded }) => recorded))
+    const nodes = nodeRecords.map(({ node, recorded }) => ({ node, ...timesOf([recorded]) }))
     return { sworm, type, message, ...times, nodes: nodes.sort((a, b) => b.mean - a.mean) }
   })
   return {

@@ -1,6 +1,6 @@
 /**
- * Publishes the state of a node as metrics of `effect`, for `/metrics` and for any other exporter. Names of processes
- * are never labels, since their number is unlimited.
+ * Publishes the state of a node as Effect metrics, for `/metrics` and for any other exporter. Process names are never
+ * used as labels, since their number is unbounded.
  */
 import { Clock, Context, Effect, Layer, Metric, Stream } from "effect"
 import { Handoff } from "../../src/Handoff.ts"
@@ -19,55 +19,63 @@ import { MissingNodes } from "./missingNodes.ts"
 import { watchNode } from "./nodeWatch.ts"
 import { countSleepers, type Sleepers } from "./sleepers.ts"
 
-/** Update interval for other exporters; a request for `/metrics` updates them itself. */
-const EVERY_MS = 10_000
-const COMPARE_EVERY_MS = 15_000
-const LAG_EVERY_MS = 500
+/** The interval at which the gauges are refreshed for other exporters. A request for `/metrics` also refreshes them. */
+const REFRESH_EVERY_MS = 10_000
+const PEER_REPORTS_EVERY_MS = 15_000
+const LAG_SAMPLE_EVERY_MS = 500
 
-const members = Metric.gauge("sworm_members", { description: "Nodes of the cluster, as this one sees them, by status" })
-const missingNodes = Metric.gauge("sworm_members_missing", {
+const membersGauge = Metric.gauge("sworm_members", {
+  description: "Nodes of the cluster, as this one sees them, by status"
+})
+const missingNodesGauge = Metric.gauge("sworm_members_missing", {
   description: "Dead nodes that no other node has replaced"
 })
-const ready = Metric.gauge("sworm_ready", { description: "1 while this node is ready for work, otherwise 0" })
-const names = Metric.gauge("sworm_names", { description: "Names that are registered, in the whole cluster" })
-const sleeping = Metric.gauge("sworm_sleeping_names", {
+const readyGauge = Metric.gauge("sworm_ready", { description: "1 while this node is ready for work, otherwise 0" })
+const namesGauge = Metric.gauge("sworm_names", { description: "Names that are registered, in the whole cluster" })
+const sleepingNamesGauge = Metric.gauge("sworm_sleeping_names", {
   description: "Names that only the store has, in the whole cluster"
 })
-const conditions = Metric.gauge("sworm_condition", {
+const conditionsGauge = Metric.gauge("sworm_condition", {
   description: "1 while the cluster has this condition, as this node sees it, otherwise 0"
 })
-const processes = Metric.gauge("sworm_processes", { description: "Processes of this node, by type and status" })
-const waiting = Metric.gauge("sworm_waiting_messages", {
+const processesGauge = Metric.gauge("sworm_processes", { description: "Processes of this node, by type and status" })
+const waitingMessagesGauge = Metric.gauge("sworm_waiting_messages", {
   description: "Messages that wait in the mailboxes of this node's processes"
 })
-const pendingSends = Metric.gauge("sworm_pending_sends", {
+const pendingSendsGauge = Metric.gauge("sworm_pending_sends", {
   description: "Stored sends of this node's processes that have no receipt yet"
 })
-const sendAge = Metric.gauge("sworm_oldest_send_seconds", {
+const sendAgeGauge = Metric.gauge("sworm_oldest_send_seconds", {
   description: "Age of the oldest pending send of this node's processes"
 })
-const returned = Metric.counter("sworm_sends_returned", {
+const returnedSendsCounter = Metric.counter("sworm_sends_returned", {
   description: "Stored sends that have come back to this node's processes, by reason",
   incremental: true
 })
-const REASONS: ReadonlyArray<Reason<unknown>["reason"]> = ["Failed", "Crashed", "NotRegistered", "OutcomeUnknown"]
-const kept = Metric.gauge("sworm_kept", {
+const RETURN_REASONS: ReadonlyArray<Reason<unknown>["reason"]> = [
+  "Failed",
+  "Crashed",
+  "NotRegistered",
+  "OutcomeUnknown"
+]
+const tableSizesGauge = Metric.gauge("sworm_kept", {
   description: "Entries that this node keeps for the cluster, by table: see Registry.tables"
 })
-const memory = Metric.gauge("sworm_memory_full", {
+const memoryGauge = Metric.gauge("sworm_memory_full", {
   description: "How full the program's memory is: at 1 this node takes no more processes"
 })
-const lag = Metric.gauge("sworm_event_loop_lag_seconds", {
+const eventLoopLagGauge = Metric.gauge("sworm_event_loop_lag_seconds", {
   description: "The longest recent time in which this program's event loop was blocked"
 })
-const events = Metric.counter("sworm_process_events", {
+const eventsCounter = Metric.counter("sworm_process_events", {
   description: "Events of this node's processes, by kind: started, crashed, given up, …",
   incremental: true
 })
 /**
- * Events whose counters start at 0: alerts look at the increase of a counter, and a series that starts at 1 has none.
+ * The counters of these events are initialized to 0. Alerts watch the increase of a counter, and would miss the first
+ * event if its series began at 1.
  */
-const EVENTS: ReadonlyArray<SupervisorEvent["_tag"]> = [
+const COUNTED_EVENTS: ReadonlyArray<SupervisorEvent["_tag"]> = [
   "Started",
   "Crashed",
   "Followed",
@@ -87,33 +95,33 @@ const EVENTS: ReadonlyArray<SupervisorEvent["_tag"]> = [
   "StartFailed"
 ]
 
-const moves = Metric.counter("sworm_moves", {
+const movesCounter = Metric.counter("sworm_moves", {
   description: "Processes that this node has moved to others, with their state or without",
   incremental: true
 })
 
-const moveBytes = Metric.counter("sworm_move_bytes", {
+const moveBytesCounter = Metric.counter("sworm_move_bytes", {
   description: "Size of the states of moved processes",
   incremental: true
 })
-const moveTimes = Metric.histogram("sworm_move_seconds", {
+const moveDurations = Metric.histogram("sworm_move_seconds", {
   description: "Pause of a process during its move",
   boundaries: Metric.exponentialBoundaries({ start: 0.001, factor: 4, count: 9 })
 })
 
-const behind = Metric.gauge("sworm_news_behind", {
+const replicationLagGauge = Metric.gauge("sworm_news_behind", {
   description: "Replication lag: changes of other nodes that this node doesn't have yet"
 })
-const clocks = Metric.gauge("sworm_clock_difference_seconds", {
+const clockSkewGauge = Metric.gauge("sworm_clock_difference_seconds", {
   description: "Largest difference between the clock of another node and this one's"
 })
 
 type MetricLabels = Readonly<Record<string, string>>
 
-/** All series of one gauge. Series without a current value are set to 0. */
-class Gauges {
+/** All labelled series of one gauge. A series that is missing from an update is reset to 0. */
+class LabelledGauge {
   readonly #gauge: Metric.Gauge<number>
-  #before = new Map<string, MetricLabels>()
+  #previousLabels = new Map<string, MetricLabels>()
 
   constructor(gauge: Metric.Gauge<number>) {
     this.#gauge = gauge
@@ -121,16 +129,16 @@ class Gauges {
 
   set(values: Iterable<readonly [labels: MetricLabels, value: number]>): Effect.Effect<void> {
     const sums = new Map<string, { readonly labels: MetricLabels; value: number }>()
-    for (const [key, labels] of this.#before) sums.set(key, { labels, value: 0 })
-    const now = new Map<string, MetricLabels>()
+    for (const [key, labels] of this.#previousLabels) sums.set(key, { labels, value: 0 })
+    const currentLabels = new Map<string, MetricLabels>()
     for (const [labels, value] of values) {
       const key = JSON.stringify(labels)
-      now.set(key, labels)
+      currentLabels.set(key, labels)
       const sum = sums.get(key)
       if (sum === undefined) sums.set(key, { labels, value })
       else sum.value += value
     }
-    this.#before = now
+    this.#previousLabels = currentLabels
     return Effect.forEach(
       sums.values(),
       ({ labels, value }) => Metric.update(Metric.withAttributes(this.#gauge, labels), value),
@@ -139,7 +147,7 @@ class Gauges {
   }
 }
 
-const STATUSES = ["alive", "suspect", "leaving", "left", "dead"]
+const MEMBER_STATUSES = ["alive", "suspect", "leaving", "left", "dead"]
 
 interface ObservedServices extends Pick<MetricsRefresh, "obstacles" | "sleepers"> {
   readonly registry: Registry
@@ -147,109 +155,123 @@ interface ObservedServices extends Pick<MetricsRefresh, "obstacles" | "sleepers"
   readonly missing: Effect.Effect<ReadonlyArray<string>>
 }
 
-/** The gauges with labels. They go to 0 with the scope, since the registry of metrics outlives the node. */
+/**
+ * Creates the labelled gauges. They are reset to 0 when the scope closes, since the metric registry outlives the node.
+ */
 const makeGauges = Effect.acquireRelease(
   Effect.sync(() => ({
-    members: new Gauges(members),
-    names: new Gauges(names),
-    sleeping: new Gauges(sleeping),
-    conditions: new Gauges(conditions),
-    processes: new Gauges(processes),
-    waiting: new Gauges(waiting),
-    pendingSends: new Gauges(pendingSends),
-    sendAge: new Gauges(sendAge),
-    kept: new Gauges(kept)
+    members: new LabelledGauge(membersGauge),
+    names: new LabelledGauge(namesGauge),
+    sleeping: new LabelledGauge(sleepingNamesGauge),
+    conditions: new LabelledGauge(conditionsGauge),
+    processes: new LabelledGauge(processesGauge),
+    waiting: new LabelledGauge(waitingMessagesGauge),
+    pendingSends: new LabelledGauge(pendingSendsGauge),
+    sendAge: new LabelledGauge(sendAgeGauge),
+    kept: new LabelledGauge(tableSizesGauge)
   })),
-  (gauges) => Effect.forEach(Object.values(gauges), (one) => one.set([]), { discard: true })
+  (gauges) => Effect.forEach(Object.values(gauges), (gauge) => gauge.set([]), { discard: true })
 )
 
-/** Creates an effect that updates the gauges; it runs every few seconds, and before the metrics are read. */
+/** Creates an effect that updates the gauges. The effect runs every few seconds, and before `/metrics` responds. */
 const makeRefresh = (
   { membership, missing, obstacles, registry, sleepers }: ObservedServices,
   gauges: Effect.Success<typeof makeGauges>
 ) => {
   const inside: Inside | undefined = lookInside(membership)
-  const initialised = new Set<string>()
-  const times = inside === undefined ? Effect.void : makeTimesMetrics(inside)
+  const initializedSworms = new Set<string>()
+  const updateCallTimes = inside === undefined ? Effect.void : makeTimesMetrics(inside)
   return Effect.gen(function* () {
-    const all = yield* membership.members
+    const members = yield* membership.members
     const self = yield* membership.self
     yield* gauges.members.set([
-      ...STATUSES.map((status) => [{ status }, 0] as const),
-      ...all.map(({ status }) => [{ status }, 1] as const)
+      ...MEMBER_STATUSES.map((status) => [{ status }, 0] as const),
+      ...members.map(({ status }) => [{ status }, 1] as const)
     ])
-    yield* Metric.update(missingNodes, (yield* missing).length)
+    yield* Metric.update(missingNodesGauge, (yield* missing).length)
     const isReady = self.synced && self.status === "alive" && !self.cordoned && inside?.isReady() !== false
-    yield* Metric.update(ready, isReady ? 1 : 0)
+    yield* Metric.update(readyGauge, isReady ? 1 : 0)
     yield* gauges.kept.set(Object.entries(yield* registry.tables).map(([of, count]) => [{ of }, count] as const))
     if (inside === undefined) return
-    yield* Metric.update(memory, inside.memoryFull())
+    yield* Metric.update(memoryGauge, inside.memoryFull())
     for (const sworm of inside.sworms()) {
-      if (initialised.has(sworm)) continue
-      initialised.add(sworm)
-      for (const event of EVENTS) yield* Metric.update(Metric.withAttributes(events, { sworm, event }), 0)
-      for (const reason of REASONS) yield* Metric.update(Metric.withAttributes(returned, { sworm, reason }), 0)
+      if (initializedSworms.has(sworm)) continue
+      initializedSworms.add(sworm)
+      for (const event of COUNTED_EVENTS) {
+        yield* Metric.update(Metric.withAttributes(eventsCounter, { sworm, event }), 0)
+      }
+      for (const reason of RETURN_REASONS) {
+        yield* Metric.update(Metric.withAttributes(returnedSendsCounter, { sworm, reason }), 0)
+      }
     }
     yield* gauges.names.set(inside.sworms().map((sworm) => [{ sworm }, inside.names(sworm)] as const))
-    const counted = inside.sworms().filter((sworm) => sleepers.of(sworm) !== undefined)
-    yield* gauges.sleeping.set(counted.map((sworm) => [{ sworm }, sleepers.of(sworm)!] as const))
-    const holding = new Set(conditionsOf(obstacles()).map(({ condition }) => condition))
+    const countedSworms = inside.sworms().filter((sworm) => sleepers.of(sworm) !== undefined)
+    yield* gauges.sleeping.set(countedSworms.map((sworm) => [{ sworm }, sleepers.of(sworm)!] as const))
+    const activeConditions = new Set(conditionsOf(obstacles()).map(({ condition }) => condition))
     yield* gauges.conditions.set(
-      CONDITIONS.map((condition) => [{ condition }, holding.has(condition) ? 1 : 0] as const)
+      CONDITIONS.map((condition) => [{ condition }, activeConditions.has(condition) ? 1 : 0] as const)
     )
-    yield* times
-    const seen = inside.processes()
-    yield* gauges.processes.set(seen.map(({ count, status, sworm, type }) => [{ sworm, type, status }, count] as const))
-    yield* gauges.waiting.set(seen.map(({ sworm, waiting }) => [{ sworm }, waiting] as const))
+    yield* updateCallTimes
+    const processCounts = inside.processes()
+    yield* gauges.processes.set(
+      processCounts.map(({ count, status, sworm, type }) => [{ sworm, type, status }, count] as const)
+    )
+    yield* gauges.waiting.set(processCounts.map(({ sworm, waiting }) => [{ sworm }, waiting] as const))
     const sends = [...inside.sworms().map((sworm) => ({ sworm, pending: 0, oldestMs: 0 })), ...inside.sends()]
     yield* gauges.pendingSends.set(sends.map(({ pending, sworm }) => [{ sworm }, pending] as const))
     yield* gauges.sendAge.set(sends.map(({ oldestMs, sworm }) => [{ sworm }, oldestMs / 1000] as const))
   })
 }
 
-/** Updates the metrics that need responses of other nodes. */
-const compare = (askNodes: Effect.Effect<NodeReports>): Effect.Effect<void> =>
-  Effect.flatMap(askNodes, (all) => {
-    const reachable = all.flatMap((one) => "error" in one ? [] : [one])
-    // a slow response makes the clock difference uncertain, so its duration is subtracted
-    const differences = reachable.map(({ answeredInMs, clockAheadMs }) => Math.abs(clockAheadMs) - answeredInMs)
+/** Updates the replication lag and the clock skew, which are computed from the reports of other nodes. */
+const updatePeerMetrics = (requestReports: Effect.Effect<NodeReports>): Effect.Effect<void> =>
+  Effect.flatMap(requestReports, (reports) => {
+    const receivedReports = reports.flatMap((report) => "error" in report ? [] : [report])
+    // A clock reading is only as exact as its round trip is short, so the round-trip time is subtracted.
+    const differences = receivedReports.map(({ answeredInMs, clockAheadMs }) => Math.abs(clockAheadMs) - answeredInMs)
     return Effect.andThen(
-      Metric.update(behind, reachable.reduce((sum, { newsBehind }) => sum + newsBehind, 0)),
-      Metric.update(clocks, Math.max(0, ...differences) / 1000)
+      Metric.update(replicationLagGauge, receivedReports.reduce((sum, { newsBehind }) => sum + newsBehind, 0)),
+      Metric.update(clockSkewGauge, Math.max(0, ...differences) / 1000)
     )
   })
 
 /** Measures the event loop's lag, and publishes a decaying maximum. */
 const watchLag = Effect.gen(function* () {
-  let worst = 0
+  let maxLagMs = 0
   while (true) {
     const beganMs = performance.now()
-    yield* Effect.sleep(LAG_EVERY_MS)
-    const lateMs = Math.max(0, performance.now() - beganMs - LAG_EVERY_MS)
-    worst = Math.max(lateMs, worst * DECAY)
-    yield* Metric.update(lag, Math.round(worst) / 1000)
+    yield* Effect.sleep(LAG_SAMPLE_EVERY_MS)
+    const lateMs = Math.max(0, performance.now() - beganMs - LAG_SAMPLE_EVERY_MS)
+    maxLagMs = Math.max(lateMs, maxLagMs * LAG_DECAY)
+    yield* Metric.update(eventLoopLagGauge, Math.round(maxLagMs) / 1000)
   }
 })
-/** Halves the maximum within about 15 s, a common scrape interval, so that each scrape sees the worst lag. */
-const DECAY = 0.977
+/**
+ * This factor halves the maximum lag in about 15 s, a common scrape interval, so that a scrape still sees a recent
+ * spike.
+ */
+const LAG_DECAY = 0.977
 
 const swormOf = (event: SupervisorEvent): string =>
   "ref" in event ? event.ref.sworm : "sworm" in event ? event.sworm : ""
 
 const countEvent = (event: SupervisorEvent): Effect.Effect<void> => {
   const sworm = swormOf(event)
-  const counted = Metric.update(Metric.withAttributes(events, { sworm, event: event._tag }), 1)
+  const increment = Metric.update(Metric.withAttributes(eventsCounter, { sworm, event: event._tag }), 1)
   return event._tag === "SendReturned"
-    ? Effect.andThen(counted, Metric.update(Metric.withAttributes(returned, { sworm, reason: event.reason }), 1))
-    : counted
+    ? Effect.andThen(
+      increment,
+      Metric.update(Metric.withAttributes(returnedSendsCounter, { sworm, reason: event.reason }), 1)
+    )
+    : increment
 }
 
-/** Updates the metrics of this node. */
+/** The service that refreshes this node's metrics, and shares the collected data with the HTTP endpoints. */
 export interface MetricsRefresh {
   readonly now: Effect.Effect<void>
-  /** Asks all nodes for their reports. */
+  /** Requests a report from every node. */
   readonly askNodes: Effect.Effect<NodeReports>
-  /** The obstacles of this node, and those that the others have last reported. Waits for nobody. */
+  /** Returns this node's obstacles, and the obstacles that the other nodes last reported. It sends no request. */
   readonly obstacles: () => ReadonlyArray<NodeObstacles>
   readonly sleepers: Sleepers
   readonly executions: ExecutionScan
@@ -269,28 +291,33 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
     const inside = lookInside(membership)
     const [registry, { id }, { calls, executions, own }] = [yield* Registry, yield* membership.self, yield* watchNode]
     calls.context = yield* Effect.context<never>()
-    let ofOthers: ReadonlyArray<NodeObstacles> = []
-    const askNodes = Effect.tap(
+    let peerObstacles: ReadonlyArray<NodeObstacles> = []
+    const requestReports = Effect.tap(
       inside?.conditionsWithProblems ?? Effect.succeed([]),
-      (reports) => Effect.sync(() => ofOthers = obstaclesIn(reports).filter(({ node }) => node !== id))
+      (reports) => Effect.sync(() => peerObstacles = obstaclesIn(reports).filter(({ node }) => node !== id))
     )
-    const obstacles = (): ReadonlyArray<NodeObstacles> => [own(), ...ofOthers]
+    const obstacles = (): ReadonlyArray<NodeObstacles> => [own(), ...peerObstacles]
     const sleepers = yield* countSleepers(inside, registry.stored)
-    const tracker = new MissingNodes(yield* membership.members)
-    const missing = Effect.zipWith(
+    const missingNodes = new MissingNodes(yield* membership.members)
+    const missingNodeIds = Effect.zipWith(
       membership.members,
       Clock.currentTimeMillis,
-      (members, nowMs) => tracker.update(members, nowMs)
+      (members, nowMs) => missingNodes.update(members, nowMs)
     )
-    yield* Effect.forkScoped(Stream.runForEach(membership.changes, () => missing))
+    yield* Effect.forkScoped(Stream.runForEach(membership.changes, () => missingNodeIds))
     yield* Effect.forkScoped(announceOnEachJoin(membership))
     for (const counter of counters) yield* Metric.update(counter, 0)
-    const refresh = makeRefresh({ registry, membership, missing, obstacles, sleepers }, yield* makeGauges)
-    const now = Effect.andThen(calls.flush, refresh)
-    yield* Effect.forkScoped(Effect.forever(Effect.andThen(now, Effect.sleep(EVERY_MS))))
+    const refresh = makeRefresh(
+      { registry, membership, missing: missingNodeIds, obstacles, sleepers },
+      yield* makeGauges
+    )
+    const refreshAll = Effect.andThen(calls.flush, refresh)
+    yield* Effect.forkScoped(Effect.forever(Effect.andThen(refreshAll, Effect.sleep(REFRESH_EVERY_MS))))
     yield* Effect.forkScoped(watchLag)
     if (inside !== undefined) {
-      yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.sleep(COMPARE_EVERY_MS), compare(askNodes))))
+      yield* Effect.forkScoped(
+        Effect.forever(Effect.andThen(Effect.sleep(PEER_REPORTS_EVERY_MS), updatePeerMetrics(requestReports)))
+      )
     }
     yield* Effect.forkScoped(Stream.runForEach((yield* Supervisor).events, countEvent))
     yield* Effect.forkScoped(
@@ -298,17 +325,17 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
         (yield* Handoff).moves,
         ({ bytes = 0, sworm, tookMs = 0, withState }) =>
           Effect.all([
-            Metric.update(Metric.withAttributes(moves, { sworm, state: withState ? "with" : "without" }), 1),
-            Metric.update(Metric.withAttributes(moveTimes, { sworm }), tookMs / 1000),
-            Metric.update(Metric.withAttributes(moveBytes, { sworm }), bytes)
+            Metric.update(Metric.withAttributes(movesCounter, { sworm, state: withState ? "with" : "without" }), 1),
+            Metric.update(Metric.withAttributes(moveDurations, { sworm }), tookMs / 1000),
+            Metric.update(Metric.withAttributes(moveBytesCounter, { sworm }), bytes)
           ], { discard: true })
       )
     )
-    const replaced = Effect.zipWith(
+    const replacedNodes = Effect.zipWith(
       membership.members,
-      missing,
+      missingNodeIds,
       (members, ids) => members.filter(({ id, status }) => status === "dead" && !ids.includes(id)).map(({ id }) => id)
     )
-    return { now, askNodes, obstacles, sleepers, replaced, executions }
+    return { now: refreshAll, askNodes: requestReports, obstacles, sleepers, replaced: replacedNodes, executions }
   })
 )

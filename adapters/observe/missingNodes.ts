@@ -1,8 +1,8 @@
-/** Finds missing nodes: those that have died without being replaced by a new one. */
+/** Finds missing nodes, which are nodes that have died and haven't been replaced by a new node. */
 import type { Member } from "../../src/Membership.ts"
 
 /** A replacement may join up to this long before the failed node is declared dead. */
-const AHEAD_MS = 10_000
+const EARLY_REPLACEMENT_MS = 10_000
 
 type MemberStatus = Pick<Member, "address" | "id" | "status">
 
@@ -13,53 +13,54 @@ interface PresentNode {
 }
 
 export class MissingNodes {
-  readonly #present = new Map<string, PresentNode>()
-  /** MissingNodes nodes in the order of their death, with the time at which they had joined. */
-  readonly #missing = new Map<string, number>()
+  readonly #presentNodes = new Map<string, PresentNode>()
+  /** The missing nodes in the order of their deaths, each with the time at which it had joined. */
+  readonly #missingNodes = new Map<string, number>()
 
-  /** Ignores nodes that died before this one started: other nodes count them. */
+  /** Ignores the nodes that died before this node started, because the other nodes count them. */
   constructor(members: ReadonlyArray<MemberStatus>) {
-    this.#join(members, -Infinity)
+    this.#addJoinedNodes(members, -Infinity)
   }
 
-  /** Updates the state with the current members; returns the ids of missing ones. */
+  /** Applies the current list of members, and returns the ids of the missing nodes. */
   update(members: ReadonlyArray<MemberStatus>, nowMs: number): ReadonlyArray<string> {
     const byId = new Map(members.map((member) => [member.id, member]))
-    for (const [id, { sinceMs }] of this.#present) {
+    for (const [id, { sinceMs }] of this.#presentNodes) {
       const status = byId.get(id)?.status
-      if (status === "dead") this.#missing.set(id, sinceMs)
-      if (status === undefined || status === "dead" || status === "left") this.#present.delete(id)
+      if (status === "dead") this.#missingNodes.set(id, sinceMs)
+      if (status === undefined || status === "dead" || status === "left") this.#presentNodes.delete(id)
     }
-    this.#join(members, nowMs)
-    for (const [id, sinceMs] of this.#missing) {
-      const dead = byId.get(id)
-      const replacement = members.find((other) => this.#replaces(other, dead, sinceMs, nowMs))
-      // a node that is no longer a member was evicted by the others
-      if (dead?.status === "dead" && replacement === undefined) continue
-      this.#missing.delete(id)
-      if (replacement !== undefined) this.#present.get(replacement.id)!.isReplacement = true
+    this.#addJoinedNodes(members, nowMs)
+    for (const [id, sinceMs] of this.#missingNodes) {
+      const deadMember = byId.get(id)
+      const replacement = members.find((member) => this.#isReplacementFor(member, deadMember, sinceMs, nowMs))
+      // A node stays missing until it is replaced, or until it is evicted from the list of members.
+      if (deadMember?.status === "dead" && replacement === undefined) continue
+      this.#missingNodes.delete(id)
+      if (replacement !== undefined) this.#presentNodes.get(replacement.id)!.isReplacement = true
     }
-    return [...this.#missing.keys()]
+    return [...this.#missingNodes.keys()]
   }
 
-  #join(members: ReadonlyArray<MemberStatus>, nowMs: number): void {
+  #addJoinedNodes(members: ReadonlyArray<MemberStatus>, nowMs: number): void {
     for (const { id, status } of members) {
-      if (status === "dead" || status === "left" || this.#present.has(id)) continue
-      // a node that returns replaces itself
-      this.#present.set(id, { sinceMs: nowMs, isReplacement: this.#missing.delete(id) })
+      if (status === "dead" || status === "left" || this.#presentNodes.has(id)) continue
+      // A missing node that returns counts as its own replacement.
+      this.#presentNodes.set(id, { sinceMs: nowMs, isReplacement: this.#missingNodes.delete(id) })
     }
   }
 
-  #replaces(
+  #isReplacementFor(
     { address, id }: MemberStatus,
-    dead: MemberStatus | undefined,
-    deadSinceMs: number,
+    deadMember: MemberStatus | undefined,
+    deadMemberJoinedMs: number,
     nowMs: number
   ): boolean {
-    const present = this.#present.get(id)
-    if (present === undefined || present.isReplacement) return false
-    if (present.sinceMs === nowMs || (address !== "" && address === dead?.address)) return true
-    // nodes that started together don't replace each other
-    return nowMs - present.sinceMs < AHEAD_MS && present.sinceMs - deadSinceMs > AHEAD_MS
+    const candidate = this.#presentNodes.get(id)
+    if (candidate === undefined || candidate.isReplacement) return false
+    if (candidate.sinceMs === nowMs || (address !== "" && address === deadMember?.address)) return true
+    // Nodes that started at about the same time don't replace each other.
+    return nowMs - candidate.sinceMs < EARLY_REPLACEMENT_MS &&
+      candidate.sinceMs - deadMemberJoinedMs > EARLY_REPLACEMENT_MS
   }
 }

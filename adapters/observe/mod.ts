@@ -28,7 +28,7 @@ import { states } from "./states.ts"
 export { type Health, live, ready, started } from "./health.ts"
 export type { ServeOptions } from "./server.ts"
 
-/** The observed services; any backend provides them. */
+/** The services that this module observes. Every backend provides them. */
 export type Observed = Membership | Registry | Supervisor | Handoff | Dispatch
 
 /** Publishes this node's state as Effect metrics, for use with your own exporter. `layer` includes this layer. */
@@ -70,12 +70,12 @@ export const Shown: Context.Service<Shown, Shown> = Context.Service<Shown>("swor
 export const layer = (options: ServeOptions = {}): Layer.Layer<Shown, TransportError | InvalidInput, Observed> =>
   Layer.effect(Shown)(Effect.gen(function* () {
     const context = yield* Effect.context<Observed>()
-    const look = yield* Layer.build(Metrics.layer)
-    const services = Layer.succeedContext(Context.merge(context, look))
+    const metricsContext = yield* Layer.build(Metrics.layer)
+    const services = Layer.succeedContext(Context.merge(context, metricsContext))
     const showsStates = options.states === true
-    const all = Layer.provide(
+    const endpoints = Layer.provide(
       Layer.mergeAll(routes, dashboard, find, stored, workflows(showsStates), views, actions, states(showsStates)),
       services
     )
-    return { address: yield* serve(all, reportOptions("Observe.layer", Known.observe, options)) }
+    return { address: yield* serve(endpoints, reportOptions("Observe.layer", Known.observe, options)) }
   }))

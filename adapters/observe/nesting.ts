@@ -9,10 +9,10 @@ export const MAX_DEPTH = 256
  */
 export const whyTooDeep = (json: string, outerLevels: number): string | undefined => {
   let isInString = false
-  for (let at = 0, depth = -outerLevels; at < json.length; at++) {
-    const character = json[at]
+  for (let index = 0, depth = -outerLevels; index < json.length; index++) {
+    const character = json[index]
     if (character === '"') isInString = !isInString
-    else if (isInString) at += character === "\\" ? 1 : 0
+    else if (isInString) index += character === "\\" ? 1 : 0
     else if (character === "]" || character === "}") depth--
     else if ((character === "[" || character === "{") && ++depth > MAX_DEPTH) {
       return `a payload or a state may have at most ${MAX_DEPTH} levels of arrays and objects`

@@ -1,6 +1,6 @@
 /**
- * Watches one node: counts its calls, looks for stuck executions, and logs when its conditions begin and end. `Setup` runs this
- * also without `observe`.
+ * Monitors one node: counts its calls, looks for stuck executions, and logs when a condition begins or ends. `Setup`
+ * runs this monitor even without the option `observe`.
  */
 import { Clock, Effect, type Scope } from "effect"
 import { Membership } from "../../src/Membership.ts"
@@ -13,61 +13,66 @@ import { type ExecutionScan, makeExecutionScan } from "./executionScan.ts"
 import { failingCalls } from "./failingCalls.ts"
 import { stuckExecutions } from "./stuckExecutions.ts"
 
-const LOOK_MS = 10_000
-const LOOKS_IN_A_MINUTE = 60_000 / LOOK_MS
-/** A wall clock that goes back by less is not logged. */
+const CHECK_EVERY_MS = 10_000
+const CHECKS_PER_MINUTE = 60_000 / CHECK_EVERY_MS
+/** A warning is logged if the wall clock is set back by at least this much. */
 const MIN_SETBACK_MS = 60_000
 
 export interface NodeWatch {
   readonly calls: CallCounter
   readonly executions: ExecutionScan
-  /** The obstacles of this node, and the stuck executions of the cluster. */
+  /** Returns the obstacles of this node, and the stuck executions of the whole cluster. */
   readonly own: () => NodeObstacles
 }
 
 const logChanges = Effect.fnUntraced(
   function* (before: ReadonlyArray<ConditionFinding>, now: ReadonlyArray<ConditionFinding>) {
-    const [held, holds] = [new Set(before.map((one) => one.condition)), new Set(now.map((one) => one.condition))]
+    const [previousNames, currentNames] = [
+      new Set(before.map((finding) => finding.condition)),
+      new Set(now.map((finding) => finding.condition))
+    ]
     for (const { advice, condition, text } of now) {
-      if (!held.has(condition)) yield* logWarning(`Condition ${condition}: ${text}. What to do: ${advice}`)
+      if (!previousNames.has(condition)) yield* logWarning(`Condition ${condition}: ${text}. What to do: ${advice}`)
     }
-    for (const condition of held) if (!holds.has(condition)) yield* info(`Condition ${condition} is over on this node`)
+    for (const condition of previousNames) {
+      if (!currentNames.has(condition)) yield* info(`Condition ${condition} is over on this node`)
+    }
   }
 )
 
-const logSetback = (backMs: number): Effect.Effect<void> =>
-  backMs < MIN_SETBACK_MS ? Effect.void : warn(
-    `This node's clock was set back by ${Math.round(backMs / 1000)} seconds. Timers keep their times, so even ` +
+const logSetback = (setbackMs: number): Effect.Effect<void> =>
+  setbackMs < MIN_SETBACK_MS ? Effect.void : warn(
+    `This node's clock was set back by ${Math.round(setbackMs / 1000)} seconds. Timers keep their times, so even ` +
       "repeated ones may wait that much longer. To end the wait, cancel them and set them again"
   )
 
-const lookPeriodically = Effect.fnUntraced(function* (node: string, inside: Inside, { calls, own }: NodeWatch) {
-  /** The totals at each look of the last minute. */
+const checkPeriodically = Effect.fnUntraced(function* (node: string, inside: Inside, { calls, own }: NodeWatch) {
+  /** The call totals at each check of the last minute, oldest first. */
   const totals: Array<ReadonlyArray<MessageTotals>> = [[]]
-  let logged: ReadonlyArray<ConditionFinding> = []
+  let loggedConditions: ReadonlyArray<ConditionFinding> = []
   while (true) {
-    const expectedMs = (yield* Clock.currentTimeMillis) + LOOK_MS
-    yield* Effect.sleep(LOOK_MS)
+    const expectedMs = (yield* Clock.currentTimeMillis) + CHECK_EVERY_MS
+    yield* Effect.sleep(CHECK_EVERY_MS)
     yield* logSetback(expectedMs - (yield* Clock.currentTimeMillis))
-    if (totals.push(calls.totals) > LOOKS_IN_A_MINUTE + 1) totals.shift()
-    const failing = failingCalls(node, totals[0]!, totals.at(-1)!)
-    inside.setObstacles(failing === undefined ? [] : [failing])
-    const found = conditionsOf([own()])
-    yield* logChanges(logged, found)
-    logged = found
+    if (totals.push(calls.totals) > CHECKS_PER_MINUTE + 1) totals.shift()
+    const callsObstacle = failingCalls(node, totals[0]!, totals.at(-1)!)
+    inside.setObstacles(callsObstacle === undefined ? [] : [callsObstacle])
+    const currentConditions = conditionsOf([own()])
+    yield* logChanges(loggedConditions, currentConditions)
+    loggedConditions = currentConditions
   }
 })
 
-/** A node has one watch, although a program may put `Observe.layer` on top of `Setup`. */
+/** The watch of each node. A program may put `Observe.layer` on top of `Setup`, and both must share one watch. */
 const watches = new WeakMap<Inside, NodeWatch>()
 
-/** Returns the watch of this node. If it has none, starts one that ends with the scope. */
+/** Returns the watch of this node. If no watch is running yet, starts one that ends with the scope. */
 export const watchNode: Effect.Effect<NodeWatch, never, Membership | Registry | Scope.Scope> = Effect.gen(function* () {
   const membership = yield* inspectedMembership
   const { id } = yield* membership.self
   const inside = lookInside(membership)
-  const known = inside && watches.get(inside)
-  if (known !== undefined) return known
+  const existingWatch = inside && watches.get(inside)
+  if (existingWatch !== undefined) return existingWatch
   const executions = yield* makeExecutionScan
   const watch: NodeWatch = {
     calls: new CallCounter(),
@@ -84,6 +89,6 @@ export const watchNode: Effect.Effect<NodeWatch, never, Membership | Registry | 
       inside.setObstacles([])
     })
   )
-  yield* Effect.forkScoped(lookPeriodically(id, inside, watch))
+  yield* Effect.forkScoped(checkPeriodically(id, inside, watch))
   return watch
 })

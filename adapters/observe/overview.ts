@@ -1,13 +1,13 @@
-/** Series of the recorded points, for `/overview`. */
+/** Turns the points that the nodes have recorded into the time series of `/overview`. */
 import { type NodeRecord, type Point, POINT_MS } from "../../src/services/inspection/clusterRecord.ts"
 import { addSparse, makeLatencies, percentile } from "../../src/util/latencies.ts"
 import type { Series } from "./responses.ts"
 
-/** Points are combined, so that a series has at most this many. */
-const MAX_LENGTH = 180
-/** A node that has not reported its last points for this many periods no longer holds up the others. */
-const MAX_LATE = 3
-const MAX_SHARED = 4
+/** Recorded points are combined, so that a series has at most this many values. */
+const MAX_SERIES_LENGTH = 180
+/** The charts wait at most this many periods for a node whose latest points are missing. */
+const MAX_LATE_PERIODS = 3
+const MAX_CACHED_CHARTS = 4
 
 export interface Charts {
   readonly fromMs: number
@@ -16,35 +16,37 @@ export interface Charts {
   readonly nodes: ReadonlyMap<string, Series>
 }
 
-/** The recorded points that one point of a series combines; several of each node in the series of the cluster. */
-interface Cell {
+/**
+ * The recorded points that are combined into one value of a series. In the cluster's series, they come from all nodes.
+ */
+interface Bucket {
   readonly points: Array<Point>
-  /** How many periods they cover. */
+  /** The number of recording periods that the points cover. */
   slots: number
 }
 
-const rounded = (value: number): number => Math.round(value * 100) / 100
-const ms = (value: number | undefined): number | null =>
-  value === undefined ? null : value < 1 ? Math.round(value * 1000) / 1000 : rounded(value)
+const roundToHundredths = (value: number): number => Math.round(value * 100) / 100
+const roundMs = (value: number | undefined): number | null =>
+  value === undefined ? null : value < 1 ? Math.round(value * 1000) / 1000 : roundToHundredths(value)
 
 const sum = (points: ReadonlyArray<Point>, value: (point: Point) => number): number => {
-  let all = 0
-  for (const point of points) all += value(point)
-  return all
+  let total = 0
+  for (const point of points) total += value(point)
+  return total
 }
 
-const seriesOf = (cells: ReadonlyArray<Cell>, movesOf: (point: Point) => number): Series => {
-  const column = (value: (cell: Cell) => number | null): ReadonlyArray<number | null> =>
-    cells.map((cell) => cell.points.length === 0 ? null : value(cell))
+const seriesOf = (buckets: ReadonlyArray<Bucket>, movesOf: (point: Point) => number): Series => {
+  const column = (value: (bucket: Bucket) => number | null): ReadonlyArray<number | null> =>
+    buckets.map((bucket) => bucket.points.length === 0 ? null : value(bucket))
   const perSecond = (value: (point: Point) => number) =>
-    column(({ points, slots }) => rounded(sum(points, value) * 1000 / (slots * POINT_MS)))
+    column(({ points, slots }) => roundToHundredths(sum(points, value) * 1000 / (slots * POINT_MS)))
   const mean = (value: (point: Point) => number) =>
     column(({ points, slots }) => Math.round(sum(points, value) / slots))
   const latencies = makeLatencies()
-  const percentiles = cells.map(({ points }): readonly [number | null, number | null] => {
+  const percentiles = buckets.map(({ points }): readonly [number | null, number | null] => {
     latencies.fill(0)
     for (const point of points) addSparse(latencies, point.latencies)
-    return [ms(percentile(latencies, 0.5)), ms(percentile(latencies, 0.99))]
+    return [roundMs(percentile(latencies, 0.5)), roundMs(percentile(latencies, 0.99))]
   })
   return {
     calls: perSecond(({ calls }) => calls),
@@ -54,77 +56,87 @@ const seriesOf = (cells: ReadonlyArray<Cell>, movesOf: (point: Point) => number)
     processes: mean(({ processes }) => processes),
     moves: perSecond(movesOf),
     memory: mean(({ memoryBytes }) => memoryBytes),
-    lag: column(({ points }) => points.reduce((most, { lagMs }) => Math.max(most, lagMs), 0))
+    lag: column(({ points }) => points.reduce((maxLagMs, { lagMs }) => Math.max(maxLagMs, lagMs), 0))
   }
 }
 
 /**
- * The end of the last period that all nodes have reported: without some, the sums would be wrong. Nodes that are late for
- * longer don't count.
+ * Returns the end of the last period that all nodes have reported, since a sum that lacks some nodes would be too low.
+ * Nodes that lag by more than `MAX_LATE_PERIODS` are not awaited.
  */
 export const endOf = (nodes: ReadonlyArray<NodeRecord>, slot: number): number => {
   let end = slot
   for (const { isSilent, points } of nodes) {
-    const last = points.at(-1)
-    if (!isSilent && last !== undefined) end = Math.min(end, last.slot + 1)
+    const lastPoint = points.at(-1)
+    if (!isSilent && lastPoint !== undefined) end = Math.min(end, lastPoint.slot + 1)
   }
-  return Math.max(end, slot - MAX_LATE)
+  return Math.max(end, slot - MAX_LATE_PERIODS)
 }
 
-/** Divides the last minutes before the period `end` into points of equal length, aligned to the clock. */
+/**
+ * Builds the charts for the `minutes` before the period `end`. Their buckets have equal length, and are aligned to the
+ * clock.
+ */
 export const chartsOf = (nodes: ReadonlyArray<NodeRecord>, minutes: number, end: number): Charts => {
   const periods = minutes * 60_000 / POINT_MS
-  const each = Math.ceil(periods / MAX_LENGTH)
-  const length = periods / each
-  const first = Math.ceil(end / each) - length
-  const makeCells = (): ReadonlyArray<Cell> => Array.from({ length }, () => ({ points: [], slots: 0 }))
-  const all = makeCells()
+  const periodsPerBucket = Math.ceil(periods / MAX_SERIES_LENGTH)
+  const length = periods / periodsPerBucket
+  const firstBucket = Math.ceil(end / periodsPerBucket) - length
+  const makeBuckets = (): ReadonlyArray<Bucket> => Array.from({ length }, () => ({ points: [], slots: 0 }))
+  const clusterBuckets = makeBuckets()
   const series = new Map<string, Series>()
   for (const { node, points } of nodes) {
-    const own = makeCells()
+    const nodeBuckets = makeBuckets()
     for (const point of points) {
-      const at = Math.floor(point.slot / each) - first
-      if (point.slot >= end || at < 0) continue
-      const [cell, shared] = [own[at]!, all[at]!]
-      cell.points.push(point)
-      shared.points.push(point)
-      shared.slots = Math.max(shared.slots, ++cell.slots)
+      const index = Math.floor(point.slot / periodsPerBucket) - firstBucket
+      if (point.slot >= end || index < 0) continue
+      const [bucket, clusterBucket] = [nodeBuckets[index]!, clusterBuckets[index]!]
+      bucket.points.push(point)
+      clusterBucket.points.push(point)
+      clusterBucket.slots = Math.max(clusterBucket.slots, ++bucket.slots)
     }
-    series.set(node, seriesOf(own, ({ arrived, departed }) => arrived + departed))
+    series.set(node, seriesOf(nodeBuckets, ({ arrived, departed }) => arrived + departed))
   }
-  const everyMs = each * POINT_MS
-  // each move has a source and a target, and counts once
-  return { fromMs: first * everyMs, everyMs, cluster: seriesOf(all, ({ departed }) => departed), nodes: series }
+  const everyMs = periodsPerBucket * POINT_MS
+  // Both its source and its target record a move, so the cluster's series counts only the departures.
+  return {
+    fromMs: firstBucket * everyMs,
+    everyMs,
+    cluster: seriesOf(clusterBuckets, ({ departed }) => departed),
+    nodes: series
+  }
 }
 
-/** Charts change when a period is over: until then all responses for the same minutes share them. */
+/** Caches the charts for each number of minutes. Charts change only when a recording period ends. */
 export class SharedCharts {
-  readonly #shared = new Map<number, { readonly key: string; readonly charts: Charts }>()
+  readonly #chartsByMinutes = new Map<number, { readonly key: string; readonly charts: Charts }>()
 
   of(nodes: ReadonlyArray<NodeRecord>, minutes: number, slot: number): Charts {
     const end = endOf(nodes, slot)
     const key = `${end} ${nodes.length}`
-    const known = this.#shared.get(minutes)
-    if (known?.key === key) return known.charts
+    const cached = this.#chartsByMinutes.get(minutes)
+    if (cached?.key === key) return cached.charts
     const charts = chartsOf(nodes, minutes, end)
-    this.#shared.delete(minutes)
-    this.#shared.set(minutes, { key, charts })
-    for (const oldest of this.#shared.keys()) if (this.#shared.size > MAX_SHARED) this.#shared.delete(oldest)
+    this.#chartsByMinutes.delete(minutes)
+    this.#chartsByMinutes.set(minutes, { key, charts })
+    for (const oldest of this.#chartsByMinutes.keys()) {
+      if (this.#chartsByMinutes.size > MAX_CACHED_CHARTS) this.#chartsByMinutes.delete(oldest)
+    }
     return charts
   }
 }
 
-/** The series of a node without a record. */
+/** Returns a series of nulls, for a node that has sent no measurements. */
 export const emptySeries = ({ cluster }: Charts): Series => {
-  const nothing = cluster.calls.map(() => null)
+  const nulls = cluster.calls.map(() => null)
   return {
-    calls: nothing,
-    errors: nothing,
-    p50: nothing,
-    p99: nothing,
-    processes: nothing,
-    moves: nothing,
-    memory: nothing,
-    lag: nothing
+    calls: nulls,
+    errors: nulls,
+    p50: nulls,
+    p99: nulls,
+    processes: nulls,
+    moves: nulls,
+    memory: nulls,
+    lag: nulls
   }
 }

@@ -2,14 +2,15 @@
 import { Effect, Metric } from "effect"
 import { PrometheusMetrics } from "effect/observability"
 
-/** The suffix of counters by convention (https://prometheus.io/docs/practices/naming). */
-const TOTAL = "_total"
+/** The conventional suffix of a counter's name (https://prometheus.io/docs/practices/naming). */
+const COUNTER_SUFFIX = "_total"
 
 export const CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8"
 
-export const text: Effect.Effect<string> = Effect.flatMap(Metric.snapshot, (all) => {
-  const counters = new Set(all.filter(({ type }) => type === "Counter").map(({ id }) => id))
+/** Renders all metrics as the body of `/metrics`. */
+export const text: Effect.Effect<string> = Effect.flatMap(Metric.snapshot, (snapshots) => {
+  const counterNames = new Set(snapshots.filter(({ type }) => type === "Counter").map(({ id }) => id))
   return PrometheusMetrics.format({
-    metricNameMapper: (name) => counters.has(name) && !name.endsWith(TOTAL) ? name + TOTAL : name
+    metricNameMapper: (name) => counterNames.has(name) && !name.endsWith(COUNTER_SUFFIX) ? name + COUNTER_SUFFIX : name
   })
 })

@@ -1,4 +1,7 @@
-/** JSON bodies that the endpoints return, and that the command and the page read. Earlier releases lack optional fields. */
+/**
+ * The JSON bodies that the endpoints return to the command-line tool and the dashboard. A node of an earlier release
+ * may omit the optional fields.
+ */
 import type { Difference, Member } from "../../src/Membership.ts"
 import type { Parts } from "../../src/services/inspection/callTimes.ts"
 import type { ExecutionDetails, ExecutionEntry } from "../workflow/Executions.ts"
@@ -19,29 +22,29 @@ export interface MembersResponse {
 
 export type SwormsResponse = ReadonlyArray<{
   readonly sworm: string
-  /** The number of names that nodes know. */
+  /** The number of names in the registry, which excludes sleeping processes. */
   readonly names: number
-  /** The number of further names that are asleep; missing until they have been counted. */
+  /** The number of sleeping processes. It is absent until they have been counted. */
   readonly asleep?: number | undefined
-  /** Whether a store keeps its names, so that `/stored` lists more of them. */
+  /** Whether the sworm's names are durable, in which case `/stored` also lists its sleeping processes. */
   readonly isStored?: true | undefined
 }>
 
 export interface NamesResponse {
   readonly names: ReadonlyArray<{ readonly name: string; readonly node: string; readonly type?: string | undefined }>
-  /** Offset of the next page; missing after the last one. */
+  /** The offset of the next page. It is absent on the last page. */
   readonly next?: number | undefined
 }
 
 export interface FindResponse {
-  /** The best matches first: equal names, names that begin with the text, names that contain it. */
+  /** The matches, best first: exact matches, then names that begin with the text, then names that contain it. */
   readonly names: ReadonlyArray<{
     readonly sworm: string
     readonly name: string
     readonly node: string
     readonly type?: string | undefined
   }>
-  /** Number of names that match; 1,000 if there are more. */
+  /** The number of matching names, capped at 1,000. */
   readonly matches: number
   /** Whether only a part of the names was searched. */
   readonly isPartial: boolean
@@ -51,21 +54,21 @@ export interface StoredResponse {
   readonly names: ReadonlyArray<{
     readonly name: string
     readonly type?: string | undefined
-    /** Whether no node runs it: its next message wakes it. */
+    /** Whether the process is sleeping. Its next message wakes it. */
     readonly isAsleep: boolean
     readonly groups: ReadonlyArray<string>
     readonly aliases: ReadonlyArray<string>
     readonly metadata?: unknown
   }>
-  /** With `count=true`: the number of matching names up to `next`, which are not listed then. */
+  /** The number of matching names up to `next`. It is set only for `count=true`, which leaves `names` empty. */
   readonly count?: number | undefined
-  /** The name after which the next page begins; missing after the last one. */
+  /** The name after which the next page begins. It is absent on the last page. */
   readonly next?: string | undefined
 }
 
 export interface ExecutionsResponse {
   readonly executions: ReadonlyArray<ExecutionEntry>
-  /** The id after which the next page begins; missing after the last one. */
+  /** The id after which the next page begins. It is absent on the last page. */
   readonly next?: string | undefined
 }
 
@@ -73,8 +76,9 @@ export type ExecutionResponse = ExecutionDetails
 
 export interface NewestResponse {
   readonly counts: StatusCounts
-  /** Whether a scan has ended, and why it waits. */
+  /** Whether the first scan of the executions has finished. Until then, the counts may be too low. */
   readonly isComplete: boolean
+  /** The store's error, while the scan is waiting to retry. */
   readonly error?: string | undefined
   readonly executions: ReadonlyArray<ExecutionEntry>
   /** The number of executions on all pages. */
@@ -100,17 +104,17 @@ export interface ContentsResponse {
   readonly hasMore: boolean
 }
 
-/** Columns of equal length, oldest first; `null` where nothing is known. */
+/** Measurements over time. The arrays have equal length, are ordered oldest first, and have `null` for missing data. */
 export interface Series {
   /** Calls that processes have handled, per second. */
   readonly calls: ReadonlyArray<number | null>
-  /** Those that failed, per second. Errors that a message declares are regular responses. */
+  /** Failed calls per second. An error that a message declares counts as a regular response, not as a failure. */
   readonly errors: ReadonlyArray<number | null>
-  /** Percentiles of the time from a call's arrival to its answer, in ms. */
+  /** Percentiles of the time from a call's arrival to its response, in ms. */
   readonly p50: ReadonlyArray<number | null>
   readonly p99: ReadonlyArray<number | null>
   readonly processes: ReadonlyArray<number | null>
-  /** Processes that came from other nodes or went there, per second. */
+  /** Moves to or from other nodes, per second. */
   readonly moves: ReadonlyArray<number | null>
   /** Memory of the program, in bytes. */
   readonly memory: ReadonlyArray<number | null>
@@ -120,7 +124,7 @@ export interface Series {
 
 export interface ClusterHealth {
   readonly level: "ok" | "warning" | "critical"
-  /** One line for the operator. */
+  /** A one-line summary for the operator. */
   readonly text: string
   /** Findings of `/doctor` that need attention, the most important first. */
   readonly findings: ReadonlyArray<Finding>
@@ -131,7 +135,7 @@ export interface OverviewNode {
   readonly status: string
   readonly cordoned: boolean
   readonly names: number
-  /** Whether it doesn't respond, or runs an earlier release. */
+  /** Whether the node has sent no measurements, because it doesn't respond or runs an earlier release. */
   readonly isSilent: boolean
   readonly series: Series
 }
@@ -147,23 +151,23 @@ export interface OverviewResponse {
   readonly nodes: ReadonlyArray<OverviewNode>
 }
 
-/** Times of the calls with one message, in ms. */
+/** The number of calls of one message, and their durations in ms. */
 export interface MessageTimes {
   readonly calls: number
   readonly errors: number
   readonly mean: number
   readonly p99: number
-  /** The parts of `mean`. */
+  /** The breakdown of `mean` into the phases of a call. */
   readonly parts: Parts
-  /** The part that takes most. */
+  /** The phase that takes the most time. */
   readonly mostly: keyof Parts
 }
 
 export interface MessagesResponse {
   readonly minutes: number
-  /** Nodes whose calls are missing: they don't respond, or run an earlier release. */
+  /** The nodes whose calls are not included, because those nodes don't respond or run an earlier release. */
   readonly silent: ReadonlyArray<string>
-  /** Those that took most time first. */
+  /** The messages, sorted by their total time in descending order. */
   readonly messages: ReadonlyArray<
     MessageTimes & {
       readonly sworm: string
@@ -174,7 +178,7 @@ export interface MessagesResponse {
   >
 }
 
-/** Alike events of one node that followed each other. */
+/** A group of similar events that occurred on one node in close succession. */
 export interface HappenedEvent {
   /** Time of the first and of the last event. */
   readonly atMs: number
@@ -186,13 +190,13 @@ export interface HappenedEvent {
   /** What happened, for the operator. */
   readonly text: string
   readonly sworm?: string | undefined
-  /** Some of the processes. */
+  /** The names of a few of the affected processes. */
   readonly names: ReadonlyArray<string>
 }
 
 export interface HappenedResponse {
-  /** The newest first. */
+  /** The events, newest first. */
   readonly events: ReadonlyArray<HappenedEvent>
-  /** Value of `before` for the next page; missing after the last one. */
+  /** The value of `before` that requests the next page. It is absent on the last page. */
   readonly next?: number | undefined
 }

@@ -1,4 +1,4 @@
-/** The read-only HTTP endpoints of a node, and the page. */
+/** The read-only HTTP endpoints of a node, and the static files of the dashboard. */
 import { Effect, Layer, Schema, Stream } from "effect"
 import { HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { differences, Membership } from "../../src/Membership.ts"
@@ -19,18 +19,19 @@ import * as Prometheus from "./prometheus.ts"
 import type { MembersResponse, NamesResponse, SwormsResponse } from "./responses.ts"
 
 /** Limits for one page of search results: the names returned, and the names examined. */
-const MAX_FOUND = 500
-const MAX_LOOKED = 200_000
+const MAX_RESULTS = 500
+const MAX_EXAMINED_NAMES = 200_000
 /** Maximum number of concurrent readers of `/events`. */
-const MAX_FOLLOWERS = 64
-const ALIVE_EVERY = "15 seconds"
+const MAX_EVENT_READERS = 64
+const HEARTBEAT_EVERY = "15 seconds"
 /** How long `/doctor` on a new node waits for the first scan of executions. */
 const FIRST_SCAN_WAIT = "1 second"
 
-/** A program's values may contain bigints, for which `JSON.stringify` throws. */
+/** Serializes a value as JSON. Bigints, for which `JSON.stringify` would throw, are written in a tagged form. */
 export const toJsonText = (value: unknown): string =>
   JSON.stringify(value ?? null, (_, part) => typeof part === "bigint" ? toTaggedJson(part) : part)
 
+/** Creates a JSON response that must not be cached. */
 export const json = (body: unknown, status = 200): HttpServerResponse.HttpServerResponse =>
   HttpServerResponse.text(toJsonText(body), {
     status,
@@ -38,31 +39,34 @@ export const json = (body: unknown, status = 200): HttpServerResponse.HttpServer
     headers: { "cache-control": "no-store" }
   })
 
-/** A streamed response. The headers keep proxies from buffering (`X-Accel-Buffering` is nginx's) and caching it. */
+/** Creates a streamed response. Its headers prevent proxies from caching it, and nginx from buffering it. */
 export const streamed = (lines: Stream.Stream<string>, contentType: string): HttpServerResponse.HttpServerResponse =>
   HttpServerResponse.stream(Stream.encodeText(lines), {
     contentType,
     headers: { "cache-control": "no-store", "x-accel-buffering": "no" }
   })
 
-const probe = <R>(health: Effect.Effect<Health, never, R>) =>
+const probeHandler = <R>(health: Effect.Effect<Health, never, R>) =>
   Effect.map(health, ({ isWell, why }) => json({ ok: isWell, why }, isWell ? 200 : 503))
 
+/** Creates an error response with the body `{ error: why }`. */
 export const refuse = (why: string, status = 400): HttpServerResponse.HttpServerResponse => json({ error: why }, status)
 
-/** Handles a request whose query parameters match the schema; others are rejected with the reason. */
+/** Handles a request whose query parameters match the schema, and rejects any other request with the reason. */
 export const withQuery = <A, I extends Readonly<Record<string, string | undefined>>>(
   schema: Schema.Codec<A, I>,
-  answer: (given: A) => Effect.Effect<HttpServerResponse.HttpServerResponse>
+  respond: (query: A) => Effect.Effect<HttpServerResponse.HttpServerResponse>
 ) =>
   Effect.matchEffect(HttpServerRequest.schemaSearchParams(schema), {
     onFailure: ({ message }) => Effect.succeed(refuse(message)),
-    onSuccess: answer
+    onSuccess: respond
   })
 
 const NO_TIMES: NodeTimes = { forMs: 0, messages: [], processes: [] }
 
+/** A non-negative integer in a query string. */
 export const count = Schema.NumberFromString.check(Schema.isInt(), Schema.isGreaterThanOrEqualTo(0))
+/** A string in a request, such as the name of a process. */
 export const text = Schema.String.check(Schema.isMaxLength(512))
 
 const entryOf = ({ groups, metadata, names, ref: { epoch, name, node }, type }: Entry) => ({
@@ -75,7 +79,7 @@ const entryOf = ({ groups, metadata, names, ref: { epoch, name, node }, type }: 
   metadata
 })
 
-const search = (inside: Inside | undefined) =>
+const searchHandler = (inside: Inside | undefined) =>
   withQuery(
     Schema.Struct({
       sworm: text,
@@ -86,57 +90,61 @@ const search = (inside: Inside | undefined) =>
     ({ from = 0, limit = 100, sworm, text = "" }) =>
       Effect.sync(() => {
         if (inside === undefined) return refuse("this backend does not support searching", 501)
-        const found = Math.min(Math.max(1, limit), MAX_FOUND)
-        const { entries, next } = inside.search(sworm, text, from, { maxResults: found, maxExamined: MAX_LOOKED })
+        const maxResults = Math.min(Math.max(1, limit), MAX_RESULTS)
+        const { entries, next } = inside.search(sworm, text, from, { maxResults, maxExamined: MAX_EXAMINED_NAMES })
         const response: NamesResponse = { names: entries.map(entryOf), next }
         return json(response)
       })
   )
 
 /** Streams events as server-sent events. */
-const follow = ({ all }: EventFeed) => {
-  let followers = 0
+const eventsHandler = ({ all }: EventFeed) => {
+  let readerCount = 0
   const lines = Stream.merge(
     Stream.map(all, ({ data, event }) => `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`),
-    // a periodic comment detects clients that have disappeared
-    Stream.map(Stream.tick(ALIVE_EVERY), () => ": here\n\n")
+    // Writing a comment periodically reveals clients that have disconnected.
+    Stream.map(Stream.tick(HEARTBEAT_EVERY), () => ": here\n\n")
   )
   return Effect.sync(() => {
-    if (followers >= MAX_FOLLOWERS) return refuse(`there are ${MAX_FOLLOWERS} readers already`, 503)
-    const counted = openStream((onEnd) => {
-      followers++
-      onEnd(() => void followers--)
+    if (readerCount >= MAX_EVENT_READERS) return refuse(`there are ${MAX_EVENT_READERS} readers already`, 503)
+    const countedLines = openStream((onEnd) => {
+      readerCount++
+      onEnd(() => void readerCount--)
       return lines
     })
-    return streamed(counted, "text/event-stream")
+    return streamed(countedLines, "text/event-stream")
   })
 }
 
-/** Allows the page to load scripts, styles and data from this node only, and forbids other pages to embed it. */
-const POLICY = {
+/**
+ * These headers let the dashboard load scripts, styles and data only from this node, and forbid other pages to embed
+ * it.
+ */
+const PAGE_HEADERS = {
   "content-security-policy":
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; " +
     "form-action 'none'; frame-ancestors 'none'",
   "referrer-policy": "no-referrer",
   "cache-control": "no-cache"
 }
-const page = [
+const pageFiles = [
   ["/", "text/html; charset=utf-8", html],
   ["/page.css", "text/css; charset=utf-8", css],
   ["/page.js", "text/javascript; charset=utf-8", js]
 ] as const
 
+/** Adds the read-only routes. */
 export const routes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const [membership, supervisor, refresh] = [yield* inspectedMembership, yield* Supervisor, yield* MetricsRefresh]
   const inside = lookInside(membership)
-  const provided = Effect.provideService(Membership, membership)
-  for (const [path, contentType, body] of page) {
-    yield* add("GET", path, HttpServerResponse.text(body, { contentType, headers: POLICY }))
+  const withMembership = Effect.provideService(Membership, membership)
+  for (const [path, contentType, body] of pageFiles) {
+    yield* add("GET", path, HttpServerResponse.text(body, { contentType, headers: PAGE_HEADERS }))
   }
-  yield* add("GET", "/live", probe(live))
-  yield* add("GET", "/started", provided(probe(started)))
-  yield* add("GET", "/ready", provided(probe(ready)))
+  yield* add("GET", "/live", probeHandler(live))
+  yield* add("GET", "/started", withMembership(probeHandler(started)))
+  yield* add("GET", "/ready", withMembership(probeHandler(ready)))
   yield* add(
     "GET",
     "/metrics",
@@ -155,7 +163,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
         members: yield* membership.members,
         replaced: yield* refresh.replaced,
         names: inside?.loads() ?? {},
-        differences: yield* provided(differences)
+        differences: yield* withMembership(differences)
       }
       return json(response)
     })
@@ -174,7 +182,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
     })
   )
   const conditions = inside?.conditions ?? Effect.succeed([])
-  yield* add("GET", "/nodes", Effect.map(conditions, (all) => json(all)))
+  yield* add("GET", "/nodes", Effect.map(conditions, (reports) => json(reports)))
   const diagnosis = Effect.andThen(refresh.executions.awaitFirst(FIRST_SCAN_WAIT), makeDiagnosis(membership, refresh))
   yield* add("GET", "/doctor", Effect.map(diagnosis, json))
   yield* add(
@@ -182,7 +190,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
     "/times",
     Effect.map(membership.self, ({ id }) => json({ node: id, ...inside?.times() ?? NO_TIMES }))
   )
-  yield* add("GET", "/names", search(inside))
+  yield* add("GET", "/names", searchHandler(inside))
   yield* add(
     "GET",
     "/why",
@@ -190,12 +198,12 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
       Schema.Struct({ sworm: text, name: text }),
       ({ name, sworm }) =>
         Effect.gen(function* () {
-          const why = yield* supervisor.explain(sworm, name)
-          return json({ ...why, ...yield* inside?.details(sworm, name) ?? Effect.succeed({}) })
+          const explanation = yield* supervisor.explain(sworm, name)
+          return json({ ...explanation, ...yield* inside?.details(sworm, name) ?? Effect.succeed({}) })
         })
     )
   )
   const feed = yield* watch
-  yield* add("GET", "/events", follow(feed))
+  yield* add("GET", "/events", eventsHandler(feed))
   yield* add("GET", "/lately", Effect.sync(() => json(feed.lately())))
 }))

@@ -33,10 +33,12 @@ export interface ServeOptions {
 
 const MAX_CONNECTIONS = 256
 const MAX_BODY_BYTES = 64 * 1024
-/** Limit of a corrected state, which only a client with the token can send. */
+/** The size limit for a corrected state. Only a client that has the token can send such a large body. */
 const MAX_STATE_BYTES = 8 * 1024 * 1024
-const REQUEST_MS = 10_000
-/** Paths that need no token: the probes, and the page, which asks its user for the token. */
+const REQUEST_TIMEOUT_MS = 10_000
+/**
+ * These paths need no token: the health probes, and the dashboard's files, since the dashboard prompts for the token.
+ */
 const PUBLIC_PATHS = new Set(["/live", "/started", "/ready", "/", "/page.css", "/page.js"])
 
 const digest = (text: string): Buffer => createHash("sha256").update(text).digest()
@@ -48,16 +50,17 @@ type IncomingRequest = Pick<IncomingMessage, "headers" | "httpVersion" | "method
 }
 
 /**
- * The route and query of a request, without the prefix of a proxy: depending on the slashes in its configuration, nginx
- * forwards `/sworm/members` unchanged, as `/members` or as `//members`.
+ * Returns the route and the query of a request, without a proxy's path prefix. Depending on the slashes in its
+ * configuration, nginx forwards `/sworm/members` unchanged, as `/members` or as `//members`.
  */
 const pathOf = (url = "/"): string => url.replace(/^[^?#]*[/\\]/, "/")
 
 /**
- * Whether a POST request can't come from a page of another origin. Such a page can't send JSON without a preflight
- * request, which is rejected. Browsers also state the origin in `sec-fetch-site`, whatever a proxy does to `host`.
+ * Whether the headers of a POST request rule out cross-site request forgery. A page of another origin can't send JSON
+ * without a preflight request, which this server rejects. Browsers also state the origin in `sec-fetch-site`, which
+ * stays valid if a proxy rewrites `host`.
  */
-const isAction = ({ "content-type": type = "", "sec-fetch-site": site = "none" }: Headers): boolean =>
+const isCsrfSafe = ({ "content-type": type = "", "sec-fetch-site": site = "none" }: Headers): boolean =>
   type.split(";")[0]!.trim() === "application/json" && (site === "same-origin" || site === "none")
 
 const isSameOrigin = ({ host, origin }: Headers): boolean =>
@@ -75,50 +78,55 @@ const isProxied = ({ headers, httpVersion }: IncomingRequest): boolean =>
 
 type Rejection = readonly [status: number, why: string]
 
-/** Why a request without a token is rejected: it must come from this machine, and not from a page of another origin. */
+/**
+ * Returns why a server without a token rejects a request. The request must come directly from this machine, and not
+ * from a page of another origin.
+ */
 const rejectionWithoutToken = (request: IncomingRequest): Rejection | undefined => {
   const { headers, method, socket } = request
-  const from = socket.remoteAddress?.replace(/^::ffff:/, "") ?? ""
-  if (!isLoopback(from)) return [403, "requests from other machines need a token: set the option token"]
+  const remoteAddress = socket.remoteAddress?.replace(/^::ffff:/, "") ?? ""
+  if (!isLoopback(remoteAddress)) return [403, "requests from other machines need a token: set the option token"]
   if (isProxied(request)) return [403, "requests through a proxy need a token: set the option token"]
   if (method === "POST" && !isSameOrigin(headers)) return [403, "the request comes from a page of another origin"]
-  // guards against DNS rebinding: a web page may resolve its own host name to this machine
+  // This check prevents DNS rebinding, in which a web page resolves its own host name to this machine.
   const host = parseAddress(headers.host ?? "")
   return host instanceof TransportError || !isLoopback(host.host)
     ? [421, "use localhost as the host name, or set the option token"]
     : undefined
 }
 
-/** Why a request is rejected; `undefined` if it is accepted. */
+/** Returns the status and the reason with which a request is rejected, or `undefined` if the request is accepted. */
 export const rejection = (request: IncomingRequest, token: string | undefined): Rejection | undefined => {
   const { headers, method, url } = request
-  const isQuestion = method === "GET" || method === "HEAD"
-  if (!isQuestion && method !== "POST") return [405, "only GET and POST are supported"]
+  const isRead = method === "GET" || method === "HEAD"
+  if (!isRead && method !== "POST") return [405, "only GET and POST are supported"]
   const hasBody = Number(headers["content-length"] ?? 0) > 0 || headers["transfer-encoding"] !== undefined
   const maxBytes = token !== undefined && pathOf(url) === "/state" ? MAX_STATE_BYTES : MAX_BODY_BYTES
-  if (isQuestion ? hasBody : !(Number(headers["content-length"]) <= maxBytes)) {
+  if (isRead ? hasBody : !(Number(headers["content-length"]) <= maxBytes)) {
     return [413, `GET requests must have no body, and POST requests one of at most ${maxBytes} bytes`]
   }
-  if (!isQuestion && !isAction(headers)) {
+  if (!isRead && !isCsrfSafe(headers)) {
     return [403, "POST requests must be application/json, and not come from a page of another origin"]
   }
   if (PUBLIC_PATHS.has(pathOf(url).split("?")[0]!)) return undefined
   if (token === undefined) return rejectionWithoutToken(request)
-  const shown = /^Bearer (.+)$/i.exec(headers.authorization ?? "")?.[1] ?? ""
-  return timingSafeEqual(digest(shown), digest(token)) ? undefined : [401, "show the token: authorization: Bearer …"]
+  const presentedToken = /^Bearer (.+)$/i.exec(headers.authorization ?? "")?.[1] ?? ""
+  return timingSafeEqual(digest(presentedToken), digest(token))
+    ? undefined
+    : [401, "show the token: authorization: Bearer …"]
 }
 
 type EndpointRequest = HttpServerRequest.HttpServerRequest
 
-/** Returns the response to a request that is rejected, and otherwise the request with its route. */
-const screened = (
+/** Returns the error response if the request is rejected, and otherwise the request without a proxy's path prefix. */
+const screenRequest = (
   request: EndpointRequest,
   token: string | undefined
 ): EndpointRequest | HttpServerResponse.HttpServerResponse => {
   const incoming = request.source as IncomingMessage
-  const rejected = rejection(incoming, token)
-  if (rejected === undefined) return request.modify({ url: pathOf(incoming.url) })
-  const [status, why] = rejected
+  const statusAndReason = rejection(incoming, token)
+  if (statusAndReason === undefined) return request.modify({ url: pathOf(incoming.url) })
+  const [status, why] = statusAndReason
   const challenge = status === 401 ? { "www-authenticate": "Bearer" } : {}
   return HttpServerResponse.jsonUnsafe({ error: why }, { status, headers: { connection: "close", ...challenge } })
 }
@@ -128,20 +136,20 @@ type EndpointRoutes = Layer.Layer<never, never, HttpRouter.HttpRouter>
 const appOf = Effect.fnUntraced(function* (endpoints: EndpointRoutes) {
   const scope = yield* Effect.scope
   const route = yield* HttpRouter.toHttpEffect(endpoints)
-  // an action is finished even if its client disconnects
-  const act = Effect.interruptible(Effect.flatMap(Effect.forkIn(route, scope), Fiber.join))
+  // A POST request runs in its own fiber, so that its action finishes even if the client disconnects.
+  const routeInOwnFiber = Effect.interruptible(Effect.flatMap(Effect.forkIn(route, scope), Fiber.join))
   return HttpServerRequest.HttpServerRequest.pipe(
-    Effect.flatMap(({ method }) => method === "POST" ? act : route),
+    Effect.flatMap(({ method }) => method === "POST" ? routeInOwnFiber : route),
     Effect.map(HttpServerResponse.setHeader("x-content-type-options", "nosniff"))
   )
 })
 
-/** Listens until the scope closes; returns the address. */
+/** Serves the endpoints until the scope closes, and returns the server's address. */
 export const serve = Effect.fnUntraced(function* (
   endpoints: EndpointRoutes,
-  { listen = variable("SWORM_SHOWN_AT") ?? "127.0.0.1:4180", states, token: given }: ServeOptions
+  { listen = variable("SWORM_SHOWN_AT") ?? "127.0.0.1:4180", states, token: tokenOption }: ServeOptions
 ): Effect.fn.Return<string, TransportError | InvalidInput, Scope.Scope> {
-  const token = given === undefined ? undefined : tokenOf(given)
+  const token = tokenOption === undefined ? undefined : tokenOf(tokenOption)
   const address = parseAddress(listen)
   if (address instanceof TransportError) return yield* address
   if (token === "") return yield* new InvalidInput({ what: "token", detail: "it is empty: leave it out, or give one" })
@@ -153,18 +161,18 @@ export const serve = Effect.fnUntraced(function* (
       "The token of this node does not fit into a header, so no request can match it: use one line of letters and digits"
     )
   }
-  // the endpoints share neither the program's router nor its tracer, which would get a span for each probe
-  const isolated = Effect.setContext(Context.make(Scope.Scope, yield* Effect.scope))
-  const app = yield* isolated(appOf(endpoints))
+  // The endpoints use neither the program's router nor its tracer, which would otherwise get a span for every probe.
+  const isolate = Effect.setContext(Context.make(Scope.Scope, yield* Effect.scope))
+  const app = yield* isolate(appOf(endpoints))
   const { port, server } = yield* openServer({
     address,
     maxConnections: MAX_CONNECTIONS,
     idleMs: IDLE_MS,
-    receiveMs: { head: REQUEST_MS, all: REQUEST_MS },
-    screen: (request) => screened(request, token)
+    receiveMs: { head: REQUEST_TIMEOUT_MS, all: REQUEST_TIMEOUT_MS },
+    screen: (request) => screenRequest(request, token)
   })
-  yield* isolated(server.serve(app))
-  const at = formatAddress({ host: address.host, port })
-  yield* info(`Look at the cluster at http://${at}`)
-  return at
+  yield* isolate(server.serve(app))
+  const boundAddress = formatAddress({ host: address.host, port })
+  yield* info(`Look at the cluster at http://${boundAddress}`)
+  return boundAddress
 })

@@ -1,38 +1,41 @@
-/** Counts sleeping names in the background, in parts and with pauses, since a store may have millions. */
+/**
+ * Counts sleeping processes in the background. A store may have millions, so they are counted in batches, with pauses.
+ */
 import { Clock, Effect, Fiber, type Scope } from "effect"
 import type { NameCount } from "../../src/NameStore.ts"
 import type { StoredNames } from "../../src/Registry.ts"
 import type { Inside } from "../../src/services/inspection/inside.ts"
 import { steadyMs } from "../../src/util/clocks.ts"
 
-/** The names that a store counts by one request. */
-const PART = 10_000
+/** The number of names that one request to the store counts. */
+const BATCH_SIZE = 10_000
 const PAUSE_MS = 100
-/** A count is repeated after this multiple of the time of its pauses, at the earliest. */
-const REST_FACTOR = 20
-/** The age at which a count is repeated in the background, and for an operator who asks. */
-const BACKGROUND_MS = 60_000
-const ASKED_MS = 1000
-const LOOK_MS = 10_000
-/** How long an operator waits for a new count, before the last one is shown. */
-const WAIT_MS = 500
+/** A count is not repeated until this multiple of its pauses has elapsed, so large sworms are recounted less often. */
+const RECOUNT_DELAY_FACTOR = 20
+/** A count is repeated at the first of these ages in the background, and at the second on an operator's request. */
+const BACKGROUND_MAX_AGE_MS = 60_000
+const REQUESTED_MAX_AGE_MS = 1000
+const CHECK_EVERY_MS = 10_000
+/** How long an operator's request waits for a new count before the previous count is shown. */
+const RECOUNT_WAIT_MS = 500
 
 export interface Sleepers {
-  /** The number of a sworm's sleeping names; `undefined` before the first count. Reads nothing from the store. */
+  /** Returns the cached number of a sworm's sleeping processes, or `undefined` before the first count has finished. */
   readonly of: (sworm: string) => number | undefined
-  /** Repeats the counts that are cheap, and waits a moment for them. */
+  /** Starts the recounts that are due, and waits briefly for them to finish. */
   readonly refresh: Effect.Effect<void>
 }
 
 interface SwormCount {
-  /** All stored names, those in memory included: this stays right while names wake and fall asleep. */
+  /** The number of all stored names, including those in memory. Waking and sleeping don't change this number. */
   stored?: number
-  /** The pauses in the last count. */
+  /** The number of pauses between the batches of the last count. */
   pauses: number
-  /** `Infinity` while a count is under way. */
+  /** When the last count ended, or `Infinity` while a count is running. */
   endedMs: number
 }
 
+/** Starts counting in the background, until the scope closes. */
 export const countSleepers = Effect.fnUntraced(function* (
   inside: Pick<Inside, "countStored" | "isStored" | "names" | "sworms"> | undefined,
   names: Pick<StoredNames, "page"> | undefined
@@ -41,29 +44,31 @@ export const countSleepers = Effect.fnUntraced(function* (
   const [scope, nowMs] = [yield* Effect.scope, steadyMs(yield* Clock.Clock)]
   const counts = new Map<string, SwormCount>()
 
-  const countPart = (sworm: string, after: string | undefined): Effect.Effect<NameCount, unknown> =>
-    inside.countStored(sworm, { after, limit: PART }) ??
+  const countBatch = (sworm: string, after: string | undefined): Effect.Effect<NameCount, unknown> =>
+    inside.countStored(sworm, { after, limit: BATCH_SIZE }) ??
       Effect.map(names.page(sworm, { after }), (page) => ({ count: page.length, last: page.at(-1)?.name }))
 
   const countAll = Effect.fnUntraced(function* (sworm: string, count: SwormCount) {
     count.pauses = 0
-    let part = yield* countPart(sworm, undefined)
-    let stored = part.count
-    while (part.last !== undefined) {
+    let batch = yield* countBatch(sworm, undefined)
+    let storedCount = batch.count
+    while (batch.last !== undefined) {
       count.pauses++
-      part = yield* Effect.delay(countPart(sworm, part.last), PAUSE_MS)
-      stored += part.count
+      batch = yield* Effect.delay(countBatch(sworm, batch.last), PAUSE_MS)
+      storedCount += batch.count
     }
-    count.stored = stored
+    count.stored = storedCount
   })
 
-  const beginIfOlder = (sworm: string, ageMs: number): Effect.Effect<ReadonlyArray<Fiber.Fiber<unknown>>> => {
+  const startCountIfStale = (sworm: string, maxAgeMs: number): Effect.Effect<ReadonlyArray<Fiber.Fiber<unknown>>> => {
     const count = counts.get(sworm) ?? { pauses: 0, endedMs: -Infinity }
-    if (nowMs() - count.endedMs < Math.max(ageMs, REST_FACTOR * count.pauses * PAUSE_MS)) return Effect.succeed([])
+    if (nowMs() - count.endedMs < Math.max(maxAgeMs, RECOUNT_DELAY_FACTOR * count.pauses * PAUSE_MS)) {
+      return Effect.succeed([])
+    }
     count.endedMs = Infinity
     counts.set(sworm, count)
     return countAll(sworm, count).pipe(
-      // the last count stays; the engine reports a store that fails
+      // If the store fails, the previous count remains. The engine already reports the failure.
       Effect.ignore,
       Effect.ensuring(Effect.sync(() => count.endedMs = nowMs())),
       Effect.withTracerEnabled(false),
@@ -72,18 +77,19 @@ export const countSleepers = Effect.fnUntraced(function* (
     )
   }
 
-  const recount = (ageMs: number): Effect.Effect<void> =>
+  const recount = (maxAgeMs: number): Effect.Effect<void> =>
     Effect.gen(function* () {
-      const begun = yield* Effect.forEach(inside.sworms().filter(inside.isStored), (one) => beginIfOlder(one, ageMs))
-      yield* Effect.timeoutOption(Fiber.awaitAll(begun.flat()), WAIT_MS)
+      const fibers = yield* Effect.forEach(inside.sworms().filter(inside.isStored), (sworm) =>
+        startCountIfStale(sworm, maxAgeMs))
+      yield* Effect.timeoutOption(Fiber.awaitAll(fibers.flat()), RECOUNT_WAIT_MS)
     })
 
-  yield* Effect.forkScoped(Effect.forever(Effect.delay(recount(BACKGROUND_MS), LOOK_MS)))
+  yield* Effect.forkScoped(Effect.forever(Effect.delay(recount(BACKGROUND_MAX_AGE_MS), CHECK_EVERY_MS)))
   return {
     of: (sworm) => {
-      const stored = counts.get(sworm)?.stored
-      return stored === undefined ? undefined : Math.max(0, stored - inside.names(sworm))
+      const storedCount = counts.get(sworm)?.stored
+      return storedCount === undefined ? undefined : Math.max(0, storedCount - inside.names(sworm))
     },
-    refresh: recount(ASKED_MS)
+    refresh: recount(REQUESTED_MAX_AGE_MS)
   }
 })

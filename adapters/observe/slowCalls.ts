@@ -5,15 +5,17 @@ import { SWORM_PREFIX } from "../workflow/sworms.ts"
 import { hasFailingStore, obstaclesIn } from "./conditions.ts"
 import type { Finding } from "./finding.ts"
 
-/** Average duration above which calls are reported. */
+/** Calls are reported as slow if their average duration is at least this long. */
 const SLOW_MS = 200
-/** Minimum number of calls for a report: a few may have been slow because the machine was stalled. */
+/** A message needs this many calls to be reported, since a brief stall of the machine can slow down a few calls. */
 const MIN_CALLS = 5
-const MAX_FOUND = 5
-/** Time in the store, or in a busy event loop, from which on it can explain why other calls wait. */
+const MAX_FINDINGS = 5
+/**
+ * A call that spends at least this long in the store, or behind a busy event loop, can explain why other calls queue.
+ */
 const SLOW_PART_MS = 20
 
-/** For each part of a call's duration: its description, and advice. */
+/** The description and the advice for each phase of a call. */
 const causes: Readonly<Record<keyof Parts, readonly [of: string, advice: string]>> = {
   waiting: [
     "waiting for their turn",
@@ -34,6 +36,7 @@ const causes: Readonly<Record<keyof Parts, readonly [of: string, advice: string]
   ]
 }
 
+/** Formats a duration in ms, with two significant digits below 10 ms. */
 export const inMs = (ms: number): string => `${ms < 10 ? Number(ms.toPrecision(2)) : Math.round(ms)} ms`
 
 interface NodeCallTimes extends CallTimes {
@@ -42,53 +45,72 @@ interface NodeCallTimes extends CallTimes {
 
 const slowestFirst = (
   conditions: ReadonlyArray<Condition>,
-  which: "messages" | "processes"
+  grouping: "messages" | "processes"
 ): ReadonlyArray<NodeCallTimes> =>
-  conditions.flatMap(({ node, times }) => (times?.[which] ?? []).map((one) => ({ ...one, node })))
+  conditions.flatMap(({ node, times }) => (times?.[grouping] ?? []).map((entry) => ({ ...entry, node })))
     .sort((a, b) => b.ms - a.ms)
 
-/** The call by which `execute` waits for a workflow takes as long as the workflow. */
+/**
+ * Whether `execute` uses this message to wait for a workflow. Such a call lasts as long as the workflow, so it isn't
+ * reported.
+ */
 const awaitsExecution = ({ message, sworm }: CallTimes): boolean =>
   message === "Await" && sworm.startsWith(SWORM_PREFIX)
 
 const describe = ({ message, ms, node, sworm, type }: NodeCallTimes): string =>
   `Calls of "${message}" to "${type}" of "${sworm}" take ${inMs(ms)} on "${node}"`
 
-/** The advice for calls that queue because the turns before them spend more time elsewhere than in handlers. */
+/**
+ * Returns the advice for calls that queue because earlier turns wait for the store or the event loop for longer than
+ * their handlers run.
+ */
 const queueAdvice = (
   { node, sworm, type }: NodeCallTimes,
   messages: ReadonlyArray<NodeCallTimes>
 ): string | undefined => {
-  const alike = messages.filter((other) => other.node === node && other.sworm === sworm && other.type === type)
-  const total = (part: keyof Parts): number => alike.reduce((sum, { calls, parts }) => sum + calls * parts[part], 0)
-  const most = total("busy") > total("store") ? "busy" : "store"
-  if (total(most) <= total("handler")) return undefined
-  const isSlow = alike.some(({ parts }) => parts[most] >= SLOW_PART_MS)
-  if (most === "busy") return isSlow ? `the turns before them wait for the event loop: ${causes.busy[1]}` : undefined
-  const shared = 'let them share writes, by snapshot: { every: "call", groupCommit: true }'
-  return `the turns before them wait for the store: ${isSlow ? `${causes.store[1]}; or ` : ""}${shared}`
+  const messagesOfType = messages.filter((other) => other.node === node && other.sworm === sworm && other.type === type)
+  const total = (part: keyof Parts): number =>
+    messagesOfType.reduce((sum, { calls, parts }) => sum + calls * parts[part], 0)
+  const bottleneck = total("busy") > total("store") ? "busy" : "store"
+  if (total(bottleneck) <= total("handler")) return undefined
+  const isSlow = messagesOfType.some(({ parts }) => parts[bottleneck] >= SLOW_PART_MS)
+  if (bottleneck === "busy") {
+    return isSlow ? `the turns before them wait for the event loop: ${causes.busy[1]}` : undefined
+  }
+  const groupCommitAdvice = 'let them share writes, by snapshot: { every: "call", groupCommit: true }'
+  return `the turns before them wait for the store: ${isSlow ? `${causes.store[1]}; or ` : ""}${groupCommitAdvice}`
 }
 
+/** Returns a finding for each of the slowest messages, with the phase that takes the most time. */
 export const slowCalls = (conditions: ReadonlyArray<Condition>): ReadonlyArray<Finding> => {
-  const messages = slowestFirst(conditions, "messages").filter((one) => !awaitsExecution(one))
+  const messages = slowestFirst(conditions, "messages").filter((entry) => !awaitsExecution(entry))
   const processes = slowestFirst(conditions, "processes")
-  const slow = messages.filter(({ calls, ms }) => ms >= SLOW_MS && calls >= MIN_CALLS)
-  const failing = new Set(obstaclesIn(conditions).filter(hasFailingStore).map(({ node }) => node))
-  const waitsForStore = ({ mostly, node }: NodeCallTimes): boolean => failing.has(node) && mostly !== "handler"
-  if (slow.length === 0) {
+  const slowMessages = messages.filter(({ calls, ms }) => ms >= SLOW_MS && calls >= MIN_CALLS)
+  const nodesWithFailingStore = new Set(obstaclesIn(conditions).filter(hasFailingStore).map(({ node }) => node))
+  const waitsForStore = ({ mostly, node }: NodeCallTimes): boolean =>
+    nodesWithFailingStore.has(node) && mostly !== "handler"
+  if (slowMessages.length === 0) {
     const slowest = messages.find(({ calls }) => calls >= MIN_CALLS)
     return slowest === undefined ? [] : [{ of: "load", isWell: true, text: `${describe(slowest)}: none are slower` }]
   }
-  // a store that fails delays all messages, and has a finding of its own: the slowest one stands for them
-  const delayed = slow.find(waitsForStore)
-  return slow.filter((one) => one === delayed || !waitsForStore(one)).slice(0, MAX_FOUND).map((one) => {
-    const { mostly, node, parts, sworm, type } = one
-    const [of, usual] = causes[mostly]
-    const advice = one === delayed
-      ? "calls wait for the store, which fails: repair that first"
-      : (mostly === "waiting" ? queueAdvice(one, messages) : undefined) ?? usual
-    const slowest = processes.find((other) => other.node === node && other.sworm === sworm && other.type === type)
-    const where = slowest === undefined ? "" : `. The slowest process is "${slowest.name}", with ${inMs(slowest.ms)}`
-    return { of: "load", isWell: false, text: `${describe(one)}, ${inMs(parts[mostly])} of that ${of}${where}`, advice }
-  })
+  // A failing store delays all messages and has its own finding, so only the slowest of those messages is reported.
+  const slowestDelayedByStore = slowMessages.find(waitsForStore)
+  return slowMessages.filter((entry) => entry === slowestDelayedByStore || !waitsForStore(entry)).slice(0, MAX_FINDINGS)
+    .map((entry) => {
+      const { mostly, node, parts, sworm, type } = entry
+      const [phaseText, defaultAdvice] = causes[mostly]
+      const advice = entry === slowestDelayedByStore
+        ? "calls wait for the store, which fails: repair that first"
+        : (mostly === "waiting" ? queueAdvice(entry, messages) : undefined) ?? defaultAdvice
+      const slowest = processes.find((other) => other.node === node && other.sworm === sworm && other.type === type)
+      const slowestProcessText = slowest === undefined
+        ? ""
+        : `. The slowest process is "${slowest.name}", with ${inMs(slowest.ms)}`
+      return {
+        of: "load",
+        isWell: false,
+        text: `${describe(entry)}, ${inMs(parts[mostly])} of that ${phaseText}${slowestProcessText}`,
+        advice
+      }
+    })
 }

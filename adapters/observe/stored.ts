@@ -1,4 +1,4 @@
-/** The endpoint that lists and counts durable names. It wakes none of them. */
+/** The endpoint that lists and counts durable names, without waking their processes. */
 import { Effect, Layer, Schema, Stream } from "effect"
 import { HttpRouter } from "effect/http"
 import { type DurableEntry, Registry, type StoredNames, type StoredQuery } from "../../src/Registry.ts"
@@ -23,41 +23,42 @@ const Query = Schema.Struct({
   limit: Schema.optionalKey(count)
 })
 
-const shown = (entries: ReadonlyArray<DurableEntry>): StoredResponse["names"] =>
+const toListedNames = (entries: ReadonlyArray<DurableEntry>): StoredResponse["names"] =>
   entries.map(({ names, ...entry }) => ({ ...entry, aliases: names.slice(1) }))
 
-const page = (
+const listPage = (
   stored: StoredNames,
   sworm: string,
   query: StoredQuery,
   limit: number
 ): Effect.Effect<StoredResponse, Unavailable> =>
   Effect.map(stored.page(sworm, { ...query, limit }), (entries) => ({
-    names: shown(entries),
+    names: toListedNames(entries),
     next: entries.length < limit ? undefined : entries.at(-1)?.name
   }))
 
 /** Lists up to `limit` names that pass the filter, or counts them. */
 const search = Effect.fnUntraced(function* (
-  all: Stream.Stream<DurableEntry, Unavailable>,
+  entries: Stream.Stream<DurableEntry, Unavailable>,
   filter: StoredFilter,
   limit: number | "count"
 ): Effect.fn.Return<StoredResponse, Unavailable> {
-  const found: Array<DurableEntry> = []
-  let [examined, matches] = [0, 0]
+  const matchingEntries: Array<DurableEntry> = []
+  let [examinedCount, matchCount] = [0, 0]
   let next: string | undefined
-  yield* Stream.runForEachWhile(all, (entry) =>
+  yield* Stream.runForEachWhile(entries, (entry) =>
     Effect.sync(() => {
       if (passes(entry, filter)) {
-        matches++
-        if (limit !== "count") found.push(entry)
+        matchCount++
+        if (limit !== "count") matchingEntries.push(entry)
       }
-      if (++examined === MAX_EXAMINED || matches === limit) next = entry.name
+      if (++examinedCount === MAX_EXAMINED || matchCount === limit) next = entry.name
       return next === undefined
     }))
-  return { names: shown(found), count: limit === "count" ? matches : undefined, next }
+  return { names: toListedNames(matchingEntries), count: limit === "count" ? matchCount : undefined, next }
 })
 
+/** Adds the route `/stored`. */
 export const stored = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const inside = lookInside(yield* inspectedMembership)
@@ -66,18 +67,18 @@ export const stored = Layer.effectDiscard(Effect.gen(function* () {
     "GET",
     "/stored",
     withQuery(Query, ({ count, limit = 100, metadata, sworm, type, ...query }) => {
-      const isListed = inside?.isDurable(sworm) === true || inside?.sworms().includes(sworm) !== true
-      if (stored === undefined || !isListed) {
+      const mayBeDurable = inside?.isDurable(sworm) === true || inside?.sworms().includes(sworm) !== true
+      if (stored === undefined || !mayBeDurable) {
         return Effect.succeed(
           refuse(`no store keeps the names of "${sworm}": /names and "sworm ls" list all of them`, 404)
         )
       }
       const filter = parseFilter(type, metadata)
       if (filter === undefined) return Effect.succeed(refuse(`metadata: ${NOT_JSON}`))
-      const size = Math.min(Math.max(1, limit), MAX_LISTED)
+      const pageSize = Math.min(Math.max(1, limit), MAX_LISTED)
       const response = (count ?? type ?? metadata) === undefined
-        ? page(stored, sworm, query, size)
-        : search(stored.all(sworm, query), filter, count === undefined ? size : "count")
+        ? listPage(stored, sworm, query, pageSize)
+        : search(stored.all(sworm, query), filter, count === undefined ? pageSize : "count")
       return Effect.match(response, { onFailure: ({ message }) => refuse(message, 503), onSuccess: json })
     })
   )

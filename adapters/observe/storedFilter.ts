@@ -1,4 +1,7 @@
-/** The filter of stored names by type and metadata. The node applies it, and the command again, for earlier nodes. */
+/**
+ * Filters stored names by type and metadata. The node applies the filter, and the command-line tool applies it again,
+ * because nodes of earlier releases ignore it.
+ */
 
 export interface StoredFilter {
   readonly type?: string | undefined
@@ -9,7 +12,9 @@ export interface StoredFilter {
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null && !Array.isArray(value)
 
-/** Containment as by `@>` in PostgreSQL: an object has the wanted fields, and an array the wanted elements. */
+/**
+ * Tests containment like PostgreSQL's `@>`: an object must have the wanted fields, and an array the wanted elements.
+ */
 const contains = (value: unknown, wanted: unknown): boolean => {
   if (Array.isArray(wanted)) {
     return Array.isArray(value) && wanted.every((part) => value.some((element) => contains(element, part)))
@@ -19,12 +24,13 @@ const contains = (value: unknown, wanted: unknown): boolean => {
     Object.entries(wanted).every(([key, part]) => Object.hasOwn(value, key) && contains(value[key], part))
 }
 
+/** Whether an entry has the filter's type and contains the filter's metadata. */
 export const passes = (entry: StoredFilter, { metadata, type }: StoredFilter): boolean =>
   (type === undefined || entry.type === type) && (metadata === undefined || contains(entry.metadata, metadata))
 
 export const NOT_JSON = `give JSON that the metadata must contain, like {"status":"open"}`
 
-/** Parses the filter's metadata; `undefined` if the text is not JSON. */
+/** Builds a filter from its parameters. Returns `undefined` if `metadata` is not valid JSON. */
 export const parseFilter = (type: string | undefined, metadata: string | undefined): StoredFilter | undefined => {
   try {
     return { type, metadata: metadata === undefined ? undefined : JSON.parse(metadata) }

@@ -1,4 +1,4 @@
-/** The endpoints of workflows: their names, their executions, the steps of one, and its resumption or interrupt. */
+/** The endpoints that list workflows and their executions, and that show, resume or interrupt an execution. */
 import { Effect, Layer, Option, Schema, Stream } from "effect"
 import { HttpRouter, type HttpServerResponse } from "effect/http"
 import { Membership } from "../../src/Membership.ts"
@@ -18,8 +18,8 @@ import { count, json, refuse, text, withQuery } from "./routes.ts"
 import { MAX_EXAMINED, MAX_LISTED } from "./stored.ts"
 
 const NEWEST_PER_PAGE = 50
-/** A short wait for the first scan, so that a small cluster shows its whole list at once. */
-const FIRST_SCAN_MS = 100
+/** A request waits briefly for the first scan, so that a small cluster shows its complete list immediately. */
+const FIRST_SCAN_WAIT_MS = 100
 
 const ListQuery = Schema.Struct({
   workflow: text,
@@ -29,28 +29,28 @@ const ListQuery = Schema.Struct({
 })
 
 const pageOf = Effect.fnUntraced(function* (
-  all: Stream.Stream<ExecutionEntry, Unavailable>,
+  entries: Stream.Stream<ExecutionEntry, Unavailable>,
   status: ExecutionStatus | undefined,
   limit: number
 ): Effect.fn.Return<ExecutionsResponse, Unavailable> {
   const executions: Array<ExecutionEntry> = []
-  let examined = 0
+  let examinedCount = 0
   let next: string | undefined
-  yield* Stream.runForEachWhile(all, (entry) =>
+  yield* Stream.runForEachWhile(entries, (entry) =>
     Effect.sync(() => {
       if (status === undefined || entry.status === status) executions.push(entry)
-      if (++examined === MAX_EXAMINED || executions.length === limit) next = entry.id
+      if (++examinedCount === MAX_EXAMINED || executions.length === limit) next = entry.id
       return next === undefined
     }))
   return { executions, next }
 })
 
-type Responding = Effect.Effect<HttpServerResponse.HttpServerResponse, { readonly message: string }>
+type ResponseEffect = Effect.Effect<HttpServerResponse.HttpServerResponse, { readonly message: string }>
 
-const absent = (workflow: string, id: string): HttpServerResponse.HttpServerResponse =>
+const executionNotFound = (workflow: string, id: string): HttpServerResponse.HttpServerResponse =>
   refuse(`"${workflow}" has no execution "${id}", or it has expired`, 404)
 
-const poke = (sworm: WorkflowClient, id: string, interrupt: "no" | "safe"): Responding => {
+const resumeOrInterrupt = (sworm: WorkflowClient, id: string, interrupt: "no" | "safe"): ResponseEffect => {
   const execution = sworm.client(Execution, id)
   return Effect.flatMap(
     execution.Poll(),
@@ -63,9 +63,9 @@ const poke = (sworm: WorkflowClient, id: string, interrupt: "no" | "safe"): Resp
 
 const NewestQuery = Schema.Struct({ workflow: text, status: ListQuery.fields.status, from: Schema.optionalKey(count) })
 
-const newestOf = (scan: ExecutionScan, { from = 0, status, workflow }: typeof NewestQuery.Type): Responding =>
-  Effect.map(scan.awaitFirst(FIRST_SCAN_MS), () => {
-    const summary = scan.summaries().find((one) => one.workflow === workflow)
+const newestOf = (scan: ExecutionScan, { from = 0, status, workflow }: typeof NewestQuery.Type): ResponseEffect =>
+  Effect.map(scan.awaitFirst(FIRST_SCAN_WAIT_MS), () => {
+    const summary = scan.summaries().find((candidate) => candidate.workflow === workflow)
     if (summary === undefined) return refuse(`this node can't list the executions of "${workflow}"`, 503)
     const { counts, error, isComplete } = summary
     const newest = summary.newest(status)
@@ -86,40 +86,43 @@ const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
   const inside = lookInside(yield* inspectedMembership)
   const clients = makeClients(yield* Effect.context<Backend>())
   const { describe, list } = makeExecutions(clients)
-  const known = (): ReadonlyArray<string> => workflowsIn(inside?.sworms() ?? [])
-  const ifKnown = (workflow: string, respond: () => Responding) =>
-    known().includes(workflow)
+  const knownWorkflows = (): ReadonlyArray<string> => workflowsIn(inside?.sworms() ?? [])
+  const withWorkflow = (workflow: string, respond: () => ResponseEffect) =>
+    knownWorkflows().includes(workflow)
       ? Effect.catch(respond(), ({ message }) => Effect.succeed(refuse(message, 503)))
       : Effect.succeed(refuse(`no node runs a workflow "${workflow}"`, 404))
-  const ifFound = (
+  const withExecution = (
     workflow: string,
     idOrKey: string,
-    respond: (entry: ExecutionEntry, sworm: WorkflowClient) => Responding
+    respond: (entry: ExecutionEntry, sworm: WorkflowClient) => ResponseEffect
   ) =>
-    ifKnown(
+    withWorkflow(
       workflow,
       Effect.fnUntraced(function* () {
         const sworm = yield* clients(workflow)
         const entry = yield* findExecution(sworm, workflow, idOrKey)
-        return entry === undefined ? absent(workflow, idOrKey) : yield* respond(entry, sworm)
+        return entry === undefined ? executionNotFound(workflow, idOrKey) : yield* respond(entry, sworm)
       })
     )
-  const Named = Schema.Struct({ workflow: text, id: text })
+  const ExecutionAddress = Schema.Struct({ workflow: text, id: text })
   for (const [path, interrupt] of [["/resume", "no"], ["/interrupt", "safe"]] as const) {
     yield* add(
       "POST",
       path,
-      withBody(Named, ({ id, workflow }) => ifFound(workflow, id, ({ id }, sworm) => poke(sworm, id, interrupt)))
+      withBody(
+        ExecutionAddress,
+        ({ id, workflow }) => withExecution(workflow, id, ({ id }, sworm) => resumeOrInterrupt(sworm, id, interrupt))
+      )
     )
   }
-  yield* add("GET", "/workflows", Effect.sync(() => json(known())))
+  yield* add("GET", "/workflows", Effect.sync(() => json(knownWorkflows())))
   yield* add(
     "GET",
     "/executions",
     withQuery(
       ListQuery,
       ({ after, limit = 100, status, workflow }) =>
-        ifKnown(
+        withWorkflow(
           workflow,
           () => Effect.map(pageOf(list(workflow, { after }), status, Math.min(Math.max(1, limit), MAX_LISTED)), json)
         )
@@ -131,26 +134,34 @@ const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
     withQuery(
       Schema.Struct({ workflow: text, id: text, from: Schema.optionalKey(count) }),
       ({ from, id, workflow }) =>
-        ifFound(
+        withExecution(
           workflow,
           id,
           ({ id }) =>
             Effect.map(
               describe(workflow, id, { from }),
-              Option.match({ onNone: () => absent(workflow, id), onSome: json })
+              Option.match({ onNone: () => executionNotFound(workflow, id), onSome: json })
             )
         )
     )
   )
   const { executions: scan } = yield* MetricsRefresh
-  yield* add("GET", "/newest", withQuery(NewestQuery, (query) => ifKnown(query.workflow, () => newestOf(scan, query))))
+  yield* add(
+    "GET",
+    "/newest",
+    withQuery(NewestQuery, (query) => withWorkflow(query.workflow, () => newestOf(scan, query)))
+  )
   yield* add(
     "GET",
     "/timeline",
     withQuery(
-      Schema.Struct({ ...Named.fields, from: Schema.optionalKey(count), whole: Schema.optionalKey(Schema.String) }),
+      Schema.Struct({
+        ...ExecutionAddress.fields,
+        from: Schema.optionalKey(count),
+        whole: Schema.optionalKey(Schema.String)
+      }),
       ({ from = 0, id, whole, workflow }) =>
-        ifFound(
+        withExecution(
           workflow,
           id,
           (entry, sworm) => Effect.map(askTimeline(sworm, entry, { from, whole, showsValues }), json)
@@ -159,6 +170,7 @@ const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
   )
 })
 
+/** Adds the routes for workflows. `showsValues` says whether timelines include payloads, results and errors. */
 export const workflows = (
   showsValues: boolean
 ): Layer.Layer<never, never, HttpRouter.HttpRouter | MetricsRefresh | Membership | Backend> =>

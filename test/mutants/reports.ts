@@ -112,7 +112,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "rare-failures-alarm",
     what: "a tiny share of failed calls is a condition",
     rule: "reports",
-    edits: edit("adapters/observe/failingCalls.ts", " && failures >= MIN_SHARE * calls", ""),
+    edits: edit("adapters/observe/failingCalls.ts", " && failures >= MIN_FAILURE_RATE * calls", ""),
     test: ["test/observe/conditions.test.ts", "are no condition if"]
   },
   {
@@ -137,7 +137,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "sleepers-counted-without-rest",
     what: "an open dashboard counts millions of names without a rest",
     rule: "reports",
-    edits: edit("adapters/observe/sleepers.ts", "REST_FACTOR = 20", "REST_FACTOR = 0"),
+    edits: edit("adapters/observe/sleepers.ts", "RECOUNT_DELAY_FACTOR = 20", "RECOUNT_DELAY_FACTOR = 0"),
     test: ["test/observe/conditions.test.ts", "sleeping names cost less"]
   },
   {

@@ -1,4 +1,4 @@
-/** Charts of values over time. Pointing at one shows the values of that moment in all of them. */
+/** Charts of values over time. Hovering over one chart shows the values of that moment in all charts. */
 import { useEffect, useId, useMemo, useRef, useState } from "preact/hooks"
 import uPlot from "uplot"
 import { type Format, formatBytes, formatMinute, formatTime } from "./format.ts"
@@ -8,7 +8,7 @@ import { startOf, type Values } from "./series.ts"
 export interface Line {
   readonly label: string
   readonly values: Values
-  /** A variable of `page.css`. */
+  /** The name of a CSS variable in `page.css`. */
   readonly color: "--line-1" | "--line-2"
 }
 
@@ -23,14 +23,14 @@ interface ChartProps {
 
 const HEIGHT = 130
 const AXIS_WIDTH = 62
-/** The least value at the top of a chart, so that noise around zero stays small. */
-const MIN_TOP = 1
+/** The y-axis reaches at least this value, so that noise near zero looks small. */
+const MIN_AXIS_MAXIMUM = 1
 const FONT = "12px system-ui, sans-serif"
 
-/** Distances between two labels of memory sizes, so that they are round in MiB. */
-const BYTES = Array.from({ length: 50 }, (_, power) => 2 ** power)
+/** The allowed tick intervals of a memory axis. Powers of two give round labels in MiB. */
+const BYTE_TICK_INTERVALS = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
-const axis = (label: (value: number, distance: number) => string): uPlot.Axis => ({
+const axis = (label: (value: number, tickInterval: number) => string): uPlot.Axis => ({
   font: FONT,
   stroke: () => colorOf("--faint"),
   grid: { stroke: () => colorOf("--grid"), width: 1 },
@@ -42,19 +42,23 @@ const optionsOf = (
   lines: ReadonlyArray<Line>,
   format: Format,
   width: number,
-  onPoint: (at: number | null) => void,
+  onHover: (index: number | null) => void,
   marks: { readonly current: Marks }
 ): uPlot.Options => ({
   width,
   height: HEIGHT,
-  // room for the last label of the time axis
+  // The right padding leaves space for the last label of the time axis.
   padding: [null, 30, null, null],
   legend: { show: false },
   cursor: { sync: { key: "time" }, drag: { x: false, y: false }, y: false },
-  scales: { y: { range: (_, __, max) => [0, Math.max(max ?? 0, MIN_TOP) * 1.1] } },
+  scales: { y: { range: (_, __, max) => [0, Math.max(max ?? 0, MIN_AXIS_MAXIMUM) * 1.1] } },
   axes: [
-    { ...axis((at, distance) => (distance < 60 ? formatTime : formatMinute)(at * 1000)), space: 62, size: 26 },
-    { ...axis(format), space: 35, size: AXIS_WIDTH, ...format === formatBytes ? { incrs: BYTES } : {} }
+    {
+      ...axis((seconds, tickInterval) => (tickInterval < 60 ? formatTime : formatMinute)(seconds * 1000)),
+      space: 62,
+      size: 26
+    },
+    { ...axis(format), space: 35, size: AXIS_WIDTH, ...format === formatBytes ? { incrs: BYTE_TICK_INTERVALS } : {} }
   ],
   series: [
     {},
@@ -65,18 +69,21 @@ const optionsOf = (
       points: { show: false }
     }))
   ],
-  hooks: { draw: [(plot) => drawMarks(plot, marks.current)], setCursor: [({ cursor }) => onPoint(cursor.idx ?? null)] }
+  hooks: { draw: [(plot) => drawMarks(plot, marks.current)], setCursor: [({ cursor }) => onHover(cursor.idx ?? null)] }
 })
 
-/** Keeps a plot as wide as its element, and in the colours of the light or dark mode. */
-const follow = (plot: uPlot, element: HTMLElement): () => void => {
-  const resized = new ResizeObserver(() => plot.setSize({ width: element.clientWidth, height: HEIGHT }))
-  resized.observe(element)
+/**
+ * Resizes a plot with its element, and redraws it when the colour scheme changes. Returns a function that destroys the
+ * plot.
+ */
+const syncWithElement = (plot: uPlot, element: HTMLElement): () => void => {
+  const resizeObserver = new ResizeObserver(() => plot.setSize({ width: element.clientWidth, height: HEIGHT }))
+  resizeObserver.observe(element)
   const scheme = matchMedia("(prefers-color-scheme: dark)")
   const redraw = (): void => plot.redraw()
   scheme.addEventListener("change", redraw)
   return () => {
-    resized.disconnect()
+    resizeObserver.disconnect()
     scheme.removeEventListener("change", redraw)
     plot.destroy()
   }
@@ -89,16 +96,16 @@ export const Chart = ({ everyMs, format, fromMs, lines, marks, title }: ChartPro
   latestMarks.current = marks
   const element = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>()
-  const [at, setAt] = useState<number | null>(null)
+  const [hoveredIndex, setHoveredIndex] = useState<number | null>(null)
   const id = useId()
   const data = useMemo((): uPlot.AlignedData => {
     const times = lines[0]!.values.map((_, index) => (fromMs + index * everyMs) / 1000)
     return [times, ...lines.map(({ values }) => [...values])]
   }, [fromMs, everyMs, ...lines.map(({ values }) => values)])
   useEffect(() => {
-    const options = optionsOf(lines, format, element.current!.clientWidth, setAt, latestMarks)
+    const options = optionsOf(lines, format, element.current!.clientWidth, setHoveredIndex, latestMarks)
     plot.current = new uPlot(options, data, element.current!)
-    return follow(plot.current, element.current!)
+    return syncWithElement(plot.current, element.current!)
   }, [])
   useEffect(() => plot.current?.setData(data), [data, marks])
   return (
@@ -107,31 +114,36 @@ export const Chart = ({ everyMs, format, fromMs, lines, marks, title }: ChartPro
         <strong>{title}</strong>
         {lines.map(({ color, label, values }) => (
           <span key={label} class={`legend ${color.slice(2)}`}>
-            {label} <b>{format(at === null ? latestOf(values) : values[at])}</b>
+            {label} <b>{format(hoveredIndex === null ? latestOf(values) : values[hoveredIndex])}</b>
           </span>
         ))}
-        {at === null ? null : <time>{formatTime(fromMs + at * everyMs)}</time>}
+        {hoveredIndex === null ? null : <time>{formatTime(fromMs + hoveredIndex * everyMs)}</time>}
       </figcaption>
       <div ref={element} aria-hidden="true" />
     </figure>
   )
 }
 
-const SPARK = { width: 100, height: 20 }
+const SPARKLINE_SIZE = { width: 100, height: 20 }
 
 /** A small line without axes, for a row of a table. */
-export const Sparkline = ({ values: all }: { readonly values: Values }) => {
-  const values = all.slice(startOf([all]))
-  const most = Math.max(1e-3, ...values.map((value) => value ?? 0))
+export const Sparkline = ({ values: allValues }: { readonly values: Values }) => {
+  const values = allValues.slice(startOf([allValues]))
+  const maximum = Math.max(1e-3, ...values.map((value) => value ?? 0))
   const points = values.flatMap((value, index) =>
     value === null ? [] : [
-      `${(index / Math.max(1, values.length - 1) * SPARK.width).toFixed(1)},${
-        (SPARK.height - 1 - value / most * (SPARK.height - 2)).toFixed(1)
+      `${(index / Math.max(1, values.length - 1) * SPARKLINE_SIZE.width).toFixed(1)},${
+        (SPARKLINE_SIZE.height - 1 - value / maximum * (SPARKLINE_SIZE.height - 2)).toFixed(1)
       }`
     ]
   )
   return (
-    <svg class="spark" viewBox={`0 0 ${SPARK.width} ${SPARK.height}`} preserveAspectRatio="none" aria-hidden="true">
+    <svg
+      class="spark"
+      viewBox={`0 0 ${SPARKLINE_SIZE.width} ${SPARKLINE_SIZE.height}`}
+      preserveAspectRatio="none"
+      aria-hidden="true"
+    >
       <polyline points={points.join(" ")} />
     </svg>
   )

@@ -11,7 +11,7 @@ interface ChartsProps {
   readonly overview: OverviewResponse
 }
 
-/** Leaves out the time before the first known value. */
+/** Trims the series so that they begin at the first known value. */
 const trim = ({ overview: { everyMs, fromMs }, series }: ChartsProps) => {
   const start = startOf(Object.values(series))
   return {
@@ -22,11 +22,11 @@ const trim = ({ overview: { everyMs, fromMs }, series }: ChartsProps) => {
 
 export const Charts = (props: ChartsProps) => {
   const { series, times } = useMemo(() => trim(props), [props.series])
-  const shared = { ...times, marks: useMarks() }
+  const commonProps = { ...times, marks: useMarks() }
   return (
     <div class="charts">
       <Chart
-        {...shared}
+        {...commonProps}
         title="Calls per second"
         format={formatNumber}
         lines={[
@@ -35,7 +35,7 @@ export const Charts = (props: ChartsProps) => {
         ]}
       />
       <Chart
-        {...shared}
+        {...commonProps}
         title="Host latency"
         format={formatMs}
         lines={[
@@ -44,30 +44,30 @@ export const Charts = (props: ChartsProps) => {
         ]}
       />
       <Chart
-        {...shared}
+        {...commonProps}
         title="Event loop"
         format={formatMs}
         lines={[{ label: "blocked for", values: series.lag, color: "--line-1" }]}
       />
       <Chart
-        {...shared}
+        {...commonProps}
         title="Processes"
         format={formatNumber}
         lines={[{ label: "running", values: series.processes, color: "--line-1" }]}
       />
       <Chart
-        {...shared}
+        {...commonProps}
         title="Moves per second"
         format={formatNumber}
         lines={[{ label: "processes", values: series.moves, color: "--line-1" }]}
       />
       <Chart
-        {...shared}
+        {...commonProps}
         title="Memory"
         format={formatBytes}
         lines={[{ label: "used", values: series.memory, color: "--line-1" }]}
       />
-      <MarksLegend {...shared} />
+      <MarksLegend {...commonProps} />
       <p class="hint">
         Latency is measured on the node that hosts the process: mailbox, handler and commit, without the network to the
         caller.

@@ -1,11 +1,14 @@
-/** Actions that change something: each is confirmed first, and its error is shown until the next one. */
+/**
+ * Buttons for actions that modify the cluster. The user confirms each action first, and an error stays visible until
+ * the next attempt.
+ */
 import type { ComponentChildren } from "preact"
 import { useRef, useState } from "preact/hooks"
 import { messageOf } from "./requests.ts"
 
 interface ActionProps {
   readonly label: string
-  /** The question that names the consequence. */
+  /** The confirmation prompt, which should state the consequence. */
   readonly question: ComponentChildren
   readonly act: () => Promise<void>
   readonly isDangerous?: boolean

@@ -21,9 +21,13 @@ const Collections = ({ collection, collections, entries, hasMore }: ContentsResp
     <>
       <h3>Collections</h3>
       <nav class="choices" aria-label="Collections">
-        {collections.map((one) => (
-          <a key={one} href={hrefOf(path, { collection: one })} aria-current={one === collection ? "true" : undefined}>
-            {one}
+        {collections.map((collectionName) => (
+          <a
+            key={collectionName}
+            href={hrefOf(path, { collection: collectionName })}
+            aria-current={collectionName === collection ? "true" : undefined}
+          >
+            {collectionName}
           </a>
         ))}
       </nav>
@@ -49,7 +53,7 @@ const Collections = ({ collection, collections, entries, hasMore }: ContentsResp
 interface ContentsProps {
   readonly sworm: string
   readonly name: string
-  /** Whether the page shows the state through views. It then does not explain why no stored state is shown. */
+  /** Whether the page already shows views of the state. If so, a missing stored state needs no explanation. */
   readonly hasViews: boolean
 }
 
@@ -62,11 +66,11 @@ export const Contents = ({ hasViews, name, sworm }: ContentsProps) => {
     <>
       <h3>Stored state</h3>
       <Loaded live={live}>
-        {(found) =>
-          "whyNot" in found ? <p class="hint sentence">{found.whyNot}</p> : (
+        {(contents) =>
+          "whyNot" in contents ? <p class="hint sentence">{contents.whyNot}</p> : (
             <>
-              <StoredValue value={found.state} unreadable={found.unreadable} />
-              {found.collection === undefined ? null : <Collections {...found} />}
+              <StoredValue value={contents.state} unreadable={contents.unreadable} />
+              {contents.collection === undefined ? null : <Collections {...contents} />}
             </>
           )}
       </Loaded>

@@ -1,4 +1,4 @@
-/** The view of events in the cluster: those that are alike share a line. */
+/** The list of the cluster's events, in which similar events share one line. */
 import type { HappenedEvent, HappenedResponse } from "../../responses.ts"
 import { countOf, formatTime } from "./format.ts"
 import { useLive } from "./live.ts"
@@ -6,9 +6,9 @@ import { Loaded, NodeLink, ProcessLink, Status, Time } from "./parts.tsx"
 import { hrefOf, nodeHref, processHref, useRoute } from "./routing.ts"
 
 const REFRESH_MS = 2000
-const PAGE = 100
+const PAGE_SIZE = 100
 
-/** Groups of events that the reader can choose, with their kinds. */
+/** The filters that the user can choose, each with the kinds of event that it shows. */
 const GROUPS: Readonly<Record<string, { readonly label: string; readonly kinds: ReadonlyArray<string> }>> = {
   "": { label: "All", kinds: [] },
   problems: {
@@ -50,23 +50,23 @@ const GROUPS: Readonly<Record<string, { readonly label: string; readonly kinds: 
 
 const LEVELS = { warning: "warning", error: "critical" } as const
 
-/** An event. Its text leads to the process or the node that it is about. */
+/** Renders one event. Its text links to the process or the node that the event concerns. */
 const Event = ({ atMs, count, level, names, node, sworm, text, untilMs }: HappenedEvent) => {
-  const isOfNode = sworm === undefined
+  const isNodeEvent = sworm === undefined
   const [name] = names
-  const href = isOfNode ? nodeHref(node) : names.length === 1 ? processHref(sworm, name!) : undefined
+  const href = isNodeEvent ? nodeHref(node) : names.length === 1 ? processHref(sworm, name!) : undefined
   return (
     <li>
       <Time ms={untilMs} />
       <div>
         {level === "info" ? null : <Status level={LEVELS[level]}>{level}</Status>}{" "}
-        {href === undefined ? text : <a href={href}>{text}</a>} {isOfNode ? null : (
+        {href === undefined ? text : <a href={href}>{text}</a>} {isNodeEvent ? null : (
           <small>
             on <NodeLink node={node} />
           </small>
         )}
         {count > 1 && formatTime(atMs) !== formatTime(untilMs) ? <small>, since {formatTime(atMs)}</small> : null}
-        {isOfNode || names.length < 2 ? null : (
+        {isNodeEvent || names.length < 2 ? null : (
           <div class="names">
             {names.map((name) => <ProcessLink key={name} name={name} sworm={sworm} />)}
             {count > names.length ? <small>and {countOf(count - names.length, "other")}</small> : null}
@@ -83,7 +83,7 @@ const keyOf = ({ atMs, kind, node, sworm = "", text }: HappenedEvent): string =>
 export const Events = () => {
   const { query: { before, group = "" } } = useRoute()
   const kinds = GROUPS[group]?.kinds.join() ?? ""
-  const live = useLive<HappenedResponse>("happened", { kinds, before, limit: PAGE }, REFRESH_MS)
+  const live = useLive<HappenedResponse>("happened", { kinds, before, limit: PAGE_SIZE }, REFRESH_MS)
   return (
     <section aria-labelledby="events">
       <header>

@@ -1,4 +1,4 @@
-/** One execution: its status, its timeline and its values. */
+/** The view of one execution, with its status, its timeline and its values. */
 import { useState } from "preact/hooks"
 import type { TimelineResponse } from "../../responses.ts"
 import { Action } from "./confirm.tsx"
@@ -17,10 +17,10 @@ interface TimelineProps {
   readonly found: TimelineResponse
 }
 
-const isOpen = ({ status }: TimelineResponse): boolean => ["Running", "Suspended", "Stuck"].includes(status)
+const isUnfinished = ({ status }: TimelineResponse): boolean => ["Running", "Suspended", "Stuck"].includes(status)
 
-const Summary = ({ found }: TimelineProps) => {
-  const { count, current, nowMs, pageSize, sinceMs = nowMs, startedMs, status } = found
+const Summary = ({ found: timeline }: TimelineProps) => {
+  const { count, current, nowMs, pageSize, sinceMs = nowMs, startedMs, status } = timeline
   const { path } = useRoute()
   return (
     <dl class="summary">
@@ -40,7 +40,7 @@ const Summary = ({ found }: TimelineProps) => {
           </div>
           <div>
             <dt>Duration</dt>
-            <dd>{formatDuration((isOpen(found) ? nowMs : sinceMs) - startedMs)}</dd>
+            <dd>{formatDuration((isUnfinished(timeline) ? nowMs : sinceMs) - startedMs)}</dd>
           </div>
         </>
       )}
@@ -79,9 +79,9 @@ export const Execution = ({ id, workflow }: { readonly workflow: string; readonl
   const [version, setVersion] = useState(0)
   const live = useLive<TimelineResponse>("timeline", { workflow, id, from, whole }, REFRESH_MS, version)
   const name = live.data?.key || id
-  const act = (path: string) => async (): Promise<void> => {
+  const makeAction = (path: string) => async (): Promise<void> => {
     await request(path, { body: { workflow, id } })
-    setVersion((last) => last + 1)
+    setVersion((previous) => previous + 1)
   }
   return (
     <section class="execution">
@@ -90,34 +90,34 @@ export const Execution = ({ id, workflow }: { readonly workflow: string; readonl
           <a href={hrefOf(["workflows", workflow])}>{workflow}</a> / {name}
         </h2>
         {live.data?.id === name ? null : <span class="hint">{live.data?.id}</span>}
-        {live.data === undefined || !isOpen(live.data) ? null : (
+        {live.data === undefined || !isUnfinished(live.data) ? null : (
           <div class="actions">
             <Action
               label="Resume"
               question={`Resume ${name}? A step at which it is stuck runs again.`}
-              act={act("resume")}
+              act={makeAction("resume")}
               disabled={live.data.status === "Running"}
             />
             <Action
               label="Interrupt"
               question={`Interrupt ${name} and its children for good? Its compensations will run.`}
-              act={act("interrupt")}
+              act={makeAction("interrupt")}
               isDangerous
             />
           </div>
         )}
       </header>
       <Loaded live={live}>
-        {(found) => (
+        {(timeline) => (
           <>
-            <Summary found={found} />
-            {found.reason ? <p class="reason sentence">{found.reason}</p> : null}
+            <Summary found={timeline} />
+            {timeline.reason ? <p class="reason sentence">{timeline.reason}</p> : null}
             <h3>
-              Timeline <small>{countOf(found.count, "step")}</small>
+              Timeline <small>{countOf(timeline.count, "step")}</small>
             </h3>
-            <Steps steps={found.steps} nowMs={found.nowMs} />
-            <Pages count={found.count} size={found.pageSize} />
-            <Values found={found} />
+            <Steps steps={timeline.steps} nowMs={timeline.nowMs} />
+            <Pages count={timeline.count} size={timeline.pageSize} />
+            <Values found={timeline} />
           </>
         )}
       </Loaded>

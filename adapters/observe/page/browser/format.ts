@@ -1,30 +1,32 @@
-/** Numbers and times as text. */
+/** Formats numbers and times for display. */
 
-const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 })
-const short = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 })
-const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" })
-const hourAndMinute = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit" })
-const day = new Intl.DateTimeFormat("en-GB", { weekday: "short", day: "numeric", month: "short" })
-const precise = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "long" })
+const integerFormat = new Intl.NumberFormat("en", { maximumFractionDigits: 0 })
+const twoDigitFormat = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 })
+const timeFormat = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" })
+const minuteFormat = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit" })
+const dayFormat = new Intl.DateTimeFormat("en-GB", { weekday: "short", day: "numeric", month: "short" })
+const dateTimeFormat = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "long" })
 
-const UNKNOWN = "–"
+const PLACEHOLDER = "–"
 
 export type Format = (value: number | null | undefined) => string
 
-const known = (format: (value: number) => string): Format => (value) =>
-  value === null || value === undefined ? UNKNOWN : format(value)
+const withPlaceholder = (format: (value: number) => string): Format => (value) =>
+  value === null || value === undefined ? PLACEHOLDER : format(value)
 
-export const formatNumber: Format = known((value) => Math.abs(value) < 10 ? short.format(value) : whole.format(value))
+export const formatNumber: Format = withPlaceholder((value) =>
+  Math.abs(value) < 10 ? twoDigitFormat.format(value) : integerFormat.format(value)
+)
 
-export const formatMs: Format = known((ms) =>
+export const formatMs: Format = withPlaceholder((ms) =>
   ms < 1000
     ? `${formatNumber(ms)} ms`
     : ms < 60_000
-    ? `${short.format(ms / 1000)} s`
-    : `${whole.format(ms / 60_000)} min`
+    ? `${twoDigitFormat.format(ms / 1000)} s`
+    : `${integerFormat.format(ms / 60_000)} min`
 )
 
-/** A duration that may last for days, in its two largest units. */
+/** Formats a duration that may last for days, using its two largest units. */
 export const formatDuration = (ms: number): string => {
   if (ms < 60_000) return formatMs(Math.max(0, ms))
   const count = (unitMs: number): number => Math.floor(ms / unitMs)
@@ -33,15 +35,15 @@ export const formatDuration = (ms: number): string => {
   return hours < 24 ? `${hours} h ${minutes % 60} min` : `${count(86_400_000)} d ${hours % 24} h`
 }
 
-export const formatBytes: Format = known((bytes) =>
-  bytes < 2 ** 30 ? `${formatNumber(bytes / 2 ** 20)} MiB` : `${short.format(bytes / 2 ** 30)} GiB`
+export const formatBytes: Format = withPlaceholder((bytes) =>
+  bytes < 2 ** 30 ? `${formatNumber(bytes / 2 ** 20)} MiB` : `${twoDigitFormat.format(bytes / 2 ** 30)} GiB`
 )
 
-export const formatTime = (ms: number): string => clock.format(ms)
-export const formatMinute = (ms: number): string => hourAndMinute.format(ms)
-export const formatDay = (ms: number): string => day.format(ms)
-export const formatPrecise = (ms: number): string => precise.format(ms)
+export const formatTime = (ms: number): string => timeFormat.format(ms)
+export const formatMinute = (ms: number): string => minuteFormat.format(ms)
+export const formatDay = (ms: number): string => dayFormat.format(ms)
+export const formatPrecise = (ms: number): string => dateTimeFormat.format(ms)
 
-/** A number with its noun: "1 node", "2 nodes". */
+/** Formats a number with its noun, as in "1 node" or "2 nodes". */
 export const countOf = (count: number, noun: string, plural = `${noun}s`): string =>
-  `${whole.format(count)} ${count === 1 ? noun : plural}`
+  `${integerFormat.format(count)} ${count === 1 ? noun : plural}`

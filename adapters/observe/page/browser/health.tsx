@@ -1,4 +1,4 @@
-/** Is all well? One line in one colour, and below it what is wrong and what to do. */
+/** The health banner: one coloured line, with the problems and their advice below it. */
 import type { ClusterHealth, OverviewResponse } from "../../responses.ts"
 import { countOf } from "./format.ts"
 import type { Live } from "./live.ts"
@@ -24,13 +24,14 @@ const NodesToLookAt = ({ nodes }: { readonly nodes: ReadonlyArray<NodeSummary> }
 export const Health = ({ live: { data, error } }: { readonly live: Live<OverviewResponse> }) => {
   if (error !== undefined) return <p class="health critical" role="alert">✕ {error}</p>
   if (data === undefined) return <p class="health">Loading…</p>
-  const { findings, level: found, text } = data.health
+  const { findings, level: reportedLevel, text } = data.health
   const nodes = summarise(data).filter(({ level }) => level === "warning" || level === "critical")
-  const level = found === "ok" && nodes.length > 0 ? "warning" : found
+  const level = reportedLevel === "ok" && nodes.length > 0 ? "warning" : reportedLevel
   return (
     <div class={`health ${level}`}>
       <p role="status">
-        <span aria-hidden="true">{SYMBOLS[level]}</span> {nodes.length === 0 ? text : found === "ok" ? "" : `${text}. `}
+        <span aria-hidden="true">{SYMBOLS[level]}</span>{" "}
+        {nodes.length === 0 ? text : reportedLevel === "ok" ? "" : `${text}. `}
         {nodes.length === 0 ? null : <NodesToLookAt nodes={nodes} />}
       </p>
       {findings.length === 0 ? null : (

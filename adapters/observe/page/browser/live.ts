@@ -1,9 +1,11 @@
-/** Data that stays up to date while somebody looks. In a hidden tab the page sends no requests. */
+/** Hooks that keep data up to date while the tab is visible. A hidden tab sends no requests. */
 import { useEffect, useState } from "preact/hooks"
 import { messageOf, type Parameters, request, TokenNeeded, withQuery } from "./requests.ts"
 
 export interface Live<A> {
-  /** The latest data. After an error and during a change of the parameters, those of the earlier request. */
+  /**
+   * The latest data. After an error or a change of the parameters, the previous data remain until a request succeeds.
+   */
   readonly data?: A
   /** Whether the data belong to earlier parameters. */
   readonly isStale?: boolean
@@ -13,43 +15,46 @@ export interface Live<A> {
 
 const RECONNECT_MS = 2000
 
-/** Calls `start` whenever the tab becomes visible, and aborts its signal when the tab is hidden. Returns how to end it. */
+/**
+ * Calls `start` whenever the tab becomes visible, and aborts its signal when the tab is hidden. Returns a cleanup
+ * function.
+ */
 const whileVisible = (start: (signal: AbortSignal) => void): () => void => {
-  let current: AbortController | undefined
+  let controller: AbortController | undefined
   const update = (): void => {
     if (document.hidden) {
-      current?.abort()
-      current = undefined
-    } else if (current === undefined) {
-      current = new AbortController()
-      start(current.signal)
+      controller?.abort()
+      controller = undefined
+    } else if (controller === undefined) {
+      controller = new AbortController()
+      start(controller.signal)
     }
   }
   document.addEventListener("visibilitychange", update)
   update()
   return () => {
     document.removeEventListener("visibilitychange", update)
-    current?.abort()
+    controller?.abort()
   }
 }
 
-type Receive<A> = (response: Response, show: (data: A) => void) => Promise<void>
+type ResponseReader<A> = (response: Response, publish: (data: A) => void) => Promise<void>
 
-/** Sends a request again and again, each `pauseMs` after the end of the one before. */
-const useRequests = <A>(url: string, pauseMs: number, version: number, receive: Receive<A>): Live<A> => {
-  const [{ of, ...live }, setLive] = useState<Live<A> & { readonly of?: string }>({})
+/** Repeats a request, with a pause of `pauseMs` after each response has ended. */
+const useRequests = <A>(url: string, pauseMs: number, version: number, receive: ResponseReader<A>): Live<A> => {
+  const [{ of: dataUrl, ...live }, setLive] = useState<Live<A> & { readonly of?: string }>({})
   useEffect(() =>
     whileVisible(async (signal) => {
-      const show = (data: A): void => {
+      const publish = (data: A): void => {
         if (!signal.aborted) setLive({ data, of: url })
       }
       while (!signal.aborted) {
         try {
-          await receive(await request(url, { signal }), show)
+          await receive(await request(url, { signal }), publish)
         } catch (error) {
           if (signal.aborted) return
-          setLive(({ data, of = url }) => ({
-            ...data === undefined ? {} : { data, of },
+          setLive(({ data, of: dataUrl = url }) => ({
+            ...data === undefined ? {} : { data, of: dataUrl },
             error: messageOf(error),
             needsToken: error instanceof TokenNeeded
           }))
@@ -57,26 +62,31 @@ const useRequests = <A>(url: string, pauseMs: number, version: number, receive: 
         await new Promise((resolve) => setTimeout(resolve, pauseMs))
       }
     }), [url, pauseMs, version])
-  return { ...live, isStale: of !== url }
+  return { ...live, isStale: dataUrl !== url }
 }
 
-/** Reads the JSON of an endpoint, and again after a pause. A new `version` requests it at once. */
+/** Polls the JSON of an endpoint. Changing `version` triggers a request immediately. */
 export const useLive = <A>(path: string, parameters: Parameters, pauseMs: number, version = 0): Live<A> =>
-  useRequests<A>(withQuery(path, parameters), pauseMs, version, async (response, show) => show(await response.json()))
+  useRequests<A>(
+    withQuery(path, parameters),
+    pauseMs,
+    version,
+    async (response, publish) => publish(await response.json())
+  )
 
-const EVENT = /^event: (\w+)\ndata: (.*)$/ms
+const EVENT_PATTERN = /^event: (\w+)\ndata: (.*)$/ms
 
 /** Follows a declared view of a process's state, and reconnects when the connection ends. */
 export const useView = (parameters: Parameters): Live<unknown> =>
-  useRequests<unknown>(withQuery("view", parameters), RECONNECT_MS, 0, async ({ body }, show) => {
+  useRequests<unknown>(withQuery("view", parameters), RECONNECT_MS, 0, async ({ body }, publish) => {
     const reader = body!.pipeThrough(new TextDecoderStream()).getReader()
-    let text = ""
-    for (let part = await reader.read(); !part.done; part = await reader.read()) {
-      const events = (text + part.value).split("\n\n")
-      text = events.pop()!
+    let unparsedText = ""
+    for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+      const events = (unparsedText + chunk.value).split("\n\n")
+      unparsedText = events.pop()!
       for (const event of events) {
-        const [, kind, data] = EVENT.exec(event) ?? []
-        if (kind === "value") show(JSON.parse(data!))
+        const [, kind, data] = EVENT_PATTERN.exec(event) ?? []
+        if (kind === "value") publish(JSON.parse(data!))
         if (kind === "end") throw new Error(JSON.parse(data!))
       }
     }

@@ -1,4 +1,4 @@
-/** The page: its header with the health of the cluster, and the view that the address names. */
+/** The dashboard's entry point. It renders the header, the health of the cluster, and the view that the URL selects. */
 import { type ComponentChild, type RefObject, render } from "preact"
 import { useEffect, useRef, useState } from "preact/hooks"
 import type { OverviewResponse } from "../../responses.ts"
@@ -20,20 +20,24 @@ const REFRESH_MS = 3000
 
 const VIEWS = { "": "Overview", messages: "Messages", processes: "Processes", workflows: "Workflows", events: "Events" }
 
-/** The navigation entry of views that have none of their own. */
-const PARENTS: Readonly<Record<string, string>> = { node: "", process: "processes", execution: "workflows" }
+/** The navigation tab that is highlighted for each view that has no tab of its own. */
+const PARENT_TABS: Readonly<Record<string, string>> = { node: "", process: "processes", execution: "workflows" }
 
 const viewOf = (route: Route, { data: overview }: Live<OverviewResponse>): ComponentChild => {
-  const [view = "", first = "", second = ""] = route.path
+  const [view = "", firstSegment = "", secondSegment = ""] = route.path
   const minutes = minutesOf(route)
   if (view === "messages") return <Messages minutes={minutes} />
   if (view === "processes") return <Processes />
-  if (view === "process") return <Process key={`${first}/${second}`} sworm={first} name={second} />
-  if (view === "workflows") return <Workflows chosen={first} />
-  if (view === "execution") return <Execution key={`${first}/${second}`} workflow={first} id={second} />
+  if (view === "process") {
+    return <Process key={`${firstSegment}/${secondSegment}`} sworm={firstSegment} name={secondSegment} />
+  }
+  if (view === "workflows") return <Workflows chosen={firstSegment} />
+  if (view === "execution") {
+    return <Execution key={`${firstSegment}/${secondSegment}`} workflow={firstSegment} id={secondSegment} />
+  }
   if (view === "events") return <Events />
   if (overview === undefined) return null
-  if (view === "node") return <Node key={first} id={first} overview={overview} minutes={minutes} />
+  if (view === "node") return <Node key={firstSegment} id={firstSegment} overview={overview} minutes={minutes} />
   return <Overview overview={overview} minutes={minutes} />
 }
 
@@ -52,13 +56,16 @@ const TokenForm = ({ onToken }: { readonly onToken: () => void }) => (
   </form>
 )
 
-/** Moves the focus to a view that the reader has opened, so that screen readers read it. The search keeps the focus. */
+/**
+ * Moves the focus to a newly opened view, so that screen readers announce it. During a search, the search field keeps
+ * the focus.
+ */
 const useFocus = (path: string): RefObject<HTMLElement> => {
   const main = useRef<HTMLElement>(null)
-  const shown = useRef(path)
+  const shownPath = useRef(path)
   useEffect(() => {
-    if (shown.current === path) return
-    shown.current = path
+    if (shownPath.current === path) return
+    shownPath.current = path
     if (path === "processes") return
     scrollTo(0, 0)
     main.current?.focus()
@@ -72,7 +79,7 @@ const App = ({ onToken }: { readonly onToken: () => void }) => {
   const main = useFocus(route.path.join("/"))
   const needsCharts = view === "" || view === "node"
   const overview = useLive<OverviewResponse>("overview", { minutes: needsCharts ? minutesOf(route) : 1 }, REFRESH_MS)
-  const title = [...route.path.slice(1), VIEWS[(PARENTS[view] ?? view) as keyof typeof VIEWS], "Sworm"]
+  const title = [...route.path.slice(1), VIEWS[(PARENT_TABS[view] ?? view) as keyof typeof VIEWS], "Sworm"]
   useEffect(() => {
     document.title = title.filter(Boolean).join(" · ")
   })
@@ -82,7 +89,7 @@ const App = ({ onToken }: { readonly onToken: () => void }) => {
         <h1>Sworm</h1>
         <nav aria-label="Views">
           {Object.entries(VIEWS).map(([id, label]) => (
-            <a key={id} href={hrefOf([id])} aria-current={id === (PARENTS[view] ?? view) ? "page" : undefined}>
+            <a key={id} href={hrefOf([id])} aria-current={id === (PARENT_TABS[view] ?? view) ? "page" : undefined}>
               {label}
             </a>
           ))}
@@ -99,7 +106,7 @@ const App = ({ onToken }: { readonly onToken: () => void }) => {
   )
 }
 
-/** Starts anew once the user has entered a token. */
+/** Remounts the app after the user has entered a token. */
 const Root = () => {
   const [version, setVersion] = useState(0)
   return <App key={version} onToken={() => setVersion(version + 1)} />

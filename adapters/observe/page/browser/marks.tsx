@@ -6,8 +6,8 @@ import { useLive } from "./live.ts"
 
 export type Marks = ReadonlyArray<HappenedEvent>
 
-/** Each kind of event has a symbol as well as a colour, which is a variable of `page.css`. */
-const KINDS: Readonly<Record<string, { readonly symbol: string; readonly color: string }>> = {
+/** The symbol and the colour for each kind of event. A colour is the name of a CSS variable in `page.css`. */
+const MARK_STYLES: Readonly<Record<string, { readonly symbol: string; readonly color: string }>> = {
   NodeJoined: { symbol: "+", color: "--ok" },
   NodeLeft: { symbol: "−", color: "--warning" },
   NodeDied: { symbol: "×", color: "--critical" }
@@ -15,12 +15,12 @@ const KINDS: Readonly<Record<string, { readonly symbol: string; readonly color: 
 
 const REFRESH_MS = 5000
 /** The legend lists this many of the latest marks. */
-const LISTED = 6
-const NONE: Marks = []
+const MAX_LEGEND_ENTRIES = 6
+const NO_MARKS: Marks = []
 
-/** Returns the latest events of these kinds, the newest first. */
+/** Returns the latest joins, departures and deaths of nodes, newest first. */
 export const useMarks = (): Marks =>
-  useLive<HappenedResponse>("happened", { kinds: Object.keys(KINDS).join() }, REFRESH_MS).data?.events ?? NONE
+  useLive<HappenedResponse>("happened", { kinds: Object.keys(MARK_STYLES).join() }, REFRESH_MS).data?.events ?? NO_MARKS
 
 export const colorOf = (name: string): string => getComputedStyle(document.documentElement).getPropertyValue(name)
 
@@ -33,18 +33,21 @@ export const drawMarks = (plot: uPlot, marks: Marks): void => {
   for (const { atMs, kind } of marks) {
     const x = Math.min(plot.valToPos(atMs / 1000, "x", true), left + width)
     if (x < left) continue
-    ctx.strokeStyle = ctx.fillStyle = colorOf(KINDS[kind]!.color)
+    ctx.strokeStyle = ctx.fillStyle = colorOf(MARK_STYLES[kind]!.color)
     ctx.stroke(new Path2D(`M${x} ${top}v${height}`))
-    ctx.fillText(KINDS[kind]!.symbol, x, top)
+    ctx.fillText(MARK_STYLES[kind]!.symbol, x, top)
   }
   ctx.restore()
 }
 
 export const MarksLegend = ({ fromMs, marks }: { readonly fromMs: number; readonly marks: Marks }) => (
   <p class="hint marks">
-    {marks.filter(({ atMs }) => atMs >= fromMs).slice(0, LISTED).toReversed().map(({ atMs, kind, text }) => (
+    {marks.filter(({ atMs }) => atMs >= fromMs).slice(0, MAX_LEGEND_ENTRIES).toReversed().map((
+      { atMs, kind, text }
+    ) => (
       <span key={`${atMs} ${text}`}>
-        <b style={{ color: `var(${KINDS[kind]!.color})` }}>{KINDS[kind]!.symbol}</b> {formatTime(atMs)} {text}
+        <b style={{ color: `var(${MARK_STYLES[kind]!.color})` }}>{MARK_STYLES[kind]!.symbol}</b> {formatTime(atMs)}{" "}
+        {text}
       </span>
     ))}
   </p>

@@ -1,4 +1,4 @@
-/** How long calls take, by message, and which part of them is slow. */
+/** The view of call durations by message, which also shows the slowest phase of each message. */
 import type { MessagesResponse } from "../../responses.ts"
 import { countOf, formatMs, formatNumber } from "./format.ts"
 import { useLive } from "./live.ts"
@@ -10,7 +10,7 @@ type Message = MessagesResponse["messages"][number]
 
 const REFRESH_MS = 3000
 
-/** Names of the parts of a call's time. */
+/** The labels for the phases of a call. */
 export const PARTS: Readonly<Record<Message["mostly"], string>> = {
   waiting: "waiting for the process",
   handler: "in the handler",
@@ -19,8 +19,8 @@ export const PARTS: Readonly<Record<Message["mostly"], string>> = {
   busy: "waiting for the busy event loop"
 }
 
-/** A bar of the parts of a call, and the name of the longest. */
-const PartsOf = ({ mostly, parts }: Message) => {
+/** Renders a stacked bar of a call's phases, and the label of the longest phase. */
+const PhaseBar = ({ mostly, parts }: Message) => {
   const total = Object.values(parts).reduce((sum, ms) => sum + ms, 0)
   const text = Object.entries(parts).map(([part, ms]) => `${PARTS[part as Message["mostly"]]}: ${formatMs(ms)}`)
   return (
@@ -62,7 +62,7 @@ const columns: ReadonlyArray<Column<Message>> = [
     label: "Most of the time",
     isText: true,
     value: ({ mostly }) => PARTS[mostly],
-    show: (message) => <PartsOf {...message} />
+    show: (message) => <PhaseBar {...message} />
   },
   {
     id: "slowest",
@@ -84,10 +84,10 @@ const columns: ReadonlyArray<Column<Message>> = [
 const slowestOf = ({ nodes }: Message) => nodes.toSorted((a, b) => b.p99 - a.p99)[0]
 
 /** Restricts messages to the calls that one node has handled. */
-const onNode = (messages: ReadonlyArray<Message>, id: string): ReadonlyArray<Message> =>
+const restrictToNode = (messages: ReadonlyArray<Message>, id: string): ReadonlyArray<Message> =>
   messages.flatMap((message) => {
-    const own = message.nodes.find(({ node }) => node === id)
-    return own === undefined ? [] : [{ ...message, ...own, nodes: [] }]
+    const nodeTimes = message.nodes.find(({ node }) => node === id)
+    return nodeTimes === undefined ? [] : [{ ...message, ...nodeTimes, nodes: [] }]
   })
 
 interface MessageTableProps {
@@ -98,15 +98,15 @@ interface MessageTableProps {
 
 export const MessageTable = ({ minutes, node }: MessageTableProps) => {
   const live = useLive<MessagesResponse>("messages", { minutes }, REFRESH_MS)
-  const shown = node === undefined ? columns : columns.filter(({ id }) => id !== "slowest")
+  const shownColumns = node === undefined ? columns : columns.filter(({ id }) => id !== "slowest")
   return (
     <Loaded live={live}>
       {({ messages, silent }) => (
         <>
           <Table
             caption="Messages with their response times"
-            columns={shown}
-            rows={node === undefined ? messages : onNode(messages, node)}
+            columns={shownColumns}
+            rows={node === undefined ? messages : restrictToNode(messages, node)}
             keyOf={({ message, sworm, type }) => JSON.stringify([sworm, type, message])}
             sort="-p99"
             empty={`No calls in the last ${countOf(minutes, "minute")}`}

@@ -1,4 +1,4 @@
-/** The view of one node: its charts, what is slow on it, and how to take it out of the cluster. */
+/** The view of one node, with its charts, its slowest messages and processes, and buttons to cordon and drain it. */
 import type { DrainProgress } from "../../../../src/Handoff.ts"
 import type { Condition, Conditions } from "../../../../src/services/inspection/conditions.ts"
 import type { OverviewResponse } from "../../responses.ts"
@@ -12,7 +12,7 @@ import { Loaded, ProcessLink, Status } from "./parts.tsx"
 import { Period } from "./period.tsx"
 import { request } from "./requests.ts"
 
-const CONDITIONS_MS = 3000
+const REFRESH_MS = 3000
 
 const drain = async (node: string): Promise<void> => {
   const lines = (await (await request("drain", { body: { node } })).text()).trim().split("\n")
@@ -51,13 +51,13 @@ interface NodeProps {
 }
 
 export const Node = ({ id, minutes, overview }: NodeProps) => {
-  const conditions = useLive<Conditions>("nodes", {}, CONDITIONS_MS)
+  const conditions = useLive<Conditions>("nodes", {}, REFRESH_MS)
   const summary = summarise(overview).find(({ node }) => node.node === id)
   if (summary === undefined) return <p class="empty">The cluster has no node “{id}”</p>
   const { level, node, status } = summary
-  const isAway = node.status !== "alive"
-  const reported = conditions.data?.find(({ node }) => node === id)
-  const webConnections = reported === undefined || "error" in reported ? undefined : reported.webConnections
+  const isUnavailable = node.status !== "alive"
+  const report = conditions.data?.find(({ node }) => node === id)
+  const webConnections = report === undefined || "error" in report ? undefined : report.webConnections
   return (
     <>
       <section aria-labelledby="node">
@@ -68,7 +68,7 @@ export const Node = ({ id, minutes, overview }: NodeProps) => {
           {webConnections === undefined ? null : <span>{countOf(webConnections, "web connection")}</span>}
           <Period minutes={minutes} />
         </header>
-        {node.isSilent && !isAway
+        {node.isSilent && !isUnavailable
           ? <p class="hint">It does not respond, or runs an earlier release that does not record these values</p>
           : null}
         <Charts overview={overview} series={node.series} />
@@ -80,8 +80,8 @@ export const Node = ({ id, minutes, overview }: NodeProps) => {
       <section aria-labelledby="slow-processes">
         <h2 id="slow-processes">Busiest processes</h2>
         <Loaded live={conditions}>
-          {(all) => {
-            const condition = all.find(({ node }) => node === id)
+          {(reports) => {
+            const condition = reports.find(({ node }) => node === id)
             if (condition === undefined || "error" in condition) {
               return <p class="empty">{condition?.error ?? "The node sends no data"}</p>
             }
@@ -98,13 +98,13 @@ export const Node = ({ id, minutes, overview }: NodeProps) => {
               ? `Give ${id} processes again?`
               : `Give ${id} no new processes? Those that it has stay.`}
             act={async () => void await request(node.cordoned ? "uncordon" : "cordon", { body: { node: id } })}
-            disabled={isAway}
+            disabled={isUnavailable}
           />
           <Action
             label="Drain"
             question={`Move all processes away from ${id}? It gets no new ones, and can be stopped afterwards.`}
             act={() => drain(id)}
-            disabled={isAway}
+            disabled={isUnavailable}
           />
         </div>
       </section>

@@ -4,7 +4,7 @@ import { compareNames } from "../../../../src/util/compareNames.ts"
 import { mapSeries, type Values } from "./series.ts"
 
 const RECENT_MS = 60_000
-/** A node is slow if its p99 is so many times that of the median node, and at least so long. */
+/** A node counts as slow if its p99 exceeds both this multiple of the median node's p99, and `SLOW_MS`. */
 const SLOW_FACTOR = 3
 const SLOW_MS = 50
 const BLOCKED_MS = 250
@@ -14,22 +14,22 @@ export type Level = "ok" | "warning" | "critical" | "unknown"
 export interface NodeSummary {
   readonly node: OverviewNode
   readonly level: Level
-  /** Status for the operator: "alive", "dead", "slow". */
+  /** The status that the operator sees, such as "alive", "dead" or "slow". */
   readonly status: string
-  /** Typical values of the last minute: medians, since one slow call says little. */
+  /** The medians of the last minute, which a single slow call can't distort. */
   readonly recent: Readonly<Record<keyof Series, number | null>>
 }
 
 const medianOf = (values: Values): number | null => {
-  const known = values.filter((value) => value !== null).sort((a, b) => a - b)
-  return known[known.length >> 1] ?? null
+  const knownValues = values.filter((value) => value !== null).sort((a, b) => a - b)
+  return knownValues[knownValues.length >> 1] ?? null
 }
 
-/** The median, if most values are known: a node that has just joined is slow at first. */
-const judge = (values: Values): number | null =>
+/** Returns the median only if most values are known, so that a node that is still warming up isn't marked as slow. */
+const reliableMedianOf = (values: Values): number | null =>
   values.filter((value) => value !== null).length > values.length / 2 ? medianOf(values) : null
 
-const conditionOf = (
+const levelAndStatusOf = (
   { cordoned, isSilent, status }: OverviewNode,
   { lag, p99 }: NodeSummary["recent"],
   slowMs: number
@@ -42,17 +42,17 @@ const conditionOf = (
   return ["ok", cordoned ? "cordoned" : "alive"]
 }
 
-const ORDER: Readonly<Record<Level, number>> = { critical: 0, warning: 1, unknown: 2, ok: 3 }
+const LEVEL_ORDER: Readonly<Record<Level, number>> = { critical: 0, warning: 1, unknown: 2, ok: 3 }
 
-/** Summarises the nodes: first those that need attention, then by name. */
+/** Summarises the nodes. Nodes that need attention come first, and ties are sorted by id. */
 export const summarise = ({ everyMs, nodes }: OverviewResponse): ReadonlyArray<NodeSummary> => {
-  const points = Math.max(1, Math.round(RECENT_MS / everyMs))
-  const lastMinutes = nodes.map(({ series }) => mapSeries(series, (values) => values.slice(-points)))
-  const recents = lastMinutes.map((series) => mapSeries(series, medianOf))
-  const slowMs = Math.max(SLOW_MS, (medianOf(recents.map(({ p99 }) => p99)) ?? 0) * SLOW_FACTOR)
+  const pointCount = Math.max(1, Math.round(RECENT_MS / everyMs))
+  const recentSeries = nodes.map(({ series }) => mapSeries(series, (values) => values.slice(-pointCount)))
+  const recentMedians = recentSeries.map((series) => mapSeries(series, medianOf))
+  const slowMs = Math.max(SLOW_MS, (medianOf(recentMedians.map(({ p99 }) => p99)) ?? 0) * SLOW_FACTOR)
   return nodes.map((node, index) => {
-    const recent = recents[index]!
-    const [level, status] = conditionOf(node, mapSeries(lastMinutes[index]!, judge), slowMs)
+    const recent = recentMedians[index]!
+    const [level, status] = levelAndStatusOf(node, mapSeries(recentSeries[index]!, reliableMedianOf), slowMs)
     return { node, level, status, recent }
-  }).sort((a, b) => ORDER[a.level] - ORDER[b.level] || compareNames(a.node.node, b.node.node))
+  }).sort((a, b) => LEVEL_ORDER[a.level] - LEVEL_ORDER[b.level] || compareNames(a.node.node, b.node.node))
 }

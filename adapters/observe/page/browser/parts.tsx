@@ -22,7 +22,7 @@ export const Status = ({ children, level }: { readonly level: Level; readonly ch
   <span class={`status ${level}`}>{children}</span>
 )
 
-/** A time of day; of another day with its date. */
+/** Renders a time of day, with the date unless it is today. */
 export const Time = ({ ms }: { readonly ms: number }) => {
   const isToday = formatDay(ms) === formatDay(Date.now())
   return (
@@ -32,7 +32,7 @@ export const Time = ({ ms }: { readonly ms: number }) => {
   )
 }
 
-/** Shows data once they are here, and why they can't be read. */
+/** Renders `children` once the data have loaded, and shows the error if the last request has failed. */
 export const Loaded = <A extends unknown>({ children, live: { data, error } }: {
   readonly live: Live<A>
   readonly children: (data: A) => ComponentChildren

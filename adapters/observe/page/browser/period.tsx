@@ -1,11 +1,11 @@
-/** The period that charts and tables show. It is in the address. */
+/** The selector for the period that charts and tables cover. The choice is part of the URL. */
 import { go, hrefOf, type Route, useRoute } from "./routing.ts"
 
-const PERIODS = [5, 15, 60]
-const DEFAULT = 15
+const PERIODS_IN_MINUTES = [5, 15, 60]
+const DEFAULT_MINUTES = 15
 
 export const minutesOf = ({ query }: Route): number =>
-  PERIODS.find((period) => String(period) === query["minutes"]) ?? DEFAULT
+  PERIODS_IN_MINUTES.find((period) => String(period) === query["minutes"]) ?? DEFAULT_MINUTES
 
 export const Period = ({ minutes }: { readonly minutes: number }) => {
   const { path, query } = useRoute()
@@ -16,7 +16,7 @@ export const Period = ({ minutes }: { readonly minutes: number }) => {
         value={minutes}
         onChange={({ currentTarget: { value } }) => go(hrefOf(path, { ...query, minutes: value }), true)}
       >
-        {PERIODS.map((period) => <option key={period} value={period}>{period} minutes</option>)}
+        {PERIODS_IN_MINUTES.map((period) => <option key={period} value={period}>{period} minutes</option>)}
       </select>
     </label>
   )

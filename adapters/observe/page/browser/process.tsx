@@ -1,4 +1,4 @@
-/** One process: where it runs and why, what has happened to it, and what it is busy with. */
+/** The view of one process: where it runs and why, its history, and its current work. */
 import type { Details } from "../../../../src/services/inspection/details.ts"
 import type { Explanation } from "../../../../src/Supervisor.ts"
 import { compareNames } from "../../../../src/util/compareNames.ts"
@@ -15,14 +15,14 @@ import { Sends } from "./sends.tsx"
 
 const REFRESH_MS = 2000
 
-type Found = Explanation & Partial<Details>
+type ProcessReport = Explanation & Partial<Details>
 
-interface Name {
+interface ProcessAddress {
   readonly sworm: string
   readonly name: string
 }
 
-const LEVELS: Readonly<Partial<Record<Found["status"], Level>>> = {
+const LEVELS: Readonly<Partial<Record<ProcessReport["status"], Level>>> = {
   down: "critical",
   waiting: "warning",
   moving: "warning"
@@ -35,7 +35,7 @@ const Fact = ({ children, label }: { readonly label: string; readonly children: 
   </div>
 )
 
-/** How many messages wait, and which: "3 messages: 2 × Get, Add". */
+/** Summarizes the waiting messages, as in "3 messages: 2 × Get, Add". */
 const mailboxText = (waiting: number, mailbox: Details["mailbox"] = []): string => {
   const counts = new Map<string, number>()
   for (const { message } of mailbox) counts.set(message, (counts.get(message) ?? 0) + 1)
@@ -44,8 +44,9 @@ const mailboxText = (waiting: number, mailbox: Details["mailbox"] = []): string 
   return waiting === 0 ? "empty" : `${countOf(waiting, "message")}: ${messages.join(", ")}`
 }
 
-const Facts = ({ found }: { readonly found: Found }) => {
-  const { aliases = [], aliveSince, groups = [], holder, keptBy, mailbox, metadata, timers = [], type, waiting } = found
+const Facts = ({ found: report }: { readonly found: ProcessReport }) => {
+  const { aliases = [], aliveSince, groups = [], holder, keptBy, mailbox, metadata, timers = [], type, waiting } =
+    report
   return (
     <dl class="facts">
       {type === undefined ? null : <Fact label="Type">{type}</Fact>}
@@ -83,20 +84,22 @@ const Facts = ({ found }: { readonly found: Found }) => {
   )
 }
 
-/** A view of the state that the process type declares, as it changes. */
-const View = ({ name, sworm, view }: Name & { readonly view: string }) => (
+/** Shows the live value of a view that the process type declares. */
+const View = ({ name, sworm, view }: ProcessAddress & { readonly view: string }) => (
   <Loaded live={useView({ sworm, name, view })}>
     {(value) => <pre>{JSON.stringify(value, null, 2)}</pre>}
   </Loaded>
 )
 
-/** Moves, restarts and ends a process. */
-const Actions = ({ candidates, holder, name, onDone, sworm }: Found & Name & { readonly onDone: () => void }) => {
+/** Renders the buttons that move, restart and delete a process. */
+const Actions = (
+  { candidates, holder, name, onDone, sworm }: ProcessReport & ProcessAddress & { readonly onDone: () => void }
+) => {
   const targets = candidates.map(({ node }) => node).filter((node) => node !== holder?.node).sort(compareNames)
-  const [chosen, choose] = useState("")
-  const target = targets.includes(chosen) ? chosen : targets[0]
-  const act = (path: string, more: object = {}) => async (): Promise<void> => {
-    await request(path, { body: { sworm, name, ...more } })
+  const [chosenNode, setChosenNode] = useState("")
+  const target = targets.includes(chosenNode) ? chosenNode : targets[0]
+  const makeAction = (path: string, extraFields: object = {}) => async (): Promise<void> => {
+    await request(path, { body: { sworm, name, ...extraFields } })
     onDone()
   }
   return (
@@ -105,31 +108,31 @@ const Actions = ({ candidates, holder, name, onDone, sworm }: Found & Name & { r
         <>
           <label>
             Move to{" "}
-            <select value={target} onChange={({ currentTarget: { value } }) => choose(value)}>
+            <select value={target} onChange={({ currentTarget: { value } }) => setChosenNode(value)}>
               {targets.map((node) => <option key={node} value={node}>{node}</option>)}
             </select>
           </label>
-          <Action label="Move" question={`Move ${name} to ${target}?`} act={act("move", { node: target })} />
+          <Action label="Move" question={`Move ${name} to ${target}?`} act={makeAction("move", { node: target })} />
         </>
       )}
       <Action
         label="Restart"
         question={`Restart ${name}? It continues as after a crash.`}
-        act={act("restart")}
+        act={makeAction("restart")}
       />
       <Action
         label="End"
         question={`End ${name} for good? Its state is deleted, and its name becomes free.`}
-        act={act("end")}
+        act={makeAction("end")}
         isDangerous
       />
     </div>
   )
 }
 
-export const Process = ({ name, sworm }: Name) => {
+export const Process = ({ name, sworm }: ProcessAddress) => {
   const [version, setVersion] = useState(0)
-  const live = useLive<Found>("why", { sworm, name }, REFRESH_MS, version)
+  const live = useLive<ProcessReport>("why", { sworm, name }, REFRESH_MS, version)
   return (
     <section aria-labelledby="process">
       <header>
@@ -137,33 +140,33 @@ export const Process = ({ name, sworm }: Name) => {
         <span class="hint">in {sworm}</span>
       </header>
       <Loaded live={live}>
-        {(found) => (
+        {(report) => (
           <>
             <p class="place">
-              <Status level={LEVELS[found.status] ?? "ok"}>{found.status}</Status>{" "}
-              {found.holder === undefined ? null : (
+              <Status level={LEVELS[report.status] ?? "ok"}>{report.status}</Status>{" "}
+              {report.holder === undefined ? null : (
                 <>
-                  on <NodeLink node={found.holder.node} />
+                  on <NodeLink node={report.holder.node} />
                 </>
               )}
-              {found.status !== "moving" || found.pendingMove === undefined ? null : (
+              {report.status !== "moving" || report.pendingMove === undefined ? null : (
                 <>
-                  , moves to <NodeLink node={found.pendingMove} />
+                  , moves to <NodeLink node={report.pendingMove} />
                 </>
               )}
             </p>
             <p>
-              <strong>Why there?</strong> {found.why}
+              <strong>Why there?</strong> {report.why}
             </p>
-            {found.holder === undefined
+            {report.holder === undefined
               ? null
-              : <Actions {...found} name={name} sworm={sworm} onDone={() => setVersion((last) => last + 1)} />}
-            {found.sends === undefined ? null : <Sends {...found.sends} />}
+              : <Actions {...report} name={name} sworm={sworm} onDone={() => setVersion((previous) => previous + 1)} />}
+            {report.sends === undefined ? null : <Sends {...report.sends} />}
             <div class="columns">
-              <div hidden={found.history.length === 0}>
+              <div hidden={report.history.length === 0}>
                 <h3>What happened to it</h3>
                 <ol class="list timeline">
-                  {found.history.toReversed().map(({ atMs, what }) => (
+                  {report.history.toReversed().map(({ atMs, what }) => (
                     <li key={`${atMs} ${what}`}>
                       <Time ms={atMs} /> <span>{what}</span>
                     </li>
@@ -172,16 +175,16 @@ export const Process = ({ name, sworm }: Name) => {
               </div>
               <div>
                 <h3>Details</h3>
-                <Facts found={found} />
+                <Facts found={report} />
               </div>
             </div>
-            {found.views?.map((view) => (
+            {report.views?.map((view) => (
               <div key={view}>
                 <h3>View “{view}”</h3>
                 <View name={name} sworm={sworm} view={view} />
               </div>
             ))}
-            <Contents name={name} sworm={sworm} hasViews={(found.views?.length ?? 0) > 0} />
+            <Contents name={name} sworm={sworm} hasViews={(report.views?.length ?? 0) > 0} />
           </>
         )}
       </Loaded>

@@ -3,20 +3,20 @@
 const TOKEN_KEY = "sworm token"
 let token = sessionStorage.getItem(TOKEN_KEY) ?? ""
 
-/** Keeps the token for this tab. */
-export const setToken = (given: string): void => {
-  token = given
-  sessionStorage.setItem(TOKEN_KEY, given)
+/** Stores the token for the lifetime of this tab. */
+export const setToken = (newToken: string): void => {
+  token = newToken
+  sessionStorage.setItem(TOKEN_KEY, newToken)
 }
 
-/** The node requires a token, and the request had none or a wrong one. */
+/** This error means that the node requires a token, and the request's token was missing or wrong. */
 export class TokenNeeded extends Error {}
 
 export const messageOf = (error: unknown): string =>
   error instanceof TypeError ? "The node does not respond" : (error as Error).message
 
 interface Options {
-  /** Makes it a POST request. */
+  /** The JSON body. A request with a body uses POST. */
   readonly body?: unknown
   readonly signal?: AbortSignal
 }
@@ -25,8 +25,8 @@ interface Options {
 export const request = async (path: string, { body, signal }: Options = {}): Promise<Response> => {
   const headers: Record<string, string> = token === "" ? {} : { authorization: `Bearer ${token}` }
   if (body !== undefined) headers["content-type"] = "application/json"
-  const post = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) }
-  const response = await fetch(path, { headers, ...post, ...signal === undefined ? {} : { signal } })
+  const postOptions = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) }
+  const response = await fetch(path, { headers, ...postOptions, ...signal === undefined ? {} : { signal } })
   if (response.ok) return response
   const { error } = await response.json().catch(() => ({}))
   const reason = error ?? `The node responded with status ${response.status}`
@@ -35,9 +35,9 @@ export const request = async (path: string, { body, signal }: Options = {}): Pro
 
 export type Parameters = Readonly<Record<string, string | number | undefined>>
 
-/** A path with its query; parameters that are empty or undefined are left out. */
+/** Appends a query to a path, omitting parameters that are empty or undefined. */
 export const withQuery = (path: string, parameters: Parameters): string => {
-  const given = Object.entries(parameters).filter(([, value]) => value !== undefined && value !== "")
-  const query = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString()
+  const entries = Object.entries(parameters).filter(([, value]) => value !== undefined && value !== "")
+  const query = new URLSearchParams(entries.map(([name, value]) => [name, String(value)])).toString()
   return query === "" ? path : `${path}?${query}`
 }

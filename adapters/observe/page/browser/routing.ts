@@ -1,22 +1,22 @@
 /**
- * Addresses of the views, such as `#/messages?sort=-p99`. They are in the fragment, so that they work behind a proxy
- * under any path.
+ * The URLs of the views, such as `#/messages?sort=-p99`. Routes are in the fragment, so that they work behind a proxy
+ * with any path prefix.
  */
 import { useEffect, useState } from "preact/hooks"
 import { type Parameters, withQuery } from "./requests.ts"
 
 export interface Route {
-  /** The view, and what it shows: `["node", "node-1"]`. */
+  /** The name of the view, followed by its arguments, as in `["node", "node-1"]`. */
   readonly path: ReadonlyArray<string>
   readonly query: Readonly<Record<string, string | undefined>>
 }
 
-/** Decodes a part of an address. One that somebody has mistyped stays as it is. */
-const decode = (part: string): string => {
+/** Decodes a path segment. A segment with invalid escapes is returned unchanged. */
+const decode = (segment: string): string => {
   try {
-    return decodeURIComponent(part)
+    return decodeURIComponent(segment)
   } catch {
-    return part
+    return segment
   }
 }
 
@@ -29,12 +29,12 @@ export const parseRoute = (hash: string): Route => {
 }
 
 export const hrefOf = (path: ReadonlyArray<string>, query: Parameters = {}): string =>
-  withQuery(`#/${path.map((part) => encodeURIComponent(part.toWellFormed())).join("/")}`, query)
+  withQuery(`#/${path.map((segment) => encodeURIComponent(segment.toWellFormed())).join("/")}`, query)
 
 export const nodeHref = (node: string): string => hrefOf(["node", node])
 export const processHref = (sworm: string, name: string): string => hrefOf(["process", sworm, name])
 
-/** Shows another view. With `replace`, "Back" doesn't return to the current one. */
+/** Navigates to another view. With `replace`, the current view is dropped from the browser's history. */
 export const go = (href: string, replace = false): void => {
   if (!replace) return void (location.hash = href)
   history.replaceState(null, "", href)

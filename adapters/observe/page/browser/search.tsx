@@ -8,20 +8,23 @@ import { Loaded, NodeLink, ProcessLink } from "./parts.tsx"
 import { go, hrefOf, processHref, useRoute } from "./routing.ts"
 
 const REFRESH_MS = 5000
-const PAGE = 100
-/** Larger numbers of matches are not counted. */
+const PAGE_SIZE = 100
+/** The node stops counting matches at this number. */
 const MAX_COUNTED = 1000
-const RESULTS = "results"
+const RESULTS_ID = "results"
 
 const resultLinks = (): ReadonlyArray<HTMLAnchorElement> => [
-  ...document.querySelectorAll<HTMLAnchorElement>(`#${RESULTS} a.name`)
+  ...document.querySelectorAll<HTMLAnchorElement>(`#${RESULTS_ID} a.name`)
 ]
 
-/** The search field. Each key updates the results; Enter opens the first one, and the arrows move through them. */
+/**
+ * Renders the search field. Each keystroke updates the results, Enter opens the first result, and the arrow keys move
+ * through the results.
+ */
 export const SearchField = () => {
   const { path: [view], query } = useRoute()
   const field = useRef<HTMLInputElement>(null)
-  const isShown = view === "processes"
+  const areResultsShown = view === "processes"
   useEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
       const isTyping = /INPUT|SELECT|TEXTAREA/.test(document.activeElement?.tagName ?? "")
@@ -33,7 +36,7 @@ export const SearchField = () => {
     return () => document.removeEventListener("keydown", onKey)
   }, [])
   const search = (text: string): void =>
-    go(hrefOf(["processes"], { text, sworm: isShown ? query["sworm"] : undefined }), isShown)
+    go(hrefOf(["processes"], { text, sworm: areResultsShown ? query["sworm"] : undefined }), areResultsShown)
   const onKeyDown = (event: TargetedKeyboardEvent<HTMLInputElement>): void => {
     if (event.key !== "ArrowDown") return
     event.preventDefault()
@@ -44,7 +47,7 @@ export const SearchField = () => {
       role="search"
       onSubmit={(event) => {
         event.preventDefault()
-        if (isShown) go(hrefOf(["processes"], { ...query, open: 1 }), true)
+        if (areResultsShown) go(hrefOf(["processes"], { ...query, open: 1 }), true)
       }}
     >
       <input
@@ -54,7 +57,7 @@ export const SearchField = () => {
         placeholder="Find a process  ( / )"
         autocomplete="off"
         spellcheck={false}
-        value={isShown ? query["text"] ?? "" : ""}
+        value={areResultsShown ? query["text"] ?? "" : ""}
         onInput={({ currentTarget: { value } }) => search(value)}
         onKeyDown={onKeyDown}
       />
@@ -68,9 +71,9 @@ const onArrow = (event: TargetedKeyboardEvent<HTMLElement>): void => {
   if (step === undefined) return
   event.preventDefault()
   const links = resultLinks()
-  const at = links.indexOf(document.activeElement as HTMLAnchorElement) + step
-  if (at < 0) document.querySelector<HTMLInputElement>("[role=search] input")!.focus()
-  else links[at]?.focus()
+  const nextIndex = links.indexOf(document.activeElement as HTMLAnchorElement) + step
+  if (nextIndex < 0) document.querySelector<HTMLInputElement>("[role=search] input")!.focus()
+  else links[nextIndex]?.focus()
 }
 
 interface Query {
@@ -78,9 +81,9 @@ interface Query {
   readonly sworm: string
 }
 
-/** Names that only the store has, because their processes are asleep. The store finds names by their beginning. */
-const Asleep = ({ sworm, text }: Query) => {
-  const live = useLive<StoredResponse>("stored", { sworm, prefix: text, limit: PAGE }, REFRESH_MS)
+/** Lists the sleeping processes, whose names only the store has. The store can search only by prefix. */
+const SleepingProcesses = ({ sworm, text }: Query) => {
+  const live = useLive<StoredResponse>("stored", { sworm, prefix: text, limit: PAGE_SIZE }, REFRESH_MS)
   const names = live.data?.names.filter(({ isAsleep }) => isAsleep) ?? []
   if (live.error !== undefined) return <p class="error">The store of {sworm}: {live.error}</p>
   if (names.length === 0) return null
@@ -116,7 +119,7 @@ const Results = ({ isPartial, matches, names }: FindResponse) => (
           <th scope="col">Node</th>
         </tr>
       </thead>
-      <tbody id={RESULTS} onKeyDown={onArrow}>
+      <tbody id={RESULTS_ID} onKeyDown={onArrow}>
         {names.map(({ name, node, sworm, type }) => (
           <tr key={JSON.stringify([sworm, name])}>
             <td>
@@ -140,30 +143,30 @@ const labelOf = ({ asleep = 0, names, sworm }: SwormsResponse[number]): string =
 export const Processes = () => {
   const { query } = useRoute()
   const { sworm = "", text = "" } = query
-  const found = useLive<FindResponse>("find", { text, sworm, limit: PAGE }, REFRESH_MS)
+  const searchResults = useLive<FindResponse>("find", { text, sworm, limit: PAGE_SIZE }, REFRESH_MS)
   const { data: sworms = [] } = useLive<SwormsResponse>("sworms", {}, REFRESH_MS)
-  const stored = sworms.filter((one) => one.isStored && (sworm === "" || one.sworm === sworm))
+  const durableSworms = sworms.filter((summary) => summary.isStored && (sworm === "" || summary.sworm === sworm))
   useEffect(() => {
-    if (query["open"] === undefined || found.isStale || found.data === undefined) return
-    const [first] = found.data.names
+    if (query["open"] === undefined || searchResults.isStale || searchResults.data === undefined) return
+    const [first] = searchResults.data.names
     go(hrefOf(["processes"], { text, sworm }), true)
     if (first !== undefined) go(processHref(first.sworm, first.name))
-  }, [query["open"], found.data])
-  const choose = (chosen: string): void => go(hrefOf(["processes"], { text, sworm: chosen }), true)
+  }, [query["open"], searchResults.data])
+  const selectSworm = (chosenSworm: string): void => go(hrefOf(["processes"], { text, sworm: chosenSworm }), true)
   return (
     <section aria-labelledby="processes">
       <header>
         <h2 id="processes">Processes</h2>
         <label>
           in{" "}
-          <select value={sworm} onChange={({ currentTarget: { value } }) => choose(value)}>
+          <select value={sworm} onChange={({ currentTarget: { value } }) => selectSworm(value)}>
             <option value="">all sworms</option>
-            {sworms.map((one) => <option key={one.sworm} value={one.sworm}>{labelOf(one)}</option>)}
+            {sworms.map((summary) => <option key={summary.sworm} value={summary.sworm}>{labelOf(summary)}</option>)}
           </select>
         </label>
       </header>
-      <Loaded live={found}>{(response) => <Results {...response} />}</Loaded>
-      {stored.map(({ sworm }) => <Asleep key={sworm} sworm={sworm} text={text} />)}
+      <Loaded live={searchResults}>{(response) => <Results {...response} />}</Loaded>
+      {durableSworms.map(({ sworm }) => <SleepingProcesses key={sworm} sworm={sworm} text={text} />)}
     </section>
   )
 }

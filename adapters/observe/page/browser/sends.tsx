@@ -1,4 +1,4 @@
-/** The stored sends of a process that are pending, and the senders that it remembers. */
+/** Shows the pending sends of a process, and the senders from which the process has recorded sends. */
 import type { SendsSummary, SendSummary } from "../../../../src/services/inspection/pendingSends.ts"
 import { countOf, formatMs } from "./format.ts"
 import { ProcessLink } from "./parts.tsx"
@@ -11,7 +11,8 @@ const PendingSend = ({ ageMs, message, name, sworm, why }: SendSummary) => (
   </li>
 )
 
-const More = ({ count }: { readonly count: number }) => count === 0 ? null : <li class="hint">and {count} more</li>
+const OmittedCount = ({ count }: { readonly count: number }) =>
+  count === 0 ? null : <li class="hint">and {count} more</li>
 
 export const Sends = ({ firstSenders, oldest, pending, senders }: SendsSummary) => (
   <div class="columns sends">
@@ -19,8 +20,8 @@ export const Sends = ({ firstSenders, oldest, pending, senders }: SendsSummary) 
       <div>
         <h3>{countOf(pending, "pending send")}</h3>
         <ol class="list">
-          {oldest.map((send, at) => <PendingSend key={at} {...send} />)}
-          <More count={pending - oldest.length} />
+          {oldest.map((send, index) => <PendingSend key={index} {...send} />)}
+          <OmittedCount count={pending - oldest.length} />
         </ol>
       </div>
     )}
@@ -28,12 +29,12 @@ export const Sends = ({ firstSenders, oldest, pending, senders }: SendsSummary) 
       <div>
         <h3>{countOf(senders, "sender")} on record</h3>
         <ol class="list">
-          {firstSenders.map(({ name, sworm }, at) => (
-            <li key={at}>
+          {firstSenders.map(({ name, sworm }, index) => (
+            <li key={index}>
               <ProcessLink sworm={sworm} name={name} /> <span class="hint">in {sworm}</span>
             </li>
           ))}
-          <More count={senders - firstSenders.length} />
+          <OmittedCount count={senders - firstSenders.length} />
         </ol>
       </div>
     )}

@@ -12,9 +12,14 @@ export const mapSeries = <A>(series: Series, map: (values: Values) => A): Readon
 /** The fewest points that a chart shows. */
 const MIN_POINTS = 12
 
-/** Where the first value is known, so that the charts of a young cluster begin there. */
+/**
+ * Returns the index at which a chart begins. Leading unknown values are skipped, so that a new cluster's charts aren't
+ * mostly empty.
+ */
 export const startOf = (columns: ReadonlyArray<Values>): number => {
   const length = columns[0]?.length ?? 0
-  const firsts = columns.map((values) => values.findIndex((value) => value !== null)).filter((at) => at >= 0)
-  return Math.max(0, Math.min(...firsts, length - MIN_POINTS))
+  const firstKnownIndexes = columns.map((values) => values.findIndex((value) => value !== null)).filter((index) =>
+    index >= 0
+  )
+  return Math.max(0, Math.min(...firstKnownIndexes, length - MIN_POINTS))
 }

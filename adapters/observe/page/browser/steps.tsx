@@ -5,8 +5,10 @@ import { Time } from "./parts.tsx"
 import { hrefOf, useRoute } from "./routing.ts"
 import { Code, formatJson } from "./values.tsx"
 
-/** Indents JSON. The words of a defect, and JSON that was cut, stay as they are. */
-const indented = (text: string): string => {
+/**
+ * Indents JSON. A string that isn't valid JSON, such as the message of a defect or a truncated value, stays unchanged.
+ */
+const indentJson = (text: string): string => {
   try {
     return formatJson(JSON.parse(text))
   } catch {
@@ -21,14 +23,14 @@ export const Value = ({ id, isCut, text }: ShownValue) => {
   }
   return (
     <>
-      <Code text={isCut ? `${text}…` : indented(text)} />
+      <Code text={isCut ? `${text}…` : indentJson(text)} />
       {isCut ? <a href={hrefOf(path, { ...query, whole: id })}>Show all</a> : null}
     </>
   )
 }
 
-/** The names that effect gives to its own steps, and what those are. */
-const OWN_STEPS = [
+/** The name patterns of the steps that Effect creates internally, each with the kind that the dashboard shows. */
+const BUILT_IN_STEPS = [
   [/^Activity\.retry\/(.*)\/\d+$/s, "retry"],
   [/^DurableQueue\/(.*)\/\w+$/s, "job"],
   [/^raceAll\/(?:Activity\/)?(.*)$/s, "race"]
@@ -38,10 +40,10 @@ export const labelOf = (
   { isCompensation, kind, name }: TimelineStep
 ): { readonly name: string; readonly kind: string } => {
   if (kind === "child") return { name: name.slice(0, name.lastIndexOf("/")), kind }
-  const own = OWN_STEPS.find(([pattern]) => pattern.test(name))
-  return own === undefined
+  const builtInStep = BUILT_IN_STEPS.find(([pattern]) => pattern.test(name))
+  return builtInStep === undefined
     ? { name, kind: isCompensation ? "compensation" : kind }
-    : { name: own[0].exec(name)![1]!, kind: own[1] }
+    : { name: builtInStep[0].exec(name)![1]!, kind: builtInStep[1] }
 }
 
 const StepName = ({ step }: { readonly step: TimelineStep }) => {
@@ -77,19 +79,19 @@ const Step = (
   { axis: { fromMs, lengthMs, nowMs }, step }: { readonly step: TimelineStep; readonly axis: TimeAxis }
 ) => {
   const { error, isEstimated, lastAttempts, outcome, result, startMs } = step
-  const share = (ms: number): string => `${100 * ms / lengthMs}%`
+  const percentOfAxis = (ms: number): string => `${100 * ms / lengthMs}%`
   const row = (
     <>
       <StepName step={step} />
       <span class={`outcome ${outcome}`}>{outcome}</span>
       <span class="track">
-        {lastAttempts.map((attempt, at) => {
+        {lastAttempts.map((attempt, index) => {
           const tookMs = endOf(attempt, nowMs) - attempt.startMs
           return (
             <i
-              key={at}
+              key={index}
               class={attempt.outcome}
-              style={{ left: share(attempt.startMs - fromMs), width: share(tookMs) }}
+              style={{ left: percentOfAxis(attempt.startMs - fromMs), width: percentOfAxis(tookMs) }}
               title={`${formatPrecise(attempt.startMs)}: ${attempt.outcome}, ${formatDuration(tookMs)}`}
             />
           )

@@ -1,4 +1,4 @@
-/** A table that its readers can sort. The order is in the address: `sort=p99`, or `sort=-p99` for the largest first. */
+/** A sortable table. The order is part of the URL: `sort=p99` is ascending, and `sort=-p99` is descending. */
 import type { ComponentChildren } from "preact"
 import { compareNames } from "../../../../src/util/compareNames.ts"
 import { go, hrefOf, useRoute } from "./routing.ts"
@@ -12,7 +12,7 @@ export interface Column<Row> {
   readonly value: (row: Row) => Value
   readonly show: (row: Row) => ComponentChildren
   readonly isText?: boolean
-  /** Whether phones leave it out. */
+  /** Whether the column is hidden on narrow screens. */
   readonly isMinor?: boolean
 }
 
@@ -38,20 +38,20 @@ interface TableProps<Row> {
   readonly columns: ReadonlyArray<Column<Row>>
   readonly rows: ReadonlyArray<Row>
   readonly keyOf: (row: Row) => string
-  /** The order until the reader chooses another one; without it, that of `rows`. */
+  /** The order until the user chooses another. Default: the order of `rows`. */
   readonly sort?: string
-  /** What to show instead of no rows. */
+  /** The content that replaces the table if there are no rows. */
   readonly empty: ComponentChildren
 }
 
 export const Table = <Row extends object>(
-  { caption, columns, empty, keyOf, rows, sort: initial = "" }: TableProps<Row>
+  { caption, columns, empty, keyOf, rows, sort: initialSort = "" }: TableProps<Row>
 ) => {
   const { path, query } = useRoute()
-  const sort = query["sort"] ?? initial
+  const sort = query["sort"] ?? initialSort
   const sortBy = ({ id, isText }: Column<Row>): void => {
-    const [first, second] = isText ? [id, `-${id}`] : [`-${id}`, id]
-    go(hrefOf(path, { ...query, sort: sort === first ? second : first }), true)
+    const [preferredSort, reversedSort] = isText ? [id, `-${id}`] : [`-${id}`, id]
+    go(hrefOf(path, { ...query, sort: sort === preferredSort ? reversedSort : preferredSort }), true)
   }
   const orderOf = (id: string) => sort === id ? "ascending" : sort === `-${id}` ? "descending" : "none"
   const classOf = ({ isMinor, isText }: Column<Row>): string =>

@@ -1,54 +1,56 @@
-/** Stored values, and the links between the pages of a list. */
+/** Components that display stored values, and the links between the pages of a list. */
 import { useMemo, useState } from "preact/hooks"
 import { formatNumber } from "./format.ts"
 import { hrefOf, useRoute } from "./routing.ts"
 
 const LINES_PER_PAGE = 200
 /** JSON of up to this length stays on one line. */
-const SHORT = 80
+const MAX_ONE_LINE_LENGTH = 80
 
-const hidingSecrets = (_: string, value: unknown): unknown =>
+const redactSecrets = (_: string, value: unknown): unknown =>
   typeof value === "object" && value !== null && "~redacted" in value ? "<redacted>" : value
 
 export const formatJson = (value: unknown): string => {
-  const text = JSON.stringify(value, hidingSecrets, 2) ?? ""
+  const text = JSON.stringify(value, redactSecrets, 2) ?? ""
   const line = text.replace(/\n */g, " ")
-  return line.length <= SHORT ? line : text
+  return line.length <= MAX_ONE_LINE_LENGTH ? line : text
 }
 
 const rangeOf = (from: number, size: number, count: number): string =>
   `${formatNumber(Math.min(from + 1, count))}–${formatNumber(Math.min(from + size, count))} of ${formatNumber(count)}`
 
-/** A text; a long one page by page. */
+/** Renders preformatted text, and paginates it if it is long. */
 export const Code = ({ text }: { readonly text: string }) => {
   const lines = useMemo(() => text.split("\n"), [text])
-  const [chosen, choose] = useState(0)
-  const from = chosen < lines.length ? chosen : 0
+  const [chosenOffset, setChosenOffset] = useState(0)
+  const from = chosenOffset < lines.length ? chosenOffset : 0
   const next = from + LINES_PER_PAGE
   return (
     <>
       <pre key={from} class="code">{lines.slice(from, next).join("\n")}</pre>
       {lines.length <= LINES_PER_PAGE ? null : (
         <p class="pages">
-          <button type="button" disabled={from === 0} onClick={() => choose(from - LINES_PER_PAGE)}>Previous</button>
+          <button type="button" disabled={from === 0} onClick={() => setChosenOffset(from - LINES_PER_PAGE)}>
+            Previous
+          </button>
           <span class="hint">Lines {rangeOf(from, LINES_PER_PAGE, lines.length)}</span>
-          <button type="button" disabled={next >= lines.length} onClick={() => choose(next)}>Next</button>
+          <button type="button" disabled={next >= lines.length} onClick={() => setChosenOffset(next)}>Next</button>
         </p>
       )}
     </>
   )
 }
 
-/** The links of a list whose offset is `from` in the address. */
+/** Renders the links to the previous and the next page. The URL's parameter `from` has the current offset. */
 export const Pages = ({ count, size }: { readonly count: number; readonly size: number }) => {
   const { path, query } = useRoute()
   const from = Number(query["from"] ?? 0)
-  const to = (first: number): string => hrefOf(path, { ...query, from: first > 0 ? first : undefined })
+  const hrefAt = (offset: number): string => hrefOf(path, { ...query, from: offset > 0 ? offset : undefined })
   return from === 0 && count <= size ? null : (
     <p class="pages">
-      <span>{from === 0 ? null : <a href={to(from - size)}>Previous page</a>}</span>
+      <span>{from === 0 ? null : <a href={hrefAt(from - size)}>Previous page</a>}</span>
       <span class="hint">{rangeOf(from, size, count)}</span>
-      <span>{from + size >= count ? null : <a href={to(from + size)}>Next page</a>}</span>
+      <span>{from + size >= count ? null : <a href={hrefAt(from + size)}>Next page</a>}</span>
     </p>
   )
 }

@@ -1,4 +1,4 @@
-/** The executions of workflows: their counts by status, and the newest. */
+/** The view of workflows, with the number of executions by status and a list of the newest executions. */
 import type { ExecutionsResponse, NewestResponse } from "../../responses.ts"
 import { formatNumber } from "./format.ts"
 import { useLive } from "./live.ts"
@@ -30,12 +30,12 @@ export const StatusOf = ({ status }: { readonly status: ExecutionStatus }) => (
 const timeColumn = <Row extends object>(
   id: string,
   label: string,
-  of: (row: Row) => number | undefined
+  timeOf: (row: Row) => number | undefined
 ): Column<Row> => ({
   id,
   label,
-  value: (row) => of(row) ?? null,
-  show: (row) => of(row) === undefined ? null : <Time ms={of(row)!} />
+  value: (row) => timeOf(row) ?? null,
+  show: (row) => timeOf(row) === undefined ? null : <Time ms={timeOf(row)!} />
 })
 
 const executionColumns = (workflow: string): ReadonlyArray<Column<ExecutionRow>> => [
@@ -70,8 +70,10 @@ const ExecutionTable = ({ executions, next, workflow }: WorkflowProps & Executio
   />
 )
 
-/** All executions, which only the store has. */
-const ById = ({ workflow }: WorkflowProps) => {
+/**
+ * Lists all executions in the order of their ids. This list is read from the store, since memory has only the newest.
+ */
+const ExecutionsById = ({ workflow }: WorkflowProps) => {
   const { path, query: { after, status } } = useRoute()
   return (
     <Loaded live={useLive<ExecutionsResponse>("executions", { workflow, status, after }, REFRESH_MS)}>
@@ -120,7 +122,7 @@ const Executions = ({ workflow }: WorkflowProps) => {
           <Counts counts={counts} />
           {error === undefined ? null : <p class="error" role="alert">These may be outdated. {error}</p>}
           {isComplete ? null : <p class="empty">Still counting: some executions are missing</p>}
-          {order === "id" || after !== undefined ? <ById workflow={workflow} /> : (
+          {order === "id" || after !== undefined ? <ExecutionsById workflow={workflow} /> : (
             <>
               <ExecutionTable workflow={workflow} executions={executions} />
               <Pages count={listed} size={pageSize} />
@@ -152,23 +154,29 @@ const OpenByKey = ({ workflow }: WorkflowProps) => (
 
 export const Workflows = ({ chosen }: { readonly chosen: string }) => {
   const live = useLive<ReadonlyArray<string>>("workflows", {}, REFRESH_MS)
-  const shown = chosen || live.data?.[0]
+  const shownWorkflow = chosen || live.data?.[0]
   return (
     <section>
       <header>
         <h2>Workflows</h2>
         <nav class="choices" aria-label="Workflows">
-          {live.data?.map((one) => (
-            <a key={one} href={hrefOf(["workflows", one])} aria-current={one === shown ? "true" : undefined}>{one}</a>
+          {live.data?.map((workflow) => (
+            <a
+              key={workflow}
+              href={hrefOf(["workflows", workflow])}
+              aria-current={workflow === shownWorkflow ? "true" : undefined}
+            >
+              {workflow}
+            </a>
           ))}
         </nav>
-        {shown === undefined ? null : <OpenByKey workflow={shown} />}
+        {shownWorkflow === undefined ? null : <OpenByKey workflow={shownWorkflow} />}
       </header>
       <Loaded live={live}>
         {() =>
-          shown === undefined
+          shownWorkflow === undefined
             ? <p class="empty">No node runs a workflow</p>
-            : <Executions key={shown} workflow={shown} />}
+            : <Executions key={shownWorkflow} workflow={shownWorkflow} />}
       </Loaded>
     </section>
   )
