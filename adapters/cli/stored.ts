@@ -1,7 +1,7 @@
 /** Implements `sworm stored`, which lists and counts durable names. */
 import { Argument, Command, Flag } from "effect/cli"
 import type { StoredResponse } from "../observe/responses.ts"
-import { NOT_JSON, parseFilter, passes } from "../observe/storedFilter.ts"
+import { INVALID_METADATA_ADVICE, matchesFilter, parseFilter } from "../observe/storedFilter.ts"
 import { type CommandBody, commonFlags, type CommonOptions, optionalFlag, printingOutput } from "./options.ts"
 import { faint, table } from "./output.ts"
 import { CommandError, ExitCode, get } from "./request.ts"
@@ -27,7 +27,9 @@ interface StoredOptions extends CommonOptions {
 function* list(options: StoredOptions): CommandBody {
   const { count: isCount, group, metadata, prefix, sworm, type } = options
   const filter = parseFilter(type, metadata)
-  if (filter === undefined) return yield* new CommandError({ code: ExitCode.usage, message: `--metadata: ${NOT_JSON}` })
+  if (filter === undefined) {
+    return yield* new CommandError({ code: ExitCode.usage, message: `--metadata: ${INVALID_METADATA_ADVICE}` })
+  }
   if (options.limit < 0) {
     return yield* new CommandError({ code: ExitCode.usage, message: "--limit: give a number above 0" })
   }
@@ -40,7 +42,7 @@ function* list(options: StoredOptions): CommandBody {
       ...{ sworm, prefix, group, type, metadata, after: next },
       ...isCount ? { count: "true", limit: PAGE_SIZE } : { limit: limit - names.length }
     })
-    const found = page.names.filter((entry) => passes(entry, filter))
+    const found = page.names.filter((entry) => matchesFilter(entry, filter))
     count += page.count ?? found.length
     if (!isCount) names.push(...found)
     next = page.next

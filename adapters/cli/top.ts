@@ -3,7 +3,7 @@
  * calls.
  */
 import type { Conditions } from "../../src/services/inspection/conditions.ts"
-import { inMs } from "../observe/slowCalls.ts"
+import { formatMillis } from "../observe/slowCalls.ts"
 import { red, table } from "./output.ts"
 
 /** The control sequence that clears the terminal. */
@@ -40,8 +40,8 @@ const slowest = ({ nodes }: LoadSample, which: "messages" | "processes"): Readon
     sworm,
     node,
     calls,
-    inMs(ms),
-    inMs(longestMs),
+    formatMillis(ms),
+    formatMillis(longestMs),
     mostly
   ])
   const heading = which === "messages" ? "SLOWEST MESSAGES" : "SLOWEST PROCESSES"

@@ -12,7 +12,7 @@ import { Registry } from "../../src/Registry.ts"
 import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { SWORM_PREFIX } from "../workflow/sworms.ts"
 import { whyTooDeep } from "./nesting.ts"
-import { json, refuse, streamed, toJsonText } from "./routes.ts"
+import { errorResponse, json, streamResponse, toJsonText } from "./routes.ts"
 
 const ShortText = Schema.String.check(Schema.isMaxLength(512))
 const processFields = { sworm: ShortText, name: ShortText }
@@ -32,7 +32,7 @@ export const withBody = <A, I>(schema: Schema.Codec<A, I>, respond: (body: A) =>
   HttpServerRequest.HttpServerRequest
 > =>
   Effect.matchEffect(Effect.andThen(checkDepth, HttpServerRequest.schemaBodyJson(schema)), {
-    onFailure: (error) => Effect.succeed(refuse(error.message)),
+    onFailure: (error) => Effect.succeed(errorResponse(error.message)),
     onSuccess: respond
   })
 
@@ -42,7 +42,7 @@ const reasonOf = (error: unknown): string =>
 /** Responds with the result of an action, or with the reason of its failure. */
 const respondWithOutcome = <A>(action: Effect.Effect<A, unknown>): ResponseEffect =>
   Effect.match(action, {
-    onFailure: (error) => refuse(reasonOf(error), 409),
+    onFailure: (error) => errorResponse(reasonOf(error), 409),
     onSuccess: (value) => json({ done: value ?? true })
   })
 
@@ -53,7 +53,7 @@ const callHandler = (inside: Inside | undefined, dispatch: Dispatch) =>
     Effect.matchEffect(
       inside?.message(body.sworm, body.name, body.message) ?? Effect.fail(`use a node that hosts "${body.sworm}"`),
       {
-        onFailure: (why) => Effect.succeed(refuse(why, 404)),
+        onFailure: (why) => Effect.succeed(errorResponse(why, 404)),
         onSuccess: (message) => callProcess(dispatch, message, body)
       }
     ))
@@ -63,19 +63,19 @@ const callProcess = (
   message: Message,
   { message: tag, name, payload, sworm }: typeof CallBody.Type
 ): ResponseEffect => {
-  if (message.isStream) return Effect.succeed(refuse("the reply is a stream, which only a program can read"))
+  if (message.isStream) return Effect.succeed(errorResponse("the reply is a stream, which only a program can read"))
   // The timeline contains values that are private unless the option `states` is set.
-  if (sworm.startsWith(SWORM_PREFIX) && tag === "Timeline") return Effect.succeed(refuse("use /timeline", 403))
+  if (sworm.startsWith(SWORM_PREFIX) && tag === "Timeline") return Effect.succeed(errorResponse("use /timeline", 403))
   const decoded = payload === undefined ? Exit.succeed(undefined) : message.payload.decode(payload)
-  if (Exit.isFailure(decoded)) return Effect.succeed(refuse(reasonOf(Cause.squash(decoded.cause))))
+  if (Exit.isFailure(decoded)) return Effect.succeed(errorResponse(reasonOf(Cause.squash(decoded.cause))))
   const whyAltered = payload === undefined ? undefined : whyPayloadIsAltered(message.payload, payload, decoded.value)
-  if (whyAltered !== undefined) return Effect.succeed(refuse(whyAltered))
+  if (whyAltered !== undefined) return Effect.succeed(errorResponse(whyAltered))
   const encodedResponse = Effect.flatMap(
     dispatch.call({ sworm, name, timeoutMs: dispatch.timeoutMs ?? DEFAULT_TIMEOUT_MS }, message, decoded.value),
     message.success.encode
   )
   return Effect.match(encodedResponse, {
-    onFailure: (error) => refuse(reasonOf(error), 409),
+    onFailure: (error) => errorResponse(reasonOf(error), 409),
     onSuccess: (value) => json({ answer: value ?? null })
   })
 }
@@ -90,12 +90,12 @@ const drainHandler = ({ drain: drainHandler }: Handoff) =>
           Stream.map((progress) => `${JSON.stringify(progress)}\n`),
           Stream.catchCause((cause) => Stream.make(`${JSON.stringify({ error: reasonOf(Cause.squash(cause)) })}\n`))
         )
-        return streamed(lines, "application/x-ndjson")
+        return streamResponse(lines, "application/x-ndjson")
       })
   )
 
 /** Adds the routes that modify the cluster. */
-export const actions = Layer.effectDiscard(Effect.gen(function* () {
+export const actionRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const [handoff, registry, dispatch] = [yield* Handoff, yield* Registry, yield* Dispatch]
   const inside = lookInside(yield* inspectedMembership)

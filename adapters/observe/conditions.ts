@@ -128,7 +128,7 @@ export interface ConditionFinding extends Finding {
 }
 
 /** Formats node ids as a comma-separated list in quotes. */
-export const quoted = (nodes: ReadonlyArray<string>): string => nodes.map((node) => `"${node}"`).join(", ")
+export const quoteNodes = (nodes: ReadonlyArray<string>): string => nodes.map((node) => `"${node}"`).join(", ")
 
 /** Extracts the obstacles from each node's report. A node that hasn't responded has no obstacles. */
 export const obstaclesIn = (reports: NodeReports): ReadonlyArray<NodeObstacles> =>
@@ -147,7 +147,9 @@ const summaryOf = (
   obstaclesOfKind: ReadonlyArray<Obstacle & { readonly node: string }>
 ): string => {
   const { kind, text } = obstaclesOfKind[0]!
-  if (of === "store") return `${text} (seen on ${quoted(obstaclesOfKind.map(({ node }) => node))} in the last minute)`
+  if (of === "store") {
+    return `${text} (seen on ${quoteNodes(obstaclesOfKind.map(({ node }) => node))} in the last minute)`
+  }
   const counts = obstaclesOfKind.map(({ count }) => count)
   const otherCases =
     (CLUSTER_WIDE_KINDS.includes(kind) ? Math.max(...counts) : counts.reduce((sum, count) => sum + count)) - 1

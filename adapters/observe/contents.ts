@@ -5,14 +5,14 @@
 import { Effect, Schema, Stream } from "effect"
 import type { StateReading } from "../../src/services/inspection/storedStates.ts"
 import type { ContentsResponse } from "./responses.ts"
-import { json, text, withQuery } from "./routes.ts"
+import { json, ShortText, withQuery } from "./routes.ts"
 
 const ENTRIES_PER_PAGE = 25
 
 const ContentsQuery = Schema.Struct({
-  sworm: text,
-  name: text,
-  collection: Schema.optionalKey(text),
+  sworm: ShortText,
+  name: ShortText,
+  collection: Schema.optionalKey(ShortText),
   /** The key after which the page begins. It is encoded as JSON, since `1` and `"1"` are different keys. */
   after: Schema.optionalKey(Schema.fromJsonString(Schema.Union([Schema.String, Schema.Int])))
 })
@@ -34,7 +34,7 @@ const readContents = Effect.fnUntraced(function* (
  * Handles `/contents`. Many processes have no stored state, so a missing state gets a regular response with the reason,
  * and no error status.
  */
-export const contents = (states: StateReading) =>
+export const contentsHandler = (states: StateReading) =>
   withQuery(
     ContentsQuery,
     (query) => Effect.match(readContents(states, query), { onFailure: (whyNot) => json({ whyNot }), onSuccess: json })

@@ -11,9 +11,9 @@ import { makeDiagnosis } from "./diagnosis.ts"
 import { mergeEvents, pageOf } from "./happened.ts"
 import { messagesOf } from "./messageTimes.ts"
 import { MetricsRefresh } from "./metrics.ts"
-import { emptySeries, SharedCharts } from "./overview.ts"
+import { ChartCache, emptySeries } from "./overview.ts"
 import type { OverviewResponse } from "./responses.ts"
-import { count, json, text, withQuery } from "./routes.ts"
+import { CountParameter, json, ShortText, withQuery } from "./routes.ts"
 
 const RESPONSE_TTL = "1 second"
 const EVENTS_TTL = "2 seconds"
@@ -52,19 +52,19 @@ const cachedByMinutes = (respond: (minutes: number) => Effect.Effect<unknown>) =
 }
 
 /** Adds the routes `/overview`, `/messages` and `/happened`. */
-export const dashboard = Layer.effectDiscard(Effect.gen(function* () {
+export const dashboardRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const [membership, refresh] = [yield* inspectedMembership, yield* MetricsRefresh]
   const inside = lookInside(membership)
   const record = inside?.record ?? EMPTY_RECORD
   const diagnosis = makeDiagnosis(membership, refresh)
 
-  const chartCache = new SharedCharts()
+  const chartCache = new ChartCache()
   const overview = (minutes: number): Effect.Effect<OverviewResponse> =>
     Effect.gen(function* () {
       const [nodes, findings] = yield* Effect.all([record.nodes, diagnosis], { concurrency: "unbounded" })
-      const charts = chartCache.of(nodes, minutes, record.slot())
-      const replacedNodes = new Set(yield* refresh.replaced)
+      const charts = chartCache.chartsFor(nodes, minutes, record.slot())
+      const replacedNodes = new Set(yield* refresh.replacedNodes)
       const silentNodes = new Set(nodes.flatMap(({ isSilent, node }) => isSilent ? [node] : []))
       const [members, namesByNode] = [yield* membership.members, inside?.loads() ?? {}]
       return {
@@ -101,9 +101,9 @@ export const dashboard = Layer.effectDiscard(Effect.gen(function* () {
     "/happened",
     withQuery(
       Schema.Struct({
-        kinds: Schema.optionalKey(text),
-        before: Schema.optionalKey(count),
-        limit: Schema.optionalKey(count)
+        kinds: Schema.optionalKey(ShortText),
+        before: Schema.optionalKey(CountParameter),
+        limit: Schema.optionalKey(CountParameter)
       }),
       ({ before = Infinity, kinds = "", limit = 100 }) =>
         Effect.map(events, (allEvents) =>

@@ -21,13 +21,17 @@ export interface ObservedEvent {
 
 export interface EventFeed {
   /** Emits new events, including the moves between any two nodes. */
-  readonly all: Stream.Stream<ObservedEvent>
+  readonly liveEvents: Stream.Stream<ObservedEvent>
   /** Returns the recent events, oldest first. They include only those moves that started on this node. */
-  readonly lately: () => ReadonlyArray<ObservedEvent>
+  readonly recentEvents: () => ReadonlyArray<ObservedEvent>
 }
 
 /** Creates the feed, which records recent events until the scope closes. */
-export const watch: Effect.Effect<EventFeed, never, Membership | Supervisor | Registry | Handoff | Scope.Scope> = Effect
+export const makeEventFeed: Effect.Effect<
+  EventFeed,
+  never,
+  Membership | Supervisor | Registry | Handoff | Scope.Scope
+> = Effect
   .gen(function* () {
     const [membership, supervisor] = [yield* Membership, yield* Supervisor]
     const [registry, handoff] = [yield* Registry, yield* Handoff]
@@ -66,5 +70,5 @@ export const watch: Effect.Effect<EventFeed, never, Membership | Supervisor | Re
           if (recentEvents.length > MAX_RECENT_EVENTS) recentEvents.shift()
         }))
     )
-    return { all: Stream.merge(memberAndProcessEvents, moves), lately: () => recentEvents }
+    return { liveEvents: Stream.merge(memberAndProcessEvents, moves), recentEvents: () => recentEvents }
   })

@@ -39,7 +39,7 @@ export interface ExecutionScan {
   /** Returns the summary of each workflow from memory, without a request to a store or another node. */
   readonly summaries: () => ReadonlyArray<WorkflowSummary>
   /** Waits until each workflow has been scanned once, but no longer than `limit`. */
-  readonly awaitFirst: (limit: Duration.Input) => Effect.Effect<void>
+  readonly awaitFirstScan: (limit: Duration.Input) => Effect.Effect<void>
 }
 
 const isListed = Schema.is(ListedExecution)
@@ -50,18 +50,19 @@ const entryOf = (id: string, metadata: unknown): ExecutionEntry =>
 interface ScanProgress {
   readonly tally: ExecutionTally
   /** The last id that was read. */
-  after: string | undefined
+  lastReadId: string | undefined
   /**
    * The changes to executions that the scan hasn't reached yet. The page that is being read may predate these changes,
    * so they are applied after that page.
    */
-  readonly overtaking: Map<string, readonly [before: ExecutionEntry, after: ExecutionEntry | undefined]>
+  readonly bufferedChanges: Map<string, readonly [before: ExecutionEntry, after: ExecutionEntry | undefined]>
 }
 
-const hasPassed = ({ after }: ScanProgress, id: string): boolean => after !== undefined && compareUtf8(id, after) <= 0
+const hasPassed = ({ lastReadId }: ScanProgress, id: string): boolean =>
+  lastReadId !== undefined && compareUtf8(id, lastReadId) <= 0
 
 class WorkflowScan {
-  readonly scanned: Latch.Latch = Latch.makeUnsafe(false)
+  readonly firstScanDone: Latch.Latch = Latch.makeUnsafe(false)
   readonly #workflow: string
   readonly #sworm: string
   readonly #registry: Registry
@@ -81,7 +82,7 @@ class WorkflowScan {
     return {
       workflow: this.#workflow,
       counts: this.#publishedTally.counts,
-      isComplete: this.scanned.isOpen(),
+      isComplete: this.firstScanDone.isOpen(),
       error: this.#error,
       newest: (status) => this.#publishedTally.newest(status)
     }
@@ -117,22 +118,24 @@ class WorkflowScan {
     const progress = this.#progress
     if (progress === undefined) return
     if (hasPassed(progress, id)) progress.tally.change(before, after)
-    else if (progress.overtaking.size < MAX_BUFFERED_CHANGES) progress.overtaking.set(id, [after ?? before, after])
+    else if (progress.bufferedChanges.size < MAX_BUFFERED_CHANGES) {
+      progress.bufferedChanges.set(id, [after ?? before, after])
+    }
   }
 
   readonly #scan = Effect.fnUntraced({ self: this }, function* (this: WorkflowScan) {
-    const progress: ScanProgress = { tally: new ExecutionTally(), after: undefined, overtaking: new Map() }
+    const progress: ScanProgress = { tally: new ExecutionTally(), lastReadId: undefined, bufferedChanges: new Map() }
     this.#progress = progress
-    yield* Stream.suspend(() => this.#storedNames.all(this.#sworm, { after: progress.after })).pipe(
+    yield* Stream.suspend(() => this.#storedNames.all(this.#sworm, { after: progress.lastReadId })).pipe(
       Stream.runForEachArray((page) => this.#countPage(progress, page)),
       Effect.tapError(({ message }) => Effect.sync(() => this.#error = message)),
       Effect.retry(Schedule.spaced(RETRY_MS)),
       Effect.orDie
     )
-    for (const change of progress.overtaking.values()) progress.tally.change(...change)
+    for (const change of progress.bufferedChanges.values()) progress.tally.change(...change)
     this.#publishedTally = progress.tally
     this.#progress = this.#error = undefined
-    yield* this.scanned.open
+    yield* this.firstScanDone.open
   })
 
   readonly #countPage = Effect.fnUntraced(
@@ -146,11 +149,11 @@ class WorkflowScan {
           : Option.getOrUndefined(yield* this.#registry.entry(this.#sworm, name))
         const entry = entryOf(name, registryEntry?.metadata ?? metadata)
         progress.tally.add(entry)
-        progress.after = name
-        if (!this.scanned.isOpen()) this.#publishedTally.add(entry)
+        progress.lastReadId = name
+        if (!this.firstScanDone.isOpen()) this.#publishedTally.add(entry)
       }
-      for (const [id, change] of progress.overtaking) if (hasPassed(progress, id)) progress.tally.change(...change)
-      progress.overtaking.clear()
+      for (const [id, change] of progress.bufferedChanges) if (hasPassed(progress, id)) progress.tally.change(...change)
+      progress.bufferedChanges.clear()
       yield* Effect.sleep(Math.ceil(page.length * PAUSE_PER_NAME_MS))
     }
   )
@@ -177,10 +180,13 @@ export const makeExecutionScan: Effect.Effect<ExecutionScan, never, Membership |
       }
     })
     yield* Effect.forkScoped(Effect.repeat(findWorkflows, Schedule.spaced(FIND_WORKFLOWS_EVERY_MS)))
-    const awaitFirstScans = Effect.suspend(() => Effect.forEach([...scans.values()], (scan) => scan.scanned.await))
+    const awaitFirstScans = Effect.suspend(() =>
+      Effect.forEach([...scans.values()], (scan) => scan.firstScanDone.await)
+    )
     return {
       summaries: () => [...scans.keys()].sort().map((workflow) => scans.get(workflow)!.summary),
-      awaitFirst: (limit) => Effect.andThen(findWorkflows, Effect.asVoid(Effect.timeoutOption(awaitFirstScans, limit)))
+      awaitFirstScan: (limit) =>
+        Effect.andThen(findWorkflows, Effect.asVoid(Effect.timeoutOption(awaitFirstScans, limit)))
     }
   }
 )

@@ -7,7 +7,7 @@ import { STEPS_PER_PAGE, type TimelineQuery } from "../workflow/timelineSchema.t
 import type { TimelineResponse } from "./responses.ts"
 
 /** Calls the execution's process, and builds the response of `/timeline`. */
-export const askTimeline = Effect.fnUntraced(function* (
+export const requestTimeline = Effect.fnUntraced(function* (
   sworm: WorkflowClient,
   entry: ExecutionEntry,
   query: TimelineQuery

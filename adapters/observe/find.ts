@@ -3,27 +3,27 @@ import { Effect, Layer, Schema } from "effect"
 import { HttpRouter } from "effect/http"
 import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import type { FindResponse } from "./responses.ts"
-import { count, json, refuse, text, withQuery } from "./routes.ts"
+import { CountParameter, errorResponse, json, ShortText, withQuery } from "./routes.ts"
 
 const MAX_RESULTS = 500
 /** One search examines at most this many names. */
 const MAX_EXAMINED_NAMES = 200_000
 
 const Query = Schema.Struct({
-  text: Schema.optionalKey(text),
-  sworm: Schema.optionalKey(text),
-  limit: Schema.optionalKey(count)
+  text: Schema.optionalKey(ShortText),
+  sworm: Schema.optionalKey(ShortText),
+  limit: Schema.optionalKey(CountParameter)
 })
 
 /** Adds the route `/find`. */
-export const find = Layer.effectDiscard(Effect.gen(function* () {
+export const findRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const inside = lookInside(yield* inspectedMembership)
   yield* add(
     "GET",
     "/find",
     withQuery(Query, ({ limit = 100, sworm, text = "" }) => {
-      if (inside === undefined) return Effect.succeed(refuse("this backend does not support searching", 501))
+      if (inside === undefined) return Effect.succeed(errorResponse("this backend does not support searching", 501))
       const limits = { maxResults: Math.min(Math.max(1, limit), MAX_RESULTS), maxExamined: MAX_EXAMINED_NAMES }
       return Effect.map(inside.find(text, sworm, limits), ({ names, ...searchSummary }) => {
         const response: FindResponse = {

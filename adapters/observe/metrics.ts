@@ -152,7 +152,7 @@ const MEMBER_STATUSES = ["alive", "suspect", "leaving", "left", "dead"]
 interface ObservedServices extends Pick<MetricsRefresh, "obstacles" | "sleepers"> {
   readonly registry: Registry
   readonly membership: Membership
-  readonly missing: Effect.Effect<ReadonlyArray<string>>
+  readonly missingNodeIds: Effect.Effect<ReadonlyArray<string>>
 }
 
 /**
@@ -175,7 +175,7 @@ const makeGauges = Effect.acquireRelease(
 
 /** Creates an effect that updates the gauges. The effect runs every few seconds, and before `/metrics` responds. */
 const makeRefresh = (
-  { membership, missing, obstacles, registry, sleepers }: ObservedServices,
+  { membership, missingNodeIds, obstacles, registry, sleepers }: ObservedServices,
   gauges: Effect.Success<typeof makeGauges>
 ) => {
   const inside: Inside | undefined = lookInside(membership)
@@ -188,7 +188,7 @@ const makeRefresh = (
       ...MEMBER_STATUSES.map((status) => [{ status }, 0] as const),
       ...members.map(({ status }) => [{ status }, 1] as const)
     ])
-    yield* Metric.update(missingNodesGauge, (yield* missing).length)
+    yield* Metric.update(missingNodesGauge, (yield* missingNodeIds).length)
     const isReady = self.synced && self.status === "alive" && !self.cordoned && inside?.isReady() !== false
     yield* Metric.update(readyGauge, isReady ? 1 : 0)
     yield* gauges.kept.set(Object.entries(yield* registry.tables).map(([of, count]) => [{ of }, count] as const))
@@ -205,8 +205,8 @@ const makeRefresh = (
       }
     }
     yield* gauges.names.set(inside.sworms().map((sworm) => [{ sworm }, inside.names(sworm)] as const))
-    const countedSworms = inside.sworms().filter((sworm) => sleepers.of(sworm) !== undefined)
-    yield* gauges.sleeping.set(countedSworms.map((sworm) => [{ sworm }, sleepers.of(sworm)!] as const))
+    const countedSworms = inside.sworms().filter((sworm) => sleepers.countOf(sworm) !== undefined)
+    yield* gauges.sleeping.set(countedSworms.map((sworm) => [{ sworm }, sleepers.countOf(sworm)!] as const))
     const activeConditions = new Set(conditionsOf(obstacles()).map(({ condition }) => condition))
     yield* gauges.conditions.set(
       CONDITIONS.map((condition) => [{ condition }, activeConditions.has(condition) ? 1 : 0] as const)
@@ -268,15 +268,15 @@ const countEvent = (event: SupervisorEvent): Effect.Effect<void> => {
 
 /** The service that refreshes this node's metrics, and shares the collected data with the HTTP endpoints. */
 export interface MetricsRefresh {
-  readonly now: Effect.Effect<void>
+  readonly updateMetrics: Effect.Effect<void>
   /** Requests a report from every node. */
-  readonly askNodes: Effect.Effect<NodeReports>
+  readonly requestReports: Effect.Effect<NodeReports>
   /** Returns this node's obstacles, and the obstacles that the other nodes last reported. It sends no request. */
   readonly obstacles: () => ReadonlyArray<NodeObstacles>
   readonly sleepers: Sleepers
   readonly executions: ExecutionScan
   /** Ids of dead members that have been replaced by other nodes. */
-  readonly replaced: Effect.Effect<ReadonlyArray<string>>
+  readonly replacedNodes: Effect.Effect<ReadonlyArray<string>>
 }
 export const MetricsRefresh: Context.Service<MetricsRefresh, MetricsRefresh> = Context.Service<MetricsRefresh>(
   "sworm/observe/Look"
@@ -289,14 +289,18 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
   Effect.gen(function* () {
     const membership = yield* inspectedMembership
     const inside = lookInside(membership)
-    const [registry, { id }, { calls, executions, own }] = [yield* Registry, yield* membership.self, yield* watchNode]
+    const [registry, { id }, { calls, executions, ownObstacles }] = [
+      yield* Registry,
+      yield* membership.self,
+      yield* watchNode
+    ]
     calls.context = yield* Effect.context<never>()
     let peerObstacles: ReadonlyArray<NodeObstacles> = []
     const requestReports = Effect.tap(
       inside?.conditionsWithProblems ?? Effect.succeed([]),
       (reports) => Effect.sync(() => peerObstacles = obstaclesIn(reports).filter(({ node }) => node !== id))
     )
-    const obstacles = (): ReadonlyArray<NodeObstacles> => [own(), ...peerObstacles]
+    const obstacles = (): ReadonlyArray<NodeObstacles> => [ownObstacles(), ...peerObstacles]
     const sleepers = yield* countSleepers(inside, registry.stored)
     const missingNodes = new MissingNodes(yield* membership.members)
     const missingNodeIds = Effect.zipWith(
@@ -308,11 +312,11 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
     yield* Effect.forkScoped(announceOnEachJoin(membership))
     for (const counter of counters) yield* Metric.update(counter, 0)
     const refresh = makeRefresh(
-      { registry, membership, missing: missingNodeIds, obstacles, sleepers },
+      { registry, membership, missingNodeIds, obstacles, sleepers },
       yield* makeGauges
     )
-    const refreshAll = Effect.andThen(calls.flush, refresh)
-    yield* Effect.forkScoped(Effect.forever(Effect.andThen(refreshAll, Effect.sleep(REFRESH_EVERY_MS))))
+    const updateMetrics = Effect.andThen(calls.flush, refresh)
+    yield* Effect.forkScoped(Effect.forever(Effect.andThen(updateMetrics, Effect.sleep(REFRESH_EVERY_MS))))
     yield* Effect.forkScoped(watchLag)
     if (inside !== undefined) {
       yield* Effect.forkScoped(
@@ -336,6 +340,6 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
       missingNodeIds,
       (members, ids) => members.filter(({ id, status }) => status === "dead" && !ids.includes(id)).map(({ id }) => id)
     )
-    return { now: refreshAll, askNodes: requestReports, obstacles, sleepers, replaced: replacedNodes, executions }
+    return { updateMetrics, requestReports, obstacles, sleepers, replacedNodes, executions }
   })
 )

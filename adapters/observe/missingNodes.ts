@@ -7,7 +7,7 @@ const EARLY_REPLACEMENT_MS = 10_000
 type MemberStatus = Pick<Member, "address" | "id" | "status">
 
 interface PresentNode {
-  readonly sinceMs: number
+  readonly joinedMs: number
   /** Whether this node already counts as the replacement of another. */
   isReplacement: boolean
 }
@@ -25,15 +25,15 @@ export class MissingNodes {
   /** Applies the current list of members, and returns the ids of the missing nodes. */
   update(members: ReadonlyArray<MemberStatus>, nowMs: number): ReadonlyArray<string> {
     const byId = new Map(members.map((member) => [member.id, member]))
-    for (const [id, { sinceMs }] of this.#presentNodes) {
+    for (const [id, { joinedMs }] of this.#presentNodes) {
       const status = byId.get(id)?.status
-      if (status === "dead") this.#missingNodes.set(id, sinceMs)
+      if (status === "dead") this.#missingNodes.set(id, joinedMs)
       if (status === undefined || status === "dead" || status === "left") this.#presentNodes.delete(id)
     }
     this.#addJoinedNodes(members, nowMs)
-    for (const [id, sinceMs] of this.#missingNodes) {
+    for (const [id, joinedMs] of this.#missingNodes) {
       const deadMember = byId.get(id)
-      const replacement = members.find((member) => this.#isReplacementFor(member, deadMember, sinceMs, nowMs))
+      const replacement = members.find((member) => this.#isReplacementFor(member, deadMember, joinedMs, nowMs))
       // A node stays missing until it is replaced, or until it is evicted from the list of members.
       if (deadMember?.status === "dead" && replacement === undefined) continue
       this.#missingNodes.delete(id)
@@ -46,7 +46,7 @@ export class MissingNodes {
     for (const { id, status } of members) {
       if (status === "dead" || status === "left" || this.#presentNodes.has(id)) continue
       // A missing node that returns counts as its own replacement.
-      this.#presentNodes.set(id, { sinceMs: nowMs, isReplacement: this.#missingNodes.delete(id) })
+      this.#presentNodes.set(id, { joinedMs: nowMs, isReplacement: this.#missingNodes.delete(id) })
     }
   }
 
@@ -58,9 +58,9 @@ export class MissingNodes {
   ): boolean {
     const candidate = this.#presentNodes.get(id)
     if (candidate === undefined || candidate.isReplacement) return false
-    if (candidate.sinceMs === nowMs || (address !== "" && address === deadMember?.address)) return true
+    if (candidate.joinedMs === nowMs || (address !== "" && address === deadMember?.address)) return true
     // Nodes that started at about the same time don't replace each other.
-    return nowMs - candidate.sinceMs < EARLY_REPLACEMENT_MS &&
-      candidate.sinceMs - deadMemberJoinedMs > EARLY_REPLACEMENT_MS
+    return nowMs - candidate.joinedMs < EARLY_REPLACEMENT_MS &&
+      candidate.joinedMs - deadMemberJoinedMs > EARLY_REPLACEMENT_MS
   }
 }

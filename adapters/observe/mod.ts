@@ -12,18 +12,18 @@ import type { Membership } from "../../src/Membership.ts"
 import type { Registry } from "../../src/Registry.ts"
 import type { Supervisor } from "../../src/Supervisor.ts"
 import type { InvalidInput, TransportError } from "../../src/SwormError.ts"
-import { actions } from "./actions.ts"
-import { dashboard } from "./dashboard.ts"
-import { find } from "./find.ts"
+import { actionRoutes } from "./actions.ts"
+import { dashboardRoutes } from "./dashboard.ts"
+import { findRoutes } from "./find.ts"
 import * as Metrics from "./metrics.ts"
 import { routes } from "./routes.ts"
-import { stored } from "./stored.ts"
-import { views } from "./views.ts"
-import { workflows } from "./workflows.ts"
+import { storedRoutes } from "./stored.ts"
+import { viewRoutes } from "./views.ts"
+import { workflowRoutes } from "./workflows.ts"
 import { serve, type ServeOptions } from "./server.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
-import { states } from "./states.ts"
+import { stateRoutes } from "./states.ts"
 
 export { type Health, live, ready, started } from "./health.ts"
 export type { ServeOptions } from "./server.ts"
@@ -74,7 +74,16 @@ export const layer = (options: ServeOptions = {}): Layer.Layer<Shown, TransportE
     const services = Layer.succeedContext(Context.merge(context, metricsContext))
     const showsStates = options.states === true
     const endpoints = Layer.provide(
-      Layer.mergeAll(routes, dashboard, find, stored, workflows(showsStates), views, actions, states(showsStates)),
+      Layer.mergeAll(
+        routes,
+        dashboardRoutes,
+        findRoutes,
+        storedRoutes,
+        workflowRoutes(showsStates),
+        viewRoutes,
+        actionRoutes,
+        stateRoutes(showsStates)
+      ),
       services
     )
     return { address: yield* serve(endpoints, reportOptions("Observe.layer", Known.observe, options)) }

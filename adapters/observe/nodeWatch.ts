@@ -22,7 +22,7 @@ export interface NodeWatch {
   readonly calls: CallCounter
   readonly executions: ExecutionScan
   /** Returns the obstacles of this node, and the stuck executions of the whole cluster. */
-  readonly own: () => NodeObstacles
+  readonly ownObstacles: () => NodeObstacles
 }
 
 const logChanges = Effect.fnUntraced(
@@ -46,22 +46,24 @@ const logSetback = (setbackMs: number): Effect.Effect<void> =>
       "repeated ones may wait that much longer. To end the wait, cancel them and set them again"
   )
 
-const checkPeriodically = Effect.fnUntraced(function* (node: string, inside: Inside, { calls, own }: NodeWatch) {
-  /** The call totals at each check of the last minute, oldest first. */
-  const totals: Array<ReadonlyArray<MessageTotals>> = [[]]
-  let loggedConditions: ReadonlyArray<ConditionFinding> = []
-  while (true) {
-    const expectedMs = (yield* Clock.currentTimeMillis) + CHECK_EVERY_MS
-    yield* Effect.sleep(CHECK_EVERY_MS)
-    yield* logSetback(expectedMs - (yield* Clock.currentTimeMillis))
-    if (totals.push(calls.totals) > CHECKS_PER_MINUTE + 1) totals.shift()
-    const callsObstacle = failingCalls(node, totals[0]!, totals.at(-1)!)
-    inside.setObstacles(callsObstacle === undefined ? [] : [callsObstacle])
-    const currentConditions = conditionsOf([own()])
-    yield* logChanges(loggedConditions, currentConditions)
-    loggedConditions = currentConditions
+const checkPeriodically = Effect.fnUntraced(
+  function* (node: string, inside: Inside, { calls, ownObstacles }: NodeWatch) {
+    /** The call totals at each check of the last minute, oldest first. */
+    const totals: Array<ReadonlyArray<MessageTotals>> = [[]]
+    let loggedConditions: ReadonlyArray<ConditionFinding> = []
+    while (true) {
+      const expectedMs = (yield* Clock.currentTimeMillis) + CHECK_EVERY_MS
+      yield* Effect.sleep(CHECK_EVERY_MS)
+      yield* logSetback(expectedMs - (yield* Clock.currentTimeMillis))
+      if (totals.push(calls.totals) > CHECKS_PER_MINUTE + 1) totals.shift()
+      const callsObstacle = failingCalls(node, totals[0]!, totals.at(-1)!)
+      inside.setObstacles(callsObstacle === undefined ? [] : [callsObstacle])
+      const currentConditions = conditionsOf([ownObstacles()])
+      yield* logChanges(loggedConditions, currentConditions)
+      loggedConditions = currentConditions
+    }
   }
-})
+)
 
 /** The watch of each node. A program may put `Observe.layer` on top of `Setup`, and both must share one watch. */
 const watches = new WeakMap<Inside, NodeWatch>()
@@ -77,7 +79,10 @@ export const watchNode: Effect.Effect<NodeWatch, never, Membership | Registry | 
   const watch: NodeWatch = {
     calls: new CallCounter(),
     executions,
-    own: () => ({ node: id, obstacles: [...inside?.obstacles() ?? [], ...stuckExecutions(executions.summaries())] })
+    ownObstacles: () => ({
+      node: id,
+      obstacles: [...inside?.obstacles() ?? [], ...stuckExecutions(executions.summaries())]
+    })
   }
   if (inside === undefined) return watch
   watches.set(inside, watch)

@@ -22,7 +22,7 @@ export interface Charts {
 interface Bucket {
   readonly points: Array<Point>
   /** The number of recording periods that the points cover. */
-  slots: number
+  periodCount: number
 }
 
 const roundToHundredths = (value: number): number => Math.round(value * 100) / 100
@@ -39,9 +39,9 @@ const seriesOf = (buckets: ReadonlyArray<Bucket>, movesOf: (point: Point) => num
   const column = (value: (bucket: Bucket) => number | null): ReadonlyArray<number | null> =>
     buckets.map((bucket) => bucket.points.length === 0 ? null : value(bucket))
   const perSecond = (value: (point: Point) => number) =>
-    column(({ points, slots }) => roundToHundredths(sum(points, value) * 1000 / (slots * POINT_MS)))
+    column(({ points, periodCount }) => roundToHundredths(sum(points, value) * 1000 / (periodCount * POINT_MS)))
   const mean = (value: (point: Point) => number) =>
-    column(({ points, slots }) => Math.round(sum(points, value) / slots))
+    column(({ points, periodCount }) => Math.round(sum(points, value) / periodCount))
   const latencies = makeLatencies()
   const percentiles = buckets.map(({ points }): readonly [number | null, number | null] => {
     latencies.fill(0)
@@ -82,7 +82,7 @@ export const chartsOf = (nodes: ReadonlyArray<NodeRecord>, minutes: number, end:
   const periodsPerBucket = Math.ceil(periods / MAX_SERIES_LENGTH)
   const length = periods / periodsPerBucket
   const firstBucket = Math.ceil(end / periodsPerBucket) - length
-  const makeBuckets = (): ReadonlyArray<Bucket> => Array.from({ length }, () => ({ points: [], slots: 0 }))
+  const makeBuckets = (): ReadonlyArray<Bucket> => Array.from({ length }, () => ({ points: [], periodCount: 0 }))
   const clusterBuckets = makeBuckets()
   const series = new Map<string, Series>()
   for (const { node, points } of nodes) {
@@ -93,7 +93,7 @@ export const chartsOf = (nodes: ReadonlyArray<NodeRecord>, minutes: number, end:
       const [bucket, clusterBucket] = [nodeBuckets[index]!, clusterBuckets[index]!]
       bucket.points.push(point)
       clusterBucket.points.push(point)
-      clusterBucket.slots = Math.max(clusterBucket.slots, ++bucket.slots)
+      clusterBucket.periodCount = Math.max(clusterBucket.periodCount, ++bucket.periodCount)
     }
     series.set(node, seriesOf(nodeBuckets, ({ arrived, departed }) => arrived + departed))
   }
@@ -108,10 +108,10 @@ export const chartsOf = (nodes: ReadonlyArray<NodeRecord>, minutes: number, end:
 }
 
 /** Caches the charts for each number of minutes. Charts change only when a recording period ends. */
-export class SharedCharts {
+export class ChartCache {
   readonly #chartsByMinutes = new Map<number, { readonly key: string; readonly charts: Charts }>()
 
-  of(nodes: ReadonlyArray<NodeRecord>, minutes: number, slot: number): Charts {
+  chartsFor(nodes: ReadonlyArray<NodeRecord>, minutes: number, slot: number): Charts {
     const end = endOf(nodes, slot)
     const key = `${end} ${nodes.length}`
     const cached = this.#chartsByMinutes.get(minutes)

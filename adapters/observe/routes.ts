@@ -9,7 +9,7 @@ import { type Inside, inspectedMembership, lookInside } from "../../src/services
 import { Supervisor } from "../../src/Supervisor.ts"
 import { openStream } from "../../src/util/openStream.ts"
 import { makeDiagnosis } from "./diagnosis.ts"
-import { type EventFeed, watch } from "./events.ts"
+import { type EventFeed, makeEventFeed } from "./events.ts"
 import { type Health, live, ready, started } from "./health.ts"
 import { MetricsRefresh } from "./metrics.ts"
 import { css } from "./page/css.ts"
@@ -40,7 +40,10 @@ export const json = (body: unknown, status = 200): HttpServerResponse.HttpServer
   })
 
 /** Creates a streamed response. Its headers prevent proxies from caching it, and nginx from buffering it. */
-export const streamed = (lines: Stream.Stream<string>, contentType: string): HttpServerResponse.HttpServerResponse =>
+export const streamResponse = (
+  lines: Stream.Stream<string>,
+  contentType: string
+): HttpServerResponse.HttpServerResponse =>
   HttpServerResponse.stream(Stream.encodeText(lines), {
     contentType,
     headers: { "cache-control": "no-store", "x-accel-buffering": "no" }
@@ -50,7 +53,8 @@ const probeHandler = <R>(health: Effect.Effect<Health, never, R>) =>
   Effect.map(health, ({ isWell, why }) => json({ ok: isWell, why }, isWell ? 200 : 503))
 
 /** Creates an error response with the body `{ error: why }`. */
-export const refuse = (why: string, status = 400): HttpServerResponse.HttpServerResponse => json({ error: why }, status)
+export const errorResponse = (why: string, status = 400): HttpServerResponse.HttpServerResponse =>
+  json({ error: why }, status)
 
 /** Handles a request whose query parameters match the schema, and rejects any other request with the reason. */
 export const withQuery = <A, I extends Readonly<Record<string, string | undefined>>>(
@@ -58,16 +62,16 @@ export const withQuery = <A, I extends Readonly<Record<string, string | undefine
   respond: (query: A) => Effect.Effect<HttpServerResponse.HttpServerResponse>
 ) =>
   Effect.matchEffect(HttpServerRequest.schemaSearchParams(schema), {
-    onFailure: ({ message }) => Effect.succeed(refuse(message)),
+    onFailure: ({ message }) => Effect.succeed(errorResponse(message)),
     onSuccess: respond
   })
 
 const NO_TIMES: NodeTimes = { forMs: 0, messages: [], processes: [] }
 
 /** A non-negative integer in a query string. */
-export const count = Schema.NumberFromString.check(Schema.isInt(), Schema.isGreaterThanOrEqualTo(0))
+export const CountParameter = Schema.NumberFromString.check(Schema.isInt(), Schema.isGreaterThanOrEqualTo(0))
 /** A string in a request, such as the name of a process. */
-export const text = Schema.String.check(Schema.isMaxLength(512))
+export const ShortText = Schema.String.check(Schema.isMaxLength(512))
 
 const entryOf = ({ groups, metadata, names, ref: { epoch, name, node }, type }: Entry) => ({
   name,
@@ -82,14 +86,14 @@ const entryOf = ({ groups, metadata, names, ref: { epoch, name, node }, type }: 
 const searchHandler = (inside: Inside | undefined) =>
   withQuery(
     Schema.Struct({
-      sworm: text,
-      text: Schema.optionalKey(text),
-      from: Schema.optionalKey(count),
-      limit: Schema.optionalKey(count)
+      sworm: ShortText,
+      text: Schema.optionalKey(ShortText),
+      from: Schema.optionalKey(CountParameter),
+      limit: Schema.optionalKey(CountParameter)
     }),
     ({ from = 0, limit = 100, sworm, text = "" }) =>
       Effect.sync(() => {
-        if (inside === undefined) return refuse("this backend does not support searching", 501)
+        if (inside === undefined) return errorResponse("this backend does not support searching", 501)
         const maxResults = Math.min(Math.max(1, limit), MAX_RESULTS)
         const { entries, next } = inside.search(sworm, text, from, { maxResults, maxExamined: MAX_EXAMINED_NAMES })
         const response: NamesResponse = { names: entries.map(entryOf), next }
@@ -98,21 +102,21 @@ const searchHandler = (inside: Inside | undefined) =>
   )
 
 /** Streams events as server-sent events. */
-const eventsHandler = ({ all }: EventFeed) => {
+const eventsHandler = ({ liveEvents }: EventFeed) => {
   let readerCount = 0
   const lines = Stream.merge(
-    Stream.map(all, ({ data, event }) => `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`),
+    Stream.map(liveEvents, ({ data, event }) => `event: ${event}\ndata: ${JSON.stringify(data)}\n\n`),
     // Writing a comment periodically reveals clients that have disconnected.
     Stream.map(Stream.tick(HEARTBEAT_EVERY), () => ": here\n\n")
   )
   return Effect.sync(() => {
-    if (readerCount >= MAX_EVENT_READERS) return refuse(`there are ${MAX_EVENT_READERS} readers already`, 503)
+    if (readerCount >= MAX_EVENT_READERS) return errorResponse(`there are ${MAX_EVENT_READERS} readers already`, 503)
     const countedLines = openStream((onEnd) => {
       readerCount++
       onEnd(() => void readerCount--)
       return lines
     })
-    return streamed(countedLines, "text/event-stream")
+    return streamResponse(countedLines, "text/event-stream")
   })
 }
 
@@ -149,7 +153,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
     "GET",
     "/metrics",
     Effect.map(
-      Effect.andThen(refresh.now, Prometheus.text),
+      Effect.andThen(refresh.updateMetrics, Prometheus.text),
       (body) => HttpServerResponse.text(body, { contentType: Prometheus.CONTENT_TYPE })
     )
   )
@@ -161,7 +165,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
       const response: MembersResponse = {
         self: self.id,
         members: yield* membership.members,
-        replaced: yield* refresh.replaced,
+        replaced: yield* refresh.replacedNodes,
         names: inside?.loads() ?? {},
         differences: yield* withMembership(differences)
       }
@@ -175,7 +179,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
       const response: SwormsResponse = (inside?.sworms() ?? []).map((sworm) => ({
         sworm,
         names: inside!.names(sworm),
-        asleep: refresh.sleepers.of(sworm),
+        asleep: refresh.sleepers.countOf(sworm),
         isStored: inside!.isStored(sworm) || undefined
       }))
       return json(response)
@@ -183,7 +187,10 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
   )
   const conditions = inside?.conditions ?? Effect.succeed([])
   yield* add("GET", "/nodes", Effect.map(conditions, (reports) => json(reports)))
-  const diagnosis = Effect.andThen(refresh.executions.awaitFirst(FIRST_SCAN_WAIT), makeDiagnosis(membership, refresh))
+  const diagnosis = Effect.andThen(
+    refresh.executions.awaitFirstScan(FIRST_SCAN_WAIT),
+    makeDiagnosis(membership, refresh)
+  )
   yield* add("GET", "/doctor", Effect.map(diagnosis, json))
   yield* add(
     "GET",
@@ -195,7 +202,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
     "GET",
     "/why",
     withQuery(
-      Schema.Struct({ sworm: text, name: text }),
+      Schema.Struct({ sworm: ShortText, name: ShortText }),
       ({ name, sworm }) =>
         Effect.gen(function* () {
           const explanation = yield* supervisor.explain(sworm, name)
@@ -203,7 +210,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
         })
     )
   )
-  const feed = yield* watch
+  const feed = yield* makeEventFeed
   yield* add("GET", "/events", eventsHandler(feed))
-  yield* add("GET", "/lately", Effect.sync(() => json(feed.lately())))
+  yield* add("GET", "/lately", Effect.sync(() => json(feed.recentEvents())))
 }))

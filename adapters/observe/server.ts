@@ -96,7 +96,7 @@ const rejectionWithoutToken = (request: IncomingRequest): Rejection | undefined 
 }
 
 /** Returns the status and the reason with which a request is rejected, or `undefined` if the request is accepted. */
-export const rejection = (request: IncomingRequest, token: string | undefined): Rejection | undefined => {
+export const rejectionOf = (request: IncomingRequest, token: string | undefined): Rejection | undefined => {
   const { headers, method, url } = request
   const isRead = method === "GET" || method === "HEAD"
   if (!isRead && method !== "POST") return [405, "only GET and POST are supported"]
@@ -124,7 +124,7 @@ const screenRequest = (
   token: string | undefined
 ): EndpointRequest | HttpServerResponse.HttpServerResponse => {
   const incoming = request.source as IncomingMessage
-  const statusAndReason = rejection(incoming, token)
+  const statusAndReason = rejectionOf(incoming, token)
   if (statusAndReason === undefined) return request.modify({ url: pathOf(incoming.url) })
   const [status, why] = statusAndReason
   const challenge = status === 401 ? { "www-authenticate": "Bearer" } : {}

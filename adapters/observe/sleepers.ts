@@ -21,14 +21,14 @@ const RECOUNT_WAIT_MS = 500
 
 export interface Sleepers {
   /** Returns the cached number of a sworm's sleeping processes, or `undefined` before the first count has finished. */
-  readonly of: (sworm: string) => number | undefined
+  readonly countOf: (sworm: string) => number | undefined
   /** Starts the recounts that are due, and waits briefly for them to finish. */
   readonly refresh: Effect.Effect<void>
 }
 
 interface SwormCount {
   /** The number of all stored names, including those in memory. Waking and sleeping don't change this number. */
-  stored?: number
+  storedCount?: number
   /** The number of pauses between the batches of the last count. */
   pauses: number
   /** When the last count ended, or `Infinity` while a count is running. */
@@ -40,7 +40,7 @@ export const countSleepers = Effect.fnUntraced(function* (
   inside: Pick<Inside, "countStored" | "isStored" | "names" | "sworms"> | undefined,
   names: Pick<StoredNames, "page"> | undefined
 ): Effect.fn.Return<Sleepers, never, Scope.Scope> {
-  if (inside === undefined || names === undefined) return { of: () => undefined, refresh: Effect.void }
+  if (inside === undefined || names === undefined) return { countOf: () => undefined, refresh: Effect.void }
   const [scope, nowMs] = [yield* Effect.scope, steadyMs(yield* Clock.Clock)]
   const counts = new Map<string, SwormCount>()
 
@@ -57,7 +57,7 @@ export const countSleepers = Effect.fnUntraced(function* (
       batch = yield* Effect.delay(countBatch(sworm, batch.last), PAUSE_MS)
       storedCount += batch.count
     }
-    count.stored = storedCount
+    count.storedCount = storedCount
   })
 
   const startCountIfStale = (sworm: string, maxAgeMs: number): Effect.Effect<ReadonlyArray<Fiber.Fiber<unknown>>> => {
@@ -86,8 +86,8 @@ export const countSleepers = Effect.fnUntraced(function* (
 
   yield* Effect.forkScoped(Effect.forever(Effect.delay(recount(BACKGROUND_MAX_AGE_MS), CHECK_EVERY_MS)))
   return {
-    of: (sworm) => {
-      const storedCount = counts.get(sworm)?.stored
+    countOf: (sworm) => {
+      const storedCount = counts.get(sworm)?.storedCount
       return storedCount === undefined ? undefined : Math.max(0, storedCount - inside.names(sworm))
     },
     refresh: recount(REQUESTED_MAX_AGE_MS)

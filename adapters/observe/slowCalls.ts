@@ -37,7 +37,7 @@ const causes: Readonly<Record<keyof Parts, readonly [of: string, advice: string]
 }
 
 /** Formats a duration in ms, with two significant digits below 10 ms. */
-export const inMs = (ms: number): string => `${ms < 10 ? Number(ms.toPrecision(2)) : Math.round(ms)} ms`
+export const formatMillis = (ms: number): string => `${ms < 10 ? Number(ms.toPrecision(2)) : Math.round(ms)} ms`
 
 interface NodeCallTimes extends CallTimes {
   readonly node: string
@@ -58,7 +58,7 @@ const awaitsExecution = ({ message, sworm }: CallTimes): boolean =>
   message === "Await" && sworm.startsWith(SWORM_PREFIX)
 
 const describe = ({ message, ms, node, sworm, type }: NodeCallTimes): string =>
-  `Calls of "${message}" to "${type}" of "${sworm}" take ${inMs(ms)} on "${node}"`
+  `Calls of "${message}" to "${type}" of "${sworm}" take ${formatMillis(ms)} on "${node}"`
 
 /**
  * Returns the advice for calls that queue because earlier turns wait for the store or the event loop for longer than
@@ -105,11 +105,11 @@ export const slowCalls = (conditions: ReadonlyArray<Condition>): ReadonlyArray<F
       const slowest = processes.find((other) => other.node === node && other.sworm === sworm && other.type === type)
       const slowestProcessText = slowest === undefined
         ? ""
-        : `. The slowest process is "${slowest.name}", with ${inMs(slowest.ms)}`
+        : `. The slowest process is "${slowest.name}", with ${formatMillis(slowest.ms)}`
       return {
         of: "load",
         isWell: false,
-        text: `${describe(entry)}, ${inMs(parts[mostly])} of that ${phaseText}${slowestProcessText}`,
+        text: `${describe(entry)}, ${formatMillis(parts[mostly])} of that ${phaseText}${slowestProcessText}`,
         advice
       }
     })

@@ -8,27 +8,29 @@ import { Membership } from "../../src/Membership.ts"
 import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
 import { withBody } from "./actions.ts"
-import { contents } from "./contents.ts"
-import { json, refuse, streamed, text, withQuery } from "./routes.ts"
+import { contentsHandler } from "./contents.ts"
+import { errorResponse, json, ShortText, streamResponse, withQuery } from "./routes.ts"
 
 const DISABLED_MESSAGE = "states are private: give Observe.layer the options states: true and token"
-const processFields = { sworm: text, name: text }
+const processFields = { sworm: ShortText, name: ShortText }
 
 const respondWithResult = <A>(result: Effect.Effect<A, string>, action: string) =>
   Effect.match(result, {
-    onFailure: (why) => refuse(`Cannot ${action}: ${why}`, 409),
+    onFailure: (why) => errorResponse(`Cannot ${action}: ${why}`, 409),
     onSuccess: (value) => json(value ?? { done: true })
   })
 
 /** Adds the routes for states. Unless they are enabled, the routes only explain how to enable them. */
-export const states = (
+export const stateRoutes = (
   isEnabled: boolean
 ): Layer.Layer<never, never, HttpRouter.HttpRouter | Membership | Supervisor> =>
   Layer.effectDiscard(Effect.gen(function* () {
     const { add } = yield* HttpRouter.HttpRouter
     const [inside, supervisor] = [lookInside(yield* inspectedMembership), yield* Supervisor]
     if (!isEnabled || inside === undefined) {
-      for (const path of ["/state", "/export", "/reset"] as const) yield* add("*", path, refuse(DISABLED_MESSAGE, 403))
+      for (const path of ["/state", "/export", "/reset"] as const) {
+        yield* add("*", path, errorResponse(DISABLED_MESSAGE, 403))
+      }
       return yield* add("GET", "/contents", json({ whyNot: DISABLED_MESSAGE }))
     }
     const { correct, states } = inside
@@ -37,32 +39,32 @@ export const states = (
       ({ name, sworm }) => respondWithResult(states.get(sworm, name), `get the state of "${name}"`)
     )
     const setHandler = withBody(
-      Schema.Struct({ ...processFields, revision: text, state: Schema.Unknown }),
+      Schema.Struct({ ...processFields, revision: ShortText, state: Schema.Unknown }),
       (correction) => respondWithResult(correct(correction), `set the state of "${correction.name}"`)
     )
     const resetHandler = withBody(
       Schema.Struct({ ...processFields, dropState: Schema.optionalKey(Schema.Boolean) }),
       ({ dropState, name, sworm }) =>
         Effect.match(supervisor.reset(sworm, name, { dropState }), {
-          onFailure: ({ message }) => refuse(message, 409),
+          onFailure: ({ message }) => errorResponse(message, 409),
           onSuccess: (done) => json({ done })
         })
     )
     // The final line lets the reader distinguish a complete export from a truncated one.
     const exportHandler = withQuery(
-      Schema.Struct({ sworm: text, prefix: Schema.optionalKey(text) }),
+      Schema.Struct({ sworm: ShortText, prefix: Schema.optionalKey(ShortText) }),
       ({ prefix, sworm }) => {
         const lines = states.export(sworm, prefix).pipe(
           Stream.concat(Stream.succeed({ done: true })),
           Stream.catch((error) => Stream.succeed({ error })),
           Stream.mapArray((chunk) => [chunk.map((line) => `${JSON.stringify(line)}\n`).join("")])
         )
-        return Effect.succeed(streamed(lines, "application/x-ndjson"))
+        return Effect.succeed(streamResponse(lines, "application/x-ndjson"))
       }
     )
     yield* Effect.all([
       add("GET", "/state", getHandler),
-      add("GET", "/contents", contents(states)),
+      add("GET", "/contents", contentsHandler(states)),
       add("POST", "/state", setHandler),
       add("POST", "/reset", resetHandler),
       add("GET", "/export", exportHandler)

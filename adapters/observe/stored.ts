@@ -5,22 +5,22 @@ import { type DurableEntry, Registry, type StoredNames, type StoredQuery } from 
 import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
 import type { StoredResponse } from "./responses.ts"
-import { count, json, refuse, text, withQuery } from "./routes.ts"
-import { NOT_JSON, parseFilter, passes, type StoredFilter } from "./storedFilter.ts"
+import { CountParameter, errorResponse, json, ShortText, withQuery } from "./routes.ts"
+import { INVALID_METADATA_ADVICE, matchesFilter, parseFilter, type StoredFilter } from "./storedFilter.ts"
 
 /** Limits for one request: the names returned, and the names examined for a filter or a count. */
 export const MAX_LISTED = 200
 export const MAX_EXAMINED = 10_000
 
 const Query = Schema.Struct({
-  sworm: text,
-  prefix: Schema.optionalKey(text),
-  group: Schema.optionalKey(text),
-  type: Schema.optionalKey(text),
+  sworm: ShortText,
+  prefix: Schema.optionalKey(ShortText),
+  group: Schema.optionalKey(ShortText),
+  type: Schema.optionalKey(ShortText),
   metadata: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(4096))),
   count: Schema.optionalKey(Schema.Literal("true")),
-  after: Schema.optionalKey(text),
-  limit: Schema.optionalKey(count)
+  after: Schema.optionalKey(ShortText),
+  limit: Schema.optionalKey(CountParameter)
 })
 
 const toListedNames = (entries: ReadonlyArray<DurableEntry>): StoredResponse["names"] =>
@@ -48,7 +48,7 @@ const search = Effect.fnUntraced(function* (
   let next: string | undefined
   yield* Stream.runForEachWhile(entries, (entry) =>
     Effect.sync(() => {
-      if (passes(entry, filter)) {
+      if (matchesFilter(entry, filter)) {
         matchCount++
         if (limit !== "count") matchingEntries.push(entry)
       }
@@ -59,7 +59,7 @@ const search = Effect.fnUntraced(function* (
 })
 
 /** Adds the route `/stored`. */
-export const stored = Layer.effectDiscard(Effect.gen(function* () {
+export const storedRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const inside = lookInside(yield* inspectedMembership)
   const { stored } = yield* Registry
@@ -70,16 +70,16 @@ export const stored = Layer.effectDiscard(Effect.gen(function* () {
       const mayBeDurable = inside?.isDurable(sworm) === true || inside?.sworms().includes(sworm) !== true
       if (stored === undefined || !mayBeDurable) {
         return Effect.succeed(
-          refuse(`no store keeps the names of "${sworm}": /names and "sworm ls" list all of them`, 404)
+          errorResponse(`no store keeps the names of "${sworm}": /names and "sworm ls" list all of them`, 404)
         )
       }
       const filter = parseFilter(type, metadata)
-      if (filter === undefined) return Effect.succeed(refuse(`metadata: ${NOT_JSON}`))
+      if (filter === undefined) return Effect.succeed(errorResponse(`metadata: ${INVALID_METADATA_ADVICE}`))
       const pageSize = Math.min(Math.max(1, limit), MAX_LISTED)
       const response = (count ?? type ?? metadata) === undefined
         ? listPage(stored, sworm, query, pageSize)
         : search(stored.all(sworm, query), filter, count === undefined ? pageSize : "count")
-      return Effect.match(response, { onFailure: ({ message }) => refuse(message, 503), onSuccess: json })
+      return Effect.match(response, { onFailure: ({ message }) => errorResponse(message, 503), onSuccess: json })
     })
   )
 }))

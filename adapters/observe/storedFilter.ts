@@ -25,10 +25,10 @@ const contains = (value: unknown, wanted: unknown): boolean => {
 }
 
 /** Whether an entry has the filter's type and contains the filter's metadata. */
-export const passes = (entry: StoredFilter, { metadata, type }: StoredFilter): boolean =>
+export const matchesFilter = (entry: StoredFilter, { metadata, type }: StoredFilter): boolean =>
   (type === undefined || entry.type === type) && (metadata === undefined || contains(entry.metadata, metadata))
 
-export const NOT_JSON = `give JSON that the metadata must contain, like {"status":"open"}`
+export const INVALID_METADATA_ADVICE = `give JSON that the metadata must contain, like {"status":"open"}`
 
 /** Builds a filter from its parameters. Returns `undefined` if `metadata` is not valid JSON. */
 export const parseFilter = (type: string | undefined, metadata: string | undefined): StoredFilter | undefined => {

@@ -7,7 +7,7 @@ import { HttpRouter } from "effect/http"
 import { Dispatch } from "../../src/Dispatch.ts"
 import { applyFrame } from "../../src/model/schemas/viewFrame.ts"
 import { inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
-import { refuse, streamed, text, withQuery } from "./routes.ts"
+import { errorResponse, ShortText, streamResponse, withQuery } from "./routes.ts"
 
 const UPDATE_EVERY_MS = 1000
 const FIRST_VALUE_TIMEOUT_MS = 5000
@@ -30,7 +30,7 @@ const reasonOf = (cause: Cause.Cause<unknown>): string => {
 }
 
 /** Adds the route `/view`. */
-export const views = Layer.effectDiscard(Effect.gen(function* () {
+export const viewRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const dispatch = yield* Dispatch
   const inside = lookInside(yield* inspectedMembership)
@@ -38,32 +38,35 @@ export const views = Layer.effectDiscard(Effect.gen(function* () {
   yield* add(
     "GET",
     "/view",
-    withQuery(Schema.Struct({ sworm: text, name: text, view: text }), ({ name, sworm, view }) =>
-      Effect.sync(() => {
-        const declaredView = inside?.view(sworm, name, view)
-        if (declaredView === undefined) return refuse(`"${name}" of "${sworm}" has no view "${view}"`, 404)
-        if (readerCount >= MAX_READERS) return refuse(`there are ${MAX_READERS} readers already`, 503)
-        const { frames } = dispatch.follow(
-          { sworm, name, timeoutMs: FIRST_VALUE_TIMEOUT_MS },
-          declaredView,
-          UPDATE_EVERY_MS
-        )
-        const values = Stream.mapAccum(frames, () => undefined as Schema.Json | undefined, (before, frame) => {
-          const value = applyFrame(before, frame)
-          return [value, value === before ? [] : [formatValueEvent(value)]]
-        })
-        const lines = Stream.catchCause(values, (cause) => Stream.make(formatEvent("end", reasonOf(cause)))).pipe(
-          Stream.takeUntil((line) => line.startsWith("event: end"))
-        )
-        const heartbeats = Stream.map(Stream.tick(HEARTBEAT_EVERY), () => ": here\n\n")
-        const countedLines = Stream.unwrap(Effect.sync(() => {
-          readerCount++
-          return Stream.ensuring(
-            Stream.merge(lines, heartbeats, { haltStrategy: "left" }),
-            Effect.sync(() => void readerCount--)
+    withQuery(
+      Schema.Struct({ sworm: ShortText, name: ShortText, view: ShortText }),
+      ({ name, sworm, view }) =>
+        Effect.sync(() => {
+          const declaredView = inside?.view(sworm, name, view)
+          if (declaredView === undefined) return errorResponse(`"${name}" of "${sworm}" has no view "${view}"`, 404)
+          if (readerCount >= MAX_READERS) return errorResponse(`there are ${MAX_READERS} readers already`, 503)
+          const { frames } = dispatch.follow(
+            { sworm, name, timeoutMs: FIRST_VALUE_TIMEOUT_MS },
+            declaredView,
+            UPDATE_EVERY_MS
           )
-        }))
-        return streamed(countedLines, "text/event-stream")
-      }))
+          const values = Stream.mapAccum(frames, () => undefined as Schema.Json | undefined, (before, frame) => {
+            const value = applyFrame(before, frame)
+            return [value, value === before ? [] : [formatValueEvent(value)]]
+          })
+          const lines = Stream.catchCause(values, (cause) => Stream.make(formatEvent("end", reasonOf(cause)))).pipe(
+            Stream.takeUntil((line) => line.startsWith("event: end"))
+          )
+          const heartbeats = Stream.map(Stream.tick(HEARTBEAT_EVERY), () => ": here\n\n")
+          const countedLines = Stream.unwrap(Effect.sync(() => {
+            readerCount++
+            return Stream.ensuring(
+              Stream.merge(lines, heartbeats, { haltStrategy: "left" }),
+              Effect.sync(() => void readerCount--)
+            )
+          }))
+          return streamResponse(countedLines, "text/event-stream")
+        })
+    )
   )
 }))

@@ -11,10 +11,10 @@ import { makeClients, type WorkflowClient, workflowsIn } from "../workflow/sworm
 import { withBody } from "./actions.ts"
 import { findExecution } from "./executionKeys.ts"
 import type { ExecutionScan } from "./executionScan.ts"
-import { askTimeline } from "./executionTimeline.ts"
+import { requestTimeline } from "./executionTimeline.ts"
 import { MetricsRefresh } from "./metrics.ts"
 import type { ExecutionsResponse, NewestResponse } from "./responses.ts"
-import { count, json, refuse, text, withQuery } from "./routes.ts"
+import { CountParameter, errorResponse, json, ShortText, withQuery } from "./routes.ts"
 import { MAX_EXAMINED, MAX_LISTED } from "./stored.ts"
 
 const NEWEST_PER_PAGE = 50
@@ -22,10 +22,10 @@ const NEWEST_PER_PAGE = 50
 const FIRST_SCAN_WAIT_MS = 100
 
 const ListQuery = Schema.Struct({
-  workflow: text,
+  workflow: ShortText,
   status: Schema.optionalKey(Schema.Literals(statuses)),
-  after: Schema.optionalKey(text),
-  limit: Schema.optionalKey(count)
+  after: Schema.optionalKey(ShortText),
+  limit: Schema.optionalKey(CountParameter)
 })
 
 const pageOf = Effect.fnUntraced(function* (
@@ -45,28 +45,32 @@ const pageOf = Effect.fnUntraced(function* (
   return { executions, next }
 })
 
-type ResponseEffect = Effect.Effect<HttpServerResponse.HttpServerResponse, { readonly message: string }>
+type FallibleResponse = Effect.Effect<HttpServerResponse.HttpServerResponse, { readonly message: string }>
 
 const executionNotFound = (workflow: string, id: string): HttpServerResponse.HttpServerResponse =>
-  refuse(`"${workflow}" has no execution "${id}", or it has expired`, 404)
+  errorResponse(`"${workflow}" has no execution "${id}", or it has expired`, 404)
 
-const resumeOrInterrupt = (sworm: WorkflowClient, id: string, interrupt: "no" | "safe"): ResponseEffect => {
+const resumeOrInterrupt = (sworm: WorkflowClient, id: string, interrupt: "no" | "safe"): FallibleResponse => {
   const execution = sworm.client(Execution, id)
   return Effect.flatMap(
     execution.Poll(),
     ({ status }) =>
       hasEnded(status) || status === "NotStarted"
-        ? Effect.succeed(refuse(`the execution "${id}" has the status ${status}`, 409))
+        ? Effect.succeed(errorResponse(`the execution "${id}" has the status ${status}`, 409))
         : Effect.as(execution.Poke({ interrupt }), json({ done: true }))
   )
 }
 
-const NewestQuery = Schema.Struct({ workflow: text, status: ListQuery.fields.status, from: Schema.optionalKey(count) })
+const NewestQuery = Schema.Struct({
+  workflow: ShortText,
+  status: ListQuery.fields.status,
+  from: Schema.optionalKey(CountParameter)
+})
 
-const newestOf = (scan: ExecutionScan, { from = 0, status, workflow }: typeof NewestQuery.Type): ResponseEffect =>
-  Effect.map(scan.awaitFirst(FIRST_SCAN_WAIT_MS), () => {
+const newestOf = (scan: ExecutionScan, { from = 0, status, workflow }: typeof NewestQuery.Type): FallibleResponse =>
+  Effect.map(scan.awaitFirstScan(FIRST_SCAN_WAIT_MS), () => {
     const summary = scan.summaries().find((candidate) => candidate.workflow === workflow)
-    if (summary === undefined) return refuse(`this node can't list the executions of "${workflow}"`, 503)
+    if (summary === undefined) return errorResponse(`this node can't list the executions of "${workflow}"`, 503)
     const { counts, error, isComplete } = summary
     const newest = summary.newest(status)
     const executions = newest.slice(from, from + NEWEST_PER_PAGE)
@@ -87,14 +91,14 @@ const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
   const clients = makeClients(yield* Effect.context<Backend>())
   const { describe, list } = makeExecutions(clients)
   const knownWorkflows = (): ReadonlyArray<string> => workflowsIn(inside?.sworms() ?? [])
-  const withWorkflow = (workflow: string, respond: () => ResponseEffect) =>
+  const withWorkflow = (workflow: string, respond: () => FallibleResponse) =>
     knownWorkflows().includes(workflow)
-      ? Effect.catch(respond(), ({ message }) => Effect.succeed(refuse(message, 503)))
-      : Effect.succeed(refuse(`no node runs a workflow "${workflow}"`, 404))
+      ? Effect.catch(respond(), ({ message }) => Effect.succeed(errorResponse(message, 503)))
+      : Effect.succeed(errorResponse(`no node runs a workflow "${workflow}"`, 404))
   const withExecution = (
     workflow: string,
     idOrKey: string,
-    respond: (entry: ExecutionEntry, sworm: WorkflowClient) => ResponseEffect
+    respond: (entry: ExecutionEntry, sworm: WorkflowClient) => FallibleResponse
   ) =>
     withWorkflow(
       workflow,
@@ -104,7 +108,7 @@ const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
         return entry === undefined ? executionNotFound(workflow, idOrKey) : yield* respond(entry, sworm)
       })
     )
-  const ExecutionAddress = Schema.Struct({ workflow: text, id: text })
+  const ExecutionAddress = Schema.Struct({ workflow: ShortText, id: ShortText })
   for (const [path, interrupt] of [["/resume", "no"], ["/interrupt", "safe"]] as const) {
     yield* add(
       "POST",
@@ -132,7 +136,7 @@ const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
     "GET",
     "/execution",
     withQuery(
-      Schema.Struct({ workflow: text, id: text, from: Schema.optionalKey(count) }),
+      Schema.Struct({ workflow: ShortText, id: ShortText, from: Schema.optionalKey(CountParameter) }),
       ({ from, id, workflow }) =>
         withExecution(
           workflow,
@@ -157,21 +161,21 @@ const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
     withQuery(
       Schema.Struct({
         ...ExecutionAddress.fields,
-        from: Schema.optionalKey(count),
+        from: Schema.optionalKey(CountParameter),
         whole: Schema.optionalKey(Schema.String)
       }),
       ({ from = 0, id, whole, workflow }) =>
         withExecution(
           workflow,
           id,
-          (entry, sworm) => Effect.map(askTimeline(sworm, entry, { from, whole, showsValues }), json)
+          (entry, sworm) => Effect.map(requestTimeline(sworm, entry, { from, whole, showsValues }), json)
         )
     )
   )
 })
 
 /** Adds the routes for workflows. `showsValues` says whether timelines include payloads, results and errors. */
-export const workflows = (
+export const workflowRoutes = (
   showsValues: boolean
 ): Layer.Layer<never, never, HttpRouter.HttpRouter | MetricsRefresh | Membership | Backend> =>
   Layer.effectDiscard(addRoutes(showsValues))

@@ -77,7 +77,7 @@ it.effect.each([500_000, 5_000_000])(
       }, { page: () => Effect.die("no name is read") })
       yield* Effect.forkScoped(Effect.forever(Effect.delay(sleepers.refresh, 10_000)))
       yield* TestClock.adjust("600 seconds")
-      assert.strictEqual(sleepers.of("Carts"), size)
+      assert.strictEqual(sleepers.countOf("Carts"), size)
       assert.isBelow(requests, 600)
     })
 )

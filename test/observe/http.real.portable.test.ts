@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Metric } from "effect"
 import { request } from "node:http"
 import { Handoff, type Membership, Process, Sworm } from "@sworm/sworm"
-import { rejection } from "../../adapters/observe/server.ts"
+import { rejectionOf } from "../../adapters/observe/server.ts"
 import type { NodeTimes } from "../../src/services/inspection/callTimes.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { Counter, start } from "./support.ts"
@@ -211,7 +211,7 @@ describe("access to the HTTP endpoints is refused", () => {
 
   it("to other machines if there is no token, except for health checks", () => {
     const ask = (remoteAddress: string, url: string, token?: string) =>
-      rejection({
+      rejectionOf({
         method: "GET",
         url,
         httpVersion: "1.1",

@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { createServer } from "node:http"
 import { connect } from "node:net"
 import { CommandError, get, Target, urlOf } from "../../adapters/cli/request.ts"
-import { rejection } from "../../adapters/observe/server.ts"
+import { rejectionOf } from "../../adapters/observe/server.ts"
 import { start } from "./support.ts"
 
 /**
@@ -57,7 +57,7 @@ describe("a node behind a reverse proxy", () => {
 
   it("refuses requests without a token, since all seem to come from its own machine", () => {
     const get = (headers: Record<string, string>, url = "/members", httpVersion = "1.1", token?: string) =>
-      rejection({
+      rejectionOf({
         method: "GET",
         url,
         httpVersion,
@@ -78,7 +78,7 @@ describe("a node behind a reverse proxy", () => {
 
   it("refuses pages of another origin, even if the proxy adds the token", () => {
     const act = (site: string) =>
-      rejection({
+      rejectionOf({
         method: "POST",
         url: "/end",
         httpVersion: "1.0",

@@ -9,7 +9,7 @@ import { Engine } from "@sworm/sworm/backend"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import * as Workflows from "@sworm/sworm/workflow"
 import { doctorOf, statusOf } from "../../adapters/cli/status.ts"
-import { dashboard } from "../../adapters/observe/dashboard.ts"
+import { dashboardRoutes } from "../../adapters/observe/dashboard.ts"
 import * as Metrics from "../../adapters/observe/metrics.ts"
 import type { OverviewResponse } from "../../adapters/observe/responses.ts"
 import { routes } from "../../adapters/observe/routes.ts"
@@ -40,7 +40,7 @@ export const add = (name: string) => Effect.flatMap(cart(name), (one) => one.Add
 class Endpoints extends Context.Service<Endpoints, (path: string) => Effect.Effect<string, unknown>>()("Endpoints") {}
 
 const layerEndpoints = Layer.effect(Endpoints)(
-  Effect.map(HttpRouter.toHttpEffect(Layer.merge(routes, dashboard)), (respond) => (path) =>
+  Effect.map(HttpRouter.toHttpEffect(Layer.merge(routes, dashboardRoutes)), (respond) => (path) =>
     respond.pipe(
       Effect.provideService(
         HttpServerRequest.HttpServerRequest,

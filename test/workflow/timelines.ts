@@ -2,12 +2,12 @@
 import { Effect } from "effect"
 import type { Sworm } from "@sworm/sworm"
 import { findExecution } from "../../adapters/observe/executionKeys.ts"
-import { askTimeline } from "../../adapters/observe/executionTimeline.ts"
+import { requestTimeline } from "../../adapters/observe/executionTimeline.ts"
 import { makeClients } from "../../adapters/workflow/sworms.ts"
 import type { TimelineQuery } from "../../adapters/workflow/timelineSchema.ts"
 
 export const timeline = Effect.fnUntraced(function* (workflow: string, key: string, query?: Partial<TimelineQuery>) {
   const sworm = yield* makeClients(yield* Effect.context<Sworm.Backend>())(workflow)
   const entry = yield* findExecution(sworm, workflow, key)
-  return yield* askTimeline(sworm, entry!, { from: 0, showsValues: true, ...query })
+  return yield* requestTimeline(sworm, entry!, { from: 0, showsValues: true, ...query })
 })

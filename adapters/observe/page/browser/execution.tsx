@@ -14,12 +14,12 @@ import { StatusOf } from "./workflows.tsx"
 const REFRESH_MS = 3000
 
 interface TimelineProps {
-  readonly found: TimelineResponse
+  readonly timeline: TimelineResponse
 }
 
 const isUnfinished = ({ status }: TimelineResponse): boolean => ["Running", "Suspended", "Stuck"].includes(status)
 
-const Summary = ({ found: timeline }: TimelineProps) => {
+const Summary = ({ timeline }: TimelineProps) => {
   const { count, current, nowMs, pageSize, sinceMs = nowMs, startedMs, status } = timeline
   const { path } = useRoute()
   return (
@@ -58,7 +58,7 @@ const Summary = ({ found: timeline }: TimelineProps) => {
   )
 }
 
-const Values = ({ found: { error, payload, result, showsValues } }: TimelineProps) =>
+const Values = ({ timeline: { error, payload, result, showsValues } }: TimelineProps) =>
   showsValues
     ? (
       <div class="columns">
@@ -110,14 +110,14 @@ export const Execution = ({ id, workflow }: { readonly workflow: string; readonl
       <Loaded live={live}>
         {(timeline) => (
           <>
-            <Summary found={timeline} />
+            <Summary timeline={timeline} />
             {timeline.reason ? <p class="reason sentence">{timeline.reason}</p> : null}
             <h3>
               Timeline <small>{countOf(timeline.count, "step")}</small>
             </h3>
             <Steps steps={timeline.steps} nowMs={timeline.nowMs} />
             <Pages count={timeline.count} size={timeline.pageSize} />
-            <Values found={timeline} />
+            <Values timeline={timeline} />
           </>
         )}
       </Loaded>

@@ -42,19 +42,19 @@ type ResponseReader<A> = (response: Response, publish: (data: A) => void) => Pro
 
 /** Repeats a request, with a pause of `pauseMs` after each response has ended. */
 const useRequests = <A>(url: string, pauseMs: number, version: number, receive: ResponseReader<A>): Live<A> => {
-  const [{ of: dataUrl, ...live }, setLive] = useState<Live<A> & { readonly of?: string }>({})
+  const [{ dataUrl, ...live }, setLive] = useState<Live<A> & { readonly dataUrl?: string }>({})
   useEffect(() =>
     whileVisible(async (signal) => {
       const publish = (data: A): void => {
-        if (!signal.aborted) setLive({ data, of: url })
+        if (!signal.aborted) setLive({ data, dataUrl: url })
       }
       while (!signal.aborted) {
         try {
           await receive(await request(url, { signal }), publish)
         } catch (error) {
           if (signal.aborted) return
-          setLive(({ data, of: dataUrl = url }) => ({
-            ...data === undefined ? {} : { data, of: dataUrl },
+          setLive(({ data, dataUrl = url }) => ({
+            ...data === undefined ? {} : { data, dataUrl },
             error: messageOf(error),
             needsToken: error instanceof TokenNeeded
           }))

@@ -11,7 +11,7 @@ type Message = MessagesResponse["messages"][number]
 const REFRESH_MS = 3000
 
 /** The labels for the phases of a call. */
-export const PARTS: Readonly<Record<Message["mostly"], string>> = {
+export const PHASE_LABELS: Readonly<Record<Message["mostly"], string>> = {
   waiting: "waiting for the process",
   handler: "in the handler",
   replicas: "copying the state",
@@ -22,7 +22,7 @@ export const PARTS: Readonly<Record<Message["mostly"], string>> = {
 /** Renders a stacked bar of a call's phases, and the label of the longest phase. */
 const PhaseBar = ({ mostly, parts }: Message) => {
   const total = Object.values(parts).reduce((sum, ms) => sum + ms, 0)
-  const text = Object.entries(parts).map(([part, ms]) => `${PARTS[part as Message["mostly"]]}: ${formatMs(ms)}`)
+  const text = Object.entries(parts).map(([part, ms]) => `${PHASE_LABELS[part as Message["mostly"]]}: ${formatMs(ms)}`)
   return (
     <span class="parts" title={text.join("\n")}>
       <span class="bar" aria-hidden="true">
@@ -30,7 +30,7 @@ const PhaseBar = ({ mostly, parts }: Message) => {
           <i key={part} class={part} style={{ width: `${ms / total * 100}%` }} />
         ))}
       </span>
-      {PARTS[mostly]}
+      {PHASE_LABELS[mostly]}
     </span>
   )
 }
@@ -41,28 +41,28 @@ const columns: ReadonlyArray<Column<Message>> = [
     label: "Message",
     isText: true,
     value: ({ message }) => message,
-    show: ({ message, sworm, type }) => (
+    render: ({ message, sworm, type }) => (
       <>
         <strong>{message}</strong> <small>to {type} of {sworm}</small>
       </>
     )
   },
-  { id: "calls", label: "Calls", value: ({ calls }) => calls, show: ({ calls }) => formatNumber(calls) },
+  { id: "calls", label: "Calls", value: ({ calls }) => calls, render: ({ calls }) => formatNumber(calls) },
   {
     id: "errors",
     label: "Failed",
     isMinor: true,
     value: ({ errors }) => errors,
-    show: ({ errors }) => <span class={errors > 0 ? "bad" : ""}>{formatNumber(errors)}</span>
+    render: ({ errors }) => <span class={errors > 0 ? "bad" : ""}>{formatNumber(errors)}</span>
   },
-  { id: "mean", label: "Mean", isMinor: true, value: ({ mean }) => mean, show: ({ mean }) => formatMs(mean) },
-  { id: "p99", label: "p99", value: ({ p99 }) => p99, show: ({ p99 }) => formatMs(p99) },
+  { id: "mean", label: "Mean", isMinor: true, value: ({ mean }) => mean, render: ({ mean }) => formatMs(mean) },
+  { id: "p99", label: "p99", value: ({ p99 }) => p99, render: ({ p99 }) => formatMs(p99) },
   {
     id: "mostly",
     label: "Most of the time",
     isText: true,
-    value: ({ mostly }) => PARTS[mostly],
-    show: (message) => <PhaseBar {...message} />
+    value: ({ mostly }) => PHASE_LABELS[mostly],
+    render: (message) => <PhaseBar {...message} />
   },
   {
     id: "slowest",
@@ -70,7 +70,7 @@ const columns: ReadonlyArray<Column<Message>> = [
     isText: true,
     isMinor: true,
     value: (message) => slowestOf(message)?.node ?? "",
-    show: (message) => {
+    render: (message) => {
       const slowest = slowestOf(message)
       return slowest === undefined ? null : (
         <>

@@ -6,7 +6,7 @@ import { Charts } from "./charts.tsx"
 import { Action } from "./confirm.tsx"
 import { countOf, formatMs } from "./format.ts"
 import { useLive } from "./live.ts"
-import { MessageTable, PARTS } from "./messages.tsx"
+import { MessageTable, PHASE_LABELS } from "./messages.tsx"
 import { summarise } from "./nodes.ts"
 import { Loaded, ProcessLink, Status } from "./parts.tsx"
 import { Period } from "./period.tsx"
@@ -37,7 +37,7 @@ const BusyProcesses = ({ busiest, times }: Condition) => {
       {slowest.map(({ calls, mostly, ms, name = "", sworm }) => (
         <li key={`${sworm}/${name}/slow`}>
           <ProcessLink name={name} sworm={sworm} />{" "}
-          <span>{formatMs(ms)} per call, mostly {PARTS[mostly]}; {countOf(calls, "call")}</span>
+          <span>{formatMs(ms)} per call, mostly {PHASE_LABELS[mostly]}; {countOf(calls, "call")}</span>
         </li>
       ))}
     </ul>

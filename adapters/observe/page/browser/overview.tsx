@@ -14,20 +14,20 @@ const columns: ReadonlyArray<Column<NodeSummary>> = [
     label: "Node",
     isText: true,
     value: ({ node }) => node.node,
-    show: ({ node }) => <NodeLink {...node} />
+    render: ({ node }) => <NodeLink {...node} />
   },
   {
     id: "status",
     label: "Status",
     isText: true,
     value: ({ status }) => status,
-    show: ({ level, status }) => <Status level={level}>{status}</Status>
+    render: ({ level, status }) => <Status level={level}>{status}</Status>
   },
   {
     id: "calls",
     label: "Calls/s",
     value: ({ recent }) => recent.calls,
-    show: ({ node, recent }) => (
+    render: ({ node, recent }) => (
       <>
         <Sparkline values={node.series.calls} /> {formatNumber(recent.calls)}
       </>
@@ -38,29 +38,29 @@ const columns: ReadonlyArray<Column<NodeSummary>> = [
     label: "Failed/s",
     isMinor: true,
     value: ({ recent }) => recent.errors,
-    show: ({ recent }) => formatNumber(recent.errors)
+    render: ({ recent }) => formatNumber(recent.errors)
   },
   {
     id: "p50",
     label: "p50",
     isMinor: true,
     value: ({ recent }) => recent.p50,
-    show: ({ recent }) => formatMs(recent.p50)
+    render: ({ recent }) => formatMs(recent.p50)
   },
-  { id: "p99", label: "p99", value: ({ recent }) => recent.p99, show: ({ recent }) => formatMs(recent.p99) },
+  { id: "p99", label: "p99", value: ({ recent }) => recent.p99, render: ({ recent }) => formatMs(recent.p99) },
   {
     id: "processes",
     label: "Processes",
     isMinor: true,
     value: ({ node }) => node.names,
-    show: ({ node }) => formatNumber(node.names)
+    render: ({ node }) => formatNumber(node.names)
   },
   {
     id: "memory",
     label: "Memory",
     isMinor: true,
     value: ({ recent }) => recent.memory,
-    show: ({ recent }) => formatBytes(recent.memory)
+    render: ({ recent }) => formatBytes(recent.memory)
   }
 ]
 

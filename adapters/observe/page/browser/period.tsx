@@ -1,5 +1,5 @@
 /** The selector for the period that charts and tables cover. The choice is part of the URL. */
-import { go, hrefOf, type Route, useRoute } from "./routing.ts"
+import { hrefOf, navigate, type Route, useRoute } from "./routing.ts"
 
 const PERIODS_IN_MINUTES = [5, 15, 60]
 const DEFAULT_MINUTES = 15
@@ -14,7 +14,7 @@ export const Period = ({ minutes }: { readonly minutes: number }) => {
       Last{" "}
       <select
         value={minutes}
-        onChange={({ currentTarget: { value } }) => go(hrefOf(path, { ...query, minutes: value }), true)}
+        onChange={({ currentTarget: { value } }) => navigate(hrefOf(path, { ...query, minutes: value }), true)}
       >
         {PERIODS_IN_MINUTES.map((period) => <option key={period} value={period}>{period} minutes</option>)}
       </select>

@@ -44,7 +44,7 @@ const mailboxText = (waiting: number, mailbox: Details["mailbox"] = []): string 
   return waiting === 0 ? "empty" : `${countOf(waiting, "message")}: ${messages.join(", ")}`
 }
 
-const Facts = ({ found: report }: { readonly found: ProcessReport }) => {
+const Facts = ({ report }: { readonly report: ProcessReport }) => {
   const { aliases = [], aliveSince, groups = [], holder, keptBy, mailbox, metadata, timers = [], type, waiting } =
     report
   return (
@@ -175,7 +175,7 @@ export const Process = ({ name, sworm }: ProcessAddress) => {
               </div>
               <div>
                 <h3>Details</h3>
-                <Facts found={report} />
+                <Facts report={report} />
               </div>
             </div>
             {report.views?.map((view) => (

@@ -35,7 +35,7 @@ export const nodeHref = (node: string): string => hrefOf(["node", node])
 export const processHref = (sworm: string, name: string): string => hrefOf(["process", sworm, name])
 
 /** Navigates to another view. With `replace`, the current view is dropped from the browser's history. */
-export const go = (href: string, replace = false): void => {
+export const navigate = (href: string, replace = false): void => {
   if (!replace) return void (location.hash = href)
   history.replaceState(null, "", href)
   dispatchEvent(new Event("hashchange"))

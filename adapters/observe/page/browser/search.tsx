@@ -5,7 +5,7 @@ import type { FindResponse, StoredResponse, SwormsResponse } from "../../respons
 import { countOf } from "./format.ts"
 import { useLive } from "./live.ts"
 import { Loaded, NodeLink, ProcessLink } from "./parts.tsx"
-import { go, hrefOf, processHref, useRoute } from "./routing.ts"
+import { hrefOf, navigate, processHref, useRoute } from "./routing.ts"
 
 const REFRESH_MS = 5000
 const PAGE_SIZE = 100
@@ -36,7 +36,7 @@ export const SearchField = () => {
     return () => document.removeEventListener("keydown", onKey)
   }, [])
   const search = (text: string): void =>
-    go(hrefOf(["processes"], { text, sworm: areResultsShown ? query["sworm"] : undefined }), areResultsShown)
+    navigate(hrefOf(["processes"], { text, sworm: areResultsShown ? query["sworm"] : undefined }), areResultsShown)
   const onKeyDown = (event: TargetedKeyboardEvent<HTMLInputElement>): void => {
     if (event.key !== "ArrowDown") return
     event.preventDefault()
@@ -47,7 +47,7 @@ export const SearchField = () => {
       role="search"
       onSubmit={(event) => {
         event.preventDefault()
-        if (areResultsShown) go(hrefOf(["processes"], { ...query, open: 1 }), true)
+        if (areResultsShown) navigate(hrefOf(["processes"], { ...query, open: 1 }), true)
       }}
     >
       <input
@@ -149,10 +149,10 @@ export const Processes = () => {
   useEffect(() => {
     if (query["open"] === undefined || searchResults.isStale || searchResults.data === undefined) return
     const [first] = searchResults.data.names
-    go(hrefOf(["processes"], { text, sworm }), true)
-    if (first !== undefined) go(processHref(first.sworm, first.name))
+    navigate(hrefOf(["processes"], { text, sworm }), true)
+    if (first !== undefined) navigate(processHref(first.sworm, first.name))
   }, [query["open"], searchResults.data])
-  const selectSworm = (chosenSworm: string): void => go(hrefOf(["processes"], { text, sworm: chosenSworm }), true)
+  const selectSworm = (chosenSworm: string): void => navigate(hrefOf(["processes"], { text, sworm: chosenSworm }), true)
   return (
     <section aria-labelledby="processes">
       <header>

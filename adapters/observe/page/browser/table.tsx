@@ -1,7 +1,7 @@
 /** A sortable table. The order is part of the URL: `sort=p99` is ascending, and `sort=-p99` is descending. */
 import type { ComponentChildren } from "preact"
 import { compareNames } from "../../../../src/util/compareNames.ts"
-import { go, hrefOf, useRoute } from "./routing.ts"
+import { hrefOf, navigate, useRoute } from "./routing.ts"
 
 type Value = number | string | null
 
@@ -10,7 +10,7 @@ export interface Column<Row> {
   readonly label: string
   /** The value to sort by. */
   readonly value: (row: Row) => Value
-  readonly show: (row: Row) => ComponentChildren
+  readonly render: (row: Row) => ComponentChildren
   readonly isText?: boolean
   /** Whether the column is hidden on narrow screens. */
   readonly isMinor?: boolean
@@ -51,7 +51,7 @@ export const Table = <Row extends object>(
   const sort = query["sort"] ?? initialSort
   const sortBy = ({ id, isText }: Column<Row>): void => {
     const [preferredSort, reversedSort] = isText ? [id, `-${id}`] : [`-${id}`, id]
-    go(hrefOf(path, { ...query, sort: sort === preferredSort ? reversedSort : preferredSort }), true)
+    navigate(hrefOf(path, { ...query, sort: sort === preferredSort ? reversedSort : preferredSort }), true)
   }
   const orderOf = (id: string) => sort === id ? "ascending" : sort === `-${id}` ? "descending" : "none"
   const classOf = ({ isMinor, isText }: Column<Row>): string =>
@@ -78,7 +78,7 @@ export const Table = <Row extends object>(
       <tbody>
         {sortRows(rows, columns, sort).map((row) => (
           <tr key={keyOf(row)}>
-            {columns.map((column) => <td key={column.id} class={classOf(column)}>{column.show(row)}</td>)}
+            {columns.map((column) => <td key={column.id} class={classOf(column)}>{column.render(row)}</td>)}
           </tr>
         ))}
       </tbody>

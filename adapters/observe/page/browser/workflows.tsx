@@ -4,7 +4,7 @@ import { formatNumber } from "./format.ts"
 import { useLive } from "./live.ts"
 import type { Level } from "./nodes.ts"
 import { Loaded, Time } from "./parts.tsx"
-import { go, hrefOf, useRoute } from "./routing.ts"
+import { hrefOf, navigate, useRoute } from "./routing.ts"
 import { type Column, Table } from "./table.tsx"
 import { Pages } from "./values.tsx"
 
@@ -35,7 +35,7 @@ const timeColumn = <Row extends object>(
   id,
   label,
   value: (row) => timeOf(row) ?? null,
-  show: (row) => timeOf(row) === undefined ? null : <Time ms={timeOf(row)!} />
+  render: (row) => timeOf(row) === undefined ? null : <Time ms={timeOf(row)!} />
 })
 
 const executionColumns = (workflow: string): ReadonlyArray<Column<ExecutionRow>> => [
@@ -44,14 +44,14 @@ const executionColumns = (workflow: string): ReadonlyArray<Column<ExecutionRow>>
     label: "Execution",
     isText: true,
     value: ({ id }) => id,
-    show: ({ id, key, reason }) => (
+    render: ({ id, key, reason }) => (
       <>
         <a href={hrefOf(["execution", workflow, id])}>{key || id}</a>
         {reason === undefined ? null : <div class="error sentence">{reason}</div>}
       </>
     )
   },
-  { id: "status", label: "Status", isText: true, value: (row) => row.status, show: (row) => <StatusOf {...row} /> },
+  { id: "status", label: "Status", isText: true, value: (row) => row.status, render: (row) => <StatusOf {...row} /> },
   { ...timeColumn<ExecutionRow>("started", "Started", (row) => row.startedMs), isMinor: true },
   { ...timeColumn<ExecutionRow>("since", "Since", (row) => row.sinceMs), isMinor: true }
 ]
@@ -144,7 +144,7 @@ const OpenByKey = ({ workflow }: WorkflowProps) => (
     class="find"
     onSubmit={(event) => {
       event.preventDefault()
-      go(hrefOf(["execution", workflow, String(new FormData(event.currentTarget).get("key"))]))
+      navigate(hrefOf(["execution", workflow, String(new FormData(event.currentTarget).get("key"))]))
     }}
   >
     <input name="key" aria-label="Key or id of an execution" placeholder="Key or id" autocomplete="off" required />
