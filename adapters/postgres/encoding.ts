@@ -44,8 +44,34 @@ const afterPrefix = (prefix: string): Uint8Array | null => {
 const array = (items: ReadonlyArray<number | string | null>): string =>
   `{${items.map((item) => item ?? "NULL").join()}}`
 
-const bytesArray = (items: ReadonlyArray<TextOrBytes | null>): string =>
-  array(items.map((item) => item === null ? null : `"\\${hex(item)}"`))
+const HEX_DIGITS = Buffer.from("0123456789abcdef")
+/** The most bytes that an item takes beside its digits: a comma, two quotes, and the escaped prefix. */
+const ITEM_BYTES = 6
+
+const byteLengthOf = (item: TextOrBytes | null): number =>
+  item === null ? 0 : typeof item === "string" ? Buffer.byteLength(item) : item.length
+
+/** Writes the whole array into one buffer, since a transaction has hundreds of items, and each would take several strings. */
+const bytesArray = (items: ReadonlyArray<TextOrBytes | null>): string => {
+  const text = Buffer.allocUnsafe(items.reduce((sum, item) => sum + ITEM_BYTES + 2 * byteLengthOf(item), 0))
+  let end = 0
+  for (const item of items) {
+    end += text.write(item === null ? ",NULL" : ',"\\\\x', end, "latin1")
+    if (item === null) continue
+    // The bytes go into the second half of the room for their digits, and each byte is read before its digits replace it.
+    const length = byteLengthOf(item)
+    const from = end + length
+    if (typeof item === "string") text.write(item, from)
+    else text.set(item, from)
+    for (let at = from; at < from + length; at++) {
+      const byte = text[at]!
+      text[end++] = HEX_DIGITS[byte >> 4]!
+      text[end++] = HEX_DIGITS[byte & 15]!
+    }
+    end += text.write('"', end, "latin1")
+  }
+  return `{${text.toString("latin1", 1, end)}}`
+}
 
 export const keysParam = (keys: ReadonlyArray<string>): string => bytesArray(keys)
 

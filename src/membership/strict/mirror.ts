@@ -180,6 +180,8 @@ export class Mirror {
       case "Name":
         return this.updateName(parsedKey.name, decodeName(kv.value), kv.modRevision, readAt)
       case "Entry": {
+        // This node's replica has its own entries already.
+        if (parsedKey.section === this.#replica.own) return
         const entry = decodeEntry(parsedKey.key, kv.value)
         if (entry !== undefined) {
           changesOf(changes, parsedKey.section).written.push([parsedKey.key, entry.version, entry.value])

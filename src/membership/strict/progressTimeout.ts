@@ -14,26 +14,55 @@ const MAX_TIMEOUT_MULTIPLE = 6
  */
 const INTERVALS = 10
 
+export interface ProgressTimeout<E> {
+  readonly deadlines: Alarms
+  readonly responseCount: () => number
+  readonly limitMs: number
+  readonly orElse: (waitedMs: number) => E
+}
+
+/** Calls `giveUp` if `responseCount` has not increased for `limitMs`. Returns the function that ends the watch. */
+const watchProgress = <E>(
+  { responseCount, deadlines, limitMs, orElse }: ProgressTimeout<E>,
+  giveUp: (failure: Effect.Effect<never, E>) => void
+): () => void => {
+  let intervals = 0
+  let silentIntervals = 0
+  let previousCount = responseCount()
+  const checkProgress = (): void => {
+    intervals++
+    silentIntervals = responseCount() > previousCount ? 0 : silentIntervals + 1
+    previousCount = responseCount()
+    if (silentIntervals === INTERVALS || intervals === MAX_TIMEOUT_MULTIPLE * INTERVALS) {
+      giveUp(Effect.fail(orElse(intervals * limitMs / INTERVALS)))
+    } else alarm = deadlines.in(limitMs / INTERVALS, checkProgress)
+  }
+  let alarm = deadlines.in(limitMs / INTERVALS, checkProgress)
+  return () => deadlines.cancel(alarm)
+}
+
 /** Runs `effect`, and fails if `responseCount` has not increased for `limitMs`. */
 export const withProgressTimeout = <A, E, E2>(
   effect: Effect.Effect<A, E>,
-  { responseCount, deadlines, limitMs, orElse }: {
-    readonly deadlines: Alarms
-    readonly responseCount: () => number
-    readonly limitMs: number
-    readonly orElse: (waitedMs: number) => E2
-  }
+  limit: ProgressTimeout<E2>
+): Effect.Effect<A, E | E2> => runWatched<A, E, E2>(effect, (giveUp) => watchProgress(limit, giveUp))
+
+/** Like `withProgressTimeout`, but waits for a callback, which needs no fiber. `begin` returns the function that cancels the request. */
+export const awaitWithProgressTimeout = <A, E, E2>(
+  begin: (done: (result: Effect.Effect<A, E>) => void) => () => void,
+  limit: ProgressTimeout<E2>
 ): Effect.Effect<A, E | E2> =>
-  runWatched<A, E, E2>(effect, (giveUp) => {
-    let [intervals, silentIntervals, previousCount] = [0, 0, responseCount()]
-    const checkProgress = (): void => {
-      intervals++
-      silentIntervals = responseCount() > previousCount ? 0 : silentIntervals + 1
-      previousCount = responseCount()
-      if (silentIntervals === INTERVALS || intervals === MAX_TIMEOUT_MULTIPLE * INTERVALS) {
-        giveUp(Effect.fail(orElse(intervals * limitMs / INTERVALS)))
-      } else alarm = deadlines.in(limitMs / INTERVALS, checkProgress)
-    }
-    let alarm = deadlines.in(limitMs / INTERVALS, checkProgress)
-    return () => deadlines.cancel(alarm)
+  Effect.callback<A, E | E2>((resume) => {
+    const unwatch = watchProgress(limit, (failure) => {
+      cancel()
+      resume(failure)
+    })
+    const cancel = begin((result) => {
+      unwatch()
+      resume(result)
+    })
+    return Effect.sync(() => {
+      unwatch()
+      cancel()
+    })
   })

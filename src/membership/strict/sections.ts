@@ -24,7 +24,7 @@ import type { KeyValue, Step } from "./sharedStore.ts"
 import type { Commits } from "./commits.ts"
 import { decodeEntry, encodeEntry, encodeVersion, type Layout } from "./layout.ts"
 import type { Mirror } from "./mirror.ts"
-import { withProgressTimeout } from "./progressTimeout.ts"
+import { awaitWithProgressTimeout } from "./progressTimeout.ts"
 import { deletingMoveState, type NameRequest } from "./nameRules.ts"
 import { Waiters } from "./waiters.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
@@ -282,12 +282,15 @@ export class StoreSections implements Contract {
   ): Effect.Effect<void, Unavailable> {
     return Effect.suspend(() => {
       if (isReady()) return Effect.void
-      return withProgressTimeout(this.#waiters.until(isReady), {
-        deadlines: this.#parts.deadlines,
-        responseCount,
-        limitMs: STORED_TIMEOUT_MS,
-        orElse: (ms) => new Unavailable({ operation, detail: `${detail} within ${ms} ms` })
-      })
+      return awaitWithProgressTimeout<void, never, Unavailable>(
+        (done) => this.#waiters.add(isReady, () => done(Effect.void)),
+        {
+          deadlines: this.#parts.deadlines,
+          responseCount,
+          limitMs: STORED_TIMEOUT_MS,
+          orElse: (ms) => new Unavailable({ operation, detail: `${detail} within ${ms} ms` })
+        }
+      )
     })
   }
 

@@ -7,10 +7,15 @@ export class Waiters {
   until(isReady: () => boolean): Effect.Effect<void> {
     return Effect.callback<void>((done) => {
       if (isReady()) return done(Effect.void)
-      const waiter = { isReady, resume: () => done(Effect.void) }
-      this.#waiters.add(waiter)
-      return Effect.sync(() => void this.#waiters.delete(waiter))
+      return Effect.sync(this.add(isReady, () => done(Effect.void)))
     })
+  }
+
+  /** Calls `resume` at the first `wake` that finds the condition true. Returns the function that cancels the wait. */
+  add(isReady: () => boolean, resume: () => void): () => void {
+    const waiter = { isReady, resume }
+    this.#waiters.add(waiter)
+    return () => void this.#waiters.delete(waiter)
   }
 
   wake(): void {
