@@ -10,6 +10,7 @@ import { NoAnswer } from "../messaging/requests/requests.ts"
 import type { RequestKind } from "../messaging/requests/table.ts"
 import { attempted, isDone } from "../util/done.ts"
 import { InvalidInput, Unavailable } from "../SwormError.ts"
+import { within } from "../util/timeLimit.ts"
 import type { Core } from "./core.ts"
 
 /** The result of an attempt that is to be retried: nodes disagree for the moment, or one could not be reached. */
@@ -102,7 +103,7 @@ export const retrying = <A, E>(
 ): Effect.Effect<A, E | Unavailable> => {
   const first = attempted(attempt)
   if (isDone(first) && first.value !== AGAIN) return first as Exit.Success<A>
-  const { members, nowMs } = core.parts
+  const { authority, members, nowMs } = core.parts
   const unavailable = (detail: string) => Effect.fail(new Unavailable({ operation, detail }))
   const repeat = (next: typeof first, waitMs: number): Effect.Effect<A, E | Unavailable> =>
     Effect.flatMap(next, (result) => {
@@ -112,11 +113,14 @@ export const retrying = <A, E>(
       const pause = Effect.flatMap(Random.nextIntBetween(0, JITTER_MS), (ms) => Effect.sleep(waitMs + ms))
       return repeat(Effect.flatMap(pause, attempt), Math.min(waitMs * 2, MAX_PAUSE_MS))
     })
-  const retryAfter = (begun: typeof first, spentMs: number): Effect.Effect<A, E | Unavailable> =>
-    Effect.timeoutOrElse(repeat(begun, 10), {
-      duration: Math.max(0, timeoutMs - spentMs),
-      orElse: () => unavailable(why() ?? `the nodes did not agree on it within ${timeoutMs} ms`)
-    })
+  const late = () => unavailable(why() ?? `the nodes did not agree on it within ${timeoutMs} ms`)
+  const retryAfter = (begun: typeof first, spentMs: number): Effect.Effect<A, E | Unavailable> => {
+    const limitMs = Math.max(0, timeoutMs - spentMs)
+    // On a strict backend every change waits for the store, so a timer for each would be a notable part of its cost.
+    return authority?.deadlines === undefined || limitMs === 0
+      ? Effect.timeoutOrElse(repeat(begun, 10), { duration: limitMs, orElse: late })
+      : within(authority.deadlines, limitMs, repeat(begun, 10), Effect.suspend(late))
+  }
   if (!hasLimit()) return retryAfter(first, 0)
   const sinceMs = nowMs()
   return Effect.flatMap(

@@ -7,7 +7,7 @@
  * is stored so that it survives the loss of both nodes (`keep`, `forget`). A started process serves only after the
  * store has confirmed the ownership, and the registration if the name is new (`admits`, `ownerChanged`).
  */
-import { Duration, Effect, Exit } from "effect"
+import { Effect, Exit } from "effect"
 import { type Claim, compareClaims, type NameEntry } from "../../protocol/rules/claims.ts"
 import { nameKey } from "../../protocol/wire/wire.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -19,12 +19,12 @@ import { awaitHolder, readHolder, refOf } from "./holders.ts"
 import { MovingStates, type MovingStatesParts } from "./movingStates.ts"
 import { leaseLost, PendingChanges } from "./pendingChanges.ts"
 import type { Mirror } from "./mirror.ts"
-import { withProgressTimeout } from "./progressTimeout.ts"
+import { awaitWithProgressTimeout } from "./progressTimeout.ts"
 import type { StoreSections } from "./sections.ts"
 import type { LeaseClock } from "./leaseClock.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { runWatched } from "../../util/timeLimit.ts"
-import type { Alarm } from "../../util/alarms.ts"
+import { runWatched, within } from "../../util/timeLimit.ts"
+import type { Alarm, Alarms } from "../../util/alarms.ts"
 
 const ACQUIRE_TIMEOUT_MS = 5000
 const CATCH_UP_TIMEOUT_MS = 2000
@@ -98,6 +98,10 @@ export class StoreAuthority implements Authority {
     this.store = parts.store
     this.letsSleep = parts.letsSleep
     this.#movingStates = new MovingStates(parts, this.#pendingChanges)
+  }
+
+  get deadlines(): Alarms {
+    return this.#parts.deadlines
   }
 
   get failedMs(): number {
@@ -175,15 +179,16 @@ export class StoreAuthority implements Authority {
 
   owning<A, E>(sworm: string, name: string, epoch: number, use: Effect.Effect<A, E>): Effect.Effect<A, E | Unowned> {
     const key = nameKey(sworm, name)
-    const acquireAndUse = Effect.flatMap(
-      Effect.timed(Effect.suspend(() => this.acquire(sworm, name, epoch))),
-      ([took, acquired]) => {
+    const { leaseClock } = this.#parts
+    const acquireAndUse = Effect.suspend(() => {
+      const sinceMs = leaseClock.now().steadyMs
+      return Effect.flatMap(this.acquire(sworm, name, epoch), (acquired): Effect.Effect<A, E | Unavailable> => {
         this.#activeOwnings.set(key, acquired)
         // A busy store's watch is as slow as its transactions, and restarting the watch would add to the load.
-        const limitMs = Math.max(CATCH_UP_TIMEOUT_MS, Math.ceil(3 * Duration.toMillis(took)))
-        return Effect.andThen(this.#awaitCatchUp(sworm, name, limitMs), use)
-      }
-    )
+        const limitMs = Math.max(CATCH_UP_TIMEOUT_MS, Math.ceil(3 * (leaseClock.now().steadyMs - sinceMs)))
+        return Effect.flatMapEager(this.#awaitCatchUp(sworm, name, limitMs), () => use)
+      })
+    })
     // Once the session has ended, other nodes can acquire the name, so the data that `use` has read is outdated.
     const failWithLostLease = Effect.failSync(() => startError(name, leaseLost(this.store)))
     return Effect.ensuring(
@@ -212,9 +217,11 @@ export class StoreAuthority implements Authority {
     const { mirror, store } = this.#parts
     const revision = Math.max(mirror.knownRevision, mirror.names.get(nameKey(sworm, name))?.revision ?? 0)
     if (mirror.appliedRevision >= revision) return Effect.void
-    const detail = `${store} has not delivered its changes within ${limitMs} ms`
-    const orElse = () => Effect.andThen(mirror.stalled.open, Effect.fail(startError(name, detail)))
-    return Effect.timeoutOrElse(mirror.awaitRevision(revision), { duration: limitMs, orElse })
+    const late = Effect.suspend(() => {
+      mirror.stalled.openUnsafe()
+      return Effect.fail(startError(name, `${store} has not delivered its changes within ${limitMs} ms`))
+    })
+    return within(this.deadlines, limitMs, mirror.awaitRevision(revision), late)
   }
 
   keep(sworm: string, name: string, epoch: number, state: unknown, answers?: Uint8Array): Effect.Effect<void, NotKept> {
@@ -227,36 +234,32 @@ export class StoreAuthority implements Authority {
 
   /** Takes over the reservation of a name, or else requests the name, and waits for the store's response. */
   #acquire(sworm: string, name: string, epoch: number): Effect.Effect<OwnedName, Unowned> {
-    return Effect.suspend(() => {
-      const key = nameKey(sworm, name)
-      const reserved = this.#reservations.get(key)
-      if (reserved?.result === undefined) return this.#awaitAcquisition(sworm, name, epoch)
-      this.#reservations.delete(key)
-      return reserved.result
-    })
-  }
-
-  #awaitAcquisition(sworm: string, name: string, epoch: number): Effect.Effect<OwnedName, Unowned> {
     const key = nameKey(sworm, name)
-    // The store may be unreachable for almost the whole duration of a lease.
-    const limitMs = Math.max(ACQUIRE_TIMEOUT_MS, this.#parts.ttlSeconds * 1000)
-    const acquired = this.#pendingChanges.send<OwnedName, Unowned>(
-      () => startError(name, leaseLost(this.store)),
-      (done) => {
-        const acquisition = this.#reservations.get(key) ?? this.#request(sworm, name, epoch)
-        this.#reservations.delete(key)
-        acquisition.onResult(done)
-        return () => {
-          if (!acquisition.isWanted) return
-          acquisition.isWanted = false
-          this.#acquiredNames.delete(key)
-        }
+    const { commits, deadlines, ttlSeconds } = this.#parts
+    const begin = (done: (result: Effect.Effect<OwnedName, Unowned>) => void): () => void => {
+      const acquisition = this.#reservations.get(key) ?? this.#request(sworm, name, epoch)
+      this.#reservations.delete(key)
+      const cancel = (): void => {
+        unlisten()
+        if (!acquisition.isWanted) return
+        acquisition.isWanted = false
+        this.#acquiredNames.delete(key)
       }
-    )
-    return withProgressTimeout(acquired, {
-      deadlines: this.#parts.deadlines,
-      responseCount: () => this.#parts.commits.responseCount,
-      limitMs,
+      const unlisten = this.#pendingChanges.onEnd(() => {
+        cancel()
+        done(Exit.fail(startError(name, leaseLost(this.store))))
+      })
+      acquisition.onResult((result) => {
+        unlisten()
+        done(result)
+      })
+      return cancel
+    }
+    return awaitWithProgressTimeout(begin, {
+      deadlines,
+      responseCount: () => commits.responseCount,
+      // The store may be unreachable for almost the whole duration of a lease.
+      limitMs: Math.max(ACQUIRE_TIMEOUT_MS, ttlSeconds * 1000),
       orElse: (ms) => startError(name, `${this.store} did not assign the name to this node within ${ms} ms`)
     })
   }
@@ -467,10 +470,10 @@ export class StoreAuthority implements Authority {
 
   accepted(version: number): Effect.Effect<boolean> {
     const { sections } = this.#parts
-    return sections.stored(version, "write").pipe(
-      Effect.map(() => sections.hasEnded(version)),
-      Effect.orElseSucceed(() => false)
-    )
+    return Effect.match(sections.stored(version, "write"), {
+      onFailure: () => false,
+      onSuccess: () => sections.hasEnded(version)
+    })
   }
 
   registered(sworm: string, name: string): Effect.Effect<Holder, Unavailable> {
