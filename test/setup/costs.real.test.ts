@@ -15,8 +15,8 @@ import { type Counts, startLockstep } from "./lockstep.ts"
  */
 const COSTS = {
   "a call": { fibers: 2, statements: 1, trips: 1 },
-  "a wake": { fibers: 19, statements: 4, trips: 4 },
-  "a new name": { fibers: 17, statements: 5, trips: 5 },
+  "a wake": { fibers: 18, statements: 4, trips: 4 },
+  "a new name": { fibers: 14, statements: 5, trips: 5 },
   "a send": { fibers: 4, statements: 2, trips: 2 }
 } satisfies Record<string, Counts>
 
