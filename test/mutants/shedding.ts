@@ -27,7 +27,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "catch-up-ignores-pace",
     what: "a start gives the watch of a busy store no more time",
     rule: "pacing",
-    edits: edit("src/membership/strict/authority.ts", "3 * Duration.toMillis(took)", "0"),
+    edits: edit("src/membership/strict/authority.ts", "3 * (leaseClock.now().steadyMs - sinceMs)", "0"),
     test: ["test/engine/load/busyStore.long.test.ts", "its watch is as slow"]
   },
   {
