@@ -1,19 +1,26 @@
-/** Keeps the registry small: moves resting names to cold storage, and frees the memory of dropped entries. */
+/**
+ * Reduces the registry's memory: moves names that haven't changed recently to cold storage, and frees dropped entries.
+ */
 import { Effect } from "effect"
 import type { CoreParts } from "./parts.ts"
 
-/** Returns the function that begins a pass. It does one batch at once and the others in the background, with breaks. */
+/**
+ * Returns a function that starts a pass. The first batch runs synchronously, and further batches run in the background,
+ * yielding between them.
+ */
 export const makeCool = ({ directory, fork, sections }: CoreParts): () => void => {
   let isCooling = false
-  /** Returns whether more is due. */
-  const batch = (): boolean => {
+  /** Runs one batch, and returns whether more work remains. */
+  const runBatch = (): boolean => {
     const isDiscarding = sections.replica.discardMore() || sections.replica.compactCold()
     return directory.cool() || isDiscarding
   }
-  const batches = Effect.repeat(Effect.andThen(Effect.yieldNow, Effect.sync(batch)), { until: (isMore) => !isMore })
+  const remainingBatches = Effect.repeat(Effect.andThen(Effect.yieldNow, Effect.sync(runBatch)), {
+    until: (hasMore) => !hasMore
+  })
   return () => {
-    if (isCooling || !batch()) return
+    if (isCooling || !runBatch()) return
     isCooling = true
-    fork(Effect.andThen(batches, Effect.sync(() => void (isCooling = false))))
+    fork(Effect.andThen(remainingBatches, Effect.sync(() => void (isCooling = false))))
   }
 }

@@ -1,4 +1,4 @@
-/** The engine's shared state on one node: its parts, and what several rooms need to know of the same process. */
+/** The state of one node that the modules of the engine share. */
 import { Effect, Semaphore } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { Warming } from "../membership/warming.ts"
@@ -16,20 +16,21 @@ import { WantedNames } from "./wantedNames.ts"
 import { FirstStarts } from "./firstStarts.ts"
 import { withClosingClock } from "../util/closingClock.ts"
 
-const MAX_RESTORED = 64
+const MAX_CONCURRENT_RESTORES = 64
 
+/** Builds and holds the services of the `node` layer, on which all higher layers depend. */
 export class Core {
   readonly parts: CoreParts
   /**
-   * Processes that were moved here while another copy existed: their states may lack calls that this node had
-   * acknowledged before.
+   * The processes that moved here while another instance of them existed. Their states may lack the effects of calls
+   * that this node had already acknowledged.
    */
   readonly forked = new WeakSet<LocalProcess>()
   /** Adopted names of this node, by key. */
   readonly adopted = new Map<string, Adopted>()
   /** Limits how many adopted names are registered again concurrently. */
-  readonly restoring = Semaphore.makeUnsafe(MAX_RESTORED)
-  /** Totals of what was lost when this node left: processes that no other node took over, and the states among them. */
+  readonly restoring = Semaphore.makeUnsafe(MAX_CONCURRENT_RESTORES)
+  /** Counts the processes that no other node took over when this node left, and how many of them had a state. */
   readonly ended = { processes: 0, states: 0 }
 
   readonly warming: Warming
@@ -64,12 +65,15 @@ export class Core {
     this.launcher = new Launcher(this)
   }
 
-  /** Whether the external store has committed this write; always true without one. */
+  /**
+   * Returns whether the external store has committed the write with this version. Without such a store, it returns
+   * `true`.
+   */
   accepted(version: number): Effect.Effect<boolean> {
     return this.parts.authority?.accepted(version) ?? Effect.succeed(true)
   }
 
-  /** Runs a step of this node's shutdown, which must end under a `TestClock`, too. */
+  /** Runs a step of this node's shutdown with a clock that lets its waits end even under a `TestClock`. */
   shuttingDown<A>(step: Effect.Effect<A>): Effect.Effect<A> {
     return withClosingClock(step, { awaitsIo: () => this.parts.workload.store.openRequests > 0 })
   }

@@ -1,6 +1,7 @@
 /**
- * The recent events of a node, for the page. Alike events that follow each other are one entry with a count. Important ones
- * stay for a day, whatever else happens. The log takes 1.5 MB at most.
+ * The recent events of a node, for the dashboard. Similar events in close succession share one entry with a count.
+ * Important events have their own buffer, so routine events can't evict them. Events are shown for a day, and the log
+ * takes at most 1.5 MB.
  */
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import { Signal } from "../util/signal.ts"
@@ -9,17 +10,17 @@ import type { SentRecord } from "../messaging/requests/messages/reports.ts"
 /** Each of the two buffers has this many entries. */
 const MAX_ENTRIES = 300
 const MAX_NAMES = 3
-/** Longer names are left out, and longer texts cut. */
+/** Longer names are omitted, and longer details are truncated. */
 const MAX_CHARACTERS = 300
 const DAY_MS = 24 * 60 * 60_000
-/** Alike events are counted together for this long. */
-const GROUPED_MS = 60_000
+/** Similar events are added to the same entry for this long. */
+const GROUPING_WINDOW_MS = 60_000
 
 export type LoggedEvent = SentRecord["events"][number]
 
 type LogEntry = { -readonly [Field in keyof LoggedEvent]: LoggedEvent[Field] } & { readonly names: Array<string> }
 
-const IMPORTANT: ReadonlySet<string> = new Set([
+const IMPORTANT_KINDS: ReadonlySet<string> = new Set([
   "Crashed",
   "GivenUp",
   "StateLost",
@@ -36,19 +37,20 @@ const IMPORTANT: ReadonlySet<string> = new Set([
   "NodeDied"
 ])
 
-export const isUsual = ({ kind }: Pick<LoggedEvent, "kind">): boolean => !IMPORTANT.has(kind)
+/** Whether an event is routine, and therefore belongs in the buffer of unimportant events. */
+export const isUsual = ({ kind }: Pick<LoggedEvent, "kind">): boolean => !IMPORTANT_KINDS.has(kind)
 
-const isOpen = ({ atMs }: LogEntry, nowMs: number): boolean => Math.abs(nowMs - atMs) < GROUPED_MS
+const isOpen = ({ atMs }: LogEntry, nowMs: number): boolean => Math.abs(nowMs - atMs) < GROUPING_WINDOW_MS
 
 export class EventLog {
-  /** Emitted with each event. */
+  /** This signal is emitted for each event. */
   readonly worked: Signal = new Signal()
   readonly #wallMs: () => number
-  readonly #important: Array<LogEntry> = []
-  readonly #usual: Array<LogEntry> = []
-  /** The entries that alike events are added to. */
-  readonly #open = new Map<string, LogEntry>()
-  #last: LogEntry | undefined
+  readonly #importantEntries: Array<LogEntry> = []
+  readonly #routineEntries: Array<LogEntry> = []
+  /** The latest entry for each kind, node and sworm, to which further similar events are added. */
+  readonly #openEntries = new Map<string, LogEntry>()
+  #lastEntry: LogEntry | undefined
   #version = 0
   #nextId = 0
 
@@ -58,7 +60,7 @@ export class EventLog {
 
   add(kind: string, sworm: string, name: string, node = "", detail = "", nowMs: number = this.#wallMs()): void {
     this.worked.emit()
-    const entry = this.#entry(kind, sworm, node, nowMs)
+    const entry = this.#entryFor(kind, sworm, node, nowMs)
     entry.version = ++this.#version
     entry.untilMs = nowMs
     entry.count++
@@ -67,26 +69,26 @@ export class EventLog {
     if (!entry.names.includes(name)) entry.names.push(name)
   }
 
-  #entry(kind: string, sworm: string, node: string, nowMs: number): LogEntry {
-    const last = this.#last
+  #entryFor(kind: string, sworm: string, node: string, nowMs: number): LogEntry {
+    const last = this.#lastEntry
     if (last?.kind === kind && last.sworm === sworm && last.node === node && isOpen(last, nowMs)) return last
     const key = `${kind}\n${node}\n${sworm}`
-    let entry = this.#open.get(key)
+    let entry = this.#openEntries.get(key)
     if (entry === undefined || !isOpen(entry, nowMs)) {
       const id = this.#nextId++
       entry = { id, version: 0, kind, atMs: nowMs, untilMs: nowMs, count: 0, sworm, node, names: [], detail: "" }
-      this.#open.set(key, entry)
-      this.#push(isUsual(entry) ? this.#usual : this.#important, entry)
+      this.#openEntries.set(key, entry)
+      this.#push(isUsual(entry) ? this.#routineEntries : this.#importantEntries, entry)
     }
-    return this.#last = entry
+    return this.#lastEntry = entry
   }
 
   #push(entries: Array<LogEntry>, entry: LogEntry): void {
     entries.push(entry)
     if (entries.length <= MAX_ENTRIES) return
-    const { kind, node, sworm, ...dropped } = entries.shift()!
+    const { kind, node, sworm, ...droppedEntry } = entries.shift()!
     const key = `${kind}\n${node}\n${sworm}`
-    if (this.#open.get(key)?.id === dropped.id) this.#open.delete(key)
+    if (this.#openEntries.get(key)?.id === droppedEntry.id) this.#openEntries.delete(key)
   }
 
   /** Logs what has changed about a member. */
@@ -101,11 +103,14 @@ export class EventLog {
     if (kind !== undefined) this.add(kind, "", "", id)
   }
 
-  /** The entries that have changed since a version. Events of nodes are the same on all nodes: some are asked for them. */
+  /**
+   * Returns the entries that have changed since `version`. All nodes log the same events about members, so only some
+   * nodes are asked to include them, by `withNodes`.
+   */
   since(version: number, withNodes: boolean): ReadonlyArray<LoggedEvent> {
     const sinceMs = this.#wallMs() - DAY_MS
-    return [...this.#important, ...this.#usual].filter((entry) =>
-      entry.version > version && entry.untilMs > sinceMs && (withNodes || !isOfNode(entry))
+    return [...this.#importantEntries, ...this.#routineEntries].filter((entry) =>
+      entry.version > version && entry.untilMs > sinceMs && (withNodes || !isMemberEvent(entry))
     )
   }
 
@@ -114,8 +119,8 @@ export class EventLog {
   }
 }
 
-/** Whether all other nodes log it, too. */
-const isOfNode = ({ kind }: LoggedEvent): boolean => kind.startsWith("Node") || kind === "Forgotten"
+/** Whether the event concerns a member, in which case all other nodes log it, too. */
+const isMemberEvent = ({ kind }: LoggedEvent): boolean => kind.startsWith("Node") || kind === "Forgotten"
 
 const memberEvent = (
   status: MemberRecord["status"],

@@ -1,10 +1,13 @@
-/** Notices a bad deploy: a new node on which no process has started, while several that run elsewhere have failed to. */
+/**
+ * Detects a bad deploy: no process has started on this node yet, and several processes that run on other nodes have
+ * failed to start here.
+ */
 import { keyOf } from "../util/keyOf.ts"
 import type { CoreParts } from "./parts.ts"
 
-/** Fewer names may have a fault of their own. */
-const LEAST_NAMES = 2
-const MAX_NAMES = 100
+/** At least this many processes must fail, since a single failure may be caused by the process rather than the node. */
+const MIN_FAILED_NAMES = 2
+const MAX_RECORDED_FAILURES = 100
 
 interface FailedStart {
   readonly sworm: string
@@ -15,8 +18,8 @@ interface FailedStart {
 export class FirstStarts {
   readonly #parts: Pick<CoreParts, "directory" | "node">
   readonly #warn: (text: string, kind: string) => void
-  /** `undefined` once a process has started. */
-  #failed: Map<string, FailedStart> | undefined = new Map()
+  /** The failed starts by name, or `undefined` once any process has started on this node. */
+  #failedStarts: Map<string, FailedStart> | undefined = new Map()
 
   constructor(parts: Pick<CoreParts, "directory" | "node">, warn: (text: string, kind: string) => void) {
     this.#warn = warn
@@ -24,13 +27,15 @@ export class FirstStarts {
   }
 
   succeeded(): void {
-    this.#failed = undefined
+    this.#failedStarts = undefined
   }
 
-  /** A process that was moved here has failed to start. */
+  /** Records that a process that was moved here has failed to start. */
   failed({ name, sworm }: Omit<FailedStart, "detail">, detail: string): void {
-    const failed = this.#failed?.set(keyOf(sworm, name), { sworm, name, detail })
-    if (failed !== undefined && failed.size > MAX_NAMES) failed.delete(failed.keys().next().value!)
+    const failedStarts = this.#failedStarts?.set(keyOf(sworm, name), { sworm, name, detail })
+    if (failedStarts !== undefined && failedStarts.size > MAX_RECORDED_FAILURES) {
+      failedStarts.delete(failedStarts.keys().next().value!)
+    }
     const why = this.whyFailing
     if (why !== undefined) this.#warn(`This node is not ready: ${why}`, "first starts")
   }
@@ -38,11 +43,11 @@ export class FirstStarts {
   /** Why this node is not ready, if all its starts fail. */
   get whyFailing(): string | undefined {
     const { directory, node } = this.#parts
-    const elsewhere = [...this.#failed?.values() ?? []]
+    const runningElsewhere = [...this.#failedStarts?.values() ?? []]
       .filter(({ name, sworm }) => (directory.ref(sworm, name)?.node ?? node.id) !== node.id)
       .filter(({ name, sworm }) => directory.firstClaim(sworm, name)?.extras?.isDown !== true)
-    if (elsewhere.length < LEAST_NAMES) return undefined
-    const { detail, name, sworm } = elsewhere[0]!
+    if (runningElsewhere.length < MIN_FAILED_NAMES) return undefined
+    const { detail, name, sworm } = runningElsewhere[0]!
     return `no process starts on "${node.id}", although they run on other nodes. "${name}" of "${sworm}": ${detail}`
   }
 }

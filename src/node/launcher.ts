@@ -17,7 +17,10 @@ import type { Closings } from "./closings.ts"
 import type { CoreParts } from "./parts.ts"
 import type { Reports } from "./reports.ts"
 
-/** The node has lost its quorum or its lease during a start. That says nothing about the process, which may start elsewhere. */
+/**
+ * This error means that the node lost its quorum or its lease during a start. The process isn't at fault, and may start
+ * elsewhere.
+ */
 export class StartOutvoted extends StartFailed {}
 
 export type StartFailure = StartFailed | TooManyProcesses | Refused | Unavailable
@@ -28,20 +31,23 @@ export interface Adopted {
   /** The stamp of its `adopt`, which orders adoptions. Its claims have it as their `continuity`. */
   readonly since: number
   readonly options: { readonly replace?: boolean | undefined }
-  /** Ends it at once. The result waits until other nodes know. */
+  /** Ends the adoption immediately. The returned effect waits until other nodes know of the end. */
   readonly end: (isReplaced?: boolean) => Effect.Effect<void>
-  /** Called just before its claim is written. Returns `false` for a registration that it does not wait for. */
+  /**
+   * Called just before the adoption's claim is written. Returns `false` if the adoption isn't waiting for this
+   * registration.
+   */
   readonly accept: (reg: RegistrationId) => boolean
   /** Called when a registration of its name has ended here. */
   readonly ended: () => void
   /** Called when this node has lost its lease in the external store, which ends the name. */
   readonly leaseLost: () => void
   /**
-   * Called when other nodes took this one for dead, and ended the registration or gave the name away. `before`: the claim
-   * until then.
+   * Called when other nodes considered this node dead, and ended the registration or reassigned the name. `before` is
+   * the claim that this node had until then.
    */
   readonly lost: (before?: Claim) => void
-  /** Opens once its `adopt` has succeeded or failed. */
+  /** This latch opens once the call of `adopt` has succeeded or failed. */
   readonly settled: Latch.Latch
 }
 
@@ -60,7 +66,7 @@ export interface LauncherCore {
  */
 export class Launcher {
   readonly #core: LauncherCore
-  /** Process types whose `init` was asynchronous at least once: they are not moved in batches. */
+  /** The process types whose `init` has been asynchronous at least once. Their processes aren't moved in batches. */
   readonly slow = new WeakSet<HostedType>()
 
   constructor(core: LauncherCore) {
@@ -86,8 +92,8 @@ export class Launcher {
   }
 
   /**
-   * Synchronous variant of `start`, for moves too: returns an exit if `init` is synchronous. No name is acquired in an
-   * external store: during a move it still belongs to the source.
+   * Starts a process without acquiring its name in an external store, as a move requires, since the source still owns
+   * the name. Returns an `Exit` if `init` is synchronous.
    */
   startNow(
     sworm: string,
@@ -107,24 +113,24 @@ export class Launcher {
         : `this node has no process type "${spec.type}"`
       return Exit.fail(new StartFailed({ name, node: node.id, detail }))
     }
-    const ended = processes.get(sworm, name)
-    if (ended !== undefined) {
+    const previousInstance = processes.get(sworm, name)
+    if (previousInstance !== undefined) {
       // The instance is closing, or its registration has ended and the reconciler has yet to close it.
-      this.#remove(ended)
-      closings.close(ended, "Unregistered")
+      this.#remove(previousInstance)
+      closings.close(previousInstance, "Unregistered")
     }
-    const closed = closings.closed(sworm, name)
-    if (closed !== undefined) {
+    const awaitClosed = closings.closed(sworm, name)
+    if (awaitClosed !== undefined) {
       return Effect.flatMap(
-        closed,
+        awaitClosed,
         () =>
           quorum.holds(hosted)
             ? this.startNow(sworm, name, spec, epoch, handoff, timers, move)
-            : Exit.fail(this.#outvoted(name))
+            : Exit.fail(this.#quorumLostError(name))
       )
     }
-    const full = this.fullFor(hosted, name)
-    if (full !== undefined) return Exit.fail(full)
+    const capacityError = this.fullFor(hosted, name)
+    if (capacityError !== undefined) return Exit.fail(capacityError)
     countProcess()
     const process = new LocalProcess(owner.part, hosted, hostedType, name, spec, epoch)
     process.image.inherit(move?.attachments ?? handoff ?? {}, handoff !== undefined)
@@ -132,23 +138,23 @@ export class Launcher {
     processes.add(process)
     this.#core.parts.listener.part.made(process)
     const { isBusy } = this.#core.parts.workload.pacer
-    const begun = move?.late === undefined ? process.code.start(handoff) : process.arrival.startLate(move.late)
-    if (!isDone(begun)) {
+    const initialization = move?.late === undefined ? process.code.start(handoff) : process.arrival.startLate(move.late)
+    if (!isDone(initialization)) {
       if (!isBusy) this.slow.add(hostedType)
-      return this.#finish(process, Effect.flatMap(begun, () => this.#started(process, handoff)))
+      return this.#removeOnFailure(process, Effect.flatMap(initialization, () => this.#completeStart(process, handoff)))
     }
-    const started = this.#started(process, handoff)
-    return isDone(started) ? started : this.#finish(process, started)
+    const checkedStart = this.#completeStart(process, handoff)
+    return isDone(checkedStart) ? checkedStart : this.#removeOnFailure(process, checkedStart)
   }
 
-  /** Removes the process if its start, which has begun, fails. */
-  #finish<E>(process: LocalProcess, start: Effect.Effect<LocalProcess, E>): Effect.Effect<LocalProcess, E> {
+  /** Removes the process from the table if its start, which is already running, fails. */
+  #removeOnFailure<E>(process: LocalProcess, start: Effect.Effect<LocalProcess, E>): Effect.Effect<LocalProcess, E> {
     return onExitOfBegun(start, (exit) => {
       if (exit._tag === "Failure") this.#core.parts.processes.remove(process)
     })
   }
 
-  /** The error if this node has no room for one more process of the sworm. */
+  /** Returns an error if this node has no capacity for another process of the sworm. */
   fullFor({ id: sworm, maxChildren: max }: Hosted, name: string): TooManyProcesses | undefined {
     const { memory, node, processes } = this.#core.parts
     const count = processes.count(sworm)
@@ -169,14 +175,14 @@ export class Launcher {
     )
   }
 
-  /** The external store has granted this node a lease, or ended it. */
+  /** Notifies the adopted names that the external store has granted or ended this node's lease. */
   leaseChanged(isHeld: boolean): void {
     for (const adopted of [...this.#core.adopted.values()]) isHeld ? adopted.lost() : adopted.leaseLost()
   }
 
   /**
-   * Removes the process of a name that has ended, or gives up an adopted name. The caller closes the process. `lost` is set if other
-   * nodes decided that while this one was unreachable.
+   * Removes the process of a name that has ended, or notifies its adoption. The caller closes the process. `lost` is
+   * set if other nodes ended the name while this node was unreachable.
    */
   letGo(
     sworm: string,
@@ -196,23 +202,23 @@ export class Launcher {
   }
 
   /** Checks, after `init`, whether the process may still serve. */
-  #started(process: LocalProcess, handoff: GivenState | undefined): Effect.Effect<LocalProcess, StartFailed> {
+  #completeStart(process: LocalProcess, handoff: GivenState | undefined): Effect.Effect<LocalProcess, StartFailed> {
     const { hosted, name, sworm } = process
     const { node, processes } = this.#core.parts
     if (handoff !== undefined) process.snapshots?.begin(handoff.ageMs)
     else if (process.type.hasState) process.snapshots?.forget()
     if (!process.image.awaitsInit) process.snapshots?.initialized()
     if (!this.#core.quorum.holds(hosted)) {
-      return Effect.andThen(process.close("Shutdown"), Exit.fail(this.#outvoted(name)))
+      return Effect.andThen(process.close("Shutdown"), Exit.fail(this.#quorumLostError(name)))
     }
-    // closed during `init`, because the node left or stopped hosting the sworm
+    // The process was closed during `init`, because the node left or stopped hosting the sworm.
     if (process.status === "closed" || processes.get(sworm, name) !== process) {
       return Exit.fail(new StartFailed({ name, node: node.id, detail: "it was stopped while it started" }))
     }
     return Exit.succeed(process)
   }
 
-  #outvoted(name: string): StartOutvoted {
+  #quorumLostError(name: string): StartOutvoted {
     const detail = "its sworm lost its quorum while the process started"
     return new StartOutvoted({ name, node: this.#core.parts.node.id, detail })
   }

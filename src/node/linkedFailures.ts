@@ -1,4 +1,7 @@
-/** Failures of linked processes: which of them the processes of this node have restarted for, and which are due. */
+/**
+ * Tracks the failures of linked processes for which each local process has already restarted, and decides whether
+ * another restart is due.
+ */
 import type { Claim, Link } from "../protocol/rules/claims.ts"
 import {
   extrasOf,
@@ -17,7 +20,7 @@ import type { CoreParts } from "./parts.ts"
 export class LinkedFailures {
   readonly #directory: CoreParts["directory"]
   readonly #names: Names
-  readonly #answers = new WeakMap<LocalProcess, HandledFailures>()
+  readonly #handledFailures = new WeakMap<LocalProcess, HandledFailures>()
 
   constructor({ directory }: CoreParts, names: Names) {
     this.#directory = directory
@@ -26,45 +29,59 @@ export class LinkedFailures {
 
   /** Whether a process must restart because one that it depends on has failed. */
   isDue(process: LocalProcess, link: Link): boolean {
-    return mustRestartForLink(process.name, link, this.#failedAt(process, link), this.#answers.get(process))
+    return mustRestartForLink(process.name, link, this.#failedAt(process, link), this.#handledFailures.get(process))
   }
 
-  /** Whether a process must end because one that it depends on was given up. */
+  /** Whether a process must end because a process that it depends on has failed permanently. */
   isOver(process: LocalProcess, link: Link): boolean {
     return mustRestartForLink(
       process.name,
       link,
       (other) => this.#givenUpAt(process.sworm, other),
-      this.#answers.get(process)
+      this.#handledFailures.get(process)
     )
   }
 
-  /** The link of a process that restarts. If it has failed itself, its dependents restart, too. */
+  /**
+   * Records a restart, and returns the process's new link. If the process itself has failed, the link makes its
+   * dependents restart, too.
+   */
   restarted(process: LocalProcess, link: Link, hasFailed: boolean): Link {
     const { name, sworm } = process
-    const failed = hasFailed ? Math.max(this.#names.stampAfter(sworm, link.names), link.answered + 1) : undefined
-    const answers = recordHandledFailures(name, link, this.#failedAt(process, link), this.#answers.get(process), failed)
-    this.#answers.set(process, answers)
-    return answers.link
+    const failureStamp = hasFailed ? Math.max(this.#names.stampAfter(sworm, link.names), link.answered + 1) : undefined
+    const handledFailures = recordHandledFailures(
+      name,
+      link,
+      this.#failedAt(process, link),
+      this.#handledFailures.get(process),
+      failureStamp
+    )
+    this.#handledFailures.set(process, handledFailures)
+    return handledFailures.link
   }
 
-  /** What a process takes along when it moves. */
+  /** Returns the timestamps of the handled failures, which a moving process takes to its target. */
   leave(process: LocalProcess, { extras }: Claim): ReadonlyArray<number> | undefined {
-    const answers = this.#answers.get(process)
-    return extras?.link === undefined || answers === undefined ? undefined : stampsOf(extras.link, answers)
+    const handledFailures = this.#handledFailures.get(process)
+    return extras?.link === undefined || handledFailures === undefined
+      ? undefined
+      : stampsOf(extras.link, handledFailures)
   }
 
-  /** A process has arrived with what it had answered where it was. */
+  /** Restores the handled failures of a process that has moved here. */
   arrive(process: LocalProcess, { extras }: Claim, stamps: ReadonlyArray<number>): void {
-    if (extras?.link !== undefined) this.#answers.set(process, failuresFromStamps(extras.link, stamps))
+    if (extras?.link !== undefined) this.#handledFailures.set(process, failuresFromStamps(extras.link, stamps))
   }
 
-  /** A failure counts only within the link in which it happened: links can change. */
+  /**
+   * Returns a lookup of when each linked process last failed. Links can change, so a failure counts only within the
+   * link in which it happened.
+   */
   #failedAt({ sworm }: LocalProcess, link: Link): FailedAt {
     return (other) => {
       const top = this.#directory.view(sworm, other).claims[0]
-      const theirs = top === undefined ? undefined : extrasOf(top.claim).link
-      return theirs !== undefined && isSameLink(theirs, link) ? theirs.failed : undefined
+      const otherLink = top === undefined ? undefined : extrasOf(top.claim).link
+      return otherLink !== undefined && isSameLink(otherLink, link) ? otherLink.failed : undefined
     }
   }
 
@@ -72,8 +89,10 @@ export class LinkedFailures {
     if (this.#directory.view(sworm, name).claims.length > 0 || this.#directory.mayContinue(sworm, name)) {
       return undefined
     }
-    let latest: number | undefined
-    for (const { stamp } of this.#directory.givenUp.of(sworm, name).values()) latest = Math.max(latest ?? 0, stamp)
-    return latest
+    let latestStamp: number | undefined
+    for (const { stamp } of this.#directory.givenUp.of(sworm, name).values()) {
+      latestStamp = Math.max(latestStamp ?? 0, stamp)
+    }
+    return latestStamp
   }
 }

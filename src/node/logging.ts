@@ -1,16 +1,18 @@
-/** Words for the supervisor events that an operator should look into: in the log, and in the history of a process. */
+/**
+ * The texts of the supervisor events that need an operator's attention, for the log and for the history of a process.
+ */
 import type { SupervisorEvent } from "../Supervisor.ts"
 import type { ProcessRef } from "../SwormError.ts"
 
 export interface LogLine {
-  /** Rate limit: one line of each kind every few seconds. */
+  /** The key for rate limiting: at most one line of each kind is logged every few seconds. */
   readonly kind: string
   readonly text: string
 }
 
-/** Returns the log line of an event, if it has one. `store`: name of the external store, if there is one. */
+/** Returns the log line of an event, if the event has one. `store` is the name of the backend's external store. */
 export const lineOf = (event: SupervisorEvent, store = ""): LogLine | undefined => {
-  const about = ({ name, sworm }: ProcessRef, text: string, prefix = ""): LogLine => ({
+  const lineAbout = ({ name, sworm }: ProcessRef, text: string, prefix = ""): LogLine => ({
     kind: `${event._tag} ${sworm}`,
     text: `${prefix}"${name}" of "${sworm}" ${text}`
   })
@@ -20,27 +22,27 @@ export const lineOf = (event: SupervisorEvent, store = ""): LogLine | undefined 
       const text = pauseMs === undefined
         ? `crashed too often, and was given up: ${detail}. Its name is free; reset starts it again`
         : `crashed too often, and pauses for ${pauseMs / 1000} s: ${detail}. It keeps its name, state and timers`
-      return about(ref, text)
+      return lineAbout(ref, text)
     }
     case "SendsDropped":
-      return about(event.ref, `are dropped: ${event.detail}`, "Sends of ")
+      return lineAbout(event.ref, `are dropped: ${event.detail}`, "Sends of ")
     case "TimerFailed":
-      return about(event.ref, event.detail, `Timer "${event.timer}" of `)
+      return lineAbout(event.ref, event.detail, `Timer "${event.timer}" of `)
     case "TimerDropped":
-      return about(event.ref, `is dropped: ${event.detail}`, `Timer "${event.timer}" of `)
+      return lineAbout(event.ref, `is dropped: ${event.detail}`, `Timer "${event.timer}" of `)
     case "Crashed":
-      // the cause is logged with the line
-      return about(event.ref, "crashed")
+      // The text omits the detail, because the cause is logged together with the line.
+      return lineAbout(event.ref, "crashed")
     case "StateDropped":
-      return about(event.ref, `has dropped a state: ${event.detail}`)
+      return lineAbout(event.ref, `has dropped a state: ${event.detail}`)
     case "StateUnreachable":
-      return about(event.ref, `can't reach its state: ${event.detail}`)
+      return lineAbout(event.ref, `can't reach its state: ${event.detail}`)
     case "StateLost":
-      return about(event.ref, `has lost its state: ${event.detail}`)
+      return lineAbout(event.ref, `has lost its state: ${event.detail}`)
     case "Stopped": {
       if (event.detail === undefined) return undefined
-      const lost = "was adopted here, and has lost its name while others could not reach this node"
-      return about(event.ref, `${lost}: ${event.detail}. Close its scope, and adopt it under another name`)
+      const lostNameText = "was adopted here, and has lost its name while others could not reach this node"
+      return lineAbout(event.ref, `${lostNameText}: ${event.detail}. Close its scope, and adopt it under another name`)
     }
     case "StartFailed":
       return { kind: `${event._tag} ${event.sworm}`, text: `${event.detail}. Trying again` }
@@ -53,7 +55,10 @@ export const lineOf = (event: SupervisorEvent, store = ""): LogLine | undefined 
   }
 }
 
-/** Returns the line of an event in the history of its process. Changes of its holder have lines of their own. */
+/**
+ * Returns the line that an event adds to the history of its process. `History` records changes of the holder
+ * separately.
+ */
 export const historyLineOf = (event: SupervisorEvent): string | undefined => {
   switch (event._tag) {
     case "Crashed":

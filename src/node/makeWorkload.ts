@@ -1,4 +1,4 @@
-/** Connects the pacer of a node, and its watch for stalls, to the clock and the scheduler. */
+/** Connects a node's pacer and its stall detector to the clock and the scheduler. */
 import { Clock, Effect, type Scope } from "effect"
 import { LOOK_MS, Workload } from "../process/workload.ts"
 import { afterInScope, later } from "../util/alarms.ts"
@@ -9,16 +9,20 @@ import type { Signal } from "../util/signal.ts"
 import { ticking } from "../util/ticking.ts"
 import type { Memory } from "./memory.ts"
 
-/** `isIdle`: whether nobody would notice a stall; it changes only with `changed`. */
+/**
+ * Creates the workload of a node. `isIdle` returns whether a stall would go unnoticed, so that stall detection can
+ * pause. Its result changes only when `changed` is emitted.
+ */
 export const makeWorkload = Effect.fnUntraced(function* (
   isIdle: () => boolean,
   changed: Signal,
   memory: Memory,
-  inScope: (effect: Effect.Effect<unknown>) => void
+  forkInScope: (effect: Effect.Effect<unknown>) => void
 ): Effect.fn.Return<Workload, never, Scope.Scope> {
   const clock = yield* Clock.Clock
   const nowMs = exactMs(clock)
-  // outside the scope: processes close, and callers get their answers, while the node leaves
+  // These fibers run outside the node's scope, because processes still close and callers still get responses while the
+  // node leaves.
   const fork = Effect.runForkWith(yield* Effect.context<never>())
   const pacer = isTestClock(clock) ? unpaced() : new Pacer({
     nowMs,
@@ -30,7 +34,7 @@ export const makeWorkload = Effect.fnUntraced(function* (
     nowMs,
     after: yield* afterInScope,
     hasRoomForStreams: () => memory.hasRoomForStreams,
-    warn: rareWarnings(nowMs, inScope)
+    warn: rareWarnings(nowMs, forkInScope)
   })
   if (isTestClock(clock)) return workload
   changed.listen(yield* ticking({ everyMs: LOOK_MS, tick: () => workload.look(!isIdle()), isIdle }))

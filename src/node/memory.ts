@@ -1,24 +1,25 @@
 /**
- * Limits the memory of this node's processes. A runtime ends the whole program when its heap is full, so a node refuses
- * new processes and transfers before that, and logs a warning.
+ * Limits the memory of this node's processes. A runtime terminates the whole program when its heap is full, so a node
+ * rejects new processes and transfers before that happens, and logs a warning.
  */
 import { Effect } from "effect"
 import { info, warn } from "../util/log.ts"
 import type { MemoryUse, ReadMemory } from "../util/memory.ts"
 
 /**
- * Share of a limit at which a node counts as full. V8 collects garbage at the latest halfway between the live data and
- * the limit, so a heap that is this full has live data of at least 70 % of its limit. The share of the program's limit
- * is higher, since a program rarely returns memory to the system.
+ * The fraction of each limit at which a node counts as full. V8 collects garbage at the latest halfway between the live
+ * data and the limit, so a heap that is 85 % full has live data of at least 70 % of its limit. The fraction of the
+ * program's limit is higher, since a program rarely returns memory to the system.
  */
-const FULL: Readonly<Record<MemoryUse["of"], number>> = { heap: 0.85, program: 0.95 }
-/** Hysteresis of the log: a node reports that it has room again when its fullness is below this. */
-const AGAIN = 0.95
+const FULL_FRACTIONS: Readonly<Record<MemoryUse["of"], number>> = { heap: 0.85, program: 0.95 }
+/** A node logs that it has recovered only when its fullness falls below this value, so that the log doesn't flap. */
+const RECOVERED_FULLNESS = 0.95
 /** New connections, streams and followers are rejected at this fullness, so that they leave room for processes to wake. */
-const FULL_FOR_STREAMS = 0.9
-const FRESH_MS = 10
-const LOOK_EVERY_MS = 1000
+const MAX_FULLNESS_FOR_STREAMS = 0.9
+const MEASUREMENT_TTL_MS = 10
+const CHECK_EVERY_MS = 1000
 
+/** The warning for a program that sets `maxMemoryBytes` although nothing measures its memory. */
 export const UNWATCHED: string =
   "Option maxMemoryBytes has no effect: only Setup and transports over sockets measure memory. " +
   "Use WebSocketTransport.layer, or limit the processes by maxChildren"
@@ -26,66 +27,69 @@ export const UNWATCHED: string =
 const megabytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`
 
 export class Memory {
-  readonly #read: ReadMemory
+  readonly #readMemory: ReadMemory
   readonly #maxBytes: number | undefined
   readonly #nowMs: () => number
-  #atMs = -Infinity
-  #uses: ReadonlyArray<MemoryUse> = []
+  #measuredAtMs = -Infinity
+  #measurements: ReadonlyArray<MemoryUse> = []
   #fullness = 0
-  #isTold = false
+  #hasWarned = false
 
   /** `maxBytes` replaces the default limit of the program. */
   constructor(read: ReadMemory, maxBytes: number | undefined, nowMs: () => number) {
-    this.#read = read
+    this.#readMemory = read
     this.#maxBytes = maxBytes
     this.#nowMs = nowMs
   }
 
-  /** Memory use relative to the limit; at 1 the node refuses more. `more`: bytes about to be allocated. */
-  fullness(more = 0): number {
+  /**
+   * Returns the memory use relative to the limit, including `extraBytes` that are about to be allocated. At 1, the node
+   * is full.
+   */
+  fullness(extraBytes = 0): number {
     if (this.#maxBytes === Infinity) return 0
     const nowMs = this.#nowMs()
-    if (nowMs - this.#atMs >= FRESH_MS) {
-      this.#uses = this.#read()
-      this.#atMs = nowMs
+    if (nowMs - this.#measuredAtMs >= MEASUREMENT_TTL_MS) {
+      this.#measurements = this.#readMemory()
+      this.#measuredAtMs = nowMs
       this.#fullness = this.#fullnessWith(0)
     }
-    return more === 0 ? this.#fullness : this.#fullnessWith(more)
+    return extraBytes === 0 ? this.#fullness : this.#fullnessWith(extraBytes)
   }
 
-  #fullnessWith(more: number): number {
-    return Math.max(0, ...this.#uses.map((use) => (use.usedBytes + more) / this.#limitOf(use)))
+  #fullnessWith(extraBytes: number): number {
+    return Math.max(0, ...this.#measurements.map((use) => (use.usedBytes + extraBytes) / this.#limitOf(use)))
   }
 
   /** Whether the runtime reports memory use at all. */
   get isWatched(): boolean {
-    return this.#read().length > 0
+    return this.#readMemory().length > 0
   }
 
-  isFull(more = 0): boolean {
-    return this.fullness(more) >= 1
+  isFull(extraBytes = 0): boolean {
+    return this.fullness(extraBytes) >= 1
   }
 
   get hasRoomForStreams(): boolean {
-    return this.fullness() < FULL_FOR_STREAMS
+    return this.fullness() < MAX_FULLNESS_FOR_STREAMS
   }
 
   #limitOf({ limitBytes, of }: MemoryUse): number {
-    return of === "program" && this.#maxBytes !== undefined ? this.#maxBytes : FULL[of] * limitBytes
+    return of === "program" && this.#maxBytes !== undefined ? this.#maxBytes : FULL_FRACTIONS[of] * limitBytes
   }
 
   /** Logs when the node becomes full, and when it has room again. */
   readonly watch: Effect.Effect<never> = Effect.forever(Effect.andThen(
-    Effect.sleep(LOOK_EVERY_MS),
+    Effect.sleep(CHECK_EVERY_MS),
     Effect.suspend(() => {
       const fullness = this.fullness()
-      if (this.#isTold ? fullness >= AGAIN : fullness < 1) return Effect.void
-      this.#isTold = !this.#isTold
-      if (!this.#isTold) return info("This node has memory for more processes again")
-      const used = this.#uses.filter((use) => this.#limitOf(use) < Infinity)
+      if (this.#hasWarned ? fullness >= RECOVERED_FULLNESS : fullness < 1) return Effect.void
+      this.#hasWarned = !this.#hasWarned
+      if (!this.#hasWarned) return info("This node has memory for more processes again")
+      const usageTexts = this.#measurements.filter((use) => this.#limitOf(use) < Infinity)
         .map((use) => `${megabytes(use.usedBytes)} of the ${use.of}, which is full at ${megabytes(this.#limitOf(use))}`)
       return warn(
-        `This node has little memory left, and takes no more processes: it uses ${used.join(", ")}. ` +
+        `This node has little memory left, and takes no more processes: it uses ${usageTexts.join(", ")}. ` +
           "Add a node, or give it more memory"
       )
     })

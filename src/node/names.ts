@@ -1,6 +1,7 @@
 /**
- * The driver of `protocol/rules/transitions.ts`, and the only file that writes claims and tombstones of this node. Other rooms
- * send events; the driver checks them, writes the result into this node's section, and lets the process serve.
+ * Applies the state machine of `protocol/rules/transitions.ts`. This is the only file that writes this node's claims
+ * and tombstones. Other modules pass events to `Names`, which validates each event, writes the result into this node's
+ * section, and lets the process serve.
  */
 import { type Claim, type Extras, latestEpoch, type NameEntry } from "../protocol/rules/claims.ts"
 import { applyChange, extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
@@ -19,7 +20,9 @@ export interface Aging {
   readonly sworm: string
   readonly name: string
   readonly sinceMs: number
-  /** The newest registration in it at that time. Later ones are younger, and age after it. */
+  /**
+   * The newest registration in the tombstone at `sinceMs`. Registrations that are added later expire in a later round.
+   */
   readonly last: string | undefined
 }
 
@@ -29,9 +32,12 @@ export class Names {
   readonly #parts: CoreParts
   /** Names with a tombstone in this node's section, oldest first. */
   readonly tombs: OrderedMap<string, Aging> = OrderedMap.large(HASH_SEED)
-  /** Entries with timers that the section lacks, by sworm and name. They stand in for `written` until the next event writes them. */
-  readonly #deferred = new Map<string, Map<string, { readonly written: NameEntry; readonly entry: NameEntry }>>()
-  #latestEpoch = 0
+  /**
+   * Entries whose timers haven't been written to the section yet, by sworm and name. Each `entry` replaces its
+   * `written` entry locally, until the next event writes it.
+   */
+  readonly #deferredEntries = new Map<string, Map<string, { readonly written: NameEntry; readonly entry: NameEntry }>>()
+  #maxAllowedEpoch = 0
 
   constructor(parts: CoreParts) {
     this.#parts = parts
@@ -40,13 +46,16 @@ export class Names {
   entry(sworm: string, name: string): NameEntry | undefined {
     const { directory, sections } = this.#parts
     const written = directory.entryAt(sections.replica.own, sworm, name)
-    const deferred = this.#deferred.get(sworm)?.get(name)
-    if (deferred === undefined || deferred.written === written) return deferred?.entry ?? written
-    // a strict backend has undone a write that it has refused
-    return this.deferTimers(sworm, name, extrasOf(deferred.entry.claim!).timers) ?? written
+    const deferredEntry = this.#deferredEntries.get(sworm)?.get(name)
+    if (deferredEntry === undefined || deferredEntry.written === written) return deferredEntry?.entry ?? written
+    // A strict backend has rolled back a rejected write, so the deferred timers are applied to the restored entry.
+    return this.deferTimers(sworm, name, extrasOf(deferredEntry.entry.claim!).timers) ?? written
   }
 
-  /** The claim under which a process serves; `undefined` if it has lost its name, or is about to get another epoch. */
+  /**
+   * Returns the claim under which a process serves, or `undefined` if the process has lost its name or is about to get
+   * another epoch.
+   */
   claimOf(process: LocalProcess): Claim | undefined {
     const { epoch, name, sworm } = process
     const claim = this.entry(sworm, name)?.claim
@@ -54,23 +63,29 @@ export class Names {
     return isHolder && claim?.mode === "live" && claim.epoch === epoch ? claim : undefined
   }
 
-  /** The extras of this node's claim. Faster than `entry`: names in cold storage have none, and are not read. */
+  /**
+   * Returns the extras of this node's claim. This is faster than `entry`, because names in cold storage have no extras
+   * and needn't be read.
+   */
   extras(sworm: string, name: string): Extras | undefined {
     const { directory, sections } = this.#parts
-    if (this.#deferred.get(sworm)?.has(name) === true) return this.entry(sworm, name)?.claim?.extras
+    if (this.#deferredEntries.get(sworm)?.has(name) === true) return this.entry(sworm, name)?.claim?.extras
     return directory.warmSlot(sworm, name)?.entryOf(sections.replica.own)?.claim?.extras
   }
 
-  /** Changes the timers of a claim for this node alone. Other nodes must find them in the row. */
+  /**
+   * Changes the timers of a claim locally, without replicating them. Other nodes must read the timers from the stored
+   * row.
+   */
   deferTimers(sworm: string, name: string, timers: Extras["timers"]): NameEntry | undefined {
     const written = this.#parts.directory.entryAt(this.#parts.sections.replica.own, sworm, name)
     const entry = transition(written, { _tag: "Change", change: { _tag: "Timers", timers } })
-    if (entry === undefined) return void this.#deferred.get(sworm)?.delete(name)
-    this.#deferred.set(sworm, (this.#deferred.get(sworm) ?? new Map()).set(name, { written, entry }))
+    if (entry === undefined) return void this.#deferredEntries.get(sworm)?.delete(name)
+    this.#deferredEntries.set(sworm, (this.#deferredEntries.get(sworm) ?? new Map()).set(name, { written, entry }))
     return entry
   }
 
-  /** Applies an event that must be valid; returns the version of this node's section that contains the result. */
+  /** Applies an event that must be valid, and returns the version of this node's section that contains the result. */
   apply(sworm: string, name: string, event: Transition): number {
     const version = this.attempt(sworm, name, event)
     if (version !== undefined) return version
@@ -80,9 +95,12 @@ export class Names {
     return this.#version
   }
 
-  /** Applies an event that may come too late; `undefined` if it no longer applies. */
+  /**
+   * Applies an event that may be outdated. Returns the section's version, or `undefined` if the event doesn't apply any
+   * more.
+   */
   attempt(sworm: string, name: string, event: Transition): number | undefined {
-    // a running process keeps its name, or is closed first
+    // A name can't be declined while its process exists here. The process has to be closed first.
     if (event._tag === "Decline" && this.#parts.processes.get(sworm, name) !== undefined) return undefined
     const before = this.entry(sworm, name)
     const after = transition(before, event)
@@ -91,7 +109,7 @@ export class Names {
     if (event._tag === "End" && event.isStored !== true) {
       this.#parts.listener.part.ended(sworm, name, event.epoch, event.registrations, event.reason)
     }
-    // the rest of a shortened tombstone ages from now on
+    // The registrations that remain in the tombstone start a new retention period.
     if (event._tag === "Drop") this.tombs.delete(keyOf(sworm, name))
     const version = this.#write(sworm, name, before, after)
     const output = outputOf(event)
@@ -100,10 +118,13 @@ export class Names {
     return version
   }
 
-  /** Adds what the process changed of its claim before there was one, and the timers of its image. */
+  /**
+   * Returns a new claim with the changes that the process requested before it had a claim, and with the timers of its
+   * image.
+   */
   withEarly(process: LocalProcess, claim: Claim): Claim {
-    const [changed, timers] = [process.takeEarly().reduce(applyChange, claim), process.timetable.forNewClaim()]
-    return areSameTimers(timers, extrasOf(changed).timers) ? changed : withExtras(changed, { timers })
+    const [changedClaim, timers] = [process.takeEarly().reduce(applyChange, claim), process.timetable.forNewClaim()]
+    return areSameTimers(timers, extrasOf(changedClaim).timers) ? changedClaim : withExtras(changedClaim, { timers })
   }
 
   /** Drops all claims and tombstones of this node, which rejoins as a new incarnation (PROTOCOL R11). */
@@ -113,7 +134,7 @@ export class Names {
       if (parseKey(key)?._tag === "Name") sections.write(key, undefined)
     }
     this.tombs.clear()
-    this.#deferred.clear()
+    this.#deferredEntries.clear()
   }
 
   get #version(): number {
@@ -121,7 +142,10 @@ export class Names {
     return replica.version(replica.own)
   }
 
-  /** A version that has the name's entry. A strict backend judges each write alone, and the latest may be another name's. */
+  /**
+   * Returns a version of the section that contains the name's entry. A strict backend accepts or rejects each write
+   * separately, so it needs the version of this name's own write rather than the latest.
+   */
   #versionWith(sworm: string, name: string): number {
     const { authority, sections: { replica } } = this.#parts
     return authority === undefined ? this.#version : replica.versionOf(replica.own, nameKey(sworm, name))
@@ -130,8 +154,8 @@ export class Names {
   #write(sworm: string, name: string, before: NameEntry | undefined, entry: NameEntry): number {
     const { claim, tombstone } = entry
     const value = claim === undefined && tombstone === undefined ? undefined : entry
-    // an epoch from the future would make other nodes reject this section
-    if (!this.#isAllowed(Math.max(claim?.epoch ?? 0, tombstone?.epoch ?? 0))) {
+    // An epoch beyond the limit for the current time would make other nodes reject this section.
+    if (!this.#isEpochAllowed(Math.max(claim?.epoch ?? 0, tombstone?.epoch ?? 0))) {
       throw new BadFrame(`Expected an epoch of "${name}" that is not from the future`)
     }
     if (before?.tombstone !== tombstone) {
@@ -142,14 +166,14 @@ export class Names {
       }
     }
     this.#parts.listener.part.claimed(sworm, name, claim, before?.claim)
-    this.#deferred.get(sworm)?.delete(name)
+    this.#deferredEntries.get(sworm)?.delete(name)
     const version = before === undefined ? this.#writeCold(sworm, name, entry) : undefined
     return version ?? this.#parts.sections.write(nameKey(sworm, name), value)
   }
 
   /**
-   * Writes the claim of a new process as bytes, if nothing on this node depends on its name. With snapshots, the claim
-   * would change again at once.
+   * Writes the claim of a new process straight to cold storage, if nothing on this node depends on its name. A process
+   * with snapshots is excluded, because its claim would change again immediately.
    */
   #writeCold(sworm: string, name: string, entry: NameEntry): number | undefined {
     const { directory, processes, sections } = this.#parts
@@ -162,14 +186,18 @@ export class Names {
     return version
   }
 
-  /** Reads the clock only for epochs above the last limit, which can only have risen. */
-  #isAllowed(epoch: number): boolean {
-    if (epoch > this.#latestEpoch) this.#latestEpoch = latestEpoch(this.#parts.wallMs())
-    return epoch <= this.#latestEpoch
+  /**
+   * Whether an epoch is within the limit for the current time. The limit only rises, so the clock is read only for an
+   * epoch above the cached limit.
+   */
+  #isEpochAllowed(epoch: number): boolean {
+    if (epoch > this.#maxAllowedEpoch) this.#maxAllowedEpoch = latestEpoch(this.#parts.wallMs())
+    return epoch <= this.#maxAllowedEpoch
   }
 
   /**
-   * Whether a name without a claim has a process here: this node is rejoining (R11), and about to register it again.
+   * Whether a name without a claim still has a process here, because this node is rejoining (R11) and is about to
+   * register the name again.
    */
   isReturning(sworm: string, name: string): boolean {
     return this.#parts.authority === undefined && this.#parts.processes.get(sworm, name) !== undefined
@@ -179,7 +207,10 @@ export class Names {
     return Math.max(this.#parts.directory.view(sworm, name).highestEpoch, this.#parts.sections.floor) + 1
   }
 
-  /** A stamp above all failures known of these names' links, whatever this node's clock says. */
+  /**
+   * Returns a timestamp that is later than all known failures in the links of these names, even if this node's clock is
+   * behind.
+   */
   stampAfter(sworm: string, names: ReadonlyArray<string>): number {
     const { directory, stamps, wallMs } = this.#parts
     let stamp = stamps.next(wallMs())

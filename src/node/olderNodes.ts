@@ -1,8 +1,9 @@
 /**
- * Rejects nodes of releases before 0.3.0, which could damage what later ones have stored.
+ * Rejects nodes of releases before 0.3.0, which could damage the data that later releases have stored.
  *
- * Closing their connections would leave two clusters on one store. So the backends keep the node that comes second from
- * joining. An older node can still get in, since a strict store and nodes of 0.3.0 admit it. Such a node is drained.
+ * Closing their connections would leave two clusters on one store, so the backends instead prevent whichever node comes
+ * second from joining. An older node can still get in, since a strict store and nodes of 0.3.0 admit it. Such a node is
+ * drained.
  */
 import { Effect } from "effect"
 import type { Members, ReleaseChecks, ReleaseVerdict } from "../membership/backend.ts"
@@ -15,9 +16,9 @@ import type { Port } from "../util/port.ts"
 import type { Requests } from "../messaging/requests/requests.ts"
 import { Method } from "../messaging/requests/table.ts"
 
-const ASK_MS = 2000
+const REQUEST_TIMEOUT_MS = 2000
 const RETRY_MS = 100
-const LOOK_AGAIN_MS = 1000
+const RECHECK_MS = 1000
 
 export interface OlderNodesParts {
   /** Id of this node. */
@@ -28,13 +29,18 @@ export interface OlderNodesParts {
   readonly fork: (effect: Effect.Effect<unknown>) => void
 }
 
-/** A request without a body: it fails on every release, and a failure always comes with the node's abilities. */
+/**
+ * This probe has an invalid body, so it fails on every release. The failure is useful because it always lists the
+ * node's capabilities.
+ */
 const PROBE = { ...Method.mailbox, body: { ...Method.mailbox.body, encode: () => null } }
 
 export class OlderNodes implements ReleaseChecks {
   readonly #parts: OlderNodesParts
-  /** The members that are not known to be compatible; `undefined` during the first probe. */
-  readonly #watched = new Map<SectionId, ReleaseVerdict | undefined>()
+  /**
+   * The verdicts on the members that aren't known to be compatible. A verdict is `undefined` during the first probe.
+   */
+  readonly #verdicts = new Map<SectionId, ReleaseVerdict | undefined>()
 
   constructor(parts: OlderNodesParts) {
     this.#parts = parts
@@ -45,50 +51,57 @@ export class OlderNodes implements ReleaseChecks {
   }
 
   verdictOn(member: MemberRecord): ReleaseVerdict | undefined {
-    return this.#isCompatible(member) ? "compatible" : this.#watched.get(sectionId(member.id, member.boot))
+    return this.#isCompatible(member) ? "compatible" : this.#verdicts.get(sectionId(member.id, member.boot))
   }
 
-  /** Asks a node twice, since one that is being built may answer before it can announce. */
-  readonly probe = Effect.fnUntraced({ self: this }, function* (this: OlderNodes, run: MemberRecord) {
-    for (let asked = 0; asked < 2 && !this.#isCompatible(run); asked++) {
-      const reply = yield* Effect.result(this.#parts.requests.part.ask(run.id, PROBE, { sworm: "", name: "" }, ASK_MS))
-      const hasAnswered = reply._tag === "Failure" && reply.failure.reason === "Died"
-      if (!hasAnswered || !this.#isConnected(run)) return "silent"
+  /**
+   * Determines whether a node's release is compatible. It probes twice, because a starting node may respond before it
+   * can announce its capabilities.
+   */
+  readonly probe = Effect.fnUntraced({ self: this }, function* (this: OlderNodes, member: MemberRecord) {
+    for (let probeCount = 0; probeCount < 2 && !this.#isCompatible(member); probeCount++) {
+      const reply = yield* Effect.result(
+        this.#parts.requests.part.ask(member.id, PROBE, { sworm: "", name: "" }, REQUEST_TIMEOUT_MS)
+      )
+      const hasResponded = reply._tag === "Failure" && reply.failure.reason === "Died"
+      if (!hasResponded || !this.#isConnected(member)) return "silent"
     }
-    return this.#isCompatible(run) ? "compatible" : "older"
+    return this.#isCompatible(member) ? "compatible" : "older"
   })
 
-  /** Called with each change of a member. */
+  /** Starts probing a member unless it is known to be compatible. This method is called for each change of a member. */
   watch(member: MemberRecord): void {
     const section = sectionId(member.id, member.boot)
-    if (member.id === this.#parts.self || this.#watched.has(section) || this.#isCompatible(member)) return
-    this.#watched.set(section, undefined)
-    this.#parts.fork(Effect.ensuring(this.#follow(member, section), Effect.sync(() => this.#watched.delete(section))))
+    if (member.id === this.#parts.self || this.#verdicts.has(section) || this.#isCompatible(member)) return
+    this.#verdicts.set(section, undefined)
+    this.#parts.fork(
+      Effect.ensuring(this.#probeUntilKnown(member, section), Effect.sync(() => this.#verdicts.delete(section)))
+    )
   }
 
-  /** Probes a member until it answers. An older one is kept free of processes until it has gone. */
-  readonly #follow = Effect.fnUntraced(
+  /** Probes a member until it responds. A member of an older release is then drained repeatedly until it is gone. */
+  readonly #probeUntilKnown = Effect.fnUntraced(
     { self: this },
-    function* (this: OlderNodes, run: MemberRecord, section: SectionId) {
+    function* (this: OlderNodes, member: MemberRecord, section: SectionId) {
       while (this.#parts.requests.connected === undefined) yield* Effect.sleep(RETRY_MS)
-      while (this.#isPresent(run)) {
-        const verdict = yield* this.probe(run)
-        this.#watched.set(section, verdict)
+      while (this.#isPresent(member)) {
+        const verdict = yield* this.probe(member)
+        this.#verdicts.set(section, verdict)
         if (verdict === "compatible") return
-        if (verdict === "older") return yield* this.#refuse(run)
-        yield* Effect.sleep(LOOK_AGAIN_MS)
+        if (verdict === "older") return yield* this.#drainUntilGone(member)
+        yield* Effect.sleep(RECHECK_MS)
       }
     }
   )
 
-  readonly #refuse = Effect.fnUntraced({ self: this }, function* (this: OlderNodes, run: MemberRecord) {
+  readonly #drainUntilGone = Effect.fnUntraced({ self: this }, function* (this: OlderNodes, member: MemberRecord) {
     const { members, requests } = this.#parts
-    yield* warn(olderReleaseReason(run.id))
-    const drain = requests.part.ask(run.id, Method.control, { command: "drain", deadlineMs: 0 }, ASK_MS)
-    while (this.#isPresent(run)) {
-      // a node that is outside itself leaves the older cluster alone
+    yield* warn(olderReleaseReason(member.id))
+    const drain = requests.part.ask(member.id, Method.control, { command: "drain", deadlineMs: 0 }, REQUEST_TIMEOUT_MS)
+    while (this.#isPresent(member)) {
+      // A node that hasn't been able to join must not drain the members of the older cluster.
       const isDraining = members().self().synced && (yield* Effect.isSuccess(drain))
-      yield* Effect.sleep(isDraining ? LOOK_AGAIN_MS : RETRY_MS)
+      yield* Effect.sleep(isDraining ? RECHECK_MS : RETRY_MS)
     }
   })
 
@@ -99,7 +112,7 @@ export class OlderNodes implements ReleaseChecks {
       requests.connected?.peers.runCan(sectionId(id, boot), Method.clock.number) === true
   }
 
-  /** Whether answers come from this run, and not from a later one with its id. */
+  /** Whether the connected peer is this boot of the node, and not a later boot with the same id. */
   #isConnected({ boot, id }: MemberRecord): boolean {
     return this.#parts.transport.peers().some((peer) => peer.id === id && peer.boot === boot)
   }

@@ -1,6 +1,6 @@
 /**
- * Locks names: one operation at a time (a start, a move, a merge) on each name of this node. The reconciler skips locked
- * names.
+ * Locks names, so that only one operation, such as a start, a move or a merge, runs on each name of this node at a
+ * time. The reconciler skips locked names.
  */
 import { Effect } from "effect"
 import { attempted, isOver } from "../util/done.ts"
@@ -9,36 +9,36 @@ import { keyOf } from "../util/keyOf.ts"
 import { NameWaiters } from "./directory/nameWaiters.ts"
 
 export class Operations {
-  readonly #underWay = new Set<string>()
+  readonly #lockedKeys = new Set<string>()
   /**
-   * The name whose operation runs synchronously right now. Most operations end at once, and so need no insert into the
-   * set.
+   * The name whose operation is running synchronously right now. Most operations finish synchronously, so this field
+   * saves an insertion into the set.
    */
-  #nameAtHand: string | undefined
-  #swormAtHand = ""
+  #currentName: string | undefined
+  #currentSworm = ""
   readonly #waiters = new NameWaiters()
-  readonly #ended: (sworm: string, name: string) => void
+  readonly #onUnlock: (sworm: string, name: string) => void
 
-  /** `ended` is called whenever a name is unlocked. */
-  constructor(ended: (sworm: string, name: string) => void) {
-    this.#ended = ended
+  /** `onUnlock` is called whenever a name is unlocked. */
+  constructor(onUnlock: (sworm: string, name: string) => void) {
+    this.#onUnlock = onUnlock
   }
 
   isUnderWay(sworm: string, name: string): boolean {
-    return (this.#nameAtHand === name && this.#swormAtHand === sworm) ||
-      (this.#underWay.size > 0 && this.#underWay.has(keyOf(sworm, name)))
+    return (this.#currentName === name && this.#currentSworm === sworm) ||
+      (this.#lockedKeys.size > 0 && this.#lockedKeys.has(keyOf(sworm, name)))
   }
 
-  /** Locks a name until `end`; `false` if it is locked. */
+  /** Locks a name until `end` is called. Returns `false` if the name is already locked. */
   begin(sworm: string, name: string): boolean {
     if (this.isUnderWay(sworm, name)) return false
-    this.#underWay.add(keyOf(sworm, name))
+    this.#lockedKeys.add(keyOf(sworm, name))
     return true
   }
 
   end(sworm: string, name: string): void {
-    if (this.#underWay.size > 0) this.#underWay.delete(keyOf(sworm, name))
-    this.#ended(sworm, name)
+    if (this.#lockedKeys.size > 0) this.#lockedKeys.delete(keyOf(sworm, name))
+    this.#onUnlock(sworm, name)
     this.#waiters.wake(sworm, name)
   }
 
@@ -48,25 +48,25 @@ export class Operations {
   }
 
   /**
-   * Runs an operation under the lock, the first part synchronously; `undefined` if the name is locked. The caller must
-   * run the returned effect.
+   * Locks a name, and runs the synchronous part of an operation. The caller must run the returned effect to finish the
+   * operation. Returns `undefined` if the name is already locked.
    */
   run<A, E>(sworm: string, name: string, begin: () => Effect.Effect<A, E>): Effect.Effect<A, E> | undefined {
     if (this.isUnderWay(sworm, name)) return undefined
-    // an operation may start another, on another name
-    const isNested = this.#nameAtHand !== undefined
-    if (isNested) this.#underWay.add(keyOf(sworm, name))
+    // An operation may synchronously start an operation on another name, which then has to use the set.
+    const isNested = this.#currentName !== undefined
+    if (isNested) this.#lockedKeys.add(keyOf(sworm, name))
     else {
-      this.#nameAtHand = name
-      this.#swormAtHand = sworm
+      this.#currentName = name
+      this.#currentSworm = sworm
     }
     const operation = attempted(begin)
-    if (!isNested) this.#nameAtHand = undefined
+    if (!isNested) this.#currentName = undefined
     if (isOver(operation)) {
       this.end(sworm, name)
       return operation
     }
-    this.#underWay.add(keyOf(sworm, name))
+    this.#lockedKeys.add(keyOf(sworm, name))
     return onExitOfBegun(operation, () => this.end(sworm, name))
   }
 }

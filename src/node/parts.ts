@@ -20,15 +20,15 @@ import type { Memory } from "./memory.ts"
 import type { Requests } from "../messaging/requests/requests.ts"
 import type { Workload } from "../process/workload.ts"
 
-/** The core's reports about this node's names. */
+/** The callbacks through which the core notifies higher layers of changes to this node's names. */
 export interface NameListener {
   /** Called with every process that is created here, started or moved. */
   readonly made: (process: LocalProcess) => void
-  /** An operation on a name has ended, and the reconciler may look at it. */
+  /** Called when an operation has unlocked a name, so that the reconciler can examine the name. */
   readonly free: (sworm: string, name: string) => void
   /** Called before this node's claim of a name is written or erased. */
   readonly claimed: (sworm: string, name: string, claim: Claim | undefined, before: Claim | undefined) => void
-  /** Called before a tombstone is written, with the registrations that end, unless the stores have that end. */
+  /** Called with the ending registrations before their tombstone is written, unless their end is already stored. */
   readonly ended: (
     sworm: string,
     name: string,
@@ -36,7 +36,10 @@ export interface NameListener {
     registrations: ReadonlyArray<string>,
     reason: EndReason
   ) => void
-  /** Called once for each tombstone of a dead node, which may not have finished the end. `isMine`: on one node only. */
+  /**
+   * Called once for each tombstone of a dead node, which may not have finished the deletion. `isMine` is true on the
+   * one node that is responsible for finishing it.
+   */
   readonly orphaned: (sworm: string, name: string, tombstone: Tombstone, isMine: boolean) => void
 }
 
@@ -48,11 +51,11 @@ export const IsOneProgram: Context.Reference<boolean> = Context.Reference("sworm
 export interface CoreParts {
   readonly node: Node
   readonly isOneProgram: boolean
-  /** Whether this node is a visitor: members reject most of its requests, and log them. */
+  /** Whether this node is a visitor. Members reject and log most requests from a visitor. */
   readonly isVisitor: boolean
   /** Returns the node that relays the messages to a peer without a direct connection. */
   readonly relayOf: (node: string) => string | undefined
-  /** Whether this node has neither another member nor a connection, so that periodic work may rest. */
+  /** Whether this node knows no other member and has no connection, so that periodic work can pause. */
   readonly isAlone: () => boolean
   readonly options: ResolvedOptions
   /** Monotonic clock, for durations. */
@@ -61,9 +64,9 @@ export interface CoreParts {
   readonly wallMs: () => number
   readonly stamps: HybridClock
   readonly sections: Sections
-  /** The external store that owns the names; undefined with gossip. */
+  /** The external store that assigns names to nodes, or `undefined` on the gossip backend. */
   readonly authority: Authority | undefined
-  /** Replication state of the members; undefined with an external store. */
+  /** The replication state of the members, or `undefined` on a backend with an external store. */
   readonly convergence: Convergence | undefined
   readonly directory: Directory
   readonly members: Members
@@ -76,13 +79,13 @@ export interface CoreParts {
   readonly closingSworms: ClosingSworms
   readonly owner: Port<ProcessOwner>
   readonly listener: Port<NameListener>
-  /** Emitted when a change of members, hosts or quorum may affect placement. */
+  /** This signal is emitted when a change of members, hosts or quorum may affect placement. */
   readonly changed: Signal
-  /** Whether snapshots are kept in a store that outlives the cluster. */
+  /** Whether snapshots are persisted in a store that outlives the cluster. */
   readonly hasSnapshotStore: boolean
   readonly events: Topic<SupervisorEvent>
   readonly moves: Topic<Move>
-  /** For local choices; the protocol needs no randomness. */
+  /** A seeded random generator for local choices, such as placement. The protocol itself needs no randomness. */
   readonly random: () => number
   /** Whether a tracer is installed. */
   readonly isTraced: boolean

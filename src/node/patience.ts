@@ -1,6 +1,7 @@
 /**
- * The time limit for the operations of one store. It is short while the store is quick, so that an outage is noticed soon, and
- * grows with the times of the store's answers, late ones included: a slow store makes calls slow, not impossible.
+ * An adaptive timeout for the operations of one store. The timeout is short while the store is fast, so that an outage
+ * is noticed soon. It grows with the store's response times, including those of late responses, so that a slow store
+ * makes calls slow instead of making them fail.
  */
 import { Deferred, Effect, Exit } from "effect"
 import { type Alarm, Alarms, later } from "../util/alarms.ts"
@@ -9,30 +10,36 @@ import { keepAlarmsRunning, within } from "../util/timeLimit.ts"
 import type { CoreParts } from "./parts.ts"
 import * as Plain from "../util/plain.ts"
 
-/** An operation is given up for good after this time. */
-const LONGEST_MS = 30_000
-/** The same for an awaited write in a queue that moves: repeating it would put it at the end again. */
-const LONGEST_QUEUED_MS = 300_000
-/** The limit is this multiple of the slowest recent answer. */
-const TIMES = 3
+/** An operation is cancelled after this time, even if it has continued without its caller. */
+const MAX_TIMEOUT_MS = 30_000
+/**
+ * An awaited write may take this long while the store's queue is advancing, since a retry would go to the end of the
+ * queue.
+ */
+const MAX_QUEUED_WRITE_MS = 300_000
+/** The timeout is this multiple of the slowest recent response time. */
+const TIMEOUT_FACTOR = 3
 const RECENT_MS = 30_000
 
-const noAnswer = (limitMs: number): string => `no answer within ${limitMs} ms`
+const timeoutMessage = (limitMs: number): string => `no answer within ${limitMs} ms`
 
 type PatienceParts = Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">
 
 export interface TimedOperation<A, E> {
   begin(): Effect.Effect<A, E>
   readonly isWrite?: boolean
-  /** The next write of this record waits for this write, which would replace a newer one if it arrived later. */
+  /**
+   * The record that the operation writes. If the write times out, the next write of the record waits for it, since a
+   * late write could otherwise overwrite a newer one.
+   */
   readonly record?: string | undefined
-  /** Whether the caller keeps waiting after the limit. `onLate` is then called for each limit that passes. */
+  /** Whether the caller keeps waiting after the timeout. `onLate` is then called each time that the timeout elapses. */
   readonly isAwaited?: boolean
   onLate?(why: string): void
 }
 
-/** An exception of the operation becomes a defect, as in a fiber. */
-const begun = <A, E>(operation: TimedOperation<A, E>): Effect.Effect<A, E> => {
+/** Starts an operation, and turns an exception into a defect, as a fiber would. */
+const startOperation = <A, E>(operation: TimedOperation<A, E>): Effect.Effect<A, E> => {
   try {
     return operation.begin()
   } catch (defect) {
@@ -48,7 +55,10 @@ class TimedRun<A, E> implements Plain.Interruptible {
   readonly sinceMs: number
   readonly limitMs: number
   work: Plain.Interruptible | undefined
-  /** An operation that ends immediately gets no alarm, and is not measured. The alarm is cancelled once the caller has left. */
+  /**
+   * The alarm for the timeout, which is cancelled once the caller has left. An operation that ends synchronously gets
+   * no alarm, and isn't measured.
+   */
   alarm: Alarm | undefined
   blockedFrom = 0
   /** Completes when an operation that goes on without its caller has ended. */
@@ -76,17 +86,20 @@ class TimedRun<A, E> implements Plain.Interruptible {
 
 export class Patience {
   readonly #parts: PatienceParts
-  readonly #leastMs: number
+  readonly #minTimeoutMs: number
   readonly #alarms: Alarms
-  readonly #kinds: { readonly read: StoreRequestKind; readonly write: StoreRequestKind }
-  #slowest = { tookMs: 0, atMs: 0 }
-  /** Writes that go on without their callers, by record. One late read does so, too, to learn how long it takes. */
-  readonly #late = new Map<string | undefined, Deferred.Deferred<void>>()
+  readonly #requestKinds: { readonly read: StoreRequestKind; readonly write: StoreRequestKind }
+  #slowestResponse = { tookMs: 0, atMs: 0 }
+  /**
+   * The operations that continue after their callers have left, by record. One late read also continues, under the key
+   * `undefined`, so that the store's response time can be measured.
+   */
+  readonly #lateOperations = new Map<string | undefined, Deferred.Deferred<void>>()
 
-  constructor(parts: PatienceParts, store: StoreName, leastMs: number) {
+  constructor(parts: PatienceParts, store: StoreName, minTimeoutMs: number) {
     this.#parts = parts
-    this.#kinds = { read: `${store} read`, write: `${store} write` }
-    this.#leastMs = leastMs
+    this.#requestKinds = { read: `${store} read`, write: `${store} write` }
+    this.#minTimeoutMs = minTimeoutMs
     this.#alarms = new Alarms(parts.nowMs, (millis, run) => parts.fork(later(millis, run)))
   }
 
@@ -95,15 +108,15 @@ export class Patience {
   }
 
   #limitAt(nowMs: number): number {
-    const { atMs, tookMs } = this.#slowest
+    const { atMs, tookMs } = this.#slowestResponse
     const isRecent = tookMs > 0 && nowMs - atMs < RECENT_MS
-    return isRecent ? Math.min(LONGEST_MS, TIMES * tookMs) : this.#leastMs
+    return isRecent ? Math.min(MAX_TIMEOUT_MS, TIMEOUT_FACTOR * tookMs) : this.#minTimeoutMs
   }
 
-  /** Keeps the limit after the node's scope has closed. */
+  /** Keeps the timeouts working after the node's scope has closed, for the last writes of a shutdown. */
   readonly outlive: Effect.Effect<void> = Effect.suspend(() => keepAlarmsRunning(this.#alarms))
 
-  /** Runs an operation, or fails with a string when it is late. */
+  /** Runs an operation, and fails with a string if the operation times out. */
   run<A, E>(operation: TimedOperation<A, E>): Effect.Effect<A, E | string> {
     return Plain.request(this, this.#begin<A, E>, operation)
   }
@@ -115,19 +128,24 @@ export class Patience {
     const { nowMs, timings: { blocked }, workload: { store } } = this.#parts
     const sinceMs = nowMs()
     const limitMs = this.#limitAt(sinceMs)
-    const before = this.#late.size === 0 || operation.record === undefined
+    const lateWrite = this.#lateOperations.size === 0 || operation.record === undefined
       ? undefined
-      : this.#late.get(operation.record)
-    if (before !== undefined) {
-      const inOrder = within(this.#alarms, limitMs, Deferred.await(before), Exit.fail(noAnswer(limitMs)))
-      return void requester.answer(Effect.andThen(inOrder, this.run(operation)))
+      : this.#lateOperations.get(operation.record)
+    if (lateWrite !== undefined) {
+      const awaitLateWrite = within(
+        this.#alarms,
+        limitMs,
+        Deferred.await(lateWrite),
+        Exit.fail(timeoutMessage(limitMs))
+      )
+      return void requester.answer(Effect.andThen(awaitLateWrite, this.run(operation)))
     }
     const run = new TimedRun(this, operation, requester, sinceMs, limitMs)
-    run.work = Plain.start(requester.context, begun(operation), this, this.#end<A, E>, run)
+    run.work = Plain.start(requester.context, startOperation(operation), this, this.#end<A, E>, run)
     if (run.work === undefined) return undefined
     run.blockedFrom = blocked.begin()
     store.openRequests++
-    run.alarm = this.#alarms.in(limitMs, this.#checkerOf(run, sinceMs), sinceMs)
+    run.alarm = this.#alarms.in(limitMs, this.#timeoutHandlerFor(run, sinceMs), sinceMs)
     return run
   }
 
@@ -135,69 +153,81 @@ export class Patience {
     const { alarm, ended, operation, requester } = run
     if (alarm === undefined) return requester.answer(exit)
     const { nowMs, timings: { blocked }, workload: { store } } = this.#parts
-    const hasLeft = alarm.isCancelled
+    const hasCallerLeft = alarm.isCancelled
     this.#alarms.cancel(alarm)
     store.openRequests--
     const blockedMs = blocked.end(run.blockedFrom)
-    if (exit._tag === "Success") this.#answered(run.sinceMs, nowMs(), blockedMs, operation.isWrite ? "write" : "read")
-    if (!hasLeft) requester.answer(exit)
-    else if (ended !== undefined && this.#late.delete(operation.record)) Deferred.doneUnsafe(ended, Exit.void)
+    if (exit._tag === "Success") {
+      this.#recordResponse(run.sinceMs, nowMs(), blockedMs, operation.isWrite ? "write" : "read")
+    }
+    if (!hasCallerLeft) requester.answer(exit)
+    else if (ended !== undefined && this.#lateOperations.delete(operation.record)) Deferred.doneUnsafe(ended, Exit.void)
   }
 
-  /** Returns the callback of the alarm for a limit that has begun at `fromMs`. */
-  #checkerOf<A, E>(run: TimedRun<A, E>, fromMs: number): () => void {
+  /** Returns the alarm's callback for a timeout that has begun at `fromMs`. */
+  #timeoutHandlerFor<A, E>(run: TimedRun<A, E>, fromMs: number): () => void {
     return () => {
       // After a stall, the response may have arrived without having been read.
       if (this.#hasStalledSince(fromMs) || this.#keepsWaiting(run)) {
-        run.alarm = this.#alarms.in(run.limitMs, this.#checkerOf(run, this.#parts.nowMs() + 1))
+        run.alarm = this.#alarms.in(run.limitMs, this.#timeoutHandlerFor(run, this.#parts.nowMs() + 1))
       } else {
         this.abandon(run)
-        run.requester.answer(Exit.fail(noAnswer(run.limitMs)))
+        run.requester.answer(Exit.fail(timeoutMessage(run.limitMs)))
       }
     }
   }
 
   #keepsWaiting<A, E>({ limitMs, operation, sinceMs }: TimedRun<A, E>): boolean {
     const { isAwaited = false, record } = operation
-    if (isAwaited) operation.onLate?.(noAnswer(limitMs))
-    return this.#parts.nowMs() - sinceMs < this.#longestMs(record, isAwaited)
+    if (isAwaited) operation.onLate?.(timeoutMessage(limitMs))
+    return this.#parts.nowMs() - sinceMs < this.#maxWaitMs(record, isAwaited)
   }
 
   /** Called when the caller of a run stops waiting. */
   abandon<A, E>(run: TimedRun<A, E>): void {
     const { alarm, operation: { record }, sinceMs, requester, work } = run
     this.#alarms.cancel(alarm!)
-    const giveUp = (): void => void Effect.runForkWith(requester.context)(Plain.interrupt(work))
-    if (this.#late.has(record)) giveUp()
-    else this.#letRun(record, run.ended = Deferred.makeUnsafe(), sinceMs, giveUp)
+    const cancel = (): void => void Effect.runForkWith(requester.context)(Plain.interrupt(work))
+    if (this.#lateOperations.has(record)) cancel()
+    else this.#continueInBackground(record, run.ended = Deferred.makeUnsafe(), sinceMs, cancel)
   }
 
-  /** Lets an operation go on without its caller, until it has `ended` or has taken the longest time. */
-  #letRun(record: string | undefined, ended: Deferred.Deferred<void>, sinceMs: number, giveUp: () => void): void {
-    this.#late.set(record, ended)
-    const awaited = Effect.timeoutOption(Deferred.await(ended), sinceMs + LONGEST_MS - this.#parts.nowMs())
-    this.#parts.fork(Effect.ensuring(awaited, Effect.sync(giveUp)))
+  /**
+   * Lets an operation continue without its caller until `ended` completes, but no longer than `MAX_TIMEOUT_MS` in
+   * total.
+   */
+  #continueInBackground(
+    record: string | undefined,
+    ended: Deferred.Deferred<void>,
+    sinceMs: number,
+    cancel: () => void
+  ): void {
+    this.#lateOperations.set(record, ended)
+    const awaitEnd = Effect.timeoutOption(Deferred.await(ended), sinceMs + MAX_TIMEOUT_MS - this.#parts.nowMs())
+    this.#parts.fork(Effect.ensuring(awaitEnd, Effect.sync(cancel)))
   }
 
-  /** How long a caller waits in spite of the limit. */
-  #longestMs(record: string | undefined, isAwaited: boolean): number {
+  /** Returns how long a caller keeps waiting in total, even though the timeout has elapsed. */
+  #maxWaitMs(record: string | undefined, isAwaited: boolean): number {
     const { isLong } = this.#parts.workload.store
-    if (isAwaited) return isLong ? LONGEST_QUEUED_MS : LONGEST_MS
-    // a read keeps its place in a queue that moves, too
-    return record === undefined && isLong ? LONGEST_MS : 0
+    if (isAwaited) return isLong ? MAX_QUEUED_WRITE_MS : MAX_TIMEOUT_MS
+    // A read also keeps its place while the store's queue is advancing.
+    return record === undefined && isLong ? MAX_TIMEOUT_MS : 0
   }
 
   #hasStalledSince(sinceMs: number): boolean {
     return this.#parts.workload.stallEndedMs > sinceMs
   }
 
-  #answered(sinceMs: number, atMs: number, blockedMs: number, kind: "read" | "write"): void {
+  #recordResponse(sinceMs: number, atMs: number, blockedMs: number, kind: "read" | "write"): void {
     const tookMs = atMs - sinceMs
     const { store } = this.#parts.workload
-    // a busy node reads its answers late, which proves no overload of the store. Nor may it hide one that is proven
-    store.recordResponse(store.isOverloaded ? tookMs : tookMs - blockedMs, atMs, this.#kinds[kind])
-    if (TIMES * tookMs > this.#limitAt(atMs) && !this.#hasStalledSince(sinceMs)) this.#slowest = { tookMs, atMs }
-    // an answer that is nearly as slow keeps the limit up
-    else if (2 * tookMs > this.#slowest.tookMs) this.#slowest.atMs = atMs
+    // A busy node reads responses late, which says nothing about the store, so the blocked time is subtracted. Once the
+    // store is known to be overloaded, the full time counts, so that a busy node doesn't hide the overload.
+    store.recordResponse(store.isOverloaded ? tookMs : tookMs - blockedMs, atMs, this.#requestKinds[kind])
+    if (TIMEOUT_FACTOR * tookMs > this.#limitAt(atMs) && !this.#hasStalledSince(sinceMs)) {
+      this.#slowestResponse = { tookMs, atMs }
+    } // A response that takes more than half as long as the slowest one keeps the timeout raised.
+    else if (2 * tookMs > this.#slowestResponse.tookMs) this.#slowestResponse.atMs = atMs
   }
 }

@@ -10,8 +10,10 @@ import { historyLineOf, lineOf } from "./logging.ts"
 import type { CoreParts } from "./parts.ts"
 import { StoreFailures } from "./storeFailures.ts"
 
+/** A warning of the same kind is logged at most this often. */
 export const WARN_EVERY_MS = 5000
 
+/** The counters of the events that indicate lost data or failed timers. */
 export const eventCounters: Partial<Record<SupervisorEvent["_tag"], Metric.Counter<number>>> = {
   StateLost: Metric.counter("sworm_states_lost", {
     description: "States that were lost: no other node and no store had them, or none could read them",
@@ -39,11 +41,14 @@ export const eventCounters: Partial<Record<SupervisorEvent["_tag"], Metric.Count
 export class Reports {
   readonly log: EventLog
   readonly storeFailures: StoreFailures
-  /** Totals of the processes that came from other nodes, and that went there. */
+  /** The numbers of processes that have moved to this node and away from it. */
   readonly moves = { arrived: 0, departed: 0 }
   /** The obstacles that adapters have found. The node reports them with its own. */
   obstacles: ReadonlyArray<{ readonly kind: string; readonly count: number; readonly text: string }> = []
-  /** The last timer whose message has failed and is not tried again, by the steady clock. Its process keeps no trace of it. */
+  /**
+   * The last timer whose message failed and won't be retried, with a time of the monotonic clock. It is recorded here
+   * because its process retains nothing about it.
+   */
   spentTimer: Warning | undefined
   readonly #parts: CoreParts
   readonly #warn: ReturnType<typeof rareWarnings>
@@ -65,7 +70,7 @@ export class Reports {
     this.#warn(kind, text, cause, { sworm, name, node: this.#parts.node.id })
   }
 
-  /** Reports the start of a process. The event is created only if somebody listens. */
+  /** Reports the start of a process. The event object is created only if the events have a subscriber. */
   started(sworm: string, name: string, epoch: number, atMs?: number): void {
     this.log.add("Started", sworm, name, "", "", atMs)
     const { events, node } = this.#parts
@@ -110,8 +115,8 @@ export class Reports {
   /** Publishes an event, and logs it if it has a log line. */
   emit(event: SupervisorEvent, cause?: Cause.Cause<unknown>, isLogged = true): void {
     this.#parts.events.publish(event)
-    this.#log(event)
-    this.#record(event)
+    this.#addToEventLog(event)
+    this.#addToHistory(event)
     const counter = eventCounters[event._tag]
     if (counter !== undefined) this.#parts.fork(Metric.update(counter, 1))
     const line = lineOf(event, this.#parts.authority?.store)
@@ -121,14 +126,14 @@ export class Reports {
   }
 
   /** Adds an event to the history of its process. */
-  #record(event: SupervisorEvent): void {
+  #addToHistory(event: SupervisorEvent): void {
     const { history } = this.#parts.directory
     if (event._tag === "Restored") return history.restored(event.ref)
-    const what = historyLineOf(event)
-    if (what !== undefined && "ref" in event) history.happened(event.ref, what)
+    const historyLine = historyLineOf(event)
+    if (historyLine !== undefined && "ref" in event) history.happened(event.ref, historyLine)
   }
 
-  #log(event: SupervisorEvent): void {
+  #addToEventLog(event: SupervisorEvent): void {
     const detail = "detail" in event ? event.detail : "alias" in event ? event.alias : undefined
     if ("ref" in event) this.log.add(event._tag, event.ref.sworm, event.ref.name, "", detail)
     else if ("node" in event) this.log.add(event._tag, "", "", event.node)

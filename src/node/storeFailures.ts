@@ -1,11 +1,15 @@
-/** Logs the failures of this node's stores with advice, and keeps the last of each for `explain` and `sworm doctor`. */
+/**
+ * Logs the failures of this node's stores with advice, and retains each store's last failure for `explain` and `sworm
+ * doctor`.
+ */
 import { STORE_OVERLOADED, type StoreName, type StoreQueue } from "../util/storeQueue.ts"
 
+/** The advice for an operator whose store fails or times out. */
 export const STORE_ADVICE: string =
   "look for a lock that another program holds on the database, a slow or full disk, or a server that can't be reached"
 
-/** A timeout has no cause in its text, unlike the errors of a store. */
-const TIMED_OUT = /no answer within \d+ ms$/
+/** Matches the text of a timeout. Unlike a store's error, a timeout names no cause, so advice is added to it. */
+const TIMEOUT_PATTERN = /no answer within \d+ ms$/
 
 export interface StoreFailure {
   readonly store: StoreName
@@ -17,7 +21,7 @@ export class StoreFailures {
   readonly #nowMs: () => number
   readonly #warn: (text: string, kind: string) => void
   readonly #queue: StoreQueue
-  readonly #last = new Map<StoreName, StoreFailure>()
+  readonly #lastFailures = new Map<StoreName, StoreFailure>()
 
   constructor(nowMs: () => number, queue: StoreQueue, warn: (text: string, kind: string) => void) {
     this.#queue = queue
@@ -27,22 +31,25 @@ export class StoreFailures {
 
   /** Reports a failure; its log line is rate-limited by `kind`. */
   report(store: StoreName, text: string, kind = ""): void {
-    if (this.#queue.isLong && TIMED_OUT.test(text)) {
+    if (this.#queue.isLong && TIMEOUT_PATTERN.test(text)) {
       this.#queue.overloadedMs = this.#nowMs()
       return this.#warn(
         `${this.#queue.openRequests} requests of this node wait: ${STORE_OVERLOADED}`,
         "overloaded store"
       )
     }
-    this.#last.set(store, { store, text, atMs: this.#nowMs() })
+    this.#lastFailures.set(store, { store, text, atMs: this.#nowMs() })
     this.#warn(
-      TIMED_OUT.test(text) ? `${text}. Operations that need the store are waiting: ${STORE_ADVICE}` : text,
+      TIMEOUT_PATTERN.test(text) ? `${text}. Operations that need the store are waiting: ${STORE_ADVICE}` : text,
       kind
     )
   }
 
-  /** The last failure of each store within this time. A success ends none: a locked database still answers reads. */
+  /**
+   * Returns each store's last failure, if it occurred within `ms`. A later success doesn't clear a failure, because a
+   * locked database still serves reads.
+   */
   within(ms: number): ReadonlyArray<StoreFailure> {
-    return [...this.#last.values()].filter(({ atMs }) => this.#nowMs() - atMs < ms)
+    return [...this.#lastFailures.values()].filter(({ atMs }) => this.#nowMs() - atMs < ms)
   }
 }

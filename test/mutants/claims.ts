@@ -259,14 +259,14 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "join-ends-quorum",
     what: "a member counts as unreachable before it has had time to answer",
     rule: "H20",
-    edits: edit(fence, "joinedMs.get(id)! < since", "true"),
+    edits: edit(fence, "joinedMs.get(id)! < cutoffMs", "true"),
     test: ["test/engine/node/placement/joins.long.test.ts", "keeps a state"]
   },
   {
     id: "newcomer-never-counts",
     what: "a member that has never answered is left out of the count forever",
     rule: "H20",
-    edits: edit(fence, "joinedMs.get(id)! < since", "joinedMs.get(id) === -Infinity"),
+    edits: edit(fence, "joinedMs.get(id)! < cutoffMs", "joinedMs.get(id) === -Infinity"),
     test: ["test/engine/node/placement/joins.long.test.ts", "is cut off"]
   },
   {
@@ -280,7 +280,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "minority-runs-on",
     what: "the losing side of a split counts members that it has had no contact with for long",
     rule: "H20",
-    edits: edit(fence, "if (atMs >= since) side.add(id)", "if (atMs >= 0 * since) side.add(id)"),
+    edits: edit(fence, "if (atMs >= cutoffMs) side.add(id)", "if (atMs >= 0 * cutoffMs) side.add(id)"),
     seeds: [108],
     test: [
       "test/engine/node/placement/neverTwice.test.ts",
@@ -291,7 +291,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "quorum-back-before-stopped",
     what: "a quorum that returns counts while processes from before are still being stopped",
     rule: "H20",
-    edits: edit(fence, "    if (this.#withheld.has(hosted.id)) return false\n", ""),
+    edits: edit(fence, "    if (this.#withholdCounts.has(hosted.id)) return false\n", ""),
     test: [
       "test/engine/node/placement/minority.test.ts",
       "has no quorum again until each of its processes has begun to close"
@@ -312,7 +312,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "left-member-awaited",
     what: "a name goes on waiting for a dead member to stop after that has turned out to have left",
     rule: "H20",
-    edits: edit(fence, "      this.#emitUnlisted()\n", ""),
+    edits: edit(fence, "      this.#emitAwaitedRemovals()\n", ""),
     test: ["test/simulation/simulation.test.ts", "a fault that was found once"]
   },
   {

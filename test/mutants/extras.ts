@@ -23,8 +23,8 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     rule: "links, H6",
     edits: edit(
       "src/node/linkedFailures.ts",
-      "isSameLink(theirs, link) ? theirs.failed :",
-      "isSameLink(theirs, link) ? theirs.answered :"
+      "isSameLink(otherLink, link) ? otherLink.failed :",
+      "isSameLink(otherLink, link) ? otherLink.answered :"
     ),
     seeds: [3],
     test: [

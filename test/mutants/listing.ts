@@ -17,7 +17,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "cold-names-unlisted",
     what: "on a strict backend, names in cold storage are not listed",
     rule: "lists",
-    edits: edit(directory, "of this.#resting.keys()", "of []"),
+    edits: edit(directory, "of this.#restingNames.keys()", "of []"),
     test: ["test/etcd/stored.test.ts", "has the order of UTF-8, pages, filters and counts"]
   },
   {

@@ -54,8 +54,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1",
     edits: edit(
       "src/node/placement/placing.ts",
-      "|| hasRoom(choice, first.id)) return first",
-      ") return first\n    if (first !== undefined) return first"
+      "|| hasRoom(candidates, firstPick.id)) return firstPick",
+      ") return firstPick\n    if (firstPick !== undefined) return firstPick"
     ),
     test: ["test/engine/node/placement/fullNodes.long.test.ts", "when a node is lost"]
   },

@@ -28,7 +28,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "row-timers-hide-refusal",
     what: "a claim with deferred timers keeps a refused alias",
     rule: "timers",
-    edits: edit("src/node/names.ts", "deferred.written === written", "true"),
+    edits: edit("src/node/names.ts", "deferredEntry.written === written", "true"),
     test: ["test/engine/storage/lives/refusedAliases.test.ts", "exists once it is answered"]
   },
   {

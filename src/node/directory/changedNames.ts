@@ -1,14 +1,14 @@
 /**
- * A queue of names that have changed, oldest first. It is divided into blocks, so that it is never copied as a whole, and
- * has no object for each name.
+ * A queue of changed names, oldest first. The queue consists of blocks of parallel arrays, so that it is never copied
+ * as a whole and needs no object per name.
  */
 import type { Slot } from "./nameEntries.ts"
 
-const BLOCK = 1024
+const BLOCK_SIZE = 1024
 
 interface NameBlock {
   readonly slots: Array<Slot>
-  /** `Slot.changes` at the time. */
+  /** The value of `Slot.changes` when each slot was queued. */
   readonly changes: Array<number>
   readonly sinceMs: Array<number>
 }
@@ -16,17 +16,17 @@ interface NameBlock {
 export class ChangedNames {
   readonly #blocks: Array<NameBlock> = []
   /** Index of the oldest name in the first block. */
-  #next = 0
+  #headIndex = 0
 
   get size(): number {
     const blocks = this.#blocks
-    const last = blocks[blocks.length - 1]
-    return last === undefined ? 0 : BLOCK * (blocks.length - 1) + last.slots.length - this.#next
+    const lastBlock = blocks[blocks.length - 1]
+    return lastBlock === undefined ? 0 : BLOCK_SIZE * (blocks.length - 1) + lastBlock.slots.length - this.#headIndex
   }
 
   push(slot: Slot, nowMs: number): void {
     let block = this.#blocks[this.#blocks.length - 1]
-    if (block === undefined || block.slots.length === BLOCK) {
+    if (block === undefined || block.slots.length === BLOCK_SIZE) {
       this.#blocks.push(block = { slots: [], changes: [], sinceMs: [] })
     }
     block.slots.push(slot)
@@ -34,21 +34,24 @@ export class ChangedNames {
     block.sinceMs.push(nowMs)
   }
 
-  /** When the oldest name has changed; `Infinity` if there is none. */
+  /** The time of the oldest queued change, or `Infinity` if the queue is empty. */
   get oldestMs(): number {
-    return this.#blocks[0]?.sinceMs[this.#next] ?? Infinity
+    return this.#blocks[0]?.sinceMs[this.#headIndex] ?? Infinity
   }
 
-  /** Removes the oldest name. Returns its slot, or `undefined` if it has changed again, and waits by that change. */
+  /**
+   * Removes the oldest entry, and returns its slot. Returns `undefined` if the queue is empty, or if the name has
+   * changed again since it was queued, which makes the entry obsolete.
+   */
   take(): Slot | undefined {
     const block = this.#blocks[0]
     if (block === undefined) return undefined
-    const slot = block.slots[this.#next]!
-    const isLast = slot.changes === block.changes[this.#next]
-    if (++this.#next === block.slots.length) {
+    const slot = block.slots[this.#headIndex]!
+    const isCurrent = slot.changes === block.changes[this.#headIndex]
+    if (++this.#headIndex === block.slots.length) {
       this.#blocks.shift()
-      this.#next = 0
+      this.#headIndex = 0
     }
-    return isLast ? slot : undefined
+    return isCurrent ? slot : undefined
   }
 }

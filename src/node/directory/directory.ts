@@ -1,4 +1,7 @@
-/** The index over all replicated entries: who has which name, the groups, and the hosts of each sworm. */
+/**
+ * Indexes the replicated entries of all nodes: which node holds each name, the members of groups, and the hosts of each
+ * sworm.
+ */
 import { Effect, Option } from "effect"
 import type { Arrivals } from "../../protocol/rules/arrivals.ts"
 import { type Claim, compareClaims, type Held, type NameEntry, type NameView } from "../../protocol/rules/claims.ts"
@@ -28,17 +31,30 @@ import { aliasesOf, groupsOf, SwormNames } from "./swormNames.ts"
 import { Watches } from "./watches.ts"
 import { keyOf } from "../../util/keyOf.ts"
 
-const NOTHING: NameView = { claims: [], tombed: [], lapsed: [], endedEpoch: 0, endReason: undefined, highestEpoch: 0 }
+const EMPTY_VIEW: NameView = {
+  claims: [],
+  tombed: [],
+  lapsed: [],
+  endedEpoch: 0,
+  endReason: undefined,
+  highestEpoch: 0
+}
 
-/** The directory's reports and questions to the rooms above. */
+/** The callbacks through which the directory notifies and queries the higher layers. */
 export interface DirectoryListener {
-  /** Whether a name can't go to cold storage now: an operation on it is under way, or its process is not just running. */
+  /**
+   * Whether a name must stay out of cold storage, because an operation on it is in progress or its process is in a
+   * transitional status.
+   */
   readonly isInUse: (slot: Slot) => boolean
   /** Called after every change of a name, for the reconciler. */
   readonly onName: (slot: Slot) => void
   /** Called when the last claim of a name has ended, before any caller or watcher learns that. */
   readonly onVacant: (slot: Slot, last: Claim | undefined) => void
-  /** Tells which names of other nodes concern something that this node keeps; `undefined` if none can. */
+  /**
+   * Returns a predicate for the names of other nodes on which some data of this node depends, or `undefined` if there
+   * are no such names.
+   */
   readonly isAwaited: (sworm: string) => ((name: string) => boolean) | undefined
   /** Called when a node starts or stops hosting a sworm. */
   readonly onHosts: (sworm: string) => void
@@ -47,7 +63,7 @@ export interface DirectoryListener {
 }
 
 export interface DirectoryOptions extends RestingOptions, HistoryOptions {
-  /** Number of names from which on they go to cold storage. */
+  /** Names go to cold storage only once this node knows at least this many. */
   readonly coolFrom: number
   readonly listener: Port<DirectoryListener>
 }
@@ -55,28 +71,28 @@ export interface DirectoryOptions extends RestingOptions, HistoryOptions {
 export class Directory {
   readonly #options: DirectoryOptions
   readonly #sworms = new Map<string, SwormNames>()
-  /** Caches the last sworm: most programs have few, and ask for the same one many times. */
-  #last: SwormNames | undefined
-  /** The callers of `changed`. */
+  /** Caches the sworm that was used last, since most programs use the same sworm many times in a row. */
+  #lastSwormNames: SwormNames | undefined
+  /** The callers of `changed` that are still waiting. */
   readonly waiters: NameWaiters = new NameWaiters()
-  /** Caches the last lookup: a registration asks for the same name ten times. */
+  /** Caches the last lookup, since a single registration looks up the same name about ten times. */
   #lastName: string | undefined
   #lastSworm = ""
   #lastSlot: Slot | undefined
-  readonly #resting: RestingNames
-  /** Whether the last name that was looked up is neither here nor in cold storage. */
+  readonly #restingNames: RestingNames
+  /** Whether the last name that was looked up has neither a slot nor an entry in cold storage. */
   #isLastAbsent = false
-  /** The holder of the last name, if that is in cold storage and was read. */
+  /** The holder of the last name that was looked up, if it has been read from cold storage. */
   #lastHolder: RestingHolder | undefined
   readonly changes: Topic<RegistryChange>
   readonly watches: Watches
   readonly orders: NameOrders = new NameOrders((sworm, group) =>
-    group === undefined ? this.#names(sworm) : this.claimedIn(sworm, group)
+    group === undefined ? this.#allNames(sworm) : this.claimedIn(sworm, group)
   )
   /** Reasons why no node can decode the state of a name. */
   readonly undecodable: Records<string> = new Records()
-  /** Ids of the stores in which nodes keep durable names. */
-  readonly #stores: Records<string> = new Records()
+  /** The ids of the stores in which the nodes persist durable names. */
+  readonly #storeIds: Records<string> = new Records()
   readonly history: History
   readonly metas: Records<MetaEntry> = new Records()
   readonly givenUp: Records<GivenUpEntry> = new Records()
@@ -88,7 +104,7 @@ export class Directory {
   constructor(options: DirectoryOptions, changes: Topic<RegistryChange>) {
     this.#options = options
     this.changes = changes
-    this.#resting = new RestingNames(options, () => this.#hasFewNames())
+    this.#restingNames = new RestingNames(options, () => this.#hasFewNames())
     this.history = new History(options)
     this.watches = new Watches(this)
   }
@@ -97,27 +113,27 @@ export class Directory {
     return this.#options.listener.connected
   }
 
-  #sworm(id: string): SwormNames {
-    let sworm = this.#known(id)
-    if (sworm === undefined) this.#sworms.set(id, this.#last = sworm = new SwormNames(id))
+  #getOrAddSworm(id: string): SwormNames {
+    let sworm = this.#findSworm(id)
+    if (sworm === undefined) this.#sworms.set(id, this.#lastSwormNames = sworm = new SwormNames(id))
     return sworm
   }
 
-  #known(id: string): SwormNames | undefined {
-    if (this.#last?.id !== id) this.#last = this.#sworms.get(id)
-    return this.#last
+  #findSworm(id: string): SwormNames | undefined {
+    if (this.#lastSwormNames?.id !== id) this.#lastSwormNames = this.#sworms.get(id)
+    return this.#lastSwormNames
   }
 
-  /** Applies a change of a section. */
+  /** Updates the index after a key of a section has changed. */
   apply(section: SectionId, key: string, value: unknown): void {
     const text = typeof value === "string" ? value : undefined
     const undecodable = parseUndecodableKey(key)
     if (undecodable !== undefined) return this.undecodable.set(undecodable.sworm, undecodable.name, section, text)
     const storeKey = parseStoreKey(key)
-    if (storeKey !== undefined) return this.#stores.set(storeKey, "", section, text)
+    if (storeKey !== undefined) return this.#storeIds.set(storeKey, "", section, text)
     const parsed = parseKey(key)
     if (parsed === undefined) return
-    const sworm = this.#sworm(parsed.sworm)
+    const sworm = this.#getOrAddSworm(parsed.sworm)
     switch (parsed._tag) {
       case "Sworm": {
         if (value === undefined) sworm.offers.delete(section)
@@ -167,27 +183,27 @@ export class Directory {
     this.watches.changed(slot, endsAsleep ? { section, claim: firstBefore } : before)
     this.history.note(slot, before, after)
     this.#listener?.onName(slot)
-    if (slot.only !== undefined) this.#resting.changed(slot)
+    if (slot.only !== undefined) this.#restingNames.changed(slot)
   }
 
-  /** Whether this node knows fewer names than a share of `coolFrom`. */
-  #hasFewNames(share = 1): boolean {
+  /** Whether this node knows fewer names than the given fraction of `coolFrom`. */
+  #hasFewNames(fraction = 1): boolean {
     const { cold, coolFrom } = this.#options
     let names = cold().coldSize
-    if (names >= share * coolFrom) return false
+    if (names >= fraction * coolFrom) return false
     for (const { slots } of this.#sworms.values()) names += slots.size
-    return names < share * coolFrom
+    return names < fraction * coolFrom
   }
 
   /**
-   * Prepares for names of another node that may go to cold storage as they arrive, without a slot. `expected`: the number
-   * of keys that a joining node is about to receive.
+   * Returns the callbacks with which another node's names go straight to cold storage as they arrive, or `undefined` if
+   * they need slots. `expected` is the number of keys that a joining node is about to receive.
    */
   arrivals(section: SectionId, sworm: string, expected = 0): Arrivals | undefined {
     const { coolFrom, isGone } = this.#options
-    // the reconciler looks at the names of a dead node
+    // The names of a dead node need slots, because the reconciler has to examine them.
     if (isGone(section) || (expected < coolFrom && this.#hasFewNames())) return undefined
-    const names = this.#sworm(sworm)
+    const names = this.#getOrAddSworm(sworm)
     const { changes, orders } = this
     const onStored = (name: string, epoch: number): void => {
       orders.add(sworm, name)
@@ -196,9 +212,9 @@ export class Directory {
     return {
       ...names.needed(this.waiters, this.watches.watched(sworm), this.#listener?.isAwaited(sworm)),
       onStored: changes.hasSubscribers || orders.has(sworm) ? onStored : undefined,
-      onStoredCount: (arrived) => {
+      onStoredCount: (count) => {
         this.#lastName = undefined
-        names.arrived(section, arrived)
+        names.arrived(section, count)
       }
     }
   }
@@ -213,9 +229,9 @@ export class Directory {
   /** Indexes a claim that went straight to cold storage. */
   beganCold(sworm: string, name: string, section: SectionId, { continuity, epoch }: Claim): void {
     const holder = new RestingHolder(sworm, name, section, epoch, continuity)
-    this.#sworm(sworm).arrived(section, 1)
+    this.#getOrAddSworm(sworm).arrived(section, 1)
     this.orders.add(sworm, name)
-    // the start goes on to ask for this name
+    // The start of the process looks this name up next, so the lookup cache is primed with it.
     this.warmSlot(sworm, name)
     this.#isLastAbsent = false
     this.#lastHolder = holder
@@ -233,33 +249,33 @@ export class Directory {
   }
 
   #thaw(sworm: SwormNames, name: string): Slot | undefined {
-    const slot = this.#resting.thaw(sworm.id, name)
+    const slot = this.#restingNames.thaw(sworm.id, name)
     return slot === undefined ? undefined : this.#add(sworm, slot)
   }
 
   /** Whether names are waiting to go to cold storage. */
   get isCooling(): boolean {
-    return this.#resting.isWaiting
+    return this.#restingNames.isWaiting
   }
 
   /** Moves some resting names to cold storage; returns whether more are due. */
   cool(): boolean {
-    return this.#resting.cool(
+    return this.#restingNames.cool(
       (slot) => this.#listener?.isInUse(slot) === true || this.watches.isPending(slot),
       ({ name, sworm }) => {
-        this.#known(sworm)?.slots.delete(name)
+        this.#findSworm(sworm)?.slots.delete(name)
         this.#lastName = undefined
       }
     )
   }
 
-  /** The slot of a name for reading only: that of a name in cold storage is temporary. */
-  #read(sworm: string, name: string): Slot | undefined {
+  /** Returns the slot of a name for reading only. A name in cold storage stays there, and gets a temporary slot. */
+  #readSlot(sworm: string, name: string): Slot | undefined {
     const slot = this.warmSlot(sworm, name)
-    if (slot !== undefined || this.#isLastAbsent || this.#resting.isEmpty) return slot
-    const resting = this.#resting.read(sworm, name)
-    if (resting === undefined) this.#isLastAbsent = true
-    return resting
+    if (slot !== undefined || this.#isLastAbsent || this.#restingNames.isEmpty) return slot
+    const coldSlot = this.#restingNames.read(sworm, name)
+    if (coldSlot === undefined) this.#isLastAbsent = true
+    return coldSlot
   }
 
   #notify(slot: Slot, before: Held | undefined, after: Held | undefined): void {
@@ -280,54 +296,57 @@ export class Directory {
 
   // ---- one name
 
-  /** The slot of a name, which is taken out of cold storage for that. */
+  /** Returns the slot of a name, and takes the name out of cold storage if necessary. */
   slot(sworm: string, name: string): Slot | undefined {
     const slot = this.warmSlot(sworm, name)
-    if (slot !== undefined || this.#isLastAbsent || this.#resting.isEmpty) return slot
-    const names = this.#known(sworm)
-    const thawed = names === undefined ? undefined : this.#thaw(names, name)
-    if (thawed === undefined) this.#isLastAbsent = true
-    return thawed
+    if (slot !== undefined || this.#isLastAbsent || this.#restingNames.isEmpty) return slot
+    const names = this.#findSworm(sworm)
+    const thawedSlot = names === undefined ? undefined : this.#thaw(names, name)
+    if (thawedSlot === undefined) this.#isLastAbsent = true
+    return thawedSlot
   }
 
-  /** The slot of a name that is not in cold storage. */
+  /** Returns the slot of a name, or `undefined` if the name is unknown or in cold storage. */
   warmSlot(sworm: string, name: string): Slot | undefined {
     if (name !== this.#lastName || sworm !== this.#lastSworm) {
       this.#lastName = name
       this.#lastSworm = sworm
       this.#isLastAbsent = false
       this.#lastHolder = undefined
-      this.#lastSlot = this.#known(sworm)?.slot(name)
+      this.#lastSlot = this.#findSworm(sworm)?.slot(name)
     }
     return this.#lastSlot
   }
 
   view(sworm: string, name: string): NameView {
-    return this.#read(sworm, name)?.view ?? NOTHING
+    return this.#readSlot(sworm, name)?.view ?? EMPTY_VIEW
   }
 
-  /** The first claim of a name, whether a node runs it or not. */
+  /** Returns the highest-ranking claim of a name, whether or not a node is running the process. */
   firstClaim(sworm: string, name: string): Claim | undefined {
-    return this.#read(sworm, name)?.first
+    return this.#readSlot(sworm, name)?.first
   }
 
-  /** The claim that describes a registered name: its first, or the last one while its continuation or its successor is expected. */
+  /**
+   * Returns the claim that describes a registered name. This is the highest-ranking claim, or else the previous claim
+   * while a node is expected to continue or replace it.
+   */
   registeredClaim(sworm: string, name: string): Claim | undefined {
-    const slot = this.#read(sworm, name)
-    return slot?.first ?? this.#continuing(slot) ??
+    const slot = this.#readSlot(sworm, name)
+    return slot?.first ?? this.#continuingClaim(slot) ??
       (this.awaitsSuccessor(sworm, name) ? this.replacements.get(keyOf(sworm, name))!.claim : undefined)
   }
 
   /** Whether no node has an entry of the name, and no process has it as an alias. */
   isUnknown(sworm: string, name: string): boolean {
     if (this.warmSlot(sworm, name) !== undefined || this.hasAliases(sworm)) return false
-    if (this.#isLastAbsent || this.#resting.isEmpty) return true
+    if (this.#isLastAbsent || this.#restingNames.isEmpty) return true
     return this.#isLastAbsent = this.#options.cold().coldHolder(sworm, name) === undefined
   }
 
-  /** This section's entry of a name, without taking it out of cold storage. */
+  /** Returns the entry that a section has for a name, without taking the name out of cold storage. */
   entryAt(section: SectionId, sworm: string, name: string): NameEntry | undefined {
-    return this.#read(sworm, name)?.entryOf(section)
+    return this.#readSlot(sworm, name)?.entryOf(section)
   }
 
   /** Whether the name is registered, as a name or an alias, in whatever mode. */
@@ -342,52 +361,55 @@ export class Directory {
       this.replacements.get(keyOf(sworm, name))?.epoch === this.view(sworm, name).highestEpoch
   }
 
-  /** Whether a copy may outlive the failure or the lease of another. Its node is about to continue or end it. */
+  /**
+   * Whether an instance may survive although another instance has failed or its lease has expired. The node of the
+   * surviving instance is about to continue or end it.
+   */
   mayContinue(sworm: string, name: string): boolean {
-    if (this.#continuing(this.#read(sworm, name)) !== undefined) return true
-    const aliased = this.#known(sworm)?.aliases.get(name)
-    return aliased !== undefined && [...aliased].some((slot) => this.#continuing(slot) !== undefined)
+    if (this.#continuingClaim(this.#readSlot(sworm, name)) !== undefined) return true
+    const aliasedSlots = this.#findSworm(sworm)?.aliases.get(name)
+    return aliasedSlots !== undefined && [...aliasedSlots].some((slot) => this.#continuingClaim(slot) !== undefined)
   }
 
-  #continuing(slot: Slot | undefined): Claim | undefined {
-    const runs = ({ claim, section }: Held): boolean => claim.mode !== "released" && !this.#options.isGone(section)
-    return slot?.view.suspended?.find(runs)?.claim
+  #continuingClaim(slot: Slot | undefined): Claim | undefined {
+    const isRunning = ({ claim, section }: Held): boolean => claim.mode !== "released" && !this.#options.isGone(section)
+    return slot?.view.suspended?.find(isRunning)?.claim
   }
 
   /** The latest record of a process that has failed permanently, unless its name has been registered or unregistered since. */
   failure(sworm: string, name: string): readonly [SectionId, GivenUpEntry] | undefined {
-    const current = [...this.givenUp.of(sworm, name)].filter(([, { epoch }]) =>
+    const currentFailures = [...this.givenUp.of(sworm, name)].filter(([, { epoch }]) =>
       isStillFailed(this.view(sworm, name), epoch)
     )
-    return current.sort(([, a], [, b]) => b.stamp - a.stamp)[0]
+    return currentFailures.sort(([, a], [, b]) => b.stamp - a.stamp)[0]
   }
 
-  /** The reason why nobody answers for a registered name, if it is known. */
+  /** Returns why no node runs a registered name, if a living node has reported that it can't decode the state. */
   whyNot(sworm: string, name: string): string | undefined {
     if (this.ref(sworm, name) !== undefined) return undefined
-    const told = this.undecodable.of(sworm, this.resolve(sworm, name)?.name ?? name)
-    for (const [section, why] of told) if (!this.#options.isGone(section)) return why
+    const reportedReasons = this.undecodable.of(sworm, this.resolve(sworm, name)?.name ?? name)
+    for (const [section, why] of reportedReasons) if (!this.#options.isGone(section)) return why
     return undefined
   }
 
   /** The slot of a name, or of the process that has it as an alias. */
   resolve(sworm: string, name: string): Slot | undefined {
-    const names = this.#known(sworm)
-    const slot = this.#read(sworm, name)
+    const names = this.#findSworm(sworm)
+    const slot = this.#readSlot(sworm, name)
     if (names === undefined || names.aliases.size === 0 || slot?.top !== undefined) return slot
     return this.bestOf(sworm, name) ?? slot
   }
 
   hasAliases(sworm: string): boolean {
-    return (this.#known(sworm)?.aliases.size ?? 0) > 0
+    return (this.#findSworm(sworm)?.aliases.size ?? 0) > 0
   }
 
-  /** All processes with this alias. */
+  /** Returns all processes that claim this alias. */
   allOf(sworm: string, alias: string): ReadonlyArray<Slot> {
-    return [...this.#known(sworm)?.aliases.get(alias) ?? []].filter((slot) => slot.first !== undefined)
+    return [...this.#findSworm(sworm)?.aliases.get(alias) ?? []].filter((slot) => slot.first !== undefined)
   }
 
-  /** Of the processes with this alias, the one whose claim stands first. */
+  /** Returns the process with the highest-ranking claim among those that have this alias. */
   bestOf(sworm: string, alias: string): Slot | undefined {
     if (!this.hasAliases(sworm)) return undefined
     let best: Slot | undefined
@@ -397,44 +419,44 @@ export class Directory {
     return best
   }
 
-  /** The living holder of a name or alias. */
+  /** Returns the process that has a name or an alias, unless its node is gone. */
   ref(sworm: string, name: string): ProcessRef | undefined {
     const slot = this.resolve(sworm, name)
     const ref = slot?.ref
     return ref === undefined || this.#options.isGone(slot!.top!.section) ? undefined : ref
   }
 
-  /** Whether a look-up of the name finds exactly this copy. */
+  /** Whether a lookup of the name finds exactly the instance with this section and epoch. */
   isFound(sworm: string, name: string, section: SectionId, epoch: number): boolean {
     const top = this.warmSlot(sworm, name)?.top
-    // not by the cache of holders: this is asked once for each name
-    const resting = top === undefined ? this.#lastHolder ?? this.#options.cold().coldHolder(sworm, name) : undefined
-    return (resting?.section ?? top?.section) === section && (resting?.epoch ?? top?.claim.epoch) === epoch &&
+    // This check bypasses the cache of recent holders, since it runs only once for each name.
+    const coldHolder = top === undefined ? this.#lastHolder ?? this.#options.cold().coldHolder(sworm, name) : undefined
+    return (coldHolder?.section ?? top?.section) === section && (coldHolder?.epoch ?? top?.claim.epoch) === epoch &&
       !this.#options.isGone(section)
   }
 
-  /** `ref` as an option that is cached: look-ups allocate nothing. */
+  /** Returns the result of `ref` as a cached `Option`, so that repeated lookups allocate nothing. */
   found(sworm: string, name: string): Option.Option<ProcessRef> {
-    const resting = this.restingHolder(sworm, name)
-    if (resting !== undefined) return this.#options.isGone(resting.section) ? Option.none() : resting.found
+    const coldHolder = this.restingHolder(sworm, name)
+    if (coldHolder !== undefined) return this.#options.isGone(coldHolder.section) ? Option.none() : coldHolder.found
     const slot = this.resolve(sworm, name)
     const holder = slot?.holder
     return slot === undefined || holder === undefined || this.#options.isGone(holder) ? Option.none() : slot.found
   }
 
-  /** The holder of a name that is in cold storage, as most names are. */
+  /** Returns the holder of a name if the name is in cold storage, as most names of a large cluster are. */
   restingHolder(sworm: string, name: string): RestingHolder | undefined {
-    return this.#resting.recentHolder(sworm, name) ?? this.#readHolder(sworm, name)
+    return this.#restingNames.recentHolder(sworm, name) ?? this.#readHolder(sworm, name)
   }
 
   #readHolder(sworm: string, name: string): RestingHolder | undefined {
-    if (this.#resting.isEmpty || this.warmSlot(sworm, name) !== undefined || this.#isLastAbsent) return undefined
-    return this.#lastHolder ??= this.#resting.readHolder(sworm, name)
+    if (this.#restingNames.isEmpty || this.warmSlot(sworm, name) !== undefined || this.#isLastAbsent) return undefined
+    return this.#lastHolder ??= this.#restingNames.readHolder(sworm, name)
   }
 
   find(sworm: string, name: string): Location | undefined {
-    const resting = this.restingHolder(sworm, name)
-    if (resting !== undefined) return this.#options.isGone(resting.section) ? undefined : resting
+    const coldHolder = this.restingHolder(sworm, name)
+    if (coldHolder !== undefined) return this.#options.isGone(coldHolder.section) ? undefined : coldHolder
     const slot = this.resolve(sworm, name)
     const top = slot?.top
     if (top === undefined || this.#options.isGone(top.section)) return undefined
@@ -456,36 +478,39 @@ export class Directory {
 
   // ---- all names of a sworm
 
-  /** Reads every name that has an entry for `orders`. Cold storage comes last, since names may move there during a break. */
-  *#names(sworm: string): Generator<string | undefined> {
-    for (const { name } of this.#known(sworm)?.slots.values() ?? []) yield name
-    for (const key of this.#resting.keys()) yield key.sworm === sworm ? key.name : undefined
+  /**
+   * Yields every name that has an entry, for `orders`. Cold storage is read last, since names may move there while the
+   * reader pauses.
+   */
+  *#allNames(sworm: string): Generator<string | undefined> {
+    for (const { name } of this.#findSworm(sworm)?.slots.values() ?? []) yield name
+    for (const key of this.#restingNames.keys()) yield key.sworm === sworm ? key.name : undefined
   }
 
-  /** The names in a group, with those that no node runs just now. */
+  /** Yields the names in a group, including those that no node is running at the moment. */
   *claimedIn(sworm: string, group: string): Generator<string> {
-    const names = this.#known(sworm)
+    const names = this.#findSworm(sworm)
     yield* names?.groups.get(group) ?? []
     for (const slot of names?.releasedMembers ?? []) {
-      if ((slot.first ?? this.#continuing(slot))?.groups.includes(group) === true) yield slot.name
+      if ((slot.first ?? this.#continuingClaim(slot))?.groups.includes(group) === true) yield slot.name
     }
   }
 
   groups(sworm: string): Array<string> {
-    return [...this.#known(sworm)?.groups.keys() ?? []].sort(compareText)
+    return [...this.#findSworm(sworm)?.groups.keys() ?? []].sort(compareText)
   }
 
-  /** Number of processes of a section. */
+  /** Returns the number of the sworm's processes in a section, without adopted names. */
   load(sworm: string, section: SectionId): number {
-    return this.#known(sworm)?.loads.get(section) ?? 0
+    return this.#findSworm(sworm)?.loads.get(section) ?? 0
   }
 
   loads(sworm: string): Iterable<readonly [SectionId, number]> {
-    return this.#known(sworm)?.loads ?? []
+    return this.#findSworm(sworm)?.loads ?? []
   }
 
   counts(sworm: string): Iterable<readonly [SectionId, number]> {
-    return this.#known(sworm)?.counts ?? []
+    return this.#findSworm(sworm)?.counts ?? []
   }
 
   isGone(section: SectionId): boolean {
@@ -495,42 +520,45 @@ export class Directory {
   // ---- hosts
 
   offer(sworm: string, section: SectionId): Offer | undefined {
-    return this.#known(sworm)?.offers.get(section)
+    return this.#findSworm(sworm)?.offers.get(section)
   }
 
-  /** The id of the store in which a node keeps the names of the sworm; `undefined` if they are not durable there. */
+  /**
+   * Returns the id of the store in which a node persists the sworm's names, or `undefined` if they aren't durable on
+   * that node.
+   */
   storeOf(sworm: string, section: SectionId): string | undefined {
-    return this.#stores.of(sworm, "").get(section)
+    return this.#storeIds.of(sworm, "").get(section)
   }
 
-  /** Whether a store keeps the sworm's names: then a name without a claim may be asleep. */
+  /** Whether the sworm's names are durable, in which case a name without a claim may belong to a sleeping process. */
   isStored(sworm: string): boolean {
-    return this.#stores.of(sworm, "").size > 0
+    return this.#storeIds.of(sworm, "").size > 0
   }
 
-  /** Changes whenever the hosts of the sworm change. */
+  /** Returns a counter that increases whenever the hosts of the sworm change. */
   generation(sworm: string): number {
-    return this.#known(sworm)?.generation ?? 0
+    return this.#findSworm(sworm)?.generation ?? 0
   }
 
   sworms(): ReadonlyArray<string> {
-    const inUse = [...this.#sworms.values()].filter(({ counts, offers, slots }) =>
+    const activeSworms = [...this.#sworms.values()].filter(({ counts, offers, slots }) =>
       offers.size + slots.size + counts.size > 0
     )
-    return inUse.map(({ id }) => id).sort(compareText)
+    return activeSworms.map(({ id }) => id).sort(compareText)
   }
 
-  /** All names of a sworm, or of all, after the first `skipped`; for reading only. */
+  /** Yields the slots of one sworm or of all sworms, omitting the first `skipped`. The slots are for reading only. */
   *slots(sworm?: string, skipped = 0): Generator<Slot> {
-    let at = 0
+    let position = 0
     for (const [id, { slots }] of this.#sworms) {
       if (sworm !== undefined && id !== sworm) continue
-      for (const slot of slots.values()) if (at++ >= skipped) yield slot
+      for (const slot of slots.values()) if (position++ >= skipped) yield slot
     }
-    yield* this.#resting.slots(sworm, Math.max(0, skipped - at))
+    yield* this.#restingNames.slots(sworm, Math.max(0, skipped - position))
   }
 
-  /** Waits for the next change of the holder or of a closing copy, or until the name becomes an alias. */
+  /** Waits until the holder of the name or its closing mark changes, or until the name becomes an alias. */
   changed(sworm: string, name: string): Effect.Effect<void> {
     return Effect.callback<void>((resume) => Effect.sync(this.waiters.add(sworm, name, () => resume(Effect.void))))
   }

@@ -1,4 +1,7 @@
-/** Recent changes of names, and events of this node's processes, kept in memory to explain what happened to a process. */
+/**
+ * Records recent changes of holders, and events of this node's processes, so that `explain` can show what happened to a
+ * process.
+ */
 import type { Held } from "../../protocol/rules/claims.ts"
 import {
   type HistoryReport,
@@ -19,7 +22,7 @@ const RESTORED = "restored"
 export interface HistoryOptions {
   readonly wallMs: () => number
   readonly isGone: (section: SectionId) => boolean
-  /** Whether a node that is gone has left in order. Absent: it has died. */
+  /** Whether a node that is gone has left gracefully. Without this option, every such node counts as dead. */
   readonly hasLeft?: ((section: SectionId) => boolean) | undefined
 }
 
@@ -31,8 +34,11 @@ interface RecordedChange extends HolderChange {
 export class History {
   readonly #options: HistoryOptions
   readonly #changes: Array<RecordedChange> = []
-  #next = 0
-  /** The three are limited apart, so that frequent timers or a mass failover push out no crash. */
+  #nextIndex = 0
+  /**
+   * Events, timers and restores have separate limits, so that frequent timers or a mass failover can't evict the record
+   * of a crash.
+   */
   readonly #events = new ProcessNotes()
   readonly #timers = new ProcessNotes()
   readonly #restores = new ProcessNotes()
@@ -56,6 +62,7 @@ export class History {
     this.#restores.add(process, RESTORED, this.#options.wallMs())
   }
 
+  /** Records a change of a name's holder or epoch. */
   note(slot: Slot, before: Held | undefined, after: Held | undefined): void {
     if (before?.section === after?.section && before?.claim.epoch === after?.claim.epoch) return
     const endReason = after === undefined ? slot.view.endReason : undefined
@@ -72,23 +79,23 @@ export class History {
   }
 
   #add(change: RecordedChange): void {
-    this.#changes[this.#next] = change
-    this.#next = (this.#next + 1) % HISTORY_SIZE
+    this.#changes[this.#nextIndex] = change
+    this.#nextIndex = (this.#nextIndex + 1) % HISTORY_SIZE
   }
 
   /** Returns the changes of a name, oldest first; `own` is this node's section. */
   of(sworm: string, name: string, own: SectionId): ReadonlyArray<HistoryReport> {
-    const ordered = [...this.#changes.slice(this.#next), ...this.#changes.slice(0, this.#next)]
+    const oldestFirst = [...this.#changes.slice(this.#nextIndex), ...this.#changes.slice(0, this.#nextIndex)]
     const events = this.#events.of(sworm, name)
     const restores = this.#restores.of(sworm, name)
-    const changes = ordered.filter((change) => change.name === name && change.sworm === sworm).flatMap((change) =>
+    const changes = oldestFirst.filter((change) => change.name === name && change.sworm === sworm).flatMap((change) =>
       reportOf(change, own, {
         isRestored: restores.some(({ epoch }) => epoch === change.after?.claim.epoch),
         hasCrashed: events.some(({ epoch, what }) => epoch === change.before?.claim.epoch && what.startsWith("crashed"))
       }) ?? []
     )
     const notes = [...events, ...this.#timers.of(sworm, name)].sort((a, b) => a.id - b.id)
-    // by epoch, since only the latest are sent
-    return [...changes, ...notes.map((note, at) => reportOfNote(note, own, at))].sort((a, b) => a.epoch - b.epoch)
+    // The reports are sorted by epoch, since only the latest ones are sent to the requesting node.
+    return [...changes, ...notes.map((note, index) => reportOfNote(note, own, index))].sort((a, b) => a.epoch - b.epoch)
   }
 }

@@ -8,23 +8,23 @@ import type { ProcessRef } from "../../SwormError.ts"
 
 const NONE: ReadonlyArray<never> = []
 
-/** The entries of one name, and caches of what follows from them. */
+/** Holds the entries of one name, and caches the values that are derived from them. */
 export class Slot {
   readonly sworm: string
   readonly name: string
-  /** The first entry is stored without an array: nearly all of very many names have one only. */
+  /** The first entry is stored inline, which saves an array for nearly every name, since most have only one entry. */
   #section: SectionId | undefined
   #entry: NameEntry | undefined
-  #others: ReadonlyArray<readonly [SectionId, NameEntry]> = NONE
-  /** Counts changes. */
+  #otherEntries: ReadonlyArray<readonly [SectionId, NameEntry]> = NONE
+  /** The number of changes so far, by which `ChangedNames` recognizes its obsolete entries. */
   changes = 0
-  /** The name has gone to cold storage, or was read from there: this slot does not follow its changes. */
+  /** Whether the name is in cold storage. If so, this slot is a snapshot that later changes don't update. */
   isCold = false
   #view: NameView | undefined
-  /** Caches of `top` and `found`, filled by the first look-up. */
+  /** The cached values of `top` and `found`. A `#top` of `null` means that `top` hasn't been computed yet. */
   #top: Held | undefined | null = null
   #found: Option.Option<ProcessRef> | undefined
-  /** Section of the holder; valid once `found` was computed. */
+  /** The holder's section. It is valid only after `found` has been computed. */
   #holder: SectionId | undefined
 
   constructor(sworm: string, name: string) {
@@ -48,24 +48,26 @@ export class Slot {
     this.#top = null
     this.#found = undefined
     this.#holder = undefined
-    const others = this.#others
+    const otherEntries = this.#otherEntries
     if (this.#section !== undefined && this.#section !== section) {
-      const at = others.findIndex(([id]) => id === section)
-      if (entry === undefined) this.#others = others.filter(([id]) => id !== section)
-      else this.#others = at < 0 ? [...others, [section, entry]] : others.with(at, [section, entry])
+      const index = otherEntries.findIndex(([id]) => id === section)
+      if (entry === undefined) this.#otherEntries = otherEntries.filter(([id]) => id !== section)
+      else {this.#otherEntries = index < 0
+          ? [...otherEntries, [section, entry]]
+          : otherEntries.with(index, [section, entry])}
     } else if (entry !== undefined) {
       this.#section = section
       this.#entry = entry
     } else {
-      const [next, ...rest] = others
+      const [next, ...rest] = otherEntries
       this.#section = next?.[0]
       this.#entry = next?.[1]
-      this.#others = rest
+      this.#otherEntries = rest
     }
   }
 
   get entries(): ReadonlyArray<readonly [SectionId, NameEntry]> {
-    return this.#section === undefined ? NONE : [[this.#section, this.#entry!], ...this.#others]
+    return this.#section === undefined ? NONE : [[this.#section, this.#entry!], ...this.#otherEntries]
   }
 
   get isEmpty(): boolean {
@@ -74,10 +76,10 @@ export class Slot {
 
   /** The entry, if exactly one section has one. */
   get only(): NameEntry | undefined {
-    return this.#others.length === 0 ? this.#entry : undefined
+    return this.#otherEntries.length === 0 ? this.#entry : undefined
   }
 
-  /** The first claim in the documented order, whether it serves or not. */
+  /** The highest-ranking claim according to `compareClaims`, whether or not its process is serving. */
   get first(): Claim | undefined {
     const { only } = this
     // fast path for one entry without a tombstone, as nearly all names have
@@ -88,12 +90,13 @@ export class Slot {
 
   entryOf(section: SectionId): NameEntry | undefined {
     if (this.#section === section) return this.#entry
-    return this.#others.length === 0 ? undefined : this.#others.find(([id]) => id === section)?.[1]
+    return this.#otherEntries.length === 0 ? undefined : this.#otherEntries.find(([id]) => id === section)?.[1]
   }
 
   /**
-   * The claim of the holder, dead or alive. Released claims hold nothing. A claim below the epoch of a tombstone does not
-   * count until its node has raised it, so that no observer sees epochs decrease (H17).
+   * The claim of the holder, even if the holder's node is dead. A released claim doesn't hold the name. A claim whose
+   * epoch isn't above a tombstone's is ignored until its node raises the epoch, so that no observer sees epochs
+   * decrease (H17).
    */
   get top(): Held | undefined {
     if (this.#top !== null) return this.#top
@@ -108,7 +111,7 @@ export class Slot {
     return this.#top = isUsable ? top : undefined
   }
 
-  /** The holder's `ProcessRef`, dead or alive, created once for all look-ups. */
+  /** The holder's `ProcessRef`, even if the holder's node is dead. All lookups share this one object. */
   get found(): Option.Option<ProcessRef> {
     if (this.#found !== undefined) return this.#found
     const top = this.top
@@ -125,7 +128,7 @@ export class Slot {
     return Option.getOrUndefined(this.found)
   }
 
-  /** Section of the holder. Available without the claim, which look-ups do not need. */
+  /** The holder's section. Once `found` is cached, this getter doesn't have to compute the claim. */
   get holder(): SectionId | undefined {
     return this.#found === undefined ? this.top?.section : this.#holder
   }
@@ -140,7 +143,7 @@ export const entryOf = ({ name, sworm }: Slot, { claim, section }: Held): Entry 
   names: [name, ...extrasOf(claim).aliases]
 })
 
-/** Whether a look-up gives the same result. */
+/** Whether two claims denote the same instance, so that a lookup returns the same `ProcessRef` for both. */
 export const isSameCopy = (a: Held | undefined, b: Held | undefined): boolean =>
   a === undefined || b === undefined
     ? a === b

@@ -1,35 +1,36 @@
 /**
- * Tells that a name is none of some others, without a look-up, and from its bytes without a string. Most names that arrive from
- * other nodes are new here. After Bloom, "Space/Time Trade-offs in Hash Coding with Allowable Errors", 1970, with one hash.
+ * A Bloom filter with one hash function. It rules out that a name is in a set, without a map lookup and without
+ * decoding the name's bytes, which pays off because most names that arrive from other nodes are new. See Bloom,
+ * "Space/Time Trade-offs in Hash Coding with Allowable Errors", 1970.
  */
 
-/** Most bits of a filter: 256 KiB. */
+/** A filter takes at most 256 KiB. */
 const MAX_BITS = 2 ** 21
 const MIN_BITS = 2 ** 12
-/** Bits for each name; with an eighth of them there are too many false alarms. */
-const SPACIOUS = 64
+/** A new filter has this many bits per name. At an eighth of this number, false positives become too frequent. */
+const BITS_PER_NAME = 64
 
 export class NameFilter {
   readonly #bits: Uint32Array
   readonly #mask: number
   /** Number of names that may still be added. */
-  #room: number
+  #remainingCapacity: number
 
   constructor(names: ReadonlyArray<string>) {
-    const bits = Math.min(MAX_BITS, Math.max(MIN_BITS, 2 ** Math.ceil(Math.log2(SPACIOUS * names.length))))
+    const bits = Math.min(MAX_BITS, Math.max(MIN_BITS, 2 ** Math.ceil(Math.log2(BITS_PER_NAME * names.length))))
     this.#bits = new Uint32Array(bits / 32)
     this.#mask = bits - 1
-    this.#room = 8 * bits / SPACIOUS
+    this.#remainingCapacity = 8 * bits / BITS_PER_NAME
     for (const name of names) this.add(name)
   }
 
-  /** Whether it has more names than it was made for, and is of little use. */
+  /** Whether the filter has more names than it was sized for, so that it gives many false positives. */
   get isFull(): boolean {
-    return this.#room < 0
+    return this.#remainingCapacity < 0
   }
 
   add(name: string): void {
-    this.#room--
+    this.#remainingCapacity--
     const bit = this.#bitOf(hashOf(name))
     this.#bits[bit >>> 5]! |= 1 << (bit & 31)
   }
@@ -42,13 +43,13 @@ export class NameFilter {
   /** Whether a name in UTF-8 may be one of those that were added. Always `true` for a name that is not plain ASCII. */
   mayHave(bytes: Uint8Array, from: number, to: number): boolean {
     let hash = to - from
-    let all = 0
-    for (let at = from; at < to; at++) {
-      const byte = bytes[at]!
-      all |= byte
-      hash = mixed(hash, byte)
+    let combinedBits = 0
+    for (let index = from; index < to; index++) {
+      const byte = bytes[index]!
+      combinedBits |= byte
+      hash = hashStep(hash, byte)
     }
-    return all > 127 || this.#isSet(this.#bitOf(hash))
+    return combinedBits > 127 || this.#isSet(this.#bitOf(hash))
   }
 
   #bitOf(hash: number): number {
@@ -62,9 +63,9 @@ export class NameFilter {
 
 const hashOf = (name: string): number => {
   let hash = name.length
-  for (let at = 0; at < name.length; at++) hash = mixed(hash, name.charCodeAt(at))
+  for (let index = 0; index < name.length; index++) hash = hashStep(hash, name.charCodeAt(index))
   return hash
 }
 
-// FNV-1a, whose low bits are the weakest
-const mixed = (hash: number, code: number): number => Math.imul(hash ^ code, 0x01000193)
+// This is one step of FNV-1a. Its low bits are the weakest, so `#bitOf` mixes the high bits into them.
+const hashStep = (hash: number, code: number): number => Math.imul(hash ^ code, 0x01000193)

@@ -1,6 +1,7 @@
 /**
- * Keeps the names of a sworm, or of one of its groups, in the order of their UTF-8, so that a page of a list needs no scan. The first
- * list builds an order, and the directory updates it until it is dropped. A program that lists no names has no order.
+ * Keeps the names of a sworm, or of one of its groups, sorted by their UTF-8 bytes, so that a page of a list needs no
+ * scan. The first list request builds the sorted order, and the directory updates it until it is dropped. A program
+ * that never lists names pays nothing.
  */
 import { SortedKeys } from "../../model/rows/sortedKeys.ts"
 import type { StoredQuery } from "../../Registry.ts"
@@ -8,8 +9,9 @@ import { getOrInsert } from "../../util/getOrInsert.ts"
 import { SLICE_SIZE } from "../../util/slices.ts"
 
 /**
- * Reads the names of a sworm or a group in any order, with breaks. It may omit the names that `NameOrders` is told of meanwhile.
- * `undefined` stands for a name of another sworm, whose reading has taken time, too.
+ * Reads the names of a sworm or a group in any order. The reader may pause, and the names that are added to
+ * `NameOrders` meanwhile may be omitted. The iterator yields `undefined` for a name of another sworm, so that skipping
+ * names counts as work, too.
  */
 export type ReadNames = (sworm: string, group: string | undefined) => Iterable<string | undefined>
 
@@ -22,38 +24,38 @@ interface NameOrder {
 }
 
 export class NameOrders {
-  readonly #read: ReadNames
+  readonly #readNames: ReadNames
   /** The orders by sworm and group. The group `undefined` has all names of its sworm. */
   readonly #sworms = new Map<string, Map<string | undefined, NameOrder>>()
 
   constructor(read: ReadNames) {
-    this.#read = read
+    this.#readNames = read
   }
 
   get isEmpty(): boolean {
     return this.#sworms.size === 0
   }
 
-  /** Whether a sworm has an order, and so needs its changes to be reported. */
+  /** Whether a sworm has a sorted order, in which case the directory must report changes of its names. */
   has(sworm: string): boolean {
     return this.#sworms.size > 0 && this.#sworms.has(sworm)
   }
 
   /**
-   * Returns the next names of a list, which include those that have ended. While the order is incomplete, this method adds one slice of
-   * names to it and returns `undefined`, and the caller has to call it again after a break.
+   * Returns the next page of names, which may include deleted processes. While the order is incomplete, this method
+   * adds one slice of names to it and returns `undefined`. The caller must then yield and call it again.
    */
   page(sworm: string, query: StoredQuery & { readonly limit: number }): ReadonlyArray<string> | undefined {
     const { group } = query
     const order = this.#sworms.get(sworm)?.get(group) ??
-      { names: new SortedKeys(), unread: this.#read(sworm, group)[Symbol.iterator](), isUsed: true }
+      { names: new SortedKeys(), unread: this.#readNames(sworm, group)[Symbol.iterator](), isUsed: true }
     order.isUsed = true
     for (let count = 0; count < SLICE_SIZE && order.unread !== undefined; count++) {
       const next = order.unread.next()
       if (next.done === true) order.unread = undefined
       else if (next.value !== undefined) order.names.add(next.value)
     }
-    // An order that takes only one slice is not kept, so that lists of many small groups leave nothing behind.
+    // An order that is built in one slice isn't cached, so that listing many small groups doesn't use up memory.
     if (order.unread === undefined) return order.names.page(query)
     getOrInsert(this.#sworms, sworm, () => new Map()).set(group, order)
     return undefined
@@ -67,7 +69,7 @@ export class NameOrders {
     if (!this.isEmpty) this.#sworms.get(sworm)?.get(group)?.names.delete(name)
   }
 
-  /** Follows a change of the groups of a name. */
+  /** Updates the orders after the groups of a name have changed. */
   regroup(sworm: string, name: string, before: ReadonlyArray<string>, after: ReadonlyArray<string>): void {
     if (!this.has(sworm)) return
     for (const group of before) this.delete(sworm, name, group)

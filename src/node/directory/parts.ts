@@ -10,7 +10,10 @@ import { Topic } from "../../util/topic.ts"
 import { Directory, type DirectoryListener } from "./directory.ts"
 import { CoolAfterMs, CoolFrom } from "./restingNames.ts"
 
-/** The backend is a port, since it writes into the directory from its first moment. */
+/**
+ * Creates the directory. The backend is connected later through a port, because the backend writes into the directory
+ * while it is being built.
+ */
 export const makeDirectory = Effect.fnUntraced(function* (
   backend: Port<Pick<Backend, "members" | "sections">>,
   listener: Port<DirectoryListener>

@@ -8,6 +8,7 @@ import { addCount } from "../../util/addCount.ts"
 
 const byName = (a: ProcessRef, b: ProcessRef): number => compareText(a.name, b.name)
 
+/** Yields the slot and the claim of each name whose holder is alive. */
 export function* presentNames(directory: Directory, sworm: string): Generator<readonly [Slot, Held]> {
   for (const slot of directory.slots(sworm)) {
     const { top } = slot
@@ -21,11 +22,11 @@ export const presentRefs = (directory: Directory, sworm: string): Array<ProcessR
 export const presentMembers = (directory: Directory, sworm: string, group: string): Array<ProcessRef> =>
   [...directory.claimedIn(sworm, group)].flatMap((name) => {
     const ref = directory.ref(sworm, name)
-    // a name without a holder may be an alias of another process
+    // If the name has no holder, `ref` may resolve it as the alias of another process, which isn't a member.
     return ref?.name === name ? ref : []
   }).sort(byName)
 
-/** Counts on one node, or on all. */
+/** Counts the sworm's names on one node, or on all living nodes. */
 export const countPresent = (directory: Directory, sworm: string, node?: string): number =>
   [...directory.counts(sworm)]
     .filter(([section]) => !directory.isGone(section) && (node === undefined || nodeOf(section) === node))

@@ -1,20 +1,23 @@
-/** A bounded table of what has happened to the processes of this node. Repetitions are counted, and take no room. */
+/**
+ * A bounded table of the events of this node's processes. A repeated event increases a count instead of adding an
+ * entry.
+ */
 import type { ProcessNote } from "../../protocol/rules/history.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 
-/** Limit of each table of the history, for all names together. */
+/** The most entries that each table of the history holds, for all names together. */
 export const HISTORY_SIZE = 2048
 
 export type NotedProcess = Omit<ProcessRef, "node">
 
 type NoteEntry = ProcessNote & NotedProcess
 
-/** Ids rise over all tables, so they order notes of the same millisecond. */
+/** All tables share this counter, so that ids can order notes from the same millisecond. */
 let lastId = 0
 
 export class ProcessNotes {
-  /** The least recent first. */
+  /** The notes, least recently updated first. */
   readonly #entries = new OrderedMap<string, NoteEntry>(HISTORY_SIZE)
 
   add({ epoch, name, sworm }: NotedProcess, what: string, atMs: number): void {

@@ -1,21 +1,23 @@
-/** Caches who has resting names, so that those which are looked up often are not read from cold storage each time. */
+/**
+ * Caches the holders of names in cold storage, so that frequent lookups don't have to decode the same entry each time.
+ */
 import { Option } from "effect"
 import type { Location } from "../../messaging/calls/locator.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 
-/** Limit of cached names, which take 30 MB. A cache that is full is emptied. */
+/** The cache is cleared when it reaches this many names, which take about 30 MB. */
 const MAX_NAMES = 2 ** 17
-/** One of so many names that are read is cached: whoever looks up each name once doesn't fill the cache. */
-const SAMPLE = 4
-/** The cache is divided, so that each part grows within a few ms. */
-const PARTS = 8
+/** Only one in this many reads is cached, so that a scan that looks up each name once doesn't flood the cache. */
+const CACHE_ONE_IN = 4
+/** The cache is split into this many maps, so that resizing one of them takes only a few ms. */
+const SHARD_COUNT = 8
 
-/** Plain maps, unlike those of `LargeMap`: they are faster for strings that are looked up again and again. */
-type Holders = ReadonlyArray<Map<string, RestingHolder>>
+/** The shards are plain maps, which are faster than `LargeMap` for strings that are looked up repeatedly. */
+type HolderShards = ReadonlyArray<Map<string, RestingHolder>>
 
-const partOf = (name: string): number =>
-  (name.charCodeAt(name.length - 1) + name.charCodeAt(name.length >> 1)) & PARTS - 1
+const shardOf = (name: string): number =>
+  (name.charCodeAt(name.length - 1) + name.charCodeAt(name.length >> 1)) & SHARD_COUNT - 1
 
 /** The holder of a name in cold storage. */
 export class RestingHolder implements Location {
@@ -35,7 +37,7 @@ export class RestingHolder implements Location {
     this.continuity = continuity
   }
 
-  /** The result of a look-up, created once for all of them. */
+  /** The result of a lookup, which is created once and then reused. */
   get found(): Option.Option<ProcessRef> {
     const { epoch, name, section } = this
     return this.#found ??= Option.some({ sworm: this.#sworm, name, node: nodeOf(section), epoch })
@@ -43,44 +45,44 @@ export class RestingHolder implements Location {
 }
 
 export class RecentHolders {
-  readonly #sworms = new Map<string, Holders>()
-  /** Caches the last sworm: most programs have few, and ask for the same one many times. */
+  readonly #sworms = new Map<string, HolderShards>()
+  /** Caches the sworm that was used last, since most programs use the same sworm many times in a row. */
   #lastSworm: string | undefined
-  #last: Holders | undefined
+  #lastShards: HolderShards | undefined
   #size = 0
-  #read = 0
+  #readCount = 0
 
   get(sworm: string, name: string): RestingHolder | undefined {
-    return this.#namesOf(sworm)?.[partOf(name)]?.get(name)
+    return this.#shardsOf(sworm)?.[shardOf(name)]?.get(name)
   }
 
-  /** A name was read from cold storage. */
+  /** Offers a holder that was just read from cold storage. Only a sample of the offered holders is cached. */
   note(sworm: string, holder: RestingHolder): void {
-    if (this.#read++ % SAMPLE !== 0) return
+    if (this.#readCount++ % CACHE_ONE_IN !== 0) return
     if (this.#size >= MAX_NAMES) {
       this.#sworms.clear()
       this.#lastSworm = undefined
       this.#size = 0
     }
-    if (this.#namesOf(sworm) === undefined) {
+    if (this.#shardsOf(sworm) === undefined) {
       this.#sworms.set(
         sworm,
-        this.#last = Array.from({ length: PARTS }, () => new Map())
+        this.#lastShards = Array.from({ length: SHARD_COUNT }, () => new Map())
       )
     }
-    this.#last![partOf(holder.name)]!.set(holder.name, holder)
+    this.#lastShards![shardOf(holder.name)]!.set(holder.name, holder)
     this.#size++
   }
 
   delete(sworm: string, name: string): void {
-    if (this.#namesOf(sworm)?.[partOf(name)]?.delete(name) === true) this.#size--
+    if (this.#shardsOf(sworm)?.[shardOf(name)]?.delete(name) === true) this.#size--
   }
 
-  #namesOf(sworm: string): Holders | undefined {
+  #shardsOf(sworm: string): HolderShards | undefined {
     if (sworm !== this.#lastSworm) {
       this.#lastSworm = sworm
-      this.#last = this.#sworms.get(sworm)
+      this.#lastShards = this.#sworms.get(sworm)
     }
-    return this.#last
+    return this.#lastShards
   }
 }

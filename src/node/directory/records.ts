@@ -1,23 +1,23 @@
-/** Values other than claims that sections have, by sworm and name. */
+/** Holds replicated values other than claims, by sworm, name and section. */
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 
-const NOTHING: ReadonlyMap<SectionId, never> = new Map<SectionId, never>()
+const NO_VALUES: ReadonlyMap<SectionId, never> = new Map<SectionId, never>()
 
 export class Records<A> {
   readonly #sworms = new Map<string, Map<string, Map<SectionId, A>>>()
 
   set(sworm: string, name: string, section: SectionId, value: A | undefined): void {
     const names = getOrInsert(this.#sworms, sworm, () => new Map())
-    const held = getOrInsert(names, name, () => new Map())
-    if (value !== undefined) held.set(section, value)
-    else held.delete(section)
-    if (held.size === 0) names.delete(name)
+    const valuesBySection = getOrInsert(names, name, () => new Map())
+    if (value !== undefined) valuesBySection.set(section, value)
+    else valuesBySection.delete(section)
+    if (valuesBySection.size === 0) names.delete(name)
   }
 
   /** The values of one name, by section. */
   of(sworm: string, name: string): ReadonlyMap<SectionId, A> {
-    return this.#sworms.size === 0 ? NOTHING : this.#sworms.get(sworm)?.get(name) ?? NOTHING
+    return this.#sworms.size === 0 ? NO_VALUES : this.#sworms.get(sworm)?.get(name) ?? NO_VALUES
   }
 
   *names(sworm: string): Generator<string> {

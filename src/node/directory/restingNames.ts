@@ -1,7 +1,8 @@
 /**
- * Names that rest. A node has an entry for every name of the cluster; those that have not changed for a while move to the
- * replica's cold storage (`protocol/table/coldNames.ts`), and have no slot here. On a node with many names, new ones begin there.
- * Reading such a name makes a temporary slot; a change takes the name out of cold storage first.
+ * Manages resting names, which are names that haven't changed for a while. A node has an entry for every name of the
+ * cluster, so resting names move to the replica's compact cold storage (`protocol/table/coldNames.ts`), and lose their
+ * slots. On a node with many names, new names start in cold storage. Reading a cold name creates a temporary slot, and
+ * changing it first takes it out of cold storage.
  */
 import { Context } from "effect"
 import type { ColdKey, ColdName } from "../../protocol/table/coldNames.ts"
@@ -19,28 +20,28 @@ export const CoolAfterMs: Context.Reference<number> = Context.Reference("sworm/C
 })
 
 /**
- * With fewer names than this, all stay objects: they take little memory then, and a failover is twice as fast if no name has
- * to leave cold storage for it.
+ * No name goes to cold storage while the node knows fewer names than this. So few names take little memory, and a
+ * failover is twice as fast if it needn't take names out of cold storage.
  */
 export const CoolFrom: Context.Reference<number> = Context.Reference("sworm/CoolFrom", {
   defaultValue: () => 20_000
 })
 
 /**
- * New claims of this node go straight to cold storage from this share of `CoolFrom` on. A failover reads the copies on other
- * nodes, so it is not slower for that.
+ * This node's own new claims go straight to cold storage once the node knows this fraction of `CoolFrom` names. That
+ * doesn't slow down a failover, which reads the entries on other nodes.
  */
 export const OWN_SHARE: number = 1 / 10
 
 /**
- * If more names than this wait, the oldest go at once. When many start, most objects would otherwise be those of names that
- * rest already.
+ * If more names than this are queued, the oldest go to cold storage immediately. During a mass start, the slots of idle
+ * names would otherwise take most of the memory.
  */
-const MAX_WAITING = 50_000
-/** Batch size, which takes about a ms. */
-const MAX_COOLED = 500
-/** Limit of cached slots of names in cold storage. */
-const MAX_RECENT = 65_536
+const MAX_QUEUED_NAMES = 50_000
+/** The most names that one batch moves to cold storage. A batch takes about a millisecond. */
+const BATCH_SIZE = 500
+/** The most temporary slots that are cached for names in cold storage. */
+const MAX_CACHED_SLOTS = 65_536
 
 export type ColdStorage = Pick<
   Replica,
@@ -57,17 +58,17 @@ export interface RestingOptions {
 export class RestingNames {
   readonly #options: RestingOptions
   /** Whether this node knows so few names that none goes to cold storage. */
-  readonly #areFew: () => boolean
-  readonly #waiting = new ChangedNames()
-  /** Names that were in use when it was their turn, and wait once more. */
-  readonly #used = new ChangedNames()
+  readonly #hasFewNames: () => boolean
+  readonly #changedNames = new ChangedNames()
+  /** The names that were in use when they were due for cold storage, and have been queued again. */
+  readonly #postponedNames = new ChangedNames()
   /** Slots of recently read names, by key. */
-  readonly #recent = new Map<string, Slot>()
+  readonly #cachedSlots = new Map<string, Slot>()
   readonly #holders = new RecentHolders()
 
-  constructor(options: RestingOptions, areFew: () => boolean) {
+  constructor(options: RestingOptions, hasFewNames: () => boolean) {
     this.#options = options
-    this.#areFew = areFew
+    this.#hasFewNames = hasFewNames
   }
 
   get isEmpty(): boolean {
@@ -76,85 +77,85 @@ export class RestingNames {
 
   /** Whether names are waiting to go to cold storage. */
   get isWaiting(): boolean {
-    return this.#waiting.size + this.#used.size > 0
+    return this.#changedNames.size + this.#postponedNames.size > 0
   }
 
-  /** A name has changed, and may rest from now on. */
+  /** Queues a name that has just changed. It goes to cold storage unless it changes again within `coolAfterMs`. */
   changed(slot: Slot): void {
-    this.#waiting.push(slot, this.#options.nowMs())
+    this.#changedNames.push(slot, this.#options.nowMs())
   }
 
   /**
-   * Moves names that have rested for long enough to cold storage, a limited number at a time. `dropped` is called for each
-   * slot that is not needed any more. Returns whether more names are due.
+   * Moves one batch of names that haven't changed for `coolAfterMs` to cold storage, and calls `onCooled` with each of
+   * their slots. Returns whether more names are due.
    */
-  cool(isInUse: (slot: Slot) => boolean, dropped: (slot: Slot) => void): boolean {
+  cool(isInUse: (slot: Slot) => boolean, onCooled: (slot: Slot) => void): boolean {
     const { cold, coolAfterMs, isGone, nowMs } = this.#options
     const now = nowMs()
-    const areFew = this.#areFew()
-    const isRested = (names: ChangedNames): boolean => names.oldestMs <= now - coolAfterMs
-    const due = (): ChangedNames | undefined =>
-      this.#waiting.size > MAX_WAITING || isRested(this.#waiting)
-        ? this.#waiting
-        : isRested(this.#used)
-        ? this.#used
+    const hasFewNames = this.#hasFewNames()
+    const isRested = (queue: ChangedNames): boolean => queue.oldestMs <= now - coolAfterMs
+    const dueQueue = (): ChangedNames | undefined =>
+      this.#changedNames.size > MAX_QUEUED_NAMES || isRested(this.#changedNames)
+        ? this.#changedNames
+        : isRested(this.#postponedNames)
+        ? this.#postponedNames
         : undefined
-    for (let count = 0; count < MAX_COOLED; count++) {
-      const names = due()
-      if (names === undefined) return false
-      const slot = names.take()
+    for (let count = 0; count < BATCH_SIZE; count++) {
+      const queue = dueQueue()
+      if (queue === undefined) return false
+      const slot = queue.take()
       const section = slot?.top?.section
-      if (slot === undefined || slot.isCold || section === undefined || areFew) continue
-      if (isGone(section) || isInUse(slot)) this.#used.push(slot, now)
+      if (slot === undefined || slot.isCold || section === undefined || hasFewNames) continue
+      if (isGone(section) || isInUse(slot)) this.#postponedNames.push(slot, now)
       else if (cold().cool(section, slot.sworm, slot.name)) {
         slot.isCold = true
-        dropped(slot)
+        onCooled(slot)
       }
     }
-    return due() !== undefined
+    return dueQueue() !== undefined
   }
 
-  /** Takes a name out of cold storage; returns its new slot. */
+  /** Takes a name out of cold storage, and returns its new slot. */
   thaw(sworm: string, name: string): Slot | undefined {
     this.#holders.delete(sworm, name)
-    if (this.#recent.size > 0) this.#recent.delete(keyOf(sworm, name))
-    const found = this.#options.cold().thaw(sworm, name)
-    if (found === undefined) return undefined
-    const slot = slotOf(found)
+    if (this.#cachedSlots.size > 0) this.#cachedSlots.delete(keyOf(sworm, name))
+    const coldName = this.#options.cold().thaw(sworm, name)
+    if (coldName === undefined) return undefined
+    const slot = slotOf(coldName)
     this.changed(slot)
     return slot
   }
 
-  /** The holder of a name, if it is cached: then the name has no slot. */
+  /** Returns the holder of a name from the cache. A cached name is in cold storage, and has no slot. */
   recentHolder(sworm: string, name: string): RestingHolder | undefined {
     return this.#holders.get(sworm, name)
   }
 
   /** Reads the holder of a name that is not cached. */
   readHolder(sworm: string, name: string): RestingHolder | undefined {
-    const read = this.#options.cold().coldHolder(sworm, name)
-    if (read === undefined) return undefined
-    const holder = new RestingHolder(sworm, name, read.section, read.epoch, read.continuity)
+    const coldHolder = this.#options.cold().coldHolder(sworm, name)
+    if (coldHolder === undefined) return undefined
+    const holder = new RestingHolder(sworm, name, coldHolder.section, coldHolder.epoch, coldHolder.continuity)
     this.#holders.note(sworm, holder)
     return holder
   }
 
-  /** The slot of a name, for reading only. */
+  /** Returns a temporary, read-only slot for a name in cold storage. */
   read(sworm: string, name: string): Slot | undefined {
     const key = keyOf(sworm, name)
-    const recent = this.#recent.get(key)
-    if (recent !== undefined) return recent
-    const found = this.#options.cold().readCold(sworm, name)
-    if (found === undefined) return undefined
-    if (this.#recent.size >= MAX_RECENT) this.#recent.clear()
-    const slot = coldSlotOf(found)
-    this.#recent.set(key, slot)
+    const cachedSlot = this.#cachedSlots.get(key)
+    if (cachedSlot !== undefined) return cachedSlot
+    const coldName = this.#options.cold().readCold(sworm, name)
+    if (coldName === undefined) return undefined
+    if (this.#cachedSlots.size >= MAX_CACHED_SLOTS) this.#cachedSlots.clear()
+    const slot = coldSlotOf(coldName)
+    this.#cachedSlots.set(key, slot)
     return slot
   }
 
   /**
-   * Reads the names of all sworms in cold storage, without their claims. It follows the order of their writes, which compaction
-   * doesn't change, so a reader that takes breaks misses no name that stays in cold storage.
+   * Yields the names of all sworms in cold storage, without their claims. The names come in the order of their writes,
+   * which compaction preserves, so a reader that pauses misses no name that stays in cold storage.
    */
   *keys(): Generator<ColdKey> {
     const cold = this.#options.cold()
@@ -166,9 +167,9 @@ export class RestingNames {
     }
   }
 
-  /** The slots of all names of a sworm, or of all, after the first `skipped`; for reading only. */
+  /** Yields read-only slots for the cold names of one sworm or of all sworms, omitting the first `skipped`. */
   *slots(sworm: string | undefined, skipped: number): Generator<Slot> {
-    for (const found of this.#options.cold().coldNames(sworm, skipped)) yield coldSlotOf(found)
+    for (const coldName of this.#options.cold().coldNames(sworm, skipped)) yield coldSlotOf(coldName)
   }
 }
 
@@ -178,8 +179,8 @@ const slotOf = ({ entry, name, section, sworm }: ColdName): Slot => {
   return slot
 }
 
-const coldSlotOf = (found: ColdName): Slot => {
-  const slot = slotOf(found)
+const coldSlotOf = (coldName: ColdName): Slot => {
+  const slot = slotOf(coldName)
   slot.isCold = true
   return slot
 }

@@ -11,30 +11,30 @@ import type { NameWaiters } from "./nameWaiters.ts"
 import { addCount } from "../../util/addCount.ts"
 
 const NONE: ReadonlyArray<string> = []
-/** A filter for this many names is made in a few ms. */
-const MAX_FILTERED = 50_000
-/** From this many names in cold storage on, a look-up asks the filter first. */
-const FILTERED_FROM = 50_000
+/** No filter is built for more slots than this, since building it would take more than a few ms. */
+const MAX_FILTER_NAMES = 50_000
+/** Once this many names have gone straight to cold storage, a lookup checks the filter before the map. */
+const MIN_COLD_NAMES_FOR_FILTER = 50_000
 
 type NameTest = (name: string) => boolean
 
 export class SwormNames {
   readonly id: string
   readonly slots: LargeMap<Slot> = new LargeMap(HASH_SEED)
-  /** Has the names of all slots, and of some earlier ones. */
+  /** A Bloom filter of the names of all slots. It may still contain names whose slots have been removed. */
   #filter: NameFilter | undefined
   /** Number of names that have gone straight to cold storage. */
-  #arrived = 0
+  #coldArrivalCount = 0
   readonly aliases = new Map<string, Set<Slot>>()
   readonly groups = new Map<string, Set<string>>()
   /** Names with groups whose first claim is released or suspended. `groups` does not have them. */
   readonly releasedMembers = new Set<Slot>()
   /** Number of names, by section. */
   readonly counts = new Map<SectionId, number>()
-  /** Number of processes, by section: adopted names are no load. */
+  /** The number of processes by section. Adopted names don't count as load. */
   readonly loads = new Map<SectionId, number>()
   readonly offers = new Map<SectionId, Offer>()
-  /** Raised whenever a node starts or stops hosting the sworm. */
+  /** This counter increases whenever a node starts or stops hosting the sworm. */
   generation = 0
 
   constructor(id: string) {
@@ -45,8 +45,8 @@ export class SwormNames {
   changed(slot: Slot, before: Held | undefined, aliasesBefore: ReadonlyArray<string>): void {
     const after = slot.top
     if (before?.section !== after?.section) {
-      if (before !== undefined) this.#count(before, -1)
-      if (after !== undefined) this.#count(after, 1)
+      if (before !== undefined) this.#adjustCounts(before, -1)
+      if (after !== undefined) this.#adjustCounts(after, 1)
     }
     reindex(this.groups, before?.claim.groups ?? NONE, after?.claim.groups ?? NONE, slot.name)
     if (after === undefined && groupsOf(slot).length > 0) this.releasedMembers.add(slot)
@@ -54,9 +54,13 @@ export class SwormNames {
     reindex(this.aliases, aliasesBefore, aliasesOf(slot), slot)
   }
 
-  /** The slot of a name. With many names in cold storage most have none, which the filter tells faster than the map. */
+  /**
+   * Returns the slot of a name. If many names are in cold storage, most lookups miss, and the filter detects a miss
+   * faster than the map.
+   */
   slot(name: string): Slot | undefined {
-    const isAbsent = this.#arrived >= FILTERED_FROM && this.updatedFilter()?.mayHaveText(name) === false
+    const isAbsent = this.#coldArrivalCount >= MIN_COLD_NAMES_FOR_FILTER &&
+      this.updatedFilter()?.mayHaveText(name) === false
     return isAbsent ? undefined : this.slots.get(name)
   }
 
@@ -65,20 +69,24 @@ export class SwormNames {
     this.#filter?.add(slot.name)
   }
 
-  /** A filter for the names of the slots; `undefined` if it would take long to make. */
+  /** Returns the filter of the slots' names, and rebuilds a missing or full filter unless there are too many slots. */
   updatedFilter(): NameFilter | undefined {
-    if (this.#filter?.isFull !== false && this.slots.size <= MAX_FILTERED) {
+    if (this.#filter?.isFull !== false && this.slots.size <= MAX_FILTER_NAMES) {
       this.#filter = new NameFilter(Array.from(this.slots.values(), ({ name }) => name))
     }
     return this.#filter
   }
 
-  /** Tells which arriving names have to be slots: someone waits for them, or they have entries of several nodes. */
+  /**
+   * Returns the predicates that select the arriving names that need slots, because something on this node waits for
+   * them or another node already has an entry for them.
+   */
   needed(waiters: NameWaiters, isWatched?: NameTest, isAwaited?: NameTest): Pick<Arrivals, "isNeeded" | "mayBeNeeded"> {
     const { aliases, id, slots } = this
-    const areSlotsOnly = aliases.size === 0 && waiters.isEmpty && isWatched === undefined && isAwaited === undefined
-    if (areSlotsOnly && slots.size === 0) return { isNeeded: undefined, mayBeNeeded: undefined }
-    const filter = areSlotsOnly ? this.updatedFilter() : undefined
+    const dependsOnlyOnSlots = aliases.size === 0 && waiters.isEmpty && isWatched === undefined &&
+      isAwaited === undefined
+    if (dependsOnlyOnSlots && slots.size === 0) return { isNeeded: undefined, mayBeNeeded: undefined }
+    const filter = dependsOnlyOnSlots ? this.updatedFilter() : undefined
     return {
       isNeeded: (name) =>
         slots.has(name) || aliases.has(name) || waiters.has(id, name) ||
@@ -87,20 +95,23 @@ export class SwormNames {
     }
   }
 
-  /** Names of a section went to cold storage as they arrived. */
-  arrived(section: SectionId, names: number): void {
-    this.#arrived += names
-    addCount(this.counts, section, names)
-    addCount(this.loads, section, names)
+  /** Counts names of a section that went straight to cold storage. */
+  arrived(section: SectionId, count: number): void {
+    this.#coldArrivalCount += count
+    addCount(this.counts, section, count)
+    addCount(this.loads, section, count)
   }
 
-  #count({ claim, section }: Held, by: number): void {
-    addCount(this.counts, section, by)
-    if (claim.mode !== "adopted") addCount(this.loads, section, by)
+  #adjustCounts({ claim, section }: Held, delta: number): void {
+    addCount(this.counts, section, delta)
+    if (claim.mode !== "adopted") addCount(this.loads, section, delta)
   }
 }
 
-/** The first claim, even a released or suspended one: a process keeps its names while it moves, or outlives another copy. */
+/**
+ * Returns the claim whose groups and aliases are indexed. It may be released or suspended, because a process keeps its
+ * groups and aliases while it moves, or while it outlives another instance.
+ */
 const indexedClaim = (slot: Slot): Claim | undefined =>
   slot.first ?? (slot.isEmpty ? undefined : slot.view.suspended?.[0]?.claim)
 

@@ -1,6 +1,6 @@
 /**
- * Watching names: a watcher gets the current state and then every change, without a gap. It buffers at most one change
- * per name, so a slow reader misses intermediate steps, but never the final state.
+ * Implements watches and monitors. A watcher receives the current state and then every change, without a gap. It
+ * buffers at most one change per name, so a slow reader misses intermediate steps, but never the final state.
  */
 import { Effect, Equal, Stream } from "effect"
 import type { Held } from "../../protocol/rules/claims.ts"
@@ -13,44 +13,47 @@ import { areEnded, overlap } from "../../protocol/rules/lives.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 
-/** The number of sleeping processes whose last claims are kept for the watchers of a sworm. */
+/** The most sleeping processes whose last claims are retained for the watchers of a sworm. */
 const MAX_SLEEPERS = 10_000
 
 /** The index that is watched. */
 export interface NameIndex {
   readonly slots: (sworm: string) => Iterable<Slot>
   readonly resolve: (sworm: string, name: string) => Slot | undefined
-  /** Whether a store keeps the sworm's names: then a name without a claim has only left memory. */
+  /** Whether the sworm's names are durable, in which case a name without a claim may belong to a sleeping process. */
   readonly isStored: (sworm: string) => boolean
   readonly isGone: (section: SectionId) => boolean
   readonly mayContinue: (sworm: string, name: string) => boolean
   readonly awaitsSuccessor: (sworm: string, name: string) => boolean
 }
 
-/** The process of a monitored name, until that has ended. The end of a sleeping one shows under none of its aliases. */
+/**
+ * Identifies the process behind a monitored name or alias, until that process is deleted. A monitor needs the process's
+ * own name, because the deletion of a sleeping process isn't visible under its aliases.
+ */
 export interface MonitoredProcess {
   name?: string | undefined
-  /** Whether the last event has reported a sleep that only the store knows. */
+  /** Whether the last event reported that the process is sleeping, which was known only from the store. */
   isFoundAsleep?: boolean
 }
 
 interface Watcher {
   readonly target: WatchTarget
-  /** Changed slots that were not reported yet, with the last reported holder. */
+  /** The slots whose changes haven't been reported yet, each with the holder that was reported last. */
   readonly pending: Map<Slot, Held | undefined>
-  /** Set for a monitor, which changes of members concern, too. */
+  /** The monitored process, or `undefined` for a watch. Monitors also react to changes of the membership. */
   readonly process: MonitoredProcess | undefined
   resume: (() => void) | undefined
 }
 
 export class Watches {
-  readonly #names: NameIndex
+  readonly #index: NameIndex
   readonly #watchers = new Map<string, Set<Watcher>>()
   /** The last claims of watched processes that have recently left memory, by sworm and name. */
-  readonly #sleepers = new Map<string, OrderedMap<string, Held>>()
+  readonly #sleepingClaims = new Map<string, OrderedMap<string, Held>>()
 
   constructor(names: NameIndex) {
-    this.#names = names
+    this.#index = names
   }
 
   changed(slot: Slot, last: Held | undefined): void {
@@ -60,25 +63,25 @@ export class Watches {
     for (const watcher of watchers) {
       const { process, target } = watcher
       if (process?.name !== slot.name && !matches(target, slot, before) && !matches(target, slot, slot.top)) continue
-      if (process === undefined && before !== undefined && this.#isAsleep(slot)) this.#noteSleeper(slot, before)
+      if (process === undefined && before !== undefined && this.#isAsleep(slot)) this.#retainSleepingClaim(slot, before)
       const endsAsleep = before?.claim.mode === "released" && watcher.pending.get(slot) === undefined
       if (endsAsleep || !watcher.pending.has(slot)) watcher.pending.set(slot, before)
       watcher.resume?.()
     }
   }
 
-  #noteSleeper({ name, sworm }: Slot, last: Held): void {
-    const sleepers = getOrInsert(this.#sleepers, sworm, () => new OrderedMap())
+  #retainSleepingClaim({ name, sworm }: Slot, last: Held): void {
+    const sleepers = getOrInsert(this.#sleepingClaims, sworm, () => new OrderedMap())
     sleepers.set(name, last)
     if (sleepers.size > MAX_SLEEPERS) sleepers.delete(sleepers.oldest![0])
   }
 
   /**
-   * Returns the last claim of a sleeping process that has just ended. A node that was cut off can end its instance, and then
-   * brings only the tombstone, which doesn't describe the process.
+   * Returns the last claim of a sleeping process that has just been deleted. A node that was partitioned can end its
+   * instance and later deliver only the tombstone, which doesn't describe the process.
    */
   #takeEndedSleeper(slot: Slot): Held | undefined {
-    const sleepers = this.#sleepers.get(slot.sworm)
+    const sleepers = this.#sleepingClaims.get(slot.sworm)
     const last = sleepers?.get(slot.name)
     if (last === undefined) return undefined
     const hasEnded = slot.first === undefined && areEnded(last.claim.registrations, slot.view.tombed)
@@ -92,17 +95,19 @@ export class Watches {
     return false
   }
 
-  /** Tells for which names of a sworm there are watchers; `undefined` without any. */
+  /** Returns a predicate for the sworm's watched names, or `undefined` if the sworm has no watchers. */
   watched(sworm: string): ((name: string) => boolean) | undefined {
     const watchers = this.#watchers.get(sworm)
     if (watchers === undefined) return undefined
     return (name) => {
-      for (const { process, target } of watchers) if (isIn(target, name) || process?.name === name) return true
+      for (const { process, target } of watchers) if (coversName(target, name) || process?.name === name) return true
       return false
     }
   }
 
-  /** Checks all watchers: the holder of a name may have died or come back. */
+  /**
+   * Wakes the watchers after a change of the membership, since the node that holds a name may have died or returned.
+   */
   membersChanged(): void {
     for (const watchers of this.#watchers.values()) {
       for (const watcher of watchers) if (watcher.process !== undefined || watcher.pending.size > 0) watcher.resume?.()
@@ -118,7 +123,7 @@ export class Watches {
   ): Stream.Stream<A> {
     return Stream.unwrap(Effect.gen({ self: this }, function* () {
       const watcher: Watcher = { target, pending: new Map(), process, resume: undefined }
-      // reads the state and subscribes in one step, so that no change is missed
+      // Subscribing and reading the state are one synchronous step, so that no change is missed.
       const subscribe = Effect.sync(() => {
         this.#watchers.set(sworm, (this.#watchers.get(sworm) ?? new Set<Watcher>()).add(watcher))
         return begin(watcher)
@@ -128,26 +133,26 @@ export class Watches {
         watchers?.delete(watcher)
         if (watchers?.size !== 0) return
         this.#watchers.delete(sworm)
-        this.#sleepers.delete(sworm)
+        this.#sleepingClaims.delete(sworm)
       })
       const { first, next } = yield* Effect.acquireRelease(subscribe, () => unsubscribe)
-      const more = Effect.callback<ReadonlyArray<A>>((resume) => {
-        const told = next()
-        if (told.length > 0) return resume(Effect.succeed(told))
+      const nextEvents = Effect.callback<ReadonlyArray<A>>((resume) => {
+        const events = next()
+        if (events.length > 0) return resume(Effect.succeed(events))
         watcher.resume = () => {
           watcher.resume = undefined
-          // reports at the end of the turn, so that simultaneous changes are one
+          // The events are computed in a microtask, so that simultaneous changes are reported as one.
           queueMicrotask(() => resume(Effect.sync(next)))
         }
         return Effect.sync(() => void (watcher.resume = undefined))
       })
-      return Stream.concat(Stream.succeed(first), Stream.fromIterableEffectRepeat(more))
+      return Stream.concat(Stream.succeed(first), Stream.fromIterableEffectRepeat(nextEvents))
     }))
   }
 
   watch(sworm: string, target: WatchTarget): Stream.Stream<WatchEvent> {
     return this.#stream<WatchEvent>(sworm, target, undefined, (watcher) => {
-      const entries = [...this.#names.slots(sworm)].flatMap((slot) =>
+      const entries = [...this.#index.slots(sworm)].flatMap((slot) =>
         slot.top !== undefined && matches(target, slot, slot.top) ? [entryOf(slot, slot.top)] : []
       )
       const next = (): ReadonlyArray<WatchEvent> => {
@@ -159,14 +164,17 @@ export class Watches {
     })
   }
 
-  /** Whether a name has no holder just now, but its next change tells whether it has ended. */
+  /**
+   * Whether a name has no holder at the moment, and only its next change will show whether the process has been
+   * deleted.
+   */
   #isUndecided({ name, sworm, top }: Slot): boolean {
-    return top === undefined && (this.#names.mayContinue(sworm, name) || this.#names.awaitsSuccessor(sworm, name))
+    return top === undefined && (this.#index.mayContinue(sworm, name) || this.#index.awaitsSuccessor(sworm, name))
   }
 
-  /** Whether nobody runs the process though its registration has not ended. */
+  /** Whether the process is sleeping: no node runs it, but its registration hasn't ended. */
   #isAsleep({ isEmpty, sworm, view: { endReason } }: Slot): boolean {
-    return isEmpty && endReason === undefined && this.#names.isStored(sworm)
+    return isEmpty && endReason === undefined && this.#index.isStored(sworm)
   }
 
   monitor(sworm: string, name: string, process: MonitoredProcess): Stream.Stream<MonitorEvent> {
@@ -177,38 +185,40 @@ export class Watches {
         watcher.pending.clear()
         if (process.isFoundAsleep === true && last.isFinal) last = { ...last, reason: "Stopped", isFinal: false }
         process.isFoundAsleep = false
-        const now = this.#stateOf(sworm, name, last, process.name)
-        if (now.up !== undefined || (now.isFinal && now.reason !== "NotRegistered")) process.name = now.up?.ref.name
-        if (now === last) return []
-        const events = transitions(last, now)
-        last = now.up !== undefined ? now : { ...now, was: last.up ?? last.was }
+        const current = this.#stateOf(sworm, name, last, process.name)
+        if (current.up !== undefined || (current.isFinal && current.reason !== "NotRegistered")) {
+          process.name = current.up?.ref.name
+        }
+        if (current === last) return []
+        const events = transitions(last, current)
+        last = current.up !== undefined ? current : { ...current, was: last.up ?? last.was }
         return events
       }
       return { first: eventOf(last, undefined), next }
     })
   }
 
-  #stateOf(sworm: string, name: string, last: MonitorState | undefined, known: string | undefined): MonitorState {
-    const slot = this.#names.resolve(sworm, name)
+  #stateOf(sworm: string, name: string, last: MonitorState | undefined, processName: string | undefined): MonitorState {
+    const slot = this.#index.resolve(sworm, name)
     const top = slot?.top
     const before = last?.up ?? last?.was
     const down = (reason: DownReason, isFinal: boolean): MonitorState => ({ up: undefined, reason, isFinal })
     if (slot !== undefined && top !== undefined) {
-      if (this.#names.isGone(top.section)) return down(top.claim.mode === "adopted" ? "OwnerGone" : "NodeLost", false)
+      if (this.#index.isGone(top.section)) return down(top.claim.mode === "adopted" ? "OwnerGone" : "NodeLost", false)
       if (extrasOf(top.claim).isDown) return down("Crashed", false)
-      const reason = before === undefined ? "NotRegistered" : this.#whyElsewhere(before, top, slot)
+      const reason = before === undefined ? "NotRegistered" : this.#whyInstanceChanged(before, top, slot)
       return { up: { ref: slot.ref!, held: top }, reason, isFinal: false }
     }
-    if (this.#names.mayContinue(sworm, known ?? name)) return last ?? down("Stopped", false)
+    if (this.#index.mayContinue(sworm, processName ?? name)) return last ?? down("Stopped", false)
     if (slot?.view.claims[0] !== undefined) return down("Stopped", false)
-    if (last?.isFinal !== true && this.#names.awaitsSuccessor(sworm, name)) return down("Superseded", false)
-    const ended = slot?.view.endReason
-    if (ended !== undefined) return down(ended, true)
-    const ownName = known ?? before?.ref.name
-    if (ownName !== undefined && this.#names.isStored(sworm)) {
-      // an alias leaves no tombstone: only the name of its process tells a sleep from an end
-      const own = this.#names.resolve(sworm, ownName)?.view
-      const reason = own?.claims[0] === undefined ? own?.endReason : "Unregistered"
+    if (last?.isFinal !== true && this.#index.awaitsSuccessor(sworm, name)) return down("Superseded", false)
+    const endReason = slot?.view.endReason
+    if (endReason !== undefined) return down(endReason, true)
+    const ownName = processName ?? before?.ref.name
+    if (ownName !== undefined && this.#index.isStored(sworm)) {
+      // An alias leaves no tombstone, so only the process's own name shows whether the process sleeps or was deleted.
+      const ownView = this.#index.resolve(sworm, ownName)?.view
+      const reason = ownView?.claims[0] === undefined ? ownView?.endReason : "Unregistered"
       if (reason !== undefined) return down(reason, true)
       if (last?.isFinal === false) return down("Stopped", false)
     }
@@ -216,84 +226,95 @@ export class Watches {
   }
 
   /** Explains why the current process is not the one that was reported before. */
-  #whyElsewhere(before: Up, top: Held, slot: Slot): Why {
+  #whyInstanceChanged(before: RunningInstance, top: Held, slot: Slot): ChangeReason {
     const { claim, section } = before.held
     if (section === top.section && isSameRegistration(before.held, top)) {
-      // the surviving copy of a conflict goes on, with the other's state merged
-      return mergedOthers(top) > mergedOthers(before.held) ? "Merged" : "Crashed"
+      // The instance that survives a conflict continues, with the other instance's state merged into its own.
+      return countForeignMerges(top) > countForeignMerges(before.held) ? "Merged" : "Crashed"
     }
-    if (this.#names.isGone(section) && isSameRegistration(before.held, top)) return "NodeLost"
-    // there are two copies: a conflict to resolve, or a prepared copy of a move
-    const own = slot.entryOf(section)?.claim
-    const isConflict = own?.mode === "live" && own.epoch >= claim.epoch && top.claim.mode !== "prepared"
+    if (this.#index.isGone(section) && isSameRegistration(before.held, top)) return "NodeLost"
+    // A second instance is either one side of a conflict, or the prepared target of a move.
+    const claimOnOldNode = slot.entryOf(section)?.claim
+    const isConflict = claimOnOldNode?.mode === "live" && claimOnOldNode.epoch >= claim.epoch &&
+      top.claim.mode !== "prepared"
     if (section !== top.section && (isConflict || top.claim.merged.includes(claimId(claim.epoch, section)))) {
       return "Superseded"
     }
     // The claim of a successor may arrive before the tombstone of the adoption that it replaces.
     const isReplaced = slot.view.tombed.includes(replacementAt(claim.epoch)) ||
-      (section !== top.section && own?.mode === "adopted")
+      (section !== top.section && claimOnOldNode?.mode === "adopted")
     if (isReplaced && top.claim.mode === "adopted") return "Superseded"
     if (!isSameRegistration(before.held, top)) return slot.view.endReason ?? "Unregistered"
     return "Moved"
   }
 }
 
-type Why = DownReason | "Moved" | "Merged"
+type ChangeReason = DownReason | "Moved" | "Merged"
 
-/** Number of merged claims of other nodes. A claim of the same node was merged in a move, not in a conflict. */
-const mergedOthers = ({ claim: { merged }, section }: Held): number =>
+/** Counts the merged claims of other nodes. A claim of the same node was merged in a move, not in a conflict. */
+const countForeignMerges = ({ claim: { merged }, section }: Held): number =>
   merged.filter((id) => sectionOfClaim(id) !== section).length
 
 /** Whether two claims have a registration in common. */
 const isSameRegistration = (a: Held, b: Held): boolean =>
   overlap(a.claim.registrations.map(originOf), b.claim.registrations.map(originOf))
 
-interface Up {
+interface RunningInstance {
   readonly ref: ProcessRef
   readonly held: Held
 }
 
 interface MonitorState {
-  readonly up: Up | undefined
-  /** The last known process, while nobody runs it. */
-  readonly was?: Up | undefined
-  readonly reason: Why
+  readonly up: RunningInstance | undefined
+  /** The last known instance, while no node runs the process. */
+  readonly was?: RunningInstance | undefined
+  readonly reason: ChangeReason
   readonly isFinal: boolean
 }
 
-const downReason = (why: Why): DownReason => why === "Moved" || why === "Merged" ? "Superseded" : why
+const downReason = (why: ChangeReason): DownReason => why === "Moved" || why === "Merged" ? "Superseded" : why
 
-const eventOf = ({ isFinal, reason, up }: MonitorState, before: Up | undefined): MonitorEvent =>
+const eventOf = ({ isFinal, reason, up }: MonitorState, before: RunningInstance | undefined): MonitorEvent =>
   up !== undefined
     ? { _tag: "Up", ref: up.ref }
     : { _tag: "Down", ref: before?.ref, reason: downReason(reason), isFinal }
 
-const transitions = (last: MonitorState, now: MonitorState): ReadonlyArray<MonitorEvent> => {
+const transitions = (last: MonitorState, current: MonitorState): ReadonlyArray<MonitorEvent> => {
   const before = last.up
-  if (before === undefined || now.up === undefined) {
-    const isSame = before === undefined && now.up === undefined && last.reason === now.reason &&
-      last.isFinal === now.isFinal
-    return isSame ? [] : [eventOf(now, before ?? last.was)]
+  if (before === undefined || current.up === undefined) {
+    const isSame = before === undefined && current.up === undefined && last.reason === current.reason &&
+      last.isFinal === current.isFinal
+    return isSame ? [] : [eventOf(current, before ?? last.was)]
   }
-  const { held, ref } = now.up
-  const old = before.held
-  const isSame = isSameRegistration(old, held)
-  if (now.reason === "Merged") return []
-  if (isSame && old.section === held.section && old.claim.continuity === held.claim.continuity) return []
-  if (isSame && now.reason === "Moved") {
-    return [{ _tag: "Moved", from: before.ref, to: ref, withState: old.claim.continuity === held.claim.continuity }]
+  const { held, ref } = current.up
+  const previous = before.held
+  const isSame = isSameRegistration(previous, held)
+  if (current.reason === "Merged") return []
+  if (isSame && previous.section === held.section && previous.claim.continuity === held.claim.continuity) return []
+  if (isSame && current.reason === "Moved") {
+    return [{
+      _tag: "Moved",
+      from: before.ref,
+      to: ref,
+      withState: previous.claim.continuity === held.claim.continuity
+    }]
   }
   return [
-    { _tag: "Down", ref: before.ref, reason: downReason(now.reason), isFinal: !isSame && now.reason !== "Superseded" },
+    {
+      _tag: "Down",
+      ref: before.ref,
+      reason: downReason(current.reason),
+      isFinal: !isSame && current.reason !== "Superseded"
+    },
     { _tag: "Up", ref }
   ]
 }
 
-const isIn = (target: WatchTarget, name: string): boolean =>
+const coversName = (target: WatchTarget, name: string): boolean =>
   target === "everything" || ("prefix" in target ? name.startsWith(target.prefix) : name === target.name)
 
 const matches = (target: WatchTarget, { name }: Slot, held: Held | undefined): boolean =>
-  isIn(target, name) ||
+  coversName(target, name) ||
   (typeof target === "object" && "name" in target && held?.claim.extras?.aliases.includes(target.name) === true)
 
 const changeOf = (slot: Slot, before: Held | undefined): ReadonlyArray<WatchEvent> => {
@@ -306,8 +327,8 @@ const changeOf = (slot: Slot, before: Held | undefined): ReadonlyArray<WatchEven
   }
   const entry = entryOf(slot, top)
   if (before === undefined) return [{ _tag: "Registered", entry }]
-  const old = entryOf(slot, before)
-  return isSameEntry(old, entry) ? [] : [{ _tag: "Updated", entry, before: old }]
+  const previous = entryOf(slot, before)
+  return isSameEntry(previous, entry) ? [] : [{ _tag: "Updated", entry, before: previous }]
 }
 
 const isSameEntry = (a: Entry, b: Entry): boolean =>

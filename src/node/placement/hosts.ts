@@ -9,13 +9,13 @@ import { keyOf } from "../../util/keyOf.ts"
 import { sectionOf } from "../../membership/views.ts"
 import { addCount } from "../../util/addCount.ts"
 
-/** Limit of cached host lists, by sworm and type. */
-const MAX_KNOWN = 1000
+/** The most host lists that are cached. There is one list for each sworm and type. */
+const MAX_CACHED_LISTS = 1000
 
-/** Number of processes of one sworm on a node. */
+/** Counts the processes of one sworm on a node. */
 export interface Loads {
   readonly held: (section: SectionId) => number
-  /** Includes registrations in progress. */
+  /** Counts the processes that the node has, plus those whose registrations are in progress. */
   readonly given: (section: SectionId) => number
 }
 
@@ -28,35 +28,35 @@ export class Host implements Candidate {
   readonly isCordoned: boolean
   /** Maximum number of processes of the sworm on this node. */
   readonly max: number
-  readonly #load: Loads
+  readonly #loads: Loads
 
-  constructor(member: MemberRecord, section: SectionId, max: number, load: Loads) {
+  constructor(member: MemberRecord, section: SectionId, max: number, loads: Loads) {
     this.id = member.id
     this.labels = member.labels
     this.hash = member.hash
     this.section = section
     this.isCordoned = member.cordoned === true
     this.max = max
-    this.#load = load
+    this.#loads = loads
   }
 
   get load(): number {
-    return this.#load.given(this.section)
+    return this.#loads.given(this.section)
   }
 
   get hasRoom(): boolean {
     return this.max === Infinity || this.load < this.max
   }
 
-  /** Whether the node is full without registrations in progress, which may still fail. */
+  /** Whether the node is full even without the registrations in progress, which may still fail. */
   get isFull(): boolean {
-    return this.#load.held(this.section) >= this.max
+    return this.#loads.held(this.section) >= this.max
   }
 }
 
 export interface HostsOfSworm {
   readonly all: ReadonlyArray<Host>
-  /** Hosts that are not cordoned: the same array as `all` if none is. */
+  /** The hosts that aren't cordoned. If no host is cordoned, this is the same array as `all`. */
   readonly open: ReadonlyArray<Host>
 }
 
@@ -76,11 +76,11 @@ export interface HostsParts {
 
 export class Hosts {
   readonly #parts: HostsParts
-  readonly #known = new Map<string, CachedHosts>()
-  /** Caches the host lists of the last sworm and type: batches ask for the same thousands of times. */
+  readonly #cachedLists = new Map<string, CachedHosts>()
+  /** Caches the host lists of the last sworm and type, since a batch requests the same lists thousands of times. */
   #lastOfSworm: CachedHosts | undefined
   #lastOfType: CachedHosts | undefined
-  readonly #starting = new Map<string, number>()
+  readonly #startingCounts = new Map<string, number>()
 
   constructor(parts: HostsParts) {
     this.#parts = parts
@@ -91,7 +91,7 @@ export class Hosts {
     return this.known(sworm, type).all
   }
 
-  /** Hosts that may get new processes: cordoned ones only if there are no others. */
+  /** Returns the hosts that may get new processes. Cordoned hosts are returned only if all hosts are cordoned. */
   candidates(sworm: string, type?: string): ReadonlyArray<Host> {
     const { all, open } = this.known(sworm, type)
     return open.length > 0 ? open : all
@@ -108,24 +108,27 @@ export class Hosts {
     return this.of(sworm).find(({ id }) => id === node)
   }
 
-  /** Returns the same arrays while the members are the same; loads are always current. */
+  /**
+   * Returns the host lists of a sworm or a type. The arrays stay identical until the members or their offers change,
+   * but the loads in them are always current.
+   */
   known(sworm: string, type?: string): HostsOfSworm {
     const view = this.#parts.members.view()
     const generation = this.#parts.directory.generation(sworm)
     const last = type === undefined ? this.#lastOfSworm : this.#lastOfType
     if (last?.sworm === sworm && last.type === type && last.view === view && last.generation === generation) return last
-    const hosts = this.#look(sworm, type, view, generation)
+    const hosts = this.#getOrBuildLists(sworm, type, view, generation)
     if (type === undefined) this.#lastOfSworm = hosts
     else this.#lastOfType = hosts
     return hosts
   }
 
-  #look(sworm: string, type: string | undefined, view: View, generation: number): CachedHosts {
+  #getOrBuildLists(sworm: string, type: string | undefined, view: View, generation: number): CachedHosts {
     const key = type === undefined ? sworm : keyOf(sworm, type)
-    const known = this.#known.get(key)
-    if (known?.view === view && known.generation === generation) return known
+    const cachedLists = this.#cachedLists.get(key)
+    if (cachedLists?.view === view && cachedLists.generation === generation) return cachedLists
     const loads: Loads = {
-      held: (section) => this.#held(sworm, section),
+      held: (section) => this.#runningCount(sworm, section),
       given: (section) => this.load(sworm, section)
     }
     const all = view.active.flatMap((member) => {
@@ -136,9 +139,9 @@ export class Hosts {
     })
     const open = all.some(({ isCordoned }) => isCordoned) ? all.filter(({ isCordoned }) => !isCordoned) : all
     const hosts = { sworm, type, view, generation, all, open }
-    // bounded, since peers name the types
-    if (this.#known.size > MAX_KNOWN) this.#known.clear()
-    this.#known.set(key, hosts)
+    // The cache needs a bound, because peers can send any type names.
+    if (this.#cachedLists.size > MAX_CACHED_LISTS) this.#cachedLists.clear()
+    this.#cachedLists.set(key, hosts)
     return hosts
   }
 
@@ -146,20 +149,24 @@ export class Hosts {
 
   /** Number of processes of a sworm on a node, including registrations in progress. */
   load(sworm: string, section: SectionId): number {
-    const given = this.#parts.directory.load(sworm, section) + (this.#starting.get(keyOf(sworm, section)) ?? 0)
-    return Math.max(given, this.#held(sworm, section))
+    const assignedCount = this.#parts.directory.load(sworm, section) +
+      (this.#startingCounts.get(keyOf(sworm, section)) ?? 0)
+    return Math.max(assignedCount, this.#runningCount(sworm, section))
   }
 
-  /** A node counts its own processes itself: they may not be in the registry yet. */
-  #held(sworm: string, section: SectionId): number {
+  /**
+   * Returns the number of processes on a node. This node counts its own directly, since they may not be in the registry
+   * yet.
+   */
+  #runningCount(sworm: string, section: SectionId): number {
     const { directory, processes, self } = this.#parts
     return section === self() ? processes.count(sworm) : directory.load(sworm, section)
   }
 
-  /** Counts a process that is not in the registry yet; call the returned function to end that. */
+  /** Adds a starting process to a node's load, until the returned function is called. */
   expect(sworm: string, section: SectionId): () => void {
     const key = keyOf(sworm, section)
-    addCount(this.#starting, key, 1)
-    return () => addCount(this.#starting, key, -1)
+    addCount(this.#startingCounts, key, 1)
+    return () => addCount(this.#startingCounts, key, -1)
   }
 }

@@ -1,4 +1,7 @@
-/** Names whose process type no host of their sworm has, as after a type was renamed. They wait for a node that has it. */
+/**
+ * Explains why a process can't run if no host of its sworm has its type, for example after the type was renamed. Such a
+ * process waits for a node that has the type.
+ */
 import type { Directory } from "../directory/directory.ts"
 import type { Hosts } from "./hosts.ts"
 
@@ -9,7 +12,7 @@ export const whyTypeIsMissing = (hosts: Hosts, sworm: string, type: string | und
     : `its process type is "${type}", which no node that hosts "${sworm}" has. Its name and what is stored of it are ` +
       `kept: start a node that has "${type}", or unregister it`
 
-/** The same for a registered name that no node runs. */
+/** Returns the reason of `whyTypeIsMissing` for a registered name that no node runs. */
 export const whyNameHasNoHost = (
   hosts: Hosts,
   directory: Directory,

@@ -10,7 +10,7 @@ import type { Host, HostsOfSworm } from "./hosts.ts"
 import type { Quorum, QuorumParts } from "./quorum.ts"
 import type { LogSubject } from "../../util/log.ts"
 
-const NOBODY: ReadonlyArray<string> = []
+const NO_NODES: ReadonlyArray<string> = []
 
 export interface PlacingParts extends Pick<QuorumParts, "hosts" | "members" | "processes" | "self"> {
   readonly directory: Pick<Directory, "view">
@@ -26,19 +26,19 @@ export class Placing {
     this.#parts = parts
   }
 
-  /** The hosts of a type. Those without durable names don't count for a process with stored sends. */
+  /** Returns the hosts of a type. For a process with stored sends, only the hosts with durable names qualify. */
   #hostsOf({ id, names }: Hosted, name: string, type: string): HostsOfSworm {
     const { directory, hosts } = this.#parts
     const hasSends = names === "durable" && directory.view(id, name).claims[0]?.claim.extras?.hasSends === true
     return hosts.known(id, hasSends ? markedType(type) : type)
   }
 
-  /** Candidates for a name: cordoned hosts only if the placement accepts none of the others. */
-  #choice(hosted: Hosted, name: string, type: string): ReadonlyArray<Host> {
+  /** Returns the candidates for a name. Cordoned hosts are included only if the placement accepts no other host. */
+  #candidatesFor(hosted: Hosted, name: string, type: string): ReadonlyArray<Host> {
     const { all, open } = this.#hostsOf(hosted, name, type)
     if (open === all) return all
     const isAccepted = hosted.placement.isSticky === true
-      ? open.some((one) => this.mayHave(hosted, name, one))
+      ? open.some((host) => this.mayHave(hosted, name, host))
       : this.pick(hosted, name, open) !== undefined
     return isAccepted ? open : all
   }
@@ -48,18 +48,23 @@ export class Placing {
     const { members, processes, self } = this.#parts
     const hosted = processes.hosted(sworm)
     return members.self().cordoned === true && hosted !== undefined &&
-      !this.#choice(hosted, name, type).some(({ id }) => id === self)
+      !this.#candidatesFor(hosted, name, type).some(({ id }) => id === self)
   }
 
   /**
-   * The home of a name under the current placement. Sticky placements define no home, so hashing selects the member that
-   * restarts an orphaned name, wherever the placement then puts it.
+   * Returns the home of a name under the current placement. A sticky placement defines no home, so hashing selects the
+   * member that is responsible for restarting an orphaned name. The placement may then put the process elsewhere.
    */
-  home(hosted: Hosted, name: string, type: string, without: ReadonlyArray<string> = NOBODY): Candidate | undefined {
+  home(
+    hosted: Hosted,
+    name: string,
+    type: string,
+    excludedIds: ReadonlyArray<string> = NO_NODES
+  ): Candidate | undefined {
     if (!this.#mayPlace(hosted, type)) return undefined
-    const choice = besides(this.#choice(hosted, name, type), without)
-    if (hosted.placement.isSticky !== true) return this.pick(hosted, name, choice)
-    return rendezvous(hash32(name), choice.filter((one) => this.mayHave(hosted, name, one)))
+    const candidates = excluding(this.#candidatesFor(hosted, name, type), excludedIds)
+    if (hosted.placement.isSticky !== true) return this.pick(hosted, name, candidates)
+    return rendezvous(hash32(name), candidates.filter((host) => this.mayHave(hosted, name, host)))
   }
 
   /** Whether the placement accepts a candidate for the name at all. */
@@ -78,41 +83,42 @@ export class Placing {
     name: string,
     type: string,
     caller: string,
-    without: ReadonlyArray<string> = NOBODY
+    excludedIds: ReadonlyArray<string> = NO_NODES
   ): Candidate | undefined {
     if (!this.#mayPlace(hosted, type)) return undefined
-    return this.#among(hosted, name, besides(this.#choice(hosted, name, type), without), caller)
+    return this.#pickWithCapacity(hosted, name, excluding(this.#candidatesFor(hosted, name, type), excludedIds), caller)
   }
 
-  /** Selects a node to which a process can leave this one: never a cordoned node. */
+  /** Selects the node to which a process moves when it has to leave this node. A cordoned node is never selected. */
   elsewhere(
     hosted: Hosted,
     name: string,
     type: string,
-    without: ReadonlyArray<string> = NOBODY
+    excludedIds: ReadonlyArray<string> = NO_NODES
   ): Candidate | undefined {
     if (!this.#mayPlace(hosted, type)) return undefined
-    return this.#among(hosted, name, besides(this.#hostsOf(hosted, name, type).open, without), "")
+    return this.#pickWithCapacity(hosted, name, excluding(this.#hostsOf(hosted, name, type).open, excludedIds), "")
   }
 
   /**
-   * Applies the placement to all hosts; if the selected one is full, to those with room. If there are none, it is
-   * selected nevertheless.
+   * Applies the placement to all candidates. If the selected host is full, the placement is applied again to the hosts
+   * with spare capacity. If all are full, the first selection stands.
    */
-  #among(
+  #pickWithCapacity(
     hosted: Hosted,
     name: string,
-    choice: ReadonlyArray<Host>,
+    candidates: ReadonlyArray<Host>,
     caller: string
   ): Candidate | undefined {
     const { random } = this.#parts
-    const first = this.pick(hosted, name, choice, { caller, random, full: undefined })
-    if (first === undefined || hasRoom(choice, first.id)) return first
-    const pick = (among: ReadonlyArray<Host>): Candidate | undefined => {
-      const full = choice.filter((one) => !among.includes(one) && this.mayHave(hosted, name, one))
-      return this.pick(hosted, name, among, { caller, random, full })
+    const firstPick = this.pick(hosted, name, candidates, { caller, random, full: undefined })
+    if (firstPick === undefined || hasRoom(candidates, firstPick.id)) return firstPick
+    const pick = (eligibleHosts: ReadonlyArray<Host>): Candidate | undefined => {
+      const full = candidates.filter((host) => !eligibleHosts.includes(host) && this.mayHave(hosted, name, host))
+      return this.pick(hosted, name, eligibleHosts, { caller, random, full })
     }
-    return pick(choice.filter((one) => one.hasRoom)) ?? pick(choice.filter((one) => !one.isFull)) ?? first
+    return pick(candidates.filter((host) => host.hasRoom)) ?? pick(candidates.filter((host) => !host.isFull)) ??
+      firstPick
   }
 
   #mayPlace(hosted: Hosted, type: string): boolean {
@@ -130,7 +136,7 @@ export class Placing {
     try {
       return pickOf(placement)(name, candidates, context)
     } catch (error) {
-      // a user's placement may throw: the name stays where it is
+      // A user's placement may throw. No node is selected then, so the process stays where it is.
       this.#parts.warn({ sworm: id, name }, `Placement "${placement.name}" failed for "${name}": ${textOf(error)}`)
       return undefined
     }
@@ -142,6 +148,6 @@ const hasRoom = (hosts: ReadonlyArray<Host>, id: string): boolean => {
   return true
 }
 
-/** Drops excluded hosts; returns the same array if there are none. */
-const besides = (hosts: ReadonlyArray<Host>, without: ReadonlyArray<string>): ReadonlyArray<Host> =>
-  without.length === 0 ? hosts : hosts.filter(({ id }) => !without.includes(id))
+/** Removes the excluded hosts. Returns the same array if nothing is excluded. */
+const excluding = (hosts: ReadonlyArray<Host>, excludedIds: ReadonlyArray<string>): ReadonlyArray<Host> =>
+  excludedIds.length === 0 ? hosts : hosts.filter(({ id }) => !excludedIds.includes(id))

@@ -1,4 +1,4 @@
-/** The hosts that can run a process with stored sends or senders. Only those with durable names can. */
+/** Determines which hosts can run a process that has stored sends or senders. Only hosts with durable names can. */
 import { unmarkedType } from "../../protocol/rules/claimExtras.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Directory } from "../directory/directory.ts"
@@ -10,12 +10,13 @@ type Offers = Pick<Directory, "firstClaim" | "offer">
 export const takesSends = (directory: Offers, sworm: string, section: SectionId): boolean =>
   directory.offer(sworm, section)?.types.some((type) => unmarkedType(type) !== type) === true
 
+/** Whether the claim of a process has the mark `hasSends`. */
 export const isMarked = (directory: Offers, sworm: string, name: string): boolean =>
   directory.firstClaim(sworm, name)?.extras?.hasSends === true
 
 const HAS_SENDS = "it has stored sends or senders"
 
-/** Returns why a host of the sworm can't take the name, if its mark is the reason. */
+/** Returns the reason if a host of the sworm can't take the process because the process has stored sends. */
 export const whyHostDropsSends = (
   directory: Offers,
   sworm: string,
@@ -27,17 +28,20 @@ export const whyHostDropsSends = (
     ? `${HAS_SENDS}, which that node would erase: it lacks names: "durable"`
     : undefined
 
-/** Returns why no host besides `without` can take the name, if there are some and its mark is the reason. */
+/**
+ * Returns the reason if there are hosts other than `excludedId`, but none can take the process because it has stored
+ * sends.
+ */
 export const whyHostsDropSends = (
   hosts: Hosts,
   directory: Offers,
   sworm: string,
   name: string,
-  without?: string
+  excludedId?: string
 ): string | undefined => {
   if (!isMarked(directory, sworm, name)) return undefined
-  const others = hosts.of(sworm).filter(({ id }) => id !== without)
-  return others.length === 0 || others.some(({ section }) => takesSends(directory, sworm, section))
+  const otherHosts = hosts.of(sworm).filter(({ id }) => id !== excludedId)
+  return otherHosts.length === 0 || otherHosts.some(({ section }) => takesSends(directory, sworm, section))
     ? undefined
     : `${HAS_SENDS}, which the other hosts would erase. Start a node that hosts "${sworm}" with durable names`
 }
