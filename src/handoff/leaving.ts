@@ -154,7 +154,7 @@ export const makeHandOffAll = (
       ? warnOfUnencodableState(willingProcesses)
       : withinBudget(() => replicateFinalStates(core, undecodable))
     // The wait is limited here, because a process may have no time limit of its own for closing.
-    const closed = Effect.andThen(closeInOrder(core, finalStates, leftBehind), core.closings.over(sworm))
+    const closed = Effect.andThen(closeInOrder(core, finalStates, leftBehind), core.closings.awaitAllClosed(sworm))
     yield* withinBudget(() => Effect.timeoutOption(closed, options.standstillMs))
     const count = leftBehind.filter((process) => isLastNode || !obstacles.has(process.key)).length
     yield* reportLosses(core, finalStates.abandon(sworm), { count, isLast: isLastNode, obstacles })

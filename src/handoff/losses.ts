@@ -43,8 +43,8 @@ export const reportLosses = Effect.fnUntraced(function* (
       `The state of "${name}" of "${sworm}" is lost unless its next node reaches one of its replicas: ${state.why}`
     core.reports.warnAbout(state.ref, text, `replicas of ${sworm}`)
   })
-  core.ended.processes += count
-  core.ended.states += lost.length
+  core.shutdownLosses.processes += count
+  core.shutdownLosses.states += lost.length
   if (!isLast) return count === 0 ? undefined : yield* warn(lossLine(count, lost))
   const unexpected = lost.filter(({ ref }) => processes.hosted(ref.sworm)?.durable !== false)
   if (unexpected.length === 0 || isOneProgram) return

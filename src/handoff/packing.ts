@@ -136,7 +136,7 @@ const encode = (
 /** Whether the process can move in a batch: a message being handled, or a slow `init`, would delay the others. */
 export const isBatchable = (core: Core, process: LocalProcess): boolean =>
   process.isMovable && packsSynchronously(core, process) && process.lifecycle.closesAtOnce &&
-  !core.launcher.slow.has(process.type)
+  !core.launcher.asyncInitTypes.has(process.type)
 
 /** Whether the state is too large for a batch. This is an estimate, made without encoding it. */
 export const isLarge = ({ parts: { options } }: Core, { state, type }: LocalProcess): boolean =>

@@ -50,12 +50,12 @@ export const askWhileAlive = <Body, Reply>(
   knowsOutcome: () => boolean
 ): Effect.Effect<Reply, NoAnswer> => {
   const node = nodeOf(section)
-  const untilPointless = Effect.repeat(Effect.sleep(ASK_TIMEOUT_MS), {
+  const untilResponseIsMoot = Effect.repeat(Effect.sleep(ASK_TIMEOUT_MS), {
     until: () => isGoneOrSuspected(core, section) || knowsOutcome()
   })
   return Effect.raceFirst(
     core.parts.requests.ask(node, kind, body, timeoutMs),
-    Effect.flatMap(untilPointless, () => Exit.fail(new NoAnswer(node, "it has not responded")))
+    Effect.flatMap(untilResponseIsMoot, () => Exit.fail(new NoAnswer(node, "it has not responded")))
   )
 }
 
@@ -64,7 +64,7 @@ const MAX_PAUSE_MS = 500
 const POLL_EVERY_MS = 20
 
 /** Polls until the condition holds, for at most `ASK_TIMEOUT_MS`. */
-export const soon = (condition: () => boolean): Effect.Effect<void> =>
+export const pollUntil = (condition: () => boolean): Effect.Effect<void> =>
   condition() ? Exit.void : Effect.raceFirst(
     Effect.repeat(Effect.sleep(POLL_EVERY_MS), { until: condition }),
     Effect.sleep(ASK_TIMEOUT_MS)
@@ -116,13 +116,13 @@ export const retrying = <A, E>(
       const pause = Effect.flatMap(Random.nextIntBetween(0, JITTER_MS), (ms) => Effect.sleep(waitMs + ms))
       return repeat(Effect.flatMap(pause, attempt), Math.min(waitMs * 2, MAX_PAUSE_MS))
     })
-  const late = () => unavailable(why() ?? `the nodes did not agree on it within ${timeoutMs} ms`)
+  const failWithTimeout = () => unavailable(why() ?? `the nodes did not agree on it within ${timeoutMs} ms`)
   const retryAfter = (startedAttempt: typeof firstResult, spentMs: number): Effect.Effect<A, E | Unavailable> => {
     const limitMs = Math.max(0, timeoutMs - spentMs)
     // On a strict backend every change waits for the store, so a timer for each would be a notable part of its cost.
     return authority?.deadlines === undefined || limitMs === 0
-      ? Effect.timeoutOrElse(repeat(startedAttempt, 10), { duration: limitMs, orElse: late })
-      : within(authority.deadlines, limitMs, repeat(startedAttempt, 10), Effect.suspend(late))
+      ? Effect.timeoutOrElse(repeat(startedAttempt, 10), { duration: limitMs, orElse: failWithTimeout })
+      : within(authority.deadlines, limitMs, repeat(startedAttempt, 10), Effect.suspend(failWithTimeout))
   }
   if (!hasLimit()) return retryAfter(firstResult, 0)
   const sinceMs = nowMs()
@@ -185,7 +185,7 @@ export const checkMetadata = (name: string, metadata: unknown, maxBytes: number)
 }
 
 /** Groups and aliases of a process are replicated as whole lists, so each list has a size limit. */
-export const checkAll = (
+export const checkListSize = (
   what: string,
   existingItems: ReadonlyArray<string>,
   newItem: string,

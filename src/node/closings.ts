@@ -66,7 +66,7 @@ export class Closings {
   }
 
   /** Waits for all background work that `hold` has started for a name. */
-  released(sworm: string, name: string): Effect.Effect<void> {
+  awaitHeldWork(sworm: string, name: string): Effect.Effect<void> {
     const tasks = this.#tasksByMark.size === 0 ? undefined : this.#tasksByMark.get(closingKey(sworm, name))
     return tasks === undefined ? Exit.void : Effect.forEach([...tasks], Deferred.await, { discard: true })
   }
@@ -133,7 +133,7 @@ export class Closings {
   }
 
   /** Waits for all processes that are closing on this node, or for those of one sworm. */
-  over(sworm?: string): Effect.Effect<void> {
+  awaitAllClosed(sworm?: string): Effect.Effect<void> {
     return Effect.suspend(() => {
       const closing = [...this.#closingProcesses].filter(([process]) => sworm === undefined || process.sworm === sworm)
       return Effect.forEach(closing, ([, closed]) => Deferred.await(closed), { discard: true })
@@ -143,7 +143,7 @@ export class Closings {
   // ---- on any node
 
   /** Returns the node on which an instance of the name is still closing. */
-  at(sworm: string, name: string): string | undefined {
+  closingNodeOf(sworm: string, name: string): string | undefined {
     const { directory } = this.#parts
     for (const section of directory.closing.of(sworm, name).keys()) {
       if (!directory.isGone(section)) return nodeOf(section)
@@ -153,14 +153,14 @@ export class Closings {
 
   /** The reason why the name is not free, for the error of a timeout. */
   whyNotFree(sworm: string, name: string): string | undefined {
-    const node = this.at(sworm, name)
+    const node = this.closingNodeOf(sworm, name)
     return node === undefined ? undefined : `its previous instance is still closing on "${node}" (see shutdownTimeout)`
   }
 
   /** Waits until no instance of the name is closing, but no longer than `MAX_WAIT_MS`. The caller then retries. */
-  free(sworm: string, name: string): Effect.Effect<void> {
+  awaitFree(sworm: string, name: string): Effect.Effect<void> {
     const nextCheck = Effect.raceFirst(this.#parts.directory.changed(sworm, name), Effect.sleep(POLL_EVERY_MS))
-    const untilFree = Effect.repeat(nextCheck, { until: () => this.at(sworm, name) === undefined })
+    const untilFree = Effect.repeat(nextCheck, { until: () => this.closingNodeOf(sworm, name) === undefined })
     return Effect.timeoutOrElse(untilFree, { duration: MAX_WAIT_MS, orElse: () => Effect.void })
   }
 }

@@ -25,13 +25,13 @@ export class Core {
    * The processes that moved here while another instance of them existed. Their states may lack the effects of calls
    * that this node had already acknowledged.
    */
-  readonly forked = new WeakSet<LocalProcess>()
+  readonly forkedProcesses = new WeakSet<LocalProcess>()
   /** Adopted names of this node, by key. */
   readonly adopted = new Map<string, Adopted>()
   /** Limits how many adopted names are registered again concurrently. */
-  readonly restoring = Semaphore.makeUnsafe(MAX_CONCURRENT_RESTORES)
+  readonly restorePermits = Semaphore.makeUnsafe(MAX_CONCURRENT_RESTORES)
   /** Counts the processes that no other node took over when this node left, and how many of them had a state. */
-  readonly ended = { processes: 0, states: 0 }
+  readonly shutdownLosses = { processes: 0, states: 0 }
 
   readonly warming: Warming
   readonly names: Names
@@ -51,7 +51,7 @@ export class Core {
     this.reports = new Reports(parts)
     this.names = new Names(parts)
     this.linkedFailures = new LinkedFailures(parts, this.names)
-    this.operations = new Operations((sworm, name) => parts.listener.part.free(sworm, name))
+    this.operations = new Operations((sworm, name) => parts.listener.part.onUnlocked(sworm, name))
     this.warming = new Warming(parts.members)
     this.closings = new Closings(parts)
     const { node, options: { stopWithinMs } } = parts

@@ -38,13 +38,13 @@ const IMPORTANT_KINDS: ReadonlySet<string> = new Set([
 ])
 
 /** Whether an event is routine, and therefore belongs in the buffer of unimportant events. */
-export const isUsual = ({ kind }: Pick<LoggedEvent, "kind">): boolean => !IMPORTANT_KINDS.has(kind)
+export const isRoutine = ({ kind }: Pick<LoggedEvent, "kind">): boolean => !IMPORTANT_KINDS.has(kind)
 
 const isOpen = ({ atMs }: LogEntry, nowMs: number): boolean => Math.abs(nowMs - atMs) < GROUPING_WINDOW_MS
 
 export class EventLog {
   /** This signal is emitted for each event. */
-  readonly worked: Signal = new Signal()
+  readonly activity: Signal = new Signal()
   readonly #wallMs: () => number
   readonly #importantEntries: Array<LogEntry> = []
   readonly #routineEntries: Array<LogEntry> = []
@@ -59,7 +59,7 @@ export class EventLog {
   }
 
   add(kind: string, sworm: string, name: string, node = "", detail = "", nowMs: number = this.#wallMs()): void {
-    this.worked.emit()
+    this.activity.emit()
     const entry = this.#entryFor(kind, sworm, node, nowMs)
     entry.version = ++this.#version
     entry.untilMs = nowMs
@@ -78,7 +78,7 @@ export class EventLog {
       const id = this.#nextId++
       entry = { id, version: 0, kind, atMs: nowMs, untilMs: nowMs, count: 0, sworm, node, names: [], detail: "" }
       this.#openEntries.set(key, entry)
-      this.#push(isUsual(entry) ? this.#routineEntries : this.#importantEntries, entry)
+      this.#push(isRoutine(entry) ? this.#routineEntries : this.#importantEntries, entry)
     }
     return this.#lastEntry = entry
   }
@@ -92,7 +92,7 @@ export class EventLog {
   }
 
   /** Logs what has changed about a member. */
-  member({ cordoned = false, id, status }: MemberRecord, before: MemberRecord | undefined): void {
+  addMemberChange({ cordoned = false, id, status }: MemberRecord, before: MemberRecord | undefined): void {
     const kind = status !== before?.status
       ? memberEvent(status, before?.status)
       : cordoned === (before.cordoned ?? false)

@@ -67,7 +67,7 @@ export interface LauncherCore {
 export class Launcher {
   readonly #core: LauncherCore
   /** The process types whose `init` has been asynchronous at least once. Their processes aren't moved in batches. */
-  readonly slow = new WeakSet<HostedType>()
+  readonly asyncInitTypes = new WeakSet<HostedType>()
 
   constructor(core: LauncherCore) {
     this.#core = core
@@ -129,18 +129,18 @@ export class Launcher {
             : Exit.fail(this.#quorumLostError(name))
       )
     }
-    const capacityError = this.fullFor(hosted, name)
+    const capacityError = this.capacityErrorFor(hosted, name)
     if (capacityError !== undefined) return Exit.fail(capacityError)
     countProcess()
     const process = new LocalProcess(owner.part, hosted, hostedType, name, spec, epoch)
     process.image.inherit(move?.attachments ?? handoff ?? {}, handoff !== undefined)
     process.timetable.inherit(timers ?? [], move !== undefined ? "move" : handoff !== undefined ? "snapshot" : "args")
     processes.add(process)
-    this.#core.parts.listener.part.made(process)
+    this.#core.parts.listener.part.onCreated(process)
     const { isBusy } = this.#core.parts.workload.pacer
     const initialization = move?.late === undefined ? process.code.start(handoff) : process.arrival.startLate(move.late)
     if (!isDone(initialization)) {
-      if (!isBusy) this.slow.add(hostedType)
+      if (!isBusy) this.asyncInitTypes.add(hostedType)
       return this.#removeOnFailure(process, Effect.flatMap(initialization, () => this.#completeStart(process, handoff)))
     }
     const checkedStart = this.#completeStart(process, handoff)
@@ -155,7 +155,7 @@ export class Launcher {
   }
 
   /** Returns an error if this node has no capacity for another process of the sworm. */
-  fullFor({ id: sworm, maxChildren: max }: Hosted, name: string): TooManyProcesses | undefined {
+  capacityErrorFor({ id: sworm, maxChildren: max }: Hosted, name: string): TooManyProcesses | undefined {
     const { memory, node, processes } = this.#core.parts
     const count = processes.count(sworm)
     const isOutOfMemory = memory.isFull()
@@ -184,7 +184,7 @@ export class Launcher {
    * Removes the process of a name that has ended, or notifies its adoption. The caller closes the process. `lost` is
    * set if other nodes ended the name while this node was unreachable.
    */
-  letGo(
+  removeEnded(
     sworm: string,
     name: string,
     process: LocalProcess | undefined,

@@ -28,12 +28,12 @@ export class LinkedFailures {
   }
 
   /** Whether a process must restart because one that it depends on has failed. */
-  isDue(process: LocalProcess, link: Link): boolean {
+  mustRestart(process: LocalProcess, link: Link): boolean {
     return mustRestartForLink(process.name, link, this.#failedAt(process, link), this.#handledFailures.get(process))
   }
 
   /** Whether a process must end because a process that it depends on has failed permanently. */
-  isOver(process: LocalProcess, link: Link): boolean {
+  mustEnd(process: LocalProcess, link: Link): boolean {
     return mustRestartForLink(
       process.name,
       link,
@@ -46,7 +46,7 @@ export class LinkedFailures {
    * Records a restart, and returns the process's new link. If the process itself has failed, the link makes its
    * dependents restart, too.
    */
-  restarted(process: LocalProcess, link: Link, hasFailed: boolean): Link {
+  recordRestart(process: LocalProcess, link: Link, hasFailed: boolean): Link {
     const { name, sworm } = process
     const failureStamp = hasFailed ? Math.max(this.#names.stampAfter(sworm, link.names), link.answered + 1) : undefined
     const handledFailures = recordHandledFailures(
@@ -61,7 +61,7 @@ export class LinkedFailures {
   }
 
   /** Returns the timestamps of the handled failures, which a moving process takes to its target. */
-  leave(process: LocalProcess, { extras }: Claim): ReadonlyArray<number> | undefined {
+  exportStamps(process: LocalProcess, { extras }: Claim): ReadonlyArray<number> | undefined {
     const handledFailures = this.#handledFailures.get(process)
     return extras?.link === undefined || handledFailures === undefined
       ? undefined
@@ -69,7 +69,7 @@ export class LinkedFailures {
   }
 
   /** Restores the handled failures of a process that has moved here. */
-  arrive(process: LocalProcess, { extras }: Claim, stamps: ReadonlyArray<number>): void {
+  importStamps(process: LocalProcess, { extras }: Claim, stamps: ReadonlyArray<number>): void {
     if (extras?.link !== undefined) this.#handledFailures.set(process, failuresFromStamps(extras.link, stamps))
   }
 

@@ -20,7 +20,7 @@ const MEASUREMENT_TTL_MS = 10
 const CHECK_EVERY_MS = 1000
 
 /** The warning for a program that sets `maxMemoryBytes` although nothing measures its memory. */
-export const UNWATCHED: string =
+export const UNMEASURED_MEMORY_WARNING: string =
   "Option maxMemoryBytes has no effect: only Setup and transports over sockets measure memory. " +
   "Use WebSocketTransport.layer, or limit the processes by maxChildren"
 
@@ -62,7 +62,7 @@ export class Memory {
   }
 
   /** Whether the runtime reports memory use at all. */
-  get isWatched(): boolean {
+  get isMeasured(): boolean {
     return this.#readMemory().length > 0
   }
 

@@ -16,7 +16,7 @@ import { areSameTimers } from "../protocol/rules/timers.ts"
 import { HASH_SEED } from "../util/hashSeed.ts"
 
 /** The age of a tombstone of this node. */
-export interface Aging {
+export interface TombstoneAge {
   readonly sworm: string
   readonly name: string
   readonly sinceMs: number
@@ -31,7 +31,7 @@ const NO_FAILURES = { answered: 0, failed: 0 }
 export class Names {
   readonly #parts: CoreParts
   /** Names with a tombstone in this node's section, oldest first. */
-  readonly tombs: OrderedMap<string, Aging> = OrderedMap.large(HASH_SEED)
+  readonly tombs: OrderedMap<string, TombstoneAge> = OrderedMap.large(HASH_SEED)
   /**
    * Entries whose timers haven't been written to the section yet, by sworm and name. Each `entry` replaces its
    * `written` entry locally, until the next event writes it.
@@ -107,7 +107,7 @@ export class Names {
     if (after === undefined) return undefined
     if (after === before) return this.#versionWith(sworm, name)
     if (event._tag === "End" && event.isStored !== true) {
-      this.#parts.listener.part.ended(sworm, name, event.epoch, event.registrations, event.reason)
+      this.#parts.listener.part.onEnded(sworm, name, event.epoch, event.registrations, event.reason)
     }
     // The registrations that remain in the tombstone start a new retention period.
     if (event._tag === "Drop") this.tombs.delete(keyOf(sworm, name))
@@ -122,7 +122,7 @@ export class Names {
    * Returns a new claim with the changes that the process requested before it had a claim, and with the timers of its
    * image.
    */
-  withEarly(process: LocalProcess, claim: Claim): Claim {
+  withEarlyChanges(process: LocalProcess, claim: Claim): Claim {
     const [changedClaim, timers] = [process.takeEarly().reduce(applyChange, claim), process.timetable.forNewClaim()]
     return areSameTimers(timers, extrasOf(changedClaim).timers) ? changedClaim : withExtras(changedClaim, { timers })
   }
@@ -165,7 +165,7 @@ export class Names {
         this.tombs.set(key, { sworm, name, sinceMs: this.#parts.nowMs(), last: tombstone.registrations.at(-1) })
       }
     }
-    this.#parts.listener.part.claimed(sworm, name, claim, before?.claim)
+    this.#parts.listener.part.onClaimChange(sworm, name, claim, before?.claim)
     this.#deferredEntries.get(sworm)?.delete(name)
     const version = before === undefined ? this.#writeCold(sworm, name, entry) : undefined
     return version ?? this.#parts.sections.write(nameKey(sworm, name), value)

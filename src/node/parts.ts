@@ -23,13 +23,13 @@ import type { Workload } from "../process/workload.ts"
 /** The callbacks through which the core notifies higher layers of changes to this node's names. */
 export interface NameListener {
   /** Called with every process that is created here, started or moved. */
-  readonly made: (process: LocalProcess) => void
+  readonly onCreated: (process: LocalProcess) => void
   /** Called when an operation has unlocked a name, so that the reconciler can examine the name. */
-  readonly free: (sworm: string, name: string) => void
+  readonly onUnlocked: (sworm: string, name: string) => void
   /** Called before this node's claim of a name is written or erased. */
-  readonly claimed: (sworm: string, name: string, claim: Claim | undefined, before: Claim | undefined) => void
+  readonly onClaimChange: (sworm: string, name: string, claim: Claim | undefined, before: Claim | undefined) => void
   /** Called with the ending registrations before their tombstone is written, unless their end is already stored. */
-  readonly ended: (
+  readonly onEnded: (
     sworm: string,
     name: string,
     epoch: number,
@@ -40,7 +40,7 @@ export interface NameListener {
    * Called once for each tombstone of a dead node, which may not have finished the deletion. `isMine` is true on the
    * one node that is responsible for finishing it.
    */
-  readonly orphaned: (sworm: string, name: string, tombstone: Tombstone, isMine: boolean) => void
+  readonly onOrphanedTombstone: (sworm: string, name: string, tombstone: Tombstone, isMine: boolean) => void
 }
 
 /** Whether the whole cluster is within this program, as with `Memory.layer`. */

@@ -80,7 +80,7 @@ export class Reports {
   /** Counts a process that has come from another node. */
   arrived(): void {
     this.moves.arrived++
-    this.log.worked.emit()
+    this.log.activity.emit()
   }
 
   /** Reports that a process has moved to another node. */
@@ -128,9 +128,9 @@ export class Reports {
   /** Adds an event to the history of its process. */
   #addToHistory(event: SupervisorEvent): void {
     const { history } = this.#parts.directory
-    if (event._tag === "Restored") return history.restored(event.ref)
+    if (event._tag === "Restored") return history.recordRestore(event.ref)
     const historyLine = historyLineOf(event)
-    if (historyLine !== undefined && "ref" in event) history.happened(event.ref, historyLine)
+    if (historyLine !== undefined && "ref" in event) history.recordEvent(event.ref, historyLine)
   }
 
   #addToEventLog(event: SupervisorEvent): void {

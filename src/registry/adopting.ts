@@ -231,7 +231,7 @@ class Adoption implements Adopted {
 
   /** No other node could start an adopted name, so its owner registers it again, unless somebody has it by now. */
   #restore(): Effect.Effect<void> {
-    const { parts: { directory, members }, reports, restoring } = this.#parts.core
+    const { parts: { directory, members }, reports, restorePermits } = this.#parts.core
     const { endedEpoch, endReason } = directory.view(this.ref.sworm, this.ref.name)
     // a later holder has come and gone, so this connection is outdated. Without `onLost` its owner would never know
     const wasReplaced = endReason !== "OwnerGone" && endedEpoch > (this.#before?.epoch ?? Infinity)
@@ -239,7 +239,7 @@ class Adoption implements Adopted {
     const isDue = (): boolean => this.#status === "restoring" && members.self().status === "alive"
     const retry = () => Effect.flatMap(Effect.sleep(RETRY_MS), () => this.#restore())
     const attempt = Effect.suspend(() => isDue() ? this.#register() : Effect.succeed(true))
-    return Effect.matchEffect(restoring.withPermits(1)(attempt), {
+    return Effect.matchEffect(restorePermits.withPermits(1)(attempt), {
       onSuccess: (isDone) => isDone ? Effect.void : retry(),
       onFailure: (error) => {
         if (error._tag === "Unavailable" || !isDue()) return retry()

@@ -20,8 +20,8 @@ export const resolveAliasConflicts = (core: Core, slot: Slot): void => {
 const resolveOne = (core: Core, sworm: string, alias: string): void => {
   const { directory, node } = core.parts
   const isTaken = directory.slot(sworm, alias)?.top !== undefined
-  const best = isTaken ? undefined : directory.bestOf(sworm, alias)
-  for (const slot of directory.allOf(sworm, alias)) {
+  const best = isTaken ? undefined : directory.bestWithAlias(sworm, alias)
+  for (const slot of directory.allWithAlias(sworm, alias)) {
     if (slot === best || slot.top?.section !== node.section || core.operations.isUnderWay(sworm, slot.name)) continue
     const { ref } = slot
     core.names.attempt(sworm, slot.name, { _tag: "Change", change: { _tag: "Unalias", alias } })

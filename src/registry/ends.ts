@@ -280,13 +280,13 @@ export class Ends {
     const process = core.parts.processes.get(sworm, name)
     if (process !== undefined) core.closings.mark(process)
     const version = this.writeTombstone(sworm, name, reason, only)
-    core.launcher.letGo(sworm, name, process)
+    core.launcher.removeEnded(sworm, name, process)
     // `#endClosed` may have closed it already
     const closed = process === undefined || process.status === "closed"
       ? Exit.void
       : core.closings.close(process, "Unregistered")
     // once its stored state is removed, no restart brings that back and no copy behind a partition can write
-    const removed = Effect.flatMapEager(closed, () => core.closings.released(sworm, name))
+    const removed = Effect.flatMapEager(closed, () => core.closings.awaitHeldWork(sworm, name))
     return Effect.flatMapEager(briefly(removed), () => Exit.succeed(version))
   }
 

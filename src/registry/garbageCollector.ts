@@ -10,7 +10,7 @@ import type { SectionId } from "../protocol/rules/ids.ts"
 import type { VersionVector } from "../protocol/rules/deltas.ts"
 import { type GivenUpEntry, type MetaEntry, nameKey, parseKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
-import type { Aging } from "../node/names.ts"
+import type { TombstoneAge } from "../node/names.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { inSlices, SLICE_SIZE, withBreaks } from "../util/slices.ts"
@@ -226,7 +226,7 @@ export class GarbageCollector {
     const { tombstone } = entry
     if (tombstone !== undefined && !this.#orphaned.has(tombstone)) {
       this.#orphaned.add(tombstone)
-      this.#core.parts.listener.part.orphaned(sworm, name, tombstone, this.#isMine(name))
+      this.#core.parts.listener.part.onOrphanedTombstone(sworm, name, tombstone, this.#isMine(name))
     }
     const left = leftoverOf(slot.entries, slot.view, section, entry, this.#deadSections)
     if (left._tag === "Claim") {
@@ -316,7 +316,7 @@ export class GarbageCollector {
     this.#core.parts.fork(Effect.ensuring(slices, Effect.sync(() => void (this.#isCollecting = false))))
   }
 
-  *#aged(untilMs: number, outlivedUntilMs: number): Generator<Aging> {
+  *#aged(untilMs: number, outlivedUntilMs: number): Generator<TombstoneAge> {
     yield* this.#writtenUntil(untilMs)
     for (const key of this.#outlived) {
       const tomb = this.#core.names.tombs.get(key)
@@ -325,7 +325,7 @@ export class GarbageCollector {
   }
 
   /** Tombstones of this node that were written until a time, oldest first. */
-  *#writtenUntil(untilMs: number): Generator<Aging> {
+  *#writtenUntil(untilMs: number): Generator<TombstoneAge> {
     for (const tomb of this.#core.names.tombs.values()) {
       if (tomb.sinceMs > untilMs) return
       yield tomb

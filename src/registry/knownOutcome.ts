@@ -25,7 +25,7 @@ export const known = (
   if (directory.isUnknown(sworm, name)) return undefined
   const view = directory.view(sworm, name)
   if (view.tombed.includes(reg)) return Exit.fail(new Unregistered({ sworm, name }))
-  const slot = view.claims.length > 0 ? undefined : directory.bestOf(sworm, name)
+  const slot = view.claims.length > 0 ? undefined : directory.bestWithAlias(sworm, name)
   const top = view.claims[0] ?? slot?.view.claims[0]
   if (top === undefined) return undefined
   const mine = slot === undefined

@@ -7,7 +7,7 @@
 import { Effect, Exit } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { NameTaken, type ProcessRef, Unavailable } from "../SwormError.ts"
-import { AGAIN, again, ASK_TIMEOUT_MS, soon, tryAsk } from "../node/attempts.ts"
+import { AGAIN, again, ASK_TIMEOUT_MS, pollUntil, tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { known } from "./knownOutcome.ts"
 import { sectionOf } from "../membership/views.ts"
@@ -83,7 +83,7 @@ export class LostAnswers {
           const isHere = (): boolean =>
             Math.max(directory.slot(sworm, name)?.top?.claim.epoch ?? -1, directory.view(sworm, name).endedEpoch) >=
               found.epoch
-          return Effect.andThen(soon(isHere), Effect.suspend(() => unlessMade(new NameTaken({ ref: found }))))
+          return Effect.andThen(pollUntil(isHere), Effect.suspend(() => unlessMade(new NameTaken({ ref: found }))))
         }
         // nobody has held the name since the copy that is known here, or nobody can run it for a while
         const isLast = epoch >= found.waitsAt || nowMs() - this.#sinceMs > ASK_TIMEOUT_MS

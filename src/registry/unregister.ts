@@ -193,7 +193,7 @@ export class Unregistering {
     const { lookups } = this.#parts
     const located = directory.find(sworm, name) ?? (yield* lookups.locate(sworm, name))
     // A process can be deleted before it has started, but only its holder can remove an alias.
-    const isWakingAlias = located === "moving" && directory.bestOf(sworm, name) !== undefined
+    const isWakingAlias = located === "moving" && directory.bestWithAlias(sworm, name) !== undefined
     const at = isWakingAlias ? yield* lookups.holderOf(sworm, name) : located
     // the life may have ended long before this call, and the next one have begun behind a split
     if (written !== undefined) {

@@ -35,7 +35,7 @@ import { makeWitnesses, type Witnesses } from "./inspection/witnesses.ts"
 import { NameStore } from "../NameStore.ts"
 import type { Node } from "../Node.ts"
 import { type MakeBackend, makeCore } from "../node/makeCore.ts"
-import { UNWATCHED } from "../node/memory.ts"
+import { UNMEASURED_MEMORY_WARNING } from "../node/memory.ts"
 import { ComparesSettings } from "../process/settings.ts"
 import { makeRegistration } from "../registry/parts.ts"
 import { StoredSends } from "../storage/sends/storedSends.ts"
@@ -153,6 +153,6 @@ const startBackgroundTasks = Effect.fnUntraced(function* (
   yield* leases.drive(core, (sworm, name, lease) => ends.expire(sworm, name, lease))
   yield* redistribution.runRounds
   yield* core.quorum.drive
-  if (memory.isWatched) yield* Effect.forkScoped(memory.watch)
-  else if ((options.maxMemoryBytes ?? Infinity) < Infinity) yield* warn(UNWATCHED)
+  if (memory.isMeasured) yield* Effect.forkScoped(memory.watch)
+  else if ((options.maxMemoryBytes ?? Infinity) < Infinity) yield* warn(UNMEASURED_MEMORY_WARNING)
 })

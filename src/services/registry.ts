@@ -5,7 +5,7 @@ import { type MetaEntry, metaKey } from "../protocol/wire/wire.ts"
 import type { Entry, Lookup, MonitorEvent, Query, Registry, RegistryTables } from "../Registry.ts"
 import { immediate } from "../util/effectInternals.ts"
 import { InvalidInput, NotRegistered, Unavailable } from "../SwormError.ts"
-import { AGAIN, CHANGE_TIMEOUT_MS, checkAll, checkMetadata, checkName, retrying } from "../node/attempts.ts"
+import { AGAIN, CHANGE_TIMEOUT_MS, checkListSize, checkMetadata, checkName, retrying } from "../node/attempts.ts"
 import { adopt } from "../registry/adopting.ts"
 import type { EngineParts } from "./engine.ts"
 import type { Core } from "../node/core.ts"
@@ -59,7 +59,7 @@ export const registryOf = (engine: EngineParts): Registry => {
     join: Effect.fnUntraced(function* (sworm, group, nameOrAlias) {
       const name = yield* checkName("group", group) ?? lookups.resolve(sworm, nameOrAlias)
       const groups = directory.slot(sworm, name)?.top?.claim.groups ?? []
-      yield* checkAll("group", groups, group, options.deltaBytes) ??
+      yield* checkListSize("group", groups, group, options.deltaBytes) ??
         changes.change(sworm, name, { _tag: "Join", group })
     }, (join, sworm, _, name) => changes.starts.unlessCycle(sworm, name, join)),
     leave: (sworm, group, name) => changes.change(sworm, name, { _tag: "Leave", group }),
@@ -197,7 +197,7 @@ const addAlias = Effect.fnUntraced(
     const aliases = directory.slot(sworm, primary)?.top?.claim.extras?.aliases ?? []
     const invalid = primary === alias
       ? new InvalidInput({ what: "alias", detail: "it is the name itself" })
-      : checkAll("alias", aliases, alias, options.deltaBytes / 2)
+      : checkListSize("alias", aliases, alias, options.deltaBytes / 2)
     if (invalid !== undefined) return yield* invalid
     if (!aliases.includes(alias)) yield* changes.refuseOwn(sworm, primary, `alias "${primary}"`) ?? Exit.void
     const unavailable = ({ message }: Error) => Effect.fail(new Unavailable({ operation: "alias", detail: message }))

@@ -80,9 +80,9 @@ export class Links {
       const process = processes.get(sworm, name)
       const link = process === undefined ? undefined : this.#linkOf(process)
       if (process === undefined || link === undefined) continue
-      if (process.hosted.names !== "durable" && linkedFailures.isOver(process, link)) {
+      if (process.hosted.names !== "durable" && linkedFailures.mustEnd(process, link)) {
         owner.part.ended(process, "GivenUp", "a process that it is linked to was given up")
-      } else if (linkedFailures.isDue(process, link) && process.isMovable) {
+      } else if (linkedFailures.mustRestart(process, link) && process.isMovable) {
         reportFailure(this.#core, process, "it restarts, because a process that it is linked to has failed")
         process.lifecycle.follow()
         reports.emit({ _tag: "Followed", ref: process.ref })

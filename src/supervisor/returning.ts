@@ -229,7 +229,7 @@ const withOldRegistrations = (core: Core, own: OwnName): OwnName => {
 const writeClaim = (core: Core, finalStates: FinalStates, { claim: newClaim, name, process, sworm }: OwnName): void => {
   const isRunning = process !== undefined && process.status !== "restarting"
   if (isRunning) {
-    return void core.names.apply(sworm, name, { _tag: "Start", claim: core.names.withEarly(process, newClaim) })
+    return void core.names.apply(sworm, name, { _tag: "Start", claim: core.names.withEarlyChanges(process, newClaim) })
   }
   if (newClaim.mode !== "live") return void core.names.apply(sworm, name, { _tag: "Start", claim: newClaim })
   // A crashed process could not restart while it had no claim, so the name is released for its home to start.
@@ -245,6 +245,6 @@ const stop = (core: Core, finalStates: FinalStates, own: OwnName, isLost: boolea
     core.reports.emit({ _tag: "StateDropped", ref: process.ref, detail })
   }
   if (process !== undefined) return finalStates.exit(process, "superseded")
-  core.launcher.letGo(sworm, name, undefined, isLost ? { before } : undefined)
+  core.launcher.removeEnded(sworm, name, undefined, isLost ? { before } : undefined)
   return Effect.void
 }

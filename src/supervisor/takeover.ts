@@ -475,7 +475,7 @@ export class Takeovers {
     }
     if (recalled?.isComplete === true) applyRecalled(core, process, recalled)
     const renewed = extras === undefined ? claim : claimAfterTakeover(core, process, claim, recalled)
-    const first = core.names.withEarly(process, renewed)
+    const first = core.names.withEarlyChanges(process, renewed)
     core.names.apply(sworm, name, { _tag: "Start", claim: countTakeover(core, process, first) })
     const ref = { sworm, name, node: node.id, epoch }
     core.reports.emit({ _tag: "Started", ref })
@@ -518,7 +518,7 @@ const claimAfterTakeover = (core: Core, process: LocalProcess, claim: Claim, rec
   return withExtras(claim, {
     aliases: lostAliases.length === 0 ? aliases : aliases.filter((alias) => !lostAliases.includes(alias)),
     isDown: false,
-    link: link === undefined ? undefined : core.linkedFailures.restarted(process, link, true),
+    link: link === undefined ? undefined : core.linkedFailures.recordRestart(process, link, true),
     // Without the snapshot option, the replicas were written only for this failover, so the new claim omits them.
     replicas: after && (isFromRow ? { ...LOST_REPLICAS, epoch: claim.epoch, after } : replicas)
   })

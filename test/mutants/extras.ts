@@ -11,7 +11,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     rule: "links",
     edits: edit(
       "src/supervisor/links.ts",
-      "linkedFailures.isDue(process, link) && process.isMovable",
+      "linkedFailures.mustRestart(process, link) && process.isMovable",
       "false"
     ),
     seeds: [1],

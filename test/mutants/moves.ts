@@ -214,7 +214,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "group-waits-for-slow",
     what: "a process with a slow init delays those that move with it",
     rule: "R6",
-    edits: edit("src/handoff/packing.ts", "!core.launcher.slow.has(process.type)", "true"),
+    edits: edit("src/handoff/packing.ts", "!core.launcher.asyncInitTypes.has(process.type)", "true"),
     test: ["test/engine/handoff/together.test.ts", "isn't delayed by a process whose init never ends on the target"]
   },
   {

@@ -22,11 +22,11 @@ import type { Port } from "../../util/port.ts"
 import type { Topic } from "../../util/topic.ts"
 import { History, type HistoryOptions } from "./history.ts"
 import { Records } from "./records.ts"
-import { entryOf, isSameCopy, Slot } from "./nameEntries.ts"
+import { entryOf, isSameInstance, Slot } from "./nameEntries.ts"
 import { NameOrders } from "./nameOrders.ts"
 import { NameWaiters } from "./nameWaiters.ts"
 import { RestingHolder } from "./recentHolders.ts"
-import { OWN_SHARE, RestingNames, type RestingOptions } from "./restingNames.ts"
+import { OWN_CLAIMS_FRACTION, RestingNames, type RestingOptions } from "./restingNames.ts"
 import { aliasesOf, groupsOf, SwormNames } from "./swormNames.ts"
 import { Watches } from "./watches.ts"
 import { keyOf } from "../../util/keyOf.ts"
@@ -181,7 +181,7 @@ export class Directory {
     const endsAsleep = firstBefore?.mode === "released" && slot.first === undefined && entry?.tombstone !== undefined &&
       this.isStored(sworm.id)
     this.watches.changed(slot, endsAsleep ? { section, claim: firstBefore } : before)
-    this.history.note(slot, before, after)
+    this.history.recordChange(slot, before, after)
     this.#listener?.onName(slot)
     if (slot.only !== undefined) this.#restingNames.changed(slot)
   }
@@ -210,18 +210,18 @@ export class Directory {
       changes.publish({ sworm, name, ref: { sworm, name, node: nodeOf(section), epoch }, before: undefined })
     }
     return {
-      ...names.needed(this.waiters, this.watches.watched(sworm), this.#listener?.isAwaited(sworm)),
+      ...names.slotPredicates(this.waiters, this.watches.watched(sworm), this.#listener?.isAwaited(sworm)),
       onStored: changes.hasSubscribers || orders.has(sworm) ? onStored : undefined,
       onStoredCount: (count) => {
         this.#lastName = undefined
-        names.arrived(section, count)
+        names.countColdArrivals(section, count)
       }
     }
   }
 
   /** Whether the first claim of a name may go straight to cold storage: nothing on this node depends on the name. */
   mayBeginCold(sworm: string, name: string): boolean {
-    return this.isUnknown(sworm, name) && !this.#hasFewNames(OWN_SHARE) &&
+    return this.isUnknown(sworm, name) && !this.#hasFewNames(OWN_CLAIMS_FRACTION) &&
       !this.waiters.has(sworm, name) &&
       this.watches.watched(sworm)?.(name) !== true && this.#listener?.isAwaited(sworm)?.(name) !== true
   }
@@ -229,13 +229,13 @@ export class Directory {
   /** Indexes a claim that went straight to cold storage. */
   beganCold(sworm: string, name: string, section: SectionId, { continuity, epoch }: Claim): void {
     const holder = new RestingHolder(sworm, name, section, epoch, continuity)
-    this.#getOrAddSworm(sworm).arrived(section, 1)
+    this.#getOrAddSworm(sworm).countColdArrivals(section, 1)
     this.orders.add(sworm, name)
     // The start of the process looks this name up next, so the lookup cache is primed with it.
     this.warmSlot(sworm, name)
     this.#isLastAbsent = false
     this.#lastHolder = holder
-    this.history.started(sworm, name, { section, claim: holder })
+    this.history.recordStart(sworm, name, { section, claim: holder })
     if (!this.changes.hasSubscribers) return
     this.changes.publish({ sworm, name, ref: Option.getOrUndefined(holder.found), before: undefined })
   }
@@ -279,7 +279,7 @@ export class Directory {
   }
 
   #notify(slot: Slot, before: Held | undefined, after: Held | undefined): void {
-    if (isSameCopy(before, after)) return
+    if (isSameInstance(before, after)) return
     const { name, sworm } = slot
     this.waiters.wake(sworm, name)
     if (!this.waiters.isEmpty) aliasesOf(slot).forEach((alias) => this.waiters.wake(sworm, alias))
@@ -352,7 +352,7 @@ export class Directory {
   /** Whether the name is registered, as a name or an alias, in whatever mode. */
   isClaimed(sworm: string, name: string): boolean {
     return this.view(sworm, name).claims.length > 0 || this.mayContinue(sworm, name) ||
-      this.bestOf(sworm, name) !== undefined
+      this.bestWithAlias(sworm, name) !== undefined
   }
 
   /** Whether an adoption has been replaced, and the claim of its successor is still expected. */
@@ -397,7 +397,7 @@ export class Directory {
     const names = this.#findSworm(sworm)
     const slot = this.#readSlot(sworm, name)
     if (names === undefined || names.aliases.size === 0 || slot?.top !== undefined) return slot
-    return this.bestOf(sworm, name) ?? slot
+    return this.bestWithAlias(sworm, name) ?? slot
   }
 
   hasAliases(sworm: string): boolean {
@@ -405,15 +405,15 @@ export class Directory {
   }
 
   /** Returns all processes that claim this alias. */
-  allOf(sworm: string, alias: string): ReadonlyArray<Slot> {
+  allWithAlias(sworm: string, alias: string): ReadonlyArray<Slot> {
     return [...this.#findSworm(sworm)?.aliases.get(alias) ?? []].filter((slot) => slot.first !== undefined)
   }
 
   /** Returns the process with the highest-ranking claim among those that have this alias. */
-  bestOf(sworm: string, alias: string): Slot | undefined {
+  bestWithAlias(sworm: string, alias: string): Slot | undefined {
     if (!this.hasAliases(sworm)) return undefined
     let best: Slot | undefined
-    for (const slot of this.allOf(sworm, alias)) {
+    for (const slot of this.allWithAlias(sworm, alias)) {
       if (best === undefined || compareClaims(slot.view.claims[0]!, best.view.claims[0]!) < 0) best = slot
     }
     return best

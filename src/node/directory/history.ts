@@ -48,22 +48,22 @@ export class History {
   }
 
   /** Records an event of a process on this node. */
-  happened(process: NotedProcess, what: string): void {
+  recordEvent(process: NotedProcess, what: string): void {
     this.#events.add(process, what.split("\n", 1)[0]!.slice(0, MAX_CHARACTERS), this.#options.wallMs())
   }
 
   /** Records that a timer has sent its message. */
-  fired(process: NotedProcess, message: string): void {
+  recordTimerFired(process: NotedProcess, message: string): void {
     this.#timers.add(process, `timer ${message} fired`, this.#options.wallMs())
   }
 
   /** Records that a process has begun its epoch with a snapshot. */
-  restored(process: NotedProcess): void {
+  recordRestore(process: NotedProcess): void {
     this.#restores.add(process, RESTORED, this.#options.wallMs())
   }
 
   /** Records a change of a name's holder or epoch. */
-  note(slot: Slot, before: Held | undefined, after: Held | undefined): void {
+  recordChange(slot: Slot, before: Held | undefined, after: Held | undefined): void {
     if (before?.section === after?.section && before?.claim.epoch === after?.claim.epoch) return
     const endReason = after === undefined ? slot.view.endReason : undefined
     const { hasLeft, isGone, wallMs } = this.#options
@@ -73,7 +73,7 @@ export class History {
   }
 
   /** Records the start of a process under a new name, at the time of its stamp. */
-  started(sworm: string, name: string, after: NotedHolder): void {
+  recordStart(sworm: string, name: string, after: NotedHolder): void {
     const atMs = stampMillis(after.claim.continuity)
     this.#add({ atMs, sworm, name, before: undefined, after, endReason: undefined })
   }

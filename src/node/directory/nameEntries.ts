@@ -37,7 +37,7 @@ export class Slot {
   }
 
   /** Drops caches that are rarely needed. */
-  rest(): void {
+  dropCaches(): void {
     this.#view = undefined
     this.#top = null
   }
@@ -144,7 +144,7 @@ export const entryOf = ({ name, sworm }: Slot, { claim, section }: Held): Entry 
 })
 
 /** Whether two claims denote the same instance, so that a lookup returns the same `ProcessRef` for both. */
-export const isSameCopy = (a: Held | undefined, b: Held | undefined): boolean =>
+export const isSameInstance = (a: Held | undefined, b: Held | undefined): boolean =>
   a === undefined || b === undefined
     ? a === b
     : a.claim.epoch === b.claim.epoch && nodeOf(a.section) === nodeOf(b.section)

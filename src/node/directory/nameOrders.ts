@@ -18,7 +18,7 @@ export type ReadNames = (sworm: string, group: string | undefined) => Iterable<s
 interface NameOrder {
   readonly names: SortedKeys
   /** The names that have yet to be added; `undefined` once the order is complete. */
-  unread: Iterator<string | undefined> | undefined
+  unreadNames: Iterator<string | undefined> | undefined
   /** Whether a list has needed the order since the last `dropUnused`. */
   isUsed: boolean
 }
@@ -48,15 +48,15 @@ export class NameOrders {
   page(sworm: string, query: StoredQuery & { readonly limit: number }): ReadonlyArray<string> | undefined {
     const { group } = query
     const order = this.#sworms.get(sworm)?.get(group) ??
-      { names: new SortedKeys(), unread: this.#readNames(sworm, group)[Symbol.iterator](), isUsed: true }
+      { names: new SortedKeys(), unreadNames: this.#readNames(sworm, group)[Symbol.iterator](), isUsed: true }
     order.isUsed = true
-    for (let count = 0; count < SLICE_SIZE && order.unread !== undefined; count++) {
-      const next = order.unread.next()
-      if (next.done === true) order.unread = undefined
+    for (let count = 0; count < SLICE_SIZE && order.unreadNames !== undefined; count++) {
+      const next = order.unreadNames.next()
+      if (next.done === true) order.unreadNames = undefined
       else if (next.value !== undefined) order.names.add(next.value)
     }
     // An order that is built in one slice isn't cached, so that listing many small groups doesn't use up memory.
-    if (order.unread === undefined) return order.names.page(query)
+    if (order.unreadNames === undefined) return order.names.page(query)
     getOrInsert(this.#sworms, sworm, () => new Map()).set(group, order)
     return undefined
   }

@@ -57,7 +57,7 @@ export class RecentHolders {
   }
 
   /** Offers a holder that was just read from cold storage. Only a sample of the offered holders is cached. */
-  note(sworm: string, holder: RestingHolder): void {
+  offer(sworm: string, holder: RestingHolder): void {
     if (this.#readCount++ % CACHE_ONE_IN !== 0) return
     if (this.#size >= MAX_NAMES) {
       this.#sworms.clear()

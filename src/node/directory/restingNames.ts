@@ -31,7 +31,7 @@ export const CoolFrom: Context.Reference<number> = Context.Reference("sworm/Cool
  * This node's own new claims go straight to cold storage once the node knows this fraction of `CoolFrom` names. That
  * doesn't slow down a failover, which reads the entries on other nodes.
  */
-export const OWN_SHARE: number = 1 / 10
+export const OWN_CLAIMS_FRACTION: number = 1 / 10
 
 /**
  * If more names than this are queued, the oldest go to cold storage immediately. During a mass start, the slots of idle
@@ -136,7 +136,7 @@ export class RestingNames {
     const coldHolder = this.#options.cold().coldHolder(sworm, name)
     if (coldHolder === undefined) return undefined
     const holder = new RestingHolder(sworm, name, coldHolder.section, coldHolder.epoch, coldHolder.continuity)
-    this.#holders.note(sworm, holder)
+    this.#holders.offer(sworm, holder)
     return holder
   }
 

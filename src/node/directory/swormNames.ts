@@ -81,7 +81,11 @@ export class SwormNames {
    * Returns the predicates that select the arriving names that need slots, because something on this node waits for
    * them or another node already has an entry for them.
    */
-  needed(waiters: NameWaiters, isWatched?: NameTest, isAwaited?: NameTest): Pick<Arrivals, "isNeeded" | "mayBeNeeded"> {
+  slotPredicates(
+    waiters: NameWaiters,
+    isWatched?: NameTest,
+    isAwaited?: NameTest
+  ): Pick<Arrivals, "isNeeded" | "mayBeNeeded"> {
     const { aliases, id, slots } = this
     const dependsOnlyOnSlots = aliases.size === 0 && waiters.isEmpty && isWatched === undefined &&
       isAwaited === undefined
@@ -96,7 +100,7 @@ export class SwormNames {
   }
 
   /** Counts names of a section that went straight to cold storage. */
-  arrived(section: SectionId, count: number): void {
+  countColdArrivals(section: SectionId, count: number): void {
     this.#coldArrivalCount += count
     addCount(this.counts, section, count)
     addCount(this.loads, section, count)

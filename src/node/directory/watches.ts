@@ -191,7 +191,7 @@ export class Watches {
         }
         if (current === last) return []
         const events = transitions(last, current)
-        last = current.up !== undefined ? current : { ...current, was: last.up ?? last.was }
+        last = current.up !== undefined ? current : { ...current, lastInstance: last.up ?? last.lastInstance }
         return events
       }
       return { first: eventOf(last, undefined), next }
@@ -201,7 +201,7 @@ export class Watches {
   #stateOf(sworm: string, name: string, last: MonitorState | undefined, processName: string | undefined): MonitorState {
     const slot = this.#index.resolve(sworm, name)
     const top = slot?.top
-    const before = last?.up ?? last?.was
+    const before = last?.up ?? last?.lastInstance
     const down = (reason: DownReason, isFinal: boolean): MonitorState => ({ up: undefined, reason, isFinal })
     if (slot !== undefined && top !== undefined) {
       if (this.#index.isGone(top.section)) return down(top.claim.mode === "adopted" ? "OwnerGone" : "NodeLost", false)
@@ -267,7 +267,7 @@ interface RunningInstance {
 interface MonitorState {
   readonly up: RunningInstance | undefined
   /** The last known instance, while no node runs the process. */
-  readonly was?: RunningInstance | undefined
+  readonly lastInstance?: RunningInstance | undefined
   readonly reason: ChangeReason
   readonly isFinal: boolean
 }
@@ -284,7 +284,7 @@ const transitions = (last: MonitorState, current: MonitorState): ReadonlyArray<M
   if (before === undefined || current.up === undefined) {
     const isSame = before === undefined && current.up === undefined && last.reason === current.reason &&
       last.isFinal === current.isFinal
-    return isSame ? [] : [eventOf(current, before ?? last.was)]
+    return isSame ? [] : [eventOf(current, before ?? last.lastInstance)]
   }
   const { held, ref } = current.up
   const previous = before.held

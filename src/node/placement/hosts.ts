@@ -14,9 +14,9 @@ const MAX_CACHED_LISTS = 1000
 
 /** Counts the processes of one sworm on a node. */
 export interface Loads {
-  readonly held: (section: SectionId) => number
+  readonly running: (section: SectionId) => number
   /** Counts the processes that the node has, plus those whose registrations are in progress. */
-  readonly given: (section: SectionId) => number
+  readonly assigned: (section: SectionId) => number
 }
 
 /** A member as placement sees it. */
@@ -41,7 +41,7 @@ export class Host implements Candidate {
   }
 
   get load(): number {
-    return this.#loads.given(this.section)
+    return this.#loads.assigned(this.section)
   }
 
   get hasRoom(): boolean {
@@ -50,14 +50,14 @@ export class Host implements Candidate {
 
   /** Whether the node is full even without the registrations in progress, which may still fail. */
   get isFull(): boolean {
-    return this.#loads.held(this.section) >= this.max
+    return this.#loads.running(this.section) >= this.max
   }
 }
 
 export interface HostsOfSworm {
   readonly all: ReadonlyArray<Host>
   /** The hosts that aren't cordoned. If no host is cordoned, this is the same array as `all`. */
-  readonly open: ReadonlyArray<Host>
+  readonly uncordoned: ReadonlyArray<Host>
 }
 
 interface CachedHosts extends HostsOfSworm {
@@ -88,13 +88,13 @@ export class Hosts {
 
   /** Members that host a sworm, or one of its types. */
   of(sworm: string, type?: string): ReadonlyArray<Host> {
-    return this.known(sworm, type).all
+    return this.listsOf(sworm, type).all
   }
 
   /** Returns the hosts that may get new processes. Cordoned hosts are returned only if all hosts are cordoned. */
   candidates(sworm: string, type?: string): ReadonlyArray<Host> {
-    const { all, open } = this.known(sworm, type)
-    return open.length > 0 ? open : all
+    const { all, uncordoned } = this.listsOf(sworm, type)
+    return uncordoned.length > 0 ? uncordoned : all
   }
 
   /** This node, if it hosts the sworm and the type. */
@@ -112,7 +112,7 @@ export class Hosts {
    * Returns the host lists of a sworm or a type. The arrays stay identical until the members or their offers change,
    * but the loads in them are always current.
    */
-  known(sworm: string, type?: string): HostsOfSworm {
+  listsOf(sworm: string, type?: string): HostsOfSworm {
     const view = this.#parts.members.view()
     const generation = this.#parts.directory.generation(sworm)
     const last = type === undefined ? this.#lastOfSworm : this.#lastOfType
@@ -128,8 +128,8 @@ export class Hosts {
     const cachedLists = this.#cachedLists.get(key)
     if (cachedLists?.view === view && cachedLists.generation === generation) return cachedLists
     const loads: Loads = {
-      held: (section) => this.#runningCount(sworm, section),
-      given: (section) => this.load(sworm, section)
+      running: (section) => this.#runningCount(sworm, section),
+      assigned: (section) => this.load(sworm, section)
     }
     const all = view.active.flatMap((member) => {
       const section = sectionOf(member)
@@ -137,8 +137,8 @@ export class Hosts {
       if (offer === undefined || (type !== undefined && !offer.types.includes(type))) return []
       return [new Host(member, section, offer.maxChildren, loads)]
     })
-    const open = all.some(({ isCordoned }) => isCordoned) ? all.filter(({ isCordoned }) => !isCordoned) : all
-    const hosts = { sworm, type, view, generation, all, open }
+    const uncordoned = all.some(({ isCordoned }) => isCordoned) ? all.filter(({ isCordoned }) => !isCordoned) : all
+    const hosts = { sworm, type, view, generation, all, uncordoned }
     // The cache needs a bound, because peers can send any type names.
     if (this.#cachedLists.size > MAX_CACHED_LISTS) this.#cachedLists.clear()
     this.#cachedLists.set(key, hosts)

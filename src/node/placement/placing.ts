@@ -30,17 +30,17 @@ export class Placing {
   #hostsOf({ id, names }: Hosted, name: string, type: string): HostsOfSworm {
     const { directory, hosts } = this.#parts
     const hasSends = names === "durable" && directory.view(id, name).claims[0]?.claim.extras?.hasSends === true
-    return hosts.known(id, hasSends ? markedType(type) : type)
+    return hosts.listsOf(id, hasSends ? markedType(type) : type)
   }
 
   /** Returns the candidates for a name. Cordoned hosts are included only if the placement accepts no other host. */
   #candidatesFor(hosted: Hosted, name: string, type: string): ReadonlyArray<Host> {
-    const { all, open } = this.#hostsOf(hosted, name, type)
-    if (open === all) return all
+    const { all, uncordoned } = this.#hostsOf(hosted, name, type)
+    if (uncordoned === all) return all
     const isAccepted = hosted.placement.isSticky === true
-      ? open.some((host) => this.mayHave(hosted, name, host))
-      : this.pick(hosted, name, open) !== undefined
-    return isAccepted ? open : all
+      ? uncordoned.some((host) => this.mayHave(hosted, name, host))
+      : this.pick(hosted, name, uncordoned) !== undefined
+    return isAccepted ? uncordoned : all
   }
 
   /** Whether this node is cordoned, and another candidate is not. */
@@ -97,7 +97,12 @@ export class Placing {
     excludedIds: ReadonlyArray<string> = NO_NODES
   ): Candidate | undefined {
     if (!this.#mayPlace(hosted, type)) return undefined
-    return this.#pickWithCapacity(hosted, name, excluding(this.#hostsOf(hosted, name, type).open, excludedIds), "")
+    return this.#pickWithCapacity(
+      hosted,
+      name,
+      excluding(this.#hostsOf(hosted, name, type).uncordoned, excludedIds),
+      ""
+    )
   }
 
   /**

@@ -11,7 +11,7 @@ export const takesSends = (directory: Offers, sworm: string, section: SectionId)
   directory.offer(sworm, section)?.types.some((type) => unmarkedType(type) !== type) === true
 
 /** Whether the claim of a process has the mark `hasSends`. */
-export const isMarked = (directory: Offers, sworm: string, name: string): boolean =>
+export const hasSendsMark = (directory: Offers, sworm: string, name: string): boolean =>
   directory.firstClaim(sworm, name)?.extras?.hasSends === true
 
 const HAS_SENDS = "it has stored sends or senders"
@@ -23,7 +23,7 @@ export const whyHostDropsSends = (
   name: string,
   section: SectionId
 ): string | undefined =>
-  isMarked(directory, sworm, name) && directory.offer(sworm, section) !== undefined &&
+  hasSendsMark(directory, sworm, name) && directory.offer(sworm, section) !== undefined &&
     !takesSends(directory, sworm, section)
     ? `${HAS_SENDS}, which that node would erase: it lacks names: "durable"`
     : undefined
@@ -39,7 +39,7 @@ export const whyHostsDropSends = (
   name: string,
   excludedId?: string
 ): string | undefined => {
-  if (!isMarked(directory, sworm, name)) return undefined
+  if (!hasSendsMark(directory, sworm, name)) return undefined
   const otherHosts = hosts.of(sworm).filter(({ id }) => id !== excludedId)
   return otherHosts.length === 0 || otherHosts.some(({ section }) => takesSends(directory, sworm, section))
     ? undefined

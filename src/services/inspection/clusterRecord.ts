@@ -4,7 +4,7 @@
  * members, so a visitor gets no records.
  */
 import { Effect } from "effect"
-import { isUsual, type LoggedEvent } from "../../node/eventLog.ts"
+import { isRoutine, type LoggedEvent } from "../../node/eventLog.ts"
 import { RECORDED_MINUTES, type RecordedMessage } from "../../process/recordedCalls.ts"
 import { isGone, type MemberRecord } from "../../protocol/rules/members.ts"
 import { Method } from "../../messaging/requests/table.ts"
@@ -88,7 +88,7 @@ class CachedRecord {
     if (events.length === 0) return
     for (const event of events) this.#events.set(`${section} ${event.id}`, event)
     // Routine events are dropped first, so that important events stay longest.
-    for (const mayDrop of [isUsual, () => true]) {
+    for (const mayDrop of [isRoutine, () => true]) {
       for (const [key, event] of this.#events) {
         if (this.#events.size > MAX_EVENTS && mayDrop(event)) this.#events.delete(key)
       }

@@ -15,7 +15,7 @@ import type { Core } from "../../node/core.ts"
 import { UNREADABLE_RECORD } from "../../storage/names/storeAccess.ts"
 import type { DurableEntry } from "../../Registry.ts"
 import { registrarOf } from "../../registry/registrarOf.ts"
-import { isMarked } from "../../node/placement/sendHosts.ts"
+import { hasSendsMark } from "../../node/placement/sendHosts.ts"
 import { whyTypeIsMissing } from "../../node/placement/missingTypes.ts"
 import { whyWaiting } from "../../supervisor/whyWaiting.ts"
 import { findAsleep } from "./sleepingNames.ts"
@@ -132,7 +132,7 @@ export const localExplanation = (
   const moveTarget = process === undefined
     ? holder !== undefined && home !== undefined && home !== holder.node && !isHolderCordoned ? home : undefined
     : redistribution.target(process)
-  const offeredType = type !== undefined && isMarked(directory, sworm, primary) ? markedType(type) : type
+  const offeredType = type !== undefined && hasSendsMark(directory, sworm, primary) ? markedType(type) : type
   return {
     name: primary,
     home,

@@ -130,7 +130,7 @@ export const inspectedMembership: Effect.Effect<Membership, never, Membership> =
 
 export const insideOf = (engine: InspectedParts): Inside => {
   const { core, durable, readiness, recorder } = engine
-  const { ended, parts: { directory, dispatch, members, memory, processes, timings } } = core
+  const { shutdownLosses, parts: { directory, dispatch, members, memory, processes, timings } } = core
   return {
     outside: () => members.outside?.(),
     ...makeConditions(engine),
@@ -146,7 +146,7 @@ export const insideOf = (engine: InspectedParts): Inside => {
     obstacles: () => obstaclesOf(engine),
     setObstacles: (found) => void (core.reports.obstacles = found),
     forget: (id) => forgetMember(core, id),
-    ended: () => ended,
+    ended: () => shutdownLosses,
     sworms: () => directory.sworms(),
     names: (sworm) => countPresent(directory, sworm),
     isStored: (sworm) => directory.isStored(sworm),

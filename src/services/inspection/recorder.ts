@@ -34,7 +34,7 @@ export class Recorder {
     this.#nextSlot = this.slot
     this.#lastActiveMs = core.parts.nowMs()
     core.parts.timings.recorded.worked.listen(this.#wake)
-    core.reports.log.worked.listen(this.#wake)
+    core.reports.log.activity.listen(this.#wake)
   }
 
   /** The number of the current period. It follows the wall clock, so that the periods of all nodes begin together. */

@@ -26,7 +26,7 @@ it("a sworm with many names in cold storage finds each of its slots, while they 
   const sworm = new SwormNames("Things")
   const slots = Array.from({ length: 3000 }, (_, at) => new Slot("Things", `größe ${at}`))
   for (const [at, slot] of slots.entries()) {
-    if (at === 100) sworm.arrived("1/a", 1e6)
+    if (at === 100) sworm.countColdArrivals("1/a", 1e6)
     assert.isUndefined(sworm.slot(slot.name))
     sworm.add(slot)
     assert.strictEqual(sworm.slot(slot.name), slot)
