@@ -7,7 +7,7 @@ import { maxPayload } from "./server.ts"
 import { startTimeout } from "./timers.ts"
 import { type GetTls, PARTIAL_CHAIN } from "./tls.ts"
 
-export interface SocketOptions {
+export interface SocketSettings {
   readonly maxFrameBytes: number
   readonly handshakeTimeoutMs: number
   /** Returns the current TLS settings. If this field is `undefined`, connections are not encrypted. */
@@ -16,7 +16,7 @@ export interface SocketOptions {
 
 const open = (
   address: Address,
-  { handshakeTimeoutMs, maxFrameBytes, getTls }: SocketOptions,
+  { handshakeTimeoutMs, maxFrameBytes, getTls }: SocketSettings,
   rejectUnauthorized: boolean
 ): WebSocket => {
   const { ca, cert, key, name } = getTls?.() ?? {}
@@ -30,17 +30,17 @@ const open = (
   })
 }
 
-export const openSocket = (address: Address, options: SocketOptions): WebSocket => open(address, options, true)
+export const openSocket = (address: Address, options: SocketSettings): WebSocket => open(address, options, true)
 
 /** Explains why the other side's certificate was rejected, if that is why the dial failed. */
-export const tlsProblemOfDial = ({ getTls }: SocketOptions, error: Error): string | undefined =>
+export const tlsProblemOfDial = ({ getTls }: SocketSettings, error: Error): string | undefined =>
   getTls === undefined ? undefined : acceptorTlsProblem(getTls(), error)
 
 /**
  * Returns the options for dialling without TLS, if the peer has no TLS and `tls.optional` permits unencrypted
  * connections.
  */
-export const withoutTls = (options: SocketOptions, tlsProblem: string): SocketOptions | undefined =>
+export const withoutTls = (options: SocketSettings, tlsProblem: string): SocketSettings | undefined =>
   tlsProblem === missingTlsMessage("acceptor") && options.getTls?.().optional === true
     ? { ...options, getTls: undefined }
     : undefined
@@ -49,7 +49,7 @@ export const withoutTls = (options: SocketOptions, tlsProblem: string): SocketOp
  * Sends a node the reason why it was rejected. A failed TLS handshake can't carry a message, so the node is dialled
  * again without verification. That connection only delivers the reason, and nothing is read from it.
  */
-export const reportTlsProblem = (address: Address, options: SocketOptions, detail: string): WebSocket => {
+export const reportTlsProblem = (address: Address, options: SocketSettings, detail: string): WebSocket => {
   const hasNoTls = detail === missingTlsMessage("acceptor")
   const socket = open(address, hasNoTls ? { ...options, getTls: undefined } : options, false)
   socket.on("error", () => socket.terminate())

@@ -28,7 +28,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "moved-secret-shown",
     what: "a secret is looked for in its decoded place, although a transformation has moved it",
     rule: "workflows",
-    edits: edit("adapters/workflow/secrets.ts", "if (ast.encoding !== undefined) return WHOLE", ""),
+    edits: edit("adapters/workflow/secrets.ts", "if (ast.encoding !== undefined) return WHOLE_VALUE", ""),
     test: [reasons, "a secret in"]
   },
   {
