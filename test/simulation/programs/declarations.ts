@@ -3,7 +3,7 @@ import { Context, Cron, Effect, Layer, Schedule, Schema } from "effect"
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { Collection, Index, Placement, Process, Sends, Sworm, SwormError, Versions, View } from "@sworm/sworm"
-import { type FaultKind, hasOperation, leaseOf, type Program, storesEachTurn } from "./program.ts"
+import { type FaultKind, hasOperation, leaseOf, type Program, QUORUM, storesEachTurn } from "./program.ts"
 
 /** The deploys whose changes the code of a node has. */
 export type Release = ReadonlyArray<FaultKind>
@@ -41,7 +41,7 @@ const protocol = [
 ] as const
 
 const PLACEMENTS = {
-  quorum: Placement.quorum(2),
+  quorum: Placement.quorum(QUORUM),
   keepMajority: Placement.keepMajority(),
   keepOldest: Placement.keepOldest(),
   downAll: Placement.downAll(),

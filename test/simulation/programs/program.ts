@@ -190,6 +190,9 @@ export const isOneOf = <A>(value: A, list: ReadonlyArray<NoInfer<A>>): boolean =
 export const storesEachTurn = ({ durable, options }: Pick<Program, "durable" | "options">): boolean =>
   durable && typeof options.snapshot?.every !== "number"
 
+/** The number of nodes that the placement `"quorum"` needs. */
+export const QUORUM = 2
+
 export const hasQuorum = ({ options }: Program): boolean =>
   isOneOf(options.placement, ["quorum", "keepMajority", "keepOldest", "downAll"])
 

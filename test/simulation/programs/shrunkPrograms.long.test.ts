@@ -1991,3 +1991,93 @@ holds("a brutal shutdown logs the first change that outlives its node", {
     { node: 0, atMs: 60, body: [{ kind: "call", target: "t", body: [] }] }
   ]
 })
+
+holds("a change of metadata precedes the second instance of a partition", {
+  seed: 71083,
+  backend: "gossip",
+  durable: false,
+  nodes: 3,
+  storeMs: 2,
+  names: ["p", "q", "r"],
+  options: { reentrant: true },
+  hooks: [],
+  clients: [
+    {
+      node: 2,
+      atMs: 1500,
+      body: [
+        {
+          kind: "call",
+          target: "r",
+          body: [
+            {
+              kind: "call",
+              target: "self",
+              body: [
+                {
+                  kind: "call",
+                  target: "self",
+                  body: [
+                    {
+                      kind: "fault",
+                      target: "self",
+                      fault: { kind: "offline", forMs: 40000, isLocal: true }
+                    }
+                  ]
+                }
+              ]
+            }
+          ]
+        }
+      ]
+    },
+    {
+      node: 0,
+      atMs: 5000,
+      body: [{ kind: "call", target: "p", body: [{ kind: "setMetadata", target: "q" }] }]
+    }
+  ]
+})
+
+holds("two of three nodes leave a sworm that needs a quorum", {
+  seed: 71389,
+  backend: "gossip",
+  durable: false,
+  nodes: 3,
+  storeMs: 2,
+  names: ["r", "s"],
+  options: { placement: "quorum" },
+  hooks: [],
+  clients: [
+    {
+      node: 2,
+      atMs: 0,
+      body: [
+        {
+          kind: "call",
+          target: "r",
+          body: [
+            {
+              kind: "after",
+              key: 0,
+              ms: 5,
+              body: [
+                { kind: "read", target: "s", body: [{ kind: "call", target: "r", body: [] }] },
+                {
+                  kind: "every",
+                  key: 1,
+                  ms: 1210,
+                  body: [
+                    { kind: "fault", target: "self", fault: { kind: "restartNode", forMs: 3000 } },
+                    { kind: "fault", target: "s", fault: { kind: "restartNode", forMs: 500 } }
+                  ]
+                }
+              ]
+            },
+            { kind: "mark" }
+          ]
+        }
+      ]
+    }
+  ]
+})

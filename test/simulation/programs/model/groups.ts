@@ -4,7 +4,7 @@ import * as P from "../program.ts"
 import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { type Allowance, each, type Rule } from "./rule.ts"
-import { extended, is, isStart, KILLS, since, STOPPING, STORE_OUTAGES } from "./terms.ts"
+import { extended, is, ISOLATING, isStart, KILLS, since, STOPPING, STORE_OUTAGES } from "./terms.ts"
 
 const changesOf = (
   facts: Facts,
@@ -58,7 +58,11 @@ const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
     "other-setups",
     "The surviving instance gets the groups, links and aliases of both instances, and the metadata of one."
   ],
-  applies: (change, { faults, program }) => !P.storesEachTurn(program) && faults.isSplit(change.target, change)
+  applies: (change, { faults, program }) => {
+    // The other side may start its instance only later in the same partition.
+    const endMs = Math.max(change.endMs, ...faults.during(change, ISOLATING).map(({ endMs }) => endMs))
+    return !P.storesEachTurn(program) && faults.isSplit(change.target, { ...change, endMs })
+  }
 }, {
   id: "outage during a partition",
   cites: ["other-setups", "a change made during a database outage can override a later change from the other side."],

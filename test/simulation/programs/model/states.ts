@@ -116,14 +116,14 @@ const WITHOUT_HANDOFF: Allowance<Step> = {
 }
 
 /** Whether another node was ready to take the processes of a leaving node throughout its shutdown. */
-const hasTarget = (leaving: Uptime, { faults, history }: Facts): boolean => {
+const hasTarget = (leaving: Uptime, { faults, history, program }: Facts): boolean => {
   const shutdown = { startMs: leaving.leavingMs, endMs: leaving.endMs }
   const isCutOff = (node: string): boolean => faults.onNode(node, shutdown, [...ROUGH, "failingInit"]).length > 0
   return !isCutOff(leaving.node) && !faults.losesLease(leaving.node, shutdown) &&
-    history.uptimes.some((other) =>
-      other.readyMs < shutdown.startMs && Math.min(other.leavingMs, other.endMs) > shutdown.endMs &&
-      !isCutOff(other.node)
-    )
+    history.uptimes.filter((other) =>
+        other.readyMs < shutdown.startMs && Math.min(other.leavingMs, other.endMs) > shutdown.endMs &&
+        !isCutOff(other.node)
+      ).length >= (program.options.placement === "quorum" ? P.QUORUM : 1)
 }
 
 const leavingHoldersOf = (mark: Step, facts: Facts): ReadonlyArray<Uptime> =>
