@@ -147,11 +147,13 @@ const ofStores = (): ReadonlyArray<Limit> => [
   [
     "the timeout of a request to the snapshot store",
     `${time("src/storage/snapshots/storeRequests.ts", "TIMEOUT_MS")}, growing to ` +
-    `${time(PATIENCE, "LONGEST_MS")} while the store is slow`
+    `${time(PATIENCE, "MAX_TIMEOUT_MS")} while the store is slow`
   ],
   [
     "the timeout of the write that commits a call",
-    `${time(PATIENCE, "LONGEST_MS")}, or ${time(PATIENCE, "LONGEST_QUEUED_MS")} while the store's queue makes progress`
+    `${time(PATIENCE, "MAX_TIMEOUT_MS")}, or ${
+      time(PATIENCE, "MAX_QUEUED_WRITE_MS")
+    } while the store's queue makes progress`
   ],
   ["a state in the PostgreSQL snapshot store", bytes("adapters/sql/GroupCommit.ts", "POSTGRES_ROW_BYTES_MAX")],
   [

@@ -82,7 +82,7 @@ export class Slot {
   /** The highest-ranking claim according to `compareClaims`, whether or not its process is serving. */
   get first(): Claim | undefined {
     const { only } = this
-    // fast path for one entry without a tombstone, as nearly all names have
+    // Nearly all names have one entry and no tombstone, so this case avoids building the view.
     return this.isEmpty || (only !== undefined && only.tombstone === undefined)
       ? only?.claim
       : this.view.claims[0]?.claim
@@ -102,7 +102,7 @@ export class Slot {
     if (this.#top !== null) return this.#top
     if (this.isEmpty) return this.#top = undefined
     const { only } = this
-    // fast path for one entry without a tombstone, as nearly all names have
+    // Nearly all names have one entry and no tombstone, so this case avoids building the view.
     if (only?.claim !== undefined && only.tombstone === undefined) {
       return this.#top = only.claim.mode === "released" ? undefined : { section: this.#section!, claim: only.claim }
     }
