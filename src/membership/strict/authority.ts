@@ -406,8 +406,10 @@ export class StoreAuthority implements Authority {
   admits(process: LocalProcess, epoch: number): boolean {
     const key = nameKey(process.sworm, process.name)
     // Until the first claim is stored, an outage would free the name, and a second registration would compete with this
-    // process's state. A cached process needn't wait, since its row prevents that.
-    const awaitsClaim = this.isNew(process.sworm, process.name) && !process.snapshots?.storage.isCached(process)
+    // process's state. After a failover, the next holder wouldn't know that this node has a state to fetch. A cached process
+    // needn't wait, since its row prevents both.
+    const lacksClaim = this.isNew(process.sworm, process.name) || !this.#parts.sections.hasAcceptedClaim(key)
+    const awaitsClaim = lacksClaim && !process.snapshots?.storage.isCached(process)
     if (this.#isOwnedHere(key) && this.holds() && !awaitsClaim) {
       this.#waitingProcesses.delete(key)
       return true
@@ -435,6 +437,11 @@ export class StoreAuthority implements Authority {
   /** Called when the owner of a name has changed. A waiting process starts serving if this node is the new owner. */
   ownerChanged(name: string): void {
     this.#namesToSweep.add(name)
+    this.admitWaiting(name)
+  }
+
+  /** Lets the process that waits for a name try to serve again. */
+  admitWaiting(name: string): void {
     const waiting = this.#waitingProcesses.get(name)
     if (waiting === undefined || !this.#isOwnedHere(name) || !this.holds()) return
     this.#waitingProcesses.delete(name)

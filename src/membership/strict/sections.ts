@@ -38,6 +38,8 @@ export interface SectionsParts {
   readonly store: string
   /** Called when this node has written a live or adopted claim. */
   readonly onClaimed: (key: string) => void
+  /** Called when the store has accepted a claim of this node for a name of which it had none. */
+  readonly onFirstAccepted: (key: string) => void
   readonly replica: Replica
   readonly layout: Layout
   readonly mirror: Mirror
@@ -109,6 +111,7 @@ export class StoreSections implements Contract {
       writes: [entry, ...moveStateDeletions, { put: layout.version(own), value: encodeVersion(version) }],
       isWanted: () => this.#isLatest(key, version),
       onDone: (_, deleted) => {
+        const isFirst = mode === "live" && !this.hasAcceptedClaim(key)
         if (key.startsWith("n")) {
           if (this.#isLateTombstone(key, value as NameEntry | undefined, deleted)) {
             remember(this.#lateTombstoneVersions, version)
@@ -119,10 +122,16 @@ export class StoreSections implements Contract {
           if (endsMove) this.#withMoveState.delete(key)
         }
         this.#markSettled(key, version)
+        if (isFirst) this.#parts.onFirstAccepted(key)
       },
       onRefused: (name) => this.#revertRejected(key, version, name === key)
     })
     return this.replica.write(key, value)
+  }
+
+  /** Whether the store has a claim of this node for a name, in any mode. */
+  hasAcceptedClaim(key: string): boolean {
+    return (this.#acceptedEntries.get(key) as NameEntry | undefined)?.claim !== undefined
   }
 
   /** Makes the next live claim of a name delete the state that a move has left in the store. */

@@ -128,7 +128,8 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       ...shared,
       store: store.name,
       replica,
-      onClaimed: (name) => authority.claimed(name)
+      onClaimed: (name) => authority.claimed(name),
+      onFirstAccepted: (name) => authority.admitWaiting(name)
     })
     const authority: StoreAuthority = new StoreAuthority({
       ...shared,

@@ -2081,3 +2081,42 @@ holds("two of three nodes leave a sworm that needs a quorum", {
     }
   ]
 })
+
+holds("a failover serves only once the store has its claim", {
+  seed: 504293,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 100,
+  names: ["u"],
+  options: { snapshot: { every: "call" } },
+  hooks: [{ place: "init", times: 4, body: [{ kind: "sleep", ms: 5500 }] }],
+  clients: [
+    {
+      node: 0,
+      atMs: 150,
+      body: [
+        {
+          kind: "call",
+          target: "u",
+          body: [
+            {
+              kind: "fork",
+              variant: "detached",
+              body: [
+                { kind: "fault", target: "self", fault: { kind: "offline", forMs: 15000 } },
+                {
+                  kind: "fault",
+                  target: "self",
+                  ms: 13500,
+                  fault: { kind: "databaseOutage", forMs: 40000 }
+                }
+              ]
+            }
+          ]
+        }
+      ]
+    },
+    { node: 0, atMs: 5000, body: [{ kind: "call", target: "u", body: [{ kind: "mark" }] }] }
+  ]
+})

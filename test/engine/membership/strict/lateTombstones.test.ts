@@ -80,6 +80,7 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
       mirror,
       commits,
       onClaimed: nothing,
+      onFirstAccepted: nothing,
       onRefused: nothing
     })
     const authority = new StoreAuthority({

@@ -81,6 +81,7 @@ const make = ({ deadlines = new Alarms(() => 0, () => {}), ttlSeconds = 1 } = {}
     mirror,
     commits,
     onClaimed: nothing,
+    onFirstAccepted: nothing,
     onRefused: nothing
   })
   const names: StoreAuthority = new StoreAuthority({
