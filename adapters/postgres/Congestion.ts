@@ -1,42 +1,49 @@
 /**
- * Extends time limits while the server answers slowly. A timeout replaces the connection, and on a congested link the round trips of
- * a login take longer than a lease lasts.
+ * Extends timeouts while the server responds slowly. A timeout replaces the connection, and on a congested link the
+ * round trips of the new login would take longer than a lease lasts.
  */
 import { Effect } from "effect"
 
-const RECENT_MS = 10_000
-/** A limit grows by this multiple of the last slow answer. */
-const TIMES = 2
-/** It grows by at most this multiple of itself, so that a lease still outlasts a dead connection. */
-const GROWTH_MAX = 1.5
+/** How long a slow response continues to extend timeouts. */
+const SLOW_RESPONSE_TTL_MS = 10_000
+/** A timeout is extended by this multiple of the latest slow response time. */
+const EXTENSION_FACTOR = 2
+/** A timeout is extended by at most this multiple of itself, so that a lease still outlasts a dead connection. */
+const EXTENSION_RATIO_MAX = 1.5
 
+/** Tracks the recent response times of a node's connections, and applies timeouts that allow for them. */
 export class Congestion {
   readonly #nowMs: () => number
-  #slow = { tookMs: 0, atMs: 0 }
+  #slowResponse = { tookMs: 0, atMs: 0 }
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
   }
 
-  get #slowMs(): number {
-    return this.#nowMs() - this.#slow.atMs < RECENT_MS ? this.#slow.tookMs : 0
+  get #slowResponseMs(): number {
+    return this.#nowMs() - this.#slowResponse.atMs < SLOW_RESPONSE_TTL_MS ? this.#slowResponse.tookMs : 0
   }
 
-  /** Runs a request, or fails with `late`. Answers to others count until `limitMs` has passed. */
-  limit<A, E, R>(request: Effect.Effect<A, E, R>, limitMs: number, late: () => E): Effect.Effect<A, E, R> {
-    const expired = Effect.sleep(limitMs).pipe(
-      Effect.andThen(() => Effect.sleep(Math.min(GROWTH_MAX * limitMs, TIMES * this.#slowMs))),
-      Effect.andThen(Effect.failSync(late))
+  /**
+   * Runs a request, and fails with `timeoutError` if the request takes too long. The extension is computed after
+   * `limitMs`, so slow responses to other requests extend this timeout until then.
+   */
+  limit<A, E, R>(request: Effect.Effect<A, E, R>, limitMs: number, timeoutError: () => E): Effect.Effect<A, E, R> {
+    const timeout = Effect.sleep(limitMs).pipe(
+      Effect.andThen(() =>
+        Effect.sleep(Math.min(EXTENSION_RATIO_MAX * limitMs, EXTENSION_FACTOR * this.#slowResponseMs))
+      ),
+      Effect.andThen(Effect.failSync(timeoutError))
     )
     return Effect.suspend(() => {
-      const sinceMs = this.#nowMs()
-      return Effect.tap(Effect.raceFirst(request, expired), () => Effect.sync(() => this.#answered(sinceMs)))
+      const sentMs = this.#nowMs()
+      return Effect.tap(Effect.raceFirst(request, timeout), () => Effect.sync(() => this.#recordResponse(sentMs)))
     })
   }
 
-  #answered(sinceMs: number): void {
+  #recordResponse(sentMs: number): void {
     const atMs = this.#nowMs()
-    // a quick answer may have found a gap between two batches
-    if (2 * (atMs - sinceMs) > this.#slowMs) this.#slow = { tookMs: atMs - sinceMs, atMs }
+    // A much quicker response is ignored, because it may only have hit a gap between two large batches.
+    if (2 * (atMs - sentMs) > this.#slowResponseMs) this.#slowResponse = { tookMs: atMs - sentMs, atMs }
   }
 }

@@ -1,9 +1,10 @@
-/** The highest revision that this node has heard of, by its own requests, by notifications or by polling. */
+/** Tracks the highest revision that this node has seen in a response, in a notification or by polling. */
 import { Effect } from "effect"
 
+/** The highest known revision of the store, and the watches that wait for a higher revision. */
 export class LatestRevision {
   #revision = 0
-  readonly #waiting = new Set<{ readonly after: number; readonly resume: () => void }>()
+  readonly #waiters = new Set<{ readonly after: number; readonly resume: () => void }>()
 
   get revision(): number {
     return this.#revision
@@ -12,20 +13,20 @@ export class LatestRevision {
   heard(revision: number): void {
     if (!(revision > this.#revision)) return
     this.#revision = revision
-    for (const waiter of this.#waiting) {
+    for (const waiter of this.#waiters) {
       if (waiter.after >= revision) continue
-      this.#waiting.delete(waiter)
+      this.#waiters.delete(waiter)
       waiter.resume()
     }
   }
 
-  /** Completes when there is a later revision. */
+  /** Completes when a revision higher than `after` is known. */
   beyond(after: number): Effect.Effect<void> {
     return Effect.callback<void>((done) => {
       if (this.#revision > after) return done(Effect.void)
       const waiter = { after, resume: () => done(Effect.void) }
-      this.#waiting.add(waiter)
-      return Effect.sync(() => void this.#waiting.delete(waiter))
+      this.#waiters.add(waiter)
+      return Effect.sync(() => void this.#waiters.delete(waiter))
     })
   }
 }

@@ -1,30 +1,34 @@
 /**
- * What this node has seen of all nodes' leases. A lease ends when its holder hasn't renewed it for its time, by the steady
- * clock of a node that watches it. So no clock is compared with that of another machine, and the server's may jump.
+ * Detects expired leases. A lease expires when its holder hasn't renewed it within its TTL, measured by the monotonic
+ * clock of an observing node. The clocks of different machines are never compared, so the server's clock may jump
+ * without harm.
  */
 
+/** A lease, as a poll has read it from the database. */
 export interface SeenLease {
   readonly id: string
   readonly ttlSeconds: number
-  /** Identifies the last renewal. */
+  /** The server's timestamp of the last renewal. It is only compared for equality. */
   readonly renewed: string
 }
 
+/** Remembers the renewals that this node has observed, in order to detect leases that aren't renewed. */
 export class LeaseWatch {
-  /** The last renewal of each lease, and since when this node has known it. */
-  #seen = new Map<string, { readonly renewed: string; readonly sinceMs: number }>()
+  /** The last renewal of each lease, and the time at which this node first saw that renewal. */
+  #lastRenewals = new Map<string, { readonly renewed: string; readonly sinceMs: number }>()
 
-  /** Returns the leases that have run out, after they were read between these two times. */
-  look(leases: ReadonlyArray<SeenLease>, askedMs: number, answeredMs: number): ReadonlyArray<SeenLease> {
-    const before = this.#seen
-    this.#seen = new Map()
+  /** Records the leases that a query has read between `sentMs` and `respondedMs`, and returns the expired leases. */
+  look(leases: ReadonlyArray<SeenLease>, sentMs: number, respondedMs: number): ReadonlyArray<SeenLease> {
+    const previousRenewals = this.#lastRenewals
+    this.#lastRenewals = new Map()
     return leases.filter((lease) => {
       const { id, renewed, ttlSeconds } = lease
-      const known = before.get(id)
-      const isSame = known?.renewed === renewed
-      // it may have been renewed just before the answer, and was unchanged when this was asked
-      this.#seen.set(id, isSame ? known : { renewed, sinceMs: answeredMs })
-      return isSame && askedMs - known.sinceMs >= ttlSeconds * 1000
+      const lastRenewal = previousRenewals.get(id)
+      const isUnchanged = lastRenewal?.renewed === renewed
+      // The age of a renewal must never be overestimated. The renewal may have happened just before the response that
+      // first showed it, and is only known to be the latest until the current query was sent.
+      this.#lastRenewals.set(id, isUnchanged ? lastRenewal : { renewed, sinceMs: respondedMs })
+      return isUnchanged && sentMs - lastRenewal.sinceMs >= ttlSeconds * 1000
     })
   }
 }

@@ -1,7 +1,10 @@
 /**
- * Logs the slots of a node in. PostgreSQL doesn't notice a closed connection while its session waits for a standby or a lock, nor
- * one that the network has lost. So before a slot gets another session, one spare connection looks for that *orphan*. A server that
- * has replaced a vanished one has none.
+ * Opens sessions for the slots of a node (`SessionSlot.ts`).
+ *
+ * PostgreSQL doesn't notice a closed connection while its session waits for a standby or a lock, and doesn't notice a
+ * connection that the network has lost. Such a session is an _orphan_. Before a slot gets a new session, a spare
+ * connection therefore checks that the slot's previous session is gone. After a failover, the new primary has no
+ * orphans.
  */
 import { Deferred, Effect, Exit, Latch, Scope, Semaphore } from "effect"
 import { Signal } from "../../src/util/signal.ts"
@@ -12,20 +15,29 @@ import { type Login, newTag } from "./TaggedSession.ts"
 import { CONFIGURE_IF_DIRECT, PREPARED_STATEMENTS_MAX } from "./plans.ts"
 
 const CONNECT_MS_MAX = 5000
-/** The server's own limit of a message. The driver's default of 16 MiB applies only to reading, not to writing. */
+/**
+ * The server's own limit on the size of a message. The driver's default of 16 MiB applies only to reading, so a node
+ * could write a value that it can't read back.
+ */
 const MESSAGE_BYTES_MAX = 2 ** 30
-const LOOK_MS = 100
-/** While a login has no answer, another attempt begins this often, and has twice this time. */
-const OVERLAP_MS = 750
-/** After this many looks a slot's login fails. The spare connection is replaced as often, since the primary may have changed. */
-const LOOKS_MAX = 10
+const ORPHAN_CHECK_INTERVAL_MS = 100
+/**
+ * While a login gets no response, further attempts begin at this interval. Each of them times out after twice this
+ * time.
+ */
+const ATTEMPT_INTERVAL_MS = 750
+/**
+ * A slot's login fails after this many checks have found its orphan. The spare connection is replaced after as many
+ * checks, because the primary may have changed.
+ */
+const ORPHAN_CHECKS_MAX = 10
 
-const settled = (config: PgConfig, expectsPooler: boolean): PgConfig => ({
+const withSessionSettings = (config: PgConfig, expectsPooler: boolean): PgConfig => ({
   applicationName: "sworm",
   connectTimeout: CONNECT_MS_MAX,
   keepAlive: "5 seconds",
   ...config,
-  // an interrupted statement is then left alone
+  // With this setting, the driver doesn't cancel an interrupted statement.
   multiplex: true,
   // The driver prepares `LISTEN` whenever it has a cache, which would leave statements in a pooler's sessions.
   preparedStatementCacheSize: expectsPooler ? 0 : PREPARED_STATEMENTS_MAX,
@@ -40,33 +52,37 @@ interface WaitingSlot {
   looks: number
 }
 
-const orphaned = (wait: string): PostgresError =>
+const orphanError = (waitEvent: string): PostgresError =>
   new PostgresError({
     reason: "Timeout",
     operation: "connect",
-    detail: `the server is still busy with a statement that this node has given up (${wait})`
+    detail: `the server is still busy with a statement that this node has given up (${waitEvent})`
   })
 
+/** Opens the sessions of all slots, and carries the signals between the backend's connections and the stores' pool. */
 export class Logins {
-  /** When the server last had too many connections to accept one of the backend, by `performance.now()`. */
+  /** When the server last rejected a login of the backend for lack of connections, by `performance.now()`. */
   backendRefusedMs: number = -Infinity
-  /** Emitted when the server has too many connections to accept even one of the stores. */
+  /** Emitted when the stores have no session, and the server rejects their login for lack of connections. */
   readonly storesRefused: Signal = new Signal()
-  /** When the backend sent the last statement that a connection has lost, by `performance.now()`. */
+  /** When the backend sent the latest statement that was lost with its connection, by `performance.now()`. */
   lostSinceMs: number = -Infinity
-  /** Emitted when the backend has replaced that connection. Others that have had no answer since are probably dead, too. */
+  /**
+   * Emitted when the backend has replaced a lost connection. Other connections that have had no response since
+   * `lostSinceMs` are probably dead, too.
+   */
   readonly replaced: Signal = new Signal()
   readonly #pg: PgModule
   readonly #servers: ReadonlyArray<PgServer>
   readonly #scope: Scope.Scope
-  /** Limits the further attempts of all slots together. */
-  readonly #overlaps = Semaphore.makeUnsafe(2)
+  /** Limits the overlapping login attempts of all slots together. */
+  readonly #extraAttemptPermits = Semaphore.makeUnsafe(2)
   readonly #spareTag = newTag()
-  /** By their tags. */
-  readonly #waiting = new Map<string, WaitingSlot>()
-  readonly #hasWaiting = Latch.makeUnsafe(false)
-  /** Whether the last login has led to a pooler. */
-  #hasMetPooler = false
+  /** The slots that wait until their previous session is gone, by tag. */
+  readonly #waitingSlots = new Map<string, WaitingSlot>()
+  readonly #hasWaitingSlots = Latch.makeUnsafe(false)
+  /** Whether the last login reached a connection pooler rather than the server itself. */
+  #isBehindPooler = false
 
   private constructor(pg: PgModule, servers: ReadonlyArray<PgServer>, scope: Scope.Scope) {
     this.#pg = pg
@@ -77,49 +93,55 @@ export class Logins {
   static make(servers: ReadonlyArray<PgServer>): Effect.Effect<Logins, PostgresError, Scope.Scope> {
     return Effect.gen(function* () {
       const logins = new Logins(yield* loadPg, servers, yield* Effect.scope)
-      yield* Effect.forkScoped(Effect.forever(logins.#hasWaiting.whenOpen(logins.#serve())))
+      yield* Effect.forkScoped(Effect.forever(logins.#hasWaitingSlots.whenOpen(logins.#serveWaitingSlots())))
       return logins
     })
   }
 
+  /** Opens the first session of a slot, which can't have an orphan yet. */
   first(tag: string): PendingLogin {
     return this.#open(this.#servers, tag)
   }
 
-  /** Logs in once the primary has no session with this tag. The orphans of other slots don't delay that. */
+  /**
+   * Opens a later session of a slot, once the primary has no session with this tag. Orphans of other slots don't delay
+   * it.
+   */
   next(tag: string): PendingLogin {
     return Effect.suspend(() => {
       const login = Deferred.makeUnsafe<PendingLogin>()
-      this.#waiting.set(tag, { login, looks: 0 })
-      this.#hasWaiting.openUnsafe()
-      return Effect.flatten(Effect.onInterrupt(Deferred.await(login), () => this.#answer(tag, Effect.interrupt)))
+      this.#waitingSlots.set(tag, { login, looks: 0 })
+      this.#hasWaitingSlots.openUnsafe()
+      return Effect.flatten(Effect.onInterrupt(Deferred.await(login), () => this.#resolveSlot(tag, Effect.interrupt)))
     })
   }
 
   /**
-   * Overlaps up to three attempts. One that begins during a failover may hang although the new primary is there, while a slow one
-   * needs all its time. Only the first attempt can fail the login.
+   * Logs in with up to three overlapping attempts. An attempt that begins during a failover may hang although the new
+   * primary is available, but a slow attempt must not be aborted early. Only the first attempt can fail the login.
    */
   #open(servers: ReadonlyArray<PgServer>, tag: string): PendingLogin {
     return Effect.suspend(() => {
-      const opened: Array<Login> = []
+      const openedLogins: Array<Login> = []
       let attempts = 0
-      // Each attempt begins with the next server, since the first one may be the silent one.
+      // Each attempt begins with a different server, because the first server may be the unresponsive one.
       const attempt = Effect.suspend(() => {
-        const at = attempts++ % servers.length
-        const login = this.#attempt([...servers.slice(at), ...servers.slice(0, at)], tag)
-        return Effect.tap(login, (one) => Effect.sync(() => opened.push(one)))
+        const serverIndex = attempts++ % servers.length
+        const login = this.#attempt([...servers.slice(serverIndex), ...servers.slice(0, serverIndex)], tag)
+        return Effect.tap(login, (opened) => Effect.sync(() => openedLogins.push(opened)))
       })
-      const limited = Effect.timeout(Effect.catch(attempt, () => Effect.never), 2 * OVERLAP_MS)
-      const further = Effect.eventually(Effect.andThen(Effect.yieldNow, this.#overlaps.withPermit(limited)))
-      const won = Effect.raceAllFirst([
+      const timedAttempt = Effect.timeout(Effect.catch(attempt, () => Effect.never), 2 * ATTEMPT_INTERVAL_MS)
+      const extraAttempts = Effect.eventually(
+        Effect.andThen(Effect.yieldNow, this.#extraAttemptPermits.withPermit(timedAttempt))
+      )
+      const firstLogin = Effect.raceAllFirst([
         attempt,
-        Effect.delay(further, OVERLAP_MS),
-        Effect.delay(further, 2 * OVERLAP_MS)
+        Effect.delay(extraAttempts, ATTEMPT_INTERVAL_MS),
+        Effect.delay(extraAttempts, 2 * ATTEMPT_INTERVAL_MS)
       ])
-      return Effect.onExit(won, (exit) => {
-        const surplus = opened.filter((login) => exit._tag === "Failure" || login !== exit.value)
-        return Effect.forEach(surplus, ({ close }) => close, { discard: true })
+      return Effect.onExit(firstLogin, (exit) => {
+        const surplusLogins = openedLogins.filter((login) => exit._tag === "Failure" || login !== exit.value)
+        return Effect.forEach(surplusLogins, ({ close }) => close, { discard: true })
       })
     })
   }
@@ -128,58 +150,67 @@ export class Logins {
     return Effect.flatMap(Scope.fork(this.#scope), (scope) => {
       const close = Scope.close(scope, Exit.void)
       const login = Effect.gen({ self: this }, function* () {
-        const expectsPooler = this.#hasMetPooler
-        const driver = yield* openReadCommitted(this.#pg, servers, (config) => settled(config, expectsPooler), tag)
-        const direct = yield* ask(driver, tag + CONFIGURE_IF_DIRECT, [String(driver.processId)], "connect")
-        this.#hasMetPooler = direct.length === 0
-        if (this.#hasMetPooler && !expectsPooler) return yield* Effect.andThen(close, this.#attempt(servers, tag))
-        return { driver, close, isDirect: direct.length > 0 }
+        const expectsPooler = this.#isBehindPooler
+        const driver = yield* openReadCommitted(
+          this.#pg,
+          servers,
+          (config) => withSessionSettings(config, expectsPooler),
+          tag
+        )
+        const directRows = yield* ask(driver, tag + CONFIGURE_IF_DIRECT, [String(driver.processId)], "connect")
+        this.#isBehindPooler = directRows.length === 0
+        if (this.#isBehindPooler && !expectsPooler) return yield* Effect.andThen(close, this.#attempt(servers, tag))
+        return { driver, close, isDirect: directRows.length > 0 }
       })
       return Effect.onError(Scope.provide(login, scope), () => close)
     })
   }
 
-  #answer(tag: string, login: PendingLogin): Effect.Effect<unknown> {
-    const slot = this.#waiting.get(tag)
-    this.#waiting.delete(tag)
-    if (this.#waiting.size === 0) this.#hasWaiting.closeUnsafe()
+  #resolveSlot(tag: string, login: PendingLogin): Effect.Effect<unknown> {
+    const slot = this.#waitingSlots.get(tag)
+    this.#waitingSlots.delete(tag)
+    if (this.#waitingSlots.size === 0) this.#hasWaitingSlots.closeUnsafe()
     return slot === undefined ? Effect.void : Deferred.succeed(slot.login, login)
   }
 
   /** Serves the waiting slots with one spare connection. */
-  #serve(): Effect.Effect<unknown> {
-    const served = Effect.gen({ self: this }, function* () {
+  #serveWaitingSlots(): Effect.Effect<unknown> {
+    const serveSlots = Effect.gen({ self: this }, function* () {
       const spare = yield* this.#open(this.#servers, this.#spareTag)
-      // the slots may have timed out on the locks of a lost node
+      // The slots may have timed out on locks that a lost node still holds.
       yield* Effect.onError(endAbandoned(spare.driver, this.#spareTag), () => spare.close)
-      for (let looks = 0; looks < LOOKS_MAX && this.#waiting.size > 0; looks++) {
-        if (yield* Effect.onError(this.#look(spare), () => spare.close)) return
-        yield* Effect.sleep(LOOK_MS)
+      for (let checks = 0; checks < ORPHAN_CHECKS_MAX && this.#waitingSlots.size > 0; checks++) {
+        if (yield* Effect.onError(this.#admitSlots(spare), () => spare.close)) return
+        yield* Effect.sleep(ORPHAN_CHECK_INTERVAL_MS)
       }
-      // the server takes a moment to end the session
-      yield* Effect.andThen(spare.close, Effect.sleep(LOOK_MS))
+      // The server takes a moment to end the session.
+      yield* Effect.andThen(spare.close, Effect.sleep(ORPHAN_CHECK_INTERVAL_MS))
     })
     return Effect.catchCause(
-      served,
-      (cause) => Effect.forEach([...this.#waiting.keys()], (tag) => this.#answer(tag, Effect.failCause(cause)))
+      serveSlots,
+      (cause) =>
+        Effect.forEach([...this.#waitingSlots.keys()], (tag) => this.#resolveSlot(tag, Effect.failCause(cause)))
     )
   }
 
-  /** Admits the slots that have no orphan. The last one takes the spare connection, and the result tells whether it has. */
-  #look(spare: Login): Effect.Effect<boolean, PostgresError> {
+  /**
+   * Lets the slots without an orphan log in. The last waiting slot takes over the spare connection, and the result is
+   * `true` if that has happened.
+   */
+  #admitSlots(spare: Login): Effect.Effect<boolean, PostgresError> {
     return Effect.gen({ self: this }, function* () {
-      const slots = [...this.#waiting]
+      const slots = [...this.#waitingSlots]
       const orphans = yield* findOrphans(spare.driver, this.#spareTag, slots.map(([tag]) => tag))
       const primary = { label: "", configs: [Effect.succeed(spare.driver.config)] }
       for (const [tag, slot] of slots) {
-        const wait = orphans.get(tag)
-        if (wait !== undefined) {
-          if (++slot.looks >= LOOKS_MAX) yield* this.#answer(tag, Effect.fail(orphaned(wait)))
-        } else if (this.#waiting.size === 1 && this.#waiting.has(tag)) {
-          // with the spare's tag, the next look would end it as an orphan
+        const waitEvent = orphans.get(tag)
+        if (waitEvent !== undefined) {
+          if (++slot.looks >= ORPHAN_CHECKS_MAX) yield* this.#resolveSlot(tag, Effect.fail(orphanError(waitEvent)))
+        } else if (this.#waitingSlots.size === 1 && this.#waitingSlots.has(tag)) {
+          // If the session kept the spare's tag, the next check would terminate it as an orphan.
           yield* retag(spare.driver, tag)
-          return yield* Effect.as(this.#answer(tag, Effect.succeed(spare)), true)
-        } else yield* this.#answer(tag, this.#open([primary], tag))
+          return yield* Effect.as(this.#resolveSlot(tag, Effect.succeed(spare)), true)
+        } else yield* this.#resolveSlot(tag, this.#open([primary], tag))
       }
       return false
     })

@@ -28,7 +28,7 @@ export interface StoreClientOptions {
 /** The options of `Postgres.layerClient`. */
 export interface ClientBackendOptions extends StoreOptions, StoreClientOptions {}
 
-/** Where the server is, and how to connect to it. */
+/** The address of the server, and the settings for connecting to it. */
 export interface PostgresServerOptions {
   /**
    * The connection URL in libpq's format, such as `postgres://user:password@10.0.0.9/shop?sslmode=require`. If you pass
@@ -52,7 +52,7 @@ export interface SqlClientOptions extends PostgresServerOptions {
 export interface PostgresSsl {
   /** The certificate authorities to trust. Default: those of the runtime. */
   readonly ca?: string | ReadonlyArray<string> | undefined
-  /** A client certificate, for servers that ask for one. */
+  /** A client certificate, for servers that require one. */
   readonly cert?: string | undefined
   /** The private key of `cert`. */
   readonly key?: string | Redacted.Redacted | undefined
@@ -60,7 +60,7 @@ export interface PostgresSsl {
   readonly passphrase?: string | Redacted.Redacted | undefined
   /** The name that the server's certificate must have. Default: the host of the address. */
   readonly servername?: string | undefined
-  /** With `false` any certificate is accepted, as with `sslmode=require`. Default `true`. */
+  /** With `false`, any certificate is accepted, as with `sslmode=require`. Default `true`. */
   readonly rejectUnauthorized?: boolean | undefined
 }
 
@@ -70,14 +70,17 @@ export interface PostgresBackendOptions extends ClientBackendOptions, PostgresSe
 /** An address like `postgres://user:password@host/database`. */
 export type PostgresAddress = string | Redacted.Redacted
 
-const REQUEST_SHARE = 0.25
+/** The default timeout of a request, as a fraction of the lease's TTL. */
+const REQUEST_TTL_FRACTION = 0.25
 const REQUEST_MS_MAX = 2000
-const POLL_MS = 100
+const DEFAULT_POLL_MS = 100
 
-const millis = (input: Duration.Input | undefined, otherwise: number): number =>
-  input === undefined ? otherwise : Duration.toMillis(Duration.fromInputUnsafe(input))
+const millisOr = (input: Duration.Input | undefined, defaultMs: number): number =>
+  input === undefined ? defaultMs : Duration.toMillis(Duration.fromInputUnsafe(input))
 
+/** Returns the timeout of a database request, in milliseconds. */
 export const requestMsOf = (options: ClientBackendOptions): number =>
-  millis(options.requestTimeout, Math.min(REQUEST_MS_MAX, 1000 * ttlSeconds(options) * REQUEST_SHARE))
+  millisOr(options.requestTimeout, Math.min(REQUEST_MS_MAX, 1000 * ttlSeconds(options) * REQUEST_TTL_FRACTION))
 
-export const pollMsOf = ({ pollInterval }: ClientBackendOptions): number => millis(pollInterval, POLL_MS)
+/** Returns the interval at which a node without notifications polls for changes, in milliseconds. */
+export const pollMsOf = ({ pollInterval }: ClientBackendOptions): number => millisOr(pollInterval, DEFAULT_POLL_MS)

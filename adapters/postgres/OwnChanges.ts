@@ -3,7 +3,7 @@ import type { Keys, Step, WatchBatch, WatchEvent } from "../../src/membership/st
 import { compareUtf8 } from "../../src/util/compareUtf8.ts"
 import { bytesOf } from "./encoding.ts"
 
-/** A watch that is further behind reads the changes from the server. */
+/** How many revisions are remembered. A watch that is further behind reads the changes from the server. */
 const REVISIONS_MAX = 16
 
 const keyOf = (event: WatchEvent): string => event.type === "put" ? event.kv.key : event.key
@@ -19,28 +19,31 @@ const eventsOf = (steps: ReadonlyArray<Step>, revision: number): ReadonlyArray<W
     } else if ("key" in step.deleteRange) events.push({ type: "delete", key: step.deleteRange.key, revision })
     else return undefined
   }
-  // Deletions alone may have changed nothing, and the revision then belongs to another transaction.
+  // A transaction with only deletions may have changed nothing, and its revision then belongs to another transaction.
   return events.some(({ type }) => type === "put") ? events : undefined
 }
 
+/** A cache of the watch events that this node's latest transactions have caused. */
 export class OwnChanges {
-  #recent: Array<WatchBatch> = []
+  #recentBatches: Array<WatchBatch> = []
 
   /** Records the steps that a successful transaction has executed. */
   add(steps: ReadonlyArray<Step>, revision: number): void {
     const events = eventsOf(steps, revision)
-    if (events !== undefined && this.#recent.push({ revision, events }) > REVISIONS_MAX) this.#recent.shift()
+    if (events !== undefined && this.#recentBatches.push({ revision, events }) > REVISIONS_MAX) {
+      this.#recentBatches.shift()
+    }
   }
 
   /** Returns the changes of these keys in the revision that follows `after`, if this node has written that revision. */
   next({ from, to }: Keys, after: number): WatchBatch | undefined {
-    const batch = this.#recent.find(({ revision }) => revision === after + 1)
-    this.#recent = this.#recent.filter(({ revision }) => revision > after + 1)
+    const batch = this.#recentBatches.find(({ revision }) => revision === after + 1)
+    this.#recentBatches = this.#recentBatches.filter(({ revision }) => revision > after + 1)
     const isWatched = (key: string): boolean => compareUtf8(key, from) >= 0 && compareUtf8(key, to) < 0
     return batch && { revision: batch.revision, events: batch.events.filter((event) => isWatched(keyOf(event))) }
   }
 
   clear(): void {
-    this.#recent = []
+    this.#recentBatches = []
   }
 }

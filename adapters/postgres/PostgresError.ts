@@ -1,4 +1,4 @@
-/** The errors of the store in PostgreSQL: a closed set of reasons that a caller can act upon. */
+/** Defines the errors of the PostgreSQL backend, with a closed set of reasons that a caller can act on. */
 import { Schema } from "effect"
 import type { SqlError } from "effect/sql"
 import { type ErrorClass, TaggedError } from "../../src/util/readable.ts"
@@ -25,14 +25,14 @@ const reasons = [
  * Why a request failed:
  *
  * - `Unreachable`: no server accepted the connection, or it broke.
- * - `Timeout`: no response within the limit, or another transaction held a lock for too long.
- * - `Untrusted`: TLS: the server has none, or one side does not trust the other's certificate.
- * - `Unauthenticated`: the server refuses this user.
- * - `PermissionDenied`: the user lacks a right.
+ * - `Timeout`: the server didn't respond in time, or another transaction held a lock for too long.
+ * - `Untrusted`: the server doesn't support TLS, or one side does not trust the other's certificate.
+ * - `Unauthenticated`: the server rejects this user.
+ * - `PermissionDenied`: the user lacks a privilege.
  * - `ReadOnly`: the server is a standby.
  * - `NoSpace`: the server's disk is full.
  * - `Overloaded`: the server has no connection or memory left.
- * - `Compacted`: the changes asked for were deleted.
+ * - `Compacted`: the requested changes were deleted.
  * - `ChangesLost`: the server lacks changes that it had confirmed, as after a failover to a standby that lagged behind.
  * - `LeaseNotFound`: the lease has ended, or never existed.
  * - `Invalid`: an option or the database's configuration can't be used.
@@ -64,7 +64,7 @@ const PostgresErrorBase: ErrorClass<PostgresError, "PostgresError", {
   readonly detail: typeof Schema.String
 }> = TaggedError<PostgresError>()("PostgresError", {
   reason: Schema.Literals(reasons),
-  /** The operation, like `renew a lease`. */
+  /** The operation that failed, such as `renew a lease`. */
   operation: Schema.String,
   detail: Schema.String
 })
@@ -76,8 +76,8 @@ export class PostgresError extends PostgresErrorBase {
   }
 }
 
-/** SQLSTATE codes, or their first two characters. */
-const reasonsOfCodes: Readonly<Record<string, PostgresReason>> = {
+/** Maps SQLSTATE codes, or their two-character classes, to reasons. */
+const reasonBySqlState: Readonly<Record<string, PostgresReason>> = {
   [LEASE_ENDED]: "LeaseNotFound",
   [CHANGES_LOST]: "ChangesLost",
   [WRONG_ISOLATION]: "Invalid",
@@ -88,14 +88,15 @@ const reasonsOfCodes: Readonly<Record<string, PostgresReason>> = {
   "42501": "PermissionDenied",
   "53100": "NoSpace",
   "53": "Overloaded",
-  // a limit such as that of an index entry: the engine then writes each change of the transaction alone
+  // A limit was exceeded, such as the size of an index entry. The engine then retries each change of the transaction
+  // separately.
   "54": "Invalid",
   "55P03": "Timeout",
   "57014": "Timeout",
   "57": "Unreachable"
 }
 
-const reasonsOfTags: Readonly<Record<string, PostgresReason>> = {
+const reasonByErrorTag: Readonly<Record<string, PostgresReason>> = {
   ConnectionError: "Unreachable",
   AuthenticationError: "Unauthenticated",
   AuthorizationError: "PermissionDenied",
@@ -103,34 +104,35 @@ const reasonsOfTags: Readonly<Record<string, PostgresReason>> = {
   StatementTimeoutError: "Timeout"
 }
 
-/** The server's SQLSTATE; `undefined` if the error isn't the server's. */
+/** Returns the SQLSTATE code of an error, or `undefined` if the error doesn't come from the server. */
 export const codeOf = ({ reason: { cause } }: SqlError.SqlError): string | undefined => {
   const { code } = (cause ?? {}) as { readonly code?: unknown }
   return typeof code === "string" && /^[0-9A-Z]{5}$/.test(code) && code !== "EPIPE" ? code : undefined
 }
 
-/** Whether the driver has asked for TLS, and the server has none. */
+/** Whether an error's text says that the driver requested TLS from a server that doesn't support it. */
 export const isWithoutTls = (detail: string): boolean => detail === "The server does not support TLS"
 
-/** The runtimes' errors of TLS have no class in common. */
-const isOfTls = ({ reason: { _tag, cause } }: SqlError.SqlError): boolean =>
+/** Recognizes TLS errors by their code and message, because the runtimes have no common class for them. */
+const isTlsError = ({ reason: { _tag, cause } }: SqlError.SqlError): boolean =>
   _tag === "ConnectionError" && cause instanceof Error &&
   (isWithoutTls(cause.message) ||
     /certificate|_CERT|ERR_O?SSL|ERR_TLS/.test(`${"code" in cause && cause.code} ${cause.message}`))
 
+/** Converts an error of the driver to a `PostgresError`. */
 export const toError = (operation: string, error: SqlError.SqlError): PostgresError => {
   const code = codeOf(error)
-  const ofClient = isOfTls(error) ? "Untrusted" : undefined
-  const known = code === undefined ? ofClient : reasonsOfCodes[code] ?? reasonsOfCodes[code.slice(0, 2)]
+  const clientReason = isTlsError(error) ? "Untrusted" : undefined
+  const knownReason = code === undefined ? clientReason : reasonBySqlState[code] ?? reasonBySqlState[code.slice(0, 2)]
   const { cause } = error.reason
   const detail = cause instanceof Error && cause.message !== "" ? cause.message : error.message
   return new PostgresError({
-    reason: known ?? reasonsOfTags[error.reason._tag] ?? "Unexpected",
+    reason: knownReason ?? reasonByErrorTag[error.reason._tag] ?? "Unexpected",
     operation,
     detail: code === undefined ? detail : `${detail} (${code})`
   })
 }
 
-/** Whether a statement was refused or rolled back, because its session's transactions aren't `READ COMMITTED`. */
+/** Whether a statement was rejected or rolled back because its session's isolation level isn't `READ COMMITTED`. */
 export const isOfIsolation = ({ detail }: PostgresError): boolean =>
   [WRONG_ISOLATION, "40001"].some((code) => detail.endsWith(`(${code})`))

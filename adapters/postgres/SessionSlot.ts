@@ -1,21 +1,22 @@
-/** The right to one session on the server. A slot opens its next session only when the server no longer has the last one. */
+/** Limits the number of sessions that a node has on the server, including sessions whose connections it has closed. */
 import { Effect, Fiber, Scope } from "effect"
 import type { Logins } from "./Logins.ts"
 import type { PostgresError } from "./PostgresError.ts"
 import { newTag, TaggedSession } from "./TaggedSession.ts"
 
+/** Holds at most one session. A slot opens its next session only after the server has ended the previous session. */
 export class SessionSlot {
   readonly #logins: Logins
   readonly #scope: Scope.Scope
   readonly #mayListen: boolean
   readonly #tag = newTag()
-  /** When a login has last failed, by `performance.now()`. */
+  /** When a login of this slot last failed, by `performance.now()`. */
   failedMs: number = -Infinity
-  /** When its session has last answered, by the same clock. */
+  /** When this slot's session last responded, by `performance.now()`. */
   answeredMs: number = -Infinity
   #wasUsed = false
   #current: TaggedSession | undefined
-  #opening: Fiber.Fiber<TaggedSession, PostgresError> | undefined
+  #loginFiber: Fiber.Fiber<TaggedSession, PostgresError> | undefined
 
   private constructor(logins: Logins, scope: Scope.Scope, mayListen: boolean) {
     this.#logins = logins
@@ -34,13 +35,16 @@ export class SessionSlot {
     return this.#current
   }
 
-  /** Opening continues when a request that waits for it gives up, or a busy server would never be reached. */
+  /**
+   * Returns the current session, or opens a new session. A login continues even if the waiting request times out,
+   * because a node would otherwise never connect to a busy server.
+   */
   readonly session: Effect.Effect<TaggedSession, PostgresError> = Effect.withFiber(({ context }) => {
     if (this.#current !== undefined) return Effect.succeed(this.#current)
-    if (this.#opening === undefined || this.#opening.pollUnsafe() !== undefined) {
-      this.#opening = Fiber.runIn(Effect.runForkWith(context)(this.#open()), this.#scope)
+    if (this.#loginFiber === undefined || this.#loginFiber.pollUnsafe() !== undefined) {
+      this.#loginFiber = Fiber.runIn(Effect.runForkWith(context)(this.#open()), this.#scope)
     }
-    return Fiber.join(this.#opening)
+    return Fiber.join(this.#loginFiber)
   })
 
   #open(): Effect.Effect<TaggedSession, PostgresError> {
@@ -48,7 +52,7 @@ export class SessionSlot {
     this.#wasUsed = true
     return login.pipe(
       Effect.tapError(() => Effect.sync(() => this.failedMs = performance.now())),
-      Effect.flatMap((one) => TaggedSession.of(one, this.#tag, this.#mayListen)),
+      Effect.flatMap((opened) => TaggedSession.of(opened, this.#tag, this.#mayListen)),
       Effect.map((session) => {
         this.answeredMs = performance.now()
         return this.#current = session
@@ -56,12 +60,14 @@ export class SessionSlot {
     )
   }
 
-  /** Closes a connection that has not answered since the backend lost one of its own. */
+  /** Closes the connection if it has not responded since the backend lost a statement on another connection. */
   giveUpIfSilent(): Effect.Effect<void> {
     return this.answeredMs < this.#logins.lostSinceMs ? this.giveUp(this.#current) : Effect.void
   }
 
-  /** Closes the connection, unless another has replaced it. The server may go on with its statement. */
+  /**
+   * Closes a session's connection, unless the slot already has another session. The server may continue its statement.
+   */
   giveUp(session: TaggedSession | undefined): Effect.Effect<void> {
     return Effect.suspend(() => {
       if (session === undefined || session !== this.#current) return Effect.void

@@ -1,6 +1,7 @@
 /**
- * The stores' own connections: a pool of slots, so that a session counts until the server has ended it. The pool shrinks to one
- * session when the others are idle, or when the backend lacks a connection.
+ * The connection pool of the snapshot store and the name store. The pool consists of slots, so that a session counts
+ * against its size until the server has ended that session. The pool shrinks to one session when the other sessions are
+ * idle, or when the backend can't get a connection.
  */
 import { Effect, Latch, type Scope, Semaphore } from "effect"
 import type { SqlError } from "effect/sql"
@@ -16,36 +17,39 @@ import { asSqlError, isCrowded, READ_ONLY, SILENT_MS } from "./primaryPool.ts"
 import type { TaggedSession } from "./TaggedSession.ts"
 import { SessionSlot } from "./SessionSlot.ts"
 
-/** For writes of snapshots and of names, and for reads of both. */
-const SLOTS = 4
+/** The size of the pool: one session each for writing snapshots, writing names, reading snapshots and reading names. */
+const SLOT_COUNT = 4
 /** After a login has failed, requests share the open sessions for this long. */
 const LOGIN_PAUSE_MS = 1000
-/** How often a node whose writes meet locks looks for abandoned transactions. */
-const UNLOCK_EVERY_MS = 2000
+/** How often a node whose writes time out on locks terminates abandoned transactions. */
+const END_ABANDONED_INTERVAL_MS = 2000
 
 /** A session that has been unused for this long is closed, unless it is the last one. */
 const IDLE_MS = 10_000
-/** How often the pool looks for idle sessions and for overdue answers. */
-const SWEEP_EVERY_MS = 1000
-/** How long the pool stays at one session after the server has refused the backend. The backend tries again sooner. */
-const YIELD_MS = 10_000
+/** How often the pool checks for idle sessions and overdue responses. */
+const SWEEP_INTERVAL_MS = 1000
+/**
+ * How long the pool stays at one session after the server has rejected a login of the backend. The backend retries
+ * within this time.
+ */
+const YIELD_TO_BACKEND_MS = 10_000
 
-/** The time in which a session that is in use can still show that it works. */
-const GRACE_MS = 200
+/** How long a session that is in use may take to respond, after the backend has found another connection dead. */
+const RESPONSE_GRACE_MS = 200
 
 const endsSession = (error: SqlError.SqlError): boolean =>
   [undefined, READ_ONLY].includes(codeOf(error)) || isConnectionLost(failureOf(error)) ||
   Object(error.reason.cause).severityUnlocalized === "FATAL"
 
-/** One use of a session, for one statement or batch at a time. */
+/** A request's exclusive use of a session. It runs one statement or batch at a time. */
 class Loan implements StoreConnection {
   readonly slot: SessionSlot
   readonly session: TaggedSession
-  /** When the first statement after the last answer was sent. */
+  /** When the oldest statement without a response was sent, or `undefined` if no response is pending. */
   askedMs: number | undefined
   isBroken = false
   hasMetLock = false
-  /** Whether the pool has closed the session because it has not answered in time. */
+  /** Whether the pool has closed the session because it did not respond in time. */
   isOverdue = false
 
   constructor(slot: SessionSlot, session: TaggedSession) {
@@ -54,14 +58,14 @@ class Loan implements StoreConnection {
   }
 
   query(sql: string, params: ReadonlyArray<unknown>): ReturnType<TaggedSession["query"]> {
-    return this.#observed(this.session.query(sql, params))
+    return this.#trackResponse(this.session.query(sql, params))
   }
 
   batch(statements: Parameters<TaggedSession["batch"]>[0]): ReturnType<TaggedSession["batch"]> {
-    return this.#observed(this.session.batch(statements))
+    return this.#trackResponse(this.session.batch(statements))
   }
 
-  #observed<A>(run: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SqlError.SqlError> {
+  #trackResponse<A>(run: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SqlError.SqlError> {
     return Effect.suspend(() => {
       this.askedMs ??= performance.now()
       return Effect.flatMap(Effect.result(run), (result) => {
@@ -75,159 +79,182 @@ class Loan implements StoreConnection {
   }
 }
 
+/** Lends sessions to the requests of the stores, in the order of their arrival. */
 export class StorePool {
   readonly #slots: ReadonlyArray<SessionSlot>
   readonly #scope: Scope.Scope
   readonly #logins: Logins
-  /** The slots without a loan, each with the time at which it was last used. */
-  readonly #free: Map<SessionSlot, number>
-  readonly #returned = Latch.makeUnsafe(false)
-  /** Only the first of the waiting requests looks for a session. */
-  readonly #line = Semaphore.makeUnsafe(1)
-  /** The loans of `queryIfFree`, whose time limit the pool enforces. */
-  readonly #timed = new Set<Loan>()
-  /** The number of requests in the line, which `queryIfFree` must not overtake. */
-  #queued = 0
-  readonly #unlocks = new RateLimit(UNLOCK_EVERY_MS, () => performance.now())
-  /** Counts the calls of `release`, which also close the sessions that were in use. */
-  #releases = 0
+  /** The slots that aren't lent, each with the time at which it was last used. */
+  readonly #freeSlots: Map<SessionSlot, number>
+  readonly #sessionReturned = Latch.makeUnsafe(false)
+  /** Queues the waiting requests, so that only the first request tries to get a session. */
+  readonly #requestQueue = Semaphore.makeUnsafe(1)
+  /** The loans of `queryIfFree`, whose timeouts the pool enforces. */
+  readonly #timedLoans = new Set<Loan>()
+  /** The number of requests in the queue, which `queryIfFree` must not overtake. */
+  #queuedRequests = 0
+  readonly #endAbandonedLimit = new RateLimit(END_ABANDONED_INTERVAL_MS, () => performance.now())
+  /** Counts the calls of `release`. A session that was lent before the latest call is closed when it is returned. */
+  #releaseCount = 0
 
   private constructor(logins: Logins, slots: ReadonlyArray<SessionSlot>, scope: Scope.Scope) {
     this.#slots = slots
     this.#scope = scope
     this.#logins = logins
-    this.#free = new Map(slots.map((slot) => [slot, 0]))
+    this.#freeSlots = new Map(slots.map((slot) => [slot, 0]))
   }
 
   static make(logins: Logins): Effect.Effect<StorePool, never, Scope.Scope> {
     return Effect.gen(function* () {
-      const slots = yield* Effect.replicateEffect(SessionSlot.make(logins), SLOTS)
+      const slots = yield* Effect.replicateEffect(SessionSlot.make(logins), SLOT_COUNT)
       const pool = new StorePool(logins, slots, yield* Effect.scope)
       const fork = Effect.runForkWith(yield* Effect.context<never>())
-      // Connections are idle in real time, whichever clock the program has.
-      const timer = setInterval(() => fork(Effect.andThen(pool.#closeOverdue(), () => pool.#shrink())), SWEEP_EVERY_MS)
+      // Idle time is measured in real time, even if the program uses a test clock.
+      const timer = setInterval(
+        () => fork(Effect.andThen(pool.#closeOverdue(), () => pool.#shrink())),
+        SWEEP_INTERVAL_MS
+      )
         .unref()
       yield* Effect.addFinalizer(() => Effect.sync(() => clearInterval(timer)))
-      logins.replaced.listen(() => void fork(pool.#replaceSilent()))
+      logins.replaced.listen(() => void fork(pool.#closeUnresponsive()))
       return pool
     })
   }
 
   readonly reserve: Reserve = Effect.acquireUseRelease(
-    Effect.sync(() => this.#queued++),
-    () => this.#line.withPermit(Effect.suspend(() => this.#take())),
-    () => Effect.sync(() => this.#queued--)
+    Effect.sync(() => this.#queuedRequests++),
+    () => this.#requestQueue.withPermit(Effect.suspend(() => this.#acquire())),
+    () => Effect.sync(() => this.#queuedRequests--)
   )
 
   readonly queryIfFree: StoreConnections["queryIfFree"] = (sql, params) =>
     Effect.uninterruptibleMask((restore) => {
-      const loan = this.#queued === 0 ? this.#lend() : undefined
+      const loan = this.#queuedRequests === 0 ? this.#lend() : undefined
       if (loan === undefined) return Effect.undefined
-      const releases = this.#releases
-      this.#timed.add(loan)
+      const releaseCount = this.#releaseCount
+      this.#timedLoans.add(loan)
       const rows = Effect.mapError(loan.query(sql, params), (error) => loan.isOverdue ? "no response" as const : error)
       return Effect.onExit(restore(rows), () => {
-        this.#timed.delete(loan)
-        return this.#end(loan, releases)
+        this.#timedLoans.delete(loan)
+        return this.#endLoan(loan, releaseCount)
       })
     })
 
-  /** Closes the connections, once they are free. */
+  /** Closes the free connections now, and the lent connections when they are returned. */
   readonly release: Effect.Effect<void> = Effect.suspend(() => {
-    this.#releases++
-    return Effect.all([...this.#free.keys()].map((slot) => slot.giveUp(slot.current)), { discard: true })
+    this.#releaseCount++
+    return Effect.all([...this.#freeSlots.keys()].map((slot) => slot.giveUp(slot.current)), { discard: true })
   })
 
   get #yieldsToBackend(): boolean {
-    return performance.now() - this.#logins.backendRefusedMs < YIELD_MS
+    return performance.now() - this.#logins.backendRefusedMs < YIELD_TO_BACKEND_MS
   }
 
-  /** The slots with a session. The first one is kept when the pool shrinks. */
-  get #open(): ReadonlyArray<SessionSlot> {
+  /** The slots that have a session. The first of them stays open when the pool shrinks. */
+  get #openSlots(): ReadonlyArray<SessionSlot> {
     return this.#slots.filter(({ current }) => current !== undefined)
   }
 
   /** Closes one free session that the pool can do without. */
   #shrink(): Effect.Effect<void> {
     const usedBeforeMs = performance.now() - (this.#yieldsToBackend ? 0 : IDLE_MS)
-    const surplus = this.#open.slice(1).find((slot) => (this.#free.get(slot) ?? Infinity) <= usedBeforeMs)
-    return surplus?.giveUp(surplus.current) ?? Effect.void
+    const surplusSlot = this.#openSlots.slice(1).find((slot) => (this.#freeSlots.get(slot) ?? Infinity) <= usedBeforeMs)
+    return surplusSlot?.giveUp(surplusSlot.current) ?? Effect.void
   }
 
-  /** After a silent failover, a statement would wait on its dead connection until its own, much longer limit. */
-  #replaceSilent(): Effect.Effect<void> {
-    const replace = (slot: SessionSlot): Effect.Effect<void> =>
-      this.#free.has(slot) ? slot.giveUpIfSilent() : Effect.flatMap(Effect.sleep(GRACE_MS), () => slot.giveUpIfSilent())
-    return Effect.forEach(this.#open, replace, { concurrency: "unbounded", discard: true })
+  /**
+   * Closes the connections that don't respond. After a silent failover, a statement would otherwise wait on its dead
+   * connection until its own, much longer timeout.
+   */
+  #closeUnresponsive(): Effect.Effect<void> {
+    const closeIfUnresponsive = (slot: SessionSlot): Effect.Effect<void> =>
+      this.#freeSlots.has(slot)
+        ? slot.giveUpIfSilent()
+        : Effect.flatMap(Effect.sleep(RESPONSE_GRACE_MS), () => slot.giveUpIfSilent())
+    return Effect.forEach(this.#openSlots, closeIfUnresponsive, { concurrency: "unbounded", discard: true })
   }
 
-  /** Closes the sessions whose answers are overdue, which fails their statements. */
+  /** Closes the sessions whose responses are overdue, which fails their statements. */
   #closeOverdue(): Effect.Effect<void> {
-    const overdue = [...this.#timed].filter(({ askedMs = Infinity }) => performance.now() - askedMs >= RESPONSE_MS_MAX)
-    if (overdue.length === 0) return Effect.void
-    for (const loan of overdue) loan.isOverdue = true
-    // The other sessions lead to the same server.
-    return Effect.all([this.release, ...overdue.map(({ session, slot }) => slot.giveUp(session))], { discard: true })
+    const overdueLoans = [...this.#timedLoans].filter(({ askedMs = Infinity }) =>
+      performance.now() - askedMs >= RESPONSE_MS_MAX
+    )
+    if (overdueLoans.length === 0) return Effect.void
+    for (const loan of overdueLoans) loan.isOverdue = true
+    // The other sessions are closed as well, because they lead to the same unresponsive server.
+    return Effect.all([this.release, ...overdueLoans.map(({ session, slot }) => slot.giveUp(session))], {
+      discard: true
+    })
   }
 
   /** Lends an open session, if one is free. Requests prefer the first sessions, so that the others become idle. */
   #lend(): Loan | undefined {
-    const slot = this.#open.slice(0, this.#yieldsToBackend ? 1 : SLOTS).find((slot) => this.#free.has(slot))
+    const slot = this.#openSlots.slice(0, this.#yieldsToBackend ? 1 : SLOT_COUNT).find((slot) =>
+      this.#freeSlots.has(slot)
+    )
     if (slot === undefined) return undefined
-    this.#free.delete(slot)
+    this.#freeSlots.delete(slot)
     return new Loan(slot, slot.current!)
   }
 
-  #take(): Reserve {
+  #acquire(): Reserve {
     return Effect.uninterruptibleMask((restore) => {
       const loan = this.#lend()
       if (loan === undefined) {
-        this.#returned.closeUnsafe()
-        return restore(Effect.andThen(Effect.raceFirst(this.#returned.await, this.#openOne()), () => this.#take()))
+        this.#sessionReturned.closeUnsafe()
+        return restore(
+          Effect.andThen(Effect.raceFirst(this.#sessionReturned.await, this.#openSession()), () => this.#acquire())
+        )
       }
-      const releases = this.#releases
-      return Effect.as(Effect.addFinalizer(() => this.#end(loan, releases)), loan)
+      const releaseCount = this.#releaseCount
+      return Effect.as(Effect.addFinalizer(() => this.#endLoan(loan, releaseCount)), loan)
     })
   }
 
-  /** Fails only if there is no open session to wait for. */
-  #openOne(): Effect.Effect<unknown, SqlError.SqlError> {
-    if (this.#yieldsToBackend && this.#open.length > 0) return Effect.sleep(LOGIN_PAUSE_MS)
-    const [slot] = this.#free.keys()
+  /**
+   * Opens another session, or pauses if the pool must not grow now. Fails only if there is no open session to wait for.
+   */
+  #openSession(): Effect.Effect<unknown, SqlError.SqlError> {
+    if (this.#yieldsToBackend && this.#openSlots.length > 0) return Effect.sleep(LOGIN_PAUSE_MS)
+    const [slot] = this.#freeSlots.keys()
     if (slot === undefined) return Effect.never
-    const hasOpen = (): boolean => this.#open.length > 0
+    const hasOpenSession = (): boolean => this.#openSlots.length > 0
     const pauseMs = Math.max(...this.#slots.map(({ failedMs }) => failedMs)) + LOGIN_PAUSE_MS - performance.now()
-    if (pauseMs > 0 && hasOpen()) return Effect.sleep(pauseMs)
-    // slots take turns, since some may have orphans
-    this.#free.delete(slot)
-    this.#free.set(slot, performance.now())
+    if (pauseMs > 0 && hasOpenSession()) return Effect.sleep(pauseMs)
+    // The slot moves to the end of the map, so that a slot with an orphan doesn't block the logins of the other slots.
+    this.#freeSlots.delete(slot)
+    this.#freeSlots.set(slot, performance.now())
     return Effect.catch(slot.session, (error) => {
-      if (hasOpen()) return Effect.void
+      if (hasOpenSession()) return Effect.void
       if (isCrowded(asSqlError(error))) this.#logins.storesRefused.emit()
       return Effect.fail(asSqlError(error))
     })
   }
 
-  #end(loan: Loan, releases: number): Effect.Effect<unknown> {
-    // the caller has left, and the session is free once it has answered
-    if (loan.askedMs !== undefined) return this.#putBackAfter("SELECT 1", loan, releases)
-    if (loan.hasMetLock && this.#unlocks.take("")) return this.#putBackAfter(END_ABANDONED, loan, releases)
-    return this.#putBack(loan, releases)
+  #endLoan(loan: Loan, releaseCount: number): Effect.Effect<unknown> {
+    // The caller has left while its statement is still running, so the session is only free once it has responded.
+    if (loan.askedMs !== undefined) return this.#putBackAfter("SELECT 1", loan, releaseCount)
+    if (loan.hasMetLock && this.#endAbandonedLimit.take("")) {
+      return this.#putBackAfter(END_ABANDONED, loan, releaseCount)
+    }
+    return this.#putBack(loan, releaseCount)
   }
 
-  #putBackAfter(sql: string, loan: Loan, releases: number): Effect.Effect<unknown> {
+  #putBackAfter(sql: string, loan: Loan, releaseCount: number): Effect.Effect<unknown> {
     const nowMs = performance.now()
-    const answered = Effect.timeout(loan.query(sql, []), (loan.askedMs ?? nowMs) + SILENT_MS - nowMs)
-    return Effect.forkIn(Effect.andThen(Effect.ignore(answered), () => this.#putBack(loan, releases)), this.#scope)
+    const response = Effect.timeout(loan.query(sql, []), (loan.askedMs ?? nowMs) + SILENT_MS - nowMs)
+    return Effect.forkIn(Effect.andThen(Effect.ignore(response), () => this.#putBack(loan, releaseCount)), this.#scope)
   }
 
-  #putBack({ askedMs, isBroken, session, slot }: Loan, releases: number): Effect.Effect<unknown> {
-    const free = Effect.sync(() => {
-      this.#free.set(slot, performance.now())
-      this.#returned.openUnsafe()
+  #putBack({ askedMs, isBroken, session, slot }: Loan, releaseCount: number): Effect.Effect<unknown> {
+    const markFree = Effect.sync(() => {
+      this.#freeSlots.set(slot, performance.now())
+      this.#sessionReturned.openUnsafe()
     })
-    if (releases !== this.#releases || session !== slot.current) return Effect.andThen(slot.giveUp(session), free)
-    // the other sessions lead to the same server
-    return isBroken || askedMs !== undefined ? Effect.all([this.release, slot.giveUp(session), free]) : free
+    if (releaseCount !== this.#releaseCount || session !== slot.current) {
+      return Effect.andThen(slot.giveUp(session), markFree)
+    }
+    // If this session has failed, the other sessions are closed as well, because they lead to the same server.
+    return isBroken || askedMs !== undefined ? Effect.all([this.release, slot.giveUp(session), markFree]) : markFree
   }
 }

@@ -1,18 +1,20 @@
 /**
- * A session of Sworm's own. Its statements are never cancelled: a cancelled commit that waits for a synchronous standby reports
- * success, and becomes visible, although no standby has it.
+ * A session whose statements begin with a tag that identifies their sender. Its statements are never cancelled: a
+ * cancelled commit that waits for a synchronous standby reports success and becomes visible, although no standby has
+ * the commit.
  */
 import { Effect, Exit, Fiber, type Queue, Scope } from "effect"
 import type { SqlError } from "effect/sql"
 import type { DriverSession } from "./dialling.ts"
 import { PlanExpiry } from "./plans.ts"
 
+/** A row of a query's result, by column name. */
 export type PgRow = Readonly<Record<string, unknown>>
 
-/** Notifications of a channel. It fails, or is interrupted, when the session ends. */
+/** The notifications of a channel. The queue fails, or is interrupted, when the session ends. */
 export type Notifications = Queue.Dequeue<{ readonly payload: string; readonly processId: number }, SqlError.SqlError>
 
-/** An open connection, until `close`. */
+/** The result of a login: a connection that stays open until `close` runs. */
 export interface Login {
   readonly driver: DriverSession
   /** Whether the connection leads to the server without a pooler, and has the settings of `plans.ts`. */
@@ -20,21 +22,28 @@ export interface Login {
   readonly close: Effect.Effect<void>
 }
 
+/** The common prefix of all tags. */
 export const TAG_START = "/* sworm "
 
-/** Returns a comment for the start of statements, by which `pg_stat_activity` shows their sender, also behind a pooler. */
+/**
+ * Returns a unique SQL comment to put before statements. With this tag, `pg_stat_activity` shows the sender of a
+ * statement, even behind a pooler.
+ */
 export const newTag = (): string => `${TAG_START}${crypto.randomUUID().slice(-12)} */ `
 
-/** Lets the caller leave without interrupting the work. That ends with its connection at the latest. */
+/**
+ * Lets the caller be interrupted without interrupting the work. The work ends at the latest when its connection closes.
+ */
 const detached = <A, E>(work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   Effect.flatMap(Effect.forkDetach(work, { startImmediately: true }), Fiber.join)
 
+/** Runs tagged statements on one connection. */
 export class TaggedSession {
   readonly #driver: DriverSession
   readonly #tag: string
   readonly #isPinned: boolean
   readonly #isDirect: boolean
-  readonly #expiry = new PlanExpiry(performance.now())
+  readonly #planExpiry = new PlanExpiry(performance.now())
   readonly close: Effect.Effect<void>
 
   private constructor({ close, driver, isDirect }: Login, tag: string, isPinned: boolean) {
@@ -45,7 +54,10 @@ export class TaggedSession {
     this.close = close
   }
 
-  /** The driver runs statements beside `LISTEN` only on a pinned connection. The pin lasts as long as the connection. */
+  /**
+   * Wraps a login. A session that may listen is pinned for the life of its connection, because the driver runs
+   * statements alongside `LISTEN` only on a pinned connection.
+   */
   static of(login: Login, tag: string, mayListen: boolean): Effect.Effect<TaggedSession> {
     const driver = mayListen ? Scope.provide(login.driver.pin, Scope.makeUnsafe()) : Effect.succeed(login.driver)
     return Effect.map(driver, (driver) => new TaggedSession({ ...login, driver }, tag, mayListen))
@@ -56,22 +68,22 @@ export class TaggedSession {
     return this.#driver.processId
   }
 
-  /** Statements with parameters are prepared, if the session is direct. */
+  /** Runs a statement. A statement with parameters is prepared, unless the session goes through a pooler. */
   query(sql: string, params: ReadonlyArray<unknown> = []): Effect.Effect<ReadonlyArray<PgRow>, SqlError.SqlError> {
     const rows = this.#isDirect && params.length > 0
       ? Effect.suspend(() => this.#queryPrepared(sql, params))
       : Effect.map(this.#driver.query(this.#tag + sql, params, false), ({ rows }) => rows)
-    // the driver cancels an interrupted statement only on a pinned connection
+    // The driver cancels an interrupted statement only on a pinned connection.
     return this.#isPinned ? detached(rows) : rows
   }
 
   #queryPrepared(sql: string, params: ReadonlyArray<unknown>): ReturnType<TaggedSession["query"]> {
-    const sinceMs = performance.now()
-    const answered = this.#expiry.take(sinceMs)
+    const startedMs = performance.now()
+    const result = this.#planExpiry.take(startedMs)
       ? Effect.map(this.batch([["discard plans", []], [sql, params]]), ([, rows]) => ({ rows: rows! }))
       : this.#driver.query(this.#tag + sql, params)
-    return Effect.map(answered, ({ rows }) => {
-      this.#expiry.ran(performance.now() - sinceMs)
+    return Effect.map(result, ({ rows }) => {
+      this.#planExpiry.ran(performance.now() - startedMs)
       return rows
     })
   }
@@ -84,15 +96,18 @@ export class TaggedSession {
     const results = typeof this.#driver.batch === "function"
       ? this.#driver.batch(tagged)
       : Effect.forEach(tagged, ({ params, sql }) => this.#driver.query(sql, params, false))
-    return Effect.map(results, (all) => all.map(({ rows }) => rows))
+    return Effect.map(results, (batchResults) => batchResults.map(({ rows }) => rows))
   }
 
   listen(channel: string): Effect.Effect<Notifications, SqlError.SqlError, Scope.Scope> {
     return Effect.gen({ self: this }, function* () {
-      // `UNLISTEN` waits without a limit for the statement before it
-      const scope = yield* Effect.acquireRelease(Scope.make(), (own) => Effect.forkDetach(Scope.close(own, Exit.void)))
+      // The scope closes in the background, because `UNLISTEN` waits without a timeout for the preceding statement.
+      const scope = yield* Effect.acquireRelease(
+        Scope.make(),
+        (listenScope) => Effect.forkDetach(Scope.close(listenScope, Exit.void))
+      )
       const notifications = yield* detached(Scope.provide(this.#driver.listen(channel), scope))
-      // the driver's `LISTEN` has no tag
+      // The driver's `LISTEN` has no tag, so another statement restores the tag in `pg_stat_activity`.
       yield* this.query("select 1")
       return notifications
     })

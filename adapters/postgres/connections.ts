@@ -1,13 +1,15 @@
 /**
- * The backend's connections to the server. With `@effect/sql-pg` there are three of its own: one each for changes, for reading,
- * and for renewals of the lease, which must not wait for the others. The last also gets the notifications. With any other
- * `SqlClient` all share its pool, and there are no notifications.
+ * The backend's connections to the server. With `@effect/sql-pg`, the backend opens three connections of its own: for
+ * writes, for reads, and for lease renewals, which must not wait for other statements. The connection for renewals also
+ * receives the notifications. With any other `SqlClient`, all statements share the client's pool, and there are no
+ * notifications.
  *
- * If the server refuses one of the three because it has too many connections, that one's statements share another, and the stores
- * give up their surplus (`StorePool.ts`). So a node that has any connection for its backend can renew its lease. If the stores
- * get no connection at all, the backend gives one up.
+ * If the server has too many connections and rejects one of the three, the affected statements share another
+ * connection, and the stores close their surplus sessions (`StorePool.ts`). A node can therefore renew its lease as
+ * long as its backend has any connection. If the stores get no connection at all, the backend closes one of its own.
  *
- * A statement that isn't answered in time isn't cancelled (`TaggedSession.ts`). Its connection is replaced instead (`SessionSlot.ts`).
+ * A statement that times out isn't cancelled (`TaggedSession.ts`). Its connection is replaced instead
+ * (`SessionSlot.ts`).
  */
 import { Clock, Context, Effect, Fiber, type Scope } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
@@ -25,11 +27,12 @@ import { loginsOfClients } from "./sqlClient.ts"
 
 export type { Notifications, PgRow }
 
+/** A SQL statement, with its parameters and its timeout. */
 export interface PgStatement {
-  /** For errors, like `renew a lease`. */
+  /** Describes the statement in errors, for example as `renew a lease`. */
   readonly operation: string
   readonly sql: string
-  /** All as text: the statement casts them, so that every driver sends the same. */
+  /** All parameters are strings that the statement casts, so that every driver sends the same values. */
   readonly params: ReadonlyArray<string | null>
   readonly limitMs: number
   /**
@@ -39,48 +42,62 @@ export interface PgStatement {
   readonly isRepeatable?: boolean
 }
 
+/** Runs statements on the server, and reconnects when necessary. */
 export interface ServerConnection {
   readonly run: (statement: PgStatement) => Effect.Effect<ReadonlyArray<PgRow>, PostgresError>
 }
 
+/** The backend's connections, by purpose. They may all be the same connection. */
 export interface ServerConnections {
   readonly changes: ServerConnection
   readonly reads: ServerConnection
   readonly renewals: ServerConnection
-  /** Completes when the server has confirmed. `undefined` if the client can't. */
+  /**
+   * Subscribes to a channel, and completes when the server has confirmed. `undefined` if the client doesn't support
+   * `LISTEN`.
+   */
   readonly listen: ((channel: string) => Effect.Effect<Notifications, PostgresError, Scope.Scope>) | undefined
   /** Whether a notification comes from the session of `changes`. */
   readonly isOwn?: ((processId: number) => boolean) | undefined
 }
 
-/** `LISTEN` may wait behind a renewal, which must not fail because of it. */
+/**
+ * The timeout of `LISTEN` is long, because `LISTEN` may wait behind a renewal, and a timeout would close their
+ * connection.
+ */
 const LISTEN_MS_MAX = 60_000
-/** After this long a statement on a shared pool is cancelled after all, since its connection may be dead. */
+/** A statement on a shared pool is only cancelled after this time, when its connection is probably dead. */
 const ABANDONED_MS_MAX = 60_000
 
-/** After the server has refused a connection, its statements share another one for this long before the next login. */
-const SHARING_MS = 5000
+/**
+ * After the server has rejected a connection, its statements share another connection for this long before the next
+ * login.
+ */
+const LOGIN_RETRY_MS = 5000
 
-const timedOut = ({ limitMs, operation }: Pick<PgStatement, "limitMs" | "operation">): PostgresError =>
+const timeoutError = ({ limitMs, operation }: Pick<PgStatement, "limitMs" | "operation">): PostgresError =>
   new PostgresError({ reason: "Timeout", operation, detail: `no answer within ${limitMs} ms` })
 
 /** Sends a repeatable statement once more if its connection is lost. */
-const repeating = (runOnce: ServerConnection["run"]): ServerConnection["run"] => (statement) =>
+const retryingIfLost = (runOnce: ServerConnection["run"]): ServerConnection["run"] => (statement) =>
   statement.isRepeatable === true
     ? Effect.catchIf(runOnce(statement), ({ reason }) => reason === "Unreachable", () => runOnce(statement))
     : runOnce(statement)
 
-// ---- connections of its own
+// ---- dedicated connections
 
-class OwnConnection implements ServerConnection {
-  /** When this connection last had to do without a login, by `performance.now()`. */
+class DedicatedConnection implements ServerConnection {
+  /** When this connection last began to use another connection instead of logging in, by `performance.now()`. */
   sharesSinceMs = -Infinity
-  /** Called with the time of the lost statement, when a new session has answered in place of one that was silent. */
+  /**
+   * Called when a new session responds in place of a lost session. The argument is the time at which the lost statement
+   * was sent.
+   */
   readonly #onReplaced: ((lostSinceMs: number) => void) | undefined
   #lostSinceMs: number | undefined
   readonly #slot: SessionSlot
   readonly #congestion: Congestion
-  #requests = 0
+  #pendingRequests = 0
 
   constructor(
     slot: SessionSlot,
@@ -97,15 +114,16 @@ class OwnConnection implements ServerConnection {
   }
 
   get isIdle(): boolean {
-    return this.#requests === 0
+    return this.#pendingRequests === 0
   }
 
   close(): Effect.Effect<void> {
     return this.#slot.giveUp(this.#slot.current)
   }
 
-  // the server's default isolation may have changed, which a new session overrides
-  readonly run: ServerConnection["run"] = repeating((statement) =>
+  // If the server's default isolation level has changed, the statement is retried on a new session, which overrides the
+  // default.
+  readonly run: ServerConnection["run"] = retryingIfLost((statement) =>
     Effect.catchIf(this.#runOnce(statement), isOfIsolation, () => this.#runOnce(statement))
   )
 
@@ -113,7 +131,7 @@ class OwnConnection implements ServerConnection {
     return this.use(statement, (session) => session.query(statement.sql, statement.params))
   }
 
-  #answered(): void {
+  #recordResponse(): void {
     const lostSinceMs = this.#lostSinceMs
     this.#lostSinceMs = undefined
     this.#slot.answeredMs = performance.now()
@@ -124,86 +142,94 @@ class OwnConnection implements ServerConnection {
     request: Pick<PgStatement, "limitMs" | "operation">,
     send: (session: TaggedSession) => Effect.Effect<A, SqlError.SqlError, R>
   ): Effect.Effect<A, PostgresError, R> {
-    let used: TaggedSession | undefined
-    let askedMs: number | undefined
+    let usedSession: TaggedSession | undefined
+    let sentMs: number | undefined
     return this.#slot.session.pipe(
       Effect.flatMap((session) => {
-        used = session
-        askedMs = performance.now()
+        usedSession = session
+        sentMs = performance.now()
         return Effect.mapError(send(session), (error) => toError(request.operation, error))
       }),
-      (sent) => this.#congestion.limit(sent, request.limitMs, () => timedOut(request)),
-      Effect.tap(() => Effect.sync(() => this.#answered())),
+      (response) => this.#congestion.limit(response, request.limitMs, () => timeoutError(request)),
+      Effect.tap(() => Effect.sync(() => this.#recordResponse())),
       Effect.tapError(({ reason }) =>
         Effect.sync(() => {
-          if (reason === "Timeout" || reason === "Unreachable") this.#lostSinceMs ??= askedMs
+          if (reason === "Timeout" || reason === "Unreachable") this.#lostSinceMs ??= sentMs
         })
       ),
       Effect.tapError((error) =>
         ["Timeout", "Unreachable", "ReadOnly"].includes(error.reason) || isOfIsolation(error)
-          ? this.#slot.giveUp(used)
+          ? this.#slot.giveUp(usedSession)
           : Effect.void
       ),
-      (sent) =>
+      (response) =>
         Effect.acquireUseRelease(
-          Effect.sync(() => this.#requests++),
-          () => sent,
-          () => Effect.sync(() => this.#requests--)
+          Effect.sync(() => this.#pendingRequests++),
+          () => response,
+          () => Effect.sync(() => this.#pendingRequests--)
         )
     )
   }
 }
 
-/** Uses `preferred`, or while the server refuses that, the first open one of `others`. A refused login has sent no statement. */
-const orShared = (logins: Logins, preferred: OwnConnection, others: ReadonlyArray<OwnConnection>): ServerConnection => {
-  const openOther = (): OwnConnection | undefined => others.find(({ isOpen }) => isOpen)
+/**
+ * Runs statements on `preferred`, or on the first open connection of `others` while the server has no room for
+ * `preferred`. That is safe, because no statement has been sent if the login was rejected.
+ */
+const withFallback = (
+  logins: Logins,
+  preferred: DedicatedConnection,
+  others: ReadonlyArray<DedicatedConnection>
+): ServerConnection => {
+  const findOpenFallback = (): DedicatedConnection | undefined => others.find(({ isOpen }) => isOpen)
   return {
     run: (statement) =>
       Effect.suspend(() => {
-        const shared = !preferred.isOpen && performance.now() - preferred.sharesSinceMs < SHARING_MS
-          ? openOther()
+        const fallback = !preferred.isOpen && performance.now() - preferred.sharesSinceMs < LOGIN_RETRY_MS
+          ? findOpenFallback()
           : undefined
-        if (shared !== undefined) return shared.run(statement)
+        if (fallback !== undefined) return fallback.run(statement)
         return Effect.catchIf(preferred.run(statement), (error) => isCrowded(asSqlError(error)), (error) => {
           logins.backendRefusedMs = preferred.sharesSinceMs = performance.now()
-          return openOther()?.run(statement) ?? Effect.fail(error)
+          return findOpenFallback()?.run(statement) ?? Effect.fail(error)
         })
       })
   }
 }
 
-const own = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scope> =>
+const makeDedicatedConnections = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scope> =>
   Effect.gen(function* () {
     const congestion = new Congestion(steadyMs(yield* Clock.Clock))
-    // A change that is late says nothing about other connections, since it may have waited for a lock.
+    // The connection for changes doesn't call this function. A late write may have waited for a lock, so it says
+    // nothing about the other connections.
     const onReplaced = (lostSinceMs: number): void => {
       logins.lostSinceMs = Math.max(logins.lostSinceMs, lostSinceMs)
       logins.replaced.emit()
-      if (changes.isIdle) fork(slotOfChanges.giveUpIfSilent())
+      if (changes.isIdle) fork(changeSlot.giveUpIfSilent())
     }
-    const slotOfRenewals = yield* SessionSlot.make(logins, { mayListen: true })
-    const renewals = new OwnConnection(slotOfRenewals, congestion, onReplaced)
-    const listening = { operation: "listen to notifications", limitMs: LISTEN_MS_MAX }
-    const slotOfChanges = yield* SessionSlot.make(logins)
-    const changes = new OwnConnection(slotOfChanges, congestion)
-    const reads = new OwnConnection(yield* SessionSlot.make(logins), congestion, (lostSinceMs) => {
-      // If a renewal has been answered meanwhile, the read was only slow.
-      if (slotOfRenewals.answeredMs < lostSinceMs) onReplaced(lostSinceMs)
+    const renewalSlot = yield* SessionSlot.make(logins, { mayListen: true })
+    const renewals = new DedicatedConnection(renewalSlot, congestion, onReplaced)
+    const listenRequest = { operation: "listen to notifications", limitMs: LISTEN_MS_MAX }
+    const changeSlot = yield* SessionSlot.make(logins)
+    const changes = new DedicatedConnection(changeSlot, congestion)
+    const reads = new DedicatedConnection(yield* SessionSlot.make(logins), congestion, (lostSinceMs) => {
+      // If a renewal has had a response meanwhile, the server is alive, and the read was only slow.
+      if (renewalSlot.answeredMs < lostSinceMs) onReplaced(lostSinceMs)
     })
     const fork = Effect.runForkWith(yield* Effect.context<never>())
     logins.storesRefused.listen(() => {
-      const all = [reads, changes, renewals]
-      for (const one of all) one.sharesSinceMs = performance.now()
-      const surplus = all.filter(({ isOpen }) => isOpen).slice(0, -1).find(({ isIdle }) => isIdle)
-      if (surplus !== undefined) fork(surplus.close())
+      const connections = [reads, changes, renewals]
+      for (const connection of connections) connection.sharesSinceMs = performance.now()
+      const surplusConnection = connections.filter(({ isOpen }) => isOpen).slice(0, -1).find(({ isIdle }) => isIdle)
+      if (surplusConnection !== undefined) fork(surplusConnection.close())
     })
     // Changes can wait for locks, so they and the renewals share a connection only as the last resort.
     return {
-      changes: orShared(logins, changes, [reads, renewals]),
-      reads: orShared(logins, reads, [changes, renewals]),
-      renewals: orShared(logins, renewals, [reads, changes]),
-      listen: (channel) => renewals.use(listening, (session) => session.listen(channel)),
-      isOwn: (processId) => slotOfChanges.current?.processId === processId
+      changes: withFallback(logins, changes, [reads, renewals]),
+      reads: withFallback(logins, reads, [changes, renewals]),
+      renewals: withFallback(logins, renewals, [reads, changes]),
+      listen: (channel) => renewals.use(listenRequest, (session) => session.listen(channel)),
+      isOwn: (processId) => changeSlot.current?.processId === processId
     }
   })
 
@@ -212,43 +238,49 @@ export const connectionsTo = (
   addresses: ReadonlyArray<PostgresAddress>,
   ssl?: PostgresSsl | boolean
 ): Effect.Effect<ServerConnections, InvalidInput | PostgresError, Scope.Scope> =>
-  serversAt(addresses, ssl).pipe(Effect.flatMap(Logins.make), Effect.flatMap(own))
+  serversAt(addresses, ssl).pipe(Effect.flatMap(Logins.make), Effect.flatMap(makeDedicatedConnections))
 
-// ---- a client of the user
+// ---- a client that the user provides
 
-const isOfSqlPg = (client: SqlClient.SqlClient): client is SqlClient.SqlClient & { readonly config: PgConfig } =>
+const isSqlPgClient = (client: SqlClient.SqlClient): client is SqlClient.SqlClient & { readonly config: PgConfig } =>
   "listen" in client && "config" in client
 
-/** Uses a client of the user: its configuration if it is of `@effect/sql-pg` or `layerSqlClient`, otherwise its pool. */
+/**
+ * Returns connections for the user's client. If the client comes from `@effect/sql-pg` or `layerSqlClient`, dedicated
+ * connections are opened with its configuration. Otherwise, statements share the client's pool.
+ */
 export const connectionsOf = (
   client: SqlClient.SqlClient
 ): Effect.Effect<ServerConnections, PostgresError, Scope.Scope> => {
-  if (isOfSqlPg(client)) {
-    return Effect.flatMap(Logins.make([{ label: "", configs: [Effect.succeed(client.config)] }]), own)
+  if (isSqlPgClient(client)) {
+    return Effect.flatMap(
+      Logins.make([{ label: "", configs: [Effect.succeed(client.config)] }]),
+      makeDedicatedConnections
+    )
   }
   const logins = loginsOfClients.get(client)
-  return logins === undefined ? shared(client) : own(logins)
+  return logins === undefined ? sharePoolOf(client) : makeDedicatedConnections(logins)
 }
 
-const shared = (client: SqlClient.SqlClient): Effect.Effect<ServerConnections, never, Scope.Scope> =>
+const sharePoolOf = (client: SqlClient.SqlClient): Effect.Effect<ServerConnections, never, Scope.Scope> =>
   Effect.map(Effect.scope, (scope) => {
-    const plain = client.withoutTransforms()
+    const plainClient = client.withoutTransforms()
     const run: ServerConnection["run"] = (statement) => {
       const { limitMs, operation, params, sql } = statement
-      const answered = plain.unsafe<PgRow>(sql, params).pipe(
+      const result = plainClient.unsafe<PgRow>(sql, params).pipe(
         Effect.mapError((error) => toError(operation, error)),
-        Effect.timeoutOrElse({ duration: ABANDONED_MS_MAX, orElse: () => Effect.fail(timedOut(statement)) }),
-        // each poll and renewal would be a trace
+        Effect.timeoutOrElse({ duration: ABANDONED_MS_MAX, orElse: () => Effect.fail(timeoutError(statement)) }),
+        // Each poll and each renewal would otherwise create a trace.
         Effect.withTracerEnabled(false),
-        // a transaction of the caller's own doesn't include what the store does
+        // The store's statements must not become part of a transaction that the caller has open.
         Effect.updateContext((context: Context.Context<never>) =>
-          Context.omit(plain.transactionService)(context as Context.Context<SqlClient.TransactionConnection>)
+          Context.omit(plainClient.transactionService)(context as Context.Context<SqlClient.TransactionConnection>)
         )
       )
-      return Effect.flatMap(Effect.forkIn(answered, scope), Fiber.join).pipe(
-        Effect.timeoutOrElse({ duration: limitMs, orElse: () => Effect.fail(timedOut(statement)) })
+      return Effect.flatMap(Effect.forkIn(result, scope), Fiber.join).pipe(
+        Effect.timeoutOrElse({ duration: limitMs, orElse: () => Effect.fail(timeoutError(statement)) })
       )
     }
-    const connection = { run: repeating(run) }
+    const connection = { run: retryingIfLost(run) }
     return { changes: connection, reads: connection, renewals: connection, listen: undefined }
   })

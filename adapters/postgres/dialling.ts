@@ -1,4 +1,4 @@
-/** Opens a session on the primary among the servers of some addresses, with or without TLS. */
+/** Finds the primary among the servers that the addresses list, and opens a session on it, with or without TLS. */
 import { Effect, Exit, Redacted, Scope } from "effect"
 import type { SqlError } from "effect/sql"
 import type * as PgClient from "@effect/sql-pg/PgClient"
@@ -10,31 +10,37 @@ import type { PostgresAddress, PostgresSsl } from "./Options.ts"
 import { codeOf, isWithoutTls, PostgresError, toError } from "./PostgresError.ts"
 import { revealed, tlsChoices } from "./tls.ts"
 
+/** The parts of `@effect/sql-pg` that Sworm uses. */
 export type PgModule = typeof PgClient & { readonly connect: typeof PgConnection.make }
+/** A single connection of the driver. */
 export type DriverSession = PgConnection.PgConnection
+/** The driver's settings for a connection. */
 export type PgConfig = PgClient.PgClientConfig
 
+/** A server that may be the primary. */
 export interface PgServer {
-  /** For errors, like `10.0.0.9:5432`. */
+  /** Names the server in errors, for example as `10.0.0.9:5432`. */
   readonly label: string
-  /** The ways to connect: the next one is tried if the server refuses one. */
+  /** The ways to connect, such as with and without TLS. If the server rejects one configuration, the next is tried. */
   readonly configs: ReadonlyArray<Effect.Effect<PgConfig, PostgresError>>
 }
 
+/** An open session on the primary. */
 export interface PrimarySession {
   readonly session: DriverSession
-  /** The configuration that has worked. */
+  /** The configuration with which the login succeeded. */
   readonly config: PgConfig
   readonly isolation: string
 }
 
 const operation = "connect"
 
-const OF_THIS_MACHINE = /^(\/.*|localhost|127(\.\d+){3}|::1)$/i
+const LOCAL_HOST_PATTERN = /^(\/.*|localhost|127(\.\d+){3}|::1)$/i
 
+/** Imports `@effect/sql-pg`, which is an optional dependency. */
 export const loadPg: Effect.Effect<PgModule, PostgresError> = Effect.tryPromise({
   try: async () => {
-    // bundlers leave a missing package to the runtime only if its import is within `try`
+    // Bundlers tolerate a missing package only if its import is inside a `try` block.
     try {
       return { ...await import("@effect/sql-pg/PgClient"), connect: (await import("@effect/sql-pg/PgConnection")).make }
     } catch (error) {
@@ -51,6 +57,7 @@ export const loadPg: Effect.Effect<PgModule, PostgresError> = Effect.tryPromise(
 
 // ---- from addresses to servers
 
+/** Parses the addresses into a list of servers, and warns about ignored parameters and unverified certificates. */
 export const serversAt = (
   addresses: ReadonlyArray<PostgresAddress>,
   ssl: PostgresSsl | boolean | undefined
@@ -58,26 +65,26 @@ export const serversAt = (
   Effect.gen(function* () {
     if (addresses.length === 0) return yield* new InvalidInput({ what: "url", detail: "the list has no address" })
     const servers: Array<PgServer> = []
-    for (const [at, given] of addresses.entries()) {
-      const which = addresses.length === 1 ? "the address of PostgreSQL" : `address ${at + 1} of PostgreSQL`
-      // a variable of the environment may be missing
-      const address = parseAddress(String(revealed(given)))
+    for (const [index, url] of addresses.entries()) {
+      const addressLabel = addresses.length === 1 ? "the address of PostgreSQL" : `address ${index + 1} of PostgreSQL`
+      // The address may be `undefined` if it comes from a missing environment variable.
+      const address = parseAddress(String(revealed(url)))
       if ("fault" in address) {
-        return yield* new InvalidInput({ what: "url", detail: `${which} can't be read: ${address.fault}` })
+        return yield* new InvalidInput({ what: "url", detail: `${addressLabel} can't be read: ${address.fault}` })
       }
       if (address.ignored.length > 0) {
-        yield* warn(`Parameters in ${which} have no effect: ${address.ignored.join(", ")}`)
+        yield* warn(`Parameters in ${addressLabel} have no effect: ${address.ignored.join(", ")}`)
       }
-      const [common, choices] = [configOf(address), yield* tlsChoices(address, ssl)]
+      const [baseConfig, choices] = [configOf(address), yield* tlsChoices(address, ssl)]
       const isVerified = (yield* Effect.all(choices)).every((tls) => tls !== false && tls.rejectUnauthorized !== false)
       for (const { host, port } of address.hosts) {
-        const config = { ...common, host, port }
-        // PostgreSQL has no TLS on Unix sockets
+        const config = { ...baseConfig, host, port }
+        // PostgreSQL doesn't support TLS on Unix sockets.
         const configs = host.startsWith("/")
           ? [Effect.succeed(config)]
           : choices.map(Effect.map((ssl) => ({ ...config, ssl })))
         servers.push({ label: `${host}:${port}`, configs })
-        if (!isVerified && !OF_THIS_MACHINE.test(host)) {
+        if (!isVerified && !LOCAL_HOST_PATTERN.test(host)) {
           yield* noticeWhile({
             text:
               `The certificate of PostgreSQL at ${host}:${port} is not verified: the network between can read and change states`,
@@ -97,14 +104,14 @@ const configOf = ({ parameters }: PgAddress): PgConfig => {
     database: dbname,
     startupOptions: options,
     applicationName: application_name,
-    // with 0 libpq waits for ever, and would never try the next host
+    // A timeout of 0 is ignored. It means "wait forever" in libpq, so the next host would never be tried.
     ...Number(connect_timeout) > 0 ? { connectTimeout: 1000 * Number(connect_timeout) } : {}
   }
 }
 
 // ---- from servers to a session
 
-/** Closes what a failed attempt has opened at once, not with the caller's scope. */
+/** Closes the resources of a failed attempt immediately, instead of when the caller's scope closes. */
 export const closingOnError = <A, E>(attempt: Effect.Effect<A, E, Scope.Scope>): Effect.Effect<A, E, Scope.Scope> =>
   Effect.flatMap(
     Effect.flatMap(Effect.scope, (parent) => Scope.fork(parent)),
@@ -112,35 +119,42 @@ export const closingOnError = <A, E>(attempt: Effect.Effect<A, E, Scope.Scope>):
   )
 
 /**
- * Opens a session on the first of these servers that isn't a standby. `settle` completes their configurations, and `tag` begins
- * the statement that asks for their role.
+ * Opens a session on the first of these servers that isn't a standby. `completeConfig` adds settings to each
+ * configuration, and `tag` is put before the statement that queries the server's role.
  */
 export const openPrimary = (
   pg: PgModule,
   servers: ReadonlyArray<PgServer>,
-  settle: (config: PgConfig) => PgConfig,
+  completeConfig: (config: PgConfig) => PgConfig,
   tag = ""
 ): Effect.Effect<PrimarySession, PostgresError, Scope.Scope> =>
   Effect.gen(function* () {
     const failures: Array<PostgresError> = []
     for (const { configs, label } of servers) {
-      const before = failures.length
+      const earlierFailureCount = failures.length
       for (const choice of configs) {
-        const config = settle(yield* choice)
+        const config = completeConfig(yield* choice)
         const opened = yield* Effect.result(closingOnError(openIfPrimary(pg, config, servers.length > 1, tag)))
         if (opened._tag === "Success") return opened.success
         const { failure } = opened
         const { detail, reason } = failure._tag === "SqlError" ? toError(operation, failure) : failure
-        // a server without TLS is no fault where TLS is only preferred or allowed
+        // A server without TLS is not an error if TLS is only preferred or allowed.
         const isExpected = configs.length > 1 && isWithoutTls(detail)
-        const place = servers.length > 1 ? `${label}: ` : ""
-        const way = failures.length === before ? "" : config.ssl === false ? "without TLS: " : "with TLS: "
-        if (!isExpected) failures.push(new PostgresError({ reason, operation, detail: place + way + detail }))
+        const serverPrefix = servers.length > 1 ? `${label}: ` : ""
+        const tlsPrefix = failures.length === earlierFailureCount
+          ? ""
+          : config.ssl === false
+          ? "without TLS: "
+          : "with TLS: "
+        if (!isExpected) {
+          failures.push(new PostgresError({ reason, operation, detail: serverPrefix + tlsPrefix + detail }))
+        }
         if (failure._tag !== "SqlError" || !mayDependOnTls(failure)) break
       }
     }
-    // a server that answers says more than one that is away, or a standby
-    const { reason } = failures.find((one) => !["Unreachable", "ReadOnly"].includes(one.reason)) ?? failures.at(-1)!
+    // An error such as a wrong password is more informative than an unreachable server or a standby.
+    const { reason } = failures.find((failure) => !["Unreachable", "ReadOnly"].includes(failure.reason)) ??
+      failures.at(-1)!
     return yield* new PostgresError({ reason, operation, detail: failures.map(({ detail }) => detail).join("; ") })
   })
 
@@ -149,43 +163,46 @@ const PROBE_MS_MAX = 5000
 const openIfPrimary = (
   pg: PgModule,
   config: PgConfig,
-  hasOthers: boolean,
+  hasOtherServers: boolean,
   tag: string
 ): Effect.Effect<PrimarySession, PostgresError | SqlError.SqlError, Scope.Scope> =>
   Effect.gen(function* () {
     const session = yield* pg.connect(config)
     const isolation = yield* requirePrimary(
       (sql) => Effect.map(session.query(tag + sql, [], false), ({ rows }) => rows),
-      hasOthers
+      hasOtherServers
     )
     return { session, config, isolation }
   })
 
 /**
- * Returns the isolation level of a session on the primary. A standby is refused even as the only server: its reads are old, and
- * its name may soon lead to the primary.
+ * Returns the isolation level of a session, or fails if the session isn't on the primary. A standby is rejected even if
+ * it is the only server, because its reads are stale, and its host name may soon resolve to the primary.
  */
 export const requirePrimary = (
   query: (sql: string) => Effect.Effect<ReadonlyArray<Record<string, unknown>>, SqlError.SqlError>,
-  hasOthers: boolean
+  hasOtherServers: boolean
 ): Effect.Effect<string, PostgresError | SqlError.SqlError> =>
   Effect.gen(function* () {
     const sql = `select pg_is_in_recovery()::text as standby, current_setting('transaction_read_only') as frozen,
       current_setting('transaction_isolation') as isolation`
-    // a pooler accepts a login while its server is away
+    // The query needs a timeout, because a pooler accepts logins even while its server is unavailable.
     const [row] = yield* Effect.timeoutOrElse(query(sql), {
       duration: PROBE_MS_MAX,
       orElse: () => new PostgresError({ reason: "Timeout", operation, detail: `no answer within ${PROBE_MS_MAX} ms` })
     })
-    const { frozen, isolation, standby } = row!
-    if (standby === "true" || (hasOthers && frozen === "on")) {
+    const { frozen: readOnly, isolation, standby } = row!
+    if (standby === "true" || (hasOtherServers && readOnly === "on")) {
       const detail = standby === "true" ? "the server is a standby" : "the server is read-only"
       return yield* new PostgresError({ reason: "ReadOnly", operation, detail })
     }
     return String(isolation)
   })
 
-/** Whether the server was reached, and the handshake or the login failed. pgbouncer refuses logins with 08P01. */
+/**
+ * Whether the server was reached, but the handshake or the login failed, so that another TLS setting may succeed.
+ * pgbouncer rejects logins with the code 08P01.
+ */
 const mayDependOnTls = (error: SqlError.SqlError): boolean => {
   const code = codeOf(error)
   if (code !== undefined) return code.startsWith("28") || code === "08P01"
@@ -194,19 +211,19 @@ const mayDependOnTls = (error: SqlError.SqlError): boolean => {
 }
 
 /**
- * Opens a session on the primary whose transactions are `READ COMMITTED`, if that can be had. It is asked for at the login:
- * behind a pooler `SET` would change the sessions of other programs. A pooler may refuse or ignore that parameter; the store
- * then refuses the session.
+ * Opens a session on the primary, with the isolation level `READ COMMITTED` if possible. The level is requested as a
+ * startup parameter, because behind a pooler `SET` would change the sessions of other programs. If a pooler rejects or
+ * ignores that parameter, the store later rejects the session.
  */
 export const openReadCommitted = (
   pg: PgModule,
   servers: ReadonlyArray<PgServer>,
-  settle: (config: PgConfig) => PgConfig,
+  completeConfig: (config: PgConfig) => PgConfig,
   tag: string
 ): Effect.Effect<DriverSession, PostgresError, Scope.Scope> =>
   Effect.gen(function* () {
     const scope = yield* Scope.fork(yield* Effect.scope)
-    const { config, isolation, session } = yield* Scope.provide(openPrimary(pg, servers, settle, tag), scope)
+    const { config, isolation, session } = yield* Scope.provide(openPrimary(pg, servers, completeConfig, tag), scope)
     if (isolation === "read committed") return session
     yield* Scope.close(scope, Exit.void)
     const startupParameters = { ...config.startupParameters, default_transaction_isolation: "read committed" }

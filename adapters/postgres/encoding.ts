@@ -1,4 +1,4 @@
-/** Arguments of the store's functions, as text that PostgreSQL casts, and what they return. */
+/** Encodes the arguments of the store's SQL functions as strings that PostgreSQL casts, and decodes their results. */
 import { Buffer } from "node:buffer"
 import type {
   Compare,
@@ -12,68 +12,83 @@ import type { PgRow } from "./connections.ts"
 import { CONDITION, STEP } from "./tables.ts"
 
 const encoder = new TextEncoder()
-// a key may begin with the character that a decoder drops by default
+// A key may begin with a byte order mark, which a decoder drops by default.
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
 
 type TextOrBytes = string | Uint8Array
 
-/** `Buffer.from` takes short texts from a pool, where an encoder allocates memory for each. */
-const hex = (value: TextOrBytes): string => {
+/**
+ * Returns a `bytea` literal. `Buffer.from` is used because it pools short buffers, whereas `TextEncoder` allocates each
+ * one.
+ */
+const byteaLiteral = (value: TextOrBytes): string => {
   const bytes = typeof value === "string"
     ? Buffer.from(value)
     : Buffer.from(value.buffer, value.byteOffset, value.length)
   return `\\x${bytes.toString("hex")}`
 }
 
-/** A key as `bytea`: `text` can't hold NUL, which names may contain, and depends on the database's encoding. */
-export const keyParam = (key: string): string => hex(key)
+/**
+ * Encodes a key as `bytea`. The type `text` can't hold NUL, which names may contain, and depends on the database's
+ * encoding.
+ */
+export const keyParam = (key: string): string => byteaLiteral(key)
 
+/** Returns a value as bytes. A string is encoded as UTF-8. */
 export const bytesOf = (value: string | Uint8Array): Uint8Array =>
   typeof value === "string" ? encoder.encode(value) : value
 
-/** The first key after all that begin with a prefix; `null` if there is none. */
+/** Returns the first key that sorts after all keys with this prefix, or `null` if there is no such key. */
 const afterPrefix = (prefix: string): Uint8Array | null => {
   const bytes = encoder.encode(prefix)
   const end = bytes.findLastIndex((byte) => byte < 0xff)
   if (end < 0) return null
-  const after = bytes.slice(0, end + 1)
-  after[end]!++
-  return after
+  const nextKey = bytes.slice(0, end + 1)
+  nextKey[end]!++
+  return nextKey
 }
 
-const array = (items: ReadonlyArray<number | string | null>): string =>
+const arrayLiteral = (items: ReadonlyArray<number | string | null>): string =>
   `{${items.map((item) => item ?? "NULL").join()}}`
 
 const HEX_DIGITS = Buffer.from("0123456789abcdef")
-/** The most bytes that an item takes beside its digits: a comma, two quotes, and the escaped prefix. */
-const ITEM_BYTES = 6
+/**
+ * The maximum number of bytes that an item takes in addition to its hex digits: a comma, two quotes, and the escaped
+ * prefix.
+ */
+const ITEM_OVERHEAD_BYTES = 6
 
 const byteLengthOf = (item: TextOrBytes | null): number =>
   item === null ? 0 : typeof item === "string" ? Buffer.byteLength(item) : item.length
 
-/** Writes the whole array into one buffer, since a transaction has hundreds of items, and each would take several strings. */
-const bytesArray = (items: ReadonlyArray<TextOrBytes | null>): string => {
-  const text = Buffer.allocUnsafe(items.reduce((sum, item) => sum + ITEM_BYTES + 2 * byteLengthOf(item), 0))
+/**
+ * Returns a `bytea[]` literal. It is written into one buffer, because a transaction has hundreds of items, and each
+ * item would otherwise allocate several strings.
+ */
+const byteaArrayLiteral = (items: ReadonlyArray<TextOrBytes | null>): string => {
+  const buffer = Buffer.allocUnsafe(items.reduce((sum, item) => sum + ITEM_OVERHEAD_BYTES + 2 * byteLengthOf(item), 0))
   let end = 0
   for (const item of items) {
-    end += text.write(item === null ? ",NULL" : ',"\\\\x', end, "latin1")
+    end += buffer.write(item === null ? ",NULL" : ',"\\\\x', end, "latin1")
     if (item === null) continue
-    // The bytes go into the second half of the room for their digits, and each byte is read before its digits replace it.
+    // The bytes are hex-encoded in place. They are copied into the second half of the space for their digits, so each
+    // byte is read before a digit overwrites it.
     const length = byteLengthOf(item)
     const from = end + length
-    if (typeof item === "string") text.write(item, from)
-    else text.set(item, from)
-    for (let at = from; at < from + length; at++) {
-      const byte = text[at]!
-      text[end++] = HEX_DIGITS[byte >> 4]!
-      text[end++] = HEX_DIGITS[byte & 15]!
+    if (typeof item === "string") buffer.write(item, from)
+    else buffer.set(item, from)
+    for (let index = from; index < from + length; index++) {
+      const byte = buffer[index]!
+      buffer[end++] = HEX_DIGITS[byte >> 4]!
+      buffer[end++] = HEX_DIGITS[byte & 15]!
     }
-    end += text.write('"', end, "latin1")
+    end += buffer.write('"', end, "latin1")
   }
-  return `{${text.toString("latin1", 1, end)}}`
+  return `{${buffer.toString("latin1", 1, end)}}`
 }
 
-export const keysParam = (keys: ReadonlyArray<string>): string => bytesArray(keys)
+/** Encodes keys as `bytea[]`. */
+export const keysParam = (keys: ReadonlyArray<string>): string => byteaArrayLiteral(keys)
 
 // ---- transactions
 
@@ -83,7 +98,7 @@ interface EncodedCondition {
   readonly value: Uint8Array | null
 }
 
-const conditionOf = (compare: Compare): EncodedCondition => {
+const encodeCondition = (compare: Compare): EncodedCondition => {
   if ("createRevision" in compare) return { kind: CONDITION.created, revision: compare.createRevision, value: null }
   if ("value" in compare) return { kind: CONDITION.value, revision: null, value: compare.value }
   const kind = compare.is === "<" ? CONDITION.changedBefore : CONDITION.changed
@@ -97,20 +112,22 @@ interface EncodedStep {
   readonly lease: string | null
 }
 
-const writes = (step: Step, key: string): boolean => {
+const writesKey = (step: Step, key: string): boolean => {
   if ("put" in step) return step.put === key
   if ("range" in step) return false
   return "key" in step.deleteRange ? step.deleteRange.key === key : key.startsWith(step.deleteRange.prefix)
 }
 
-const encodeStep = (step: Step, at: number, branch: ReadonlyArray<Step>): EncodedStep => {
+const encodeStep = (step: Step, index: number, branch: ReadonlyArray<Step>): EncodedStep => {
   if ("put" in step) {
     const lease = step.options?.lease ?? null
     return { kind: STEP.put, key: step.put, value: step.value, lease }
   }
   if ("range" in step) {
     const { key } = step.range
-    const kind = branch.slice(0, at).some((one) => writes(one, key)) ? STEP.readAfter : STEP.readBefore
+    const kind = branch.slice(0, index).some((earlierStep) => writesKey(earlierStep, key))
+      ? STEP.readAfter
+      : STEP.readBefore
     return { kind, key, value: null, lease: null }
   }
   const { deleteRange } = step
@@ -121,26 +138,27 @@ const encodeStep = (step: Step, at: number, branch: ReadonlyArray<Step>): Encode
   return { kind: STEP.deleteRange, key: prefix, value: afterPrefix(prefix), lease: null }
 }
 
-/** The arguments of `transact` from the conditions on. */
+/** Returns the arguments of the SQL function `transact`, beginning with `when_kind`. */
 export const encodeTransaction = ({ otherwise = [], then, when = [] }: Transaction): ReadonlyArray<string> => {
-  const conditions = when.map(conditionOf)
+  const conditions = when.map(encodeCondition)
   const steps = [then, otherwise].flatMap((branch) => branch.map(encodeStep))
   return [
-    array(conditions.map(({ kind }) => kind)),
+    arrayLiteral(conditions.map(({ kind }) => kind)),
     keysParam(when.map(({ key }) => key)),
-    array(conditions.map(({ revision }) => revision)),
-    bytesArray(conditions.map(({ value }) => value)),
-    array(steps.map((_, at) => at < then.length ? 1 : 0)),
-    array(steps.map(({ kind }) => kind)),
-    bytesArray(steps.map(({ key }) => key)),
-    bytesArray(steps.map(({ value }) => value)),
-    array(steps.map(({ lease }) => lease))
+    arrayLiteral(conditions.map(({ revision }) => revision)),
+    byteaArrayLiteral(conditions.map(({ value }) => value)),
+    arrayLiteral(steps.map((_, index) => index < then.length ? 1 : 0)),
+    arrayLiteral(steps.map(({ kind }) => kind)),
+    byteaArrayLiteral(steps.map(({ key }) => key)),
+    byteaArrayLiteral(steps.map(({ value }) => value)),
+    arrayLiteral(steps.map(({ lease }) => lease))
   ]
 }
 
-/** Drivers return 64-bit integers as numbers, texts or `bigint`. */
+/** Returns a column as a number. Drivers return 64-bit integers as numbers, strings or `bigint` values. */
 export const numberIn = (row: PgRow, column: string): number => Number(row[column])
 
+/** Decodes a row of the table `entries` or `changes`. */
 export const keyValueIn = (row: PgRow): KeyValue => ({
   key: decoder.decode(row["key"] as Uint8Array),
   value: row["value"] as Uint8Array,
@@ -148,29 +166,33 @@ export const keyValueIn = (row: PgRow): KeyValue => ({
   modRevision: numberIn(row, "changed")
 })
 
+/** Decodes the column `key` of a row. */
 export const keyIn = (row: PgRow): string => decoder.decode(row["key"] as Uint8Array)
 
-/** Reads what `transact` returns: the keys found by each step, and a row 0 with the revision and the branch. */
+/**
+ * Decodes the rows that `transact` returns: a row for each key that a step has found, and a row for step 0. In that
+ * row, `created` is the revision, and `changed` is 1 if the conditions held.
+ */
 export const decodeTransaction = (
   { otherwise = [], then }: Transaction,
   rows: ReadonlyArray<PgRow>
 ): TransactionResult => {
-  const found = new Map<number, KeyValue>()
+  const entriesByStep = new Map<number, KeyValue>()
   let revision = 0
   let succeeded = false
   for (const row of rows) {
     const step = numberIn(row, "step")
     if (step > 0) {
-      found.set(step - 1, keyValueIn(row))
+      entriesByStep.set(step - 1, keyValueIn(row))
     } else {
       revision = numberIn(row, "created")
       succeeded = numberIn(row, "changed") === 1
     }
   }
-  const first = succeeded ? 0 : then.length
-  const results = (succeeded ? then : otherwise).map((step, at): StepResult => {
+  const firstStepIndex = succeeded ? 0 : then.length
+  const results = (succeeded ? then : otherwise).map((step, index): StepResult => {
     if (!("range" in step)) return { revision }
-    const kv = found.get(first + at)
+    const kv = entriesByStep.get(firstStepIndex + index)
     return { revision, kvs: kv === undefined ? [] : [kv] }
   })
   return { succeeded, revision, results }

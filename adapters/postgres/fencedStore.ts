@@ -1,4 +1,4 @@
-/** Values of processes that write with their fencing tokens, in a table beside the names. */
+/** Implements `FencedStore` with a table that holds each value together with the fencing token of its writer. */
 import { Effect } from "effect"
 import { type FencedStore, isSame, type Written } from "../../src/Fenced.ts"
 import type { FencingToken } from "../../src/Process.ts"
@@ -9,25 +9,25 @@ import { keyParam } from "./encoding.ts"
 import type { PostgresError } from "./PostgresError.ts"
 import type { StoreTables } from "./tables.ts"
 
-/** Identifies a copy among those with the same epoch. JSON, since `text` can't hold NUL. */
-const copyOf = ({ boot, node }: FencingToken): string => toAsciiJson([node, boot])
+/** Identifies an instance among the instances with the same epoch. The id is JSON, because `text` can't hold NUL. */
+const instanceIdOf = ({ boot, node }: FencingToken): string => toAsciiJson([node, boot])
 
-const writtenIn = (row: PgRow): Written => {
+const decodeRow = (row: PgRow): Written => {
   const [node, boot] = JSON.parse(String(row["copy"])) as readonly [string, number]
   const token = { epoch: Number(row["epoch"]), node, boot }
   return row["value"] === null ? { token } : { token, value: JSON.parse(String(row["value"])) as unknown }
 }
 
-/** Keys may be longer than an index accepts. */
-const id = "sha256($1::text::bytea)"
+/** The primary key of a row is a hash, because a key may be too long for an index. */
+const ROW_ID_SQL = "sha256($1::text::bytea)"
 
 /**
- * Number of writes of this program. One that was given up may reach the table after later ones of the same copy, which must
- * stay.
+ * Numbers the writes of this program. A write that has timed out may reach the table after later writes of the same
+ * instance, and must not overwrite them.
  */
-let turns = 0
+let writeCount = 0
 
-/** `prepared` completes when the tables are there. */
+/** Creates the store. Each request waits for `prepared`, which completes when the tables exist. */
 export const makeFencedStore = (
   connection: ServerConnection,
   { fenced }: StoreTables,
@@ -38,11 +38,11 @@ export const makeFencedStore = (
     Effect.andThen(prepared, connection.run({ operation, sql, params, limitMs, isRepeatable }))
   const read = (key: string): Effect.Effect<Written | undefined, PostgresError> =>
     Effect.map(
-      run("read a value", `select epoch, copy, value from ${fenced} where id = ${id}`, [keyParam(key)], true),
-      ([row]) => row === undefined ? undefined : writtenIn(row)
+      run("read a value", `select epoch, copy, value from ${fenced} where id = ${ROW_ID_SQL}`, [keyParam(key)], true),
+      ([row]) => row === undefined ? undefined : decodeRow(row)
     )
   const sql = `insert into ${fenced} as f (id, key, epoch, copy, turn, value)
-      select ${id}, $6::text, $2::text::bigint, $3::text, $4::text::bigint, $5::text
+      select ${ROW_ID_SQL}, $6::text, $2::text::bigint, $3::text, $4::text::bigint, $5::text
         from set_config('synchronous_commit', case when current_setting('synchronous_commit') = 'remote_apply'
           then 'remote_apply' else 'on' end, true)
     on conflict (id) do update set epoch = excluded.epoch, copy = excluded.copy, turn = excluded.turn,
@@ -50,28 +50,33 @@ export const makeFencedStore = (
       where excluded.epoch > f.epoch or (excluded.epoch = f.epoch and excluded.copy = f.copy and excluded.turn > f.turn)
     returning epoch, copy, value`
   return {
-    read: (key) => Effect.mapError(read(key), failed),
+    read: (key) => Effect.mapError(read(key), toFencedStoreError),
     write: (key, { token, value }) => {
       const params = [
         keyParam(key),
         String(token.epoch),
-        copyOf(token),
-        String(++turns),
+        instanceIdOf(token),
+        String(++writeCount),
         value === undefined ? null : toAsciiJson(value),
-        // the column `key` is only for people who read the table
+        // The column `key` exists only for people who read the table.
         toAsciiJson(key).slice(1, -1)
       ]
       const write = Effect.flatMap(
         run("write a value", sql, params, false),
-        // without a row, this write or a later one is stored already
-        ([row]) => row === undefined ? read(key) : Effect.succeed(writtenIn(row))
+        // If no row is returned, this write or a later write is already stored.
+        ([row]) => row === undefined ? read(key) : Effect.succeed(decodeRow(row))
       )
-      // `turn` makes a repetition harmless. But another copy's token is then no refusal: the first attempt may have counted
-      const repeated = (lost: PostgresError) =>
-        Effect.filterOrFail(write, (stored) => stored !== undefined && isSame(stored.token, token), () => lost)
+      // The column `turn` makes a retry harmless. But if the retry finds another instance's token, the outcome is
+      // unknown, because the first attempt may have succeeded before that instance wrote.
+      const retryWrite = (connectionError: PostgresError) =>
+        Effect.filterOrFail(
+          write,
+          (stored) => stored !== undefined && isSame(stored.token, token),
+          () => connectionError
+        )
       return write.pipe(
-        Effect.catchIf(({ reason }) => reason === "Unreachable", repeated),
-        Effect.mapError(failed),
+        Effect.catchIf(({ reason }) => reason === "Unreachable", retryWrite),
+        Effect.mapError(toFencedStoreError),
         Effect.flatMap((stored) =>
           stored === undefined
             ? Effect.fail(new FencedStoreError({ detail: "the value was deleted while it was written" }))
@@ -82,4 +87,4 @@ export const makeFencedStore = (
   }
 }
 
-const failed = ({ message }: PostgresError): FencedStoreError => new FencedStoreError({ detail: message })
+const toFencedStoreError = ({ message }: PostgresError): FencedStoreError => new FencedStoreError({ detail: message })

@@ -1,6 +1,6 @@
 /**
- * What a node does in the background: it listens for changes, and looks for them regularly, since notifications may be
- * lost; ends leases that have run out; and deletes old changes.
+ * Runs the background work of a node. The node listens for changes, and also polls for them, because notifications may
+ * be lost. It also ends expired leases, and deletes old changes.
  */
 import { Clock, Effect, Option, Queue } from "effect"
 import { backOffMs } from "../../src/util/backOff.ts"
@@ -13,31 +13,32 @@ import type { PostgresError } from "./PostgresError.ts"
 import type { PostgresStore, StoreSettings } from "./store.ts"
 import { microseconds, single } from "./tables.ts"
 
-/** How often leases are looked at: a tenth of the shortest, within these limits. */
-const LOOK_MS_MIN = 100
-const LOOK_MS_MAX = 500
+/** Leases are checked at an interval of a tenth of the shortest TTL, within these bounds. */
+const LEASE_CHECK_MS_MIN = 100
+const LEASE_CHECK_MS_MAX = 500
 
-/** A watch may be this far behind; then it reads all keys anew. */
+/** How long changes are retained. A watch that falls further behind must read all keys again. */
 const RETENTION_MS = 60_000
-const PRUNE_EVERY_MS = 10_000
+const PRUNE_INTERVAL_MS = 10_000
 
 /** How long a node's own notification may take to arrive. */
 const ECHO_MS_MAX = 3000
-/** After this long a node whose notifications were swallowed tries again. */
+/** If a node's test notification doesn't arrive, the node waits this long before it tries `LISTEN` again. */
 const LISTEN_AGAIN_MS = 60_000
 const CLOCK_JUMP_MS = 1000
 
+/** Runs the background work until it is interrupted. */
 export const attend = (
   store: PostgresStore,
   connections: ServerConnections,
   settings: StoreSettings
 ): Effect.Effect<never> =>
   Effect.gen(function* () {
-    const attendant = new Attendant(store, connections, settings, yield* Clock.Clock)
-    return yield* Effect.raceFirst(attendant.look, attendant.listen)
+    const maintenance = new Maintenance(store, connections, settings, yield* Clock.Clock)
+    return yield* Effect.raceFirst(maintenance.look, maintenance.listen)
   })
 
-class Attendant {
+class Maintenance {
   readonly #store: PostgresStore
   readonly #connections: ServerConnections
   readonly #settings: StoreSettings
@@ -45,12 +46,13 @@ class Attendant {
   readonly #wallMs: () => number
   readonly #leases = new LeaseWatch()
   #hasNotifications = false
-  #isWarned = false
-  #lookMs = LOOK_MS_MAX
-  #lookedAtMs = -Infinity
-  /** Revisions that this node has seen, and when, for the deletion of older ones. */
-  #past: ReadonlyArray<{ readonly revision: number; readonly atMs: number }> = []
-  #clock: { readonly steady: number; readonly wall: number; readonly doubt: number } | undefined
+  #hasWarned = false
+  #leaseCheckIntervalMs = LEASE_CHECK_MS_MAX
+  #lastLeaseCheckMs = -Infinity
+  /** Samples of the store's revision over time. Changes up to a sample are deleted once the sample is old enough. */
+  #revisionSamples: ReadonlyArray<{ readonly revision: number; readonly atMs: number }> = []
+  /** The offsets of the server's clock from this machine's monotonic and wall clocks, as of the last poll. */
+  #clockOffsets: { readonly steady: number; readonly wall: number; readonly doubt: number } | undefined
 
   constructor(store: PostgresStore, connections: ServerConnections, settings: StoreSettings, clock: Clock.Clock) {
     this.#store = store
@@ -60,74 +62,79 @@ class Attendant {
     this.#wallMs = wallMs(clock)
   }
 
-  // ---- looking
+  // ---- polling
 
   readonly look: Effect.Effect<never> = Effect.forever(Effect.suspend(() =>
-    // requests of the node fail, too, and say why
-    Effect.andThen(Effect.ignore(this.#lookOnce), Effect.suspend(() => Effect.sleep(this.#pauseMs)))
+    // Errors are ignored here, because the node's other requests fail as well, and report the cause.
+    Effect.andThen(Effect.ignore(this.#pollOnce), Effect.suspend(() => Effect.sleep(this.#pauseMs)))
   ))
 
   get #pauseMs(): number {
-    return this.#hasNotifications ? this.#lookMs : Math.min(this.#lookMs, this.#settings.pollMs)
+    return this.#hasNotifications
+      ? this.#leaseCheckIntervalMs
+      : Math.min(this.#leaseCheckIntervalMs, this.#settings.pollMs)
   }
 
-  readonly #lookOnce: Effect.Effect<void, PostgresError> = Effect.gen({ self: this }, function* () {
+  readonly #pollOnce: Effect.Effect<void, PostgresError> = Effect.gen({ self: this }, function* () {
     const { requestMs, tables } = this.#settings
-    const askedMs = this.#nowMs()
-    const isDue = askedMs - this.#lookedAtMs >= this.#lookMs
+    const sentMs = this.#nowMs()
+    const isLeaseCheckDue = sentMs - this.#lastLeaseCheckMs >= this.#leaseCheckIntervalMs
     yield* this.#store.prepared
-    const looking = this.#connections.reads.run({
+    const query = this.#connections.reads.run({
       operation: "look at the leases",
       sql: `select r.revision, ${microseconds("clock_timestamp()")} as clock,
           l.id::text as id, l.seconds, ${microseconds("l.renewed")}::text as renewed
         from ${single(tables.revision)} r left join ${tables.leases} l on $1::text::boolean`,
-      params: [String(isDue)],
+      params: [String(isLeaseCheckDue)],
       limitMs: requestMs,
       isRepeatable: true
     })
     const { revision, rows } = yield* this.#store.checked(
-      Effect.map(looking, (rows) => ({ rows, revision: numberIn(rows[0]!, "revision") }))
+      Effect.map(query, (rows) => ({ rows, revision: numberIn(rows[0]!, "revision") }))
     )
-    const answeredMs = this.#nowMs()
-    if (!isDue) return
-    this.#lookedAtMs = askedMs
-    yield* this.#compareClocks(numberIn(rows[0]!, "clock") / 1000, askedMs, answeredMs)
+    const respondedMs = this.#nowMs()
+    if (!isLeaseCheckDue) return
+    this.#lastLeaseCheckMs = sentMs
+    yield* this.#compareClocks(numberIn(rows[0]!, "clock") / 1000, sentMs, respondedMs)
     const leases = rows.flatMap((row): ReadonlyArray<SeenLease> =>
       typeof row["id"] === "string"
         ? [{ id: row["id"], ttlSeconds: numberIn(row, "seconds"), renewed: String(row["renewed"]) }]
         : []
     )
-    const shortest = Math.min(...leases.map(({ ttlSeconds }) => ttlSeconds * 100))
-    this.#lookMs = Math.max(LOOK_MS_MIN, Math.min(LOOK_MS_MAX, shortest))
-    for (const { id, renewed } of this.#leases.look(leases, askedMs, answeredMs)) yield* this.#store.end(id, renewed)
+    const intervalMs = Math.min(...leases.map(({ ttlSeconds }) => ttlSeconds * 100))
+    this.#leaseCheckIntervalMs = Math.max(LEASE_CHECK_MS_MIN, Math.min(LEASE_CHECK_MS_MAX, intervalMs))
+    for (const { id, renewed } of this.#leases.look(leases, sentMs, respondedMs)) yield* this.#store.end(id, renewed)
     yield* this.#prune(revision)
   })
 
   readonly #prune = (revision: number): Effect.Effect<void, PostgresError> =>
     Effect.suspend(() => {
       const now = this.#nowMs()
-      if (now - (this.#past.at(-1)?.atMs ?? -Infinity) < PRUNE_EVERY_MS) return Effect.void
-      this.#past = [...this.#past, { revision, atMs: now }]
-      const old = this.#past.filter(({ atMs }) => now - atMs >= RETENTION_MS)
-      this.#past = this.#past.slice(old.length)
-      const upTo = old.at(-1)
-      return upTo === undefined ? Effect.void : this.#store.prune(upTo.revision)
+      if (now - (this.#revisionSamples.at(-1)?.atMs ?? -Infinity) < PRUNE_INTERVAL_MS) return Effect.void
+      this.#revisionSamples = [...this.#revisionSamples, { revision, atMs: now }]
+      const expiredSamples = this.#revisionSamples.filter(({ atMs }) => now - atMs >= RETENTION_MS)
+      this.#revisionSamples = this.#revisionSamples.slice(expiredSamples.length)
+      const newestExpired = expiredSamples.at(-1)
+      return newestExpired === undefined ? Effect.void : this.#store.prune(newestExpired.revision)
     })
 
-  /** Reports a jump of the server's clock, unless it is this machine that has slept. */
-  readonly #compareClocks = (clockMs: number, askedMs: number, answeredMs: number): Effect.Effect<void> =>
+  /**
+   * Warns if the server's clock has jumped. If only the offset from the monotonic clock has changed, this machine has
+   * slept, and nothing is reported.
+   */
+  readonly #compareClocks = (serverClockMs: number, sentMs: number, respondedMs: number): Effect.Effect<void> =>
     Effect.suspend(() => {
-      const before = this.#clock
-      const doubt = answeredMs - askedMs + CLOCK_JUMP_MS
-      const now = { steady: clockMs - answeredMs, wall: clockMs - this.#wallMs(), doubt }
-      this.#clock = now
-      if (before === undefined) return Effect.void
-      const jump = now.steady - before.steady
-      const limit = before.doubt + doubt
-      if (Math.abs(jump) < limit || Math.abs(now.wall - before.wall) < limit) return Effect.void
+      const previous = this.#clockOffsets
+      const doubt = respondedMs - sentMs + CLOCK_JUMP_MS
+      const current = { steady: serverClockMs - respondedMs, wall: serverClockMs - this.#wallMs(), doubt }
+      this.#clockOffsets = current
+      if (previous === undefined) return Effect.void
+      const jumpMs = current.steady - previous.steady
+      const thresholdMs = previous.doubt + doubt
+      if (Math.abs(jumpMs) < thresholdMs || Math.abs(current.wall - previous.wall) < thresholdMs) return Effect.void
       return warn(
         `The clock of PostgreSQL's machine has jumped by ${
-          Math.round(jump / 1000)
+          Math.round(jumpMs / 1000)
         } seconds. Sworm's leases don't depend on ` +
           "it, but other programs may"
       )
@@ -141,7 +148,7 @@ class Attendant {
     const session = Effect.scoped(Effect.gen({ self: this }, function* () {
       yield* this.#store.prepared
       const notifications = yield* listen(this.#settings.tables.channel)
-      if (!(yield* this.#echoes(notifications))) return
+      if (!(yield* this.#receivesTestNotification(notifications))) return
       this.#hasNotifications = true
       while (true) {
         for (const { payload, processId } of yield* Queue.takeAll(notifications)) {
@@ -149,31 +156,33 @@ class Attendant {
         }
       }
     }))
-    const again = (times: number): Effect.Effect<never> =>
+    const listenForever = (failures: number): Effect.Effect<never> =>
       Effect.matchCauseEffect(session, {
-        onSuccess: () => Effect.andThen(Effect.sleep(LISTEN_AGAIN_MS), again(0)),
+        onSuccess: () => Effect.andThen(Effect.sleep(LISTEN_AGAIN_MS), listenForever(0)),
         onFailure: () => {
-          const next = this.#hasNotifications ? 0 : times + 1
+          const nextFailures = this.#hasNotifications ? 0 : failures + 1
           this.#hasNotifications = false
-          return Effect.andThen(Effect.flatMap(backOffMs(next), Effect.sleep), again(next))
+          return Effect.andThen(Effect.flatMap(backOffMs(nextFailures), Effect.sleep), listenForever(nextFailures))
         }
       })
-    return again(0)
+    return listenForever(0)
   })
 
-  /** Whether a notification to oneself arrives: poolers swallow them, and report no error. */
-  readonly #echoes = (notifications: Notifications): Effect.Effect<boolean, unknown> =>
+  /**
+   * Sends a test notification, and returns whether it arrives. Poolers drop notifications without reporting an error.
+   */
+  readonly #receivesTestNotification = (notifications: Notifications): Effect.Effect<boolean, unknown> =>
     Effect.gen({ self: this }, function* () {
       const { channel } = this.#settings.tables
       const operation = "send a notification"
       const sql = "select pg_notify($1::text, '0')"
       yield* this.#connections.reads.run({ operation, sql, params: [channel], limitMs: this.#settings.requestMs })
-      // a pooler passes on those of changes that happen to arrive during a renewal
-      const own = Effect.repeat(Queue.take(notifications), { until: ({ payload }) => payload === "0" })
-      const echo = yield* Effect.timeoutOption(own, ECHO_MS_MAX)
+      // Other notifications prove nothing, because a pooler forwards those that happen to arrive during a renewal.
+      const testNotification = Effect.repeat(Queue.take(notifications), { until: ({ payload }) => payload === "0" })
+      const echo = yield* Effect.timeoutOption(testNotification, ECHO_MS_MAX)
       if (Option.isSome(echo)) return true
-      if (this.#isWarned) return false
-      this.#isWarned = true
+      if (this.#hasWarned) return false
+      this.#hasWarned = true
       yield* warn(
         `No notification of PostgreSQL arrives: a connection pooler may be dropping them. This node polls for changes every ` +
           `${this.#settings.pollMs} ms instead. Advice: give it the server's own address, or a pooler in session mode`

@@ -44,7 +44,7 @@ export const layer = (
   options: PostgresBackendOptions
 ): Layer.Layer<Services, InvalidInput | PostgresError, Node | Transport> => {
   const { ssl, url, ...rest } = reportOptions("Postgres.layer", Known.postgres, options)
-  return on(Effect.suspend(() => connectionsTo([url].flat(), ssl)), rest)
+  return backendLayerOn(Effect.suspend(() => connectionsTo([url].flat(), ssl)), rest)
 }
 
 /**
@@ -57,15 +57,15 @@ export const layer = (
 export const layerClient = (
   options: ClientBackendOptions = {}
 ): Layer.Layer<Services, InvalidInput | PostgresError, Node | Transport | SqlClient.SqlClient> =>
-  on(
+  backendLayerOn(
     Effect.flatMap(SqlClient.SqlClient, connectionsOf),
     reportOptions("Postgres.layerClient", Known.postgresOnClient, options)
   )
 
 /**
- * Provides a `SqlClient` for `layerClient`, `layerFencedStore`, `Sql.layer` and your own statements. Unlike `PgClient.layer` it
- * reads `sslmode`, `sslrootcert` and several hosts as libpq does, and follows the primary. It connects with the first
- * statement. Needs the package `@effect/sql-pg`.
+ * Provides a `SqlClient` for `layerClient`, `layerFencedStore`, `Sql.layer` and your own statements. Unlike
+ * `PgClient.layer`, it supports `sslmode`, `sslrootcert` and several hosts as libpq does, and follows the primary after
+ * a failover. The client connects when it runs its first statement. Requires the package `@effect/sql-pg`.
  */
 export const layerSqlClient = (
   options: SqlClientOptions
@@ -75,8 +75,8 @@ export const layerSqlClient = (
   )
 
 /**
- * Opens the store itself, for a backend of your own or for data that belong to a cluster. What it does in the
- * background ends with the scope. It connects with the first request.
+ * Opens the underlying store, for a custom backend or for data that belongs to a cluster. The store connects with its
+ * first request, and its background work ends when the scope closes.
  *
  * @internal
  */
@@ -108,12 +108,12 @@ export const layerFencedStore = (
       makeFencedStore(changes, tables, prepared, requestMs)
   ))
 
-const on = <R>(
-  connected: Effect.Effect<ServerConnections, InvalidInput | PostgresError, R | Scope.Scope>,
+const backendLayerOn = <R>(
+  connect: Effect.Effect<ServerConnections, InvalidInput | PostgresError, R | Scope.Scope>,
   options: ClientBackendOptions
 ): Layer.Layer<Services, InvalidInput | PostgresError, Exclude<R, Scope.Scope> | Node | Transport> =>
   Layer.unwrap(
-    Effect.map(Effect.tap(openStore(connected, options), requireUsable("renewals")), (opened) =>
+    Effect.map(Effect.tap(openStore(connect, options), requireUsable("renewals")), (opened) =>
       Engine.layerOnStore(opened.store, opened.checked, {
         raiseLimit: "raise maxKeptBytes",
         check: checkOf(opened),

@@ -1,4 +1,4 @@
-/** Opens the store: checks the options, and starts what runs in the background. */
+/** Opens the store: validates the options, and starts the background work. */
 import { Effect, type Scope } from "effect"
 import { storeRules } from "../../src/membership/strict/options.ts"
 import { InvalidInput } from "../../src/SwormError.ts"
@@ -13,23 +13,28 @@ import { refuseUnusable } from "./preparing.ts"
 import { PostgresStore, type StoreSettings } from "./store.ts"
 import { rightsOfBackend, type StoreTables, tablesOf } from "./tables.ts"
 
+/** The rules for validating the backend's numeric options. */
 export const postgresRules: Rules<ClientBackendOptions> = {
   ...storeRules,
   requestTimeout: interval(),
   pollInterval: interval()
 }
 
+/** A store, together with the connections and settings that it uses. */
 export interface OpenedStore {
   readonly store: PostgresStore
   readonly connections: ServerConnections
   readonly settings: StoreSettings
-  /** The options, without invalid ones. */
+  /** The validated options. Invalid options have been removed. */
   readonly checked: ClientBackendOptions
 }
 
-/** Without its background work: a lease that nobody renews doesn't end, and a watch hears nothing of others. */
+/**
+ * Opens the store without its background work. Such a store doesn't end expired leases, and its watches aren't notified
+ * of other nodes' changes.
+ */
 export const openPassiveStore = <R>(
-  connected: Effect.Effect<ServerConnections, InvalidInput | PostgresError, R>,
+  connect: Effect.Effect<ServerConnections, InvalidInput | PostgresError, R>,
   options: ClientBackendOptions,
   rightsOf: (tables: StoreTables) => NeededRights
 ): Effect.Effect<OpenedStore, InvalidInput | PostgresError, R> =>
@@ -40,7 +45,7 @@ export const openPassiveStore = <R>(
       const detail = `"${tablePrefix}" can't begin the names of tables: use up to 30 of a-z, 0-9 and _`
       return yield* new InvalidInput({ what: "tablePrefix", detail })
     }
-    const connections = yield* connected
+    const connections = yield* connect
     const tables = tablesOf(schema, tablePrefix)
     const settings = {
       tables,
@@ -52,20 +57,24 @@ export const openPassiveStore = <R>(
     return { store: new PostgresStore(connections, settings), connections, settings, checked }
   })
 
+/** Opens the store, and runs its background work until the scope closes. */
 export const openStore = <R>(
-  connected: Effect.Effect<ServerConnections, InvalidInput | PostgresError, R>,
+  connect: Effect.Effect<ServerConnections, InvalidInput | PostgresError, R>,
   options: ClientBackendOptions
 ): Effect.Effect<OpenedStore, InvalidInput | PostgresError, R | Scope.Scope> =>
   Effect.tap(
-    openPassiveStore(connected, options, rightsOfBackend),
+    openPassiveStore(connect, options, rightsOfBackend),
     ({ connections, settings, store }) => Effect.forkScoped(attend(store, connections, settings))
   )
 
-/** Warns about settings of the server that weaken what the backend promises. */
+/** Warns about server settings that weaken the backend's guarantees. */
 export const checkOf = ({ connections, settings }: OpenedStore): Effect.Effect<void> =>
   checkServer(connections.reads, settings.requestMs)
 
-/** Fails the start of a layer on a server that can't be used as it is set. This opens `first` before the other connections. */
+/**
+ * Fails the start of a layer if the server's version or settings are unusable. The check runs on the connection
+ * `first`, which is therefore opened before the other connections.
+ */
 export const requireUsable =
   (first: "renewals" | "changes") => ({ connections, settings }: OpenedStore): Effect.Effect<void, PostgresError> =>
     refuseUnusable(connections[first], settings.requestMs)

@@ -6,7 +6,8 @@
  */
 
 /**
- * Configures a direct session, and returns a row only for such a session: a pooler makes up the process id of a login.
+ * Configures a direct session, and returns a row only for such a session. A pooler is recognized because it invents the
+ * process id of a login.
  *
  * Generic plans also apply inside the backend's functions, which the server would otherwise plan for each call. A sequential
  * scan is the plan that suffers most when its table grows. A scan that cannot be avoided then looks expensive enough to be
@@ -23,24 +24,27 @@ export const PLAN_RUN_MS_MAX = 500
 /** The plans of a quiet session expire at this age, since other nodes fill the tables meanwhile. */
 const PLAN_AGE_MS_MAX = 10_000
 
-/** Tells when a session has to discard its plans. PostgreSQL itself keeps a plan for a small table until the next `ANALYZE`. */
+/**
+ * Decides when a session must discard its plans. PostgreSQL itself keeps a plan that it made for a small table until
+ * the next `ANALYZE`, even if the table grows.
+ */
 export class PlanExpiry {
-  #sinceMs: number
-  #ranMs = 0
+  #plannedAtMs: number
+  #totalRunMs = 0
 
   constructor(nowMs: number) {
-    this.#sinceMs = nowMs
+    this.#plannedAtMs = nowMs
   }
 
   ran(millis: number): void {
-    this.#ranMs += millis
+    this.#totalRunMs += millis
   }
 
-  /** Returns whether the plans have expired, and if so, starts counting for the next ones. */
+  /** Returns whether the plans have expired. If they have, the age and the run time start again from zero. */
   take(nowMs: number): boolean {
-    if (this.#ranMs < PLAN_RUN_MS_MAX && nowMs - this.#sinceMs < PLAN_AGE_MS_MAX) return false
-    this.#sinceMs = nowMs
-    this.#ranMs = 0
+    if (this.#totalRunMs < PLAN_RUN_MS_MAX && nowMs - this.#plannedAtMs < PLAN_AGE_MS_MAX) return false
+    this.#plannedAtMs = nowMs
+    this.#totalRunMs = 0
     return true
   }
 }

@@ -1,4 +1,4 @@
-/** Creates the tables if they are missing, and refuses a database that can't be used. */
+/** Creates the tables if they are missing, and rejects a database that can't be used. */
 import { Effect } from "effect"
 import { warn } from "../../src/util/log.ts"
 import {
@@ -16,48 +16,52 @@ import { PostgresError } from "./PostgresError.ts"
 import { creation, isCurrent, isKnown, type StoreTables } from "./tables.ts"
 
 const operation = "prepare the tables"
-/** Creating the tables waits for other nodes that do the same. */
+/** The timeout is long, because creating the tables waits for other nodes that do the same. */
 const PREPARE_MS_MAX = 30_000
-const OLDEST = 14
+const OLDEST_SERVER_VERSION = 14
 
-const refuse = (reason: "Invalid" | "ReadOnly", detail: string) =>
+const failWith = (reason: "Invalid" | "ReadOnly", detail: string) =>
   Effect.fail(new PostgresError({ reason, operation, detail }))
 
-const refusalOf = (row: PgRow): Effect.Effect<void, PostgresError> => {
+const checkSettings = (row: PgRow): Effect.Effect<void, PostgresError> => {
   const version = numberIn(row, "version")
-  if (version < OLDEST * 10_000) {
-    return refuse(
+  if (version < OLDEST_SERVER_VERSION * 10_000) {
+    return failWith(
       "Invalid",
-      `the server is PostgreSQL ${Math.floor(version / 10_000)}, and ${OLDEST} is the oldest that works`
+      `the server is PostgreSQL ${Math.floor(version / 10_000)}, and ${OLDEST_SERVER_VERSION} is the oldest that works`
     )
   }
-  if (row["standby"] === true) return refuse("ReadOnly", "the server is a standby, or still recovers")
-  return row["isolation"] === "read committed" ? Effect.void : refuse(
+  if (row["standby"] === true) return failWith("ReadOnly", "the server is a standby, or still recovers")
+  return row["isolation"] === "read committed" ? Effect.void : failWith(
     "Invalid",
     `default_transaction_isolation is "${row["isolation"]}" for this user, and must be "read committed" ` +
       "behind a pooler or with another driver than @effect/sql-pg: give Sworm a role of its own, with ALTER ROLE ... SET"
   )
 }
 
-const SETTINGS = `current_setting('server_version_num')::int as version, pg_is_in_recovery() as standby,
+const SETTINGS_COLUMNS = `current_setting('server_version_num')::int as version, pg_is_in_recovery() as standby,
   current_setting('transaction_isolation') as isolation`
 
-/** Fails if the server answers in time and can never be used as it is set. A node waits for one that is away. */
+/**
+ * Fails if the server's version or settings are unusable. An unavailable server or a standby is not an error here,
+ * because the node waits for the primary.
+ */
 export const refuseUnusable = (connection: ServerConnection, limitMs: number): Effect.Effect<void, PostgresError> =>
   Effect.matchEffect(
-    connection.run({ operation, sql: `select ${SETTINGS}`, params: [], limitMs, isRepeatable: true }),
+    connection.run({ operation, sql: `select ${SETTINGS_COLUMNS}`, params: [], limitMs, isRepeatable: true }),
     {
       onFailure: () => Effect.void,
-      onSuccess: ([row]) => row!["standby"] === true ? Effect.void : refusalOf(row!)
+      onSuccess: ([row]) => row!["standby"] === true ? Effect.void : checkSettings(row!)
     }
   )
 
-/** Adds the missing right to an error that is about rights. */
-const explaining = (why: string | undefined) => (error: PostgresError): PostgresError =>
-  error.reason === "PermissionDenied" && why !== undefined
-    ? new PostgresError({ reason: error.reason, operation, detail: `${error.detail}: ${why}` })
+/** Adds the missing privilege to the text of a `PermissionDenied` error. */
+const withMissingPrivilege = (privilege: string | undefined) => (error: PostgresError): PostgresError =>
+  error.reason === "PermissionDenied" && privilege !== undefined
+    ? new PostgresError({ reason: error.reason, operation, detail: `${error.detail}: ${privilege}` })
     : error
 
+/** Checks the server and the user's privileges, and creates or upgrades the tables. */
 export const prepare = (
   connection: ServerConnection,
   tables: StoreTables,
@@ -66,22 +70,28 @@ export const prepare = (
   Effect.gen(function* () {
     const run = (sql: string, params: ReadonlyArray<string> = []) =>
       connection.run({ operation, sql, params, limitMs: PREPARE_MS_MAX, isRepeatable: true })
-    const [found] = yield* run(
-      `select ${SETTINGS}, to_regclass($1::text) is not null as there`,
+    const [serverInfo] = yield* run(
+      `select ${SETTINGS_COLUMNS}, to_regclass($1::text) is not null as there`,
       [tables.state]
-    ).pipe(Effect.mapError(explaining(NEEDS_USAGE)))
-    yield* refusalOf(found!)
-    if (found!["there"] === true) {
-      const lack = lackIn(yield* run(missingRightsSql("$1"), [rightsParam(rights)]))
-      const [state] = yield* Effect.mapError(run(`select version, needed from ${tables.state}`), explaining(lack))
-      if (lack !== undefined) yield* warn(lackWarning(lack))
+    ).pipe(Effect.mapError(withMissingPrivilege(NEEDS_USAGE)))
+    yield* checkSettings(serverInfo!)
+    if (serverInfo!["there"] === true) {
+      const missingRights = lackIn(yield* run(missingRightsSql("$1"), [rightsParam(rights)]))
+      const [state] = yield* Effect.mapError(
+        run(`select version, needed from ${tables.state}`),
+        withMissingPrivilege(missingRights)
+      )
+      if (missingRights !== undefined) yield* warn(lackWarning(missingRights))
       if (state !== undefined && !isKnown(numberIn(state, "needed"))) {
-        return yield* refuse(
+        return yield* failWith(
           "Invalid",
           `a later release of Sworm has changed the tables ${tables.place}*: update Sworm`
         )
       }
       if (state !== undefined && isCurrent(numberIn(state, "version"))) return
     }
-    yield* Effect.mapError(run(creation(tables)), explaining(found!["there"] === true ? undefined : NEEDS_CREATE))
+    yield* Effect.mapError(
+      run(creation(tables)),
+      withMissingPrivilege(serverInfo!["there"] === true ? undefined : NEEDS_CREATE)
+    )
   })

@@ -11,12 +11,13 @@ import type { PostgresError } from "./PostgresError.ts"
 import { isCrowded, makePrimaryPool } from "./primaryPool.ts"
 import { StorePool } from "./StorePool.ts"
 
-/** The logins of each client, by which the backend opens connections of its own. */
+/** The `Logins` of each client, with which the backend opens its dedicated connections. */
 export const loginsOfClients: WeakMap<SqlClient.SqlClient, Logins> = new WeakMap()
 
-/** How long the stores share the program's pool after the server has refused a connection. */
-const CROWDED_MS = 10 * 60_000
+/** How long the stores share the program's pool after the server has rejected a login for lack of connections. */
+const POOL_SHARING_MS = 10 * 60_000
 
+/** Creates the client of `Postgres.layerSqlClient`. */
 export const makeSqlClient = (
   { maxConnections = 10, ssl, url }: SqlClientOptions
 ): Effect.Effect<SqlClient.SqlClient, InvalidInput | PostgresError, Scope.Scope> =>
@@ -29,24 +30,24 @@ export const makeSqlClient = (
     }
     const servers = yield* serversAt([url].flat(), ssl)
     const pg = yield* loadPg
-    const reactive = Effect.provideService(Reactivity.Reactivity, yield* Reactivity.make)
-    const ofProgram = yield* makePrimaryPool(pg, servers, maxConnections)
+    const withReactivity = Effect.provideService(Reactivity.Reactivity, yield* Reactivity.make)
+    const programPool = yield* makePrimaryPool(pg, servers, maxConnections)
     const logins = yield* Logins.make(servers)
-    const ofStores = yield* StorePool.make(logins)
-    // an unused pool, like that of `Setup`, has no connections to share
-    let isUsed = false
-    let sharesUntilMs = 0
-    const share = Effect.suspend(() => {
-      sharesUntilMs = performance.now() + CROWDED_MS
-      return ofStores.release
+    const storePool = yield* StorePool.make(logins)
+    // If the program never uses its pool, as with `Setup`, that pool has no connections that the stores could share.
+    let isProgramPoolUsed = false
+    let sharePoolUntilMs = 0
+    const startSharingPool = Effect.suspend(() => {
+      sharePoolUntilMs = performance.now() + POOL_SHARING_MS
+      return storePool.release
     })
-    const client = yield* reactive(SqlClient.make({
+    const client = yield* withReactivity(SqlClient.make({
       driver: "pg",
-      acquirer: Effect.sync(() => isUsed = true).pipe(
-        Effect.andThen(ofProgram),
-        Effect.tapError((error) => isCrowded(error) ? share : Effect.void),
+      acquirer: Effect.sync(() => isProgramPoolUsed = true).pipe(
+        Effect.andThen(programPool),
+        Effect.tapError((error) => isCrowded(error) ? startSharingPool : Effect.void),
         Effect.retry({ times: 1 }),
-        // the server takes a moment to notice the connections that were closed
+        // The server takes a moment to notice that the stores have closed their connections.
         Effect.retry({ while: isCrowded, times: 3, schedule: Schedule.spaced("100 millis") })
       ),
       compiler: pg.makeCompiler(),
@@ -55,20 +56,23 @@ export const makeSqlClient = (
       releaseSavepoint: (name) => `RELEASE SAVEPOINT ${name}`
     }))
     loginsOfClients.set(client, logins)
-    ownConnections.set(client, (shared) => {
-      const own = Effect.catchIf(
-        Effect.retry(ofStores.reserve, { times: 1 }),
-        (error: SqlError.SqlError) => isUsed && isCrowded(error),
-        () => Effect.andThen(share, shared)
+    ownConnections.set(client, (reserveShared) => {
+      const reserveDedicated = Effect.catchIf(
+        Effect.retry(storePool.reserve, { times: 1 }),
+        (error: SqlError.SqlError) => isProgramPoolUsed && isCrowded(error),
+        () => Effect.andThen(startSharingPool, reserveShared)
       )
-      // While the stores share the program's pool, their own has no open session.
-      const reserve = Effect.suspend(() => performance.now() < sharesUntilMs ? shared : own)
-      return { reserve, queryIfFree: ofStores.queryIfFree }
+      // While the stores share the program's pool, their own pool has no open session, so `queryIfFree` runs nothing.
+      const reserve = Effect.suspend(() => performance.now() < sharePoolUntilMs ? reserveShared : reserveDedicated)
+      return { reserve, queryIfFree: storePool.queryIfFree }
     })
     return client
   })
 
-/** PostgreSQL answers `COMMIT` with `ROLLBACK`, and without an error, if a statement of the transaction has failed. */
+/**
+ * Commits, and fails if the transaction was rolled back instead. If a statement of the transaction has failed,
+ * PostgreSQL responds to `COMMIT` with `ROLLBACK`, and reports no error.
+ */
 const commit = (connection: SqlConnection.Connection): Effect.Effect<void, SqlError.SqlError> =>
   Effect.flatMap(connection.executeRaw("COMMIT", []), (result) => {
     if ((result as { readonly command?: string }).command !== "ROLLBACK") return Effect.void

@@ -3,29 +3,33 @@
  *
  * | table | rows |
  * | --- | --- |
- * | `state` | one: the version of the tables, and the revision up to which `changes` was deleted |
- * | `revision` | one: the store's revision. Its lock puts all changes into one order |
- * | `entries` | the keys as they are |
- * | `changes` | the last changes, by revision, for those who watch |
+ * | `state` | one row, with the version of the tables and the revision up to which `changes` was pruned |
+ * | `revision` | one row, with the store's revision. The lock on this row serializes all changes |
+ * | `entries` | the current keys and values |
+ * | `changes` | the recent changes by revision, which watches read |
  * | `fenced` | the values of processes that write with their fencing tokens |
- * | `leases` | one for each node. Its holder writes `renewed`; when that has stood still for the lease's time, others end it |
+ * | `leases` | one row for each node, which updates `renewed`. Other nodes end a lease that isn't renewed in time |
  *
- * Each request is one call of a function, so that no lock waits for a client. The functions are PL/pgSQL and volatile:
- * each of their statements sees what was committed before it began, also after a wait for the lock of `revision`.
+ * Each request is one call of a function, so that no lock is held while the server waits for a client. The functions
+ * that write are volatile PL/pgSQL: each of their statements sees everything that was committed before the statement
+ * began, even after a wait for the lock on `revision`.
  */
 import { type NeededRights, READ_WRITE } from "../sql/rights.ts"
 
-/** Raised for a lease that has ended. */
+/** The SQLSTATE code that the functions raise for a lease that has ended. */
 export const LEASE_ENDED = "SW001"
-/** Raised if the store's revision is lower than one that a client has seen: the server has lost changes. */
+/**
+ * The SQLSTATE code for a server that has lost changes: its revision is lower than a revision that a client has seen.
+ */
 export const CHANGES_LOST = "SW002"
-/** Raised if transactions aren't `READ COMMITTED`. */
+/** The SQLSTATE code for a transaction whose isolation level isn't `READ COMMITTED`. */
 export const WRONG_ISOLATION = "SW003"
 
-const VERSION = 1
+const TABLES_VERSION = 1
 
+/** The quoted, schema-qualified names of the store's tables and functions. */
 export interface StoreTables {
-  /** Where they are, for texts: `public.sworm_`. */
+  /** The schema and the prefix, as messages show them: `public.sworm_`. */
   readonly place: string
   /** The channel on which changes are announced. */
   readonly channel: string
@@ -36,7 +40,10 @@ export interface StoreTables {
   readonly changes: string
   readonly leases: string
   readonly fenced: string
-  /** The functions. Their names have a version, so that nodes of two releases can work together. */
+  /**
+   * This name and the following names are those of functions. They end in a version, so that nodes of two releases can
+   * work together.
+   */
   readonly transact: string
   readonly read: string
   readonly renew: string
@@ -44,37 +51,42 @@ export interface StoreTables {
   readonly restore: string
 }
 
-const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
-const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`
+const quoteIdentifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
+const quoteLiteral = (text: string): string => `'${text.replaceAll("'", "''")}'`
 
-/** The longest name of a channel, in bytes. */
+/** The maximum length of a channel's name, in bytes. */
 const CHANNEL_BYTES_MAX = 63
 
+/** Returns the names of the tables and functions with this prefix in this schema. */
 export const tablesOf = (schema: string, prefix: string): StoreTables => {
-  const named = (name: string): string => `${quoted(schema)}.${quoted(prefix + name)}`
+  const qualifiedName = (name: string): string => `${quoteIdentifier(schema)}.${quoteIdentifier(prefix + name)}`
   const place = `${schema}.${prefix}`
   return {
     place,
-    // a long one is shortened in the middle of the schema's name: a channel in common only wakes more often
+    // If the name is too long for a channel, the schema is left out. Clusters that then share a channel only wake more
+    // often.
     channel: new TextEncoder().encode(place).length <= CHANNEL_BYTES_MAX ? place : prefix,
-    schema: quoted(schema),
-    state: named("state"),
-    revision: named("revision"),
-    entries: named("entries"),
-    changes: named("changes"),
-    leases: named("leases"),
-    fenced: named("fenced"),
-    transact: named("transact1"),
-    read: named("read1"),
-    renew: named("renew1"),
-    end: named("end1"),
-    restore: named("restore1")
+    schema: quoteIdentifier(schema),
+    state: qualifiedName("state"),
+    revision: qualifiedName("revision"),
+    entries: qualifiedName("entries"),
+    changes: qualifiedName("changes"),
+    leases: qualifiedName("leases"),
+    fenced: qualifiedName("fenced"),
+    transact: qualifiedName("transact1"),
+    read: qualifiedName("read1"),
+    renew: qualifiedName("renew1"),
+    end: qualifiedName("end1"),
+    restore: qualifiedName("restore1")
   }
 }
 
-/** The backend's name in the mark of a snapshot store. Nodes with other tables are another cluster. */
+/**
+ * Returns the name by which a snapshot store records this backend. Nodes with other tables belong to another cluster.
+ */
 export const nameInMark = ({ place }: StoreTables): string => `PostgreSQL (${place}*)`
 
+/** Returns the privileges that the backend needs. */
 export const rightsOfBackend = (tables: StoreTables): NeededRights => {
   const { changes, end, entries, leases, read, renew, restore, revision, state, transact } = tables
   return {
@@ -87,47 +99,56 @@ export const rightsOfBackend = (tables: StoreTables): NeededRights => {
   }
 }
 
+/** Returns the privileges that the fenced store needs. */
 export const rightsOfFencedStore = ({ fenced, state }: StoreTables): NeededRights => ({
   [state]: ["SELECT"],
   [fenced]: ["SELECT", "INSERT", "UPDATE"]
 })
 
-/** The kinds of conditions and steps in the arguments of `transact`. */
+/** The codes for the kinds of conditions in the arguments of `transact`. */
 export const CONDITION = { created: 0, changed: 1, changedBefore: 2, value: 3 } as const
+/** The codes for the kinds of steps in the arguments of `transact`. */
 export const STEP = { readBefore: 0, put: 1, delete: 2, deleteRange: 3, readAfter: 4 } as const
 
-/** A database may be set to answer before a change is durable, which the store must not. */
-const durable = `
+/**
+ * Makes the current transaction durable, even if the database is configured to confirm commits before they are durable.
+ */
+const FORCE_DURABLE_COMMIT = `
   if current_setting('synchronous_commit') in ('off', 'local', 'remote_write') then
     perform set_config('synchronous_commit', 'on', true);
   end if;`
 
-const announced = ({ channel }: StoreTables): string =>
-  `if announces then perform pg_notify(${literal(channel)}, at::text); end if;`
+const notifySql = ({ channel }: StoreTables): string =>
+  `if announces then perform pg_notify(${quoteLiteral(channel)}, at::text); end if;`
 
-/** A time as a number, exactly. */
+/** Returns SQL that converts a timestamp to microseconds since the epoch, without loss of precision. */
 export const microseconds = (time: string): string => `(extract(epoch from ${time}) * 1000000)::bigint`
 
-/** Reads a table that has one row. The planner, which may take it for thousands, would else compile statements (JIT). */
+/**
+ * Returns SQL that reads a table with a single row. Without the `limit`, the planner may expect thousands of rows, and
+ * then spends time on JIT compilation.
+ */
 export const single = (table: string): string => `(select * from ${table} limit 1)`
 
-/** Creates what is missing, in one statement. Several nodes may run it at the same time. */
+/** Returns one statement that creates the missing tables and functions. Several nodes may run it concurrently. */
 export const creation = (tables: StoreTables): string => {
   const { state, changes, end, entries, fenced, leases, read, renew, restore, revision, schema, transact } = tables
   return `do $setup$ begin
-perform pg_advisory_xact_lock(hashtext(${literal(`sworm ${tables.place}`)}));
+perform pg_advisory_xact_lock(hashtext(${quoteLiteral(`sworm ${tables.place}`)}));
 -- another node may have been first
-if to_regclass(${literal(state)}) is not null then
-  if exists (select from ${state} where version >= ${VERSION}) then return; end if;
+if to_regclass(${quoteLiteral(state)}) is not null then
+  if exists (select from ${state} where version >= ${TABLES_VERSION}) then return; end if;
 end if;
-if to_regnamespace(${literal(schema)}) is null then create schema ${schema}; end if;
+if to_regnamespace(${quoteLiteral(schema)}) is null then create schema ${schema}; end if;
 
 create table if not exists ${revision} (
   one boolean primary key default true check (one), revision bigint not null) with (fillfactor = 10);
 create table if not exists ${entries} (
   key bytea primary key, value bytea not null, created bigint not null, changed bigint not null, lease bigint)
   with (fillfactor = 80);
-create index if not exists ${quoted(`${nameOf(entries)}_lease`)} on ${entries} (lease) where lease is not null;
+create index if not exists ${
+    quoteIdentifier(`${unqualifiedName(entries)}_lease`)
+  } on ${entries} (lease) where lease is not null;
 create table if not exists ${changes} (
   revision bigint, key bytea, value bytea, created bigint, primary key (revision, key))
   with (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_insert_scale_factor = 0.1);
@@ -153,7 +174,7 @@ declare
 begin
   if current_setting('transaction_isolation') <> 'read committed' then
     raise exception 'transactions must be READ COMMITTED' using errcode = '${WRONG_ISOLATION}';
-  end if;${durable}
+  end if;${FORCE_DURABLE_COMMIT}
   -- the only wait; what follows sees all that was committed before
   select r.revision + 1 into strict at from ${revision} r for no key update;
   if at <= seen then
@@ -206,7 +227,7 @@ begin
   end if;
   if written > 0 then
     update ${revision} set revision = at;
-    ${announced(tables)}
+    ${notifySql(tables)}
   else
     at := at - 1;
   end if;
@@ -233,7 +254,7 @@ end $body$;
 create or replace function ${renew}(lease bigint) returns int language plpgsql volatile set lock_timeout = '2s' as $body$
 declare
   lasts int;
-begin${durable}
+begin${FORCE_DURABLE_COMMIT}
   update ${leases} set renewed = clock_timestamp() where id = lease returning seconds into lasts;
   return lasts;
 end $body$;
@@ -243,7 +264,7 @@ language plpgsql volatile set lock_timeout = '2s' set jit = off set enable_seqsc
 #variable_conflict use_column
 declare
   at bigint;
-begin${durable}
+begin${FORCE_DURABLE_COMMIT}
   select r.revision + 1 into strict at from ${revision} r for no key update;
   -- its holder may have renewed it during the wait
   delete from ${leases} l where l.id = ended and (since is null or ${microseconds("l.renewed")} = since);
@@ -252,7 +273,7 @@ begin${durable}
     insert into ${changes} select at, g.key, null, 0 from gone g;
   if found then
     update ${revision} set revision = at;
-    ${announced(tables)}
+    ${notifySql(tables)}
   end if;
   return true;
 end $body$;
@@ -260,7 +281,7 @@ end $body$;
 create or replace function ${restore}(seen bigint) returns void
 language plpgsql volatile set lock_timeout = '2s' as $body$
 #variable_conflict use_column
-begin${durable}
+begin${FORCE_DURABLE_COMMIT}
   update ${revision} set revision = seen + 1 where revision < seen;
   -- who has seen lost changes, or missed the others, reads everything anew
   if found then update ${state} set pruned = seen + 1 where pruned <= seen; end if;
@@ -270,13 +291,17 @@ insert into ${revision} values (true, 1) on conflict do nothing;
 create table if not exists ${state} (
   one boolean primary key default true check (one), version int not null, needed int not null, pruned bigint not null)
   with (fillfactor = 10);
-insert into ${state} values (true, ${VERSION}, 1, 0)
-  on conflict (one) do update set version = excluded.version where ${quoted(nameOf(state))}.version < excluded.version;
+insert into ${state} values (true, ${TABLES_VERSION}, 1, 0)
+  on conflict (one) do update set version = excluded.version where ${
+    quoteIdentifier(unqualifiedName(state))
+  }.version < excluded.version;
 end $setup$`
 }
 
-/** The unquoted name of a table. */
-const nameOf = (table: string): string => table.slice(table.lastIndexOf('."') + 2, -1).replaceAll('""', '"')
+/** Returns the name of a table without its schema and quotes. */
+const unqualifiedName = (table: string): string => table.slice(table.lastIndexOf('."') + 2, -1).replaceAll('""', '"')
 
-export const isCurrent = (version: number): boolean => version >= VERSION
-export const isKnown = (needed: number): boolean => needed <= VERSION
+/** Whether tables of this version need no upgrade. */
+export const isCurrent = (version: number): boolean => version >= TABLES_VERSION
+/** Whether this release can use tables that require at least the version `needed`. */
+export const isKnown = (needed: number): boolean => needed <= TABLES_VERSION

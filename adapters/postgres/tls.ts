@@ -1,4 +1,4 @@
-/** The TLS settings of connections: libpq's `sslmode` and files, or the option `ssl`, as options of `node:tls`. */
+/** Converts libpq's `sslmode` and certificate files, or the option `ssl`, to options of `node:tls`. */
 import { Effect, Redacted } from "effect"
 import { createPrivateKey } from "node:crypto"
 import { existsSync } from "node:fs"
@@ -10,10 +10,13 @@ import type { PgAddress, SslMode } from "./address.ts"
 import type { PostgresSsl } from "./Options.ts"
 import { PostgresError } from "./PostgresError.ts"
 
-/** `false` for a connection without TLS. Files are read for each connection, so that they can be renewed. */
+/**
+ * Yields the TLS options of a connection, or `false` for a connection without TLS. Files are read again for each
+ * connection, so that certificates can be renewed.
+ */
 export type TlsChoice = Effect.Effect<ConnectionOptions | false, PostgresError>
 
-const plain: TlsChoice = Effect.succeed(false)
+const withoutTls: TlsChoice = Effect.succeed(false)
 
 /** Returns the ways to connect, in the order in which they are tried. Fails if a file can't be used. */
 export const tlsChoices = (
@@ -22,24 +25,31 @@ export const tlsChoices = (
 ): Effect.Effect<ReadonlyArray<TlsChoice>, PostgresError> =>
   Effect.gen(function* () {
     const { parameters, sslmode } = address
-    if (ssl === false || (ssl === undefined && sslmode === "disable")) return [plain]
+    if (ssl === false || (ssl === undefined && sslmode === "disable")) return [withoutTls]
     const options: Effect.Effect<ConnectionOptions, PostgresError> = ssl === undefined
-      ? ofFiles(sslmode, yield* usedFiles(address))
-      : Effect.succeed(ofOption(ssl === true ? {} : ssl))
-    const encrypted = Effect.flatMap(options, loaded)
+      ? optionsFromFiles(sslmode, yield* usableFiles(address))
+      : Effect.succeed(optionsFromSsl(ssl === true ? {} : ssl))
+    const encrypted = Effect.flatMap(options, loadCredentials)
     yield* encrypted
-    // libpq has no mode without TLS for the system's authorities
+    // With `sslrootcert=system`, libpq never falls back to a connection without TLS.
     if (ssl !== undefined || parameters.sslrootcert === "system") return [encrypted]
-    return sslmode === "allow" ? [plain, encrypted] : sslmode === "prefer" ? [encrypted, plain] : [encrypted]
+    return sslmode === "allow" ? [withoutTls, encrypted] : sslmode === "prefer" ? [encrypted, withoutTls] : [encrypted]
   })
 
-/** The driver loads certificates and keys in a socket's listener, where an exception would end the program. */
-const loaded = ({ key, passphrase, ...rest }: ConnectionOptions): Effect.Effect<ConnectionOptions, PostgresError> =>
+/**
+ * Checks that the certificates and the key can be loaded, and decrypts the key. The driver loads them in a socket's
+ * listener, where an exception would crash the program.
+ */
+const loadCredentials = (
+  { key, passphrase, ...rest }: ConnectionOptions
+): Effect.Effect<ConnectionOptions, PostgresError> =>
   Effect.try({
     try: () => {
-      // Deno's TLS leaves out a key that it can't read, without an error
-      const read = typeof key === "string" ? createPrivateKey({ key, passphrase: passphrase ?? "" }) : undefined
-      const options = read === undefined ? rest : { ...rest, key: read.export({ type: "pkcs8", format: "pem" }) }
+      // The key is parsed here, because Deno's TLS silently omits a key that it can't read.
+      const privateKey = typeof key === "string" ? createPrivateKey({ key, passphrase: passphrase ?? "" }) : undefined
+      const options = privateKey === undefined
+        ? rest
+        : { ...rest, key: privateKey.export({ type: "pkcs8", format: "pem" }) }
       createSecureContext(options)
       return options
     },
@@ -47,7 +57,7 @@ const loaded = ({ key, passphrase, ...rest }: ConnectionOptions): Effect.Effect<
       new PostgresError({ reason: "Untrusted", operation: "load the certificates and the key", detail: String(error) })
   })
 
-const ofOption = (
+const optionsFromSsl = (
   { ca, cert, key, passphrase, rejectUnauthorized = true, servername }: PostgresSsl
 ): ConnectionOptions => ({
   rejectUnauthorized,
@@ -59,13 +69,17 @@ const ofOption = (
   ...servername === undefined ? {} : { servername }
 })
 
+/** Returns a secret as a plain string. */
 export const revealed = (secret: string | Redacted.Redacted): string =>
   Redacted.isRedacted(secret) ? Redacted.value(secret) : secret
 
 type SslParameters = { readonly [Name in "sslrootcert" | "sslcert" | "sslkey" | "sslpassword"]?: string | undefined }
 
-/** Leaves out the files that libpq does without. That is decided once: a file that vanishes later is an error. */
-const usedFiles = ({ parameters, sslmode }: PgAddress): Effect.Effect<SslParameters> =>
+/**
+ * Removes the missing files that libpq also tolerates. This is decided once, so a file that disappears later is an
+ * error.
+ */
+const usableFiles = ({ parameters, sslmode }: PgAddress): Effect.Effect<SslParameters> =>
   Effect.gen(function* () {
     let files: SslParameters = parameters
     const { sslcert, sslkey, sslrootcert = "system" } = files
@@ -80,7 +94,10 @@ const usedFiles = ({ parameters, sslmode }: PgAddress): Effect.Effect<SslParamet
     return files
   })
 
-/** Deno throws for a path that the program may not read; reading it then reports that. */
+/**
+ * Whether a file doesn't exist. Deno throws for a path that the program may not read, and the later read reports that
+ * error.
+ */
 const isMissing = (path: string): boolean => {
   try {
     return !existsSync(path)
@@ -89,25 +106,26 @@ const isMissing = (path: string): boolean => {
   }
 }
 
-const ofFiles = (
+const optionsFromFiles = (
   mode: SslMode,
   { sslcert, sslkey, sslpassword, sslrootcert }: SslParameters
 ): Effect.Effect<ConnectionOptions, PostgresError> =>
   Effect.gen(function* () {
-    const ca = sslrootcert === "system" ? undefined : yield* pemIn("sslrootcert", sslrootcert)
-    const options = ofOption({
+    const ca = sslrootcert === "system" ? undefined : yield* readPem("sslrootcert", sslrootcert)
+    const options = optionsFromSsl({
       ca,
-      cert: yield* pemIn("sslcert", sslcert),
-      key: yield* pemIn("sslkey", sslkey),
+      cert: yield* readPem("sslcert", sslcert),
+      key: yield* readPem("sslkey", sslkey),
       passphrase: sslpassword,
-      // libpq verifies in every mode if it has an authority
+      // libpq verifies the certificate in every mode if a root certificate is given.
       rejectUnauthorized: mode.startsWith("verify") || sslrootcert !== undefined
     })
-    // anybody gets a certificate from the runtime's authorities, so with those only its name proves something
+    // Anybody can get a certificate from the runtime's public authorities, so without a custom CA the host name is
+    // always checked.
     return mode === "verify-full" || ca === undefined ? options : { ...options, checkServerIdentity: () => undefined }
   })
 
-const pemIn = (parameter: string, path: string | undefined): Effect.Effect<string | undefined, PostgresError> => {
+const readPem = (parameter: string, path: string | undefined): Effect.Effect<string | undefined, PostgresError> => {
   if (path === undefined) return Effect.succeed(undefined)
   const failure = (detail: string) => new PostgresError({ reason: "Untrusted", operation: `read ${parameter}`, detail })
   return Effect.filterOrFail(
@@ -117,7 +135,10 @@ const pemIn = (parameter: string, path: string | undefined): Effect.Effect<strin
   )
 }
 
-/** libpq also finds an IP address among a certificate's DNS names, and in its common name if it lists no IP address. */
+/**
+ * Checks a certificate against a host, as libpq does. An IP address also matches a DNS name of the certificate, or its
+ * common name if the certificate lists no IP address.
+ */
 export const checkHost = (host: string, certificate: PeerCertificate): Error | undefined => {
   if (isIP(host) !== 0) {
     const names = certificate.subjectaltname?.split(", ") ?? []

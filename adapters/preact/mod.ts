@@ -1,5 +1,6 @@
 /**
- * Views of processes in Preact components. Needs the package `preact`, version 10, and not its `compat`.
+ * Subscribes Preact components to the views of processes. Requires the package `preact`, version 10, but not
+ * `preact/compat`.
  *
  * @module preact
  */
@@ -28,7 +29,8 @@ import { CONNECTING, type ViewSnapshot, type ViewStore } from "../remote/viewSta
  * ```
  */
 export const useView = <A, E>(store: ViewStore<A, E> | undefined): ViewSnapshot<A, E> => {
-  // read from the store, not from the state, which after a change of the store has the value of another name
+  // The snapshot comes from the store, because after `store` has changed, the component's state still holds the
+  // previous store's value.
   const snapshot = store?.getSnapshot() ?? CONNECTING
   const [, render] = useState(snapshot)
   useEffect(() => store?.subscribe(render), [store])

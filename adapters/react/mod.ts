@@ -1,12 +1,12 @@
 /**
- * Views of processes in React components. Needs the package `react`, 18 or 19.
+ * Subscribes React components to the views of processes. Requires the package `react`, version 18 or 19.
  *
  * @module react
  */
 import { useSyncExternalStore } from "react"
 import { CONNECTING, type ViewSnapshot, type ViewStore } from "../remote/viewState.ts"
 
-const connecting = (): ViewSnapshot<never, never> => CONNECTING
+const getConnectingSnapshot = (): ViewSnapshot<never, never> => CONNECTING
 const subscribeToNothing = () => (): void => {}
 
 /**
@@ -33,6 +33,6 @@ const subscribeToNothing = () => (): void => {}
 export const useView = <A, E>(store: ViewStore<A, E> | undefined): ViewSnapshot<A, E> =>
   useSyncExternalStore<ViewSnapshot<A, E>>(
     store?.subscribe ?? subscribeToNothing,
-    store?.getSnapshot ?? connecting,
-    connecting
+    store?.getSnapshot ?? getConnectingSnapshot,
+    getConnectingSnapshot
   )

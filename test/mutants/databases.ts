@@ -45,7 +45,11 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     id: "idle-session-warns",
     what: "a transaction on a session that the server has ended is not retried by the store",
     rule: "stores",
-    edits: edit("adapters/postgres/store.ts", "this.#writeAgain(transaction, seen, lost)", "Effect.fail(lost)"),
+    edits: edit(
+      "adapters/postgres/store.ts",
+      "this.#retryWrite(transaction, seenRevision, connectionError)",
+      "Effect.fail(connectionError)"
+    ),
     test: ["test/postgres/idle.real.test.ts", "a node starts a process without a warning"]
   },
   {

@@ -182,7 +182,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "congestion-ends-connection",
     what: "slow answers of PostgreSQL extend no time limit",
     rule: "pacing",
-    edits: edit("adapters/postgres/Congestion.ts", "TIMES * this.#slowMs", "0"),
+    edits: edit("adapters/postgres/Congestion.ts", "EXTENSION_FACTOR * this.#slowResponseMs", "0"),
     test: ["test/postgres/congestion.test.ts", "a limit of 2 s"]
   }
 ]
