@@ -10,7 +10,7 @@ export class LatestRevision {
     return this.#revision
   }
 
-  heard(revision: number): void {
+  observe(revision: number): void {
     if (!(revision > this.#revision)) return
     this.#revision = revision
     for (const waiter of this.#waiters) {
@@ -21,7 +21,7 @@ export class LatestRevision {
   }
 
   /** Completes when a revision higher than `after` is known. */
-  beyond(after: number): Effect.Effect<void> {
+  awaitAfter(after: number): Effect.Effect<void> {
     return Effect.callback<void>((done) => {
       if (this.#revision > after) return done(Effect.void)
       const waiter = { after, resume: () => done(Effect.void) }

@@ -5,7 +5,7 @@
  */
 
 /** A lease, as a poll has read it from the database. */
-export interface SeenLease {
+export interface ObservedLease {
   readonly id: string
   readonly ttlSeconds: number
   /** The server's timestamp of the last renewal. It is only compared for equality. */
@@ -18,7 +18,7 @@ export class LeaseWatch {
   #lastRenewals = new Map<string, { readonly renewed: string; readonly sinceMs: number }>()
 
   /** Records the leases that a query has read between `sentMs` and `respondedMs`, and returns the expired leases. */
-  look(leases: ReadonlyArray<SeenLease>, sentMs: number, respondedMs: number): ReadonlyArray<SeenLease> {
+  findExpired(leases: ReadonlyArray<ObservedLease>, sentMs: number, respondedMs: number): ReadonlyArray<ObservedLease> {
     const previousRenewals = this.#lastRenewals
     this.#lastRenewals = new Map()
     return leases.filter((lease) => {

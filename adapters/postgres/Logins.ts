@@ -9,7 +9,7 @@
 import { Deferred, Effect, Exit, Latch, Scope, Semaphore } from "effect"
 import { Signal } from "../../src/util/signal.ts"
 import { loadPg, openReadCommitted, type PgConfig, type PgModule, type PgServer } from "./dialling.ts"
-import { ask, endAbandoned, findOrphans, retag } from "./orphans.ts"
+import { endAbandoned, findOrphans, queryWithTimeout, retag } from "./orphans.ts"
 import { PostgresError } from "./PostgresError.ts"
 import { type Login, newTag } from "./TaggedSession.ts"
 import { CONFIGURE_IF_DIRECT, PREPARED_STATEMENTS_MAX } from "./plans.ts"
@@ -49,7 +49,7 @@ type PendingLogin = Effect.Effect<Login, PostgresError>
 
 interface WaitingSlot {
   readonly login: Deferred.Deferred<PendingLogin>
-  looks: number
+  orphanChecks: number
 }
 
 const orphanError = (waitEvent: string): PostgresError =>
@@ -62,16 +62,16 @@ const orphanError = (waitEvent: string): PostgresError =>
 /** Opens the sessions of all slots, and carries the signals between the backend's connections and the stores' pool. */
 export class Logins {
   /** When the server last rejected a login of the backend for lack of connections, by `performance.now()`. */
-  backendRefusedMs: number = -Infinity
+  backendRejectedMs: number = -Infinity
   /** Emitted when the stores have no session, and the server rejects their login for lack of connections. */
-  readonly storesRefused: Signal = new Signal()
+  readonly storesRejected: Signal = new Signal()
   /** When the backend sent the latest statement that was lost with its connection, by `performance.now()`. */
   lostSinceMs: number = -Infinity
   /**
    * Emitted when the backend has replaced a lost connection. Other connections that have had no response since
    * `lostSinceMs` are probably dead, too.
    */
-  readonly replaced: Signal = new Signal()
+  readonly connectionReplaced: Signal = new Signal()
   readonly #pg: PgModule
   readonly #servers: ReadonlyArray<PgServer>
   readonly #scope: Scope.Scope
@@ -110,7 +110,7 @@ export class Logins {
   next(tag: string): PendingLogin {
     return Effect.suspend(() => {
       const login = Deferred.makeUnsafe<PendingLogin>()
-      this.#waitingSlots.set(tag, { login, looks: 0 })
+      this.#waitingSlots.set(tag, { login, orphanChecks: 0 })
       this.#hasWaitingSlots.openUnsafe()
       return Effect.flatten(Effect.onInterrupt(Deferred.await(login), () => this.#resolveSlot(tag, Effect.interrupt)))
     })
@@ -157,7 +157,12 @@ export class Logins {
           (config) => withSessionSettings(config, expectsPooler),
           tag
         )
-        const directRows = yield* ask(driver, tag + CONFIGURE_IF_DIRECT, [String(driver.processId)], "connect")
+        const directRows = yield* queryWithTimeout(
+          driver,
+          tag + CONFIGURE_IF_DIRECT,
+          [String(driver.processId)],
+          "connect"
+        )
         this.#isBehindPooler = directRows.length === 0
         if (this.#isBehindPooler && !expectsPooler) return yield* Effect.andThen(close, this.#attempt(servers, tag))
         return { driver, close, isDirect: directRows.length > 0 }
@@ -205,7 +210,9 @@ export class Logins {
       for (const [tag, slot] of slots) {
         const waitEvent = orphans.get(tag)
         if (waitEvent !== undefined) {
-          if (++slot.looks >= ORPHAN_CHECKS_MAX) yield* this.#resolveSlot(tag, Effect.fail(orphanError(waitEvent)))
+          if (++slot.orphanChecks >= ORPHAN_CHECKS_MAX) {
+            yield* this.#resolveSlot(tag, Effect.fail(orphanError(waitEvent)))
+          }
         } else if (this.#waitingSlots.size === 1 && this.#waitingSlots.has(tag)) {
           // If the session kept the spare's tag, the next check would terminate it as an orphan.
           yield* retag(spare.driver, tag)

@@ -105,23 +105,23 @@ const reasonByErrorTag: Readonly<Record<string, PostgresReason>> = {
 }
 
 /** Returns the SQLSTATE code of an error, or `undefined` if the error doesn't come from the server. */
-export const codeOf = ({ reason: { cause } }: SqlError.SqlError): string | undefined => {
+export const sqlStateOf = ({ reason: { cause } }: SqlError.SqlError): string | undefined => {
   const { code } = (cause ?? {}) as { readonly code?: unknown }
   return typeof code === "string" && /^[0-9A-Z]{5}$/.test(code) && code !== "EPIPE" ? code : undefined
 }
 
 /** Whether an error's text says that the driver requested TLS from a server that doesn't support it. */
-export const isWithoutTls = (detail: string): boolean => detail === "The server does not support TLS"
+export const isTlsUnsupported = (detail: string): boolean => detail === "The server does not support TLS"
 
 /** Recognizes TLS errors by their code and message, because the runtimes have no common class for them. */
 const isTlsError = ({ reason: { _tag, cause } }: SqlError.SqlError): boolean =>
   _tag === "ConnectionError" && cause instanceof Error &&
-  (isWithoutTls(cause.message) ||
+  (isTlsUnsupported(cause.message) ||
     /certificate|_CERT|ERR_O?SSL|ERR_TLS/.test(`${"code" in cause && cause.code} ${cause.message}`))
 
 /** Converts an error of the driver to a `PostgresError`. */
-export const toError = (operation: string, error: SqlError.SqlError): PostgresError => {
-  const code = codeOf(error)
+export const toPostgresError = (operation: string, error: SqlError.SqlError): PostgresError => {
+  const code = sqlStateOf(error)
   const clientReason = isTlsError(error) ? "Untrusted" : undefined
   const knownReason = code === undefined ? clientReason : reasonBySqlState[code] ?? reasonBySqlState[code.slice(0, 2)]
   const { cause } = error.reason
@@ -134,5 +134,5 @@ export const toError = (operation: string, error: SqlError.SqlError): PostgresEr
 }
 
 /** Whether a statement was rejected or rolled back because its session's isolation level isn't `READ COMMITTED`. */
-export const isOfIsolation = ({ detail }: PostgresError): boolean =>
+export const isIsolationError = ({ detail }: PostgresError): boolean =>
   [WRONG_ISOLATION, "40001"].some((code) => detail.endsWith(`(${code})`))

@@ -11,9 +11,9 @@ export class SessionSlot {
   readonly #mayListen: boolean
   readonly #tag = newTag()
   /** When a login of this slot last failed, by `performance.now()`. */
-  failedMs: number = -Infinity
+  loginFailedMs: number = -Infinity
   /** When this slot's session last responded, by `performance.now()`. */
-  answeredMs: number = -Infinity
+  lastResponseMs: number = -Infinity
   #wasUsed = false
   #current: TaggedSession | undefined
   #loginFiber: Fiber.Fiber<TaggedSession, PostgresError> | undefined
@@ -27,7 +27,7 @@ export class SessionSlot {
   static make(logins: Logins, { mayListen = false } = {}): Effect.Effect<SessionSlot, never, Scope.Scope> {
     return Effect.acquireRelease(
       Effect.map(Scope.Scope, (scope) => new SessionSlot(logins, scope, mayListen)),
-      (slot) => slot.giveUp(slot.current)
+      (slot) => slot.closeSession(slot.current)
     )
   }
 
@@ -51,24 +51,24 @@ export class SessionSlot {
     const login = this.#wasUsed ? this.#logins.next(this.#tag) : this.#logins.first(this.#tag)
     this.#wasUsed = true
     return login.pipe(
-      Effect.tapError(() => Effect.sync(() => this.failedMs = performance.now())),
+      Effect.tapError(() => Effect.sync(() => this.loginFailedMs = performance.now())),
       Effect.flatMap((opened) => TaggedSession.of(opened, this.#tag, this.#mayListen)),
       Effect.map((session) => {
-        this.answeredMs = performance.now()
+        this.lastResponseMs = performance.now()
         return this.#current = session
       })
     )
   }
 
   /** Closes the connection if it has not responded since the backend lost a statement on another connection. */
-  giveUpIfSilent(): Effect.Effect<void> {
-    return this.answeredMs < this.#logins.lostSinceMs ? this.giveUp(this.#current) : Effect.void
+  closeIfUnresponsive(): Effect.Effect<void> {
+    return this.lastResponseMs < this.#logins.lostSinceMs ? this.closeSession(this.#current) : Effect.void
   }
 
   /**
    * Closes a session's connection, unless the slot already has another session. The server may continue its statement.
    */
-  giveUp(session: TaggedSession | undefined): Effect.Effect<void> {
+  closeSession(session: TaggedSession | undefined): Effect.Effect<void> {
     return Effect.suspend(() => {
       if (session === undefined || session !== this.#current) return Effect.void
       this.#current = undefined

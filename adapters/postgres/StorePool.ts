@@ -12,8 +12,8 @@ import { failureOf, isConnectionLost } from "../sql/errors.ts"
 import type { Reserve, StoreConnection, StoreConnections } from "../sql/reserving.ts"
 import type { Logins } from "./Logins.ts"
 import { END_ABANDONED } from "./orphans.ts"
-import { codeOf } from "./PostgresError.ts"
-import { asSqlError, isCrowded, READ_ONLY, SILENT_MS } from "./primaryPool.ts"
+import { sqlStateOf } from "./PostgresError.ts"
+import { asSqlError, isTooManyConnections, NO_RESPONSE_MS_MAX, READ_ONLY } from "./primaryPool.ts"
 import type { TaggedSession } from "./TaggedSession.ts"
 import { SessionSlot } from "./SessionSlot.ts"
 
@@ -38,7 +38,7 @@ const YIELD_TO_BACKEND_MS = 10_000
 const RESPONSE_GRACE_MS = 200
 
 const endsSession = (error: SqlError.SqlError): boolean =>
-  [undefined, READ_ONLY].includes(codeOf(error)) || isConnectionLost(failureOf(error)) ||
+  [undefined, READ_ONLY].includes(sqlStateOf(error)) || isConnectionLost(failureOf(error)) ||
   Object(error.reason.cause).severityUnlocalized === "FATAL"
 
 /** A request's exclusive use of a session. It runs one statement or batch at a time. */
@@ -46,9 +46,9 @@ class Loan implements StoreConnection {
   readonly slot: SessionSlot
   readonly session: TaggedSession
   /** When the oldest statement without a response was sent, or `undefined` if no response is pending. */
-  askedMs: number | undefined
+  pendingSinceMs: number | undefined
   isBroken = false
-  hasMetLock = false
+  hasLockTimeout = false
   /** Whether the pool has closed the session because it did not respond in time. */
   isOverdue = false
 
@@ -67,12 +67,12 @@ class Loan implements StoreConnection {
 
   #trackResponse<A>(run: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SqlError.SqlError> {
     return Effect.suspend(() => {
-      this.askedMs ??= performance.now()
+      this.pendingSinceMs ??= performance.now()
       return Effect.flatMap(Effect.result(run), (result) => {
-        this.askedMs = undefined
-        this.slot.answeredMs = performance.now()
+        this.pendingSinceMs = undefined
+        this.slot.lastResponseMs = performance.now()
         this.isBroken ||= result._tag === "Failure" && endsSession(result.failure)
-        this.hasMetLock ||= result._tag === "Failure" && result.failure.reason._tag === "LockTimeoutError"
+        this.hasLockTimeout ||= result._tag === "Failure" && result.failure.reason._tag === "LockTimeoutError"
         return Effect.fromResult(result)
       })
     })
@@ -116,7 +116,7 @@ export class StorePool {
       )
         .unref()
       yield* Effect.addFinalizer(() => Effect.sync(() => clearInterval(timer)))
-      logins.replaced.listen(() => void fork(pool.#closeUnresponsive()))
+      logins.connectionReplaced.listen(() => void fork(pool.#closeUnresponsive()))
       return pool
     })
   }
@@ -143,11 +143,11 @@ export class StorePool {
   /** Closes the free connections now, and the lent connections when they are returned. */
   readonly release: Effect.Effect<void> = Effect.suspend(() => {
     this.#releaseCount++
-    return Effect.all([...this.#freeSlots.keys()].map((slot) => slot.giveUp(slot.current)), { discard: true })
+    return Effect.all([...this.#freeSlots.keys()].map((slot) => slot.closeSession(slot.current)), { discard: true })
   })
 
   get #yieldsToBackend(): boolean {
-    return performance.now() - this.#logins.backendRefusedMs < YIELD_TO_BACKEND_MS
+    return performance.now() - this.#logins.backendRejectedMs < YIELD_TO_BACKEND_MS
   }
 
   /** The slots that have a session. The first of them stays open when the pool shrinks. */
@@ -159,7 +159,7 @@ export class StorePool {
   #shrink(): Effect.Effect<void> {
     const usedBeforeMs = performance.now() - (this.#yieldsToBackend ? 0 : IDLE_MS)
     const surplusSlot = this.#openSlots.slice(1).find((slot) => (this.#freeSlots.get(slot) ?? Infinity) <= usedBeforeMs)
-    return surplusSlot?.giveUp(surplusSlot.current) ?? Effect.void
+    return surplusSlot?.closeSession(surplusSlot.current) ?? Effect.void
   }
 
   /**
@@ -169,20 +169,20 @@ export class StorePool {
   #closeUnresponsive(): Effect.Effect<void> {
     const closeIfUnresponsive = (slot: SessionSlot): Effect.Effect<void> =>
       this.#freeSlots.has(slot)
-        ? slot.giveUpIfSilent()
-        : Effect.flatMap(Effect.sleep(RESPONSE_GRACE_MS), () => slot.giveUpIfSilent())
+        ? slot.closeIfUnresponsive()
+        : Effect.flatMap(Effect.sleep(RESPONSE_GRACE_MS), () => slot.closeIfUnresponsive())
     return Effect.forEach(this.#openSlots, closeIfUnresponsive, { concurrency: "unbounded", discard: true })
   }
 
   /** Closes the sessions whose responses are overdue, which fails their statements. */
   #closeOverdue(): Effect.Effect<void> {
-    const overdueLoans = [...this.#timedLoans].filter(({ askedMs = Infinity }) =>
-      performance.now() - askedMs >= RESPONSE_MS_MAX
+    const overdueLoans = [...this.#timedLoans].filter(({ pendingSinceMs = Infinity }) =>
+      performance.now() - pendingSinceMs >= RESPONSE_MS_MAX
     )
     if (overdueLoans.length === 0) return Effect.void
     for (const loan of overdueLoans) loan.isOverdue = true
     // The other sessions are closed as well, because they lead to the same unresponsive server.
-    return Effect.all([this.release, ...overdueLoans.map(({ session, slot }) => slot.giveUp(session))], {
+    return Effect.all([this.release, ...overdueLoans.map(({ session, slot }) => slot.closeSession(session))], {
       discard: true
     })
   }
@@ -219,22 +219,23 @@ export class StorePool {
     const [slot] = this.#freeSlots.keys()
     if (slot === undefined) return Effect.never
     const hasOpenSession = (): boolean => this.#openSlots.length > 0
-    const pauseMs = Math.max(...this.#slots.map(({ failedMs }) => failedMs)) + LOGIN_PAUSE_MS - performance.now()
+    const pauseMs = Math.max(...this.#slots.map(({ loginFailedMs }) => loginFailedMs)) + LOGIN_PAUSE_MS -
+      performance.now()
     if (pauseMs > 0 && hasOpenSession()) return Effect.sleep(pauseMs)
     // The slot moves to the end of the map, so that a slot with an orphan doesn't block the logins of the other slots.
     this.#freeSlots.delete(slot)
     this.#freeSlots.set(slot, performance.now())
     return Effect.catch(slot.session, (error) => {
       if (hasOpenSession()) return Effect.void
-      if (isCrowded(asSqlError(error))) this.#logins.storesRefused.emit()
+      if (isTooManyConnections(asSqlError(error))) this.#logins.storesRejected.emit()
       return Effect.fail(asSqlError(error))
     })
   }
 
   #endLoan(loan: Loan, releaseCount: number): Effect.Effect<unknown> {
     // The caller has left while its statement is still running, so the session is only free once it has responded.
-    if (loan.askedMs !== undefined) return this.#putBackAfter("SELECT 1", loan, releaseCount)
-    if (loan.hasMetLock && this.#endAbandonedLimit.take("")) {
+    if (loan.pendingSinceMs !== undefined) return this.#putBackAfter("SELECT 1", loan, releaseCount)
+    if (loan.hasLockTimeout && this.#endAbandonedLimit.take("")) {
       return this.#putBackAfter(END_ABANDONED, loan, releaseCount)
     }
     return this.#putBack(loan, releaseCount)
@@ -242,19 +243,21 @@ export class StorePool {
 
   #putBackAfter(sql: string, loan: Loan, releaseCount: number): Effect.Effect<unknown> {
     const nowMs = performance.now()
-    const response = Effect.timeout(loan.query(sql, []), (loan.askedMs ?? nowMs) + SILENT_MS - nowMs)
+    const response = Effect.timeout(loan.query(sql, []), (loan.pendingSinceMs ?? nowMs) + NO_RESPONSE_MS_MAX - nowMs)
     return Effect.forkIn(Effect.andThen(Effect.ignore(response), () => this.#putBack(loan, releaseCount)), this.#scope)
   }
 
-  #putBack({ askedMs, isBroken, session, slot }: Loan, releaseCount: number): Effect.Effect<unknown> {
+  #putBack({ pendingSinceMs, isBroken, session, slot }: Loan, releaseCount: number): Effect.Effect<unknown> {
     const markFree = Effect.sync(() => {
       this.#freeSlots.set(slot, performance.now())
       this.#sessionReturned.openUnsafe()
     })
     if (releaseCount !== this.#releaseCount || session !== slot.current) {
-      return Effect.andThen(slot.giveUp(session), markFree)
+      return Effect.andThen(slot.closeSession(session), markFree)
     }
     // If this session has failed, the other sessions are closed as well, because they lead to the same server.
-    return isBroken || askedMs !== undefined ? Effect.all([this.release, slot.giveUp(session), markFree]) : markFree
+    return isBroken || pendingSinceMs !== undefined
+      ? Effect.all([this.release, slot.closeSession(session), markFree])
+      : markFree
   }
 }

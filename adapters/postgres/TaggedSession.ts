@@ -23,13 +23,13 @@ export interface Login {
 }
 
 /** The common prefix of all tags. */
-export const TAG_START = "/* sworm "
+export const TAG_PREFIX = "/* sworm "
 
 /**
  * Returns a unique SQL comment to put before statements. With this tag, `pg_stat_activity` shows the sender of a
  * statement, even behind a pooler.
  */
-export const newTag = (): string => `${TAG_START}${crypto.randomUUID().slice(-12)} */ `
+export const newTag = (): string => `${TAG_PREFIX}${crypto.randomUUID().slice(-12)} */ `
 
 /**
  * Lets the caller be interrupted without interrupting the work. The work ends at the latest when its connection closes.
@@ -79,11 +79,11 @@ export class TaggedSession {
 
   #queryPrepared(sql: string, params: ReadonlyArray<unknown>): ReturnType<TaggedSession["query"]> {
     const startedMs = performance.now()
-    const result = this.#planExpiry.take(startedMs)
+    const result = this.#planExpiry.resetIfExpired(startedMs)
       ? Effect.map(this.batch([["discard plans", []], [sql, params]]), ([, rows]) => ({ rows: rows! }))
       : this.#driver.query(this.#tag + sql, params)
     return Effect.map(result, ({ rows }) => {
-      this.#planExpiry.ran(performance.now() - startedMs)
+      this.#planExpiry.addRunTime(performance.now() - startedMs)
       return rows
     })
   }

@@ -45,8 +45,8 @@ export interface PgAddress {
 }
 
 /** The reason why an address can't be parsed. */
-export interface AddressFault {
-  readonly fault: string
+export interface InvalidAddress {
+  readonly problem: string
 }
 
 const DEFAULT_PORT = 5432
@@ -55,11 +55,11 @@ const ESCAPING_ADVICE = 'write "/", "?", "#" and "%" in a password as %2F, %3F, 
 class UnreadableAddress extends Error {}
 
 /** Parses an address, or returns the reason why it is invalid. */
-export const parseAddress = (text: string): PgAddress | AddressFault => {
+export const parseAddress = (text: string): PgAddress | InvalidAddress => {
   try {
     return parseOrThrow(text)
   } catch (error) {
-    if (error instanceof UnreadableAddress) return { fault: error.message }
+    if (error instanceof UnreadableAddress) return { problem: error.message }
     throw error
   }
 }

@@ -16,14 +16,14 @@ import type { SqlClient, SqlError } from "effect/sql"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import { steadyMs } from "../../src/util/clocks.ts"
 import { Congestion } from "./Congestion.ts"
-import { type PgConfig, serversAt } from "./dialling.ts"
+import { type PgConfig, resolveServers } from "./dialling.ts"
 import { Logins } from "./Logins.ts"
 import type { PostgresAddress, PostgresSsl } from "./Options.ts"
-import { isOfIsolation, PostgresError, toError } from "./PostgresError.ts"
+import { isIsolationError, PostgresError, toPostgresError } from "./PostgresError.ts"
 import type { Notifications, PgRow, TaggedSession } from "./TaggedSession.ts"
-import { asSqlError, isCrowded } from "./primaryPool.ts"
+import { asSqlError, isTooManyConnections } from "./primaryPool.ts"
 import { SessionSlot } from "./SessionSlot.ts"
-import { loginsOfClients } from "./sqlClient.ts"
+import { loginsByClient } from "./sqlClient.ts"
 
 export type { Notifications, PgRow }
 
@@ -58,7 +58,7 @@ export interface ServerConnections {
    */
   readonly listen: ((channel: string) => Effect.Effect<Notifications, PostgresError, Scope.Scope>) | undefined
   /** Whether a notification comes from the session of `changes`. */
-  readonly isOwn?: ((processId: number) => boolean) | undefined
+  readonly isOwnSession?: ((processId: number) => boolean) | undefined
 }
 
 /**
@@ -88,7 +88,7 @@ const retryingIfLost = (runOnce: ServerConnection["run"]): ServerConnection["run
 
 class DedicatedConnection implements ServerConnection {
   /** When this connection last began to use another connection instead of logging in, by `performance.now()`. */
-  sharesSinceMs = -Infinity
+  fallbackSinceMs = -Infinity
   /**
    * Called when a new session responds in place of a lost session. The argument is the time at which the lost statement
    * was sent.
@@ -118,13 +118,13 @@ class DedicatedConnection implements ServerConnection {
   }
 
   close(): Effect.Effect<void> {
-    return this.#slot.giveUp(this.#slot.current)
+    return this.#slot.closeSession(this.#slot.current)
   }
 
   // If the server's default isolation level has changed, the statement is retried on a new session, which overrides the
   // default.
   readonly run: ServerConnection["run"] = retryingIfLost((statement) =>
-    Effect.catchIf(this.#runOnce(statement), isOfIsolation, () => this.#runOnce(statement))
+    Effect.catchIf(this.#runOnce(statement), isIsolationError, () => this.#runOnce(statement))
   )
 
   #runOnce(statement: PgStatement): Effect.Effect<ReadonlyArray<PgRow>, PostgresError> {
@@ -134,7 +134,7 @@ class DedicatedConnection implements ServerConnection {
   #recordResponse(): void {
     const lostSinceMs = this.#lostSinceMs
     this.#lostSinceMs = undefined
-    this.#slot.answeredMs = performance.now()
+    this.#slot.lastResponseMs = performance.now()
     if (lostSinceMs !== undefined) this.#onReplaced?.(lostSinceMs)
   }
 
@@ -148,7 +148,7 @@ class DedicatedConnection implements ServerConnection {
       Effect.flatMap((session) => {
         usedSession = session
         sentMs = performance.now()
-        return Effect.mapError(send(session), (error) => toError(request.operation, error))
+        return Effect.mapError(send(session), (error) => toPostgresError(request.operation, error))
       }),
       (response) => this.#congestion.limit(response, request.limitMs, () => timeoutError(request)),
       Effect.tap(() => Effect.sync(() => this.#recordResponse())),
@@ -158,8 +158,8 @@ class DedicatedConnection implements ServerConnection {
         })
       ),
       Effect.tapError((error) =>
-        ["Timeout", "Unreachable", "ReadOnly"].includes(error.reason) || isOfIsolation(error)
-          ? this.#slot.giveUp(usedSession)
+        ["Timeout", "Unreachable", "ReadOnly"].includes(error.reason) || isIsolationError(error)
+          ? this.#slot.closeSession(usedSession)
           : Effect.void
       ),
       (response) =>
@@ -185,12 +185,12 @@ const withFallback = (
   return {
     run: (statement) =>
       Effect.suspend(() => {
-        const fallback = !preferred.isOpen && performance.now() - preferred.sharesSinceMs < LOGIN_RETRY_MS
+        const fallback = !preferred.isOpen && performance.now() - preferred.fallbackSinceMs < LOGIN_RETRY_MS
           ? findOpenFallback()
           : undefined
         if (fallback !== undefined) return fallback.run(statement)
-        return Effect.catchIf(preferred.run(statement), (error) => isCrowded(asSqlError(error)), (error) => {
-          logins.backendRefusedMs = preferred.sharesSinceMs = performance.now()
+        return Effect.catchIf(preferred.run(statement), (error) => isTooManyConnections(asSqlError(error)), (error) => {
+          logins.backendRejectedMs = preferred.fallbackSinceMs = performance.now()
           return findOpenFallback()?.run(statement) ?? Effect.fail(error)
         })
       })
@@ -204,8 +204,8 @@ const makeDedicatedConnections = (logins: Logins): Effect.Effect<ServerConnectio
     // nothing about the other connections.
     const onReplaced = (lostSinceMs: number): void => {
       logins.lostSinceMs = Math.max(logins.lostSinceMs, lostSinceMs)
-      logins.replaced.emit()
-      if (changes.isIdle) fork(changeSlot.giveUpIfSilent())
+      logins.connectionReplaced.emit()
+      if (changes.isIdle) fork(changeSlot.closeIfUnresponsive())
     }
     const renewalSlot = yield* SessionSlot.make(logins, { mayListen: true })
     const renewals = new DedicatedConnection(renewalSlot, congestion, onReplaced)
@@ -214,12 +214,12 @@ const makeDedicatedConnections = (logins: Logins): Effect.Effect<ServerConnectio
     const changes = new DedicatedConnection(changeSlot, congestion)
     const reads = new DedicatedConnection(yield* SessionSlot.make(logins), congestion, (lostSinceMs) => {
       // If a renewal has had a response meanwhile, the server is alive, and the read was only slow.
-      if (renewalSlot.answeredMs < lostSinceMs) onReplaced(lostSinceMs)
+      if (renewalSlot.lastResponseMs < lostSinceMs) onReplaced(lostSinceMs)
     })
     const fork = Effect.runForkWith(yield* Effect.context<never>())
-    logins.storesRefused.listen(() => {
+    logins.storesRejected.listen(() => {
       const connections = [reads, changes, renewals]
-      for (const connection of connections) connection.sharesSinceMs = performance.now()
+      for (const connection of connections) connection.fallbackSinceMs = performance.now()
       const surplusConnection = connections.filter(({ isOpen }) => isOpen).slice(0, -1).find(({ isIdle }) => isIdle)
       if (surplusConnection !== undefined) fork(surplusConnection.close())
     })
@@ -229,7 +229,7 @@ const makeDedicatedConnections = (logins: Logins): Effect.Effect<ServerConnectio
       reads: withFallback(logins, reads, [changes, renewals]),
       renewals: withFallback(logins, renewals, [reads, changes]),
       listen: (channel) => renewals.use(listenRequest, (session) => session.listen(channel)),
-      isOwn: (processId) => changeSlot.current?.processId === processId
+      isOwnSession: (processId) => changeSlot.current?.processId === processId
     }
   })
 
@@ -238,7 +238,7 @@ export const connectionsTo = (
   addresses: ReadonlyArray<PostgresAddress>,
   ssl?: PostgresSsl | boolean
 ): Effect.Effect<ServerConnections, InvalidInput | PostgresError, Scope.Scope> =>
-  serversAt(addresses, ssl).pipe(Effect.flatMap(Logins.make), Effect.flatMap(makeDedicatedConnections))
+  resolveServers(addresses, ssl).pipe(Effect.flatMap(Logins.make), Effect.flatMap(makeDedicatedConnections))
 
 // ---- a client that the user provides
 
@@ -258,7 +258,7 @@ export const connectionsOf = (
       makeDedicatedConnections
     )
   }
-  const logins = loginsOfClients.get(client)
+  const logins = loginsByClient.get(client)
   return logins === undefined ? sharePoolOf(client) : makeDedicatedConnections(logins)
 }
 
@@ -268,7 +268,7 @@ const sharePoolOf = (client: SqlClient.SqlClient): Effect.Effect<ServerConnectio
     const run: ServerConnection["run"] = (statement) => {
       const { limitMs, operation, params, sql } = statement
       const result = plainClient.unsafe<PgRow>(sql, params).pipe(
-        Effect.mapError((error) => toError(operation, error)),
+        Effect.mapError((error) => toPostgresError(operation, error)),
         Effect.timeoutOrElse({ duration: ABANDONED_MS_MAX, orElse: () => Effect.fail(timeoutError(statement)) }),
         // Each poll and each renewal would otherwise create a trace.
         Effect.withTracerEnabled(false),

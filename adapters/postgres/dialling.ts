@@ -7,8 +7,8 @@ import { InvalidInput } from "../../src/SwormError.ts"
 import { noticeWhile, warn } from "../../src/util/log.ts"
 import { parseAddress, type PgAddress } from "./address.ts"
 import type { PostgresAddress, PostgresSsl } from "./Options.ts"
-import { codeOf, isWithoutTls, PostgresError, toError } from "./PostgresError.ts"
-import { revealed, tlsChoices } from "./tls.ts"
+import { isTlsUnsupported, PostgresError, sqlStateOf, toPostgresError } from "./PostgresError.ts"
+import { revealSecret, tlsChoices } from "./tls.ts"
 
 /** The parts of `@effect/sql-pg` that Sworm uses. */
 export type PgModule = typeof PgClient & { readonly connect: typeof PgConnection.make }
@@ -58,7 +58,7 @@ export const loadPg: Effect.Effect<PgModule, PostgresError> = Effect.tryPromise(
 // ---- from addresses to servers
 
 /** Parses the addresses into a list of servers, and warns about ignored parameters and unverified certificates. */
-export const serversAt = (
+export const resolveServers = (
   addresses: ReadonlyArray<PostgresAddress>,
   ssl: PostgresSsl | boolean | undefined
 ): Effect.Effect<ReadonlyArray<PgServer>, InvalidInput | PostgresError, Scope.Scope> =>
@@ -68,9 +68,9 @@ export const serversAt = (
     for (const [index, url] of addresses.entries()) {
       const addressLabel = addresses.length === 1 ? "the address of PostgreSQL" : `address ${index + 1} of PostgreSQL`
       // The address may be `undefined` if it comes from a missing environment variable.
-      const address = parseAddress(String(revealed(url)))
-      if ("fault" in address) {
-        return yield* new InvalidInput({ what: "url", detail: `${addressLabel} can't be read: ${address.fault}` })
+      const address = parseAddress(String(revealSecret(url)))
+      if ("problem" in address) {
+        return yield* new InvalidInput({ what: "url", detail: `${addressLabel} can't be read: ${address.problem}` })
       }
       if (address.ignored.length > 0) {
         yield* warn(`Parameters in ${addressLabel} have no effect: ${address.ignored.join(", ")}`)
@@ -137,9 +137,9 @@ export const openPrimary = (
         const opened = yield* Effect.result(closingOnError(openIfPrimary(pg, config, servers.length > 1, tag)))
         if (opened._tag === "Success") return opened.success
         const { failure } = opened
-        const { detail, reason } = failure._tag === "SqlError" ? toError(operation, failure) : failure
+        const { detail, reason } = failure._tag === "SqlError" ? toPostgresError(operation, failure) : failure
         // A server without TLS is not an error if TLS is only preferred or allowed.
-        const isExpected = configs.length > 1 && isWithoutTls(detail)
+        const isExpected = configs.length > 1 && isTlsUnsupported(detail)
         const serverPrefix = servers.length > 1 ? `${label}: ` : ""
         const tlsPrefix = failures.length === earlierFailureCount
           ? ""
@@ -204,7 +204,7 @@ export const requirePrimary = (
  * pgbouncer rejects logins with the code 08P01.
  */
 const mayDependOnTls = (error: SqlError.SqlError): boolean => {
-  const code = codeOf(error)
+  const code = sqlStateOf(error)
   if (code !== undefined) return code.startsWith("28") || code === "08P01"
   const { message, syscall } = (error.reason.cause ?? {}) as { readonly message?: string; readonly syscall?: string }
   return syscall !== "connect" && syscall !== "getaddrinfo" && message !== "Connection timed out"
@@ -229,10 +229,10 @@ export const openReadCommitted = (
     const startupParameters = { ...config.startupParameters, default_transaction_isolation: "read committed" }
     const opened = yield* closingOnError(openIfPrimary(pg, { ...config, startupParameters }, false, tag)).pipe(
       Effect.catchIf(
-        (error) => error._tag === "SqlError" && ["08P01", "0A000"].includes(codeOf(error) ?? ""),
+        (error) => error._tag === "SqlError" && ["08P01", "0A000"].includes(sqlStateOf(error) ?? ""),
         () => openIfPrimary(pg, config, false, tag)
       ),
-      Effect.catchTag("SqlError", (error) => toError(operation, error))
+      Effect.catchTag("SqlError", (error) => toPostgresError(operation, error))
     )
     return opened.session
   })

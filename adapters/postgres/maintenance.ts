@@ -8,10 +8,10 @@ import { steadyMs, wallMs } from "../../src/util/clocks.ts"
 import { warn } from "../../src/util/log.ts"
 import type { Notifications, ServerConnections } from "./connections.ts"
 import { numberIn } from "./encoding.ts"
-import { LeaseWatch, type SeenLease } from "./LeaseWatch.ts"
+import { LeaseWatch, type ObservedLease } from "./LeaseWatch.ts"
 import type { PostgresError } from "./PostgresError.ts"
 import type { PostgresStore, StoreSettings } from "./store.ts"
-import { microseconds, single } from "./tables.ts"
+import { microsecondsSql, singleRowSql } from "./tables.ts"
 
 /** Leases are checked at an interval of a tenth of the shortest TTL, within these bounds. */
 const LEASE_CHECK_MS_MIN = 100
@@ -28,14 +28,14 @@ const LISTEN_AGAIN_MS = 60_000
 const CLOCK_JUMP_MS = 1000
 
 /** Runs the background work until it is interrupted. */
-export const attend = (
+export const runMaintenance = (
   store: PostgresStore,
   connections: ServerConnections,
   settings: StoreSettings
 ): Effect.Effect<never> =>
   Effect.gen(function* () {
     const maintenance = new Maintenance(store, connections, settings, yield* Clock.Clock)
-    return yield* Effect.raceFirst(maintenance.look, maintenance.listen)
+    return yield* Effect.raceFirst(maintenance.poll, maintenance.listen)
   })
 
 class Maintenance {
@@ -52,7 +52,9 @@ class Maintenance {
   /** Samples of the store's revision over time. Changes up to a sample are deleted once the sample is old enough. */
   #revisionSamples: ReadonlyArray<{ readonly revision: number; readonly atMs: number }> = []
   /** The offsets of the server's clock from this machine's monotonic and wall clocks, as of the last poll. */
-  #clockOffsets: { readonly steady: number; readonly wall: number; readonly doubt: number } | undefined
+  #clockOffsets:
+    | { readonly monotonicOffsetMs: number; readonly wallOffsetMs: number; readonly toleranceMs: number }
+    | undefined
 
   constructor(store: PostgresStore, connections: ServerConnections, settings: StoreSettings, clock: Clock.Clock) {
     this.#store = store
@@ -64,7 +66,7 @@ class Maintenance {
 
   // ---- polling
 
-  readonly look: Effect.Effect<never> = Effect.forever(Effect.suspend(() =>
+  readonly poll: Effect.Effect<never> = Effect.forever(Effect.suspend(() =>
     // Errors are ignored here, because the node's other requests fail as well, and report the cause.
     Effect.andThen(Effect.ignore(this.#pollOnce), Effect.suspend(() => Effect.sleep(this.#pauseMs)))
   ))
@@ -82,28 +84,30 @@ class Maintenance {
     yield* this.#store.prepared
     const query = this.#connections.reads.run({
       operation: "look at the leases",
-      sql: `select r.revision, ${microseconds("clock_timestamp()")} as clock,
-          l.id::text as id, l.seconds, ${microseconds("l.renewed")}::text as renewed
-        from ${single(tables.revision)} r left join ${tables.leases} l on $1::text::boolean`,
+      sql: `select r.revision, ${microsecondsSql("clock_timestamp()")} as clock,
+          l.id::text as id, l.seconds, ${microsecondsSql("l.renewed")}::text as renewed
+        from ${singleRowSql(tables.revision)} r left join ${tables.leases} l on $1::text::boolean`,
       params: [String(isLeaseCheckDue)],
       limitMs: requestMs,
       isRepeatable: true
     })
-    const { revision, rows } = yield* this.#store.checked(
+    const { revision, rows } = yield* this.#store.detectingLostChanges(
       Effect.map(query, (rows) => ({ rows, revision: numberIn(rows[0]!, "revision") }))
     )
     const respondedMs = this.#nowMs()
     if (!isLeaseCheckDue) return
     this.#lastLeaseCheckMs = sentMs
     yield* this.#compareClocks(numberIn(rows[0]!, "clock") / 1000, sentMs, respondedMs)
-    const leases = rows.flatMap((row): ReadonlyArray<SeenLease> =>
+    const leases = rows.flatMap((row): ReadonlyArray<ObservedLease> =>
       typeof row["id"] === "string"
         ? [{ id: row["id"], ttlSeconds: numberIn(row, "seconds"), renewed: String(row["renewed"]) }]
         : []
     )
     const intervalMs = Math.min(...leases.map(({ ttlSeconds }) => ttlSeconds * 100))
     this.#leaseCheckIntervalMs = Math.max(LEASE_CHECK_MS_MIN, Math.min(LEASE_CHECK_MS_MAX, intervalMs))
-    for (const { id, renewed } of this.#leases.look(leases, sentMs, respondedMs)) yield* this.#store.end(id, renewed)
+    for (const { id, renewed } of this.#leases.findExpired(leases, sentMs, respondedMs)) {
+      yield* this.#store.end(id, renewed)
+    }
     yield* this.#prune(revision)
   })
 
@@ -125,13 +129,19 @@ class Maintenance {
   readonly #compareClocks = (serverClockMs: number, sentMs: number, respondedMs: number): Effect.Effect<void> =>
     Effect.suspend(() => {
       const previous = this.#clockOffsets
-      const doubt = respondedMs - sentMs + CLOCK_JUMP_MS
-      const current = { steady: serverClockMs - respondedMs, wall: serverClockMs - this.#wallMs(), doubt }
+      const toleranceMs = respondedMs - sentMs + CLOCK_JUMP_MS
+      const current = {
+        monotonicOffsetMs: serverClockMs - respondedMs,
+        wallOffsetMs: serverClockMs - this.#wallMs(),
+        toleranceMs
+      }
       this.#clockOffsets = current
       if (previous === undefined) return Effect.void
-      const jumpMs = current.steady - previous.steady
-      const thresholdMs = previous.doubt + doubt
-      if (Math.abs(jumpMs) < thresholdMs || Math.abs(current.wall - previous.wall) < thresholdMs) return Effect.void
+      const jumpMs = current.monotonicOffsetMs - previous.monotonicOffsetMs
+      const thresholdMs = previous.toleranceMs + toleranceMs
+      if (Math.abs(jumpMs) < thresholdMs || Math.abs(current.wallOffsetMs - previous.wallOffsetMs) < thresholdMs) {
+        return Effect.void
+      }
       return warn(
         `The clock of PostgreSQL's machine has jumped by ${
           Math.round(jumpMs / 1000)
@@ -144,7 +154,7 @@ class Maintenance {
 
   readonly listen: Effect.Effect<never> = Effect.suspend(() => {
     const { listen } = this.#connections
-    if (listen === undefined || !this.#settings.notifies) return Effect.never
+    if (listen === undefined || !this.#settings.usesNotify) return Effect.never
     const session = Effect.scoped(Effect.gen({ self: this }, function* () {
       yield* this.#store.prepared
       const notifications = yield* listen(this.#settings.tables.channel)
@@ -152,7 +162,7 @@ class Maintenance {
       this.#hasNotifications = true
       while (true) {
         for (const { payload, processId } of yield* Queue.takeAll(notifications)) {
-          this.#store.heard(Number(payload), this.#connections.isOwn?.(processId))
+          this.#store.onNotification(Number(payload), this.#connections.isOwnSession?.(processId))
         }
       }
     }))

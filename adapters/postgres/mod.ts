@@ -17,7 +17,7 @@ import type { Transport } from "../../src/Transport.ts"
 import { connectionsOf, connectionsTo, type ServerConnections } from "./connections.ts"
 import { makeFencedStore } from "./fencedStore.ts"
 import type { ClientBackendOptions, PostgresBackendOptions, SqlClientOptions, StoreClientOptions } from "./Options.ts"
-import { checkOf, openPassiveStore, openStore, requireUsable } from "./opening.ts"
+import { openPassiveStore, openStore, requireUsable, warnAboutServer } from "./opening.ts"
 import type { PostgresError } from "./PostgresError.ts"
 import { makeSqlClient } from "./sqlClient.ts"
 import { nameInMark, rightsOfFencedStore } from "./tables.ts"
@@ -114,9 +114,9 @@ const backendLayerOn = <R>(
 ): Layer.Layer<Services, InvalidInput | PostgresError, Exclude<R, Scope.Scope> | Node | Transport> =>
   Layer.unwrap(
     Effect.map(Effect.tap(openStore(connect, options), requireUsable("renewals")), (opened) =>
-      Engine.layerOnStore(opened.store, opened.checked, {
+      Engine.layerOnStore(opened.store, opened.validOptions, {
         raiseLimit: "raise maxKeptBytes",
-        check: checkOf(opened),
+        check: warnAboutServer(opened),
         nameInMark: nameInMark(opened.settings.tables)
       }))
   )

@@ -4,12 +4,12 @@ import { storeRules } from "../../src/membership/strict/options.ts"
 import { InvalidInput } from "../../src/SwormError.ts"
 import { interval, type Rules, usableOptions } from "../../src/util/numericOptions.ts"
 import type { NeededRights } from "../sql/rights.ts"
-import { attend } from "./maintenance.ts"
+import { runMaintenance } from "./maintenance.ts"
 import { checkServer } from "./checks.ts"
 import type { ServerConnections } from "./connections.ts"
 import { type ClientBackendOptions, pollMsOf, requestMsOf } from "./Options.ts"
 import type { PostgresError } from "./PostgresError.ts"
-import { refuseUnusable } from "./preparing.ts"
+import { requireUsableServer } from "./preparing.ts"
 import { PostgresStore, type StoreSettings } from "./store.ts"
 import { rightsOfBackend, type StoreTables, tablesOf } from "./tables.ts"
 
@@ -26,7 +26,7 @@ export interface OpenedStore {
   readonly connections: ServerConnections
   readonly settings: StoreSettings
   /** The validated options. Invalid options have been removed. */
-  readonly checked: ClientBackendOptions
+  readonly validOptions: ClientBackendOptions
 }
 
 /**
@@ -39,8 +39,8 @@ export const openPassiveStore = <R>(
   rightsOf: (tables: StoreTables) => NeededRights
 ): Effect.Effect<OpenedStore, InvalidInput | PostgresError, R> =>
   Effect.gen(function* () {
-    const checked = yield* usableOptions("Postgres.layer", options, postgresRules)
-    const { schema = "public", tablePrefix = "sworm_" } = checked
+    const validOptions = yield* usableOptions("Postgres.layer", options, postgresRules)
+    const { schema = "public", tablePrefix = "sworm_" } = validOptions
     if (!/^[a-z_][a-z0-9_]{0,29}$/.test(tablePrefix)) {
       const detail = `"${tablePrefix}" can't begin the names of tables: use up to 30 of a-z, 0-9 and _`
       return yield* new InvalidInput({ what: "tablePrefix", detail })
@@ -50,11 +50,11 @@ export const openPassiveStore = <R>(
     const settings = {
       tables,
       rights: rightsOf(tables),
-      requestMs: requestMsOf(checked),
-      notifies: checked.notify ?? true,
-      pollMs: pollMsOf(checked)
+      requestMs: requestMsOf(validOptions),
+      usesNotify: validOptions.notify ?? true,
+      pollMs: pollMsOf(validOptions)
     }
-    return { store: new PostgresStore(connections, settings), connections, settings, checked }
+    return { store: new PostgresStore(connections, settings), connections, settings, validOptions }
   })
 
 /** Opens the store, and runs its background work until the scope closes. */
@@ -64,11 +64,11 @@ export const openStore = <R>(
 ): Effect.Effect<OpenedStore, InvalidInput | PostgresError, R | Scope.Scope> =>
   Effect.tap(
     openPassiveStore(connect, options, rightsOfBackend),
-    ({ connections, settings, store }) => Effect.forkScoped(attend(store, connections, settings))
+    ({ connections, settings, store }) => Effect.forkScoped(runMaintenance(store, connections, settings))
   )
 
 /** Warns about server settings that weaken the backend's guarantees. */
-export const checkOf = ({ connections, settings }: OpenedStore): Effect.Effect<void> =>
+export const warnAboutServer = ({ connections, settings }: OpenedStore): Effect.Effect<void> =>
   checkServer(connections.reads, settings.requestMs)
 
 /**
@@ -77,4 +77,4 @@ export const checkOf = ({ connections, settings }: OpenedStore): Effect.Effect<v
  */
 export const requireUsable =
   (first: "renewals" | "changes") => ({ connections, settings }: OpenedStore): Effect.Effect<void, PostgresError> =>
-    refuseUnusable(connections[first], settings.requestMs)
+    requireUsableServer(connections[first], settings.requestMs)

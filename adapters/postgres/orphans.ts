@@ -2,8 +2,8 @@
 import { Effect } from "effect"
 import { RESPONSE_MS_MAX } from "../sql/client.ts"
 import type { DriverSession } from "./dialling.ts"
-import { PostgresError, toError } from "./PostgresError.ts"
-import { type PgRow, TAG_START } from "./TaggedSession.ts"
+import { PostgresError, toPostgresError } from "./PostgresError.ts"
+import { type PgRow, TAG_PREFIX } from "./TaggedSession.ts"
 
 const QUERY_TIMEOUT_MS = 5000
 
@@ -27,18 +27,18 @@ const WAITS_FOR_CLIENT = "a.wait_event in ('ClientRead', 'ClientWrite')"
  * a proxy responds to TCP's keepalive probes.
  */
 export const END_ABANDONED: string = `select pg_terminate_backend(a.pid) from pg_stat_activity a
-  where starts_with(a.query, '${TAG_START}') and a.datname = current_database() and a.usename = current_user
+  where starts_with(a.query, '${TAG_PREFIX}') and a.datname = current_database() and a.usename = current_user
     and a.backend_xid is not null and ${WAITS_FOR_CLIENT} and a.state_change < now() - interval '${RESPONSE_MS_MAX} ms'`
 
 /** Runs a statement on a connection that doesn't belong to a slot yet. */
-export const ask = (
+export const queryWithTimeout = (
   driver: DriverSession,
   sql: string,
   params: ReadonlyArray<string> = [],
   operation: string = "look for sessions that were given up"
 ): Effect.Effect<ReadonlyArray<PgRow>, PostgresError> =>
   driver.query(sql, params, false).pipe(
-    Effect.mapBoth({ onFailure: (error) => toError(operation, error), onSuccess: ({ rows }) => rows }),
+    Effect.mapBoth({ onFailure: (error) => toPostgresError(operation, error), onSuccess: ({ rows }) => rows }),
     Effect.timeoutOrElse({
       duration: QUERY_TIMEOUT_MS,
       orElse: () =>
@@ -48,14 +48,14 @@ export const ask = (
 
 /** Runs a trivial statement, so that `pg_stat_activity` shows the session with this tag. */
 export const retag = (driver: DriverSession, tag: string): Effect.Effect<unknown, PostgresError> =>
-  ask(driver, `${tag}select 1`)
+  queryWithTimeout(driver, `${tag}select 1`)
 
 /**
  * Terminates abandoned transactions. Fails only on a timeout, because a role that may not terminate sessions must still
  * be able to log in.
  */
 export const endAbandoned = (driver: DriverSession, tag: string): Effect.Effect<unknown, PostgresError> =>
-  Effect.catchIf(ask(driver, tag + END_ABANDONED), ({ reason }) => reason !== "Timeout", () => Effect.void)
+  Effect.catchIf(queryWithTimeout(driver, tag + END_ABANDONED), ({ reason }) => reason !== "Timeout", () => Effect.void)
 
 /**
  * Returns the wait event of each other session that has one of these tags, by tag. Sessions that only wait for their
@@ -67,7 +67,10 @@ export const findOrphans = Effect.fnUntraced(function* (
   tags: ReadonlyArray<string>
 ): Effect.fn.Return<ReadonlyMap<string, string>, PostgresError> {
   const select = (clauses: string) =>
-    ask(driver, `${ownTag}select ${clauses}`, [JSON.stringify([ownTag, ...tags]), String(driver.processId)])
+    queryWithTimeout(driver, `${ownTag}select ${clauses}`, [
+      JSON.stringify([ownTag, ...tags]),
+      String(driver.processId)
+    ])
   const orphans = yield* select(
     `tag, coalesce(a.wait_event, 'running') as wait, ${WAITS_FOR_CLIENT} as idle ${FROM_ORPHANS}`
   )

@@ -36,12 +36,12 @@ export class PlanExpiry {
     this.#plannedAtMs = nowMs
   }
 
-  ran(millis: number): void {
+  addRunTime(millis: number): void {
     this.#totalRunMs += millis
   }
 
   /** Returns whether the plans have expired. If they have, the age and the run time start again from zero. */
-  take(nowMs: number): boolean {
+  resetIfExpired(nowMs: number): boolean {
     if (this.#totalRunMs < PLAN_RUN_MS_MAX && nowMs - this.#plannedAtMs < PLAN_AGE_MS_MAX) return false
     this.#plannedAtMs = nowMs
     this.#totalRunMs = 0

@@ -13,7 +13,7 @@ import {
 import type { PgRow, ServerConnection } from "./connections.ts"
 import { numberIn } from "./encoding.ts"
 import { PostgresError } from "./PostgresError.ts"
-import { creation, isCurrent, isKnown, type StoreTables } from "./tables.ts"
+import { createTablesSql, isCurrentVersion, isSupportedVersion, type StoreTables } from "./tables.ts"
 
 const operation = "prepare the tables"
 /** The timeout is long, because creating the tables waits for other nodes that do the same. */
@@ -46,7 +46,10 @@ const SETTINGS_COLUMNS = `current_setting('server_version_num')::int as version,
  * Fails if the server's version or settings are unusable. An unavailable server or a standby is not an error here,
  * because the node waits for the primary.
  */
-export const refuseUnusable = (connection: ServerConnection, limitMs: number): Effect.Effect<void, PostgresError> =>
+export const requireUsableServer = (
+  connection: ServerConnection,
+  limitMs: number
+): Effect.Effect<void, PostgresError> =>
   Effect.matchEffect(
     connection.run({ operation, sql: `select ${SETTINGS_COLUMNS}`, params: [], limitMs, isRepeatable: true }),
     {
@@ -82,16 +85,16 @@ export const prepare = (
         withMissingPrivilege(missingRights)
       )
       if (missingRights !== undefined) yield* warn(lackWarning(missingRights))
-      if (state !== undefined && !isKnown(numberIn(state, "needed"))) {
+      if (state !== undefined && !isSupportedVersion(numberIn(state, "needed"))) {
         return yield* failWith(
           "Invalid",
-          `a later release of Sworm has changed the tables ${tables.place}*: update Sworm`
+          `a later release of Sworm has changed the tables ${tables.qualifiedPrefix}*: update Sworm`
         )
       }
-      if (state !== undefined && isCurrent(numberIn(state, "version"))) return
+      if (state !== undefined && isCurrentVersion(numberIn(state, "version"))) return
     }
     yield* Effect.mapError(
-      run(creation(tables)),
+      run(createTablesSql(tables)),
       withMissingPrivilege(serverInfo!["there"] === true ? undefined : NEEDS_CREATE)
     )
   })

@@ -6,7 +6,7 @@ import { Effect, RcRef, type Scope, Semaphore, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { type SqlConnection, SqlError } from "effect/sql"
 import { closingOnError, openPrimary, type PgConfig, type PgModule, type PgServer, requirePrimary } from "./dialling.ts"
-import { codeOf, type PostgresError } from "./PostgresError.ts"
+import { type PostgresError, sqlStateOf } from "./PostgresError.ts"
 
 /** The SQLSTATE code of a write on a read-only server. */
 export const READ_ONLY = "25006"
@@ -15,7 +15,7 @@ export const READ_ONLY = "25006"
  * After this long without any response, the pool searches for the primary again. Statements that are only slow
  * continue.
  */
-export const SILENT_MS = 10_000
+export const NO_RESPONSE_MS_MAX = 10_000
 
 /** Completes a configuration. Prepared statements are disabled, because poolers don't support them. */
 const withPoolSettings = (config: PgConfig): PgConfig => ({ keepAlive: "5 seconds", ...config, prepare: false })
@@ -23,10 +23,10 @@ const withPoolSettings = (config: PgConfig): PgConfig => ({ keepAlive: "5 second
 interface ServerPool {
   readonly reserve: SqlConnection.Acquirer
   /** When the first statement since the last response was sent, or `undefined` if no statement has been sent since. */
-  askedMs: number | undefined
+  pendingSinceMs: number | undefined
 }
 
-/** Wraps a `PostgresError` as a connection error of `effect/sql`. */
+/** Wraps a `PostgresError` as a `SqlError` about the connection. */
 export const asSqlError = (cause: PostgresError | SqlError.SqlError): SqlError.SqlError =>
   cause._tag === "SqlError" ? cause : new SqlError.SqlError({
     reason: new SqlError.ConnectionError({ cause, message: cause.message, operation: "connect" })
@@ -35,8 +35,8 @@ export const asSqlError = (cause: PostgresError | SqlError.SqlError): SqlError.S
 /**
  * Whether the server has rejected a connection because it has too many. pgbouncer has no specific code for that error.
  */
-export const isCrowded = (error: SqlError.SqlError): boolean =>
-  codeOf(error) === "53300" || /\(53300\)|no more connections/.test(`${error.message} ${error.reason.cause}`)
+export const isTooManyConnections = (error: SqlError.SqlError): boolean =>
+  sqlStateOf(error) === "53300" || /\(53300\)|no more connections/.test(`${error.message} ${error.reason.cause}`)
 
 /**
  * Returns the session behind a reserved connection, which the driver wraps anew for each use. If the driver hides the
@@ -65,7 +65,8 @@ export const makePrimaryPool = Effect.fnUntraced(function* (
     const { config } = primary = yield* Effect.catch(
       Effect.scoped(openPrimary(pg, servers, withPoolSettings)),
       // A server that has too many connections is still the primary, so statements wait for its connections.
-      (error) => primary !== undefined && isCrowded(asSqlError(error)) ? Effect.succeed(primary) : Effect.fail(error)
+      (error) =>
+        primary !== undefined && isTooManyConnections(asSqlError(error)) ? Effect.succeed(primary) : Effect.fail(error)
     )
     const client = yield* Effect.provideService(
       pg.make({ ...config, maxConnections }),
@@ -76,7 +77,7 @@ export const makePrimaryPool = Effect.fnUntraced(function* (
     const limit = limitsByServer.get(server) ?? Semaphore.makeUnsafe(maxConnections)
     limitsByServer.set(server, limit)
     const permit = Effect.acquireRelease(limit.take(1), () => limit.release(1), { interruptible: true })
-    currentPool = { reserve: Effect.andThen(permit, client.reserve), askedMs: undefined }
+    currentPool = { reserve: Effect.andThen(permit, client.reserve), pendingSinceMs: undefined }
     return currentPool
   })
   const poolRef = yield* RcRef.make({ acquire: Effect.mapError(openPool, asSqlError), idleTimeToLive: "1 minute" })
@@ -97,10 +98,14 @@ export const makePrimaryPool = Effect.fnUntraced(function* (
     )
 
   const reserve = Effect.gen(function* () {
-    if (performance.now() - (currentPool?.askedMs ?? Infinity) > SILENT_MS) yield* dropPool(currentPool)
+    if (performance.now() - (currentPool?.pendingSinceMs ?? Infinity) > NO_RESPONSE_MS_MAX) yield* dropPool(currentPool)
     const pool = yield* RcRef.get(poolRef)
     const connection = yield* Effect.tapError(Effect.tap(pool.reserve, checkIsPrimary), () => dropPool(pool))
-    return withResponseTracking(connection, pool, (error) => codeOf(error) === READ_ONLY ? dropPool(pool) : Effect.void)
+    return withResponseTracking(
+      connection,
+      pool,
+      (error) => sqlStateOf(error) === READ_ONLY ? dropPool(pool) : Effect.void
+    )
   })
   return closingOnError(reserve)
 })
@@ -110,13 +115,13 @@ const withResponseTracking = (
   pool: ServerPool,
   onError: (error: SqlError.SqlError) => Effect.Effect<void>
 ): SqlConnection.Connection => {
-  const recordResponse = Effect.sync(() => void (pool.askedMs = undefined))
+  const recordResponse = Effect.sync(() => void (pool.pendingSinceMs = undefined))
   const trackResponse = <A>(run: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SqlError.SqlError> =>
     Effect.suspend(() => {
-      pool.askedMs ??= performance.now()
+      pool.pendingSinceMs ??= performance.now()
       return Effect.tapError(
         Effect.tap(run, recordResponse),
-        (error) => codeOf(error) === undefined ? Effect.void : Effect.andThen(recordResponse, onError(error))
+        (error) => sqlStateOf(error) === undefined ? Effect.void : Effect.andThen(recordResponse, onError(error))
       )
     })
   const batch = connection.executeBatch?.bind(connection)

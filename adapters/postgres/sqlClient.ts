@@ -4,15 +4,15 @@ import { Reactivity } from "effect/reactivity"
 import { SqlClient, type SqlConnection, SqlError } from "effect/sql"
 import { InvalidInput } from "../../src/SwormError.ts"
 import { ownConnections } from "../sql/reserving.ts"
-import { loadPg, serversAt } from "./dialling.ts"
+import { loadPg, resolveServers } from "./dialling.ts"
 import { Logins } from "./Logins.ts"
 import type { SqlClientOptions } from "./Options.ts"
 import type { PostgresError } from "./PostgresError.ts"
-import { isCrowded, makePrimaryPool } from "./primaryPool.ts"
+import { isTooManyConnections, makePrimaryPool } from "./primaryPool.ts"
 import { StorePool } from "./StorePool.ts"
 
 /** The `Logins` of each client, with which the backend opens its dedicated connections. */
-export const loginsOfClients: WeakMap<SqlClient.SqlClient, Logins> = new WeakMap()
+export const loginsByClient: WeakMap<SqlClient.SqlClient, Logins> = new WeakMap()
 
 /** How long the stores share the program's pool after the server has rejected a login for lack of connections. */
 const POOL_SHARING_MS = 10 * 60_000
@@ -28,7 +28,7 @@ export const makeSqlClient = (
         detail: `${maxConnections} is not a whole number above 0`
       })
     }
-    const servers = yield* serversAt([url].flat(), ssl)
+    const servers = yield* resolveServers([url].flat(), ssl)
     const pg = yield* loadPg
     const withReactivity = Effect.provideService(Reactivity.Reactivity, yield* Reactivity.make)
     const programPool = yield* makePrimaryPool(pg, servers, maxConnections)
@@ -45,21 +45,21 @@ export const makeSqlClient = (
       driver: "pg",
       acquirer: Effect.sync(() => isProgramPoolUsed = true).pipe(
         Effect.andThen(programPool),
-        Effect.tapError((error) => isCrowded(error) ? startSharingPool : Effect.void),
+        Effect.tapError((error) => isTooManyConnections(error) ? startSharingPool : Effect.void),
         Effect.retry({ times: 1 }),
         // The server takes a moment to notice that the stores have closed their connections.
-        Effect.retry({ while: isCrowded, times: 3, schedule: Schedule.spaced("100 millis") })
+        Effect.retry({ while: isTooManyConnections, times: 3, schedule: Schedule.spaced("100 millis") })
       ),
       compiler: pg.makeCompiler(),
       spanAttributes: [["db.system.name", "postgresql"]],
       commit,
       releaseSavepoint: (name) => `RELEASE SAVEPOINT ${name}`
     }))
-    loginsOfClients.set(client, logins)
+    loginsByClient.set(client, logins)
     ownConnections.set(client, (reserveShared) => {
       const reserveDedicated = Effect.catchIf(
         Effect.retry(storePool.reserve, { times: 1 }),
-        (error: SqlError.SqlError) => isProgramPoolUsed && isCrowded(error),
+        (error: SqlError.SqlError) => isProgramPoolUsed && isTooManyConnections(error),
         () => Effect.andThen(startSharingPool, reserveShared)
       )
       // While the stores share the program's pool, their own pool has no open session, so `queryIfFree` runs nothing.

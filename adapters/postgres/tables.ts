@@ -30,7 +30,7 @@ const TABLES_VERSION = 1
 /** The quoted, schema-qualified names of the store's tables and functions. */
 export interface StoreTables {
   /** The schema and the prefix, as messages show them: `public.sworm_`. */
-  readonly place: string
+  readonly qualifiedPrefix: string
   /** The channel on which changes are announced. */
   readonly channel: string
   readonly schema: string
@@ -60,12 +60,12 @@ const CHANNEL_BYTES_MAX = 63
 /** Returns the names of the tables and functions with this prefix in this schema. */
 export const tablesOf = (schema: string, prefix: string): StoreTables => {
   const qualifiedName = (name: string): string => `${quoteIdentifier(schema)}.${quoteIdentifier(prefix + name)}`
-  const place = `${schema}.${prefix}`
+  const qualifiedPrefix = `${schema}.${prefix}`
   return {
-    place,
+    qualifiedPrefix,
     // If the name is too long for a channel, the schema is left out. Clusters that then share a channel only wake more
     // often.
-    channel: new TextEncoder().encode(place).length <= CHANNEL_BYTES_MAX ? place : prefix,
+    channel: new TextEncoder().encode(qualifiedPrefix).length <= CHANNEL_BYTES_MAX ? qualifiedPrefix : prefix,
     schema: quoteIdentifier(schema),
     state: qualifiedName("state"),
     revision: qualifiedName("revision"),
@@ -84,7 +84,7 @@ export const tablesOf = (schema: string, prefix: string): StoreTables => {
 /**
  * Returns the name by which a snapshot store records this backend. Nodes with other tables belong to another cluster.
  */
-export const nameInMark = ({ place }: StoreTables): string => `PostgreSQL (${place}*)`
+export const nameInMark = ({ qualifiedPrefix }: StoreTables): string => `PostgreSQL (${qualifiedPrefix}*)`
 
 /** Returns the privileges that the backend needs. */
 export const rightsOfBackend = (tables: StoreTables): NeededRights => {
@@ -122,19 +122,19 @@ const notifySql = ({ channel }: StoreTables): string =>
   `if announces then perform pg_notify(${quoteLiteral(channel)}, at::text); end if;`
 
 /** Returns SQL that converts a timestamp to microseconds since the epoch, without loss of precision. */
-export const microseconds = (time: string): string => `(extract(epoch from ${time}) * 1000000)::bigint`
+export const microsecondsSql = (time: string): string => `(extract(epoch from ${time}) * 1000000)::bigint`
 
 /**
  * Returns SQL that reads a table with a single row. Without the `limit`, the planner may expect thousands of rows, and
  * then spends time on JIT compilation.
  */
-export const single = (table: string): string => `(select * from ${table} limit 1)`
+export const singleRowSql = (table: string): string => `(select * from ${table} limit 1)`
 
 /** Returns one statement that creates the missing tables and functions. Several nodes may run it concurrently. */
-export const creation = (tables: StoreTables): string => {
+export const createTablesSql = (tables: StoreTables): string => {
   const { state, changes, end, entries, fenced, leases, read, renew, restore, revision, schema, transact } = tables
   return `do $setup$ begin
-perform pg_advisory_xact_lock(hashtext(${quoteLiteral(`sworm ${tables.place}`)}));
+perform pg_advisory_xact_lock(hashtext(${quoteLiteral(`sworm ${tables.qualifiedPrefix}`)}));
 -- another node may have been first
 if to_regclass(${quoteLiteral(state)}) is not null then
   if exists (select from ${state} where version >= ${TABLES_VERSION}) then return; end if;
@@ -267,7 +267,7 @@ declare
 begin${FORCE_DURABLE_COMMIT}
   select r.revision + 1 into strict at from ${revision} r for no key update;
   -- its holder may have renewed it during the wait
-  delete from ${leases} l where l.id = ended and (since is null or ${microseconds("l.renewed")} = since);
+  delete from ${leases} l where l.id = ended and (since is null or ${microsecondsSql("l.renewed")} = since);
   if not found then return false; end if;
   with gone as (delete from ${entries} e where e.lease = ended returning e.key)
     insert into ${changes} select at, g.key, null, 0 from gone g;
@@ -302,6 +302,6 @@ end $setup$`
 const unqualifiedName = (table: string): string => table.slice(table.lastIndexOf('."') + 2, -1).replaceAll('""', '"')
 
 /** Whether tables of this version need no upgrade. */
-export const isCurrent = (version: number): boolean => version >= TABLES_VERSION
+export const isCurrentVersion = (version: number): boolean => version >= TABLES_VERSION
 /** Whether this release can use tables that require at least the version `needed`. */
-export const isKnown = (needed: number): boolean => needed <= TABLES_VERSION
+export const isSupportedVersion = (needed: number): boolean => needed <= TABLES_VERSION

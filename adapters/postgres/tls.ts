@@ -64,13 +64,13 @@ const optionsFromSsl = (
   checkServerIdentity: checkHost,
   ...ca === undefined ? {} : { ca: [ca].flat() },
   ...cert === undefined ? {} : { cert },
-  ...key === undefined ? {} : { key: revealed(key) },
-  ...passphrase === undefined ? {} : { passphrase: revealed(passphrase) },
+  ...key === undefined ? {} : { key: revealSecret(key) },
+  ...passphrase === undefined ? {} : { passphrase: revealSecret(passphrase) },
   ...servername === undefined ? {} : { servername }
 })
 
 /** Returns a secret as a plain string. */
-export const revealed = (secret: string | Redacted.Redacted): string =>
+export const revealSecret = (secret: string | Redacted.Redacted): string =>
   Redacted.isRedacted(secret) ? Redacted.value(secret) : secret
 
 type SslParameters = { readonly [Name in "sslrootcert" | "sslcert" | "sslkey" | "sslpassword"]?: string | undefined }

@@ -34,7 +34,7 @@ const BACKEND_PHRASES = {
 
 const serverOf = (url: Redacted.Redacted): string => {
   const address = parseAddress(Redacted.value(url))
-  return "fault" in address ? "" : address.hosts.map(({ host, port }) => `${host}:${port}`).join()
+  return "problem" in address ? "" : address.hosts.map(({ host, port }) => `${host}:${port}`).join()
 }
 
 /** Describes the chosen backend and database, and which failures the data survives. */

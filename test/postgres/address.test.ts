@@ -35,7 +35,7 @@ const readable: ReadonlyArray<readonly [address: string, hosts: string, rest?: R
   ["postgres://h?password=a&b", "h:5432", { password: "a", ignored: ["one that follows the password"] }]
 ]
 
-const unreadable: ReadonlyArray<readonly [address: string, fault: string]> = [
+const unreadable: ReadonlyArray<readonly [address: string, problem: string]> = [
   ["", "must begin"],
   ["mysql://u:s3cret@h/d", "must begin"],
   ["host=h password=s3cret", "must begin"],
@@ -59,7 +59,7 @@ describe("an address of PostgreSQL", () => {
   it("has hosts, ports and parameters", () => {
     for (const [text, hosts, rest] of readable) {
       const address = parseAddress(text)
-      if ("fault" in address) return assert.fail(`${text}: ${address.fault}`)
+      if ("problem" in address) return assert.fail(`${text}: ${address.problem}`)
       const { ignored, parameters, sslmode } = address
       assert.strictEqual(address.hosts.map(({ host, port }) => `${host}:${port}`).join(" "), hosts, text)
       assert.deepStrictEqual<unknown>(
@@ -71,9 +71,9 @@ describe("an address of PostgreSQL", () => {
   })
 
   it("that can't be read has a fault, which shows no password", () => {
-    for (const [text, fault] of unreadable) {
+    for (const [text, problem] of unreadable) {
       const address = parseAddress(text)
-      assert.include("fault" in address ? address.fault : "", fault, text)
+      assert.include("problem" in address ? address.problem : "", problem, text)
       assert.notInclude(JSON.stringify(address), "s3cret")
     }
   })

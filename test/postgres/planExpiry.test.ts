@@ -8,6 +8,6 @@ it.each([
   { ranMs: 0, ageMs: 10_000, expires: true }
 ])("plans that have run for $ranMs ms within $ageMs ms expire: $expires", ({ ageMs, expires, ranMs }) => {
   const expiry = new PlanExpiry(0)
-  expiry.ran(ranMs)
-  assert.deepStrictEqual([expiry.take(ageMs), expiry.take(ageMs)], [expires, false])
+  expiry.addRunTime(ranMs)
+  assert.deepStrictEqual([expiry.resetIfExpired(ageMs), expiry.resetIfExpired(ageMs)], [expires, false])
 })

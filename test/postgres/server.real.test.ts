@@ -8,7 +8,7 @@ import { Fenced, SnapshotStore } from "@sworm/sworm"
 import * as Postgres from "@sworm/sworm/postgres"
 import * as Sql from "@sworm/sworm/sql"
 import { connectionsTo } from "../../adapters/postgres/connections.ts"
-import { checkOf, openStore } from "../../adapters/postgres/opening.ts"
+import { openStore, warnAboutServer } from "../../adapters/postgres/opening.ts"
 import type { StoreClientOptions } from "../../adapters/postgres/Options.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { needing } from "../support/needs.ts"
@@ -23,7 +23,7 @@ const open = (urls: ReadonlyArray<string>, options: StoreClientOptions = {}) =>
     openStore(connectionsTo(urls), { requestTimeout: "1 second", ...options }),
     (opened) => ({
       store: opened.store,
-      check: checkOf(opened),
+      check: warnAboutServer(opened),
       keys: Effect.map(opened.store.range(ALL), ({ kvs }) => kvs.map(({ key }) => key))
     })
   )
@@ -197,7 +197,7 @@ needing(withPostgres).describe("the store in PostgreSQL", () => {
       const { store } = yield* open([server.url])
       const { id: lease } = yield* store.grant(600)
       const { revision } = yield* store.txn({ then: [{ put: "member", value: "", options: { lease } }] })
-      witness.heard(revision + 10)
+      witness.onNotification(revision + 10)
       assert.deepStrictEqual(yield* patiently("the revision is restored", keys), ["member"])
       const when = [{ key: "member", createRevision: revision }]
       assert.isFalse((yield* store.txn({ when, then: [{ put: "name", value: "" }] })).succeeded)

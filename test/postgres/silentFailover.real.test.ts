@@ -4,7 +4,7 @@ import { Context, Effect, Fiber, Layer } from "effect"
 import { SqlClient } from "effect/sql"
 import { connect, type Socket } from "node:net"
 import { connectionsOf, connectionsTo } from "../../adapters/postgres/connections.ts"
-import { loginsOfClients } from "../../adapters/postgres/sqlClient.ts"
+import { loginsByClient } from "../../adapters/postgres/sqlClient.ts"
 import { StorePool } from "../../adapters/postgres/StorePool.ts"
 import { serve } from "../cluster/proxy.ts"
 import { waitUntil } from "../cluster/wait.ts"
@@ -39,7 +39,7 @@ const startGate = Effect.fnUntraced(function* ({ server, url }: TestDatabase, ad
 /** The connections of a backend and a pool of stores, which share their logins as in a node. */
 const connectNode = Effect.fnUntraced(function* (url: string) {
   const client = Context.get(yield* Layer.build(ownClient({ url })), SqlClient.SqlClient)
-  const pool = yield* StorePool.make(loginsOfClients.get(client)!)
+  const pool = yield* StorePool.make(loginsByClient.get(client)!)
   const askPool = Effect.scoped(Effect.flatMap(pool.reserve, (loan) => loan.query(PID.sql, [])))
   return { ...yield* connectionsOf(client), pool, askPool }
 })

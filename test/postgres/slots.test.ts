@@ -15,6 +15,6 @@ it.effect("a slot cancels no statement, and waits for the end of the session tha
     const slot = yield* SessionSlot.make(logins, { mayListen: true })
     const session = yield* slot.session
     yield* Fiber.interrupt(yield* Effect.forkChild(session.query("commit"), { startImmediately: true }))
-    yield* Effect.replicateEffect(Effect.andThen(slot.giveUp(session), slot.session), 2)
+    yield* Effect.replicateEffect(Effect.andThen(slot.closeSession(session), slot.session), 2)
     assert.deepStrictEqual(events, ["first", "sent", "closed", "next"])
   }))

@@ -171,7 +171,7 @@ needing(withPostgres).describe("the costs of the stores in PostgreSQL", () => {
       yield* store.prepared
       yield* sql`insert into sworm_changes select n, 'key', 'value', 1 from generate_series(1, 20000) n`
       yield* sql`update sworm_revision set revision = 20000`
-      store.heard(20_000)
+      store.onNotification(20_000)
       yield* Effect.forEach(LONG_TRANSACTION, administer)
       const all = Stream.takeUntil(store.watch(ALL, { from: 1 }), ({ revision }) => revision === 20_000)
       assert.isBelow(yield* entriesOf(Stream.runDrain(all)), 2 * 20_000)
